@@ -9,6 +9,26 @@ import type { Toolchain } from "./settings.ts";
 /** What a compiler may take, in bytes. */
 const memoryOfCompiler = 2 * 1024 ** 3;
 
+/** Packages that each request, record or packet passes through. Inlining elsewhere costs a fifth of the compiler's time. */
+const inlined = [
+  "std",
+  "golang.org/x/...",
+  "google.golang.org/grpc/...",
+  "google.golang.org/protobuf/...",
+  "github.com/json-iterator/...",
+  "github.com/miekg/dns/...",
+  "github.com/klauspost/...",
+  "github.com/VictoriaMetrics/...",
+  "go.etcd.io/...",
+  "k8s.io/api/core/...",
+  "k8s.io/apimachinery/...",
+  "k8s.io/apiserver/pkg/storage/...",
+  "k8s.io/client-go/tools/cache/...",
+  "k8s.io/kubernetes/pkg/scheduler/...",
+  "sigs.k8s.io/json/...",
+  "sigs.k8s.io/structured-merge-diff/...",
+];
+
 /** The folder of Go's caches below the cache folder; the machine's own are never touched. */
 export function buildCache(cache: string): string {
   return join(cache, "build");
@@ -26,7 +46,8 @@ export function compilerFlags({ tags = [] }: Pick<Artifact["build"], "tags">): r
     "-trimpath",
     `-p=${String(compilers())}`,
     // The linker drops what is for debuggers: not to write it saves a ninth of a build.
-    "-gcflags=all=-dwarf=0",
+    "-gcflags=all=-dwarf=0 -l",
+    ...inlined.map((pattern) => `-gcflags=${pattern}=-dwarf=0`),
     `-tags=${tags.join(",")}`,
   ];
 }
