@@ -19,6 +19,11 @@ export interface Surroundings {
   readonly free?: (() => pulumi.Output<string>) | undefined;
   /** Whether services get addresses from nobody but the platform. @default false */
   readonly alone?: boolean;
+  /** The hosts, if the program has them. */
+  readonly hosts?: {
+    readonly workers: object;
+    readonly settings?: { readonly backup?: { readonly every?: string } };
+  };
 }
 
 /**

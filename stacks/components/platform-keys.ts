@@ -1,0 +1,35 @@
+import { each, type KeysOf, open } from "../../clusters/data/known-keys.ts";
+import type {
+  GatewayProfile,
+  IngressProfile,
+  MonitoringProfile,
+  NodePool,
+  Profile,
+  StorageOffer,
+} from "../../clusters/profile.ts";
+import type { PlatformArgs } from "./platform.ts";
+
+/** What may stand in a profile. */
+export const profile = {
+  [open]: true,
+  ...{ kubernetes: true, podSecurity: true, secrets: true, clusterSet: true, dnsDomain: true, mesh: true },
+  gateway: { name: true, namespace: true, listener: true, proxies: true } satisfies KeysOf<GatewayProfile>,
+  ingress: { className: true, namespace: true, issuer: true } satisfies KeysOf<IngressProfile>,
+  monitoring: { namespace: true, labels: true, finds: true } satisfies KeysOf<MonitoringProfile>,
+  storage: {
+    [each]: { storageClass: true, accessModes: true, expandable: true } satisfies KeysOf<StorageOffer>,
+  },
+  nodes: {
+    [each]: {
+      ...{ count: true, cpu: true, memory: true, pods: true, ephemeralStorage: true, devices: true },
+      ...{ labels: true, taints: true, zones: true },
+    } satisfies KeysOf<NodePool>,
+  },
+} satisfies KeysOf<Profile>;
+
+/** What may stand in a platform. */
+export const platform = {
+  loadBalancer: { addresses: true },
+  gateway: true,
+  engine: true,
+} satisfies KeysOf<PlatformArgs>;
