@@ -1,14 +1,6 @@
 import type { AddressPolicy, Network } from "../../clusters/cluster.ts";
-import { each, instead, type KeysOf, type Known, open, unknownKeys } from "../../clusters/data/known-keys.ts";
+import { each, instead, type KeysOf, type Known, unknownKeys } from "../../clusters/data/known-keys.ts";
 import type { EndpointSpec } from "../../clusters/endpoint.ts";
-import type {
-  GatewayProfile,
-  IngressProfile,
-  MonitoringProfile,
-  NodePool,
-  Profile,
-  StorageOffer,
-} from "../../clusters/profile.ts";
 import type { Proxy } from "../../clusters/proxy.ts";
 import { connectionSettings } from "../../clusters/settings/connection.ts";
 import type { ControlPlaneSettings } from "../../clusters/settings/control-plane.ts";
@@ -19,7 +11,7 @@ import type { BareMetalClusterArgs, BareMetalHost, ControlPlaneArgs, Pool } from
 import type { ClusterSetArgs } from "./cluster-set.ts";
 import type { ExistingClusterArgs } from "./existing-cluster.ts";
 import type { LocalClusterArgs } from "./local-cluster.ts";
-import type { PlatformArgs } from "./platform.ts";
+import { platform, profile } from "./platform-keys.ts";
 import type { SetOptions } from "./set-engine.ts";
 import type { PoolRollout } from "./pool-waves.ts";
 import type { SshClusterArgs } from "./ssh-cluster.ts";
@@ -34,23 +26,6 @@ const policy = { cidr: true, interface: true } satisfies KeysOf<AddressPolicy>;
 const marks = { labels: true, taints: true } as const;
 const settings = { kubelet: true, files: true, hooks: true } as const;
 
-const profile = {
-  [open]: true,
-  ...{ kubernetes: true, podSecurity: true, secrets: true, clusterSet: true, dnsDomain: true, mesh: true },
-  gateway: { name: true, namespace: true, listener: true, proxies: true } satisfies KeysOf<GatewayProfile>,
-  ingress: { className: true, namespace: true, issuer: true } satisfies KeysOf<IngressProfile>,
-  monitoring: { namespace: true, labels: true, finds: true } satisfies KeysOf<MonitoringProfile>,
-  storage: {
-    [each]: { storageClass: true, accessModes: true, expandable: true } satisfies KeysOf<StorageOffer>,
-  },
-  nodes: {
-    [each]: {
-      ...{ count: true, cpu: true, memory: true, pods: true, ephemeralStorage: true, devices: true },
-      ...{ ...marks, zones: true },
-    } satisfies KeysOf<NodePool>,
-  },
-} satisfies KeysOf<Profile>;
-
 const plane = {
   ...{ certSans: true, apiServer: true, controllerManager: true, scheduler: true, etcd: true, backup: true },
 } satisfies KeysOf<ControlPlaneSettings>;
@@ -64,12 +39,6 @@ const host = {
 const pool = {
   ...{ hosts: { [each]: host }, drain, maxUnavailable: true, ...marks, ...settings },
 } satisfies KeysOf<Pool>;
-
-const platform = {
-  loadBalancer: { addresses: true },
-  gateway: true,
-  engine: true,
-} satisfies KeysOf<PlatformArgs>;
 
 const sshCluster = {
   network: {

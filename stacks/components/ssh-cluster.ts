@@ -127,11 +127,8 @@ export function declareCluster(
   given: SshClusterHosts,
 ): SshCluster {
   const declared = args.hooks === undefined ? given : withHooks(args.hooks, given);
-  const parts = planParts(name, args.platform ?? {}, {
-    taken: takenBy(args, given),
-    free: given.freeAddresses,
-    alone: true,
-  });
+  const around = { taken: takenBy(args, given), free: given.freeAddresses, alone: true, hosts: given };
+  const parts = planParts(name, args.platform ?? {}, around);
   const described = describeCluster(name, withImages(args, parts), declared);
   const { clusterId, caCertificate, identity } = declareIdentity(parent, name, args.keyGeneration);
   const preflight = { cluster: described, clusterId, caCertificate, identity };
