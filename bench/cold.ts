@@ -12,11 +12,13 @@ import { OfficialPlaces } from "./support/official-places.ts";
  * `npm run bench:cold`: how long `npm start` takes in a fresh clone with empty caches, and what it does in that time. By
  * default it builds everything; with `-- --official` it downloads from a server of this computer that is laid out as the
  * official places are, at 100 Mbit/s (the warm cache has what it serves). With `-- --test` it runs `npm test` instead.
+ * `-- --keep FOLDER` moves the cache that the run has filled there.
  */
 const { values } = parseArgs({
   options: {
     official: { type: "boolean", default: false },
     test: { type: "boolean", default: false },
+    keep: { type: "string" },
   },
 });
 
@@ -43,6 +45,8 @@ try {
   print();
 } finally {
   await places?.close();
+  if (values.keep !== undefined)
+    await run("mv", [join(directory, "cache"), values.keep], { cwd: root, env: process.env });
   await rm(directory, { recursive: true, force: true });
 }
 

@@ -4,6 +4,9 @@ import { compilerFlags, goEnvironment } from "./go-environment.ts";
 import { moduleDirectory } from "./go-module.ts";
 import type { Toolchain } from "./settings.ts";
 
+/** Linux may share processors between sessions first, and this is one of its own: `nice` alone counts within it. */
+const atLowPriority = 'echo 19 2>/dev/null >/proc/self/autogroup; exec nice -n 19 "$@"';
+
 /**
  * Compiles what is built later while another build does not need all processors: it waits for packages that others import, for
  * its linker and for the network. What is done lies in Go's caches, which the build itself finds; what keeps this from its work
@@ -24,6 +27,6 @@ export async function compileAhead(artifacts: readonly Artifact[], toolchain: To
       ...Object.values(build.packages),
     ];
     const options = { cwd: moduleDirectory(build.module), env, signal: toolchain.signal };
-    await execute("nice", ["-n", "19", ...list], options).catch(() => undefined);
+    await execute("sh", ["-c", atLowPriority, "sh", ...list], options).catch(() => undefined);
   }
 }

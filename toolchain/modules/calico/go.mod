@@ -33,3 +33,5 @@ replace (
 	k8s.io/sample-apiserver => k8s.io/sample-apiserver v0.29.15
 	sigs.k8s.io/knftables => sigs.k8s.io/knftables v0.0.17-0.20240627140917-8d2660d78107
 )
+
+replace github.com/aws/aws-sdk-go-v2/service/ec2 => ./ec2

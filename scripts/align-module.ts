@@ -1,0 +1,45 @@
+import { execFileSync } from "node:child_process";
+import { defaultKubernetes } from "../clusters/kubernetes-versions.ts";
+import { moduleDirectory } from "../toolchain/go-module.ts";
+
+/**
+ * `node scripts/align-module.ts MODULE PACKAGE…` gives a module of the toolchain the client-go of the default Kubernetes, with all
+ * that it imports, so that Go compiles it once. Go's cache goes by the version that is required, whatever replaces it: later
+ * versions that dependencies ask for are excluded.
+ */
+const [module = "", ...packages] = process.argv.slice(2);
+const wanted = clientModules();
+const edits = [...wanted].flatMap(([path, { version, replacement }]) => [
+  `-require=${path}@${version}`,
+  replacement === undefined ? `-dropreplace=${path}` : `-replace=${path}=${path}@${replacement}`,
+]);
+for (let excluded: readonly string[] = []; ; ) {
+  go(module, ["mod", "edit", ...edits, ...excluded.map((each) => `-exclude=${each}`)]);
+  const format = "{{with .Module}}{{.Path}}@{{.Version}}{{end}}";
+  excluded = go(module, ["list", "-mod=mod", "-deps", "-f", format, ...packages]).filter((each) => {
+    const [path = "", version] = each.split("@");
+    return wanted.has(path) && wanted.get(path)?.version !== version;
+  });
+  if (excluded.length === 0) break;
+}
+
+/** The modules below client-go, as Kubernetes has them. */
+function clientModules(): Map<string, { version: string; replacement: string | undefined }> {
+  const format = `{{.ImportPath}} {{join .Deps ","}} {{with .Module}}{{.Path}} {{.Version}}{{with .Replace}} {{.Version}}{{end}}{{end}}`;
+  const args = ["list", "-deps", "-f", format, "k8s.io/kubernetes/cmd/kube-scheduler"];
+  const rows = go(`kubernetes/${defaultKubernetes}`, args).map((line) => line.split(" "));
+  const client = rows.filter(([name]) => name?.startsWith("k8s.io/client-go/"));
+  const imported = new Set(client.flatMap(([, deps = ""]) => deps.split(",")));
+  return new Map(
+    rows
+      .filter(([name = "", , path]) => imported.has(name) && path !== "")
+      .map(([, , path = "", version = "", replacement]) => [path, { version, replacement }]),
+  );
+}
+
+/** The lines that `go` prints in a module, each once. */
+function go(name: string, args: readonly string[]): readonly string[] {
+  const env = { ...process.env, CGO_ENABLED: "0" };
+  const options = { cwd: moduleDirectory(name), env, encoding: "utf8", maxBuffer: 1024 ** 3 } as const;
+  return [...new Set(execFileSync("go", args, options).split("\n"))];
+}
