@@ -13,7 +13,7 @@ const edits = [...wanted].flatMap(([path, { version, replacement }]) => [
   `-require=${path}@${version}`,
   replacement === undefined ? `-dropreplace=${path}` : `-replace=${path}=${path}@${replacement}`,
 ]);
-for (let excluded: readonly string[] = []; ; ) {
+for (let excluded: readonly string[] = []; ;) {
   go(module, ["mod", "edit", ...edits, ...excluded.map((each) => `-exclude=${each}`)]);
   const format = "{{with .Module}}{{.Path}}@{{.Version}}{{end}}";
   excluded = go(module, ["list", "-mod=mod", "-deps", "-f", format, ...packages]).filter((each) => {
