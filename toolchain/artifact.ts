@@ -18,6 +18,8 @@ export interface Artifact {
   readonly installed?: Installed;
   /** @default - there is no official download */
   readonly download?: (places: Places, target: Target) => Download;
+  /** conda-forge's package of this name and version for Linux on amd64, with the SHA-256 of each file. @default - none */
+  readonly condaForge?: { readonly build: string; readonly sha256: Readonly<Record<string, string>> };
   readonly build: GoBuild;
 }
 

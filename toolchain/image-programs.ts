@@ -100,6 +100,10 @@ export function traefik(): Artifact {
     version: versions.traefik,
     target: hostTarget(),
     files: ["traefik"],
+    condaForge: {
+      build: "h1266ff2_0",
+      sha256: { traefik: "19cfcf6cfcaa8c2838a629de85d5b0cb0e36a4b96a215595da7eef7c6b4cee30" },
+    },
     build: {
       module: "traefik",
       packages: { traefik: "github.com/traefik/traefik/v3/cmd/traefik" },
@@ -121,8 +125,8 @@ export function metallb(): Artifact {
     build: {
       module: "metallb",
       packages: { controller: `${module}/controller`, speaker: `${module}/speaker` },
-      go: "1.24.0",
-      minutes: 4,
+      go: "1.25.0",
+      minutes: 0.4,
     },
   };
 }

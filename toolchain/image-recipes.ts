@@ -148,7 +148,8 @@ function traefikRecipe(): ImageRecipe {
     role: "node",
     artifact: traefik(),
     programs: { traefik: "usr/local/bin/traefik" },
-    hasBase: false,
+    // conda-forge's build needs the dynamic loader.
+    hasBase: true,
     config: { Entrypoint: ["/usr/local/bin/traefik"], Env: [path], WorkingDir: "/" },
     isPublic: true,
   };

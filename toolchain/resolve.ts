@@ -2,6 +2,7 @@ import { chmod, mkdir, readdir, readFile, rename, rm, writeFile } from "node:fs/
 import { dirname, join } from "node:path";
 import { KeelsonError } from "../errors.ts";
 import type { Artifact, ResolvedArtifact } from "./artifact.ts";
+import { takeFromCondaForge } from "./conda-forge.ts";
 import { buildFromSource } from "./go-build.ts";
 import { artifactFolder } from "./go-module.ts";
 import { findInstalled } from "./installed.ts";
@@ -107,7 +108,8 @@ async function makeFiles(
     }
   }
   if (canBuild) {
-    await makers.build(artifact, draft, toolchain);
+    if (!(await takeFromCondaForge(artifact, draft, toolchain)))
+      await makers.build(artifact, draft, toolchain);
     return "build";
   }
   const { name, version } = artifact;

@@ -64,6 +64,37 @@ describe("resolveArtifact", () => {
     return settings({ cache: join(directory, "cache"), places, env: {}, onProgress, ...options });
   }
 
+  describe("with a package of conda-forge", () => {
+    const packaged = {
+      ...kubectl("1.35.4", { os: "linux", arch: "amd64" }),
+      condaForge: { build: "h1_0", sha256: { kubectl: sha256("ready") } },
+    };
+    const installs = (text: string): string =>
+      `until [ "$1" = --prefix ]; do shift; done; /bin/mkdir -p "$2/bin"; printf ${text} >"$2/bin/kubectl"`;
+
+    async function resolvedWith(micromamba: string | undefined): Promise<string> {
+      if (micromamba !== undefined)
+        await writeFile(join(directory, "micromamba"), `#!/bin/sh\n${micromamba}\n`, { mode: 0o755 });
+      const registries = toolchain({ sources: ["build"], env: { PATH: directory } });
+      const { files } = await resolveArtifact(packaged, registries, makers);
+      return await readFile(files["kubectl"]?.path ?? "", "utf8");
+    }
+
+    for (const [title, micromamba, expected] of [
+      ["takes it in place of a build", installs("ready"), "ready"],
+      ["builds when the channel lacks it", "exit 1", "built kubectl"],
+      ["builds without micromamba", undefined, "built kubectl"],
+    ] as const) {
+      it(title, async () => {
+        assert.equal(await resolvedWith(micromamba), expected);
+      });
+    }
+
+    it("refuses a program that is not the pinned one", async () => {
+      await assert.rejects(resolvedWith(installs("other")), { code: "KEELSON_CHECKSUM_MISMATCH" });
+    });
+  });
+
   function publish(content: string, sum = sha256(content)): void {
     server.files.set(official, content);
     server.files.set(`${official}.sha256`, sum);

@@ -1,0 +1,47 @@
+import { rename, rm } from "node:fs/promises";
+import { join } from "node:path";
+import { KeelsonError } from "../errors.ts";
+import type { Artifact } from "./artifact.ts";
+import { sha256Of } from "./download.ts";
+import { execute } from "./execute.ts";
+import type { Toolchain } from "./settings.ts";
+
+/**
+ * Puts conda-forge's build of an artifact into a folder, which spares building it here. False if there is none, or no
+ * micromamba that gets it. Throws KEELSON_CHECKSUM_MISMATCH for programs that are not the pinned ones.
+ */
+export async function takeFromCondaForge(
+  { name, version, target, files, condaForge }: Artifact,
+  output: string,
+  { env, signal, progress }: Toolchain,
+): Promise<boolean> {
+  if (condaForge === undefined || target.os !== "linux" || target.arch !== "amd64") return false;
+  const root = join(output, "conda");
+  const prefix = join(root, "prefix");
+  const spec = `${name}=${version}=${condaForge.build}`;
+  const from = ["--override-channels", "--channel", "conda-forge", "--platform", "linux-64"];
+  const args = ["create", "--yes", "--quiet", "--no-deps", "--root-prefix", root, "--prefix", prefix];
+  try {
+    const { code } = await execute("micromamba", [...args, ...from, spec], { env, signal });
+    if (code !== 0) {
+      progress(`Cannot get "${spec}" from conda-forge; ${name} is built instead`);
+      return false;
+    }
+    for (const file of files) {
+      const path = join(prefix, "bin", file);
+      const found = await sha256Of(path);
+      if (found !== condaForge.sha256[file]) {
+        const message = `Cannot use "${file}" of conda-forge's "${spec}": its SHA-256 "${found}" is not the pinned one`;
+        throw new KeelsonError("KEELSON_CHECKSUM_MISMATCH", message);
+      }
+      await rename(path, join(output, file));
+    }
+    progress(`Took ${name} ${version} from conda-forge`);
+    return true;
+  } catch (error) {
+    if (KeelsonError.is(error) && error.code === "KEELSON_TOOL_MISSING") return false;
+    throw error;
+  } finally {
+    await rm(root, { recursive: true, force: true });
+  }
+}
