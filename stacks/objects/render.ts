@@ -22,7 +22,8 @@ const noObjects: Plan<OrderedObject> = { objects: [], before: [], asked: [] };
  * each chart. With errors among the findings there are no objects.
  */
 export function renderApp(app: App, late: LateValues, extra: readonly OrderedObject[] = []): Rendered {
-  const findings = [...findingsOf(app), ...foreignFindings(app)];
+  const ours = findingsOf(app);
+  const findings = [...ours, ...foreignFindings(app, ours)];
   if (findings.some(({ severity }) => severity === "error")) return { plan: noObjects, findings };
   const objects = app.node.findAll().filter((construct) => ApiObject.isApiObject(construct));
   const rendered = objects.map((object) => renderObject(object, late));
@@ -50,8 +51,8 @@ function distinct(findings: readonly Finding[]): readonly Finding[] {
 }
 
 /** What constructs of other libraries say about themselves. Ours have said theirs in full. */
-function foreignFindings(app: App): readonly Finding[] {
-  const own = new Set(findingsOf(app).map(({ constructPath }) => constructPath));
+function foreignFindings(app: App, ours: readonly Finding[]): readonly Finding[] {
+  const own = new Set(ours.map(({ constructPath }) => constructPath));
   return app.node
     .findAll()
     .filter(({ node }) => !own.has(node.path) && node !== app.node)
