@@ -16,6 +16,8 @@ export const errorCodes = {
   KEELSON_BUILD_FAILED: "Read the end of the build log that the message names",
   KEELSON_LOCKED: "Wait for the named owner to finish, or end it",
   KEELSON_MACHINE_FAILED: "Read the machine's log that the message names",
+  KEELSON_CLOUD_REFUSED: "Have the quota raised, choose another size or zone, or try again later",
+  KEELSON_CLOUD_LEFTOVER: "Remove it in the cloud, unless a run is making it",
   KEELSON_HOST_UNREACHABLE: "Check the address, the port and that sshd runs",
   KEELSON_HOST_AUTH_FAILED: "Check the user and the private key",
   KEELSON_HOST_KEY_CHANGED:
