@@ -3,6 +3,7 @@ import { errorCodes, type Problem } from "../../errors.ts";
 import { chooseCluster } from "../stack/clusters.ts";
 import { openStack } from "../stack/open-stack.ts";
 import { withPool } from "../stack/with-pool.ts";
+import { examineClouds } from "./clouds.ts";
 import { examineCluster } from "./cluster.ts";
 import { examineComputer } from "./computer.ts";
 import type { DoctorArguments } from "./options.ts";
@@ -20,8 +21,19 @@ export async function runDoctor(args: DoctorArguments, signal: AbortSignal): Pro
       );
   };
   tell("this computer", await examineComputer());
-  const { clusters } = await openStack(args, signal);
+  const { clusters, exported, openPulumi, words } = await openStack(args, signal);
   const chosen = args.cluster === undefined ? clusters : [chooseCluster(clusters, args.cluster)];
+  const stack = async (): Promise<string> =>
+    (await openPulumi().read(["stack", "--show-name", "--fully-qualify-stack-names", ...words])).trim();
+  const clouds =
+    args.cluster === undefined
+      ? await examineClouds({ exported, stack, signal, directory: args.directory })
+      : [];
+  for (const { cloud, problems, unasked } of clouds) {
+    if (unasked !== undefined)
+      process.stderr.write(`cloud ${cloud}: not searched for leftovers: ${unasked}\n`);
+    if (unasked === undefined || problems.length > 0) tell(`cloud ${cloud}`, problems);
+  }
   await withPool(async (pool) => {
     for (const each of chosen)
       tell(`cluster ${each.cluster.name}`, await examineCluster(openOperation({ pool, signal }), each));

@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
 import { dirname, join, relative, resolve } from "node:path";
 import { build, type BuildOptions, type Metafile, type Plugin } from "esbuild";
+import manifest from "../../package.json" with { type: "json" };
 import { commonJsNames, dropUnusedModels } from "../../stacks/provider/build.ts";
 import { type Files, nodeCheck } from "./bundle-constructs.ts";
 
@@ -11,12 +12,14 @@ export const libraryEntryPoints: readonly string[] = [
   "bootstrap/index",
   "delivery/index",
   "stacks/library",
-  "stacks/clouds/hetzner",
+  ...["hetzner", "openstack", "aws", "gcp", "azure", "eks", "gke", "aks"].map(
+    (name) => `stacks/clouds/${name}`,
+  ),
   "cli/main",
 ];
 
 /** Packages that a program and the library must share, so that users install them. */
-const shared = ["cdk8s", "constructs", "@pulumi/pulumi", "@pulumi/kubernetes", "@pulumi/hcloud"];
+const shared = Object.keys(manifest.peerDependencies);
 
 /** The built files of a part, and the packages of others that stand in them. */
 export interface Bundle {

@@ -1,70 +1,78 @@
+import { createHash } from "node:crypto";
 import * as pulumi from "@pulumi/pulumi";
-import { type Known, unknownKeys } from "../../clusters/data/known-keys.ts";
-import { KeelsonError, ProblemsError } from "../../errors.ts";
+import { stableJson } from "../../clusters/data/stable-json.ts";
+import { cloudLabel, priceLabel, spotLabel } from "../../clusters/fleet/node-labels.ts";
+import { KeelsonError } from "../../errors.ts";
 import { fleetName } from "../components/fleet-name.ts";
 import type { HostGroup } from "../components/machines.ts";
-import { ownAddress } from "./own-address.ts";
 
-/** What machines of every cloud have. */
-export interface CommonArgs {
+/** The cluster that resources of a cloud belong to. */
+export type Owner = Pick<HostGroup, "cluster" | "parent">;
+
+/** The private network of a cluster. Clear of the default ranges of pods and services. */
+export const networkRange = "10.0.0.0/16";
+
+/** How many machines of which kind: the same words for a cloud's machines and for the pools of managed clusters. */
+export interface Sizing {
+  /** The cloud's name for the type of machine. */
+  readonly size: string;
   /** How many machines. @default 1 */
   readonly count?: number;
-  /** The IPv4 ranges from which SSH is let in. @default - the address from which this program reaches the world */
-  readonly sshFrom?: readonly pulumi.Input<string>[];
-  /** TCP ports that are open to the world, node ports of applications for example. @default [] */
-  readonly openPorts?: readonly number[];
+  /** What one machine costs an hour, in the fleet's currency: for previews and for placement. @default - not known */
+  readonly price?: number;
 }
 
-export const commonKeys = { count: true, sshFrom: true, openPorts: true } as const;
-
-/** Refuses arguments that a cloud does not have, and a count that is none. */
-export function refuseUnknown(cloud: string, args: CommonArgs, known: Known): void {
-  const problems = unknownKeys(args, known);
-  if (problems.length > 0) throw new ProblemsError(`use machines of ${cloud}()`, problems);
-  const { count = 1 } = args;
-  if (Number.isInteger(count) && count >= 0) return;
-  const state = `count is ${String(count)}, but wants a whole number`;
-  throw new KeelsonError("KEELSON_INVALID_INPUT", `Cannot use machines of ${cloud}(): ${state}`);
+/** Marks what costs money as this stack's. Google, Azure and OpenStack take no slash in a key. */
+export function tagsOf({ cluster }: Owner): Record<"keelson-cluster" | "keelson-stack", string> {
+  return { "keelson-cluster": cluster, "keelson-stack": fleetName(pulumi.getProject(), pulumi.getStack()) };
 }
 
-/** The logical names of a group's machines. */
-export function hostNames({ hostName }: HostGroup, { count = 1 }: CommonArgs): readonly string[] {
-  return Array.from({ length: count }, (_, index) => hostName(index + 1));
-}
-
-/** From where SSH is let in. */
-export function sshRanges({ sshFrom }: CommonArgs): pulumi.Input<string>[] {
-  return sshFrom === undefined ? [ownAddress().then((address) => `${address}/32`)] : [...sshFrom];
-}
-
-/** Marks what costs money as this stack's. */
-export function tagsOf({ cluster }: HostGroup): Record<string, string> {
-  const stack = fleetName(pulumi.getProject(), pulumi.getStack());
-  return { "keelson.dev/cluster": cluster, "keelson.dev/stack": stack };
-}
-
-/** Declares what all machines of a cluster share when the first group asks for it. */
-export function sharedParts<Settings, Shared>(
-  declare: (group: HostGroup, settings: Settings) => Shared,
-): typeof declare {
-  const made = new WeakMap<pulumi.Resource, { readonly shared: Shared }>();
-  return (group, settings) => {
-    const { shared } = made.get(group.parent) ?? { shared: declare(group, settings) };
-    made.set(group.parent, { shared });
-    return shared;
+/** The labels of a node from which the facts of a fleet are gathered. */
+export function factLabels(
+  cloud: string,
+  { price, spot }: Sizing & { readonly spot?: boolean },
+): Record<string, string> {
+  return {
+    [cloudLabel]: cloud,
+    ...(price !== undefined && { [priceLabel]: String(price) }),
+    ...(spot === true && { [spotLabel]: "true" }),
   };
 }
 
+/** Five hex digits that stand for what a machine cannot change while it lives. They are part of names in stored states. */
+export function shapeDigest(shape: object): string {
+  const stated = Object.entries(shape).filter(([, value]) => value !== undefined && value !== false);
+  return createHash("sha256")
+    .update(stableJson(Object.fromEntries(stated)))
+    .digest("hex")
+    .slice(0, 5);
+}
+
 /**
- * How a machine follows the program. The data of a control plane are on its machines, so no change of the program may
- * exchange them; a worker is drained and comes back on another machine, also where the cloud would switch it off instead.
+ * Declares what all machines of a cluster share when the first group asks for it.
+ *
+ * @throws KeelsonError KEELSON_INVALID_INPUT if a later group asks with other settings
  */
-export function changesOf(
-  { name, parent }: HostGroup,
-  properties: { readonly size: string; readonly others: readonly string[] },
-): pulumi.CustomResourceOptions {
-  const { size, others } = properties;
-  return name === "controlPlane"
-    ? { parent, ignoreChanges: [...others] }
-    : { parent, replaceOnChanges: [size] };
+export function sharedParts<
+  Group extends HostGroup,
+  Settings extends Readonly<Record<string, unknown>>,
+  Shared,
+>(declare: (group: Group, settings: Settings) => Shared): typeof declare {
+  const made = new WeakMap<pulumi.Resource, { readonly settings: Settings; readonly shared: Shared }>();
+  return (group, settings) => {
+    const first = made.get(group.parent) ?? { settings, shared: declare(group, settings) };
+    made.set(group.parent, first);
+    for (const [key, value] of Object.entries(settings)) {
+      const [wanted, there] = [value, first.settings[key]].map((each) =>
+        JSON.stringify(each ?? "the default"),
+      );
+      if (value === undefined || wanted === there) continue;
+      throw new KeelsonError(
+        "KEELSON_INVALID_INPUT",
+        `Cannot give "${group.name}" of cluster "${group.cluster}" the ${key} ${String(wanted)}: the cluster's network has ${String(there)}`,
+        { fix: "Give all machines of a cluster the same, or make another cluster" },
+      );
+    }
+    return first.shared;
+  };
 }

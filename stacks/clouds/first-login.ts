@@ -2,14 +2,31 @@ import * as pulumi from "@pulumi/pulumi";
 import type { BareMetalHost } from "../components/bare-metal-cluster.ts";
 import { FirstBoot, type SshKey } from "./resources.ts";
 
+/** Who logs in where images keep root out. */
+export const ownUser = "keelson";
+
+/** How a machine and keelson know each other. */
+export interface Keys {
+  readonly user: string;
+  readonly login: SshKey;
+  readonly host: SshKey;
+}
+
 /**
- * What cloud-init is told: the host's own key, so that already the first login knows whom it meets, and that root may
- * log in by key. A secret.
+ * What cloud-init is told: the host's own key, so that already the first login knows whom it meets, and who may log in.
+ * Root gets its key from the cloud. A secret.
  */
-export function userDataOf(hostKey: SshKey): pulumi.Output<string> {
+export function userDataOf({ user, login, host }: Keys, more: object = {}): pulumi.Output<string> {
   return pulumi.secret(
-    hostKey.privateKey.apply((key) => {
-      const settings = { ssh_deletekeys: true, ssh_keys: { ed25519_private: key }, disable_root: false };
+    pulumi.all([host.privateKey, login.publicKey]).apply(([hostKey, loginKey]) => {
+      const account = {
+        name: user,
+        shell: "/bin/bash",
+        sudo: "ALL=(ALL) NOPASSWD:ALL",
+        ssh_authorized_keys: [loginKey],
+      };
+      const access = user === "root" ? { disable_root: false } : { users: [account] };
+      const settings = { ssh_deletekeys: true, ssh_keys: { ed25519_private: hostKey }, ...access, ...more };
       // JSON is YAML, too.
       return `#cloud-config\n${JSON.stringify(settings)}\n`;
     }),
@@ -29,10 +46,10 @@ export interface CloudMachine {
 export function bootedHost(
   name: string,
   { id, publicAddress, privateAddress }: CloudMachine,
-  keys: { readonly login: SshKey; readonly host: SshKey },
+  keys: Keys,
   options: pulumi.CustomResourceOptions,
 ): BareMetalHost {
-  const ssh = { user: "root", privateKey: keys.login.privateKey, hostKey: keys.host.publicKey };
+  const ssh = { user: keys.user, privateKey: keys.login.privateKey, hostKey: keys.host.publicKey };
   const boot = new FirstBoot(name, { machine: id, connection: { ...ssh, address: publicAddress } }, options);
   return { address: boot.address, nodeAddress: privateAddress, publicAddress, generation: id, ssh };
 }

@@ -2,22 +2,25 @@ import { Firewall } from "@pulumi/hcloud/firewall.js";
 import { Network } from "@pulumi/hcloud/network.js";
 import { NetworkSubnet } from "@pulumi/hcloud/networkSubnet.js";
 import { PlacementGroup } from "@pulumi/hcloud/placementGroup.js";
-import { Server, type ServerArgs } from "@pulumi/hcloud/server.js";
+import { Server } from "@pulumi/hcloud/server.js";
 import { SshKey as LoginKey } from "@pulumi/hcloud/sshKey.js";
 import type { FirewallRule } from "@pulumi/hcloud/types/input.js";
 import type * as pulumi from "@pulumi/pulumi";
-import type { KeysOf } from "../../clusters/data/known-keys.ts";
-import { KeelsonError } from "../../errors.ts";
-import type { BareMetalHost } from "../components/bare-metal-cluster.ts";
-import { type HostGroup, type Hosts, machinesOf } from "../components/machines.ts";
-import { changesOf, type CommonArgs, commonKeys, hostNames, refuseUnknown } from "./common.ts";
-import { sharedParts, sshRanges, tagsOf } from "./common.ts";
-import { bootedHost, userDataOf } from "./first-login.ts";
-import { SshKey } from "./resources.ts";
+import type { HostGroup, Hosts } from "../components/machines.ts";
+import { type CloudGroup, cloudMachines, type CommonArgs, commonRules } from "./cloud-machines.ts";
+import type { Opening, Site } from "./cloud-machines.ts";
+import { networkRange, sharedParts, tagsOf } from "./common.ts";
+import { userDataOf } from "./first-login.ts";
+import { advised } from "./refusals.ts";
+import { anything, flag, listOf, rule, word } from "./rules.ts";
 
 export interface HetznerArgs extends CommonArgs {
-  /** The server type, `cx23` for example. */
-  readonly size: string;
+  /**
+   * Whether workers of another size, image or location join before the old ones are drained, under other names, as on the
+   * other clouds. Turning it on or off replaces the workers once.
+   * @default false
+   */
+  readonly surge?: boolean;
   /** @default "fsn1" */
   readonly location?: keyof typeof networkZones;
   /** @default "debian-12" */
@@ -29,95 +32,87 @@ const networkZones = {
   ...{ ash: "us-east", hil: "us-west", sin: "ap-southeast" },
 } as const;
 
-const networkRange = "10.0.0.0/16";
 /** Hetzner spreads this many servers of a placement group at most. */
 const groupSize = 5;
 
-const known = { ...commonKeys, size: true, location: true, image: true } satisfies KeysOf<HetznerArgs>;
+const locations: readonly unknown[] = Object.keys(networkZones);
+const rules = {
+  ...{ ...commonRules, image: word, surge: flag },
+  // Servers have IPv6, too.
+  sshFrom: listOf(anything, 1),
+  location: rule(`one of ${locations.join(", ")}`, (value) => locations.includes(value)),
+};
 
 /** Servers of Hetzner Cloud, with what they need: keys, a private network, firewalls, placement groups. */
 export function hetzner(args: HetznerArgs): Hosts {
-  refuseUnknown("hetzner", args, known);
-  return machinesOf("hetzner()", (group) => serversOf(group, args));
+  return cloudMachines<HetznerArgs>({ name: "hetzner", rules, open }, args);
 }
 
-function serversOf(group: HostGroup, args: HetznerArgs): Hosts {
-  const { openPorts = [], location = "fsn1" } = args;
-  const shared = sharedOf(group, networkZones[location]);
-  refuseOtherZone(group, location, shared);
-  const [options, labels] = [{ parent: group.parent }, tagsOf(group)];
-  const name = `${group.cluster}-${group.name}`;
-  const rules = [letIn(22, sshRanges(args)), ...openPorts.map((port) => letIn(port, ["0.0.0.0/0", "::/0"]))];
+function open(group: CloudGroup, args: HetznerArgs): Site {
+  const { size, count = 1, location = "fsn1", image = "debian-12", surge = false, openPorts = [] } = args;
+  // All subnets of a network are in one zone (docs.hetzner.com/cloud/networks/faq).
+  const { loginKey, subnet } = sharedOf(group, { "network zone": networkZones[location] });
+  const [name, options, labels] = [
+    `${group.cluster}-${group.name}`,
+    { parent: group.parent },
+    labelsOf(group),
+  ];
   // What comes by the private network passes by it.
-  const firewall = new Firewall(name, { labels, rules }, options);
-  const names = hostNames(group, args);
-  const groups = Array.from({ length: Math.ceil(names.length / groupSize) }, (_, index) =>
+  const firewall = new Firewall(
+    name,
+    { labels, rules: group.openings.map((each) => letIn(each, openPorts)) },
+    options,
+  );
+  const groups = Array.from({ length: Math.ceil(count / groupSize) }, (_, index) =>
     idOf(new PlacementGroup(`${name}-${index + 1}`, { type: "spread", labels }, options)),
   );
-  return Object.fromEntries(
-    names.map((host, index) => {
-      const placementGroupId = groups[Math.floor(index / groupSize)];
-      const given = { firewallIds: [idOf(firewall)], placementGroupId };
-      return [host, serverOf(group, host, args, { shared, given })];
-    }),
-  );
-}
-
-function serverOf(group: HostGroup, host: string, args: HetznerArgs, parts: ServerParts): BareMetalHost {
-  const { size, location = "fsn1", image = "debian-12" } = args;
-  const { shared, given } = parts;
-  const [name, options] = [`${group.cluster}-${host}`, { parent: group.parent }];
-  const hostKey = new SshKey(name, options);
-  const server = new Server(
-    name,
-    {
-      ...{ ...given, serverType: size, location, image, labels: tagsOf(group) },
-      ...{ sshKeys: [shared.loginKey.id], userData: userDataOf(hostKey) },
-      networks: [{ subnetId: shared.subnet.id, aliasIps: [] }],
-    },
-    changesOf(group, { size: "serverType", others: ["image", "location", "sshKeys", "userData"] }),
-  );
-  const machine = {
-    id: server.id,
-    publicAddress: server.ipv4Address,
-    privateAddress: server.networks.apply((networks) => networks?.[0]?.ip ?? ""),
+  const machine: Site["machine"] = ({ name, index, keys }) => {
+    const server = new Server(
+      name,
+      {
+        ...{ serverType: size, location, image, labels, sshKeys: [loginKey.id], userData: userDataOf(keys) },
+        firewallIds: [idOf(firewall)],
+        placementGroupId: groups[Math.floor(index / groupSize)],
+        networks: [{ subnetId: subnet.id, aliasIps: [] }],
+      },
+      changesOf(group),
+    );
+    const privateAddress = server.networks.apply((networks) => networks?.[0]?.ip ?? "");
+    return { id: server.id, publicAddress: server.ipv4Address, privateAddress };
   };
-  return bootedHost(name, machine, { login: shared.login, host: hostKey }, options);
+  return {
+    region: location,
+    zones: [],
+    user: "root",
+    shape: surge ? { image, location } : undefined,
+    machine,
+  };
 }
 
-interface ServerParts {
-  readonly shared: Shared;
-  readonly given: Pick<ServerArgs, "firewallIds" | "placementGroupId">;
-}
-
-interface Shared {
-  readonly networkZone: string;
-  readonly login: SshKey;
-  readonly loginKey: LoginKey;
-  readonly subnet: NetworkSubnet;
-}
-
-const sharedOf = sharedParts((group, networkZone: string): Shared => {
-  const [name, options, labels] = [group.cluster, { parent: group.parent }, tagsOf(group)];
-  const login = new SshKey(`${name}-login`, options);
-  const loginKey = new LoginKey(name, { publicKey: login.publicKey, labels }, options);
+const sharedOf = sharedParts((group: CloudGroup, settings: { readonly "network zone": string }) => {
+  const [name, options, labels] = [group.cluster, { parent: group.parent }, labelsOf(group)];
+  const loginKey = new LoginKey(name, { publicKey: group.login.publicKey, labels }, options);
   const networkId = idOf(new Network(name, { ipRange: networkRange, labels }, options));
-  const range = { type: "cloud", networkId, networkZone, ipRange: networkRange };
-  return { networkZone, login, loginKey, subnet: new NetworkSubnet(name, range, options) };
+  const range = { type: "cloud", networkId, networkZone: settings["network zone"], ipRange: networkRange };
+  return { loginKey, subnet: new NetworkSubnet(name, range, options) };
 });
 
-/** All subnets of a network are in one zone (docs.hetzner.com/cloud/networks/faq). */
-function refuseOtherZone({ cluster, name }: HostGroup, location: string, { networkZone }: Shared): void {
-  const near = Object.entries(networkZones).flatMap(([each, zone]) => (zone === networkZone ? [each] : []));
-  if (near.includes(location)) return;
-  throw new KeelsonError(
-    "KEELSON_INVALID_INPUT",
-    `Cannot put "${name}" of cluster "${cluster}" in "${location}": its network is in "${networkZone}"`,
-    { fix: `Choose one of ${near.join(", ")}, or make a cluster of its own there` },
-  );
+/**
+ * The data of a control plane are on its machines, so no change of the program may exchange them; a worker is drained and
+ * comes back on another machine, also where the cloud would switch it off instead.
+ */
+function changesOf({ name, parent }: HostGroup): pulumi.CustomResourceOptions {
+  return name === "controlPlane"
+    ? { ...advised(parent), ignoreChanges: ["image", "location", "sshKeys", "userData"] }
+    : { ...advised(parent), replaceOnChanges: ["serverType"] };
 }
 
-function letIn(port: number, sourceIps: pulumi.Input<string>[]): FirewallRule {
+function labelsOf(group: HostGroup): Record<string, string> {
+  return { "keelson.dev/cluster": group.cluster, "keelson.dev/stack": tagsOf(group)["keelson-stack"] };
+}
+
+function letIn({ port, from }: Opening, openPorts: readonly number[]): FirewallRule {
+  const sourceIps = openPorts.includes(port) ? [...from, "::/0"] : from;
   return { direction: "in", protocol: "tcp", port: String(port), sourceIps };
 }
 

@@ -34,3 +34,24 @@ export class FirstBoot extends pulumi.CustomResource {
     super("keelson:index:FirstBoot", name, withOutputs(inputs, ["address"]), versioned(options));
   }
 }
+
+export interface AdminAccessArgs {
+  readonly name: string;
+  /** The API's URL. */
+  readonly server: pulumi.Input<string>;
+  /** Base64 of the PEM of the API's authority. */
+  readonly authority: pulumi.Input<string>;
+  /** A token of the cloud that is good for some minutes. */
+  readonly token: pulumi.Input<string>;
+}
+
+/** Access to a managed cluster that needs no tool and outlasts the run. */
+export class AdminAccess extends pulumi.CustomResource {
+  /** A secret. */
+  declare readonly kubeconfig: pulumi.Output<string>;
+
+  constructor(name: string, args: AdminAccessArgs, options?: pulumi.CustomResourceOptions) {
+    const inputs = { ...args, token: pulumi.secret(args.token) };
+    super("keelson:index:AdminAccess", name, withOutputs(inputs, ["kubeconfig"]), versioned(options));
+  }
+}

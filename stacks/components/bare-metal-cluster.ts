@@ -12,8 +12,9 @@ import { poolLabel } from "../../bootstrap/api/node-settings.ts";
 import { mapValues } from "../map-values.ts";
 import type { ConnectionArgs, Generation, HostArgs, LeavingArgs } from "../resources.ts";
 import { refuseUnknown } from "./arguments.ts";
+import { publicKubeconfig, refuseOwnAddresses } from "./cloud-network.ts";
 import type { Cluster } from "./cluster.ts";
-import { comeWithCluster, declareMachines, type Hosts } from "./machines.ts";
+import { comeWithCluster, declareMachines, type Hosts, machinesIn } from "./machines.ts";
 import { placesOf, type PoolRollout } from "./pool-waves.ts";
 import { declareCluster, type SshCluster, type SshClusterArgs, type SshWorker } from "./ssh-cluster.ts";
 
@@ -86,6 +87,7 @@ export interface BareMetalHost {
 export class BareMetalCluster extends pulumi.ComponentResource implements SshCluster {
   readonly name: string;
   readonly labels: Readonly<Record<string, string>>;
+  readonly cloud: string | undefined;
   readonly kubeconfig: pulumi.Output<string>;
   readonly certificates: SshCluster["certificates"];
   readonly profile: Profile;
@@ -100,6 +102,10 @@ export class BareMetalCluster extends pulumi.ComponentResource implements SshClu
   constructor(name: string, given: BareMetalClusterArgs, options?: pulumi.ComponentResourceOptions) {
     refuseUnknown("BareMetalCluster", name, given);
     super("keelson:index:BareMetalCluster", name, {}, options);
+    const machines = machinesIn(given.controlPlane.hosts);
+    const disposable = hostsOf(given).every(comeWithCluster);
+    this.cloud = disposable ? machines?.cloud : undefined;
+    refuseOwnAddresses({ name, cloud: this.cloud }, given.platform, given.controlPlane.endpoint);
     const args = withMachines(this, name, given);
     const pools = Object.entries(args.pools ?? {});
     refuseSharedNames(name, [args.controlPlane, ...pools.map(([, pool]) => pool)]);
@@ -114,12 +120,12 @@ export class BareMetalCluster extends pulumi.ComponentResource implements SshClu
       ),
       workers: allWorkers(name, args),
       settings,
-      disposable: hostsOf(given).every(comeWithCluster),
+      disposable,
       ...(endpoint === undefined ? {} : { endpoint }),
     });
     this.name = name;
     this.labels = cluster.labels;
-    this.kubeconfig = cluster.kubeconfig;
+    this.kubeconfig = machines?.opensApi ? publicKubeconfig(cluster.kubeconfig, hosts) : cluster.kubeconfig;
     this.certificates = cluster.certificates;
     this.#cluster = cluster;
     this.profile = cluster.profile;
@@ -152,9 +158,9 @@ function withMachines(
   cluster: string,
   args: BareMetalClusterArgs,
 ): BareMetalClusterArgs {
-  const declared = <Group extends { readonly hosts: Hosts }>(group: Group, name: string): Group => ({
+  const declared = <Group extends Pick<Pool, "hosts" | "labels">>(group: Group, name: string): Group => ({
     ...group,
-    hosts: declareMachines(group.hosts, { cluster, name, parent }),
+    hosts: declareMachines(group.hosts, { cluster, name, parent, labels: group.labels }),
   });
   const controlPlane = declared(args.controlPlane, "controlPlane");
   const named = { ...args, controlPlane, pools: mapValues(args.pools ?? {}, declared) };

@@ -17,6 +17,8 @@ export interface Cluster {
   readonly name: string;
   /** What tells clusters apart: region, stage, kind of hardware. */
   readonly labels: Readonly<Record<string, string>>;
+  /** The cloud that all of its nodes are in. @default - none, or not known */
+  readonly cloud?: string | undefined;
   /** Admin access. A secret. */
   readonly kubeconfig: pulumi.Output<string>;
   /**

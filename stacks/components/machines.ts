@@ -11,19 +11,32 @@ export interface HostGroup {
   readonly name: string;
   /** The logical name of the machine with this number; numbers begin with 1. */
   readonly hostName: (number: number) => string;
+  /** What the program gives all of its nodes. */
+  readonly labels?: Readonly<Record<string, string>> | undefined;
   /** Whose children the machines are. */
   readonly parent: pulumi.ComponentResource;
 }
 
-type Declare = (group: HostGroup) => Hosts;
+/** Machines of a cloud that are not declared yet. */
+export interface Machines {
+  readonly cloud: string;
+  /** Whether clients outside reach the API at their public addresses. */
+  readonly opensApi: boolean;
+  readonly declare: (group: HostGroup) => Hosts;
+}
 
-const machines = new WeakMap<BareMetalHost, Declare>();
+const machines = new WeakMap<BareMetalHost, Machines>();
 
 /** Machines that come with a cluster. Wherever a program names hosts, this stands for them until the cluster declares them. */
-export function machinesOf(cloud: string, declare: Declare): Hosts {
-  const place: BareMetalHost = { address: `machines of ${cloud}` };
-  machines.set(place, declare);
-  return { [cloud]: place };
+export function machinesOf(given: Machines): Hosts {
+  const place: BareMetalHost = { address: `machines of ${given.cloud}()` };
+  machines.set(place, given);
+  return { [`${given.cloud}()`]: place };
+}
+
+/** The machines of a cloud among these hosts. */
+export function machinesIn(hosts: Hosts): Machines | undefined {
+  return Object.values(hosts).flatMap((host) => machines.get(host) ?? [])[0];
 }
 
 /** Whether all of these hosts come, and go, with their cluster. */
@@ -36,7 +49,7 @@ export function declareMachines(hosts: Hosts, group: Omit<HostGroup, "hostName">
   const prefix = group.name === "controlPlane" ? "cp" : `${group.name}-`;
   const hostName = (number: number): string => `${prefix}${number}`;
   const declared = Object.entries(hosts).map(
-    ([name, host]) => machines.get(host)?.({ ...group, hostName }) ?? { [name]: host },
+    ([name, host]) => machines.get(host)?.declare({ ...group, hostName }) ?? { [name]: host },
   );
   return Object.assign({}, ...declared) as Hosts;
 }

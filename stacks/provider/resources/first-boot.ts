@@ -53,7 +53,7 @@ async function bootOf(
       deadlineMs: patienceMs,
       signal,
       probe: async (within) => {
-        await runner.run("true", { signal: within });
+        await runner.run("true", { signal: within }).catch(notYet);
         return true;
       },
       onWaiting: (why) => {
@@ -67,5 +67,12 @@ async function bootOf(
   return { address };
 }
 
+/** A booting machine may answer before it has its own key and its user, or lets in anybody but root. Nothing is sent to it then. */
+function notYet(error: unknown): never {
+  const early = ["KEELSON_HOST_AUTH_FAILED", "KEELSON_HOST_KEY_CHANGED", "KEELSON_HOST_SUDO_FAILED"];
+  if (!KeelsonError.is(error) || !early.includes(error.code)) throw error;
+  throw new KeelsonError("KEELSON_HOST_UNREACHABLE", error.message, { cause: error });
+}
+
 const bootFix =
-  "Look at the machine's console in the cloud, and whether its firewall lets in SSH from here. The same command waits on; pulumi up --replace with the machine's URN makes it anew";
+  "Look at the machine's console in the cloud, whether its image has cloud-init, and whether its firewall lets in SSH from here. The same command waits on; pulumi up --replace with the machine's URN makes it anew";

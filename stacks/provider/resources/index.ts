@@ -1,4 +1,5 @@
 import { type AnyResource, anyResource } from "../resource.ts";
+import { adminAccess } from "./admin-access.ts";
 import { apiProxy } from "./api-proxy.ts";
 import { appliedSet } from "./applied-set.ts";
 import { clusterEndpoint } from "./cluster-endpoint.ts";
@@ -24,4 +25,5 @@ export const resources: readonly AnyResource[] = [
   anyResource(appliedSet),
   anyResource(sshKey),
   anyResource(firstBoot),
+  anyResource(adminAccess),
 ];

@@ -11,6 +11,8 @@ export interface Birth {
   readonly userData: string;
   /** In the private network, with the length of its prefix. */
   readonly privateAddress: string;
+  /** A floating address that a former machine had. @default - a new one */
+  readonly publicAddress?: string | undefined;
   /** What of the world is let in; nothing else is. */
   readonly letIn: readonly { readonly port: string; readonly from: readonly string[] }[];
 }
@@ -38,6 +40,8 @@ export class CloudMachines implements Machines {
   async begin(birth: Birth): Promise<string> {
     const name = this.nameOf(birth.id);
     const machine = await localMachines().create({ name, fleet: this.#fleet });
+    if (machine.address !== (birth.publicAddress ?? machine.address))
+      throw new Error("The test must lose the machine with the lowest address that is free then");
     const pool = new SshPool();
     try {
       await pool.get(name, machine).run("sh -s", { stdin: setUp(birth) });
@@ -71,17 +75,33 @@ export class CloudMachines implements Machines {
 
 interface CloudConfig {
   readonly ssh_keys: { readonly ed25519_private: string };
+  readonly users?: readonly {
+    readonly name: string;
+    readonly sudo: string;
+    readonly ssh_authorized_keys: string[];
+  }[];
 }
 
 /** The private key that user data give to the host. */
-export function hostKeyOf({ userData }: Birth): string {
-  return (JSON.parse(userData.replace("#cloud-config\n", "")) as CloudConfig).ssh_keys.ed25519_private;
+export function hostKeyOf(birth: Birth): string {
+  return cloudConfigOf(birth).ssh_keys.ed25519_private;
+}
+
+export function cloudConfigOf({ userData }: Pick<Birth, "userData">): CloudConfig {
+  return JSON.parse(userData.replace("#cloud-config\n", "")) as CloudConfig;
 }
 
 function setUp(birth: Birth): string {
   const { keys, privateAddress, letIn } = birth;
   const rules = letIn.flatMap(({ port, from }) =>
     from.filter((range) => !range.includes(":")).map((range) => `tcp dport ${port} ip saddr ${range} accept`),
+  );
+  const users = (cloudConfigOf(birth).users ?? []).map(
+    ({ name, sudo, ssh_authorized_keys }) => `id ${name} 2>/dev/null || useradd -m -s /bin/bash ${name}
+mkdir -p /home/${name}/.ssh
+echo '${ssh_authorized_keys.join("\n")}' >/home/${name}/.ssh/authorized_keys
+chown -R ${name} /home/${name}
+echo '${name} ${sudo}' >/etc/sudoers.d/90-cloud-init-users`,
   );
   return `set -e
 apt-get -qq update && apt-get -qq -y --no-install-recommends install nftables >/dev/null
@@ -94,6 +114,7 @@ ssh-keygen -yf /etc/ssh/ssh_host_ed25519_key >/etc/ssh/ssh_host_ed25519_key.pub
 cat >>/root/.ssh/authorized_keys <<'END'
 ${keys.join("\n")}
 END
+${users.join("\n")}
 ip link add eth1 type vxlan id 7 dstport 4790 group 239.1.1.1 dev host0
 ip address add ${privateAddress} dev eth1
 ip link set eth1 up

@@ -1,6 +1,6 @@
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
-import { type CommandResult, succeed } from "../command.ts";
+import { type CommandResult, type Intervention, succeed } from "../command.ts";
 import { runScript } from "../pulumi-cli.ts";
 
 const plugins = join(import.meta.dirname, "bin");
@@ -12,10 +12,10 @@ export class CloudStack {
 
   private constructor(folder: string, env: Readonly<Record<string, string>>) {
     this.#folder = join(import.meta.dirname, "../../..", folder);
-    this.#env = { ...env, PATH: `${plugins}:${process.env["PATH"] ?? ""}` };
+    this.#env = { ...env, PATH: [plugins, env["PATH"], process.env["PATH"]].filter(Boolean).join(":") };
   }
 
-  /** The project in a folder of the repository; `env` leads the cloud's plugin to the test's server. */
+  /** The project in a folder of the repository; `env` leads the cloud's plugin to the test's server; its PATH is put first. */
   static async open(folder: string, env: Readonly<Record<string, string>>): Promise<CloudStack> {
     const stack = new CloudStack(folder, env);
     // A run that was killed left the salt of another state.
@@ -26,8 +26,20 @@ export class CloudStack {
 
   /** Runs Pulumi; it may fail. */
   pulumi(...args: readonly string[]): Promise<CommandResult> {
-    const words = ["-C", this.#folder, ...args, "--stack", "test", "--non-interactive"];
-    return runScript("pulumi.ts", words, { env: this.#env });
+    return runScript("pulumi.ts", this.#words(args), { env: this.#env });
+  }
+
+  /** An `up` to which something is done. */
+  disturbedUp(when: Intervention): Promise<CommandResult> {
+    return runScript("pulumi.ts", this.#words(["up", "--yes", "--skip-preview"]), { env: this.#env, when });
+  }
+
+  keelson(...args: readonly string[]): Promise<CommandResult> {
+    return runScript("../cli/main.ts", [...args, "-C", this.#folder, "--stack", "test"], { env: this.#env });
+  }
+
+  #words(args: readonly string[]): readonly string[] {
+    return ["-C", this.#folder, ...args, "--stack", "test", "--non-interactive"];
   }
 
   async set(values: Readonly<Record<string, string | number>>): Promise<void> {

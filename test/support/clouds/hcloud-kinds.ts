@@ -1,21 +1,6 @@
 import { setTimeout as pause } from "node:timers/promises";
-
-export type Values = Readonly<Record<string, unknown>>;
-
-/** How the official plugin makes, changes and ends one kind of resource, as far as keelson uses it. */
-export interface Kind {
-  /** Whether Pulumi gives it a name with a random end. */
-  readonly isNamed: boolean;
-  /** What only the API knows. */
-  readonly outputs: readonly string[];
-  /** What is changed in place; all else makes it anew. @default [] */
-  readonly updates?: readonly string[];
-  create(inputs: Values): Promise<{ readonly id: string; readonly outputs: Values }>;
-  update?(id: string, inputs: Values): Promise<Values>;
-  /** What it is like now; undefined if it is gone. */
-  read(id: string, inputs: Values): Promise<Values | undefined>;
-  end(id: string, inputs: Values): Promise<void>;
-}
+import type { Values } from "./json-server.ts";
+import type { Kind } from "./stand-in.ts";
 
 interface Action {
   readonly id: number;

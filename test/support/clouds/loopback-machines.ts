@@ -1,6 +1,6 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { type SshServer, startSshServer } from "../ssh-server.ts";
-import { type Birth, hostKeyOf, type Machines } from "./cloud-machines.ts";
+import { type Birth, cloudConfigOf, hostKeyOf, type Machines } from "./cloud-machines.ts";
 
 /** SSH servers on addresses of this computer's loopback, where a test needs a cloud and no cluster. */
 export class LoopbackMachines implements Machines {
@@ -8,10 +8,11 @@ export class LoopbackMachines implements Machines {
   #last = 10;
 
   begin(birth: Birth): Promise<string> {
-    const address = `127.0.1.${++this.#last}`;
+    const authorized = cloudConfigOf(birth).users?.[0]?.ssh_authorized_keys ?? birth.keys;
+    const address = birth.publicAddress ?? `127.0.1.${++this.#last}`;
     const boot = async (): Promise<SshServer> => {
       await pause(2000);
-      return startSshServer({ authorized: birth.keys, hostKeys: [hostKeyOf(birth)], address, port: 22 });
+      return startSshServer({ authorized, hostKeys: [hostKeyOf(birth)], address, port: 22 });
     };
     this.#servers.set(birth.id, boot());
     return Promise.resolve(address);

@@ -1,10 +1,15 @@
 import * as pulumi from "@pulumi/pulumi";
 import { hetzner } from "../../../../stacks/clouds/hetzner.ts";
+import { openstack } from "../../../../stacks/clouds/openstack.ts";
 import { declareMachines } from "../../../../stacks/components/machines.ts";
 
 const config = new pulumi.Config();
 const sshFrom = ["127.0.0.0/8"];
-const hosts = hetzner({ size: config.require("size"), count: config.requireNumber("count"), sshFrom });
+const args = { size: config.require("size"), count: config.requireNumber("count"), sshFrom };
+const hosts =
+  config.get("cloud") === "openstack"
+    ? openstack({ ...args, image: "debian-12", price: 0.05 })
+    : hetzner(args);
 const parent = new pulumi.ComponentResource("test:index:Cluster", "edge");
 
 /** Where the machines answer, by host. */

@@ -22,6 +22,8 @@ describe("The first boot of a cloud's machine", () => {
         "true",
         () => {
           tries += 1;
+          if (tries === 2)
+            throw new KeelsonError("KEELSON_HOST_AUTH_FAILED", "Cannot log in: no such user yet");
           if (tries < 3) throw new KeelsonError("KEELSON_HOST_UNREACHABLE", "Cannot reach it: it boots");
           return "";
         },

@@ -1,0 +1,133 @@
+import { execFile } from "node:child_process";
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
+import { promisify } from "node:util";
+import { type Problem, throwIfAborted } from "../../errors.ts";
+import { quote } from "../../remote/quote.ts";
+import { fleetName } from "../../stacks/components/fleet-name.ts";
+import { type Billed, type CloudTool, cloudTools, type Listing } from "./cloud-tools.ts";
+
+/** What is left over in one cloud. */
+export interface CloudReport {
+  /** The name of Pulumi's package. */
+  readonly cloud: string;
+  readonly problems: readonly Problem[];
+  /** Why the cloud could not be asked. */
+  readonly unasked?: string;
+}
+
+export interface CloudQuestion {
+  /** What `pulumi stack export` gives. */
+  readonly exported: string;
+  /** The project's folder: a destroyed stack says nothing of its clouds. */
+  readonly directory: string;
+  /** `shop/prod` */
+  readonly stack: () => Promise<string>;
+  readonly signal: AbortSignal;
+}
+
+interface Recorded {
+  readonly urn: string;
+  readonly type: string;
+  readonly id?: string;
+  readonly inputs?: Readonly<Record<string, unknown>>;
+  readonly outputs?: Readonly<Record<string, unknown>>;
+}
+
+interface Deployment {
+  readonly resources?: readonly Recorded[];
+  readonly pending_operations?: readonly { readonly type: string; readonly resource: Recorded }[];
+}
+
+/** What carries the stack's tag and is not in its state, and the creations whose end no run has seen. */
+export async function examineClouds(question: CloudQuestion): Promise<readonly CloudReport[]> {
+  const { resources = [], pending_operations: pending = [] } =
+    (JSON.parse(question.exported) as { deployment?: Deployment }).deployment ?? {};
+  const begun = pending.flatMap(({ type, resource }) => (type === "creating" ? [resource] : []));
+  const manifest = resources.length > 0 ? {} : await dependenciesOf(question.directory);
+  const reports = Object.entries(cloudTools).map(async ([cloud, tool]): Promise<readonly CloudReport[]> => {
+    const isOwn = ({ type }: Recorded): boolean => type.startsWith(`${cloud}:`);
+    const [own, cutOff] = [[...resources, ...begun].filter(isOwn), begun.filter(isOwn).map(cutOffProblem)];
+    if (own.length === 0 && !(`@pulumi/${cloud}` in manifest)) return [];
+    try {
+      return [{ cloud, problems: [...(await leftovers(tool, own, question)), ...cutOff] }];
+    } catch (error) {
+      throwIfAborted(question.signal, `ask ${tool.command}`);
+      return [{ cloud, problems: cutOff, unasked: `"${tool.command}" ${failureOf(error)}` }];
+    }
+  });
+  return (await Promise.all(reports)).flat();
+}
+
+async function leftovers(
+  { command, listings }: CloudTool,
+  own: readonly Recorded[],
+  { stack, signal }: CloudQuestion,
+): Promise<readonly Problem[]> {
+  const all = (key: string): readonly string[] => {
+    const values = own.map(({ inputs, outputs }) => outputs?.[key] ?? inputs?.[key]);
+    return [...new Set(values.filter((value) => typeof value === "string"))].filter(Boolean);
+  };
+  const [project = "", name = ""] = (await stack()).split("/").slice(-2);
+  // Azure spells one id in several ways.
+  const known = new Set([...own.flatMap(({ id }) => id ?? []), ...all("arn")].map((id) => id.toLowerCase()));
+  const found = listings({
+    tag: fleetName(project, name),
+    regions: all("region"),
+    projects: all("project"),
+  }).map(async (listing) =>
+    (await ask(command, listing, signal))
+      .filter(({ id }) => !known.has(id.toLowerCase()))
+      .map((billed): Problem => ({
+        code: "KEELSON_CLOUD_LEFTOVER",
+        where: `${listing.kind} ${billed.name}`,
+        message: "carries this stack's tag and is not in its state",
+        fix: `Unless a run is making it, or another stack has the same tag: ${[command, ...billed.remove].map(quote).join(" ")}`,
+      })),
+  );
+  return (await Promise.all(found)).flat();
+}
+
+async function ask(
+  command: string,
+  { args, read }: Listing,
+  signal: AbortSignal,
+): Promise<readonly Billed[]> {
+  const running = promisify(execFile)(command, args, {
+    signal,
+    timeout: 120_000,
+    maxBuffer: 256 * 1024 ** 2,
+  });
+  // Nobody would see a prompt.
+  running.child.stdin?.end();
+  const entries = JSON.parse((await running).stdout) as readonly Record<string, string | number>[] | null;
+  return (entries ?? []).map((entry) =>
+    read((field) => {
+      if (entry[field] === undefined) throw new Error(`its answer has no "${field}"`);
+      return String(entry[field]);
+    }),
+  );
+}
+
+function cutOffProblem({ urn, type, inputs }: Recorded): Problem {
+  const name = typeof inputs?.["name"] === "string" ? inputs["name"] : urn.split("::").at(-1);
+  return {
+    code: "KEELSON_CLOUD_LEFTOVER",
+    where: `${type.split(":").at(-1) ?? ""} ${name ?? ""}`,
+    message: "a run began to make it and has not recorded the end",
+    fix: "Unless that run goes on: remove it if the cloud has it, then run pulumi refresh --clear-pending-creates",
+  };
+}
+
+function failureOf(error: unknown): string {
+  const { code, stderr = "", message } = error as NodeJS.ErrnoException & { readonly stderr?: string };
+  return code === "ENOENT"
+    ? "is not installed"
+    : `failed: ${(stderr.trim() || message).replaceAll(/\s+/g, " ").slice(0, 300)}`;
+}
+
+async function dependenciesOf(directory: string): Promise<object> {
+  return await readFile(join(directory, "package.json"), "utf8")
+    .then((text) => (JSON.parse(text) as { dependencies?: object }).dependencies ?? {})
+    .catch(() => ({}));
+}

@@ -1,0 +1,13 @@
+name: azure
+description: A cluster with an app on virtual machines of Azure
+runtime:
+  name: nodejs
+  options:
+    # Node runs TypeScript by itself.
+    typescript: false
+    nodeargs: --conditions=keelson-source
+main: index.ts
+plugins:
+  providers:
+    - name: keelson
+      path: ../../stacks/provider/bin

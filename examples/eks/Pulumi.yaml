@@ -1,0 +1,13 @@
+name: eks
+description: A cluster with an app on Amazon EKS
+runtime:
+  name: nodejs
+  options:
+    # Node runs TypeScript by itself.
+    typescript: false
+    nodeargs: --conditions=keelson-source
+main: index.ts
+plugins:
+  providers:
+    - name: keelson
+      path: ../../stacks/provider/bin

@@ -1,0 +1,4 @@
+// Runs before each npm script that reads the clouds' SDKs.
+import { installCloudSdks } from "./packaging/cloud-sdks.ts";
+
+await installCloudSdks();

@@ -1,0 +1,98 @@
+import { getAmiOutput } from "@pulumi/aws/ec2/getAmi.js";
+import { Eip } from "@pulumi/aws/ec2/eip.js";
+import { Instance } from "@pulumi/aws/ec2/instance.js";
+import { PlacementGroup } from "@pulumi/aws/ec2/placementGroup.js";
+import { SecurityGroup } from "@pulumi/aws/ec2/securityGroup.js";
+import type * as pulumi from "@pulumi/pulumi";
+import type { Hosts } from "../components/machines.ts";
+import { awsNetwork, awsPrice, awsZones, isArm, regionOf } from "./aws-common.ts";
+import { type CloudGroup, cloudMachines, type CommonArgs, commonRules, type Site } from "./cloud-machines.ts";
+import { type Owner, sharedParts, tagsOf } from "./common.ts";
+import { ownUser, userDataOf } from "./first-login.ts";
+import { advised } from "./refusals.ts";
+import { flag, matching, required, rule, whole } from "./rules.ts";
+
+export interface AwsArgs extends CommonArgs {
+  /** Availability zones of one region, which machines take in turn: `["eu-central-1a"]`. */
+  readonly zones: readonly string[];
+  /** The id of an AMI with cloud-init. @default - Debian 12, the newest when a machine is made */
+  readonly image?: string;
+  /** @default 40 */
+  readonly diskGib?: number;
+  /** Cheaper workers that the cloud may take back at any time. @default false */
+  readonly spot?: boolean;
+}
+
+const rules = {
+  ...{ ...commonRules, zones: awsZones(1), diskGib: whole(10), spot: flag },
+  size: required(
+    rule("an instance type with amd64 processors", (size) => typeof size === "string" && !isArm(size)),
+  ),
+  image: matching(/^ami-[\da-f]+$/, "the id of an AMI"),
+};
+
+/** Instances of Amazon EC2, with a VPC, a subnet for each zone, security groups and placement groups. */
+export function aws(args: AwsArgs): Hosts {
+  return cloudMachines<AwsArgs>({ name: "aws", rules, open }, args);
+}
+
+function open(group: CloudGroup, { size, zones, image, diskGib = 40, spot = false }: AwsArgs): Site {
+  const [region, tags, { parent }] = [regionOf(zones), tagsOf(group), group];
+  const { vpcId, subnetIn, inside } = sharedOf(group, { region });
+  const name = `${group.cluster}-${group.name}`;
+  const ingress = group.openings.map(({ port, from }) => ({
+    protocol: "tcp",
+    fromPort: port,
+    toPort: port,
+    cidrBlocks: from,
+  }));
+  const firewall = new SecurityGroup(name, { region, tags, vpcId, ingress }, { parent });
+  // The strategy "spread" takes no more than seven instances in a zone.
+  const racks = new PlacementGroup(
+    name,
+    { region, tags, strategy: "partition", partitionCount: 7 },
+    { parent },
+  );
+  const ami = image ?? debian(group, region);
+  const machine: Site["machine"] = ({ name, zone = "", keys }) => {
+    const instance = new Instance(
+      name,
+      {
+        ...{ region, ami, instanceType: size, userData: userDataOf(keys), tags: { ...tags, Name: name } },
+        ...{
+          subnetId: subnetIn(zone),
+          vpcSecurityGroupIds: [inside.id, firewall.id],
+          placementGroup: racks.name,
+        },
+        rootBlockDevice: { volumeSize: diskGib, volumeType: "gp3", encrypted: true },
+        // One hop keeps pods from the user data, which hold the host's key.
+        metadataOptions: { httpEndpoint: "enabled", httpTokens: "required", httpPutResponseHopLimit: 1 },
+        ...(spot && { instanceMarketOptions: { marketType: "spot" } }),
+      },
+      { ...advised(parent), ignoreChanges: ["ami", "userData", "subnetId", "region", "placementGroup"] },
+    );
+    // A control plane is stopped for another size, and would come back at another address.
+    const { publicIp } =
+      group.name === "controlPlane"
+        ? new Eip(name, { region, tags, domain: "vpc", instance: instance.id }, { parent })
+        : instance;
+    return { id: instance.id, publicAddress: publicIp, privateAddress: instance.privateIp };
+  };
+  const listPrice = (): Promise<number> => awsPrice(parent, region, size);
+  return { region, zones, user: ownUser, shape: { image, diskGib, spot }, listPrice, machine };
+}
+
+const sharedOf = sharedParts((group, { region }: { readonly region: string }) => {
+  const network = awsNetwork(group, region);
+  const all = { protocol: "-1", fromPort: 0, toPort: 0 };
+  const traffic = { ingress: [{ ...all, self: true }], egress: [{ ...all, cidrBlocks: ["0.0.0.0/0"] }] };
+  const settings = { ...traffic, region, tags: tagsOf(group), vpcId: network.vpcId };
+  return { ...network, inside: new SecurityGroup(group.cluster, settings, { parent: group.parent }) };
+});
+
+const debianAccount = "136693071363";
+
+function debian({ parent }: Owner, region: string): pulumi.Output<string> {
+  const filters = [{ name: "name", values: ["debian-12-amd64-*"] }];
+  return getAmiOutput({ region, owners: [debianAccount], mostRecent: true, filters }, { parent }).id;
+}

@@ -1,0 +1,121 @@
+import {
+  LinuxVirtualMachine,
+  type LinuxVirtualMachineArgs,
+} from "@pulumi/azure/compute/linuxVirtualMachine.js";
+import { NetworkInterface } from "@pulumi/azure/network/networkInterface.js";
+import { NetworkInterfaceSecurityGroupAssociation as Guard } from "@pulumi/azure/network/networkInterfaceSecurityGroupAssociation.js";
+import { NetworkSecurityGroup } from "@pulumi/azure/network/networkSecurityGroup.js";
+import { PublicIp } from "@pulumi/azure/network/publicIp.js";
+import { Subnet } from "@pulumi/azure/network/subnet.js";
+import { VirtualNetwork } from "@pulumi/azure/network/virtualNetwork.js";
+import type { Hosts } from "../components/machines.ts";
+import { type AzurePlace, type InGroup, placeRules, resourceGroup } from "./azure-common.ts";
+import { type CloudGroup, cloudMachines, type CommonArgs, commonRules, type Site } from "./cloud-machines.ts";
+import { networkRange, sharedParts } from "./common.ts";
+import { ownUser, userDataOf } from "./first-login.ts";
+import { advised } from "./refusals.ts";
+import { flag, matching, whole } from "./rules.ts";
+
+export interface AzureArgs extends CommonArgs, AzurePlace {
+  /** An image with cloud-init: `publisher:offer:sku:version`, or a resource id. @default "Debian:debian-12:12-gen2:latest" */
+  readonly image?: string;
+  /** @default 40 */
+  readonly diskGib?: number;
+  /** Cheaper workers that the cloud may take back at any time. @default false */
+  readonly spot?: boolean;
+}
+
+const rules = {
+  ...{ ...commonRules, ...placeRules, diskGib: whole(30), spot: flag },
+  image: matching(/^(\/.+|[^:]+(:[^:]+){3})$/, '"publisher:offer:sku:version" or a resource id'),
+};
+
+/** Virtual machines of Azure, with a resource group, a virtual network, security groups and public addresses. */
+export function azure(args: AzureArgs): Hosts {
+  return cloudMachines<AzureArgs>({ name: "azure", rules, open }, args);
+}
+
+function open(group: CloudGroup, args: AzureArgs): Site {
+  const {
+    size,
+    location,
+    zones = [],
+    image = "Debian:debian-12:12-gen2:latest",
+    diskGib = 40,
+    spot = false,
+  } = args;
+  const { parent } = group;
+  const { place, subnetId } = sharedOf(group, { location });
+  const networkSecurityGroupId = firewallOf(group, place).id;
+  // etcd wants a fast disk, which only sizes with an "s" take.
+  const storageAccountType = /^Standard_[^_]*s/i.test(size) ? "Premium_LRS" : "StandardSSD_LRS";
+  const machine: Site["machine"] = ({ name, zone, keys }) => {
+    const address = new PublicIp(
+      name,
+      { ...place, allocationMethod: "Static", sku: "Standard" },
+      { parent, ignoreChanges: ["zones"] },
+    );
+    const link = {
+      name: "primary",
+      subnetId,
+      privateIpAddressAllocation: "Dynamic",
+      publicIpAddressId: address.id,
+    };
+    const card = new NetworkInterface(name, { ...place, ipConfigurations: [link] }, { parent });
+    const guard = new Guard(name, { networkInterfaceId: card.id, networkSecurityGroupId }, { parent });
+    const made = new LinuxVirtualMachine(
+      name,
+      {
+        ...{ ...place, ...sourceOf(image), size, networkInterfaceIds: [card.id], adminUsername: ownUser },
+        ...(zone !== undefined && { zone: zone.slice(-1) }),
+        adminSshKeys: [{ username: ownUser, publicKey: keys.login.publicKey }],
+        customData: userDataOf(keys).apply((text) => Buffer.from(text).toString("base64")),
+        osDisk: { caching: "ReadWrite", storageAccountType, diskSizeGb: diskGib },
+        ...(spot && { priority: "Spot", evictionPolicy: "Delete" }),
+      },
+      // A network interface serves one machine at a time.
+      { ...advised(parent), dependsOn: guard, deleteBeforeReplace: true, ignoreChanges: fixedAtBirth },
+    );
+    return {
+      id: made.virtualMachineId,
+      publicAddress: address.ipAddress,
+      privateAddress: card.privateIpAddress,
+    };
+  };
+  // As Kubernetes names the zones of Azure.
+  const named = zones.map((zone) => `${location}-${zone}`);
+  return { region: location, zones: named, user: ownUser, shape: { image, diskGib, spot }, machine };
+}
+
+/** A change of these would wipe a living machine. */
+const fixedAtBirth = [
+  ...["sourceImageReference", "sourceImageId", "osDisk", "customData", "adminSshKeys"],
+  ...["zone", "location", "resourceGroupName", "networkInterfaceIds"],
+];
+
+const sharedOf = sharedParts((group, { location }: { readonly location: string }) => {
+  const [name, options, place] = [group.cluster, { parent: group.parent }, resourceGroup(group, location)];
+  const network = new VirtualNetwork(name, { ...place, addressSpaces: [networkRange] }, options);
+  const range = {
+    resourceGroupName: place.resourceGroupName,
+    virtualNetworkName: network.name,
+    addressPrefixes: [networkRange],
+  };
+  return { place, subnetId: new Subnet(name, range, options).id };
+});
+
+/** Azure's default rules let in the virtual network, and nothing of the world. */
+function firewallOf({ cluster, name, parent, openings }: CloudGroup, place: InGroup): NetworkSecurityGroup {
+  const securityRules = openings.map(({ port, from }, index) => ({
+    ...{ name: `tcp-${port}`, priority: 100 + index, direction: "Inbound", access: "Allow", protocol: "Tcp" },
+    ...{ sourceAddressPrefixes: from, sourcePortRange: "*" },
+    ...{ destinationAddressPrefix: "*", destinationPortRange: String(port) },
+  }));
+  return new NetworkSecurityGroup(`${cluster}-${name}`, { ...place, securityRules }, { parent });
+}
+
+function sourceOf(image: string): Pick<LinuxVirtualMachineArgs, "sourceImageId" | "sourceImageReference"> {
+  if (image.startsWith("/")) return { sourceImageId: image };
+  const [publisher = "", offer = "", sku = "", version = ""] = image.split(":");
+  return { sourceImageReference: { publisher, offer, sku, version } };
+}

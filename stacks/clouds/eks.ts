@@ -1,0 +1,153 @@
+import { Addon, type AddonArgs } from "@pulumi/aws/eks/addon.js";
+import { Cluster } from "@pulumi/aws/eks/cluster.js";
+import { getAddonVersionOutput } from "@pulumi/aws/eks/getAddonVersion.js";
+import { getClusterAuthOutput } from "@pulumi/aws/eks/getClusterAuth.js";
+import { NodeGroup, type NodeGroupArgs } from "@pulumi/aws/eks/nodeGroup.js";
+import { PodIdentityAssociation } from "@pulumi/aws/eks/podIdentityAssociation.js";
+import type * as pulumi from "@pulumi/pulumi";
+import { mapValues } from "../map-values.ts";
+import { awsNetwork, awsPrice, awsZones, isArm, regionOf } from "./aws-common.ts";
+import { type Owner, tagsOf } from "./common.ts";
+import { appRole, ownRoles } from "./eks-roles.ts";
+import { homelessPods, type ManagedArgs, managedRules } from "./managed-args.ts";
+import { type Declared, effects, ManagedCluster, type NamedPool, type Service } from "./managed-cluster.ts";
+import { type LoginArgs, loginRules, managedKubeconfig } from "./managed-login.ts";
+import { advised } from "./refusals.ts";
+import { anything, listOf } from "./rules.ts";
+
+/** `identities` grant IAM policies, by ARN. */
+export interface EksClusterArgs extends ManagedArgs<pulumi.Input<string>>, LoginArgs {
+  /** Two or more availability zones of one region. They stay as long as the cluster lives. */
+  readonly zones: readonly string[];
+  /** Ids of subnets of your own in these zones. @default - a new VPC with a public subnet in each */
+  readonly subnets?: readonly pulumi.Input<string>[];
+}
+
+/** A cluster of Amazon EKS with managed node groups, network policies, EBS volumes and Pod Identity. */
+export class EksCluster extends ManagedCluster<EksClusterArgs> {
+  constructor(name: string, args: EksClusterArgs, options?: pulumi.ComponentResourceOptions) {
+    super(eks, name, args, options);
+  }
+}
+
+const eks: Service<EksClusterArgs> = {
+  kind: "EksCluster",
+  cloud: "aws",
+  rules: { ...managedRules(anything), ...loginRules, zones: awsZones(2), subnets: listOf(anything, 2) },
+  conflicts: homelessPods,
+  storage: { standard: { storageClass: "ebs-csi-default-sc", expandable: true } },
+  declare,
+};
+
+function declare(owner: Owner, args: EksClusterArgs, pools: readonly NamedPool[]): Declared {
+  const [{ cluster: name, parent }, region] = [owner, regionOf(args.zones)];
+  const subnetIds = [...(args.subnets ?? args.zones.map(awsNetwork(owner, region).subnetIn))];
+  const roles = ownRoles(owner, region);
+  const cluster = controlPlaneOf(owner, args, subnetIds, roles.plane);
+  const within = { region, tags: tagsOf(owner), clusterName: cluster.name };
+  const addon = (addonName: string, dependsOn: pulumi.Resource[], more: Partial<AddonArgs> = {}): Addon => {
+    // EKS leaves add-ons as they are when the cluster is upgraded.
+    const { version } = getAddonVersionOutput(
+      { region, addonName, kubernetesVersion: args.kubernetes },
+      { parent },
+    );
+    const takeOver = { resolveConflictsOnCreate: "OVERWRITE", resolveConflictsOnUpdate: "OVERWRITE" };
+    return new Addon(
+      `${name}-${addonName}`,
+      { ...within, ...takeOver, addonName, addonVersion: version, ...more },
+      { parent, dependsOn },
+    );
+  };
+  const agents = [
+    addon("vpc-cni", [], { configurationValues: JSON.stringify({ enableNetworkPolicy: "true" }) }),
+    addon("kube-proxy", []),
+    addon("eks-pod-identity-agent", []),
+  ];
+  const nodes = { ...within, subnetIds, nodeRoleArn: roles.nodes, version: cluster.version };
+  const groups = pools.map(
+    (pool) =>
+      new NodeGroup(
+        `${name}-${pool.name}`,
+        { ...nodes, ...groupOf(pool) },
+        { ...advised(parent), dependsOn: agents },
+      ),
+  );
+  // These are not healthy before they have nodes.
+  const services = [
+    addon("coredns", groups),
+    addon("aws-ebs-csi-driver", groups, {
+      configurationValues: JSON.stringify({ defaultStorageClass: { enabled: true } }),
+      podIdentityAssociations: [{ serviceAccount: "ebs-csi-controller-sa", roleArn: roles.volumes }],
+    }),
+  ];
+  const identities = mapValues(args.identities ?? {}, (policies: readonly pulumi.Input<string>[], account) =>
+    appRole(owner, account, policies),
+  );
+  const bound = Object.entries(identities).map(([account, roleArn]) => {
+    const [namespace = "", serviceAccount = ""] = account.split("/");
+    return new PodIdentityAssociation(
+      `${name}/${account}`,
+      { ...within, namespace, serviceAccount, roleArn },
+      { parent },
+    );
+  });
+  return {
+    ...{ resource: cluster, kubeconfig: loginOf(owner, args, cluster), identities },
+    parts: [...groups, ...services, ...bound],
+    listPrice: (size) => awsPrice(parent, region, size),
+  };
+}
+
+function controlPlaneOf(
+  owner: Owner,
+  args: EksClusterArgs,
+  subnetIds: pulumi.Input<string>[],
+  roleArn: pulumi.Input<string>,
+): Cluster {
+  const { kubernetes, zones, privateApi = false, apiFrom = ["0.0.0.0/0"] } = args;
+  const outside = {
+    endpointPublicAccess: !privateApi,
+    ...(!privateApi && { publicAccessCidrs: [...apiFrom] }),
+  };
+  return new Cluster(
+    owner.cluster,
+    {
+      ...{ region: regionOf(zones), tags: tagsOf(owner), version: kubernetes, roleArn },
+      // Nodes take the private endpoint, so apiFrom need not name them.
+      vpcConfig: { subnetIds, endpointPrivateAccess: true, ...outside },
+      accessConfig: { authenticationMode: "API", bootstrapClusterCreatorAdminPermissions: true },
+    },
+    { parent: owner.parent },
+  );
+}
+
+function groupOf(pool: NamedPool): Omit<NodeGroupArgs, "clusterName" | "nodeRoleArn" | "subnetIds"> {
+  const { size, count, spot, surge, diskGib, image, labels, taints } = pool;
+  return {
+    instanceTypes: [size],
+    amiType: image ?? (isArm(size) ? "AL2023_ARM_64_STANDARD" : "AL2023_x86_64_STANDARD"),
+    capacityType: spot ? "SPOT" : "ON_DEMAND",
+    diskSize: diskGib,
+    scalingConfig: { desiredSize: count, minSize: count, maxSize: Math.max(1, count) },
+    // EKS starts the new nodes before it takes so many away.
+    updateConfig: { maxUnavailable: surge },
+    nodeRepairConfig: { enabled: true },
+    labels,
+    taints: taints.map((taint) => ({ ...taint, effect: effects[taint.effect] })),
+  };
+}
+
+function loginOf(owner: Owner, args: EksClusterArgs, cluster: Cluster): pulumi.Output<string> {
+  const region = regionOf(args.zones);
+  return managedKubeconfig(owner, args, {
+    resource: cluster,
+    server: cluster.endpoint,
+    authority: cluster.certificateAuthority.data,
+    token: () => getClusterAuthOutput({ region, name: cluster.name }, { parent: owner.parent }).token,
+    exec: {
+      command: "aws",
+      args: ["eks", "get-token", "--region", region, "--cluster-name", cluster.name, "--output", "json"],
+      installHint: "Install the AWS CLI",
+    },
+  });
+}

@@ -1,0 +1,103 @@
+import { Address } from "@pulumi/gcp/compute/address.js";
+import { Firewall } from "@pulumi/gcp/compute/firewall.js";
+import { Instance } from "@pulumi/gcp/compute/instance.js";
+import type { Hosts } from "../components/machines.ts";
+import { type CloudGroup, cloudMachines, type CommonArgs, commonRules, type Site } from "./cloud-machines.ts";
+import { networkRange, sharedParts, tagsOf } from "./common.ts";
+import { ownUser, userDataOf } from "./first-login.ts";
+import { gcpNetwork, gcpZones, regionOf } from "./gcp-common.ts";
+import { advised } from "./refusals.ts";
+import { flag, whole, word } from "./rules.ts";
+
+export interface GcpArgs extends CommonArgs {
+  /** Zones of one region, which machines take in turn: `["europe-west3-a"]`. */
+  readonly zones: readonly string[];
+  /** An image or family with cloud-init, which Google's Debian lacks. @default "ubuntu-os-cloud/ubuntu-2404-lts-amd64" */
+  readonly image?: string;
+  /** @default 40 */
+  readonly diskGib?: number;
+  /** Cheaper workers that the cloud may take back at any time. @default false */
+  readonly spot?: boolean;
+}
+
+const rules = { ...commonRules, zones: gcpZones, image: word, diskGib: whole(10), spot: flag };
+
+/** Instances of Google Compute Engine, with a network and firewall rules. They have no service account. */
+export function gcp(args: GcpArgs): Hosts {
+  return cloudMachines<GcpArgs>({ name: "gcp", rules, open }, args);
+}
+
+function open(group: CloudGroup, args: GcpArgs): Site {
+  const { size, zones, image = "ubuntu-os-cloud/ubuntu-2404-lts-amd64", diskGib = 40, spot = false } = args;
+  const [region, labels, { parent }] = [regionOf(zones), tagsOf(group), group];
+  const { network, subnetwork, inside } = sharedOf(group, { region });
+  const tag = `${group.cluster}-${group.name}`.toLowerCase();
+  const firewalls = group.openings.map(({ port, from }) => {
+    const allows = [{ protocol: "tcp", ports: [String(port)] }];
+    return new Firewall(
+      `${tag}-${port}`,
+      { network, allows, sourceRanges: from, targetTags: [tag] },
+      { parent },
+    );
+  });
+  const isPlane = group.name === "controlPlane";
+  const machine: Site["machine"] = ({ name, zone = "", keys }) => {
+    // A control plane is stopped for another size, and would come back at another address.
+    const access = isPlane ? { natIp: new Address(name, { region, labels }, { parent }).address } : {};
+    const instance = new Instance(
+      name,
+      {
+        ...{ zone, labels, machineType: size, tags: [tag], allowStoppingForUpdate: true },
+        bootDisk: {
+          initializeParams: { image, size: diskGib, ...(hasSlowDisk.test(size) && { type: "pd-balanced" }) },
+        },
+        networkInterfaces: [{ subnetwork, accessConfigs: [access] }],
+        metadata: { "user-data": userDataOf(keys, keepHostKey), "block-project-ssh-keys": "true" },
+        ...(spot && { scheduling: spotScheduling }),
+      },
+      {
+        ...{
+          ...advised(parent),
+          dependsOn: [inside, ...firewalls],
+          ignoreChanges: ["bootDisk", "zone", "metadata"],
+        },
+        // An address serves one instance at a time.
+        deleteBeforeReplace: isPlane,
+      },
+    );
+    return {
+      id: instance.instanceId,
+      publicAddress: instance.networkInterfaces.apply(([first]) => first?.accessConfigs?.[0]?.natIp ?? ""),
+      privateAddress: instance.networkInterfaces.apply(([first]) => first?.networkIp ?? ""),
+    };
+  };
+  return { region, zones, user: ownUser, shape: { image, diskGib, spot }, machine };
+}
+
+/** The first two generations get spinning disks unless told otherwise, too slow for etcd; the newest take no pd-balanced. */
+const hasSlowDisk = /^([a-z][12][a-z]?|custom)-/;
+
+/** Google's guest agent makes host keys of its own at a first boot. */
+const keepHostKey = {
+  write_files: [
+    {
+      path: "/etc/default/instance_configs.cfg",
+      append: true,
+      content: "\n[InstanceSetup]\nset_host_keys = false\n",
+    },
+  ],
+};
+
+/** Deleted, not stopped, so that a refresh finds the machine gone and the run makes another. */
+const spotScheduling = {
+  provisioningModel: "SPOT",
+  preemptible: true,
+  automaticRestart: false,
+  instanceTerminationAction: "DELETE",
+};
+
+const sharedOf = sharedParts((group, { region }: { readonly region: string }) => {
+  const made = gcpNetwork(group, region);
+  const rule = { network: made.network, allows: [{ protocol: "all" }], sourceRanges: [networkRange] };
+  return { ...made, inside: new Firewall(group.cluster, rule, { parent: group.parent }) };
+});

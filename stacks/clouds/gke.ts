@@ -1,0 +1,165 @@
+import { Cluster } from "@pulumi/gcp/container/cluster.js";
+import { NodePool, type NodePoolArgs } from "@pulumi/gcp/container/nodePool.js";
+import { getClientConfigOutput } from "@pulumi/gcp/organizations/getClientConfig.js";
+import { IAMMember } from "@pulumi/gcp/projects/iammember.js";
+import { Account } from "@pulumi/gcp/serviceaccount/account.js";
+import * as pulumi from "@pulumi/pulumi";
+import { invalid } from "../../clusters/data/shape.ts";
+import type { Problem } from "../../errors.ts";
+import { mapValues } from "../map-values.ts";
+import { type Owner, shapeDigest, tagsOf } from "./common.ts";
+import { gcpNetwork, type GcpNetwork, gcpZones, regionOf } from "./gcp-common.ts";
+import { homelessPods, type ManagedArgs, managedRules } from "./managed-args.ts";
+import { type Declared, effects, ManagedCluster, type NamedPool, type Service } from "./managed-cluster.ts";
+import { type LoginArgs, loginRules, managedKubeconfig } from "./managed-login.ts";
+import { advised } from "./refusals.ts";
+import { anything, fields, matching, required } from "./rules.ts";
+
+/** `identities` grant roles on the project: `roles/storage.objectViewer`. */
+export interface GkeClusterArgs extends ManagedArgs<string>, LoginArgs {
+  /** Zones of one region. A pool has the same number of nodes in each; the control plane is regional. */
+  readonly zones: readonly string[];
+  /** A subnetwork of your own in that region. @default - a new network */
+  readonly subnet?: GcpNetwork;
+}
+
+/** A regional cluster of Google Kubernetes Engine with node pools, Dataplane V2 and Workload Identity. */
+export class GkeCluster extends ManagedCluster<GkeClusterArgs> {
+  constructor(name: string, args: GkeClusterArgs, options?: pulumi.ComponentResourceOptions) {
+    super(gke, name, args, options);
+  }
+}
+
+const gke: Service<GkeClusterArgs> = {
+  kind: "GkeCluster",
+  cloud: "gcp",
+  rules: {
+    ...managedRules(matching(/(^|\/)roles\/./, 'a role such as "roles/storage.objectViewer"')),
+    ...loginRules,
+    zones: gcpZones,
+    subnet: fields({ network: required(anything), subnetwork: required(anything) }),
+  },
+  conflicts: (args) => [...homelessPods(args), ...unevenPools(args)],
+  storage: {
+    standard: { storageClass: "standard-rwo", expandable: true },
+    fast: { storageClass: "premium-rwo", expandable: true },
+  },
+  declare,
+};
+
+function declare(owner: Owner, args: GkeClusterArgs, pools: readonly NamedPool[]): Declared {
+  const { cluster: name, parent } = owner;
+  // Nodes would have Compute Engine's default account, which may be an editor of the project.
+  const nodes = new Account(
+    name,
+    { accountId: `${name.slice(0, 18)}-nodes-${shapeDigest(tagsOf(owner))}` },
+    { parent },
+  );
+  const { project } = nodes;
+  const rights = ["roles/container.defaultNodeServiceAccount", "roles/artifactregistry.reader"].map(
+    (role) => new IAMMember(`${name}/${role}`, { project, role, member: nodes.member }, { parent }),
+  );
+  const cluster = controlPlaneOf(owner, args, nodes, rights);
+  const within = { cluster: cluster.name, location: cluster.location, version: cluster.masterVersion };
+  const made = pools.map(
+    (pool) =>
+      new NodePool(
+        shortened(`${name}-${pool.name}`),
+        { ...within, ...poolOf(pool, args.zones, nodes) },
+        advised(parent),
+      ),
+  );
+  const granted: Readonly<Record<string, readonly string[]>> = args.identities ?? {};
+  // Through the cluster, since the project's pool of identities comes with its first one.
+  const memberOf = (account: string): pulumi.Output<string> =>
+    pulumi.interpolate`serviceAccount:${cluster.project}.svc.id.goog[${account}]`;
+  const bound = Object.entries(granted).flatMap(([account, roles]) =>
+    roles.map(
+      (role) =>
+        new IAMMember(`${name}/${account}/${role}`, { project, role, member: memberOf(account) }, { parent }),
+    ),
+  );
+  const kubeconfig = managedKubeconfig(owner, args, {
+    resource: cluster,
+    server: pulumi.interpolate`https://${cluster.endpoint}`,
+    authority: cluster.masterAuth.clusterCaCertificate,
+    token: () => getClientConfigOutput({ parent }).accessToken,
+    exec: {
+      command: "gke-gcloud-auth-plugin",
+      provideClusterInfo: true,
+      installHint: "gcloud components install gke-gcloud-auth-plugin",
+    },
+  });
+  return {
+    resource: cluster,
+    kubeconfig,
+    parts: [...made, ...bound],
+    identities: mapValues(granted, (_, account) => memberOf(account)),
+  };
+}
+
+function controlPlaneOf(
+  owner: Owner,
+  args: GkeClusterArgs,
+  nodes: Account,
+  dependsOn: pulumi.Resource[],
+): Cluster {
+  const { kubernetes, zones, privateApi = false, apiFrom = privateApi ? privateRanges : undefined } = args;
+  const location = regionOf(zones);
+  return new Cluster(
+    owner.cluster,
+    {
+      ...(args.subnet ?? gcpNetwork(owner, location)),
+      ...{ location, nodeLocations: [...zones], resourceLabels: tagsOf(owner), deletionProtection: false },
+      ...{ minMasterVersion: kubernetes, releaseChannel: { channel: "REGULAR" } },
+      // GKE makes no cluster without a pool.
+      ...{ initialNodeCount: 1, removeDefaultNodePool: true, nodeConfig: { serviceAccount: nodes.email } },
+      ...{ networkingMode: "VPC_NATIVE", ipAllocationPolicy: {}, datapathProvider: "ADVANCED_DATAPATH" },
+      workloadIdentityConfig: { workloadPool: pulumi.interpolate`${nodes.project}.svc.id.goog` },
+      ...(privateApi && { privateClusterConfig: { enablePrivateNodes: true, enablePrivateEndpoint: true } }),
+      ...(apiFrom && {
+        masterAuthorizedNetworksConfig: { cidrBlocks: apiFrom.map((cidrBlock) => ({ cidrBlock })) },
+      }),
+    },
+    // Once the first pool is gone it reads as another pool's, and a difference would replace the cluster.
+    { parent: owner.parent, dependsOn, ignoreChanges: ["nodeConfig"] },
+  );
+}
+
+const privateRanges = ["10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16"];
+
+function poolOf(pool: NamedPool, zones: readonly string[], nodes: Account): Omit<NodePoolArgs, "cluster"> {
+  const { size, count, spot, surge, diskGib, image, labels, taints } = pool;
+  return {
+    nodeLocations: [...zones],
+    nodeCount: count / zones.length,
+    upgradeSettings: { maxSurge: surge, maxUnavailable: 0 },
+    // A release channel takes no pool without both.
+    management: { autoRepair: true, autoUpgrade: true },
+    nodeConfig: {
+      ...{ machineType: size, diskSizeGb: diskGib, imageType: image, spot, labels },
+      taints: taints.map(({ key, value = "", effect }) => ({ key, value, effect: effects[effect] })),
+      serviceAccount: nodes.email,
+      oauthScopes: ["https://www.googleapis.com/auth/cloud-platform"],
+      workloadMetadataConfig: { mode: "GKE_METADATA" },
+    },
+  };
+}
+
+/** A pool's name has less than 40 characters, of which Pulumi takes eight. */
+function shortened(name: string): string {
+  return name.length <= 31 ? name : `${name.slice(0, 25)}-${shapeDigest({ name })}`;
+}
+
+function unevenPools({ pools, zones }: GkeClusterArgs): readonly Problem[] {
+  return Object.entries(pools).flatMap(([name, { count = 1 }]) =>
+    count % zones.length === 0
+      ? []
+      : [
+          invalid(
+            `pools.${name}.count`,
+            `is ${count}, but wants a multiple of ${zones.length}: GKE has as many nodes in each zone`,
+          ),
+        ],
+  );
+}

@@ -1,0 +1,128 @@
+import { createHash } from "node:crypto";
+import type * as k8s from "@pulumi/kubernetes";
+import * as pulumi from "@pulumi/pulumi";
+import { poolLabel } from "../../bootstrap/api/node-settings.ts";
+import { invalid } from "../../clusters/data/shape.ts";
+import type { Profile } from "../../clusters/profile.ts";
+import { type Problem, ProblemsError } from "../../errors.ts";
+import type { Cluster } from "../components/cluster.ts";
+import { apiProvider } from "../components/ssh-cluster.ts";
+import { factLabels, type Owner } from "./common.ts";
+import { tellCost } from "./cost.ts";
+import { type ManagedArgs, type ManagedPool, plainName } from "./managed-args.ts";
+import { SshKey } from "./resources.ts";
+import { fields, required, type Rules } from "./rules.ts";
+
+/** What differs between the managed services. */
+export interface Service<Args> {
+  /** The component's name. */
+  readonly kind: string;
+  readonly cloud: string;
+  readonly rules: Rules<Args>;
+  /** What is wrong between arguments that are each well formed. */
+  readonly conflicts?: (args: Args) => readonly Problem[];
+  readonly storage: NonNullable<Profile["storage"]>;
+  readonly declare: (owner: Owner, args: Args, pools: readonly NamedPool[]) => Declared;
+}
+
+/** A pool with its defaults, and all labels of its nodes. */
+export type NamedPool = ManagedPool &
+  Required<Pick<ManagedPool, "count" | "spot" | "surge" | "labels" | "taints">> & { readonly name: string };
+
+export interface Declared {
+  /** The cluster in the cloud. */
+  readonly resource: pulumi.CustomResource;
+  readonly kubeconfig: pulumi.Output<string>;
+  /** What apps wait for, and what stays until they have gone: pools, add-ons, rights. */
+  readonly parts: readonly pulumi.Resource[];
+  readonly identities: Readonly<Record<string, pulumi.Output<string>>>;
+  readonly listPrice?: (size: string) => Promise<number>;
+}
+
+/** The effects of taints as the APIs of AWS and Google spell them. */
+export const effects = {
+  NoSchedule: "NO_SCHEDULE",
+  PreferNoSchedule: "PREFER_NO_SCHEDULE",
+  NoExecute: "NO_EXECUTE",
+} as const;
+
+/** A cluster whose control plane and nodes a cloud keeps. */
+export abstract class ManagedCluster<Args extends ManagedArgs>
+  extends pulumi.ComponentResource
+  implements Cluster
+{
+  readonly name: string;
+  readonly cloud: string;
+  readonly labels: Readonly<Record<string, string>>;
+  readonly kubeconfig: pulumi.Output<string>;
+  readonly profile: Profile;
+  readonly clusterId: pulumi.Output<string>;
+  readonly nodeAddresses: Cluster["nodeAddresses"] = {};
+  /** Objects are deleted one by one, so that the cluster gives back their volumes and load balancers while it lives. */
+  readonly deletedWith = undefined;
+  readonly digestKey: pulumi.Output<string>;
+  /** What the cloud calls each of `identities`: the ARN of a role, a member of IAM, a client id. */
+  readonly identities: Declared["identities"];
+  #provider: k8s.Provider | undefined;
+
+  protected constructor(
+    service: Service<Args>,
+    name: string,
+    args: Args,
+    options?: pulumi.ComponentResourceOptions,
+  ) {
+    const problems = problemsOf(service, name, args);
+    if (problems.length > 0) throw new ProblemsError(`declare ${service.kind} "${name}"`, problems);
+    super(`keelson:index:${service.kind}`, name, {}, options);
+    const pools = poolsOf(service.cloud, args);
+    const { resource, kubeconfig, parts, identities, listPrice } = service.declare(
+      { cluster: name, parent: this },
+      args,
+      pools,
+    );
+    for (const pool of pools) tellCost(this, pool.name, pool, listPrice && (() => listPrice(pool.size)));
+    this.name = name;
+    this.cloud = service.cloud;
+    this.labels = args.labels ?? {};
+    this.profile = { storage: service.storage, ...args.profile, kubernetes: args.kubernetes };
+    this.kubeconfig = pulumi.secret(kubeconfig);
+    this.identities = identities;
+    // Both engines wait for the id. Unlike the id of a new pool, its URN is known in a preview.
+    this.clusterId = pulumi
+      .all([resource.id, ...parts.map(({ urn }) => urn)])
+      .apply(([id]) => `${name}-${digest(id).slice(0, 16)}`);
+    // A random secret that stays when credentials change.
+    this.digestKey = pulumi.secret(new SshKey(`${name}-digests`, { parent: this }).privateKey.apply(digest));
+    this.registerOutputs({ kubeconfig: this.kubeconfig, clusterId: this.clusterId });
+  }
+
+  get provider(): k8s.Provider {
+    return (this.#provider ??= apiProvider(this.name, this.kubeconfig, this.clusterId, { parent: this }));
+  }
+}
+
+function problemsOf<Args extends ManagedArgs>(
+  { rules, conflicts }: Service<Args>,
+  name: string,
+  args: Args,
+): readonly Problem[] {
+  const misshapen = [...plainName(name, "name"), ...required(fields(rules))(args, "")];
+  if (misshapen.length > 0) return misshapen;
+  const isBoth = args.privateApi === true && args.apiFrom !== undefined;
+  return [
+    ...(isBoth ? [invalid("apiFrom", "with privateApi there is no public API")] : []),
+    ...(conflicts?.(args) ?? []),
+  ];
+}
+
+function poolsOf(cloud: string, { pools }: ManagedArgs): readonly NamedPool[] {
+  return Object.entries(pools).map(([name, pool]) => {
+    const { count = 1, spot = false, surge = 1, taints = [] } = pool;
+    const labels = { [poolLabel]: name, ...factLabels(cloud, pool), ...pool.labels };
+    return { ...pool, name, count, spot, surge, taints, labels };
+  });
+}
+
+function digest(text = ""): string {
+  return createHash("sha256").update(text).digest("hex");
+}

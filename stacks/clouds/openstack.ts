@@ -1,0 +1,159 @@
+import { getImageOutput } from "@pulumi/openstack/images/getImage.js";
+import { Instance, type InstanceArgs } from "@pulumi/openstack/compute/instance.js";
+import { ServerGroup } from "@pulumi/openstack/compute/serverGroup.js";
+import { FloatingIp } from "@pulumi/openstack/networking/floatingIp.js";
+import { getNetworkOutput } from "@pulumi/openstack/networking/getNetwork.js";
+import { Network } from "@pulumi/openstack/networking/network.js";
+import { Port } from "@pulumi/openstack/networking/port.js";
+import { Router } from "@pulumi/openstack/networking/router.js";
+import { RouterInterface } from "@pulumi/openstack/networking/routerInterface.js";
+import { SecGroup } from "@pulumi/openstack/networking/secGroup.js";
+import { SecGroupRule } from "@pulumi/openstack/networking/secGroupRule.js";
+import { Subnet } from "@pulumi/openstack/networking/subnet.js";
+import { getVersion } from "@pulumi/openstack/utilities.js";
+import type { Hosts } from "../components/machines.ts";
+import { type CloudGroup, cloudMachines, type CommonArgs, commonRules, type Site } from "./cloud-machines.ts";
+import { networkRange, type Owner, sharedParts, tagsOf } from "./common.ts";
+import { ownUser, userDataOf } from "./first-login.ts";
+import { advised } from "./refusals.ts";
+import { listOf, required, whole, word } from "./rules.ts";
+
+export interface OpenstackArgs extends CommonArgs {
+  /** The name of an image with cloud-init. Each OpenStack has names of its own. */
+  readonly image: string;
+  /** Availability zones, which machines take in turn. @default - the cloud chooses */
+  readonly zones?: readonly string[];
+  /** Boots from a volume of this size, which ends with the machine. @default - from the flavor's disk */
+  readonly diskGib?: number;
+  /** Of the whole cluster. @default - the provider's, and nodes have no label for it */
+  readonly region?: string;
+  /** Of the whole cluster: the name of the network that has floating addresses. @default - the only external one */
+  readonly externalNetwork?: string;
+  /** Of the whole cluster: addresses of DNS servers. @default - the cloud's */
+  readonly nameservers?: readonly string[];
+}
+
+const rules = {
+  ...{ ...commonRules, image: required(word), zones: listOf(word), diskGib: whole(10) },
+  ...{ region: word, externalNetwork: word, nameservers: listOf(word) },
+};
+
+/** Servers of an OpenStack, with a private network, a router, security groups, server groups and floating addresses. */
+export function openstack(args: OpenstackArgs): Hosts {
+  return cloudMachines<OpenstackArgs>({ name: "openstack", rules, open }, args);
+}
+
+function open(group: CloudGroup, args: OpenstackArgs): Site {
+  const { size, image, zones = [], diskGib, region, externalNetwork, nameservers } = args;
+  const { where, subnet, links, inside, pool } = sharedOf(group, { region, externalNetwork, nameservers });
+  const { parent } = group;
+  const marked = { ...where, tags: tagListOf(group) };
+  const { firewall, opened } = firewallOf(group, where);
+  const securityGroupIds = [inside.id, firewall.id];
+  const spread = new ServerGroup(
+    `${group.cluster}-${group.name}`,
+    { ...where, policies: spreading() },
+    { parent },
+  );
+  const disk = diskOf(group, args, where);
+  const machine: Site["machine"] = ({ name, zone, keys }) => {
+    const link = { networkId: subnet.networkId, fixedIps: [{ subnetId: subnet.id }], securityGroupIds };
+    // Without the router a first boot finds no user data, and a floating address no way.
+    const port = new Port(name, { ...marked, ...link }, { parent, dependsOn: [...links, ...opened] });
+    const server = new Instance(
+      name,
+      {
+        ...{ ...marked, ...disk, flavorName: size, metadata: tagsOf(group), userData: userDataOf(keys) },
+        ...(zone !== undefined && { availabilityZone: zone }),
+        networks: [{ port: port.id }],
+        schedulerHints: [{ group: spread.id }],
+      },
+      // A port serves one server at a time.
+      { ...advised(parent), deleteBeforeReplace: true, ignoreChanges: fixedAtBirth },
+    );
+    const floating = new FloatingIp(
+      name,
+      { ...marked, pool, portId: port.id },
+      { parent, dependsOn: server },
+    );
+    const privateAddress = port.allFixedIps.apply(([first = ""]) => first);
+    return { id: server.id, publicAddress: floating.address, privateAddress };
+  };
+  return { region: where.region, zones, user: ownUser, shape: { image, diskGib }, machine };
+}
+
+/** A change of these would wipe a living machine. */
+const fixedAtBirth = [
+  "imageName",
+  "blockDevices",
+  "availabilityZone",
+  "userData",
+  "region",
+  "networks",
+  "schedulerHints",
+];
+const inward = { direction: "ingress", ethertype: "IPv4" };
+
+type Where = Pick<OpenstackArgs, "region">;
+type Settings = { readonly [Key in "region" | "externalNetwork" | "nameservers"]: OpenstackArgs[Key] };
+
+const sharedOf = sharedParts((group, { region, externalNetwork, nameservers }: Settings) => {
+  const [name, options] = [group.cluster, { parent: group.parent }];
+  const where: Where = region === undefined ? {} : { region };
+  const marked = { ...where, tags: tagListOf(group) };
+  const outside = getNetworkOutput(
+    { ...where, external: true, ...(externalNetwork !== undefined && { name: externalNetwork }) },
+    options,
+  );
+  const networkId = new Network(name, marked, options).id;
+  const dns = nameservers && { dnsNameservers: [...nameservers] };
+  const subnet = new Subnet(name, { ...marked, ...dns, networkId, cidr: networkRange }, options);
+  const router = new Router(name, { ...marked, externalNetworkId: outside.id }, options);
+  const uplink = new RouterInterface(name, { ...where, routerId: router.id, subnetId: subnet.id }, options);
+  const inside = new SecGroup(name, marked, options);
+  const among = new SecGroupRule(
+    name,
+    { ...where, ...inward, securityGroupId: inside.id, remoteGroupId: inside.id },
+    options,
+  );
+  return { where, subnet, links: [uplink, among], inside, pool: outside.apply((found) => found.name ?? "") };
+});
+
+function firewallOf(group: CloudGroup, where: Where): { firewall: SecGroup; opened: SecGroupRule[] } {
+  const [name, options] = [`${group.cluster}-${group.name}`, { parent: group.parent }];
+  const firewall = new SecGroup(name, { ...where, tags: tagListOf(group) }, options);
+  const opened = [];
+  for (const { port, from } of group.openings) {
+    const rule = {
+      ...where,
+      ...inward,
+      securityGroupId: firewall.id,
+      protocol: "tcp",
+      portRangeMin: port,
+      portRangeMax: port,
+    };
+    for (const [index, remoteIpPrefix] of from.entries()) {
+      // Neutron refuses a rule that it has, so a range keeps its resource when the list is reordered.
+      const key = typeof remoteIpPrefix === "string" ? remoteIpPrefix : index;
+      opened.push(new SecGroupRule(`${name}-${port}-${key}`, { ...rule, remoteIpPrefix }, options));
+    }
+  }
+  return { firewall, opened };
+}
+
+function diskOf({ parent }: Owner, { image, diskGib }: OpenstackArgs, where: Where): InstanceArgs {
+  if (diskGib === undefined) return { imageName: image };
+  const uuid = getImageOutput({ ...where, name: image, mostRecent: true }, { parent }).id;
+  const volume = { sourceType: "image", destinationType: "volume", bootIndex: 0, deleteOnTermination: true };
+  return { blockDevices: [{ ...volume, uuid, volumeSize: diskGib }] };
+}
+
+/** Soft, so that a pool may outnumber the hypervisors. Version 3 of the SDK takes a list of one, later ones the word. */
+function spreading(): string[] {
+  const policy = "soft-anti-affinity";
+  return /^v?3\./.test(getVersion()) ? [policy] : (policy as unknown as string[]);
+}
+
+function tagListOf(owner: Owner): string[] {
+  return [`keelson-stack=${tagsOf(owner)["keelson-stack"]}`];
+}

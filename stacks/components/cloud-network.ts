@@ -1,0 +1,65 @@
+import * as pulumi from "@pulumi/pulumi";
+import { parse, stringify } from "yaml";
+import { invalid } from "../../clusters/data/shape.ts";
+import type { EndpointSpec } from "../../clusters/endpoint.ts";
+import { type Problem, ProblemsError } from "../../errors.ts";
+import type { Cluster } from "./cluster.ts";
+import type { Hosts } from "./machines.ts";
+
+/**
+ * Refuses what announces an address by ARP: the network of a cloud delivers only to addresses that the cloud gave out.
+ *
+ * @throws ProblemsError
+ */
+export function refuseOwnAddresses(
+  { name, cloud }: Pick<Cluster, "name" | "cloud">,
+  { loadBalancer = false }: { readonly loadBalancer?: unknown } = {},
+  endpoint?: EndpointSpec<unknown>,
+): void {
+  if (cloud === undefined) return;
+  const problem = (where: string, fix: string): Problem => ({
+    ...invalid(
+      where,
+      `the network of "${cloud}" delivers nothing to addresses that nodes announce themselves`,
+    ),
+    fix,
+  });
+  const hasVip = typeof endpoint === "object" && endpoint.vip !== undefined;
+  const problems = [
+    ...(loadBalancer === false ? [] : [problem("platform.loadBalancer", balancerFix)]),
+    ...(hasVip
+      ? [
+          problem(
+            "controlPlane.endpoint.vip",
+            "Leave it out, or name a load balancer of the cloud as { external }",
+          ),
+        ]
+      : []),
+  ];
+  if (problems.length > 0) throw new ProblemsError(`declare cluster "${name}"`, problems);
+}
+
+const balancerFix =
+  "Leave it out. A managed cluster has the cloud's load balancers; on machines, expose a node port and name it in openPorts";
+
+/** The kubeconfig with the hosts' public addresses in place of those of their private network. */
+export function publicKubeconfig(kubeconfig: pulumi.Output<string>, hosts: Hosts): pulumi.Output<string> {
+  const addresses = Object.values(hosts).map(({ nodeAddress, publicAddress }) => ({
+    nodeAddress,
+    publicAddress,
+  }));
+  return pulumi.all([kubeconfig, pulumi.output(addresses)]).apply(([text, known]) => {
+    const config = parse(text) as { clusters: { cluster: { server: string } }[] };
+    for (const { cluster } of config.clusters) {
+      const { hostname } = new URL(cluster.server);
+      const { publicAddress } = known.find(({ nodeAddress }) => nodeAddress === hostname) ?? {};
+      if (publicAddress === undefined) continue;
+      // Every API server's certificate has this name, whatever address the cloud gives its machine.
+      Object.assign(cluster, {
+        server: cluster.server.replace(hostname, publicAddress),
+        "tls-server-name": "kubernetes",
+      });
+    }
+    return stringify(config, { lineWidth: 0 });
+  });
+}

@@ -1,0 +1,111 @@
+import { KeelsonError } from "../../../errors.ts";
+import { applyObjects } from "../../../kube/apply.ts";
+import { kubeClient, type KubeClient } from "../../../kube/client.ts";
+import { hasStatus } from "../../../kube/errors.ts";
+import { waitFor } from "../../../remote/wait.ts";
+import { kubeconfigOf, type ManagedApi } from "../../kubeconfig-of.ts";
+import type { Call, Resource } from "../resource.ts";
+
+export interface AdminAccessInputs extends ManagedApi {
+  /** The cloud's, another in each run. */
+  readonly token: string;
+}
+
+export interface AdminAccessOutputs {
+  readonly kubeconfig: string;
+}
+
+const account = { name: "keelson-admin", namespace: "kube-system" };
+const namespacePath = `/api/v1/namespaces/${account.namespace}`;
+
+/** Trades a cloud's short-lived token for that of a service account with an administrator's rights. */
+export const adminAccess: Resource<AdminAccessInputs, AdminAccessOutputs> = {
+  type: "keelson:index:AdminAccess",
+  outputs: ["kubeconfig"],
+  secretOutputs: ["kubeconfig"],
+  refreshBeforeUpdate: true,
+  diff: { ignores: ([head]) => head === "token" },
+  check(inputs) {
+    for (const key of ["name", "server", "authority", "token"]) inputs.text(key);
+  },
+  id: ({ name }) => name,
+  create: async (call, inputs) => ({ outputs: await grant(call, inputs) }),
+  update: (call, inputs) => grant(call, inputs),
+  async read({ operation: { signal } }, { outputs: { kubeconfig } }) {
+    if (kubeconfig === undefined) return "silent";
+    try {
+      await withClient(kubeconfig, (client) => client.request({ path: namespacePath, signal }));
+      return {};
+    } catch (error) {
+      if (isRevoked(error)) return "gone";
+      if (KeelsonError.is(error) && error.code !== "KEELSON_ABORTED") return "silent";
+      throw error;
+    }
+  },
+  async delete({ operation: { signal } }, { outputs: { kubeconfig } }) {
+    if (kubeconfig === undefined) return;
+    const path = `${namespacePath}/serviceaccounts/${account.name}`;
+    await withClient(kubeconfig, (client) => client.request({ method: "DELETE", path, signal })).catch(
+      (error: unknown) => {
+        if (!isRevoked(error) && !hasStatus(error, 404)) throw error;
+      },
+    );
+  },
+};
+
+async function grant({ operation }: Call, inputs: AdminAccessInputs): Promise<Partial<AdminAccessOutputs>> {
+  const { preview, signal, log } = operation;
+  if (preview) return {};
+  const token = await withClient(kubeconfigOf(inputs, { token: inputs.token }), (client) =>
+    waitFor({
+      what: `the API at ${inputs.server} to give a token; apiFrom or a private API may keep this computer out`,
+      deadlineMs: 300_000,
+      signal,
+      probe: async (within) => {
+        await applyObjects(client, objects, { fieldManager: "keelson", signal: within });
+        const secret = await client.find<{ data?: { token?: string } }>(
+          `${namespacePath}/secrets/${account.name}`,
+          { signal: within },
+        );
+        return secret?.data?.token;
+      },
+      onWaiting: (why) => {
+        log(inputs.name, why);
+      },
+    }),
+  );
+  return { kubeconfig: kubeconfigOf(inputs, { token: Buffer.from(token, "base64").toString() }) };
+}
+
+const objects = [
+  { apiVersion: "v1", kind: "ServiceAccount", metadata: account, automountServiceAccountToken: false },
+  {
+    ...{
+      apiVersion: "rbac.authorization.k8s.io/v1",
+      kind: "ClusterRoleBinding",
+      metadata: { name: account.name },
+    },
+    roleRef: { apiGroup: "rbac.authorization.k8s.io", kind: "ClusterRole", name: "cluster-admin" },
+    subjects: [{ kind: "ServiceAccount", ...account }],
+  },
+  {
+    ...{ apiVersion: "v1", kind: "Secret", type: "kubernetes.io/service-account-token" },
+    metadata: { ...account, annotations: { "kubernetes.io/service-account.name": account.name } },
+  },
+];
+
+function isRevoked(error: unknown): boolean {
+  return hasStatus(error, 401) || hasStatus(error, 403);
+}
+
+async function withClient<Result>(
+  kubeconfig: string,
+  work: (client: KubeClient) => Promise<Result>,
+): Promise<Result> {
+  const client = await kubeClient({ kubeconfig });
+  try {
+    return await work(client);
+  } finally {
+    client.close();
+  }
+}

@@ -1,0 +1,179 @@
+import assert from "node:assert/strict";
+import { aws } from "../../../stacks/clouds/aws.ts";
+import { azure } from "../../../stacks/clouds/azure.ts";
+import type { CommonArgs } from "../../../stacks/clouds/cloud-machines.ts";
+import { gcp } from "../../../stacks/clouds/gcp.ts";
+import { hetzner } from "../../../stacks/clouds/hetzner.ts";
+import { openstack } from "../../../stacks/clouds/openstack.ts";
+import {
+  BareMetalCluster,
+  type BareMetalClusterArgs,
+} from "../../../stacks/components/bare-metal-cluster.ts";
+import type { Hosts } from "../../../stacks/components/machines.ts";
+import { mockedClouds, publicIp } from "../../support/clouds/mocked-clouds.ts";
+
+// Never without sshFrom here: the default asks a server of the internet.
+const base = { size: "small", sshFrom: ["203.0.113.7/32"] };
+const ec2 = { ...base, zones: ["eu-central-1c", "eu-central-1a"] };
+type More = Partial<CommonArgs>;
+
+/** The names of workers are in users' states: other ones would replace every machine. */
+const clouds = {
+  hetzner: {
+    of: (more: More) => hetzner({ ...base, surge: true, ...more }),
+    machine: "Server",
+    firewall: "Firewall",
+    image: "image",
+    worker: "general-1-3efa6",
+  },
+  openstack: {
+    of: (more: More) => openstack({ ...base, image: "debian", ...more }),
+    machine: "Instance",
+    firewall: "SecGroupRule",
+    image: "imageName",
+    worker: "general-1-7773e",
+  },
+  aws: {
+    of: (more: More) => aws({ ...ec2, ...more }),
+    machine: "Instance",
+    firewall: "SecurityGroup",
+    image: "ami",
+    worker: "general-1-7e5e5",
+  },
+  gcp: {
+    of: (more: More) => gcp({ ...base, zones: ["europe-west3-a"], ...more }),
+    machine: "Instance",
+    firewall: "Firewall",
+    image: "bootDisk",
+    worker: "general-1-d2c0f",
+  },
+  azure: {
+    of: (more: More) => azure({ ...base, location: "westeurope", ...more }),
+    machine: "LinuxVirtualMachine",
+    firewall: "NetworkSecurityGroup",
+    image: "sourceImageReference",
+    worker: "general-1-0d49d",
+  },
+};
+
+describe("machines of clouds", () => {
+  const { valueOf, all, has } = mockedClouds();
+
+  async function declare(
+    plane: Hosts,
+    workers: Hosts,
+    more: Partial<BareMetalClusterArgs> = {},
+  ): Promise<BareMetalCluster> {
+    const cluster = new BareMetalCluster("edge", {
+      controlPlane: { hosts: plane },
+      pools: { general: { hosts: workers } },
+      ...more,
+    });
+    await valueOf(cluster.provider.urn);
+    return cluster;
+  }
+
+  for (const [cloud, { of, machine, firewall, image, worker }] of Object.entries(clouds)) {
+    it(`of ${cloud} are tagged, have secret user data, and are reached from the given ranges at public addresses`, async () => {
+      const cluster = await declare(of({ apiFrom: ["192.0.2.0/24"] }), of({ openPorts: [30080] }));
+
+      assert.deepEqual(Object.keys(cluster.nodeAddresses), ["cp1", worker]);
+      assert.match(
+        await valueOf(cluster.kubeconfig),
+        new RegExp(`https://${publicIp}:6443\\s+tls-server-name: kubernetes`),
+      );
+      const { inputs, ignored } = all(machine)[0]!;
+      assert.ok(ignored.includes(image));
+      assert.match(JSON.stringify(inputs), /stack":"project-stack"/);
+      const open = Object.values(inputs).filter((each) => !JSON.stringify(each).includes('"value":'));
+      const userData = /#cloud-config|I2Nsb3VkLWNvbmZp/;
+      assert.match(JSON.stringify(inputs), userData);
+      assert.doesNotMatch(JSON.stringify(open), userData);
+      const ranges = (group: RegExp): unknown =>
+        JSON.stringify(all(firewall).flatMap((each) => (group.test(each.name) ? [each.inputs] : []))).match(
+          /\d[\d.]+\/\d+/g,
+        );
+      assert.deepEqual(ranges(/controlPlane/i), ["203.0.113.7/32", "192.0.2.0/24"]);
+      assert.deepEqual(ranges(/general/), ["203.0.113.7/32", "0.0.0.0/0"]);
+    });
+  }
+
+  it("are other workers with another size, and the same control plane", async () => {
+    const { of, worker } = clouds.aws;
+    const { nodeAddresses } = await declare(of({ size: "large" }), of({ size: "large" }));
+
+    assert.ok("cp1" in nodeAddresses && !(worker in nodeAddresses));
+  });
+
+  it("take zones in turn, and say by labels what they are unless the pool does", async () => {
+    const hosts = aws({ ...ec2, count: 3, spot: true, price: 0.05 });
+    await declare(
+      aws(ec2),
+      {},
+      { pools: { general: { hosts, labels: { "topology.kubernetes.io/region": "eu" } } } },
+    );
+
+    assert.deepEqual(
+      all("Instance").map(({ inputs }) => String(inputs["subnetId"]).at(-4)),
+      ["c", "c", "a", "c"],
+    );
+    assert.deepEqual(
+      all("Subnet").map(({ inputs }) => inputs["cidrBlock"]),
+      ["10.0.0.0/19", "10.0.64.0/19"],
+    );
+    assert.deepEqual(all("Instance")[1]?.inputs["instanceMarketOptions"], { marketType: "spot" });
+    const labels = {
+      ...{ "keelson.dev/cloud": "aws", "keelson.dev/spot": "true", "keelson.dev/hourly-price": "0.05" },
+      ...{ "topology.kubernetes.io/region": "eu", "topology.kubernetes.io/zone": "eu-central-1c" },
+    };
+    has("WorkerNode", { host: { value: { labels } } });
+  });
+
+  it("keep the user data that Hetzner's living servers were made with", async () => {
+    await declare(hetzner(base), {});
+
+    const value =
+      '#cloud-config\n{"ssh_deletekeys":true,"ssh_keys":{"ed25519_private":"private key"},"disable_root":false}\n';
+    has("Server", { userData: { value } });
+  });
+
+  const refused: Readonly<Record<string, readonly [() => unknown, RegExp]>> = {
+    "a region for a zone": [
+      () => aws({ ...base, zones: ["eu-central-1"] }),
+      /a zone such as "eu-central-1a"/,
+    ],
+    "zones of two regions": [
+      () => gcp({ ...base, zones: ["us-east1-b", "us-west1-a"] }),
+      /zones of one region/,
+    ],
+    "an address for a range": [
+      () => aws({ ...ec2, sshFrom: ["203.0.113.7"] }),
+      /sshFrom\[0\] is "203.0.113.7"/,
+    ],
+    "ARM processors": [() => aws({ ...ec2, size: "t4g.small" }), /amd64/],
+    "no image on OpenStack": [() => openstack(base as never), /image: is missing/],
+    "a control plane on spot machines": [
+      () => declare(aws({ ...ec2, spot: true }), {}),
+      /take spot machines back/,
+    ],
+    "a load balancer of the platform": [
+      () => declare(aws(ec2), {}, { platform: { loadBalancer: true } }),
+      /loadBalancer: the network of "aws"/,
+    ],
+    "a vip": [
+      () => declare({}, {}, { controlPlane: { hosts: aws(ec2), endpoint: { vip: "10.0.0.9" } } }),
+      /vip: the network of "aws"/,
+    ],
+    "two clouds in a cluster": [
+      () => declare(hetzner({ ...base, count: 0 }), aws(ec2)),
+      /cloud "aws": .* has "hetzner"/,
+    ],
+    "two network zones in a cluster": [
+      () => declare(hetzner({ ...base, count: 0 }), hetzner({ ...base, location: "ash" })),
+      /"us-east": .* has "eu-central"/,
+    ],
+  };
+  for (const [what, [act, message]] of Object.entries(refused)) {
+    it(`are refused with ${what}`, () => assert.rejects(Promise.resolve().then(act), message));
+  }
+});

@@ -1,0 +1,19 @@
+import assert from "node:assert/strict";
+import { adviceFor } from "../../../stacks/clouds/refusals.ts";
+
+describe("the advice for a cloud's refusal", () => {
+  const rows = {
+    "server limit reached (resource_limit_exceeded)": /quota/,
+    "api error VcpuLimitExceeded": /quota/,
+    "api error RequestLimitExceeded": /rate/,
+    "Error 403: Quota exceeded for quota metric 'Queries', rateLimitExceeded": /rate of requests/,
+    ZonalAllocationFailed: /no capacity/,
+    "unexpected state 'ERROR', wanted target 'ACTIVE'": /--replace 'urn:a\$b'/,
+    "image not found": /^$/,
+  };
+  for (const [said, advice] of Object.entries(rows)) {
+    it(`fits "${said}"`, () => {
+      assert.match(adviceFor(said, "urn:a$b") ?? "", advice);
+    });
+  }
+});

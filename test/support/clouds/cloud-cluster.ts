@@ -1,0 +1,40 @@
+import assert from "node:assert/strict";
+import { kubeClient, type KubeRequest } from "../../../kube/client.ts";
+import { type Watch, watch } from "../watch.ts";
+
+/** One request to a cluster's API. */
+export async function askApi<Answer>(kubeconfig: string, request: KubeRequest): Promise<Answer> {
+  const client = await kubeClient({ kubeconfig });
+  try {
+    return await client.request<Answer>(request);
+  } finally {
+    client.close();
+  }
+}
+
+interface Node {
+  readonly metadata: { readonly labels: Readonly<Record<string, string>> };
+  readonly status: { readonly conditions: readonly { readonly type: string; readonly status: string }[] };
+}
+
+/** A label of each worker; all nodes must be Ready. */
+export async function workerLabels(kubeconfig: string, key: string): Promise<readonly unknown[]> {
+  const { items } = await askApi<{ items: Node[] }>(kubeconfig, { path: "/api/v1/nodes" });
+  for (const { status } of items)
+    assert.equal(status.conditions.find(({ type }) => type === "Ready")?.status, "True");
+  return items.flatMap(({ metadata: { labels } }) =>
+    "node-role.kubernetes.io/control-plane" in labels ? [] : [labels[key]],
+  );
+}
+
+/** Asks the examples' app again and again. Slow is not failed: all machines share this computer's processors. */
+export function watchApp(address: string): Watch {
+  return watch(async () => {
+    const response = await fetch(`http://${address}:30080/`, {
+      signal: AbortSignal.timeout(5000),
+      headers: { connection: "close" },
+    });
+    await response.text();
+    assert.ok(response.ok);
+  });
+}

@@ -1,0 +1,166 @@
+import assert from "node:assert/strict";
+import * as bootstrap from "../../../bootstrap/index.ts";
+import { localMachines } from "../../../machines/index.ts";
+import { kubeconfigOf } from "../../../stacks/kubeconfig-of.ts";
+import { defaultKubernetes } from "../../../toolchain/index.ts";
+import { IamTokens } from "./iam-tokens.ts";
+import { type JsonServer, serveJson, type Values } from "./json-server.ts";
+
+interface Asked {
+  readonly type: string;
+  readonly id: string;
+  readonly inputs: Values;
+}
+
+const fleet = "eks";
+const webhookFile = "/etc/iam-webhook.json";
+const apiServer = {
+  extraArgs: {
+    "authentication-token-webhook-config-file": webhookFile,
+    "authentication-token-webhook-cache-ttl": "1s",
+  },
+  extraVolumes: [{ name: "iam", hostPath: webhookFile, mountPath: webhookFile }],
+};
+
+/** EKS behind the stand-in plugin: a real API server that checks IAM tokens, and node groups of real machines. The rest is recorded. */
+export class EksService {
+  readonly tokens = new IamTokens();
+  readonly made = new Map<string, Asked>();
+  readonly #operation = bootstrap.openOperation({});
+  readonly #servers: JsonServer[] = [];
+  readonly #groups = new Map<string, bootstrap.ReachableHost[]>();
+  #plane!: Omit<bootstrap.WorkerRequest, "host">;
+  #last = 0;
+
+  /** Resolves with the variables that lead the plugin here. */
+  async start(): Promise<Record<string, string>> {
+    const server = await serveJson(async (_method, { pathname }, body) => {
+      const asked = body as unknown as Asked;
+      if (pathname === "/invoke") return [200, await this.#invoke(asked)];
+      return [200, await (pathname === "/put" ? this.#put(asked) : this.#delete(asked))];
+    });
+    this.#servers.push(server);
+    return { EKS_STAND_IN: server.url, AWS_EC2_METADATA_DISABLED: "true" };
+  }
+
+  /** The addresses of all workers. */
+  get workers(): readonly string[] {
+    return [...this.#groups.values()].flat().map(({ nodeAddress }) => nodeAddress);
+  }
+
+  async stop(): Promise<void> {
+    for (const server of this.#servers) server.stop();
+    await this.#operation.pool.close();
+    for (const name of await localMachines().list(fleet)) await localMachines().destroy(name);
+  }
+
+  async #invoke({ type, inputs }: Asked): Promise<Values> {
+    if (type.endsWith(":getClusterAuth")) return { token: await this.tokens.sign(String(inputs["name"])) };
+    if (type.endsWith(":getAddonVersion")) return { version: "v1.0.0-eksbuild.1" };
+    assert.match(JSON.stringify(inputs), /"m7i\.large"/, "Pricing product query did not return any elements");
+    const OnDemand = { term: { priceDimensions: { hour: { pricePerUnit: { USD: "0.1000000000" } } } } };
+    return { result: JSON.stringify({ terms: { OnDemand } }) };
+  }
+
+  async #put(asked: Asked): Promise<Values> {
+    const { type, id, inputs } = asked;
+    this.made.set(id, asked);
+    if (type.endsWith(":Cluster")) return this.#controlPlane(id);
+    if (type.endsWith(":NodeGroup")) {
+      await this.#scale(
+        id,
+        (inputs["scalingConfig"] as { desiredSize: number }).desiredSize,
+        inputs["labels"] as Record<string, string>,
+      );
+    }
+    return { arn: `arn:aws:iam::000000000000:role/${id}`, mainRouteTableId: `rtb-${id}` };
+  }
+
+  async #delete({ id }: Asked): Promise<Values> {
+    const user = [...this.made.values()].find(
+      (each) => each.id !== id && JSON.stringify(each.inputs).includes(id),
+    );
+    assert.equal(user?.id, undefined, `ResourceInUseException: ${id}`);
+    if (this.#groups.has(id)) await this.#scale(id, 0, {});
+    if (this.made.get(id)?.type.endsWith(":Cluster")) await localMachines().destroy(`${fleet}-1`);
+    this.made.delete(id);
+    return {};
+  }
+
+  async #machine(
+    role: "controlPlane" | "worker",
+    labels: Record<string, string>,
+  ): Promise<bootstrap.ReachableHost> {
+    const { name, address, mirror, privateKey, hostKey } = await localMachines().create({
+      name: `${fleet}-${++this.#last}`,
+      fleet,
+    });
+    const taints =
+      role === "worker"
+        ? []
+        : [{ key: "node-role.kubernetes.io/control-plane", effect: "NoSchedule" } as const];
+    return {
+      name,
+      role,
+      nodeName: name,
+      nodeAddress: address,
+      mirror,
+      labels,
+      taints,
+      connection: { address, privateKey, hostKey },
+    };
+  }
+
+  async #controlPlane(name: string): Promise<Values> {
+    const host = await this.#machine("controlPlane", {});
+    const webhook = await serveJson(async (_method, _url, review) => {
+      const authenticated = await this.tokens.isValid(name, (review["spec"] as { token: string }).token);
+      return [
+        200,
+        {
+          ...review,
+          status: { authenticated, user: { username: "creator", groups: ["kubeadm:cluster-admins"] } },
+        },
+      ];
+      // This computer, on the machines' own network.
+    }, new URL(host.mirror!).hostname);
+    this.#servers.push(webhook);
+    const stdin = kubeconfigOf({ name: "iam", server: webhook.url, authority: "" }, {});
+    await this.#operation.pool.get(host.name, host.connection!).run(`cat >${webhookFile}`, { stdin });
+    const { cluster } = bootstrap.defineCluster({
+      ...{ name: fleet, kubernetes: defaultKubernetes, extraImages: ["demo"], controlPlane: { apiServer } },
+      hosts: { [host.name]: { role: "controlPlane", address: host.nodeAddress } },
+    });
+    const identity = await bootstrap.createIdentity(fleet);
+    const { kubeconfig } = await bootstrap.applyCluster(this.#operation, {
+      cluster,
+      identity,
+      hosts: [host],
+    });
+    const { clusterId, ca } = identity;
+    this.#plane = {
+      cluster,
+      clusterId,
+      caCertificate: ca.certificate,
+      access: { kubeconfig, controlPlane: [host] },
+    };
+    return {
+      endpoint: `https://${host.nodeAddress}:6443`,
+      certificateAuthority: { data: btoa(ca.certificate) },
+    };
+  }
+
+  async #scale(group: string, count: number, labels: Record<string, string>): Promise<void> {
+    const hosts = this.#groups.get(group) ?? [];
+    this.#groups.set(group, hosts);
+    while (hosts.length < count) {
+      const host = await this.#machine("worker", labels);
+      hosts.push(host);
+      await bootstrap.applyWorker(this.#operation, { ...this.#plane, host });
+    }
+    for (const host of hosts.splice(count)) {
+      await bootstrap.removeWorker(this.#operation, { ...this.#plane, host });
+      await localMachines().destroy(host.name);
+    }
+  }
+}

@@ -1,0 +1,71 @@
+import assert from "node:assert/strict";
+import { type MockedEngine, mockEngine, type Registered } from "../mocked-engine.ts";
+
+export const [publicIp, privateIp] = ["198.51.100.1", "10.0.0.5"];
+
+/** What the clouds and keelson's provider add to the inputs. */
+const outputs = {
+  "keelson:index:SshKey": { privateKey: "private key", publicKey: "public key" },
+  "keelson:index:AdminAccess": { kubeconfig: "lasting" },
+  "keelson:index:ControlPlane": {
+    kubeconfig: `clusters: [{ cluster: { server: "https://${privateIp}:6443" } }]`,
+  },
+  "hcloud:index/server:Server": { ipv4Address: publicIp, networks: [{ ip: privateIp }] },
+  "openstack:networking/port:Port": { allFixedIps: [privateIp] },
+  "openstack:networking/floatingIp:FloatingIp": { address: publicIp },
+  "aws:ec2/instance:Instance": { publicIp: "198.51.100.2", privateIp },
+  "aws:ec2/eip:Eip": { publicIp },
+  "aws:iam/role:Role": { arn: "arn" },
+  "aws:eks/cluster:Cluster": {
+    name: "cloud-1",
+    endpoint: "https://eks.invalid",
+    certificateAuthority: { data: "ca" },
+  },
+  "gcp:compute/instance:Instance": {
+    networkInterfaces: [{ networkIp: privateIp, accessConfigs: [{ natIp: publicIp }] }],
+  },
+  "gcp:serviceaccount/account:Account": { project: "acme", email: "nodes@acme" },
+  "gcp:container/cluster:Cluster": {
+    project: "acme",
+    endpoint: publicIp,
+    masterVersion: "1.35.1-gke.1",
+    masterAuth: { clusterCaCertificate: "ca" },
+  },
+  "azure:network/publicIp:PublicIp": { ipAddress: publicIp },
+  "azure:network/networkInterface:NetworkInterface": { privateIpAddress: privateIp },
+  "azure:authorization/userAssignedIdentity:UserAssignedIdentity": {
+    clientId: "client",
+    principalId: "principal",
+  },
+  "azure:containerservice/kubernetesCluster:KubernetesCluster": {
+    kubeConfigRaw: "lasting",
+    oidcIssuerUrl: "issuer",
+  },
+};
+
+/** Pulumi's mocks, anew for each test of the suite that calls this. */
+export function mockedClouds(): {
+  readonly valueOf: MockedEngine["valueOf"];
+  readonly all: (type: string) => readonly Registered[];
+  /** Asserts that the first resource of a type has these inputs, among others. */
+  readonly has: (type: string, inputs: object) => void;
+} {
+  let engine: MockedEngine;
+  beforeEach(async () => {
+    engine = await mockEngine({ remembered: outputs });
+  });
+  afterEach(() => {
+    engine.close();
+  });
+  const all = (type: string): readonly Registered[] =>
+    engine.registered
+      .filter((each) => each.type.endsWith(`:${type}`))
+      .toSorted((a, b) => a.name.localeCompare(b.name));
+  return {
+    valueOf: (output) => engine.valueOf(output),
+    all,
+    has(type, inputs) {
+      assert.partialDeepStrictEqual(all(type)[0]?.inputs, inputs);
+    },
+  };
+}

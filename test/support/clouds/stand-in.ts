@@ -1,0 +1,161 @@
+import { isDeepStrictEqual } from "node:util";
+import { type handleUnaryCall, Server, ServerCredentials, type ServerUnaryCall, status } from "@grpc/grpc-js";
+import empty from "google-protobuf/google/protobuf/empty_pb.js";
+import structs from "google-protobuf/google/protobuf/struct_pb.js";
+import pluginMessages from "@pulumi/pulumi/proto/plugin_pb.js";
+import services from "@pulumi/pulumi/proto/provider_grpc_pb.js";
+import messages from "@pulumi/pulumi/proto/provider_pb.js";
+import type * as pb from "@pulumi/pulumi/proto/provider_pb.js";
+import type { Values } from "./json-server.ts";
+
+/** How the official plugin makes, changes and ends one kind of resource, as far as keelson uses it. */
+export interface Kind {
+  /** Whether Pulumi gives it a name with a random end. */
+  readonly isNamed: boolean;
+  /** What only the API knows. */
+  readonly outputs: readonly string[];
+  /** What is changed in place; all else makes it anew. @default [] */
+  readonly updates?: readonly string[];
+  create(inputs: Values): Promise<{ readonly id: string; readonly outputs: Values }>;
+  update?(id: string, inputs: Values): Promise<Values>;
+  /** What it is like now; undefined if it is gone. */
+  read(id: string, inputs: Values): Promise<Values | undefined>;
+  end(id: string, inputs: Values): Promise<void>;
+}
+
+export interface StandIn {
+  readonly version: string;
+  /** By Pulumi type. */
+  readonly kinds: Readonly<Record<string, Kind>>;
+  readonly invoke?: (type: string, inputs: Values) => Promise<Values>;
+}
+
+/** A process is one plugin. */
+let plugin: StandIn;
+
+/** Makes this process a Pulumi plugin, in place of one that cannot be built. */
+export function serveStandIn(given: StandIn): void {
+  plugin = given;
+  const server = new Server();
+  server.addService(services.ResourceProviderService, handlers);
+  server.bindAsync("127.0.0.1:0", ServerCredentials.createInsecure(), (error, port) => {
+    if (error !== null) throw error;
+    process.stdout.write(`${port}\n`);
+  });
+}
+
+/** What Pulumi writes in place of a value that is not known yet. */
+const unknown = "04da6b54-80e4-46f7-96ec-b56ff0331ba9";
+const { Struct } = structs;
+type Packed = ReturnType<typeof Struct.fromJavaScript>;
+
+const valuesOf = (packed: Packed | undefined): Values => packed?.toJavaScript() ?? {};
+const pack = (values: Values): Packed =>
+  Struct.fromJavaScript(values as Parameters<typeof Struct.fromJavaScript>[0]);
+
+function kindOf(urn: string): Kind {
+  const type = urn.split("::")[2]?.split("$").at(-1) ?? "";
+  const kind = plugin.kinds[type];
+  if (kind === undefined) throw new Error(`The stand-in knows no ${type}`);
+  return kind;
+}
+
+function changedIn(before: Values, after: Values): readonly string[] {
+  const keys = [...new Set([...Object.keys(before), ...Object.keys(after)])];
+  return keys.filter((key) => !isDeepStrictEqual(before[key], after[key]));
+}
+
+const handlers = {
+  getPluginInfo: answer(() => {
+    const info = new pluginMessages.PluginInfo();
+    info.setVersion(plugin.version);
+    return info;
+  }),
+  checkConfig: answer((request: pb.CheckRequest) => checked(valuesOf(request.getNews()))),
+  diffConfig: answer(() => new messages.DiffResponse()),
+  configure: answer(() => {
+    const response = new messages.ConfigureResponse();
+    response.setSupportspreview(true);
+    return response;
+  }),
+  check: answer((request: pb.CheckRequest) => {
+    const news = valuesOf(request.getNews());
+    const kept = valuesOf(request.getOlds())["name"];
+    const name = request.getUrn().split("::").at(-1) ?? "";
+    const suffix = Buffer.from(request.getRandomseed_asU8()).toString("hex").slice(0, 7);
+    return checked(kindOf(request.getUrn()).isNamed ? { name: kept ?? `${name}-${suffix}`, ...news } : news);
+  }),
+  diff: answer((request: pb.DiffRequest) => {
+    const response = new messages.DiffResponse();
+    const changed = changedIn(valuesOf(request.getOldInputs()), valuesOf(request.getNews()));
+    const { updates = [] } = kindOf(request.getUrn());
+    const { DIFF_NONE, DIFF_SOME } = messages.DiffResponse.DiffChanges;
+    response.setChanges(changed.length === 0 ? DIFF_NONE : DIFF_SOME);
+    response.setDiffsList([...changed]);
+    response.setReplacesList(changed.filter((key) => !updates.includes(key)));
+    return response;
+  }),
+  create: answer(async (request: pb.CreateRequest) => {
+    const [kind, inputs] = [kindOf(request.getUrn()), valuesOf(request.getProperties())];
+    const response = new messages.CreateResponse();
+    if (request.getPreview()) {
+      const later = Object.fromEntries(kind.outputs.map((key) => [key, unknown]));
+      response.setProperties(pack({ ...later, ...inputs }));
+      return response;
+    }
+    const { id, outputs } = await kind.create(inputs);
+    response.setId(id);
+    response.setProperties(pack({ ...inputs, ...outputs }));
+    return response;
+  }),
+  update: answer(async (request: pb.UpdateRequest) => {
+    const [kind, news] = [kindOf(request.getUrn()), valuesOf(request.getNews())];
+    const response = new messages.UpdateResponse();
+    const outputs = request.getPreview() ? undefined : await kind.update?.(request.getId(), news);
+    response.setProperties(pack({ ...valuesOf(request.getOlds()), ...news, ...outputs }));
+    return response;
+  }),
+  read: answer(async (request: pb.ReadRequest) => {
+    const response = new messages.ReadResponse();
+    const inputs = valuesOf(request.getInputs());
+    const found = await kindOf(request.getUrn()).read(request.getId(), inputs);
+    if (found === undefined) return response;
+    response.setId(request.getId());
+    response.setInputs(request.getInputs());
+    response.setProperties(pack({ ...valuesOf(request.getProperties()), ...found }));
+    return response;
+  }),
+  delete: answer(async (request: pb.DeleteRequest) => {
+    await kindOf(request.getUrn()).end(request.getId(), valuesOf(request.getProperties()));
+    return new empty.Empty();
+  }),
+  invoke: answer(async (request: pb.InvokeRequest) => {
+    const response = new messages.InvokeResponse();
+    response.setReturn(pack((await plugin.invoke?.(request.getTok(), valuesOf(request.getArgs()))) ?? {}));
+    return response;
+  }),
+  cancel: answer(() => new empty.Empty()),
+};
+
+function checked(inputs: Values): pb.CheckResponse {
+  const response = new messages.CheckResponse();
+  response.setInputs(pack(inputs));
+  return response;
+}
+
+function answer<Request, Response>(
+  work: (request: Request) => Response | Promise<Response>,
+): handleUnaryCall<Request, Response> {
+  return ({ request }: ServerUnaryCall<Request, Response>, done) => {
+    Promise.resolve()
+      .then(() => work(request))
+      .then(
+        (response) => {
+          done(null, response);
+        },
+        (error: unknown) => {
+          done({ code: status.UNKNOWN, message: error instanceof Error ? error.message : String(error) });
+        },
+      );
+  };
+}

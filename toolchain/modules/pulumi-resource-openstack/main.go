@@ -1,0 +1,45 @@
+// Pulumi's plugin for OpenStack, for tests: the Terraform provider behind Pulumi's bridge, as in the official one,
+// with the resources that keelson declares.
+package main
+
+import (
+	"github.com/pulumi/pulumi-terraform-bridge/v3/pkg/tfbridge"
+	shimv2 "github.com/pulumi/pulumi-terraform-bridge/v3/pkg/tfshim/sdk-v2"
+	"github.com/terraform-provider-openstack/terraform-provider-openstack/v3/openstack"
+)
+
+// That of the SDK which the tests use.
+const version = "3.15.2"
+
+func main() {
+	serverGroup := resource("compute", "ServerGroup")
+	// A list in this version of the SDK.
+	serverGroup.Fields = map[string]*tfbridge.SchemaInfo{"policies": {MaxItemsOne: tfbridge.False()}}
+	info := tfbridge.ProviderInfo{
+		P:       shimv2.NewProvider(openstack.Provider()),
+		Name:    "openstack",
+		Version: version,
+		Resources: map[string]*tfbridge.ResourceInfo{
+			"openstack_compute_instance_v2":            resource("compute", "Instance"),
+			"openstack_compute_servergroup_v2":         serverGroup,
+			"openstack_networking_floatingip_v2":       resource("networking", "FloatingIp"),
+			"openstack_networking_network_v2":          resource("networking", "Network"),
+			"openstack_networking_port_v2":             resource("networking", "Port"),
+			"openstack_networking_router_v2":           resource("networking", "Router"),
+			"openstack_networking_router_interface_v2": resource("networking", "RouterInterface"),
+			"openstack_networking_secgroup_v2":         resource("networking", "SecGroup"),
+			"openstack_networking_secgroup_rule_v2":    resource("networking", "SecGroupRule"),
+			"openstack_networking_subnet_v2":           resource("networking", "Subnet"),
+		},
+		DataSources: map[string]*tfbridge.DataSourceInfo{
+			"openstack_images_image_v2":       {Tok: tfbridge.MakeDataSource("openstack", "images", "getImage")},
+			"openstack_networking_network_v2": {Tok: tfbridge.MakeDataSource("openstack", "networking", "getNetwork")},
+		},
+	}
+	info.SetAutonaming(255, "-")
+	tfbridge.Main("openstack", version, info, []byte(`{"name":"openstack"}`))
+}
+
+func resource(module, name string) *tfbridge.ResourceInfo {
+	return &tfbridge.ResourceInfo{Tok: tfbridge.MakeResource("openstack", module, name)}
+}
