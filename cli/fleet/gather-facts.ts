@@ -1,5 +1,6 @@
 import type { FleetFacts } from "../../clusters/fleet/facts-file.ts";
 import type { Capacity, ClusterFacts } from "../../clusters/fleet/fleet.ts";
+import { cloudLabel, priceOf } from "../../clusters/fleet/node-labels.ts";
 import type { KubeObject, TargetCluster } from "../../delivery/index.ts";
 
 interface Version {
@@ -36,7 +37,11 @@ export function factsFrom(gitVersion: string, nodes: readonly Node[]): ClusterFa
   const workers = nodes.filter(takesPods);
   const region = common(nodes.map(({ metadata }) => metadata.labels?.["topology.kubernetes.io/region"]));
   const zone = common(nodes.map(({ metadata }) => metadata.labels?.["topology.kubernetes.io/zone"]));
-  const provider = common(nodes.map(({ spec }) => /^([a-z0-9]+):\/\//u.exec(spec?.providerID ?? "")?.[1]));
+  const provider = common(nodes.map(providerOf));
+  const price = priceOf(
+    workers.map(({ metadata }) => metadata.labels),
+    capacityOf(workers),
+  );
   const arch = common(workers.map(({ status }) => status?.nodeInfo?.architecture));
   return {
     ...(kubernetes !== undefined && { kubernetes }),
@@ -45,7 +50,12 @@ export function factsFrom(gitVersion: string, nodes: readonly Node[]): ClusterFa
     ...(provider !== undefined && { provider }),
     ...((arch === "amd64" || arch === "arm64") && { arch }),
     ...(workers.length > 0 && { capacity: capacityOf(workers) }),
+    ...(price && { price }),
   };
+}
+
+function providerOf({ metadata, spec }: Node): string | undefined {
+  return metadata.labels?.[cloudLabel] ?? /^([a-z0-9]+):\/\//u.exec(spec?.providerID ?? "")?.[1];
 }
 
 function takesPods({ spec }: Node): boolean {
