@@ -2,6 +2,7 @@ import type * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
 import type { Profile } from "../../clusters/profile.ts";
 import { refuseUnknown } from "./arguments.ts";
+import { refuseOwnAddresses } from "./cloud-network.ts";
 import type { Cluster } from "./cluster.ts";
 import { deliverParts, offersOf, planParts, type TakenAddresses } from "./parts.ts";
 import type { WorkloadArgs } from "./workload.ts";
@@ -37,6 +38,7 @@ export class Platform extends pulumi.ComponentResource implements Cluster {
   /** @throws ProblemsError if addresses cannot be given to services */
   constructor(cluster: Cluster, args: PlatformArgs, options?: pulumi.ComponentResourceOptions) {
     refuseUnknown("Platform", cluster.name, args);
+    refuseOwnAddresses(cluster, args);
     super("keelson:index:Platform", cluster.name, {}, options);
     const nodes = Object.entries(cluster.nodeAddresses).map(([name, address]) => [`node ${name}`, address]);
     const parts = planParts(cluster.name, args, { taken: Object.fromEntries(nodes) as TakenAddresses });
