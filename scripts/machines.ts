@@ -1,10 +1,12 @@
-// Local machines by hand: `npm run machines -- create <fleet> <name…>`, `list <fleet>`, `ssh <name> [command]`,
+// Local machines by hand: `npm run machines -- create <fleet> <name…>`, `list [fleet]`, `ssh <name> [command]`,
 // `reboot|off|start|destroy <name…>`.
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { localMachines, type Machine } from "../machines/index.ts";
+import { stateDirectory } from "../stacks/engine/state.ts";
+import { fleetsIn } from "./testing/leftovers.ts";
 
 const driver = localMachines();
 const onProgress = (line: string): void => {
@@ -15,9 +17,14 @@ const actions: Record<string, (args: readonly string[]) => Promise<unknown>> = {
   create: async ([fleet = "", ...names]) => {
     const machines = await Promise.all(names.map((name) => driver.create({ fleet, name }, { onProgress })));
     for (const { name, address, mirror } of machines) console.log(`${name}\t${address}\t${mirror}`);
+    const [first] = machines;
+    if (first === undefined) throw new Error("Cannot create machines: name a fleet, then its machines");
+    const key = join(stateDirectory(), "machines", "fleets", fleet, "id_ed25519");
+    onProgress(`The user is ${first.user}, the key ${key}. To log in: npm run machines -- ssh ${first.name}`);
   },
-  list: async ([fleet = ""]) => {
-    for (const name of await driver.list(fleet)) {
+  list: async (named) => {
+    const fleets = named.length > 0 ? named : await fleetsIn(stateDirectory());
+    for (const name of (await Promise.all(fleets.map((fleet) => driver.list(fleet)))).flat()) {
       const found = await driver.inspect(name);
       console.log(`${name}\t${found?.machine.address ?? "-"}\t${found?.status ?? "half-made"}`);
     }

@@ -37,7 +37,9 @@ export interface Operation {
   /** One line of progress about a host (or about the cluster, with its name). Masked by the caller's writer. */
   readonly log: (host: string, line: string) => void;
   /** Hears every intent when its change begins, or, in a preview, instead of its change. */
-  readonly onIntent: (intent: Intent) => void;
+  readonly onIntent: (intent: Intent, phase?: string) => void;
+  /** Hears when the change of an intent that came with a phase is made. */
+  readonly onDone?: (intent: Intent) => void;
   /** Hears the title of every phase that is about to change a host. */
   readonly onPhase?: (host: string, title: string) => void;
   /** Hears why the live state could not be looked at: a host or the API does not answer. */

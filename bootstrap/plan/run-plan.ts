@@ -137,11 +137,12 @@ async function runPhase<View extends HostView>(
   operation.onPhase?.(host, phase.title);
   for (const { intent, work } of changes) {
     throwIfAborted(operation.signal, `${intent} on ${host}`);
-    operation.onIntent({ host, what: intent });
+    operation.onIntent({ host, what: intent }, phase.title);
     const log = (line: string): void => {
       operation.log(host, line);
     };
     await work({ runner, signal: operation.signal, log });
+    operation.onDone?.({ host, what: intent });
   }
   return true;
 }

@@ -1,6 +1,7 @@
 import { spawn } from "node:child_process";
 import { constants } from "node:os";
 import { join } from "node:path";
+import { createInterface } from "node:readline";
 import { KeelsonError } from "../../errors.ts";
 import { type Pulumi, linkPlugins, pulumiEnvironment } from "../../toolchain/index.ts";
 import type { StateFolder } from "./state.ts";
@@ -8,6 +9,9 @@ import { type TemporaryFolder, temporaryFolder } from "./temporary-folder.ts";
 
 /** Lines of a display that a failure needs to be understood. */
 const shownLines = 30;
+
+/** Where a command's output goes: to the terminal, into a text, or line by line to a listener. */
+type Output = "inherit" | "pipe" | ((line: string) => void);
 
 interface Ended {
   readonly exitCode: number;
@@ -42,6 +46,11 @@ export class PulumiRunner {
     return exitCode;
   }
 
+  /** Runs a command whose output is heard line by line. */
+  stream(args: readonly string[], onLine: (line: string) => void): Promise<Omit<Ended, "stdout">> {
+    return this.#spawn(args, onLine);
+  }
+
   /**
    * Runs a command for its output. With `explain`, the error has the end of its display, too: an update says there what
    * went wrong.
@@ -61,7 +70,7 @@ export class PulumiRunner {
    * Pulumi gets a session of its own: Ctrl-C of the terminal then reaches it once, from here, and none of its plugins.
    * It ends without saving at a second one, and npm sends one in addition to the terminal's.
    */
-  async #spawn(args: readonly string[], output: "inherit" | "pipe"): Promise<Ended> {
+  async #spawn(args: readonly string[], output: Output): Promise<Ended> {
     await linkPlugins(this.#home, this.#pulumi);
     const temporary = await temporaryFolder();
     try {
@@ -71,19 +80,16 @@ export class PulumiRunner {
     }
   }
 
-  async #spawnIn(
-    temporary: TemporaryFolder,
-    args: readonly string[],
-    output: "inherit" | "pipe",
-  ): Promise<Ended> {
+  async #spawnIn(temporary: TemporaryFolder, args: readonly string[], output: Output): Promise<Ended> {
     const child = spawn(this.#pulumi.program, args, {
       cwd: this.#directory,
       env: { ...this.#env, TMPDIR: temporary.path },
-      stdio: ["inherit", output, output],
+      stdio: output === "inherit" ? output : ["inherit", "pipe", "pipe"],
       detached: true,
     });
     const texts = { stdout: "", stderr: "" };
-    child.stdout?.on("data", (chunk: Buffer) => (texts.stdout += chunk.toString()));
+    if (typeof output === "function" && child.stdout) createInterface(child.stdout).on("line", output);
+    else child.stdout?.on("data", (chunk: Buffer) => (texts.stdout += chunk.toString()));
     child.stderr?.on("data", (chunk: Buffer) => (texts.stderr += chunk.toString()));
     const release = forwardSignals((signal) => child.kill(signal));
     const ended = new Promise<Ended>((resolve, reject) => {

@@ -5,7 +5,7 @@ import type { Masker } from "../../remote/mask.ts";
 import type { RunnerPool } from "../../remote/runner.ts";
 import type { ExtraImage } from "../../toolchain/image-recipes.ts";
 import { describeFailure } from "./failure.ts";
-import { type EngineLog, Row } from "./progress.ts";
+import { type EngineLog, listIntents, Row } from "./progress.ts";
 import type { Call, Prior } from "./resource.ts";
 import { isPublicPem, openTexts, reveal, secretTexts, type Value } from "./values.ts";
 import type { World } from "./world.ts";
@@ -70,11 +70,9 @@ export function openCall(
   const late = AbortSignal.timeout(seconds * 1000);
   const signal = AbortSignal.any([shared.cancelled, late]);
   setMaxListeners(0, signal);
-  const row = new Row(shared.engine, shared.masker, subject.urn);
+  const row = new Row(shared.engine, shared.masker, subject.urn, clusterNameOf(values[0]));
   const intents: Intent[] = [];
-  const onProgress = (line: string): void => {
-    row.status(line);
-  };
+  const onProgress = row.status.bind(row);
   return {
     world: shared.world,
     standing: shared.standing.get(subject.urn),
@@ -84,12 +82,13 @@ export function openCall(
       signal,
       preview: mode !== "work",
       log: (host, line) => {
-        row.status(`${host}: ${line}`);
+        row.status(line, host);
       },
-      onIntent: (intent) => {
+      onIntent: (intent, phase) => {
         intents.push(intent);
-        if (mode === "work") row.status(`${intent.host}: ${intent.what}`);
+        if (mode === "work") row.step(intent, phase);
       },
+      onDone: row.stepDone.bind(row),
       onSilence: (why) => {
         // One cause makes many resources silent: a person reads it once.
         if (!shared.silences.has(why)) row.note("warning", `${why}. The state is taken as it was`);
@@ -121,16 +120,9 @@ export function openCall(
   };
 }
 
-/** One line per host, in the order in which hosts are first named. */
-function listIntents(intents: readonly Intent[]): string {
-  const byHost = new Map<string, string[]>();
-  const assumed = new Set<string>();
-  for (const { host, what, isAssumed } of intents) {
-    byHost.set(host, [...(byHost.get(host) ?? []), what]);
-    if (isAssumed) assumed.add(host);
-  }
-  const mark = (host: string): string => (assumed.has(host) ? " (not there yet: taken to be blank)" : "");
-  return [...byHost].map(([host, list]) => `${host}: ${list.join("; ")}${mark(host)}`).join("\n");
+function clusterNameOf(inputs: Value | undefined): string | undefined {
+  const { cluster } = (reveal(inputs ?? null) ?? {}) as { cluster?: string | { name?: string } };
+  return typeof cluster === "string" ? cluster : cluster?.name;
 }
 
 /** The images that a cluster's nodes hold besides Kubernetes' own. */

@@ -124,8 +124,8 @@ describe("a bare-metal cluster on hosts that the stack does not own", function (
       const before = await fingerprints();
       const { output } = succeed(await preview(cluster("w1")));
 
-      assert.match(output, /cp1: claim the host for cluster "metal".*; initialize the control plane/);
-      assert.match(output, /w1: claim the host for cluster "metal".*; join the cluster with kubeadm/);
+      assert.match(output, /cp1: claim the host for cluster "metal".*cp1: initialize the control plane/s);
+      assert.match(output, /w1: claim the host for cluster "metal".*w1: join the cluster with kubeadm/s);
       assert.doesNotMatch(output, /(w2|spare): /);
       assert.deepEqual(await fingerprints(), before);
     });

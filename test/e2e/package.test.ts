@@ -96,7 +96,7 @@ describe("The npm package", function () {
       });
       await pulumi.read(["stack", "rm", "test", "--yes"]);
 
-      assert.match(output, /cp1: claim the host for cluster "lab";.*initialize the control plane/);
+      assert.match(output, /cp1: claim the host for cluster "lab"\n.*cp1: initialize the control plane/s);
       assert.match(output, /w1: .*join the cluster with kubeadm/);
       assert.match(output, /kubernetes:apps\/v1:Deployment lab\/shop\/Deployment\/shop\/web create/);
     });

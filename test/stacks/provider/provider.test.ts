@@ -24,7 +24,7 @@ describe("the provider", () => {
     it("lists what a create would do on each host and changes nothing", async () => {
       await harness.create("ControlPlane", controlPlane(), { preview: true });
       assert.deepEqual(harness.world.changes, []);
-      assert.deepEqual(harness.notes, ["cp1: install packages; initialise the control plane"]);
+      assert.deepEqual(harness.notes, ["cp1: install packages\ncp1: initialise the control plane"]);
     });
 
     it("answers with unknown outputs for a create, and keeps secrets secret", async () => {

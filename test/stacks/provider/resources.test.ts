@@ -110,7 +110,7 @@ describe("the resources of a cluster", () => {
 
     assert.deepEqual(replaces, ["generation"]);
     assert.deepEqual(asked, [undefined, true]);
-    assert.deepEqual(harness.notes, ["w1: removeWorker; install packages; join"]);
+    assert.deepEqual(harness.notes, ["w1: removeWorker\nw1: install packages\nw1: join"]);
   });
 
   it("warns of what the removal of a worker left", async () => {
