@@ -1,0 +1,47 @@
+import { type ResourceValidationArgs, UnknownValueError } from "@pulumi/policy";
+import { isRecord } from "../../clusters/data/is-record.ts";
+import type { KubeObject } from "../../kube/object.ts";
+
+/** An object as a program declares it. */
+export interface Declared {
+  readonly object: KubeObject;
+  /** Paths of values that a preview does not know; they are left out. */
+  readonly unknown: readonly string[];
+}
+
+/** The object of a resource; undefined for what is none, or only a patch to one. */
+export function declaredBy({ type, name, props }: ResourceValidationArgs): Declared | undefined {
+  if (!type.startsWith("kubernetes:")) return undefined;
+  const unknown: string[] = [];
+  const plain = copy(props, "", unknown) as Readonly<Record<string, unknown>>;
+  const { apiVersion, kind, metadata } = plain;
+  if (typeof apiVersion !== "string" || typeof kind !== "string") return undefined;
+  if (!type.endsWith(`:${kind}`) || (kind.endsWith("List") && "items" in plain)) return undefined;
+  const given = isRecord(metadata) ? metadata : {};
+  const named = given["name"];
+  if (named === undefined) unknown.push("metadata.name");
+  const object = {
+    ...plain,
+    apiVersion,
+    kind,
+    metadata: { ...given, name: typeof named === "string" ? named : name },
+  };
+  return { object, unknown };
+}
+
+/** The SDK throws where an unknown value is read, and would then skip the whole object. */
+function copy(value: unknown, path: string, unknown: string[]): unknown {
+  if (typeof value !== "object" || value === null) return value;
+  const entries = Object.keys(value).map((key): [string, unknown] => {
+    // Pulumi's SDKs spell these fields of definitions with underscores.
+    const field = key.startsWith("x_kubernetes_") ? key.replaceAll("_", "-") : key;
+    try {
+      return [field, copy(Reflect.get(value, key), `${path}${field}.`, unknown)];
+    } catch (error) {
+      if (!(error instanceof UnknownValueError)) throw error;
+      unknown.push(path + field);
+      return [field, undefined];
+    }
+  });
+  return Array.isArray(value) ? entries.map(([, item]) => item) : Object.fromEntries(entries);
+}
