@@ -40,7 +40,8 @@ export async function release(
   if (Object.values(rollout.targets).every(({ from, to }) => from === to))
     return converge(world, rollout, options);
   refuseMassRemoval(lock, rollout, options.allowRemoval);
-  return begin(world, rollout, { ...options, resumed: false });
+  // Whoever agreed to a wave of the open rollout has not seen this one.
+  return begin(world, rollout, { ...options, ...(open && { approve: false }), resumed: false });
 }
 
 /**

@@ -223,6 +223,18 @@ describe("keelson fleet up", () => {
     assert.equal(await step(true), 0);
   });
 
+  it("does not spend an approval on the release that follows, too", async () => {
+    const asking = (digest: string): ReturnType<typeof offerOf> => {
+      const offer = offerOf(digest, waves);
+      return { ...offer, waves: offer.waves.map((wave, index) => ({ ...wave, approval: index === 1 })) };
+    };
+    await release(fleet, "shop", asking(two));
+
+    assert.equal(await release(fleet, "shop", asking(digestOf("3")), { approve: true }), 2);
+
+    assert.deepEqual(running(), ["3", "2", "2", "2", "2"]);
+  });
+
   it("ends at an abort, and goes on later", async () => {
     const controller = new AbortController();
     fleet.onVerify = () => {
