@@ -11,6 +11,7 @@ import { isOpen, type MaintenanceWindow, nextOpening } from "../../clusters/wave
 import { throwIfAborted } from "../../errors.ts";
 import { parallel } from "../../remote/parallel.ts";
 import type { FleetEvent } from "./events.ts";
+import { type TimedRollout, timesAfter } from "./wave-times.ts";
 import type { FleetWorld, Outcome, Verdict } from "./world.ts";
 
 /** How many clusters are looked at at once. */
@@ -44,7 +45,9 @@ class Driver {
   readonly #options: DriveOptions;
   /** What the objects of clusters say since they were applied in this run. */
   readonly #versions = new Map<string, string>();
-  #rollout: Rollout;
+  #rollout: TimedRollout;
+  /** For the report; nothing is decided by it. */
+  #stepBegan = 0;
   #wave = -1;
   #waveBegan = 0;
   #mayApprove: boolean;
@@ -75,6 +78,7 @@ class Driver {
 
   /** Takes one step; an exit code if the run ends with it. */
   async #take(step: Exclude<Step, { do: "stop" }>): Promise<ExitCode | undefined> {
+    this.#stepBegan = Date.now();
     if (step.wave !== this.#wave) {
       this.#wave = step.wave;
       this.#waveBegan = this.#world.now();
@@ -217,7 +221,9 @@ class Driver {
         ...(reason !== undefined && { reason }),
       });
     }
-    if (this.#rollout !== before) await this.#save();
+    if (this.#rollout === before) return;
+    this.#rollout = { ...this.#rollout, times: timesAfter(before, this.#stepBegan, Date.now()) };
+    await this.#save();
   }
 
   /** One after the other, so that the newest state is the one that stays; what changes meanwhile is saved together. */

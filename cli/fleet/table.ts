@@ -1,4 +1,5 @@
 import type { TargetState } from "../../clusters/waves/rollout.ts";
+import { fit, span } from "../terminal-text.ts";
 import type { FleetEvent } from "./events.ts";
 import { alignColumns } from "./status.ts";
 
@@ -128,17 +129,4 @@ function countStates(states: readonly (TargetState | undefined)[]): string {
   const counts = new Map<string, number>();
   for (const state of states) counts.set(state ?? "waiting", (counts.get(state ?? "waiting") ?? 0) + 1);
   return [...counts].map(([state, count]) => `${count} ${state}`).join(", ");
-}
-
-function span(ms: number): string {
-  const seconds = Math.round(ms / 1000);
-  if (seconds < 60) return `${seconds}s`;
-  const minutes = Math.floor(seconds / 60);
-  return minutes < 60 ? `${minutes}m ${seconds % 60}s` : `${Math.floor(minutes / 60)}h ${minutes % 60}m`;
-}
-
-// Reasons come from clusters: what moves the cursor there must not do so here.
-function fit(line: string, columns: number): string {
-  const plain = line.replaceAll(/\p{Cc}/gu, " ");
-  return plain.length > columns ? `${plain.slice(0, Math.max(columns - 3, 0))}...` : plain;
 }

@@ -4,7 +4,8 @@ import { openOperation } from "../../bootstrap/index.ts";
 import { examineCluster } from "../doctor/cluster.ts";
 import { openStack } from "../stack/open-stack.ts";
 import { withPool } from "../stack/with-pool.ts";
-import { appRows, clusterRow, lastRollouts } from "./gather.ts";
+import { appRows } from "./apps.ts";
+import { clusterRow, lastRollouts } from "./gather.ts";
 import type { ReportArguments } from "./options.ts";
 import { reportPage } from "./page.ts";
 
@@ -23,7 +24,7 @@ export async function runReport(args: ReportArguments, signal: AbortSignal): Pro
       ...{ stack: name, made: new Date() },
       clusters: examined.map(({ row }) => row),
       problems: examined.flatMap(({ problems }) => problems),
-      apps: appRows(exported),
+      apps: await appRows(exported, new Map(examined.map(({ row }) => [row.name, row.kubernetes])), signal),
       rollouts: await lastRollouts(name, signal),
     });
     const path = resolve(args.output);

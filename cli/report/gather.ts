@@ -1,13 +1,13 @@
-import { openClient, type Operation } from "../../bootstrap/index.ts";
+import { listSnapshots, openClient, type Operation } from "../../bootstrap/index.ts";
 import { apiPortOf } from "../../clusters/endpoint.ts";
 import { emptyLock } from "../../clusters/lock/lock.ts";
+import { completeBackup } from "../../clusters/settings/backup.ts";
 import type { Rollout } from "../../clusters/waves/rollout.ts";
 import { KeelsonError } from "../../errors.ts";
 import { openReleases, storeReference } from "../../stacks/engine/releases.ts";
 import { RolloutRecords } from "../fleet/rollout-records.ts";
-import { setsIn } from "../fleet/stack-state.ts";
 import type { StackCluster } from "../stack/clusters.ts";
-import type { AppRow, ClusterRow, NodeRow } from "./report.ts";
+import type { ClusterRow, NodeRow } from "./report.ts";
 
 /** A cluster as its state and its API tell of it. */
 export async function clusterRow(operation: Operation, known: StackCluster): Promise<ClusterRow> {
@@ -16,6 +16,7 @@ export async function clusterRow(operation: Operation, known: StackCluster): Pro
   return {
     ...{ name: cluster.name, kubernetes: cluster.kubernetes, endpoint: `${host}:${String(port)}` },
     certificates: Object.values({ ...certificates?.authorities, ...certificates?.hosts }).sort()[0],
+    backup: await backupOf(operation, known),
     nodes: await nodesOf(operation, known),
   };
 }
@@ -56,19 +57,19 @@ async function nodesOf(
   }
 }
 
-/** Which release of each app is where. Pure. */
-export function appRows(exported: string): readonly AppRow[] {
-  const apps = new Map<string, Record<string, AppRow["releases"][string]>>();
-  for (const [name, { inputs, outputs }] of setsIn(exported)) {
-    const [cluster = "", app = ""] = name.split("/");
-    const release = outputs.applied ?? "";
-    const found = {
-      release: release.replace("sha256:", "").slice(0, 12),
-      isPending: release !== inputs.release,
-    };
-    apps.set(app, { ...apps.get(app), [cluster]: found });
-  }
-  return [...apps].map(([name, releases]) => ({ name, releases }));
+async function backupOf(
+  operation: Operation,
+  { cluster, identity: { clusterId }, hosts }: StackCluster,
+): Promise<ClusterRow["backup"]> {
+  const settings = cluster.controlPlane?.backup;
+  if (settings === undefined) return undefined;
+  const found = await listSnapshots(operation, { cluster, clusterId, hosts }).catch((error: unknown) => {
+    // What is wrong with a host stands among the problems.
+    if (KeelsonError.is(error) && error.code !== "KEELSON_ABORTED") return [];
+    throw error;
+  });
+  const [newest] = found.map(({ taken }) => taken).toSorted((a, b) => b.getTime() - a.getTime());
+  return { everySeconds: completeBackup(settings).everySeconds, newest };
 }
 
 /** The last rollouts of the stack's apps; none without a store that knows of any. */

@@ -1,7 +1,11 @@
 import type { Rollout, Target } from "../../clusters/waves/rollout.ts";
 import { errorCodes } from "../../errors.ts";
+import type { TimedRollout } from "../fleet/wave-times.ts";
+import { span } from "../terminal-text.ts";
+import { dueOf } from "./due.ts";
 import { html, Markup } from "./html.ts";
-import type { ClusterRow, Report } from "./report.ts";
+import { picture } from "./picture.ts";
+import type { AppRow, ClusterRow, Report } from "./report.ts";
 import { style } from "./style.ts";
 
 /** The report as one file that needs nothing else. Pure. */
@@ -18,8 +22,9 @@ export function reportPage(report: Report): string {
       <main>
         <h1>${stack}</h1>
         <p class="soft">As it was at <time datetime="${made.toISOString()}">${minute(made)}</time></p>
-        ${problemsOf(report)} ${clusters.length === 0 ? "" : clusterTable(clusters)}
-        ${clusters.map(nodeTable)} ${apps.length === 0 ? "" : appTable(report)} ${rollouts.map(waves)}
+        ${problemsOf(report)} ${clusters.length === 0 ? "" : [dueTable(report), clusterTable(clusters)]}
+        ${clusters.map(nodeTable)} ${apps.length === 0 ? "" : appTable(report)}
+        ${rollouts.map((each) => [waves(each), timeline(each)])} ${apps.map(appDetails)}
       </main>
     </html> `;
   return page.text;
@@ -39,6 +44,17 @@ function problemsOf({ problems }: Report): Markup {
     <ul class="problems">
       ${items}
     </ul>`;
+}
+
+function dueTable({ clusters, made }: Report): Markup {
+  const rows = dueOf(clusters, made).map(({ cluster, what, at, state, fix }) => [
+    cluster,
+    what,
+    html`<span class="${state === "in time" ? "good" : "bad"}">${state}</span>`,
+    at === undefined ? "" : minute(at).replace(" 00:00 UTC", ""),
+    state === "in time" ? "" : fix,
+  ]);
+  return table("What is due", ["Cluster", "What", "State", "When", "To do"], rows);
 }
 
 function clusterTable(clusters: readonly ClusterRow[]): Markup {
@@ -76,6 +92,44 @@ function appTable({ apps }: Report): Markup {
     }),
   ]);
   return table("Apps", ["App", ...clusters], rows);
+}
+
+function appDetails({ name, details }: AppRow): Markup | string {
+  if (details === undefined) return "";
+  if (typeof details === "string")
+    return html`<h2>Components of ${name}</h2>
+      <p class="bad">${details}</p>`;
+  const { cluster, traffic, findings } = details;
+  const ways = traffic.ways.map(({ from, to, ports }) => [from, to, ports]);
+  const items = findings.map(
+    ({ severity, constructPath, fieldPath, message, fix, code }) =>
+      html`<li>
+        <strong>${constructPath}</strong> <code>${fieldPath}</code>: ${message}<br /><span class="soft"
+          >${fix} (${severity} ${code})</span
+        >
+      </li>`,
+  );
+  return html`<div class="beside">
+      <div>
+        <h2>Components of ${name}</h2>
+        <p class="soft">On ${cluster}. Arrows are what its network policies allow, DNS aside.</p>
+        ${traffic.components.length === 0 ? html`<p>It has no pods</p>` : picture(name, traffic)}
+      </div>
+      <div>
+        ${ways.length === 0 ? "" : table(`Allowed traffic of ${name}`, ["From", "To", "Ports"], ways)}
+      </div>
+    </div>
+    <h2>Findings in ${name}</h2>
+    ${
+      items.length === 0
+        ? html`<p class="good">None</p>`
+        : html`<p class="soft">
+              Of its objects as they were applied, those that the program excuses included.
+            </p>
+            <ul class="problems">
+              ${items}
+            </ul>`
+    }`;
 }
 
 function table(
@@ -129,6 +183,23 @@ function waves({ app, phase, reason, waves: all, targets }: Rollout): Markup {
     <ol class="waves">
       ${items}
     </ol>`;
+}
+
+function timeline({ waves: all, times = [] }: TimedRollout): Markup | string {
+  const [first, last] = [times[0], times.at(-1)];
+  if (first === undefined || last === undefined) return "";
+  const share = (ms: number): string => `${((99 * ms) / Math.max(last.ended - first.began, 1)).toFixed(1)}%`;
+  const items = times.map(({ wave, isBack, began, ended }) => {
+    const place = `margin-left: ${share(began - first.began)}; width: ${share(ended - began)}`;
+    return html`<li>
+      ${all[wave]?.name ?? ""}${isBack ? ", taken back" : ""}:
+      <span class="soft">${span(ended - began)} from ${minute(new Date(began))}</span>
+      <div class="track"><div class="${isBack ? "bad" : "soft"}" style="${place}"></div></div>
+    </li>`;
+  });
+  return html`<ol class="timeline">
+    ${items}
+  </ol>`;
 }
 
 const phases: Readonly<Record<Rollout["phase"], string>> = {

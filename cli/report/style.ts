@@ -1,7 +1,7 @@
 /** In the file itself: the report is read without a network, years later, and printed. */
 export const style = `
 :root { color-scheme: light dark; --line: #c9ced6; --soft: #5a6472; --ground: #f5f7f9; --bad: #a3231b; --good: #1c6b35; --text: #14181d; --page: #fff }
-@media (prefers-color-scheme: dark) {
+@media screen and (prefers-color-scheme: dark) {
   :root { --line: #3b434e; --soft: #a8b3c1; --ground: #1c2128; --bad: #ff9a92; --good: #7fd79a; --text: #e8ecf1; --page: #12161b }
 }
 * { box-sizing: border-box }
@@ -24,6 +24,15 @@ ol.waves { display: flex; flex-wrap: wrap; gap: .5rem; list-style: none; padding
 ol.waves li { background: var(--ground); border-top: .25rem solid var(--line); padding: .5rem .8rem; min-width: 9rem; flex: 1 }
 ol.waves li[data-state="done"] { border-top-color: var(--good) }
 ol.waves li[data-state="wrong"] { border-top-color: var(--bad) }
+ol.timeline { list-style: none; padding: 0 }
+.track { background: var(--ground); margin-bottom: .5rem }
+.track div { border-top: .7rem solid; min-width: 2px }
+.beside { display: grid; gap: 0 2rem; grid-template-columns: repeat(auto-fit, minmax(min(22rem, 100%), 1fr)) }
+svg { max-width: 100%; margin-top: .5rem; fill: var(--text); font-size: 14px; break-inside: avoid }
+svg rect { fill: var(--ground); stroke: var(--soft) }
+svg .other rect { fill: none; stroke-dasharray: 4 3 }
+svg .kind { fill: var(--soft); font-size: 12px }
+svg .way { fill: none; stroke: var(--soft); stroke-width: 1.5 }
 code { font: .9em ui-monospace, monospace; overflow-wrap: anywhere }
 @media print { body { max-width: none; padding: 0 } .wide { overflow: visible } h2 { break-after: avoid } tr, li { break-inside: avoid } }
 `;

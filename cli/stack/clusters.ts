@@ -109,8 +109,12 @@ interface Export {
 
 /** Pulumi wraps a secret, whose text is JSON again. */
 function openSecret(_: string, value: unknown): unknown {
-  const isSecret = isRecord(value) && typeof value["plaintext"] === "string" && signatureKey in value;
-  return isSecret ? JSON.parse(String(value["plaintext"]), openSecret) : value;
+  return isSecret(value) ? JSON.parse(value.plaintext, openSecret) : value;
+}
+
+/** Whether a value of an export with secrets is one. */
+export function isSecret(value: unknown): value is { readonly plaintext: string } {
+  return isRecord(value) && typeof value["plaintext"] === "string" && signatureKey in value;
 }
 
 const signatureKey = "4dabf18193072939515e22adb298388d";

@@ -1,8 +1,14 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
+import { appRows } from "../../cli/report/apps.ts";
+import { dueOf, supportEnds } from "../../cli/report/due.ts";
 import { html } from "../../cli/report/html.ts";
 import { reportPage } from "../../cli/report/page.ts";
 import type { Report } from "../../cli/report/report.ts";
+import { trafficOf } from "../../cli/report/traffic.ts";
+import type { KubeObject } from "../../kube/object.ts";
+import { kubernetesVersions } from "../../toolchain/versions.ts";
+import { sampleReport, shopObjects } from "../support/sample-report.ts";
 
 const report: Report = {
   stack: "shop/prod",
@@ -49,6 +55,76 @@ describe("keelson report", () => {
     for (const text of ["edge", "does not answer", "not ready", "0123456789ab", "waits", "Check the address"])
       assert.ok(page.includes(text), text);
     assert.doesNotMatch(page, /(src|href)=|@import|url\(/);
+  });
+
+  it("says what is due, the most urgent first", async () => {
+    const { clusters, made } = await sampleReport();
+
+    assert.deepEqual(
+      dueOf(clusters, made).map(({ what, state }) => `${what}: ${state}`),
+      [
+        "The next snapshot: overdue",
+        "Patches for Kubernetes 1.35 end: soon",
+        "The first certificate ends: in time",
+      ],
+    );
+    for (const version of kubernetesVersions)
+      assert.ok(version.split(".", 2).join(".") in supportEnds, version);
+  });
+
+  it("shows when each wave moved, forth and back", async () => {
+    const sample = await sampleReport();
+
+    assert.deepEqual(
+      sample.rollouts[0]!.times!.map(({ wave, isBack }) => `${wave}${isBack ? " back" : ""}`),
+      ["0", "1", "1 back", "0 back"],
+    );
+    assert.match(reportPage(sample), /wave 1, taken back/);
+  });
+
+  const waysIn = (objects: readonly KubeObject[]): readonly string[] =>
+    trafficOf(objects)
+      .ways.map(({ from, to, ports }) => `${from} > ${to} ${ports}`)
+      .sort();
+
+  it("draws the ways that are open at both ends", () => {
+    assert.deepEqual(waysIn(shopObjects()), [
+      "any address > web 8080",
+      "cart > catalog 8080",
+      "web > cart 8080",
+      "web > catalog 8080",
+    ]);
+  });
+
+  it("shows that a program without a policy is open to all, and reaches only those who let it in", () => {
+    const objects = shopObjects().filter(
+      ({ kind, metadata }) => kind !== "NetworkPolicy" || metadata.name !== "catalog",
+    );
+
+    const added = waysIn(objects).filter((way) => !waysIn(shopObjects()).includes(way));
+
+    assert.deepEqual(added, ["any address > catalog all", "catalog > any address all", "catalog > web 8080"]);
+  });
+
+  it("has the apps whose objects are resources, with their findings and without their secrets", async () => {
+    const secret = { "4dabf18193072939515e22adb298388d": "", plaintext: '"hunter2"' };
+    const inputs = {
+      apiVersion: "v1",
+      kind: "Pod",
+      metadata: { name: "a" },
+      spec: { restartPolicy: secret, containers: [{ name: "a", image: "a" }] },
+    };
+    const urn = "urn:pulumi:prod::shop::keelson:index:Workload$kubernetes:core/v1:Pod::edge/blog/Pod/blog/a";
+
+    const apps = await appRows(
+      JSON.stringify({ deployment: { resources: [{ urn, inputs }] } }),
+      new Map(),
+      new AbortController().signal,
+    );
+
+    const page = reportPage({ ...report, apps });
+    assert.match(page, /Findings in blog.*image-unpinned/s);
+    assert.doesNotMatch(page, /hunter2|restartPolicy/);
   });
 
   it("leaves texts of others texts", () => {

@@ -1,0 +1,94 @@
+import { KeelsonError } from "../../errors.ts";
+import type { KubeObject } from "../../kube/object.ts";
+import { openReleases } from "../../stacks/engine/releases.ts";
+import { judge } from "../../stacks/policy/judge.ts";
+import { type SetState, setsIn } from "../fleet/stack-state.ts";
+import { isSecret } from "../stack/clusters.ts";
+import type { AppDetails, AppRow } from "./report.ts";
+import { trafficOf } from "./traffic.ts";
+
+/** The apps in a stack's export, of both engines: what is where, and what each is made of on its first cluster. */
+export async function appRows(
+  exported: string,
+  versions: ReadonlyMap<string, string>,
+  signal: AbortSignal,
+): Promise<readonly AppRow[]> {
+  const sets = [...setsIn(exported)].map(([name, set]) => placedSet(name, set, signal));
+  const all = [...sets, ...placedObjects(exported)].toSorted((a, b) => a.cluster.localeCompare(b.cluster));
+  return Promise.all(
+    [...Map.groupBy(all, ({ app }) => app)].map(async ([name, places]) => ({
+      name,
+      releases: Object.fromEntries(
+        places.map(({ cluster, release, isPending }) => [cluster, { release, isPending }]),
+      ),
+      ...(places[0] && { details: await detailsOf(places[0], versions.get(places[0].cluster)) }),
+    })),
+  );
+}
+
+interface Placed {
+  readonly app: string;
+  readonly cluster: string;
+  readonly release: string;
+  readonly isPending: boolean;
+  readonly objects: () => Promise<readonly KubeObject[]>;
+}
+
+function placedSet(name: string, { inputs, outputs }: SetState, signal: AbortSignal): Placed {
+  const [cluster = "", app = ""] = name.split("/");
+  const { applied = "" } = outputs;
+  return {
+    ...{ app, cluster, isPending: applied !== inputs.release },
+    release: applied.replace("sha256:", "").slice(0, 12),
+    objects: async () =>
+      (await openReleases(inputs.store, { signal })).get(applied || (inputs.release ?? ""), { signal }),
+  };
+}
+
+interface Resource {
+  readonly urn: string;
+  readonly inputs: KubeObject;
+  readonly initErrors?: readonly string[];
+}
+
+function placedObjects(exported: string): readonly Placed[] {
+  // A report is handed around: no secret gets as far as a finding.
+  const { deployment } = JSON.parse(exported, (_, value: unknown) =>
+    isSecret(value) ? undefined : value,
+  ) as { readonly deployment?: { readonly resources?: readonly Resource[] } };
+  const own = (deployment?.resources ?? []).filter(({ urn }) =>
+    urn.includes("keelson:index:Workload$kubernetes:"),
+  );
+  return [...Map.groupBy(own, ({ urn }) => (urn.split("::")[3] ?? "").split("/", 2).join("/"))].map(
+    ([name, resources]) => {
+      const [cluster = "", app = ""] = name.split("/");
+      return {
+        ...{ app, cluster, release: `${resources.length} objects` },
+        isPending: resources.some(({ initErrors = [] }) => initErrors.length > 0),
+        objects: () => Promise.resolve(resources.map(({ inputs }) => inputs)),
+      };
+    },
+  );
+}
+
+async function detailsOf(
+  { cluster, objects: read }: Placed,
+  version: string | undefined,
+): Promise<AppDetails | string> {
+  try {
+    const objects = await read();
+    const found = judge(
+      objects,
+      version === undefined
+        ? {}
+        : { profile: { kubernetes: version.split(".", 2).join(".") as `${number}.${number}` } },
+    );
+    const findings = objects.flatMap(({ kind, metadata }, index) =>
+      (found[index] ?? []).map((finding) => ({ ...finding, constructPath: `${kind} ${metadata.name}` })),
+    );
+    return { cluster, findings, traffic: trafficOf(objects) };
+  } catch (error) {
+    if (!KeelsonError.is(error) || error.code === "KEELSON_ABORTED") throw error;
+    return error.message;
+  }
+}
