@@ -2,11 +2,13 @@ import tab from "@bomb.sh/tab/commander";
 import { addAdopt } from "./adopt/options.ts";
 import { addBackup } from "./backup/options.ts";
 import { addDoctor } from "./doctor/options.ts";
+import { addExamples } from "./examples.ts";
 import { addFleet } from "./fleet/options.ts";
 import { addInit } from "./init/options.ts";
 import { addKubeconfig } from "./kubeconfig/options.ts";
 import { addNodes } from "./nodes/options.ts";
 import { addReport } from "./report/options.ts";
+import { addUp } from "./up/options.ts";
 import { Words } from "./words.ts";
 
 /**
@@ -19,6 +21,9 @@ export function keelson(signal: AbortSignal, onExit: (code: number) => void): Wo
   program.description("What pulumi has no word for").enablePositionalOptions();
   addInit(program, async (args) => {
     await (await import("./init/command.ts")).runInit(args, print);
+  });
+  addUp(program, async (args) => {
+    onExit(await (await import("./up/command.ts")).runUp(args, signal));
   });
   addDoctor(program, async (args) => {
     onExit(await (await import("./doctor/command.ts")).runDoctor(args, signal));
@@ -56,5 +61,6 @@ export function keelson(signal: AbortSignal, onExit: (code: number) => void): Wo
       print(await (await import("./explain/explain.ts")).explain(code));
     });
   tab(program, { completionCommandName: "completion" });
+  addExamples(program);
   return program;
 }

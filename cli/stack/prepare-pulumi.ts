@@ -10,7 +10,12 @@ import { resolvePulumi } from "../../toolchain/index.ts";
  */
 export async function preparePulumi(folder: string, signal: AbortSignal): Promise<() => PulumiRunner> {
   const onProgress = (line: string): void => void process.stderr.write(`${line}\n`);
-  const [tools, state] = await Promise.all([resolvePulumi({ onProgress, signal }), openState()]);
+  // A checkout may have to build the Kubernetes provider, for minutes, and `keelson ssh` after `npm start` needs none.
+  const providerWhenAsked = import.meta.url.endsWith(".ts");
+  const [tools, state] = await Promise.all([
+    resolvePulumi({ onProgress, signal, providerWhenAsked }),
+    openState(),
+  ]);
   Object.assign(process.env, await loginOf(folder, state));
   const open = (): PulumiRunner => new PulumiRunner(tools, state, folder);
   // A backend of the user's own is the user's to look after.

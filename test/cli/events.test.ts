@@ -3,33 +3,11 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { fleetEventSchema } from "../../cli/fleet/event-schema.ts";
 import type { FleetEvent } from "../../cli/fleet/events.ts";
 import { release } from "../../cli/fleet/release.ts";
+import { problemOf } from "../support/event-schema.ts";
 import { digestOf, FakeFleet, offerOf } from "../support/fake-fleet.ts";
 
 const [one, two] = [digestOf("1"), digestOf("2")];
 const waves = [["eu1"], ["eu2", "eu3"]];
-
-/** What is wrong with a printed event; undefined if nothing is. */
-function problemOf(printed: Readonly<Record<string, unknown>>): string | undefined {
-  const variant = fleetEventSchema.oneOf.find(({ properties }) => properties.type.const === printed["type"]);
-  if (variant === undefined) return `${String(printed["type"])} is no event`;
-  const missing = variant.required.find((key) => !(key in printed));
-  if (missing !== undefined) return `${missing} is missing`;
-  return Object.entries(printed)
-    .filter(([key, value]) => !fits(variant.properties[key], value))
-    .map(([key]) => `${key} is wrong`)[0];
-}
-
-/** As much of JSON Schema as the schema of events has. */
-function fits(schema: object | undefined, value: unknown): boolean {
-  if (schema === undefined) return false;
-  if ("const" in schema) return schema.const === value;
-  if ("enum" in schema) return (schema.enum as readonly unknown[]).includes(value);
-  if ("items" in schema)
-    return Array.isArray(value) && value.every((item) => fits(schema.items as object, item));
-  if ("additionalProperties" in schema)
-    return Object.values(value as object).every((each) => fits(schema.additionalProperties as object, each));
-  return "type" in schema && typeof value === schema.type;
-}
 
 describe("Events of a run", () => {
   it("are as their schema says, and all of them are in it", async () => {
@@ -48,13 +26,19 @@ describe("Events of a run", () => {
 
     for (const event of events) {
       const printed = { ...event, at: "2026-11-21T10:00:00Z" };
-      assert.equal(problemOf(printed), undefined, JSON.stringify(printed));
+      assert.equal(problemOf(fleetEventSchema, printed), undefined, JSON.stringify(printed));
     }
     const known = fleetEventSchema.oneOf.map(({ properties }) => properties.type.const);
     assert.deepEqual(new Set(events.map(({ type }) => type)), new Set(known));
-    assert.equal(problemOf({ type: "ends", at: "", app: "shop", exitCode: 1 }), "exitCode is wrong");
-    assert.equal(problemOf({ type: "approval", at: "", app: "shop" }), "wave is missing");
-    assert.equal(problemOf({ type: "approval", at: "", app: "shop", wave: "", more: "" }), "more is wrong");
+    assert.equal(
+      problemOf(fleetEventSchema, { type: "ends", at: "", app: "shop", exitCode: 1 }),
+      "exitCode is wrong",
+    );
+    assert.equal(problemOf(fleetEventSchema, { type: "approval", at: "", app: "shop" }), "wave is missing");
+    assert.equal(
+      problemOf(fleetEventSchema, { type: "approval", at: "", app: "shop", wave: "", more: "" }),
+      "more is wrong",
+    );
   });
 
   it("have their schema in a file", () => {

@@ -1,0 +1,37 @@
+import type { Command } from "commander";
+
+/** What `--help` shows below the options; each stands with the command that it begins with. */
+export const examples: readonly string[] = [
+  "keelson init platform --template metal --control-plane 10.0.0.11 --workers 10.0.0.21,10.0.0.22",
+  "keelson init shop --template fleet --ci github --yes",
+  "keelson up --stack prod",
+  "keelson up --yes --json -- --parallel 4",
+  "keelson doctor edge --stack prod",
+  "keelson report --stack prod --output prod.html",
+  "keelson fleet plan --give-up eu2 --write",
+  "keelson fleet up shop --approve",
+  "keelson fleet preview shop",
+  "keelson fleet status --json",
+  "keelson fleet rollback shop",
+  "keelson fleet drift --stack prod",
+  "keelson fleet facts --stack prod",
+  "keelson snapshot edge --to backups",
+  "keelson snapshots edge",
+  "keelson restore edge --preview",
+  "keelson kubeconfig edge --merge --use",
+  "keelson adopt 10.0.0.11 --program",
+  "keelson ssh edge/w1 uptime",
+  "keelson logs w1 --unit kubelet --follow",
+  "keelson explain KEELSON_DRAIN_BLOCKED",
+  "keelson completion bash",
+];
+
+/** Gives all commands below one their examples. */
+export function addExamples(parent: Command, path = parent.name()): void {
+  for (const command of parent.commands) {
+    const name = `${path} ${command.name()}`;
+    const own = examples.filter((line) => line.startsWith(`${name} `));
+    if (own.length > 0) command.addHelpText("after", `\nExamples:\n  ${own.join("\n  ")}`);
+    addExamples(command, name);
+  }
+}

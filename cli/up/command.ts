@@ -1,0 +1,69 @@
+import { resolve } from "node:path";
+import { confirm } from "@clack/prompts";
+import { KeelsonError, throwIfAborted } from "../../errors.ts";
+import type { PulumiRunner } from "../../stacks/engine/pulumi-run.ts";
+import { newsVariable } from "../../stacks/provider/host-news.ts";
+import { isLive } from "../fleet/output.ts";
+import { preparePulumi } from "../stack/prepare-pulumi.ts";
+import { Board } from "./board.ts";
+import { type Display, jsonDisplay, lineDisplay, liveDisplay } from "./displays.ts";
+import { readEvent, type UpEvent } from "./events.ts";
+import type { UpArguments } from "./options.ts";
+import { withStepTimes } from "./step-times.ts";
+
+/** `keelson up`: an ordinary `pulumi up`, whose own display has one row for all hosts of a resource. Gives the exit code. */
+export async function runUp(args: UpArguments, signal: AbortSignal): Promise<number> {
+  const canAsk = process.stdin.isTTY && process.stdout.isTTY && !args.json;
+  if (!args.yes && !canAsk) {
+    throw new KeelsonError("KEELSON_INVALID_INPUT", "Cannot update the stack: nobody can be asked", {
+      fix: "Look at pulumi preview, then pass --yes",
+    });
+  }
+  const openPulumi = await preparePulumi(resolve(args.directory), signal);
+  const words = [...(args.stack === undefined ? [] : ["--stack", args.stack]), ...args.more];
+  if (!args.yes) {
+    if ((await openPulumi().run(["preview", ...words])) !== 0) return failure(signal);
+    if ((await confirm({ message: "Make these changes?", initialValue: false, signal })) !== true) return 130;
+  }
+  throwIfAborted(signal, "update the stack");
+  process.env[newsVariable] = "data";
+  return withStepTimes((usual) => update(openPulumi(), words, listener(args, new Board(usual)), signal));
+}
+
+async function update(
+  pulumi: PulumiRunner,
+  words: readonly string[],
+  hear: (event: UpEvent) => void,
+  signal: AbortSignal,
+): Promise<number> {
+  const command = ["up", "--yes", "--skip-preview", "--non-interactive", "--json", "--color=never", ...words];
+  const ended = await pulumi.stream(command, (line) => {
+    const event = readEvent(line);
+    if (event !== undefined) hear(event);
+  });
+  const exitCode = ended.exitCode === 0 ? 0 : failure(signal);
+  const text = ended.stderr.trim().replace(/^(error|warning): /, "");
+  if (text !== "") hear({ type: "message", severity: exitCode === 0 ? "warning" : "error", text });
+  hear({ type: "ends", exitCode });
+  return exitCode;
+}
+
+function failure({ aborted }: AbortSignal): number {
+  return aborted ? 130 : 1;
+}
+
+function listener({ json }: UpArguments, board: Board): (event: UpEvent) => void {
+  const { stdout } = process;
+  // A reader that leaves, as `head` does, must not cut an update off.
+  stdout.on("error", () => undefined);
+  const began = performance.now();
+  const now = (): number => performance.now() - began;
+  const print = (line: string): void => void stdout.write(`${line}\n`);
+  const forPeople = (): Display =>
+    isLive(stdout.isTTY, process.env) ? liveDisplay(stdout, board, now) : lineDisplay(print);
+  const display = json ? jsonDisplay(print) : forPeople();
+  return (event) => {
+    board.hear(event, now());
+    display(event, now());
+  };
+}

@@ -1,0 +1,103 @@
+import { decodeNews, type HostNews } from "../../stacks/provider/host-news.ts";
+
+/** What happens in an update; `docs/up-events.schema.json` says the same to programs. */
+export type UpEvent =
+  | WorkEvent
+  | {
+      readonly type: "resource";
+      readonly urn: string;
+      readonly operation: string;
+      readonly state: "begins" | "done" | "failed";
+    }
+  | {
+      readonly type: "message";
+      readonly urn?: string;
+      readonly severity: "info" | "warning" | "error";
+      readonly text: string;
+    }
+  | { readonly type: "summary"; readonly changes: Readonly<Record<string, number>> }
+  | { readonly type: "ends"; readonly exitCode: number };
+
+/** News of a host, or without one the status of a whole resource. */
+export type WorkEvent = Omit<HostNews, "host"> & { readonly urn: string; readonly host?: string };
+
+/** The event in a line of `pulumi up --json`, if it is of interest. Properties of resources are never passed on. Pure. */
+export function readEvent(line: string): UpEvent | undefined {
+  const event = parse(line);
+  if (event.diagnosticEvent) return diagnosed(event.diagnosticEvent);
+  if (event.summaryEvent) return { type: "summary", changes: event.summaryEvent.resourceChanges ?? {} };
+  if (event.policyEvent) {
+    const { resourceUrn: urn = "", message, enforcementLevel } = event.policyEvent;
+    return diagnosed({ urn, message, severity: enforcementLevel === "mandatory" ? "error" : "warning" });
+  }
+  return (
+    stepped(event.resourcePreEvent, "begins") ??
+    stepped(event.resOutputsEvent, "done") ??
+    stepped(event.resOpFailedEvent, "failed")
+  );
+}
+
+/** Whom an event is about: `edge/cp1`, or a resource, `ControlPlane edge`. Pure. */
+export function subjectOf({ urn, host, cluster }: Pick<WorkEvent, "urn" | "host" | "cluster">): string {
+  if (host !== undefined && cluster !== undefined && host !== cluster) return `${cluster}/${host}`;
+  const [, , type = "", ...name] = urn.split("::");
+  return `${type.slice(type.lastIndexOf(":") + 1)} ${name.join("::")}`;
+}
+
+interface EngineEvent {
+  readonly diagnosticEvent?: Diagnostic;
+  readonly summaryEvent?: { readonly resourceChanges: Readonly<Record<string, number>> | null };
+  readonly policyEvent?: {
+    readonly resourceUrn?: string;
+    readonly message: string;
+    readonly enforcementLevel: string;
+  };
+  readonly resourcePreEvent?: Step;
+  readonly resOutputsEvent?: Step;
+  readonly resOpFailedEvent?: Step;
+}
+
+interface Diagnostic {
+  readonly urn?: string;
+  readonly message: string;
+  readonly severity: string;
+  readonly ephemeral?: boolean;
+}
+
+type State = { readonly custom?: boolean } | null;
+
+interface Step {
+  readonly metadata: {
+    readonly op: string;
+    readonly urn: string;
+    readonly type: string;
+    readonly old?: State;
+    readonly new?: State;
+  };
+}
+
+function parse(line: string): EngineEvent {
+  try {
+    return (JSON.parse(line) as EngineEvent | null) ?? {};
+  } catch {
+    return { diagnosticEvent: { message: line, severity: "info" } };
+  }
+}
+
+function diagnosed({ urn = "", message, severity, ephemeral }: Diagnostic): UpEvent | undefined {
+  const text = message.trim();
+  if (text === "" || severity === "debug") return undefined;
+  if (ephemeral === true && urn !== "") return { ...(decodeNews(text) ?? { type: "status", text }), urn };
+  const weight = severity === "error" || severity === "warning" ? severity : "info";
+  return { type: "message", ...(urn !== "" && { urn }), severity: weight, text };
+}
+
+/** What changes nothing by itself; a replacement comes as a creation and a deletion, too. */
+const quiet = new Set(["same", "refresh", "read", "replace"]);
+
+function stepped(step: Step | undefined, state: "begins" | "done" | "failed"): UpEvent | undefined {
+  if (step === undefined) return undefined;
+  const { op, urn, type, old, new: wanted } = step.metadata;
+  const isWork = (wanted ?? old)?.custom === true && !type.startsWith("pulumi:") && !quiet.has(op);
+  return isWork ? { type: "resource", urn, operation: op, state } : undefined;
+}
