@@ -1,30 +1,91 @@
-# A change shows its preview, main is brought to the clusters. Secrets of the repository: PULUMI_CONFIG_PASSPHRASE, and what the
-# backend of the state needs. Variables: PULUMI_BACKEND_URL (s3://…, https://…), PULUMI_STACK.
+# A change gets its preview as a comment, main is brought to the clusters, and drift is looked for at night.
+# Set the variables and secrets below in the repository. The runner must reach your hosts and clusters.
 name: clusters
 on:
   push: { branches: [main] }
   pull_request:
+  schedule: [{ cron: "17 3 * * *" }]
+  workflow_dispatch:
 permissions:
   contents: read
-  pull-requests: write
-concurrency: clusters-${{ github.ref }}
+# A waiting run gives way to a newer one of its group, and a merge must not give way to the night's check.
+concurrency: clusters-${{ github.ref }}-${{ github.event_name == 'schedule' }}
+env:
+  PULUMI_STACK: ${{ vars.PULUMI_STACK }}
+  PULUMI_BACKEND_URL: ${{ vars.PULUMI_BACKEND_URL }}
+  PULUMI_CONFIG_PASSPHRASE: ${{ secrets.PULUMI_CONFIG_PASSPHRASE }}
+  KEELSON_STORE: ${{ vars.KEELSON_STORE }}
+  KEELSON_STORE_KEY: ${{ secrets.KEELSON_STORE_KEY }}
+  AWS_ACCESS_KEY_ID: ${{ secrets.AWS_ACCESS_KEY_ID }}
+  AWS_SECRET_ACCESS_KEY: ${{ secrets.AWS_SECRET_ACCESS_KEY }}
+  AWS_REGION: ${{ vars.AWS_REGION }}
 jobs:
-  clusters:
+  preview:
+    # Forks get no secrets.
+    if: github.event_name == 'pull_request' && github.event.pull_request.head.repo.full_name == github.repository
     runs-on: ubuntu-latest
-    env:
-      PULUMI_BACKEND_URL: ${{ vars.PULUMI_BACKEND_URL }}
-      PULUMI_CONFIG_PASSPHRASE: ${{ secrets.PULUMI_CONFIG_PASSPHRASE }}
-      AWS_ACCESS_KEY_ID: ${{ secrets.AWS_ACCESS_KEY_ID }}
-      AWS_SECRET_ACCESS_KEY: ${{ secrets.AWS_SECRET_ACCESS_KEY }}
-      AWS_REGION: ${{ vars.AWS_REGION }}
+    permissions: { contents: read, pull-requests: write }
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
         with: { node-version: 24, cache: npm }
+      - uses: pulumi/actions@v6
       - run: npm ci
       - run: npm test
+      - id: preview
+        run: bash ci/preview.sh
+      - if: ${{ !cancelled() && steps.preview.outcome != 'skipped' }}
+        run: gh pr comment "$NUMBER" --body-file preview.md --edit-last --create-if-none
+        env:
+          GH_TOKEN: ${{ github.token }}
+          NUMBER: ${{ github.event.pull_request.number }}
+  up:
+    if: github.ref == 'refs/heads/main' && github.event_name != 'schedule'
+    runs-on: ubuntu-latest
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with: { node-version: 24, cache: npm }
       - uses: pulumi/actions@v6
-        with:
-          command: ${{ github.event_name == 'push' && 'up' || 'preview' }}
-          stack-name: ${{ vars.PULUMI_STACK }}
-          comment-on-pr: true
+      - run: npm ci
+      - run: npm test
+      - run: npm run up -- --yes
+  release:
+    if: github.ref == 'refs/heads/main' && github.event_name != 'schedule'
+    runs-on: ubuntu-latest
+    permissions: { contents: write }
+    outputs:
+      waits: ${{ steps.waves.outputs.waits }}
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with: { node-version: 24, cache: npm }
+      - uses: pulumi/actions@v6
+      - run: npm ci
+      - run: npm test
+      - id: waves
+        run: bash ci/release.sh main || { [ $? = 10 ] && echo waits=true >>"$GITHUB_OUTPUT"; }
+  approve:
+    needs: release
+    if: needs.release.outputs.waits == 'true'
+    # Give this environment required reviewers: without them the job waits for nobody.
+    environment: production
+    runs-on: ubuntu-latest
+    permissions: { contents: write }
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with: { node-version: 24, cache: npm }
+      - uses: pulumi/actions@v6
+      - run: npm ci
+      - run: bash ci/release.sh main --approve
+  drift:
+    if: github.event_name == 'schedule'
+    runs-on: ubuntu-latest
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with: { node-version: 24, cache: npm }
+      - uses: pulumi/actions@v6
+      - run: npm ci
+      - run: npm run drift

@@ -1,21 +1,50 @@
-# A change shows its preview, the default branch is brought to the clusters. Variables of the project: PULUMI_BACKEND_URL,
-# PULUMI_CONFIG_PASSPHRASE (masked), PULUMI_STACK, and what the backend of the state needs.
+# A change gets its preview as a comment, the default branch is brought to the clusters, and a pipeline schedule looks for drift.
+# Variables of the project: PULUMI_STACK, PULUMI_BACKEND_URL, KEELSON_STORE; masked: PULUMI_CONFIG_PASSPHRASE, KEELSON_STORE_KEY,
+# GITLAB_TOKEN (scope api, for comments), and what the buckets need. The runner must reach your hosts and clusters.
 default:
   image: node:24
   before_script:
-    - curl -fsSL https://get.pulumi.com | sh
-    - export PATH="$HOME/.pulumi/bin:$PATH"
+    - command -v pulumi || curl -fsSL https://get.pulumi.com | sh
+    - export PATH="$PATH:$HOME/.pulumi/bin"
     - npm ci
+.merged:
+  resource_group: clusters
+  rules:
+    - if: $CI_COMMIT_BRANCH == $CI_DEFAULT_BRANCH && $CI_PIPELINE_SOURCE != "schedule"
 preview:
-  script:
-    - npm test
-    - pulumi preview --stack "$PULUMI_STACK" --non-interactive
   rules:
     - if: $CI_PIPELINE_SOURCE == "merge_request_event"
-up:
-  resource_group: clusters
   script:
     - npm test
-    - pulumi up --yes --stack "$PULUMI_STACK" --non-interactive
+    - bash ci/preview.sh
+  after_script:
+    - |
+      echo "PRIVATE-TOKEN: $GITLAB_TOKEN" | curl -fsS -o /dev/null --header @- --data-urlencode body@preview.md \
+        "$CI_API_V4_URL/projects/$CI_PROJECT_ID/merge_requests/$CI_MERGE_REQUEST_IID/notes"
+up:
+  extends: .merged
+  environment: production
+  script:
+    - npm test
+    - npm run up -- --yes
+release:
+  extends: .merged
+  environment: staging
+  script:
+    - npm test
+    # It pushes the lock: allow that in the project's job token permissions.
+    - bash ci/release.sh "$CI_DEFAULT_BRANCH" || [ $? = 10 ]
+approve:
+  extends: .merged
+  needs: [release]
+  when: manual
+  allow_failure: false
+  environment: production
+  script:
+    - bash ci/release.sh "$CI_DEFAULT_BRANCH" --approve
+drift:
+  resource_group: clusters
   rules:
-    - if: $CI_COMMIT_BRANCH == $CI_DEFAULT_BRANCH
+    - if: $CI_PIPELINE_SOURCE == "schedule"
+  script:
+    - npm run drift

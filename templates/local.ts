@@ -1,7 +1,9 @@
+import { Config } from "@pulumi/pulumi";
 import { LocalCluster, Workload } from "keelson/stacks";
 import { shop } from "./shop.ts";
 
-const lab = new LocalCluster("lab", { extraImages: ["demo"] });
+const workers = new Config().getNumber("workers") ?? 1;
+const lab = new LocalCluster("lab", { workers, extraImages: ["demo"] });
 const app = new Workload("shop", { clusters: [lab], engine: "set", app: shop });
 
 export const kubeconfig = lab.kubeconfig;

@@ -2,8 +2,9 @@ import { Config } from "@pulumi/pulumi";
 import { BareMetalCluster, Workload } from "keelson/stacks";
 import { shop } from "./shop.ts";
 
+const config = new Config();
 const edge = new BareMetalCluster("edge", {
-  ssh: { user: "root", privateKey: new Config().requireSecret("sshKey") },
+  ssh: { user: config.get("sshUser") ?? "root", privateKey: config.requireSecret("sshKey") },
   controlPlane: {
     hosts: {
       cp1: { address: "10.0.0.11" },

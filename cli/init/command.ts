@@ -1,6 +1,6 @@
 import { mkdir, writeFile } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
-import type { InitArguments } from "./options.ts";
+import type { InitArguments, templates } from "./options.ts";
 import { projectFiles } from "./project.ts";
 import { answers } from "./questions.ts";
 import { packageSource } from "./source.ts";
@@ -11,7 +11,13 @@ export async function runInit(args: InitArguments, print: (text: string) => void
   const isAsked = !args.yes && process.stdin.isTTY && process.stdout.isTTY;
   const chosen = await answers(args, isAsked);
   const source = await packageSource();
-  const files = projectFiles({ ...chosen, name: projectName(folder), ci: args.ci, source });
+  const files = projectFiles({
+    ...chosen,
+    name: projectName(folder),
+    ci: args.ci,
+    policy: args.policy,
+    source,
+  });
   const kept: string[] = [];
   for (const [path, text] of files) {
     await mkdir(dirname(join(folder, path)), { recursive: true });
@@ -48,7 +54,7 @@ function projectName(folder: string): string {
   return name === "" ? "clusters" : name;
 }
 
-function nextSteps(template: string, folder: string): readonly string[] {
+function nextSteps(template: keyof typeof templates, folder: string): readonly string[] {
   const first = [...(folder === "." ? [] : [`cd ${folder}`]), "npm install", "npm test"];
   if (template === "constructs")
     return [
@@ -57,14 +63,26 @@ function nextSteps(template: string, folder: string): readonly string[] {
       "kubectl create namespace shop",
       "kubectl apply --server-side -f dist/",
     ];
-  const key = "pulumi config set --secret sshKey <~/.ssh/id_ed25519";
   return [
     ...first,
     "pulumi login --local",
     'export PULUMI_CONFIG_PASSPHRASE="$(openssl rand -hex 32)"    # keep it: the state is encrypted with it',
     'echo "$PULUMI_CONFIG_PASSPHRASE"',
     "pulumi stack init dev",
-    ...(template === "metal" ? [key] : []),
-    "pulumi up",
+    ...lastSteps[template],
   ];
 }
+
+const onHosts = ["pulumi config set --secret sshKey <~/.ssh/id_ed25519", "npx keelson up"];
+const lastSteps = {
+  local: ["npx keelson up"],
+  metal: onHosts,
+  ha: onHosts,
+  cloud: ["pulumi config set --secret hcloud:token", "pulumi up"],
+  fleet: [
+    "pulumi config set --secret --path kubeconfigs.staging <staging.kubeconfig",
+    "pulumi config set --secret --path kubeconfigs.production <production.kubeconfig",
+    "npx keelson fleet up",
+    "npx keelson fleet up --approve",
+  ],
+} as const;

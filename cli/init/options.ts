@@ -4,6 +4,9 @@ import { Option, type Command } from "commander";
 export const templates = {
   local: "a cluster of machines of this computer (Linux, as root, with Go)",
   metal: "a cluster of your own hosts, over SSH",
+  ha: "the same with three control planes and backups, so that any host may fail",
+  cloud: "a cluster of machines of Hetzner Cloud",
+  fleet: "an app on clusters that you have, released in waves",
   constructs: "manifests for any cluster; no Pulumi",
 } as const;
 
@@ -14,10 +17,12 @@ export interface InitArguments {
   readonly folder: string;
   /** @default - asked for */
   readonly template?: keyof typeof templates;
-  /** Addresses of control-plane hosts and of workers, for "metal". @default - asked for */
+  /** Addresses of control-plane hosts and of workers, for "metal" and "ha". @default - asked for */
   readonly controlPlane?: readonly string[];
   readonly workers?: readonly string[];
   readonly ci: (typeof pipelines)[number];
+  /** Whether the project gets a policy pack. */
+  readonly policy: boolean;
   /** Whether nothing is asked. */
   readonly yes: boolean;
 }
@@ -32,6 +37,7 @@ export function addInit(parent: Command, run: (args: InitArguments) => Promise<v
     .option("--control-plane <addresses>", "one, three or five hosts, with commas between", addresses)
     .option("--workers <addresses>", "hosts for apps, with commas between", addresses)
     .addOption(new Option("--ci <name>", "a pipeline, too").choices(pipelines).default("none"))
+    .option("--policy", "a policy pack, too, for objects that do not come from constructs", false)
     .option("-y, --yes", "ask nothing", false)
     .action((folder: string, values: Omit<InitArguments, "folder">) => run({ folder, ...values }));
 }

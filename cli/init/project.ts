@@ -1,6 +1,9 @@
-import { readFileSync } from "node:fs";
+import { stringify } from "yaml";
+import { emptyLock, serializeLock } from "../../clusters/lock/lock.ts";
 import manifest from "../../package.json" with { type: "json" };
 import type { pipelines, templates } from "./options.ts";
+import { pipelineFiles } from "./pipeline.ts";
+import { type File, read } from "./template.ts";
 
 export interface Choices {
   readonly name: string;
@@ -8,36 +11,82 @@ export interface Choices {
   readonly controlPlane: readonly string[];
   readonly workers: readonly string[];
   readonly ci: (typeof pipelines)[number];
+  readonly policy: boolean;
   /** Where npm gets this package from. */
   readonly source: string;
 }
 
-const pipelineFiles = { github: ".github/workflows/clusters.yml", gitlab: ".gitlab-ci.yml" } as const;
-
 /** The files of a project, by their paths in it. */
 export function projectFiles(choices: Choices): ReadonlyMap<string, string> {
-  const { name, template, controlPlane, workers, ci } = choices;
+  const { template, controlPlane, workers, ci } = choices;
   const isPulumi = template !== "constructs";
   const program = read(`${template}.ts`)
-    .replace(/( +)cp1: .*\n/, hosts("cp", controlPlane))
-    .replace(/( +)w1: .*\n/, hosts("w", workers));
+    .replace(/(?:( +)cp\d: .*\n)+/, hosts("cp", controlPlane))
+    .replace(/(?:( +)w\d: .*\n)+/, hosts("w", workers));
   return new Map([
     ["package.json", packageFile(choices, isPulumi)],
     // npm 12 takes nothing from git unless it is told to.
     ...(choices.source.startsWith("git") ? [[".npmrc", "allow-git=all\n"] as const] : []),
     ["tsconfig.json", read("tsconfig.project.json")],
-    [".gitignore", "node_modules/\ndist/\nkubeconfig\n"],
+    [".gitignore", "node_modules/\ndist/\n*kubeconfig\n"],
     [isPulumi ? "index.ts" : "main.ts", program],
     ["shop.ts", read(template === "local" ? "shop.local.ts" : "shop.ts")],
     ["shop.test.ts", read("shop.test.ts")],
-    ...(isPulumi ? [["Pulumi.yaml", pulumiFile(name)] as const] : []),
-    ...(isPulumi && ci !== "none" ? [[pipelineFiles[ci], read(`${ci}.yml`)] as const] : []),
+    ...(isPulumi ? stackFiles(choices) : []),
+    ...(ci === "none" ? [] : pipelineFiles(ci, template)),
   ]);
 }
 
-/** The package brings them; they are type-checked where it is made. */
-function read(name: string): string {
-  return readFileSync(new URL(`../../templates/${name}`, import.meta.url), "utf8");
+function stackFiles({ name, template, policy }: Choices): readonly File[] {
+  const own = Object.entries(settings[template] ?? {}).map(
+    ([key, value]) => [`${name}:${key}`, value] as const,
+  );
+  const note = '# Settings of the stack "dev". pulumi config set adds to them, secrets encrypted.\n';
+  return [
+    ["Pulumi.yaml", pulumiFile(name)],
+    ...(own.length > 0
+      ? [["Pulumi.dev.yaml", note + stringify({ config: Object.fromEntries(own) })] as const]
+      : []),
+    ...(template === "fleet" ? [["fleet.lock.json", serializeLock(emptyLock)] as const] : []),
+    ...(policy ? policyFiles : []),
+  ];
+}
+
+const settings: Partial<Record<Choices["template"], object>> = {
+  local: { workers: 1 },
+  metal: { sshUser: "root" },
+  ha: { sshUser: "root" },
+  cloud: { size: "cx23", workers: 2 },
+  fleet: { soakSeconds: 30 },
+};
+
+const policyFiles: readonly File[] = [
+  ["policy/PulumiPolicy.yaml", "runtime: nodejs\n"],
+  [
+    "policy/package.json",
+    '{ "name": "policy", "version": "1.0.0", "private": true, "type": "module", "main": "index.js" }\n',
+  ],
+  // Pulumi would compile TypeScript here with a compiler that knows no ES modules.
+  ["policy/index.js", read("policy.ts")],
+];
+
+/** What people and pipelines run. */
+function scriptsOf({ template, policy }: Choices): Readonly<Record<string, string>> {
+  if (template === "constructs") return { render: "node main.ts" };
+  const pack = policy ? " --policy-pack policy" : "";
+  if (template === "fleet") {
+    const checked = policy ? `pulumi preview${pack} && ` : "";
+    return {
+      preview: `${checked}keelson fleet preview`,
+      up: `${checked}keelson fleet up`,
+      drift: "keelson fleet drift",
+    };
+  }
+  return {
+    preview: `pulumi preview${pack}`,
+    up: `pulumi up${pack}`,
+    drift: "pulumi preview --refresh --expect-no-changes && keelson fleet drift",
+  };
 }
 
 function hosts(prefix: string, addresses: readonly string[]) {
@@ -50,15 +99,18 @@ function hosts(prefix: string, addresses: readonly string[]) {
       .join("");
 }
 
-function packageFile({ name, source }: Choices, isPulumi: boolean): string {
+function packageFile(choices: Choices, isPulumi: boolean): string {
+  const { name, source, template, policy } = choices;
   const { "@pulumi/pulumi": pulumi, "@pulumi/kubernetes": kubernetes } = manifest.peerDependencies;
   const { cdk8s, constructs } = manifest.peerDependencies;
   const { typescript, "@types/node": node } = manifest.devDependencies;
   const content = {
     ...{ name, private: true, type: "module" },
-    scripts: { test: "node --test", types: "tsc", ...(isPulumi ? {} : { render: "node main.ts" }) },
+    scripts: { test: "node --test", types: "tsc", ...scriptsOf(choices) },
     dependencies: {
       ...(isPulumi && { "@pulumi/kubernetes": kubernetes, "@pulumi/pulumi": pulumi }),
+      ...(template === "cloud" && { "@pulumi/hcloud": manifest.peerDependencies["@pulumi/hcloud"] }),
+      ...(policy && { "@pulumi/policy": manifest.peerDependencies["@pulumi/policy"] }),
       ...{ cdk8s, constructs },
       keelson: source,
     },

@@ -5,23 +5,38 @@ import { type InitArguments, templates } from "./options.ts";
 
 type Answers = Required<Pick<InitArguments, "template" | "controlPlane" | "workers">>;
 
-const examples = { controlPlane: ["10.0.0.11"], workers: ["10.0.0.21"] } as const;
+type Role = "controlPlane" | "workers";
+
+const examples = {
+  metal: { controlPlane: ["10.0.0.11"], workers: ["10.0.0.21"] },
+  ha: { controlPlane: ["10.0.0.11", "10.0.0.12", "10.0.0.13"], workers: ["10.0.0.21", "10.0.0.22"] },
+} as const;
 
 /** What the options have not said: asked for at a terminal, otherwise as in the manual. */
 export async function answers(args: InitArguments, isAsked: boolean): Promise<Answers> {
-  const template = args.template ?? (isAsked ? await askTemplate() : "local");
-  if (template !== "metal") return { template, controlPlane: [], workers: [] };
-  const ask = async (what: keyof typeof examples, message: string): Promise<readonly string[]> => {
-    const given = args[what] ?? (isAsked ? await askAddresses(message, what) : examples[what]);
-    const problem = problemOf(given, what);
+  const hasHosts = (args.controlPlane ?? args.workers) !== undefined;
+  const template = args.template ?? (hasHosts ? "metal" : isAsked ? await askTemplate() : "local");
+  if (args.policy && template === "constructs")
+    throw refusal('a policy pack needs Pulumi, which "constructs" does without');
+  if (template !== "metal" && template !== "ha") return { template, controlPlane: [], workers: [] };
+  const ask = async (role: Role, message: string, taken: readonly string[]): Promise<readonly string[]> => {
+    const check = (addresses: readonly string[]): string | undefined =>
+      template === "ha" && addresses.length === 1
+        ? "a cluster that outlives any host has at least three control planes and two workers"
+        : problemOf(addresses, role, taken);
+    const example = examples[template][role];
+    const given = args[role] ?? (isAsked ? await askAddresses(message, example, check) : example);
+    const problem = check(given);
     if (problem === undefined) return given;
-    throw new KeelsonError("KEELSON_INVALID_INPUT", `Cannot begin a project: ${problem}`);
+    throw refusal(problem);
   };
-  return {
-    template,
-    controlPlane: await ask("controlPlane", "Addresses of the control plane: one, three or five"),
-    workers: await ask("workers", "Addresses of the workers"),
-  };
+  const counts = template === "ha" ? "three or five" : "one, three or five";
+  const controlPlane = await ask("controlPlane", `Addresses of the control plane: ${counts}`, []);
+  return { template, controlPlane, workers: await ask("workers", "Addresses of the workers", controlPlane) };
+}
+
+function refusal(state: string): KeelsonError {
+  return new KeelsonError("KEELSON_INVALID_INPUT", `Cannot begin a project: ${state}`);
 }
 
 async function askTemplate(): Promise<keyof typeof templates> {
@@ -32,20 +47,23 @@ async function askTemplate(): Promise<keyof typeof templates> {
   return answered(await select({ message: "What shall the project make?", options }));
 }
 
-async function askAddresses(message: string, what: keyof typeof examples): Promise<readonly string[]> {
+async function askAddresses(
+  message: string,
+  example: readonly string[],
+  check: (addresses: readonly string[]) => string | undefined,
+): Promise<readonly string[]> {
   const split = (value = ""): readonly string[] => value.split(/[\s,]+/).filter((part) => part !== "");
-  const placeholder = examples[what].join(" ");
-  return split(
-    answered(await text({ message, placeholder, validate: (value) => problemOf(split(value), what) })),
-  );
+  const placeholder = example.join(" ");
+  return split(answered(await text({ message, placeholder, validate: (value) => check(split(value)) })));
 }
 
-function problemOf(addresses: readonly string[], what: keyof typeof examples): string | undefined {
+function problemOf(addresses: readonly string[], what: Role, taken: readonly string[]): string | undefined {
   const wrong = addresses.find(
     (address) => isIP(address) === 0 && !/^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$/i.test(address),
   );
   if (wrong !== undefined) return `"${wrong}" is neither an IP address nor a host name`;
-  if (new Set(addresses).size < addresses.length) return "an address stands there twice";
+  if (new Set([...taken, ...addresses]).size < taken.length + addresses.length)
+    return "an address stands there twice";
   if (addresses.length === 0) return "there is no address";
   const isFit = what === "workers" || [1, 3, 5].includes(addresses.length);
   return isFit ? undefined : `a control plane has one, three or five hosts, not ${String(addresses.length)}`;

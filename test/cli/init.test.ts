@@ -41,6 +41,50 @@ describe("keelson init", () => {
     assert.match((parse(await read("Pulumi.yaml")) as { name: string }).name, /^keelson-init-/);
   });
 
+  it("takes hosts for a wish for a cluster of them", async () => {
+    await init("--control-plane", "10.9.0.1");
+
+    assert.match(await read("index.ts"), /cp1: \{ address: "10.9.0.1" \}/);
+  });
+
+  it("leaves no host of the example in a highly available cluster", async () => {
+    await init("-t", "ha", "--control-plane", "a,b,c", "--workers", "d,e,f");
+
+    assert.equal((await read("index.ts")).match(/(?<=address: ")[^"]+/g)?.join(""), "abcdef");
+  });
+
+  for (const [template, jobs] of [
+    ["cloud", "preview,up,drift"],
+    ["fleet", "preview,release,approve,drift"],
+    ["constructs", "render"],
+  ] as const) {
+    it(`gives the pipelines of "${template}" their jobs, and the scripts that they run`, async () => {
+      await init("-t", template, "--ci", "github");
+      await init("-t", template, "--ci", "gitlab");
+
+      const [github, gitlab] = [await read(".github/workflows/clusters.yml"), await read(".gitlab-ci.yml")];
+      assert.equal(Object.keys((parse(github) as { jobs: object }).jobs).join(), jobs);
+      assert.equal(
+        Object.keys(parse(gitlab) as object)
+          .join()
+          .replace("default,.merged,", ""),
+        jobs,
+      );
+      const { scripts } = JSON.parse(await read("package.json")) as { scripts: object };
+      for (const name of (github + gitlab).match(/(?<=npm run )\w+/g)!) assert.ok(name in scripts, name);
+      for (const path of (github + gitlab).match(/ci\/\w+\.sh/g) ?? []) await read(path);
+    });
+  }
+
+  for (const words of [
+    "-t ha --control-plane a",
+    "-t metal --control-plane a --workers a",
+    "-t constructs --policy",
+  ]) {
+    it(`refuses ${words}`, () =>
+      assert.rejects(init(...words.split(" ")), { code: "KEELSON_INVALID_INPUT" }));
+  }
+
   it("overwrites nothing, and says so", async () => {
     await writeFile(join(folder, "package.json"), "{}");
 
