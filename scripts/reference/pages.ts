@@ -1,8 +1,26 @@
+import manifest from "../../package.json" with { type: "json" };
 import { readApi } from "./read-api.ts";
 import { renderPage } from "./render-page.ts";
 
 /** The reference pages by path, as the sources of a repository make them. */
 export function referencePages(root: string): ReadonlyMap<string, string> {
+  return pagesOf(root, committed);
+}
+
+/** A page for every other entry point of the package. They are made with the site, and not kept in the repository. */
+export function libraryPages(root: string): ReadonlyMap<string, string> {
+  const entries = Object.entries(manifest.exports).flatMap(([path, target]): readonly Entry[] => {
+    if (typeof target === "string" || path.startsWith("./constructs") || path.includes("*")) return [];
+    const name = path.slice("./".length);
+    const opening = `# Reference: keelson/${name}\n\nEverything that \`keelson/${name}\` exports, as the sources declare it.`;
+    return [[target["keelson-source"], `docs/reference/${name.replaceAll("/", "-")}.md`, opening]];
+  });
+  return pagesOf(root, entries);
+}
+
+type Entry = readonly [entry: string, page: string, opening: string];
+
+function pagesOf(root: string, entries: readonly Entry[]): ReadonlyMap<string, string> {
   const apis = readApi(
     root,
     entries.map(([entry]) => entry),
@@ -25,7 +43,7 @@ export function findStale(root: string, pages: ReadonlyMap<string, string>): rea
 const note = "Written by `npm run reference` from the sources.";
 
 /** The entry points that have a reference page, and how each page opens. */
-const entries: readonly (readonly [entry: string, page: string, opening: string])[] = [
+const committed: readonly Entry[] = [
   [
     "constructs/index.ts",
     "docs/reference/constructs.md",

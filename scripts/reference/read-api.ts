@@ -81,7 +81,8 @@ class Reader {
     const isAbstract = symbol.declarations?.some(
       (node) => ts.getCombinedModifierFlags(node) & ts.ModifierFlags.Abstract,
     );
-    const last = parameters.at(-1);
+    // A component of Pulumi takes options after its own arguments.
+    const last = parameters.find((each) => each.name === "args") ?? parameters.at(-1);
     const taken =
       last === undefined || isAbstract === true
         ? []
@@ -102,7 +103,9 @@ class Reader {
 
   /** All properties that one of a union's types has; one that must not be given is none. */
   #propertiesOf(type: ts.Type): readonly ts.Symbol[] {
-    const parts = type.isUnion() ? type.types : [type];
+    const parts = (type.isUnion() ? type.types : [type]).filter(
+      (part) => part.flags & ts.TypeFlags.StructuredType && !this.#checker.isArrayLikeType(part),
+    );
     const found = new Map<string, ts.Symbol>();
     for (const property of parts.flatMap((part) => part.getProperties())) {
       const isForbidden = /^(undefined|never)$/.test(

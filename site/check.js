@@ -1,0 +1,77 @@
+// Tries the built site and a report in Chromium: axe at two widths, light and dark; search and keyboard without a network.
+import assert from "node:assert/strict";
+import { existsSync, globSync } from "node:fs";
+import { delimiter, join } from "node:path";
+import axe from "axe-core";
+import { chromium } from "playwright-core";
+import { reportPage } from "../cli/report/page.ts";
+import { sampleReport } from "../test/support/sample-report.ts";
+import { server } from "./serve.js";
+
+const [home] = server.resolvedUrls.local;
+const executablePath = process.env.PATH.split(delimiter)
+  .flatMap((folder) => ["chromium", "chromium-browser", "google-chrome"].map((name) => join(folder, name)))
+  .find((path) => existsSync(path));
+assert.ok(executablePath, "Cannot check the site: there is no chromium on the PATH");
+const browser = await chromium.launch({
+  executablePath,
+  args: ["--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"],
+});
+const samples = ["index.html", "guides/first-cluster.html", "commands.html", "reference/stacks.html"];
+const all = process.argv.includes("--all") ? globSync("**/*.html", { cwd: "dist" }) : samples;
+const problems = [];
+let views = 0;
+try {
+  await tryAt(1280, "light", all);
+  await tryAt(1280, "dark", samples);
+  await tryAt(375, "light", samples);
+  await tryAt(375, "dark", samples);
+} finally {
+  await browser.close();
+  await server.close();
+}
+console.log([...problems, `${views} views, ${problems.length} problems`].join("\n"));
+process.exitCode = problems.length === 0 ? 0 : 1;
+
+async function tryAt(width, colorScheme, paths) {
+  const page = await browser.newPage({
+    viewport: { width, height: 800 },
+    colorScheme,
+    reducedMotion: "reduce",
+  });
+  const judge = (what) => examine(page, `${what} (${width}, ${colorScheme})`);
+  const isPictured = process.argv.includes("--screenshots") && width === 1280 && colorScheme === "light";
+  page.on("pageerror", (error) => problems.push(`${page.url()}: ${error.message}`));
+  page.on("request", (request) => {
+    if (!request.url().startsWith(home)) problems.push(`${page.url()} needs ${request.url()}`);
+  });
+  await page.setContent(reportPage(await sampleReport()));
+  await judge("report");
+  if (isPictured) await page.screenshot({ path: "../docs/images/report.png", fullPage: true });
+  for (const path of paths) {
+    await page.goto(home + path);
+    await page.waitForSelector(".VPSwitchAppearance[title^=Switch]", { state: "attached" });
+    await judge(path);
+    if (isPictured && path === samples[1]) await page.screenshot({ path: "../docs/images/site.png" });
+  }
+  await page.goto(home, { waitUntil: "networkidle" });
+  await page.keyboard.press("/");
+  await page.fill("#localsearch-input", "maintenance windows");
+  await page.waitForSelector(".result.selected");
+  await judge("search");
+  await page.keyboard.press("Enter");
+  await page.waitForURL(/#maintenance-windows$/);
+  await page.close();
+}
+
+async function examine(page, where) {
+  views += 1;
+  await page.evaluate(axe.source);
+  const { violations } = await page.evaluate(() => window.axe.run({ resultTypes: ["violations"] }));
+  for (const { id, impact, nodes } of violations) {
+    if (impact === "serious" || impact === "critical")
+      problems.push(`${where}: ${id}, ${nodes.length} times: ${nodes[0].html.slice(0, 200)}`);
+  }
+  if (await page.evaluate(() => document.documentElement.scrollWidth > window.innerWidth))
+    problems.push(`${where}: wider than the screen`);
+}
