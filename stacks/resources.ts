@@ -1,6 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { Cluster, Taint } from "../clusters/cluster.ts";
-import type { Restore, Soak } from "../bootstrap/host/operation.ts";
+import type { Restore, Soak, WorkerRequest } from "../bootstrap/host/operation.ts";
 import type { Endpoint } from "../clusters/endpoint.ts";
 import type { Proxy } from "../clusters/proxy.ts";
 import type { Identity } from "../clusters/identity.ts";
@@ -265,6 +265,8 @@ export interface WorkerNodeArgs extends ClusterServicesArgs, LeavingArgs {
   readonly generation?: Generation;
   /** What the node waits for before it gets another version. */
   readonly soak?: Soak;
+  /** When it may begin with another version. */
+  readonly windows?: WorkerRequest["windows"];
 }
 
 /** One host of a pool as a node of the cluster. */

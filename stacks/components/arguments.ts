@@ -20,7 +20,9 @@ import type { WorkloadArgs } from "./workload.ts";
 // What is true here is whole: the provider's Check, or whoever reads it, judges what is inside.
 
 const ssh = connectionSettings satisfies KeysOf<ConnectionArgs>;
-const drain = { timeoutSeconds: true, force: true, deleteEmptyDir: true } satisfies KeysOf<DrainPolicy>;
+const drain = {
+  ...{ timeoutSeconds: true, force: true, deleteEmptyDir: true, keepCordoned: true },
+} satisfies KeysOf<DrainPolicy>;
 const endpoint = { vip: true, external: true, address: true, port: true } satisfies KeysOf<EndpointSpec>;
 const policy = { cidr: true, interface: true } satisfies KeysOf<AddressPolicy>;
 const marks = { labels: true, taints: true } as const;
@@ -61,7 +63,7 @@ const known = {
       ...{ ...plane, ...settings, endpoint, hosts: { [each]: host } },
     } satisfies KeysOf<ControlPlaneArgs>,
     pools: { [each]: pool },
-    rollout: { waves: true, soakSeconds: true } satisfies KeysOf<PoolRollout>,
+    rollout: { waves: true, soakSeconds: true, windows: true } satisfies KeysOf<PoolRollout>,
     [instead]: { workers: '"pools"', nodes: '"pools"', version: '"kubernetes"' },
   } satisfies KeysOf<BareMetalClusterArgs>,
   LocalCluster: {
