@@ -1,87 +1,70 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { cpus, release, tmpdir, totalmem } from "node:os";
 import { join } from "node:path";
+import { parseArgs } from "node:util";
 import { say } from "../scripts/local/output.ts";
-import { HaFleet } from "../test/support/ha-fleet.ts";
-import { askReady, dialFromHere, watch } from "../test/support/watch.ts";
+import { HaStory } from "../test/support/ha-story.ts";
+import { watchUpgrade } from "../test/support/upgrade-watch.ts";
 import { resolveBundle } from "../toolchain/index.ts";
+import { type PhaseTime, phaseTimes } from "./phase-times.ts";
 import { upgradeWithKubeadm } from "./support/kubeadm-upgrade.ts";
-import { Stopwatch } from "./support/timed.ts";
-import type { Timed } from "./support/timed.ts";
 
 /**
- * `npm run bench:upgrade`: a control plane and a worker get another minor of Kubernetes, by keelson and, on equal machines
- * afterwards, by `kubeadm upgrade` in a plain script.
+ * `npm run bench:upgrade`: three control planes and two workers with an app get another minor of Kubernetes, by `pulumi up` and, on
+ * equal machines afterwards, by `kubeadm upgrade` in a plain script. `--single`: one control plane. `--alone`: without the script.
  */
+const { values } = parseArgs({ options: { single: { type: "boolean" }, alone: { type: "boolean" } } });
+const planes = values.single ? ["cp1"] : ["cp1", "cp2", "cp3"];
 const [former, wanted] = ["1.35.4", "1.36.3"] as const;
 const directory = await mkdtemp(join(tmpdir(), "keelson-bench-"));
 // Every part reads its folder from here.
 process.env["KEELSON_STATE"] = join(directory, "state");
 await resolveBundle(former, { onProgress: say });
 const bundle = await resolveBundle(wanted, { onProgress: say });
+const memory = (totalmem() / 1024 ** 3).toFixed(0);
+process.stdout.write(
+  `${cpus().length} processors, ${memory} GiB, Linux ${release()}, Kubernetes ${former} to ${wanted}, warm cache\n`,
+);
 try {
-  const ours = await measure("bench-keelson", async (fleet) => {
-    const stopwatch = new Stopwatch();
-    fleet.spec = { kubernetes: wanted };
-    await fleet.apply(["cp1"], { onPhase: stopwatch.onPhase });
-    return stopwatch.end();
+  const ours = await measure("keelson", async (story) => {
+    story.kubernetes = wanted;
+    return phaseTimes((await story.stack.up(story.settings())).log);
   });
-  const theirs = await measure("bench-kubeadm", (fleet) => upgradeWithKubeadm(fleet, bundle));
-  print(ours, theirs);
+  if (!values.alone) {
+    const theirs = await measure("kubeadm", ({ stack }) =>
+      upgradeWithKubeadm(stack, bundle, { planes, workers: ["w1", "w2"] }),
+    );
+    process.stdout.write(`\nkeelson takes ${(ours / theirs).toFixed(2)} of the time of kubeadm upgrade\n`);
+  }
 } finally {
   await rm(directory, { recursive: true, force: true });
 }
 
-interface Measured {
-  readonly seconds: number;
-  /** The longest time in which no API server was ready. */
-  readonly silence: number;
-  readonly times: readonly Timed[];
-}
-
-/** Makes a cluster of the former version and upgrades it. */
+/** Makes a cluster of the former version, upgrades it and prints how that went; resolves with the seconds. */
 async function measure(
   name: string,
-  upgrade: (fleet: HaFleet) => Promise<readonly Timed[]>,
-): Promise<Measured> {
-  const fleet = await HaFleet.open(name);
+  upgrade: (story: HaStory) => Promise<readonly PhaseTime[]>,
+): Promise<number> {
+  const story = await HaStory.open(`bench-${name}`, planes);
   try {
-    await fleet.boot("cp1", "w1");
-    fleet.spec = { kubernetes: former };
-    await fleet.apply(["cp1"]);
+    story.kubernetes = former;
+    await story.release("1", "make the cluster, with the app");
     say(`${name}: upgrade`);
-    const api = watch((signal) => askReady(() => dialFromHere(fleet.host("cp1").nodeAddress, 6443), signal));
-    await api.answered;
+    const endWatch = await watchUpgrade(story);
     const began = performance.now();
-    const times = await upgrade(fleet);
+    const times = await upgrade(story).finally(() => void endWatch());
     const seconds = (performance.now() - began) / 1000;
-    say(`${name}: upgraded in ${seconds.toFixed(1)} s`);
-    return { seconds, silence: (await api.end()).gapSeconds, times };
+    const { app, api, violations } = await endWatch();
+    const rows = times
+      .filter(({ takes }) => takes >= 2)
+      .map(({ what, begins, takes }) => `| ${what} | ${begins.toFixed(0)} | ${takes.toFixed(0)} |\n`);
+    process.stdout.write(
+      `\n| ${name} | begins | seconds |\n|---|---:|---:|\n${rows.join("")}\n` +
+        `${name}: ${seconds.toFixed(0)} s; ${app.failures.length} of ${app.asked} requests failed; ` +
+        `the API was silent for ${api.gapSeconds.toFixed(1)} s at the longest; budgets violated: ${violations.join(", ") || "none"}\n`,
+    );
+    return seconds;
   } finally {
-    await fleet.close();
+    await story.close();
   }
-}
-
-function print(ours: Measured, theirs: Measured): void {
-  const memory = (totalmem() / 1024 ** 3).toFixed(0);
-  const table = ({ times }: Measured): string =>
-    times
-      .filter(({ seconds }) => seconds >= 0.5)
-      .map(({ host, what, seconds }) => `| ${host} | ${what} | ${seconds.toFixed(1)} |\n`)
-      .join("");
-  const row = (what: string, of: (measured: Measured) => number): string => {
-    const [left, right] = [of(ours), of(theirs)];
-    return `| ${what} | ${left.toFixed(1)} | ${right.toFixed(1)} | ${(left / right).toFixed(2)} |\n`;
-  };
-  const controlPlane = ({ times }: Measured): number =>
-    times.filter(({ host }) => host === "cp1").reduce((sum, { seconds }) => sum + seconds, 0);
-  process.stdout.write(
-    `\n${cpus().length} processors, ${memory} GiB, Linux ${release()}, Kubernetes ${former} to ${wanted}, warm cache\n\n` +
-      `| seconds | keelson | kubeadm upgrade | ratio |\n|---|---:|---:|---:|\n` +
-      row("a control plane and a worker", ({ seconds }) => seconds) +
-      row("the control plane", controlPlane) +
-      row("the API is silent", ({ silence }) => silence) +
-      `\n| host | keelson | seconds |\n|---|---|---:|\n${table(ours)}` +
-      `\n| host | kubeadm upgrade | seconds |\n|---|---|---:|\n${table(theirs)}`,
-  );
 }

@@ -4,11 +4,12 @@ import type { Identity } from "../clusters/identity.ts";
 import { parallel } from "../remote/parallel.ts";
 import { applyClusterServices } from "./services/cluster-services.ts";
 import { applyControlPlane } from "./control-plane/control-plane.ts";
-import { knownAuthorities } from "./identity/identity.ts";
+import { knownAuthorities, mintKubeconfig } from "./identity/identity.ts";
 import { inspectHosts } from "./judge/inspect-hosts.ts";
 import type { ControlPlaneState, Operation, ReachableHost, Restore } from "./host/operation.ts";
 import { settleEndpoint } from "./services/settle-endpoint.ts";
 import { applyWorker } from "./workers/worker.ts";
+import { foreseeDrains } from "./upgrade/foresee-drains.ts";
 
 /**
  * Brings a whole cluster to the wanted state, for programs without Pulumi: all hosts are judged first, then come the
@@ -33,9 +34,20 @@ export async function applyCluster(
   const { cluster, identity, hosts, removed = [], allowNewCluster = false, restore } = request;
   const { clusterId } = identity;
   const caCertificate = knownAuthorities(identity);
-  await inspectHosts(operation, { cluster, identity: { clusterId, caCertificate }, hosts, known: {} });
+  const facts = await inspectHosts(operation, {
+    cluster,
+    identity: { clusterId, caCertificate },
+    hosts,
+    known: {},
+  });
   const controlPlane = hosts.filter(({ role }) => role === "controlPlane");
   const workers = hosts.filter(({ role }) => role === "worker");
+  const apiPort = apiPortOf(cluster.endpoint);
+  if (Object.values(facts).some(({ owner }) => owner && owner.kubernetes !== cluster.kubernetes)) {
+    const { kubeconfig } = await mintKubeconfig(identity, cluster);
+    const policies = Object.fromEntries(hosts.map(({ nodeName }) => [nodeName, {}]));
+    await foreseeDrains(operation, { cluster, policies, access: { kubeconfig, controlPlane, apiPort } });
+  }
   const plane = {
     ...{ cluster, identity, hosts: controlPlane, removed, allowNewCluster, ahead: workers },
     ...(restore && { restore }),
@@ -44,7 +56,7 @@ export async function applyCluster(
   const access = {
     kubeconfig: state.kubeconfig,
     controlPlane,
-    apiPort: apiPortOf(cluster.endpoint),
+    apiPort,
   };
   await applyClusterServices(operation, { cluster, access });
   await parallel(

@@ -15,8 +15,8 @@ export { findNodeAddresses } from "./judge/find-node-addresses.ts";
 export { authorityEnds } from "./identity/ends.ts";
 export type { AuthorityEnds } from "./identity/ends.ts";
 export { caHash, createIdentity, mintKubeconfig, needsRenewal, rotateIdentity } from "./identity/identity.ts";
-export { readIdentity } from "./rotation/read-identity.ts";
-export type { HeldCluster } from "./rotation/read-identity.ts";
+export { readIdentity } from "./adoption/read-identity.ts";
+export type { HeldCluster } from "./adoption/read-identity.ts";
 export { inspectHosts } from "./judge/inspect-hosts.ts";
 export { openOperation } from "./open-operation.ts";
 export type {
@@ -42,3 +42,4 @@ export { resetHosts } from "./reset/reset-hosts.ts";
 export { residue } from "./reset/residue.ts";
 export { settleEndpoint } from "./services/settle-endpoint.ts";
 export { applyWorker, pendingWorker } from "./workers/worker.ts";
+export { foreseeDrains } from "./upgrade/foresee-drains.ts";

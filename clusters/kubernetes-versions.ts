@@ -9,42 +9,44 @@ export interface KubernetesRelease {
 }
 
 /** Kubernetes minors that this release brings up. */
-export const supportedMinors = ["1.35", "1.36"] as const;
+export const supportedMinors = ["1.34", "1.35", "1.36"] as const;
 
-const releases: Readonly<Record<(typeof supportedMinors)[number], KubernetesRelease>> = {
-  "1.35": { kubernetes: "1.35.4", etcd: "3.6.6", etcdSuffix: "-0", coredns: "1.13.1", pause: "3.10.1" },
-  "1.36": { kubernetes: "1.36.3", etcd: "3.6.8", etcdSuffix: "-0", coredns: "1.14.2", pause: "3.10.2" },
+/** A patch stays as long as its minor does: programs name it. keelson applies CoreDNS itself, and 1.34 shares that of 1.35. */
+const minors: Readonly<
+  Record<
+    (typeof supportedMinors)[number],
+    Omit<KubernetesRelease, "kubernetes"> & { readonly patches: readonly number[] }
+  >
+> = {
+  "1.34": { patches: [4], etcd: "3.6.5", etcdSuffix: "-0", coredns: "1.13.1", pause: "3.10.1" },
+  "1.35": { patches: [4, 12], etcd: "3.6.6", etcdSuffix: "-0", coredns: "1.13.1", pause: "3.10.1" },
+  "1.36": { patches: [3, 8], etcd: "3.6.8", etcdSuffix: "-0", coredns: "1.14.2", pause: "3.10.2" },
 };
 
 /** The releases that clusters are made of, oldest first. */
-export const kubernetesReleases: readonly KubernetesRelease[] = supportedMinors.map(
-  (minor) => releases[minor],
-);
+export const kubernetesReleases: readonly KubernetesRelease[] = supportedMinors.flatMap((minor) => {
+  const { patches, ...parts } = minors[minor];
+  return patches.map((patch) => ({ kubernetes: `${minor}.${String(patch)}`, ...parts }));
+});
 
 /** The Kubernetes version of a new cluster that does not name one. */
-export const defaultKubernetes: string = releases["1.35"].kubernetes;
+export const defaultKubernetes: string = "1.35.4";
 
 /** What a cluster has of whose version its stack's state tells nothing: the default of the packages that recorded none. */
 export const unrecordedKubernetes = "1.35.4";
 
-/**
- * The versions that constructs know the objects of, one of each minor, oldest first: those that clusters are made of, and
- * the one before, which a cluster of somebody else may still have.
- */
-export const describedKubernetes: readonly string[] = [
-  "1.34.4",
-  ...kubernetesReleases.map(({ kubernetes }) => kubernetes),
-];
+/** The versions that constructs know the objects of, one of each minor, oldest first. */
+export const describedKubernetes: readonly string[] = ["1.34.4", "1.35.4", "1.36.3"];
 
 /**
  * The version that a living cluster keeps if its program names none. A patch that this release has no programs for gives way
- * to the one of the same minor that it has. Pure.
+ * to the next one of the same minor that it has. Pure.
  */
 export function keptKubernetes(living: string): string {
-  const release = kubernetesReleases.find(({ kubernetes }) => minorOf(kubernetes) === minorOf(living));
-  return release !== undefined && compareVersions(release.kubernetes, living) > 0
-    ? release.kubernetes
-    : living;
+  const release = kubernetesReleases.find(
+    ({ kubernetes }) => minorOf(kubernetes) === minorOf(living) && compareVersions(kubernetes, living) >= 0,
+  );
+  return release?.kubernetes ?? living;
 }
 
 /** How many minors a kubelet may be older than its API server. */

@@ -12,6 +12,14 @@ export interface DrainPolicy {
   readonly force?: boolean;
   /** Whether pods may lose what they keep in `emptyDir` volumes. @default true */
   readonly deleteEmptyDir?: boolean;
+  /** Whether a node whose drain or upgrade has failed takes no pods until a later run succeeds with it. @default false */
+  readonly keepCordoned?: boolean;
+}
+
+/** A policy, and why the node is drained. */
+export interface DrainTerms extends DrainPolicy {
+  /** Whether the node takes pods again afterwards: those whose data are on it wait for it. @default false */
+  readonly comesBack?: boolean;
 }
 
 /** A disruption budget as the API returns it, as far as it is read here. */
@@ -68,7 +76,7 @@ export async function readDrainFacts(
  *
  * @throws ProblemsError with every pod that will not leave the node
  */
-export function refuseBlockedDrain(node: string, facts: DrainFacts, policy: DrainPolicy): void {
+export function refuseBlockedDrain(node: string, facts: DrainFacts, policy: DrainTerms): void {
   const blockers = drainBlockers(facts, policy);
   if (blockers.length > 0) throw new ProblemsError(`drain node "${node}"`, blockers);
 }
@@ -79,19 +87,21 @@ export function refuseBlockedDrain(node: string, facts: DrainFacts, policy: Drai
  */
 export function drainBlockers(
   facts: DrainFacts,
-  { force, deleteEmptyDir = true }: DrainPolicy = {},
+  { force, deleteEmptyDir = true, comesBack = false }: DrainTerms = {},
 ): readonly Problem[] {
   return facts.pods.flatMap((pod): readonly Problem[] => {
     if (pod.metadata.deletionTimestamp !== undefined) return [];
     const reasons = [
-      ...(force === true ? [] : [...naked(pod), ...local(pod, facts.volumes), ...locked(pod, facts.budgets)]),
+      ...(force === true
+        ? []
+        : [...naked(pod), ...local(pod, comesBack ? [] : facts.volumes), ...locked(pod, facts.budgets)]),
       ...(deleteEmptyDir ? [] : scratch(pod)),
     ];
     return reasons.map(([message, fix]) => ({
       code: "KEELSON_DRAIN_BLOCKED",
       where: `pod ${podName(pod)}`,
       message,
-      fix,
+      fix: comesBack ? fix.replace(beforeRemoval, "") : fix,
     }));
   });
 }
@@ -103,7 +113,8 @@ export function isLocked(pod: Pod, budgets: readonly Budget[]): boolean {
 
 type Reason = readonly [message: string, fix: string];
 
-const forceFix = "or set drain.force on the host's pool and run the program once before you remove the host";
+const beforeRemoval = " and run the program once before you remove the host";
+const forceFix = `or set drain.force on the host's pool${beforeRemoval}`;
 
 function naked(pod: Pod): readonly Reason[] {
   if (controllerOf(pod) !== undefined) return [];

@@ -2,7 +2,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import { KeelsonError, throwIfAborted } from "../errors.ts";
 import type { KubeClient } from "./client.ts";
 import { isLocked, readDrainFacts, refuseBlockedDrain } from "./drain-blockers.ts";
-import type { Budget, DrainPolicy } from "./drain-blockers.ts";
+import type { Budget, DrainTerms } from "./drain-blockers.ts";
 import { hasStatus, KubeError } from "./errors.ts";
 import { nodePath } from "./node-path.ts";
 import { podName, podsToMove } from "./pods-to-move.ts";
@@ -14,7 +14,7 @@ const longestPauseMs = 1000;
 /** Says that a drain of keelson's cordoned the Node, and not a person. */
 export const drainAnnotation = "keelson.dev/draining";
 
-export interface DrainOptions extends DrainPolicy {
+export interface DrainOptions extends DrainTerms {
   readonly signal?: AbortSignal;
   /** How long to wait at most before asking again, in milliseconds. @default 1000 */
   readonly retryMs?: number;
@@ -74,7 +74,8 @@ export async function drain(client: KubeClient, node: string, options: DrainOpti
     await evictAll(client, node, { ...options, budgets: facts.budgets });
   } catch (error) {
     // Without the run's signal: a cancelled run must give the node back, too. Its failure must not hide the first one.
-    if (wasSchedulable) await cordon(client, node, false).catch(() => undefined);
+    if (wasSchedulable && options.keepCordoned !== true)
+      await cordon(client, node, false).catch(() => undefined);
     throw error;
   }
 }

@@ -15,6 +15,9 @@ export const lookSeconds = 300;
 /** What ends the name of a sealed snapshot. */
 export const suffix = ".backup";
 
+/** All that a member of etcd has applied. */
+export const memberFile = `${paths.etcdData}/member/snap/db`;
+
 /** What the script on a host is made for. */
 export interface BackupScript {
   readonly clusterId: string;
@@ -22,6 +25,7 @@ export interface BackupScript {
   readonly kubernetes: string;
   readonly everySeconds: number;
   readonly keep: number;
+  readonly maxAgeSeconds?: number;
   readonly folder: string;
   /** Where copies go. */
   readonly copies: CompleteBackup["copies"];
@@ -31,7 +35,8 @@ export interface BackupScript {
 
 /**
  * The script that takes a snapshot of the host's own member of etcd: with `due`, if there is none newer than the cluster wants and it is
- * this host's turn; with `now`, at once. Each time another follower is the first in turn, so that their disks share the snapshots; the
+ * this host's turn; with `now`, at once; with `rescue`, of the member's file, which needs no quorum.
+ * Each time another follower is the first in turn, so that their disks share the snapshots; the
  * leader comes last, and whoever comes later takes over where an earlier one fails. Pure.
  */
 export function backupScript(wanted: BackupScript): string {
@@ -74,7 +79,10 @@ last=$(kube get configmap ${recordName} --ignore-not-found -o 'jsonpath={.data.t
 }`;
 }
 
-/** What ends the archive is there only if all before it is. */
+/**
+ * What ends the archive is there only if all before it is. What is written goes to the disk bit by bit: etcd's own writes would wait
+ * behind a gigabyte that is synced at once. A snapshot is a member's file with its digest at the end.
+ */
 function takePart({ clusterId, nodeName, kubernetes, folder }: BackupScript): string {
   const about = { version: 1, clusterId, kubernetes, host: nodeName };
   return `take() {
@@ -86,14 +94,17 @@ rm -rf .new
 trap 'rm -rf ${folder}/.new' EXIT
 mkdir .new .new/pki
 cd .new
-size=$(etcd endpoint status --write-out=fields | sed -n 's/^"DBSize" : //p')
+{ while sleep 0.2 && kill -0 $$; do find . -type f -size +8M -exec sync -d {} + || true; done; } >/dev/null 2>&1 9>&- &
+if [ "$1" = rescue ]; then size=$(stat -c %s ${memberFile}); else size=$(etcd endpoint status --write-out=fields | sed -n 's/^"DBSize" : //p'); fi
 free=$(df -Pk . | awk 'END { print $4 }')
 [ $((free * 1024)) -ge $((size * 3 + 268435456)) ] || fail "${folder} has $((free / 1024)) MiB left, which is too little for a snapshot of $((size / 1048576)) MiB"
-etcd --command-timeout=1800s snapshot save snapshot.db >/dev/null
+if [ "$1" = rescue ]; then cp ${memberFile} snapshot.db; digest <snapshot.db >sum; cat sum >>snapshot.db
+else etcd --command-timeout=1800s snapshot save snapshot.db >/dev/null; fi
 status=$(etcdutl snapshot status snapshot.db --write-out=json)
 etcdutl snapshot restore snapshot.db --data-dir rehearsal
 rm -rf rehearsal
 for f in ${identityPaths.join(" ")}; do cp "$f" "pki/$(echo "\${f#${paths.pki}/}" | tr / -)"; done
+${encryptionPart}
 echo '${JSON.stringify(about).slice(0, -1)},"taken":'$now',"etcd":'"$status"'}' >about.json
 tar -c snapshot.db pki about.json | gzip -1 | seal sealed
 is_whole sealed && unseal sealed | tar -tz | grep -qx about.json || fail "the sealed snapshot cannot be opened again"
@@ -104,10 +115,19 @@ echo "$name"
 }`;
 }
 
+/** Secrets that the API server encrypts are lost without its keys. Their path is one of its container; of the host where none runs. */
+const encryptionPart = `keys=$(sed -n 's/^ *- --encryption-provider-config=//p' ${paths.manifests}/kube-apiserver.yaml 2>/dev/null || true)
+[ -z "$keys" ] || for root in $(grep -lsx kube-apiserver /proc/[0-9]*/comm | sed 's/comm$/root/') ""; do
+if cp "$root$keys" pki/encryption.yaml 2>/dev/null; then break; fi; done`;
+
 /** Brings a snapshot to all places; each keeps its newest ones, and one that fails is no obstacle for the others. */
-function copyPart({ clusterId, keep, folder, copies }: BackupScript): string {
+function copyPart({ clusterId, keep, maxAgeSeconds, folder, copies }: BackupScript): string {
+  const oldest =
+    maxAgeSeconds === undefined
+      ? ""
+      : `${clusterId}-$(date -u -d "@$((now - ${String(maxAgeSeconds)}))" +%Y%m%dT%H%M%SZ)`;
   const calls = copies.map((place, index) => `copy place_${String(index + 1)} ${quote(nameOf(place))} "$1"`);
-  return `own() { grep -x '${clusterId}-[0-9TZ]*\\${suffix}' | sort -r | tail -n +${String(keep + 1)}; }
+  return `own() { grep -x '${clusterId}-[0-9TZ]*\\${suffix}' | sort -r | awk -v oldest="${oldest}" 'NR > ${String(keep)} || $0 < oldest'; }
 copy() {
 why=$({ "$1" put "${folder}/$3" "$3"; } 2>&1) || { echo "the copy to $2 failed: $(echo "$why" | tail -n 1)"; return; }
 "$1" list | own | while read -r old; do "$1" drop "$old"; done
@@ -126,7 +146,7 @@ printf '{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"${recordName}"
 kube apply --server-side --force-conflicts --field-manager="$1" -f - >/dev/null
 }
 case \${1:-} in
-take) take ;;
+take | rescue) take "$1" ;;
 due | now)
 [ "$1" = now ] || is_due || exit 0
 mkdir -p -m 700 ${paths.run}
@@ -143,7 +163,7 @@ why=$(echo "$said" | grep -v '^{' | tail -n 1 | plain)
 note keelson-backup-failure '"failure":"${nodeName}: '"$why"'"'
 fail "$why"
 fi ;;
-*) fail "usage: $0 due | now" ;;
+*) fail "usage: $0 due | now | rescue" ;;
 esac
 `;
 }

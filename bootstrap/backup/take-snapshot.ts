@@ -8,19 +8,21 @@ import { readCondition } from "../etcd/condition.ts";
 import type { EtcdCondition } from "../etcd/condition.ts";
 import type { Operation, ReachableHost } from "../host/operation.ts";
 import { paths } from "../host/paths.ts";
-import { backupScript } from "./script.ts";
+import { backupScript, memberFile } from "./script.ts";
 import { placesFile } from "./places.ts";
 import { backupKey, keyFile } from "./seal.ts";
 import type { HeldSnapshot } from "./list-snapshots.ts";
 import { snapshotsOn } from "./snapshots.ts";
+import { ifAnswers } from "../host/if-answers.ts";
 
 /** In the host's memory: whether the hosts take snapshots by themselves plays no part. */
 const home = `${paths.run}/backup`;
 
 /**
- * Takes a snapshot of a living cluster at once, on a host whose member of etcd does not lead if there is one.
+ * Takes a snapshot of a living cluster at once, on a host whose member of etcd does not lead if there is one. Without a
+ * quorum it is made of the data of the survivor that wrote last, and stays on that host.
  *
- * @throws KeelsonError KEELSON_QUORUM_LOST if no member of etcd answers; CommandError with why the snapshot failed
+ * @throws KeelsonError KEELSON_QUORUM_LOST if no host that answers has data; CommandError with why the snapshot failed
  */
 export async function takeSnapshot(
   operation: Operation,
@@ -33,7 +35,7 @@ export async function takeSnapshot(
   const { signal } = operation;
   const { cluster, identity } = request;
   const { clusterId } = identity;
-  const { host, runner } = await chooseHost(operation, request);
+  const { host, runner, word } = await chooseHost(operation, request);
   const settings = completeBackup(cluster.controlPlane?.backup ?? {});
   const { kubernetes } = cluster;
   const script = backupScript({ clusterId, nodeName: host.nodeName, kubernetes, ...settings, home });
@@ -41,7 +43,8 @@ export async function takeSnapshot(
   try {
     for (const { path, content } of secrets) await runner.write(path, content, { mode: 0o600, signal });
     await runner.write(`${home}/run`, script, { mode: 0o700, signal });
-    const name = (await runner.run(`${home}/run now`, { signal })).stdout.trim();
+    const name =
+      (await runner.run(`nice -n 19 ${home}/run ${word}`, { signal })).stdout.trim().split("\n").at(-1) ?? "";
     const all = await snapshotsOn(runner, { clusterId, folder: settings.folder }, signal);
     const taken = all.find((each) => each.name === name);
     if (taken) return { ...taken, host: host.name, path: `${settings.folder}/${name}`, runner };
@@ -57,29 +60,47 @@ interface Chosen {
 }
 
 async function chooseHost(
-  { pool, signal }: Operation,
+  { pool, signal, onSilence }: Operation,
   { cluster, hosts }: { readonly cluster: Cluster; readonly hosts: readonly ReachableHost[] },
-): Promise<Chosen> {
-  const known = hosts.flatMap((host) =>
-    host.connection === undefined ? [] : [{ host, runner: pool.get(host.name, host.connection) }],
-  );
-  for (const { runner } of known) {
-    const condition = await readCondition(runner, signal).catch(ignoreSilence);
-    const [best] = condition ? followersFirst(condition, known) : [];
-    if (best) return best;
+): Promise<Chosen & { readonly word: "now" | "rescue" }> {
+  const looks = hosts.map(async (host) => {
+    const runner = host.connection && pool.get(host.name, host.connection);
+    return (
+      runner &&
+      ifAnswers(runner, signal, async (briefly) => ({ host, runner, ...(await look(runner, briefly)) }))
+    );
+  });
+  const known = (await Promise.all(looks)).filter((each) => each !== undefined);
+  const [best] = known.flatMap(({ condition }) => (condition ? followersFirst(condition, known) : []));
+  if (best) return { ...best, word: "now" };
+  const [survivor] = known
+    .filter(({ written }) => written > 0)
+    .sort((one, other) => other.written - one.written);
+  if (survivor === undefined) {
+    const state = "no control-plane host that answers has data of etcd";
+    throw new KeelsonError(
+      "KEELSON_QUORUM_LOST",
+      `Cannot take a snapshot of cluster "${cluster.name}": ${state}`,
+    );
   }
-  throw new KeelsonError(
-    "KEELSON_QUORUM_LOST",
-    `Cannot take a snapshot of cluster "${cluster.name}": no member of etcd answers`,
+  onSilence?.(
+    `etcd has no quorum: the snapshot is of what "${survivor.host.name}" has, which may lack the last changes`,
   );
+  return { ...survivor, word: "rescue" };
+}
+
+/** How etcd is, which it tells with a quorum alone, and when the host's member last wrote. Data that began anew, empty, have no mark. */
+async function look(
+  runner: Runner,
+  signal: AbortSignal,
+): Promise<{ readonly condition: EtcdCondition | undefined; readonly written: number }> {
+  const { stdout } = await runner.run(command`[ ! -s ${paths.etcdMark} ] || stat -c %Y ${memberFile}`, {
+    signal,
+  });
+  return { condition: await readCondition(runner, signal), written: Number(stdout) };
 }
 
 function followersFirst({ members }: EtcdCondition, known: readonly Chosen[]): readonly Chosen[] {
   const sorted = [...members].sort((one, other) => Number(one.isLeader) - Number(other.isLeader));
   return sorted.flatMap(({ address }) => known.filter(({ host }) => host.nodeAddress === address));
-}
-
-/** Another host may answer. */
-function ignoreSilence(error: unknown): undefined {
-  if (!KeelsonError.is(error) || error.code !== "KEELSON_HOST_UNREACHABLE") throw error;
 }

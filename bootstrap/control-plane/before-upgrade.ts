@@ -1,10 +1,12 @@
 import { compareVersions, minorOf } from "../../clusters/kubernetes-versions.ts";
-import { takeSnapshot } from "../backup/take-snapshot.ts";
+import { refuseUnwhole } from "../etcd/absence.ts";
+import { keepData } from "../upgrade/keep-data.ts";
 import { componentVersions } from "../static-pods/phase.ts";
 import { findRemovedApis } from "../upgrade/removed-apis.ts";
 import { componentVersions as livingVersions } from "../upgrade/versions.ts";
-import type { Plane } from "./plane.ts";
+import { type Plane, seatsOf } from "./plane.ts";
 import { supplyNodes } from "./supply-nodes.ts";
+import { askMembers } from "./wait-for-quorum.ts";
 
 /**
  * Before a living control plane gets another version: says what may hurt then, and sends ahead what all nodes will need. A preview
@@ -17,20 +19,24 @@ export async function beforeUpgrade(plane: Plane): Promise<void> {
   const [living] = due.flatMap(({ facts }) => livingVersions(facts)).sort(compareVersions);
   if (living === undefined) return;
   await warnOfRemovedApis(plane);
-  await keepData(plane, living);
+  await demandWholeEtcd(plane);
+  // A run that goes on with an upgrade would put data of both versions in the place of those of before.
+  const hasBegun = plane.hosts.some(
+    ({ view }) => view && livingVersions(view.facts).some((each) => each !== living),
+  );
+  if (plane.answers && !hasBegun) await keepData(plane.operation, plane.request, living);
   if (!plane.operation.preview) await supplyNodes(plane);
 }
 
-/** There is no way back from another version but by a snapshot of before. */
-async function keepData({ operation, request, answers }: Plane, kubernetes: string): Promise<void> {
-  const { cluster, identity, hosts } = request;
-  if (cluster.controlPlane?.backup === undefined || !answers) return;
-  operation.onIntent({
-    host: cluster.name,
-    what: `take a snapshot of its data with Kubernetes ${kubernetes}`,
-  });
-  if (!operation.preview)
-    await takeSnapshot(operation, { cluster: { ...cluster, kubernetes }, identity, hosts });
+/** Members whose hosts answer are this run's to mend; each restart asks again whether the others are a majority. */
+async function demandWholeEtcd(plane: Plane): Promise<void> {
+  const silent = plane.hosts.find(({ view }) => view === undefined);
+  if (silent) throw silent.silence;
+  if (!plane.answers) return;
+  const seats = seatsOf(plane);
+  const { members = [] } = (await askMembers(plane, seats)) ?? {};
+  const whole = seats.filter(({ state }) => state === "whole").map(({ address }) => address);
+  refuseUnwhole(members, whole, `upgrade cluster "${plane.request.cluster.name}"`);
 }
 
 async function warnOfRemovedApis({ operation, request, hosts }: Plane): Promise<void> {

@@ -13,6 +13,7 @@ import { openPlane } from "./plane.ts";
 import type { ControlPlaneRequest } from "./plane.ts";
 import { passMinors } from "./pass-minors.ts";
 import { reconcilePlane } from "./reconcile-plane.ts";
+import { adoptPlane } from "./adopt-plane.ts";
 
 /**
  * Brings the control plane to the wanted state: hosts are prepared side by side, the members of etcd change one by one.
@@ -38,6 +39,7 @@ const applyPlane: ApplyControlPlane = async (operation, request) => {
   try {
     const api = clusterApi(client, operation.signal);
     const found = await openPlane(operation, request, { client, api });
+    await adoptPlane(found);
     await beforeUpgrade(found);
     const left = await reconcilePlane(await passMinors(found));
     const state: ControlPlaneState = { ...minted, caCertificate: request.identity.ca.certificate, left };

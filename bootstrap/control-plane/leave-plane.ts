@@ -70,6 +70,7 @@ interface Found {
   readonly node: NodeFacts | undefined;
   readonly isOwnHost: boolean;
   readonly isOwnNode: boolean;
+  readonly isLost: boolean;
   /** Whether it may be the only host with what the cluster was before. */
   readonly hasFormerData: boolean;
 }
@@ -77,8 +78,11 @@ interface Found {
 async function lookAt(plane: Plane, { leaver, member }: Leave): Promise<Found> {
   const { operation, request, api } = plane;
   const host = request.removed?.find(({ nodeAddress }) => nodeAddress === leaver.address);
+  // A restore has waited for the silent already, and its Nodes are Ready as of the snapshot.
+  const isLost =
+    plane.snapshot !== undefined && plane.leaving.some((each) => each.host === host && !each.facts);
   const [facts, node] = await Promise.all([
-    host && lookSoon(operation, host),
+    host && !isLost ? lookSoon(operation, host) : undefined,
     hasNode(plane, leaver) ? api.node(leaver.nodeName) : undefined,
   ]);
   const { clusterId } = request.identity;
@@ -87,7 +91,7 @@ async function lookAt(plane: Plane, { leaver, member }: Leave): Promise<Found> {
   const unmarked = member || isOwnHost ? clusterId : "";
   const isOwnNode = node !== undefined && (node.annotations[ownerAnnotation] ?? unmarked) === clusterId;
   const isFormer = isOwnHost && facts !== undefined && hasFormerData(facts, plane.lineage);
-  return { host, facts, node, isOwnHost, isOwnNode, hasFormerData: isFormer };
+  return { host, facts, node, isOwnHost, isOwnNode, isLost, hasFormerData: isFormer };
 }
 
 function isToReset({ facts, isOwnHost, hasFormerData: isFormer }: Found): boolean {
@@ -109,7 +113,7 @@ function holdsLeaver(facts: HostFacts | undefined, { nodeName }: Leaver, cluster
 }
 
 function needsDrain(found: Found): boolean {
-  return found.isOwnNode && (hasKubelet(found) || found.node?.ready === true);
+  return found.isOwnNode && !found.isLost && (hasKubelet(found) || found.node?.ready === true);
 }
 
 async function drainNode({ client, operation }: Plane, { leaver }: Leave, found: Found): Promise<void> {

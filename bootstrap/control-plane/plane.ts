@@ -28,6 +28,7 @@ import type { ApplyControlPlane, Operation, ReachableHost } from "../host/operat
 import type { NodeView } from "../phases/node.ts";
 import type { PlanTarget } from "../plan/run-plan.ts";
 import type { ControlPlaneView } from "../host/view.ts";
+import { asAdopted } from "../facts/unclaimed.ts";
 
 export type ControlPlaneRequest = Parameters<ApplyControlPlane>[1];
 export type PlaneView = ControlPlaneView & NodeView;
@@ -77,9 +78,10 @@ export interface PlaneAccess {
 export async function openPlane(
   operation: Operation,
   request: ControlPlaneRequest,
-  { client, api, look = lookAtHost }: PlaneAccess,
+  { client, api, look: read = lookAtHost }: PlaneAccess,
 ): Promise<Plane> {
   const { cluster, identity, removed = [] } = request;
+  const look: typeof read = async (...asked) => asAdopted(await read(...asked), identity.clusterId);
   const [seen, leaving] = await Promise.all([
     lookAtAll(operation, request, look),
     lookAtLeaving(operation, removed, (briefly, host) => look(briefly, host, cluster.kubernetes)),

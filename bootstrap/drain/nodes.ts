@@ -20,3 +20,8 @@ export async function listNodes(
 export function canHost({ ready, schedulable, taints }: NodeFacts): boolean {
   return ready && schedulable && !taints.some(({ effect }) => effect !== "PreferNoSchedule");
 }
+
+/** Whether the pods of that node have somewhere to go. Pure. */
+export function hasOtherHost(nodes: ReadonlyMap<string, NodeFacts>, nodeName: string): boolean {
+  return [...nodes].some(([name, node]) => name !== nodeName && canHost(node));
+}

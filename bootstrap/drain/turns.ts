@@ -1,6 +1,8 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { KeelsonError, throwIfAborted } from "../../errors.ts";
 import { slotsOf } from "./slots.ts";
+import { poolOf } from "../api/node-settings.ts";
+import type { ChangeContext, HostView } from "../host/view.ts";
 
 /** A node whose kubelet wants to be changed. */
 export interface Turn {
@@ -65,6 +67,21 @@ export async function mindRefusals<Result>(turn: Turn, work: () => Promise<Resul
     }
     throw error;
   }
+}
+
+/** Whose turn it is, and for what. */
+export function turnOf(view: HostView & { readonly maxUnavailable?: number }, context: ChangeContext): Turn {
+  const { host, clusterId, bundle, maxUnavailable = 1 } = view;
+  return {
+    clusterId,
+    host: host.name,
+    nodeName: host.nodeName,
+    pool: poolOf(host),
+    limit: maxUnavailable,
+    settings: JSON.stringify([bundle.kubernetes, host.kubelet ?? {}]),
+    signal: context.signal,
+    onWaiting: context.log,
+  };
 }
 
 function lineOf({ clusterId, pool }: Turn): Line {

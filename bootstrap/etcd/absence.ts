@@ -35,6 +35,23 @@ export function refuseMissed(members: readonly EtcdMember[], address: string, wh
   );
 }
 
+/**
+ * Refuses what restarts every member while one is lost.
+ *
+ * @param whole - The addresses of hosts that answer and have their data: their members come back by themselves.
+ * @throws KeelsonError KEELSON_QUORUM_LOST
+ */
+export function refuseUnwhole(members: readonly EtcdMember[], whole: readonly string[], what: string): void {
+  const lost = members.filter(
+    ({ isLearner, isHealthy, address }) => !isLearner && !isHealthy && !whole.includes(address),
+  );
+  if (lost.length === 0) return;
+  const names = lost.map(({ name, address }) => `"${name || address}"`).join(", ");
+  throw new KeelsonError("KEELSON_QUORUM_LOST", `Cannot ${what}: etcd lacks ${names}; nothing was changed`, {
+    fix: "Mend the control plane first, in a run with the version that the cluster has",
+  });
+}
+
 /** The members as they are while one is away. */
 function without(members: readonly EtcdMember[], address: string): readonly EtcdMember[] {
   return members.map((member) => (member.address === address ? { ...member, isHealthy: false } : member));

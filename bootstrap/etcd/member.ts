@@ -3,7 +3,6 @@ import { askOwnApi } from "../facts/script.ts";
 import { patchAnnotation } from "../kubeadm/pod-patch.ts";
 import { etcdKeys } from "../identity/component-keys.ts";
 import { quotaFlag, quotaOf, stateFlag } from "../kubeadm/etcd-quota.ts";
-import { killContainer } from "../static-pods/kill-container.ts";
 import { runTrial } from "../static-pods/run-trial.ts";
 import type { ChangeContext, ControlPlaneView, Phase } from "../host/view.ts";
 import { etcdctl } from "./etcdctl.ts";
@@ -66,7 +65,7 @@ sed -n 's/^ *- \\(--.*\\)$/\\1/p' $new/$c.yaml | sort >$new/args`,
     keep: "",
     // Before the kubelet starts etcd it tells the API server of the Pod. One without etcd takes 34 seconds to say no; one that is
     // not there is passed over, and comes back beside etcd.
-    ended: killContainer("kube-apiserver", "SIGKILL"),
+    dependents: ["kube-apiserver"],
   };
 }
 

@@ -119,10 +119,14 @@ export function factsScript(request: FactsRequest): string {
 }
 
 /** Asks the host's own API server, whatever the endpoint leads to, by default whether it is ready. */
-export function askOwnApi(seconds: number, path: "/readyz" | "/metrics" = "/readyz"): string {
+export function askOwnApi(
+  seconds: number,
+  path: "/readyz" | "/metrics" = "/readyz",
+  kubectl = `${paths.binaries}/kubectl`,
+): string {
   const manifest = `${paths.manifests}/kube-apiserver.yaml`;
   const port = `$(sed -n 's/.*--secure-port=//p' ${manifest})`;
-  return `[ -e ${manifest} ] && ${paths.binaries}/kubectl --kubeconfig ${paths.adminConf} --server "https://127.0.0.1:${port}" --request-timeout=${String(seconds)}s get --raw ${path}`;
+  return `[ -e ${manifest} ] && ${kubectl} --kubeconfig ${paths.adminConf} --tls-server-name kubernetes --server "https://127.0.0.1:${port}" --request-timeout=${String(seconds)}s get --raw ${path}`;
 }
 
 const identityPart = `
@@ -173,13 +177,14 @@ section resolves; for n in ${names.map(quote).join(" ")}; do
 if timeout 10 getent ahosts "$n" >/dev/null; then echo "$n yes"; else echo "$n no"; fi; done`;
 }
 
+/** A host that kubeadm set up has the kubectl of its distribution. */
 const kubernetesPart = `
 section present; for f in ${paths.bootstrapKubeletConf} ${paths.adminConf} ${paths.initialized} ${paths.etcdData}/member; do
 [ -e $f ] && echo $f; done
 ${hasKubeletCertificate} && echo ${paths.kubeletConf}
 section routerIds; for f in /etc/keepalived/*.conf; do [ -e "$f" ] && sed -n 's/^ *virtual_router_id *//p' "$f"; done
 section manifests; list ${paths.manifests}
-section api; ${askOwnApi(3)}
+section api; k=${paths.binaries}/kubectl; [ -x $k ] || k=kubectl; ${askOwnApi(3, "/readyz", "$k")}
 section kubelet; case "$listening" in ''|*":10248 "*) bash -c 'exec 3<>/dev/tcp/127.0.0.1/10248 && printf "GET /healthz HTTP/1.0\\r\\n\\r\\n" >&3 && timeout 2 cat <&3';; esac
 section images; [ -S /run/containerd/containerd.sock ] && timeout 5 ${paths.binaries}/ctr -n k8s.io images ls -q
 section archives; list ${paths.importedArchives}`;

@@ -13,6 +13,8 @@ export interface NodeFacts {
   readonly heartbeat?: string;
   /** Without `v`. */
   readonly kubeletVersion: string;
+  /** The version of its containerd; undefined if it has told of none. */
+  readonly containerd?: string;
 }
 
 /** A Node as the API returns it, as far as it is read here. */
@@ -29,7 +31,7 @@ export interface RawNode {
       readonly message?: string;
       readonly lastHeartbeatTime?: string;
     }[];
-    readonly nodeInfo?: { readonly kubeletVersion?: string };
+    readonly nodeInfo?: { readonly kubeletVersion?: string; readonly containerRuntimeVersion?: string };
   };
 }
 
@@ -44,6 +46,7 @@ export function parseNode({ metadata, spec = {}, status = {} }: RawNode): NodeFa
     taints: (spec.taints ?? []).map(({ key, value, effect }) => ({ key, ...(value && { value }), effect })),
     annotations: metadata.annotations ?? {},
     ...heartbeatOf(condition),
+    ...containerdOf(status),
     kubeletVersion: (status.nodeInfo?.kubeletVersion ?? "").replace(/^v/, ""),
   };
 }
@@ -52,4 +55,9 @@ function heartbeatOf(
   condition: { readonly lastHeartbeatTime?: string } | undefined,
 ): Pick<NodeFacts, "heartbeat"> {
   return condition?.lastHeartbeatTime === undefined ? {} : { heartbeat: condition.lastHeartbeatTime };
+}
+
+function containerdOf({ nodeInfo }: NonNullable<RawNode["status"]>): Pick<NodeFacts, "containerd"> {
+  const containerd = /^containerd:\/\/v?(\d+\.\d+\.\d+)/.exec(nodeInfo?.containerRuntimeVersion ?? "")?.[1];
+  return containerd === undefined ? {} : { containerd };
 }

@@ -4,6 +4,7 @@ import type { Identity } from "../../clusters/identity.ts";
 import type { DrainPolicy } from "../../kube/drain-blockers.ts";
 import type { Connection, RunnerPool } from "../../remote/runner.ts";
 import type { Bundle } from "../../toolchain/bundle.ts";
+import type { MaintenanceWindow } from "../../clusters/waves/windows.ts";
 
 /** One change to one host, in words: what a preview lists and an update does. */
 export interface Intent {
@@ -48,6 +49,8 @@ export interface Operation {
   readonly onExpiry?: (host: string, ends: string) => void;
   /** Hears what is worth knowing about hosts that are inspected. */
   readonly onWarning?: (warning: HostWarning) => void;
+  /** A folder of this computer for the snapshot before an upgrade, where the cluster names no place beside its hosts. @default - it stays on its host */
+  readonly snapshotFolder?: string | undefined;
   /** The verified bundle of a version; in a preview it may be called too. */
   readonly bundle: (kubernetes: string) => Promise<Bundle>;
 }
@@ -166,6 +169,8 @@ export interface WorkerRequest {
   readonly maxUnavailable?: number;
   /** What it waits for before it gets another version. @default - nothing */
   readonly soak?: Soak;
+  /** When it may begin with another version. @default - at any time */
+  readonly windows?: readonly MaintenanceWindow[];
   /** In a preview, true if the host will be reset before it is brought up: it is judged as it will be then. @default false */
   readonly afterReset?: boolean;
 }

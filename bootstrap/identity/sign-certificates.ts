@@ -1,5 +1,5 @@
 import "reflect-metadata";
-import { randomBytes, webcrypto } from "node:crypto";
+import { createPrivateKey, randomBytes, webcrypto } from "node:crypto";
 import * as x509 from "@peculiar/x509";
 import type { KeyPair } from "../../clusters/identity.ts";
 
@@ -42,9 +42,8 @@ export async function bridgeAuthority(next: KeyPair, former: KeyPair): Promise<s
     issuer: issuer.subject,
     notBefore: subject.notBefore,
     notAfter: issuer.notAfter,
-    signingAlgorithm: ALGORITHM,
     publicKey: subject.publicKey,
-    signingKey: await importKey(former.privateKey),
+    ...(await signerOf(former.privateKey)),
     extensions: [
       new x509.BasicConstraintsExtension(true, undefined, true),
       new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature | x509.KeyUsageFlags.keyCertSign, true),
@@ -114,9 +113,8 @@ async function sign(ca: KeyPair, { subject, days, usage, extensions = [] }: Want
     subject,
     issuer: issuer.subject,
     ...times,
-    signingAlgorithm: ALGORITHM,
     publicKey: keys.publicKey,
-    signingKey: await importKey(ca.privateKey),
+    ...(await signerOf(ca.privateKey)),
     extensions: [
       new x509.KeyUsagesExtension(
         x509.KeyUsageFlags.digitalSignature | x509.KeyUsageFlags.keyEncipherment,
@@ -150,7 +148,17 @@ async function exportKey(key: webcrypto.CryptoKey): Promise<string> {
   return `${x509.PemConverter.encode(await webcrypto.subtle.exportKey("pkcs8", key), "PRIVATE KEY")}\n`;
 }
 
-function importKey(pem: string): Promise<webcrypto.CryptoKey> {
-  const [der] = x509.PemConverter.decode(pem);
-  return webcrypto.subtle.importKey("pkcs8", der ?? new ArrayBuffer(0), ALGORITHM, false, ["sign"]);
+/** An authority that kubeadm made has an RSA key unless told otherwise, and in another form than PKCS #8. */
+async function signerOf(
+  pem: string,
+): Promise<{ signingKey: webcrypto.CryptoKey; signingAlgorithm: webcrypto.Algorithm }> {
+  const jwk = createPrivateKey(pem).export({ format: "jwk" });
+  const signingAlgorithm =
+    jwk.crv === undefined
+      ? { name: "RSASSA-PKCS1-v1_5", hash: "SHA-256" }
+      : { ...ALGORITHM, namedCurve: jwk.crv };
+  return {
+    signingAlgorithm,
+    signingKey: await webcrypto.subtle.importKey("jwk", jwk, signingAlgorithm, false, ["sign"]),
+  };
 }

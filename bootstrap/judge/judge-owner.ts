@@ -6,9 +6,15 @@ import { foreignPrograms, isEtcdData } from "../facts/strangers.ts";
 import type { StackName } from "../host/operation.ts";
 import { componentVersions } from "../upgrade/versions.ts";
 import type { HostProblem, Judged } from "./judged.ts";
+import { isUnclaimed } from "../facts/unclaimed.ts";
+import { judgeUnclaimed } from "./judge-unclaimed.ts";
 
 /** Whose host it is: a host of another cluster, or of another role, is never touched. */
 export function judgeOwner(judged: Judged): HostProblem[] {
+  return isUnclaimed(judged.facts, judged.clusterId) ? judgeUnclaimed(judged) : judgeNote(judged);
+}
+
+function judgeNote(judged: Judged): HostProblem[] {
   const { facts, clusterId, host } = judged;
   const { owner } = facts;
   if (owner !== undefined && owner.clusterId !== clusterId) return [ownedBy(owner, judged.owner)];

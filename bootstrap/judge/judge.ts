@@ -21,6 +21,7 @@ export function judgeHost(judged: Judged): readonly Problem[] {
     ...judgeSystem(judged),
     ...judgeSize(judged),
     ...judgePorts(judged),
+    ...judgeAddress(judged),
     ...judgeNetworks(judged),
     ...judgeEndpoint(judged),
     ...judgeSurroundings(judged),
@@ -118,8 +119,7 @@ function judgePorts({ cluster, host, facts }: Judged): HostProblem[] {
 
 const clusterInterfaces = /^(cni0|flannel|cali|vxlan|tunl|kube-|docker0$)/;
 
-/** The ranges of pods and services must be nobody else's; what the cluster itself made does not count. */
-function judgeNetworks({ cluster, host, facts }: Judged): HostProblem[] {
+function judgeAddress({ cluster, host, facts }: Judged): HostProblem[] {
   const problems: HostProblem[] = [];
   const addresses = facts.addresses.filter((entry) => !clusterInterfaces.test(entry.interface));
   if (addresses.length > 0 && !addresses.some(({ address }) => address === host.nodeAddress)) {
@@ -129,13 +129,22 @@ function judgeNetworks({ cluster, host, facts }: Judged): HostProblem[] {
       `its node address is to be ${host.nodeAddress}, but it has ${has}`,
     ]);
   }
-  const { podCidr, serviceCidr, nodeAddresses } = cluster.network;
+  const { nodeAddresses } = cluster.network;
   if (nodeAddresses && addresses.length > 0 && !isAllowed(nodeAddresses, addresses, host.nodeAddress)) {
     const better = addressBy(nodeAddresses, addresses);
     const advice = better === undefined ? "and it has none such" : `set nodeAddress to ${better}`;
     const message = `its node address is to be ${host.nodeAddress}, not of ${describePolicy(nodeAddresses)}: ${advice}`;
     problems.push(["KEELSON_INVALID_INPUT", message]);
   }
+  return problems;
+}
+
+/** The ranges of pods and services must be nobody else's; what the cluster itself made does not count. */
+function judgeNetworks({ cluster, facts }: Judged): HostProblem[] {
+  const { podCidr, serviceCidr, cni } = cluster.network;
+  // Somebody else's pod network has links and routes of any name.
+  if (cni === "none" && facts.kubernetes.kubeletConf) return [];
+  const problems: HostProblem[] = [];
   for (const [what, text] of Object.entries({ pod: podCidr, service: serviceCidr })) {
     const range = parseCidr(text);
     if (!range) continue;

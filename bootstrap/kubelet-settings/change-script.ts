@@ -15,6 +15,9 @@ export const newKubelet = `${programs}/kubelet`;
 const kept = `${paths.kept}/kubelet.yaml`;
 const formerKubelet = `${programs}/kubelet-before`;
 
+/** kubeadm 1.34 writes a flag that its kubelet passes over, and with which that of 1.35 does not start. */
+const dropFormerFlags = `sed -i 's/ *--pod-infra-container-image=[^ "]*//' ${paths.kubelet}/kubeadm-flags.env`;
+
 /** How long a kubelet may take to be healthy, in seconds, and how long it must stay so. */
 const seconds = { ready: 60, steady: 5 };
 
@@ -30,6 +33,7 @@ const seconds = { ready: 60, steady: 5 };
 export function changeScript(meanwhile?: string): string {
   const exchange = `systemctl stop kubelet.service
 ${meanwhile ?? ""}
+${dropFormerFlags}
 [ -e ${formerKubelet} ] || ln ${paths.binaries}/kubelet ${formerKubelet}
 mv -f ${newKubelet} ${paths.binaries}/kubelet`;
   return `export HOME=/root

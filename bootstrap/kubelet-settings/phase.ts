@@ -1,6 +1,5 @@
 import { CommandError, KeelsonError } from "../../errors.ts";
 import { waitFor } from "../../remote/wait.ts";
-import { poolOf } from "../api/node-settings.ts";
 import { waitsForItsTurn } from "../phases/binaries.ts";
 import { apiOf } from "../phases/node.ts";
 import type { NodeView } from "../phases/node.ts";
@@ -10,8 +9,7 @@ import { verdictOf } from "../host/verdict.ts";
 import { changeScript, newSettings } from "./change-script.ts";
 import { kubeletDifferences } from "./difference.ts";
 import { settingsFile } from "../kubeadm/kubelet-settings-file.ts";
-import { inTurn } from "../drain/turns.ts";
-import type { Turn } from "../drain/turns.ts";
+import { inTurn, turnOf } from "../drain/turns.ts";
 
 /**
  * Runs the kubelet of a joined node with the settings that are wanted of it. A pool's nodes are changed a few at a time,
@@ -36,21 +34,6 @@ export const kubeletSettings: Phase<NodeView> = {
 
 function changeInTurn(view: NodeView, context: ChangeContext): Promise<void> {
   return inTurn(turnOf(view, context), () => change(view, context));
-}
-
-/** Whose turn it is, and for what. */
-export function turnOf(view: NodeView, context: ChangeContext): Turn {
-  const { host, clusterId, bundle, maxUnavailable = 1 } = view;
-  return {
-    clusterId,
-    host: host.name,
-    nodeName: host.nodeName,
-    pool: poolOf(host),
-    limit: maxUnavailable,
-    settings: JSON.stringify([bundle.kubernetes, host.kubelet ?? {}]),
-    signal: context.signal,
-    onWaiting: context.log,
-  };
 }
 
 async function change(view: NodeView, context: ChangeContext): Promise<void> {

@@ -5,6 +5,8 @@ import { foldersOf, isEtcdData } from "../facts/strangers.ts";
 import { putAside } from "../host-files/put-aside.ts";
 import { paths } from "../host/paths.ts";
 import type { Change, HostView, Phase } from "../host/view.ts";
+import { isUnclaimed } from "../facts/unclaimed.ts";
+import { command } from "../../remote/quote.ts";
 
 /** Writes the owner token, so that no other cluster takes the host and only its owner ever resets it. */
 export const claim: Phase = {
@@ -15,7 +17,7 @@ export const claim: Phase = {
     const { cluster, facts } = view;
     if (isDeepStrictEqual(facts.owner, { format: noteFormat, ...token })) return [];
     return [
-      ...takePlace(view),
+      ...(isUnclaimed(facts, view.clusterId) ? [takeOver(view)] : takePlace(view)),
       {
         intent:
           facts.owner === undefined
@@ -26,6 +28,19 @@ export const claim: Phase = {
     ];
   },
 };
+
+/** A node that kubeadm has joined goes on with its pods and data. */
+function takeOver({ host, clusterId }: HostView): Change {
+  const kept = `${paths.containerdConfig}.before-keelson`;
+  return {
+    intent: `take over what kubeadm set up, and keep containerd's configuration as ${kept}`,
+    work: async ({ runner, signal }) => {
+      await runner.run(command`[ -e ${kept} ] || cp -p ${paths.containerdConfig} ${kept}`, { signal });
+      await runner.run(command`mkdir -p ${paths.patches}`, { signal });
+      if (host.role === "controlPlane") await runner.write(paths.initialized, `${clusterId}\n`, { signal });
+    },
+  };
+}
 
 /** What others have where the cluster will keep its own. The data of an etcd is left where it is. */
 function takePlace({ facts, cluster }: HostView): readonly Change[] {
@@ -45,7 +60,9 @@ function takePlace({ facts, cluster }: HostView): readonly Change[] {
 /** The version of a living node is noted when it has come to another one, which is after everything else. */
 function tokenOf(view: HostView): Omit<OwnerToken, "format"> {
   const { cluster, clusterId, host, facts } = view;
-  const living = facts.kubernetes.kubeletConf ? facts.owner?.kubernetes : undefined;
+  const living = facts.kubernetes.kubeletConf
+    ? (facts.owner?.kubernetes ?? view.node?.kubeletVersion)
+    : undefined;
   return {
     clusterId,
     clusterName: cluster.name,

@@ -5,6 +5,7 @@ import { differs, writeFiles } from "../host/view.ts";
 import type { Change, HostView, Phase, WantedFile } from "../host/view.ts";
 import { willReplace } from "./binaries.ts";
 import { proxyFile } from "./proxy.ts";
+import { inTurn, turnOf } from "../drain/turns.ts";
 
 const unit = "containerd.service";
 
@@ -30,8 +31,12 @@ function keepRunning(view: HostView, files: readonly WantedFile[]): readonly Cha
   return [
     {
       intent: `${action} containerd`,
-      work: async ({ runner, signal }) => {
-        await runner.run(script, { signal });
+      work: async (context) => {
+        const run = (): Promise<unknown> => context.runner.run(script, { signal: context.signal });
+        // Containers go on meanwhile, but none starts.
+        await (view.facts.kubernetes.kubeletConf
+          ? inTurn({ ...turnOf(view, context), settings: unit }, run)
+          : run());
       },
     },
   ];

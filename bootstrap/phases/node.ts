@@ -9,6 +9,7 @@ import { reaches } from "../host/reaches.ts";
 import { nodePatch, servingNote } from "../api/node-settings.ts";
 import type { Soak } from "../host/operation.ts";
 import type { ChangeContext, HostView, Phase } from "../host/view.ts";
+import type { MaintenanceWindow } from "../../clusters/waves/windows.ts";
 
 /** A view whose phases talk to the cluster's API. */
 export interface NodeView extends HostView {
@@ -22,6 +23,8 @@ export interface NodeView extends HostView {
   readonly maxUnavailable?: number;
   /** What the node waits for before it gets another version. @default - nothing */
   readonly soak?: Soak;
+  /** When it may begin with another version. @default - at any time */
+  readonly windows?: readonly MaintenanceWindow[];
 }
 
 /**

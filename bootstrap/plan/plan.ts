@@ -131,6 +131,9 @@ function controlPlaneSteps(
   ];
 }
 
+/** A control plane that kubeadm made, with the programs by which keelson asks it. */
+export const adoptionPlan: readonly Step<NodeView>[] = [[claim], [binaries]];
+
 /** A living node that holds the images of another version. */
 export const supplyPlan: readonly Step<NodeView>[] = [[imageArchives], [images]];
 

@@ -5,9 +5,18 @@ import { command } from "../../remote/quote.ts";
 import type { Operation } from "../host/operation.ts";
 import { controlPlaneJoinUnit } from "../phases/join-control-plane.ts";
 import { stopUnits, unitPrefix } from "../host/unit.ts";
+import { components } from "../../clusters/settings/control-plane.ts";
+
+/** What is on trial would go back to its former version, only to be changed once more. */
+const trials = [
+  "kubelet-settings",
+  ...["etcd", ...Object.values(components)].map((name) => `static-pod-${name}`),
+];
 
 /** A package manager or a join to etcd that is stopped halfway has to be mended afterwards: it may finish instead. */
-const finishing = new Set(["packages", controlPlaneJoinUnit].map((name) => `${unitPrefix}${name}.service`));
+const finishing = new Set(
+  ["packages", controlPlaneJoinUnit, ...trials].map((name) => `${unitPrefix}${name}.service`),
+);
 
 /**
  * Ends what a killed run left running on the host; the lock is ours, so nobody is served by it.

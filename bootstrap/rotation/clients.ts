@@ -11,6 +11,8 @@ import type { Pass } from "./passes.ts";
 import { awaitReaders, renewTokens } from "./tokens.ts";
 import type { TokenHost } from "./tokens.ts";
 import { workerKeys } from "./worker-keys.ts";
+import { KeelsonError } from "../../errors.ts";
+import { dropFormerTrust } from "./aggregated.ts";
 
 type Request = Parameters<ApplyControlPlane>[1];
 
@@ -20,11 +22,8 @@ type Request = Parameters<ApplyControlPlane>[1];
  * @param request with the identity of the pass
  */
 export async function followPass(operation: Operation, request: Request, pass: Pass): Promise<void> {
-  const { cluster, identity, hosts, ahead = [] } = request;
-  const { kubeconfig } = await mintKubeconfig(identity, cluster);
-  const client = await openClient(operation, {
-    ...{ kubeconfig, controlPlane: hosts, apiPort: apiPortOf(cluster.endpoint) },
-  });
+  const { cluster, identity, ahead = [] } = request;
+  const client = await clientOf(operation, request);
   try {
     const access = { client, api: clusterApi(client, operation.signal) };
     const { clusterId, ca } = identity;
@@ -43,6 +42,25 @@ export async function followPass(operation: Operation, request: Request, pass: P
 /** Waits until no program works with a token of the former key any more. */
 export async function awaitPods(operation: Operation, request: Request): Promise<void> {
   if (!operation.preview) await onHosts(operation, request, awaitReaders);
+}
+
+/** Ends an exchange, once all API servers know the present authorities alone. */
+export async function forgetFormer(operation: Operation, request: Request): Promise<void> {
+  const client = await clientOf(operation, request);
+  try {
+    await dropFormerTrust(operation, client, { ...request.identity, name: request.cluster.name });
+  } catch (error) {
+    // The run that is previewed may be the one that brings the API back.
+    const isSilent = KeelsonError.is(error) && error.code === "KEELSON_API_UNAVAILABLE";
+    if (!isSilent || !operation.preview) throw error;
+  } finally {
+    client.close();
+  }
+}
+
+async function clientOf(operation: Operation, { cluster, identity, hosts }: Request): Promise<KubeClient> {
+  const { kubeconfig } = await mintKubeconfig(identity, cluster);
+  return openClient(operation, { kubeconfig, controlPlane: hosts, apiPort: apiPortOf(cluster.endpoint) });
 }
 
 async function onHosts(

@@ -1,7 +1,7 @@
 import type { Identity } from "../../clusters/identity.ts";
 import { type Problem, ProblemsError } from "../../errors.ts";
 import type { ApplyControlPlane, ControlPlaneState, Intent, Operation } from "../host/operation.ts";
-import { awaitPods, followPass } from "./clients.ts";
+import { awaitPods, followPass, forgetFormer } from "./clients.ts";
 import { withKeys } from "../identity/component-keys.ts";
 import { heldAuthorities } from "./held.ts";
 import { currentExchange, duePasses, identityAt, passOf } from "./passes.ts";
@@ -62,6 +62,9 @@ export async function rotate(
     }
     state = await run(pass);
   }
+  // An earlier exchange that ends here has authorities which the newest one counts among the former.
+  const isNewest = identity.ca.certificate === request.identity.ca.certificate;
+  if (passes.includes(3) && isNewest) await forgetFormer(operation, request);
   return state;
 }
 

@@ -26,7 +26,6 @@ export function componentTrial({ component, patchPath, otherServers }: PodChange
     component,
     demand: otherServers.length === 0 ? "" : demandOther(otherServers),
     isHealthy,
-    ...(component === "kube-apiserver" && { isSilent }),
     make: `rm -rf ${patchesFolder} && mkdir -p -m 700 ${patchesFolder} || exit 1
 ${patchPath === undefined ? "" : takePatch}${command`KUBEADM_INIT_DRYRUN_DIR=${folder}/new kubeadm init phase control-plane ${phaseNames[component] ?? component} --dry-run --config ${folder}/kubeadm.yaml`} || exit 1
 sort ${folder}/$c.args >$new/args`,
@@ -48,9 +47,6 @@ const isHealthy = `h=$(sed -n '/livenessProbe:/,/startupProbe:/s/^ *host: //p' $
 path=$(sed -n '/livenessProbe:/,/port:/s/^ *path: //p' $live | head -n 1)
 [ "$(${paths.binaries}/kubectl --kubeconfig=/dev/null --username=nobody --password=none --insecure-skip-tls-verify --request-timeout=3s --server="https://$h:$p" get --raw "$path")" = ok ] || return 1
 [ $c != kube-apiserver ] || [ "$(${askOwnApi(5)})" = ok ];`;
-
-/** It takes no new connections when it is told to stop, and waits for those that watch to hang up, which they never do. */
-const isSilent = `! ss -Hltn "sport = :$(sed -n 's/^ *- --secure-port=//p' $live)" | grep -q .`;
 
 function demandOther(servers: readonly string[]): string {
   const why = "no other API server answers, so that a restart of this one would be an outage";

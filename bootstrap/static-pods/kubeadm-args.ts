@@ -7,20 +7,28 @@ import type { ControlPlaneView } from "../host/view.ts";
 type Args = Readonly<Record<string, string>>;
 
 /**
- * The flags with which kubeadm 1.35 and 1.36 run a component of this cluster on this host, unless told otherwise. That
+ * The flags with which kubeadm 1.34 to 1.36 run a component of this cluster on this host, unless told otherwise. That
  * they are exactly these, every new cluster shows: it has nothing left to change. Pure.
  */
 export function kubeadmArgs(view: ControlPlaneView, key: ComponentKey): Args {
+  return { ...stockArgs(view, key), ...(key === "apiServer" && kubeletAuthority(view)) };
+}
+
+/** What kubeadm's flags follow from. */
+export interface ArgsView {
+  readonly cluster: ControlPlaneView["cluster"];
+  readonly host: Pick<ControlPlaneView["host"], "nodeAddress">;
+}
+
+/** The same without what keelson asks kubeadm for. Pure. */
+export function stockArgs(view: ArgsView, key: ComponentKey): Args {
   return baselines[key](view);
 }
 
 const inPki = (name: string): string => `${paths.pki}/${name}`;
 
-const baselines: Readonly<Record<ComponentKey, (view: ControlPlaneView) => Args>> = {
-  apiServer: (view) => ({
-    ...apiServerArgs(view),
-    ...kubeletAuthority(view),
-  }),
+const baselines: Readonly<Record<ComponentKey, (view: ArgsView) => Args>> = {
+  apiServer: apiServerArgs,
   controllerManager: ({ cluster }) => ({
     ...kubeconfig("controller-manager"),
     "allocate-node-cidrs": "true",
@@ -39,7 +47,7 @@ const baselines: Readonly<Record<ComponentKey, (view: ControlPlaneView) => Args>
   scheduler: () => kubeconfig("scheduler"),
 };
 
-function apiServerArgs({ host, cluster }: ControlPlaneView): Args {
+function apiServerArgs({ host, cluster }: ArgsView): Args {
   return {
     "advertise-address": host.nodeAddress,
     "allow-privileged": "true",

@@ -36,15 +36,23 @@ export const staticPods: Phase<PodView> = {
 
 /**
  * The same for components of another version alone: all API servers must be of the new one before the first kubelet is, and
- * before another host joins.
+ * before another host joins. Nor can a controller manager wait for other hosts that signs with the file which holds two
+ * authorities by now: it ends as soon as it leads.
  */
 export const componentVersions: Phase<PodView> = {
   title: "control plane version",
   plan: (view) => {
     const keys = Object.keys(components) as ComponentKey[];
-    return keys.some((key) => versionDifference(view, key).length > 0) ? staticPods.plan(view) : [];
+    const isDue = keys.some((key) => versionDifference(view, key).length > 0) || hasFormerSigner(view);
+    return isDue ? staticPods.plan(view) : [];
   },
 };
+
+function hasFormerSigner(view: PodView): boolean {
+  const flag = "cluster-signing-cert-file";
+  const has = view.facts.kubernetes.staticPods?.[components.controllerManager]?.args[flag];
+  return has !== undefined && has.join() !== wantedArgs(view, "controllerManager")[flag]?.join();
+}
 
 function changesOf(view: PodView, key: ComponentKey): readonly Change[] {
   const differences = podDifferences(view, key);

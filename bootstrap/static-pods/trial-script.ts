@@ -1,6 +1,7 @@
 import { quote } from "../../remote/quote.ts";
 import { paths } from "../host/paths.ts";
 import { verdictMark } from "../host/verdict.ts";
+import { endComponents } from "./end-components.ts";
 
 /** Where a change finds what it needs and makes the new manifest: in memory. */
 export const folder = `${paths.run}/static-pods`;
@@ -18,10 +19,8 @@ export interface Trial {
   readonly make: string;
   /** Runs once the change is proven. */
   readonly keep: string;
-  /** Runs when the former process has ended for another manifest, the former one that comes back included. */
-  readonly ended?: string;
-  /** Whether the former process answers nobody any more: then it is ended, and not waited for. @default - it is waited for */
-  readonly isSilent?: string;
+  /** Components that cannot work without this one: they end before it, and begin anew beside it. @default [] */
+  readonly dependents?: readonly string[];
 }
 
 /** How long a component may take to become ready, in seconds: it stops in up to 30, and a slow host starts it in 60. */
@@ -33,7 +32,7 @@ const readySeconds = 120;
  * one is kept on disk meanwhile: what a lost host leaves undecided, the next run decides.
  */
 export function trialScript(trial: Trial): string {
-  const { component, nodeName, demand, isHealthy, make, keep } = trial;
+  const { component, nodeName, demand, isHealthy, make, keep, dependents = [] } = trial;
   return `export HOME=/root
 c=${quote(component)}; node=${quote(nodeName)}
 live=${paths.manifests}/$c.yaml; kept=${paths.kept}/$c.yaml; new=${folder}/new; began=$(date +%s)
@@ -41,7 +40,9 @@ refuse() { printf '%s\\n' ${quote(verdictMark)} "$1; nothing was changed"; exit 
 ${demand}
 healthy() { ${isHealthy}
 } 2>/dev/null
-ended() { ${whenEnded(trial)}; }
+ending() {
+${endComponents([...dependents, component])}
+}
 ${functions}
 rm -rf $new && mkdir -p -m 700 $new ${paths.kept} || exit 1
 ${make}
@@ -57,27 +58,18 @@ exit 1`;
 }
 
 /**
- * A component stops in up to 30 seconds; what was asked before it fell silent gets three more to be answered. A kubelet that has
- * seen the new manifest while the former process lived looks again after 10 to 15 seconds: one that begins anew starts it at once.
- */
-function whenEnded({ ended = ":", isSilent }: Trial): string {
-  const hurry = `if ${isSilent ?? "false"}; then q=$((q + 1)); else q=0; fi; [ $q -ne 30 ] || kill -KILL $old`;
-  return `i=0; q=0; while [ $i -lt 300 ] && [ -n "$(for p in $old; do [ -e /proc/$p ] && echo $p; done)" ]; do
-i=$((i + 1)); sleep 0.1; ${isSilent === undefined ? ":" : hurry}
-done 2>/dev/null; (${ended})
-systemctl reset-failed kubelet.service 2>/dev/null; systemctl restart kubelet.service`;
-}
-
-/**
  * The folder of a pod changes also while the kubelet takes its logs away, so that the newest one is that of the newest
  * log; and a container that has just begun has said nothing yet, so that all logs in it count. What the kubelet says of
  * a volume begins with what it will do, for longer than a line: the reason comes after that.
  *
  * The process's name is cut at 15 characters by the kernel. A manifest is moved, so that the kubelet never reads half of
- * one.
+ * one, and while none runs: a kubelet that sees it while the former process lives looks again after 10 to 15 seconds, one that
+ * begins anew starts it at once.
  */
-const functions = `processes() { for p in /proc/[0-9]*; do [ "$(cat $p/comm)" = "$(echo $c | cut -c 1-15)" ] && echo \${p#/proc/}; done; } 2>/dev/null
-place() { cp -p "$1" ${paths.kubernetes}/.$c.yaml && chmod 600 ${paths.kubernetes}/.$c.yaml && mv -f ${paths.kubernetes}/.$c.yaml $live && ended; }
+const functions = `processes() { short=$(printf %.15s $c); for p in /proc/[0-9]*; do read -r name <$p/comm && [ "$name" = "$short" ] && echo \${p#/proc/}; done; } 2>/dev/null
+place() { cp -p "$1" ${paths.kubernetes}/.$c.yaml && chmod 600 ${paths.kubernetes}/.$c.yaml || return
+systemctl stop kubelet.service; mv -f ${paths.kubernetes}/.$c.yaml $live && (ending)
+systemctl reset-failed kubelet.service 2>/dev/null; systemctl start kubelet.service; }
 is_new() { for p in $(processes); do
 case " $(echo $old) " in *" $p "*) continue;; esac
 [ -z "$1" ] || tr '\\0' '\\n' </proc/$p/cmdline 2>/dev/null | tail -n +2 | sort | cmp -s - "$1" || continue
@@ -86,11 +78,11 @@ logs() { f=$(ls -t /var/log/pods/kube-system_$c-$node""_*/$c/*.log 2>/dev/null |
 doomed() {
 is_new "" && { gone=0; return 1; }
 gone=$((gone + 1)); newest=$(logs); [ -n "$newest" ] && [ "$(stat -c %Y "$newest")" -ge $began ] || return 1
-[ $gone -ge 4 ] && [ "$(ls "$newest" | wc -l)" -ge 2 ]; }
+[ $gone -ge 8 ] && [ "$(ls "$newest" | wc -l)" -ge 2 ]; }
 proven() { gone=0; end=$(($(date +%s) + $1)); while [ $(date +%s) -lt $end ]; do
 is_new "$2" && healthy && return 0
 doomed && return 1
-sleep 1; done; return 1; }
+sleep 0.5; done; return 1; }
 last_words() { newest=$(logs); said=""
 [ -n "$newest" ] && [ "$(stat -c %Y "$newest")" -ge $began ] && said=$(ls -tr "$newest"/*.log | xargs cat | cut -d ' ' -f 4- | grep -v '^ *$' | tail -n 4)
 [ -n "$said" ] || said=$(journalctl -u kubelet -o cat --no-pager --since "@$began" | grep -F "$c-$node" | grep '^[EW]' | sed -e 's/^[EW][0-9]* [^]]*\\] //' -e 's/^Operation for .*durationBeforeRetry [^)]*). Error: //' | tail -n 2)

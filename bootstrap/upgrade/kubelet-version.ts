@@ -2,26 +2,27 @@ import { dirname } from "node:path/posix";
 import { minorOf } from "../../clusters/kubernetes-versions.ts";
 import { KeelsonError } from "../../errors.ts";
 import type { KubeClient } from "../../kube/client.ts";
-import { cordon, drain } from "../../kube/drain.ts";
+import { cordon, drain, drainAnnotation } from "../../kube/drain.ts";
 import { command } from "../../remote/quote.ts";
 import { waitFor } from "../../remote/wait.ts";
 import type { BundleFile } from "../../toolchain/bundle.ts";
 import { poolOf } from "../api/node-settings.ts";
-import { canHost, listNodes } from "../drain/nodes.ts";
+import { hasOtherHost, listNodes } from "../drain/nodes.ts";
 import { withDrainSlot } from "../drain/slots.ts";
-import { mindRefusals } from "../drain/turns.ts";
+import { mindRefusals, turnOf } from "../drain/turns.ts";
 import { deliveryOf, fetchFiles } from "../host/fetch.ts";
 import { noteSums } from "../host/fetch-script.ts";
 import type { ChangeContext, Phase } from "../host/view.ts";
 import { changeScript, newKubelet } from "../kubelet-settings/change-script.ts";
 import { kubeletDifferences } from "../kubelet-settings/difference.ts";
-import { tryKubelet, turnOf } from "../kubelet-settings/phase.ts";
+import { tryKubelet } from "../kubelet-settings/phase.ts";
 import { waitsForItsTurn } from "../phases/binaries.ts";
 import { apiOf } from "../phases/node.ts";
 import type { NodeView } from "../phases/node.ts";
-import { endOwnPods } from "./end-own-pods.ts";
-import { spareOwnPods, untilOwnPodsRun } from "./own-pods.ts";
+import { endOwnPods, spareOwnPods, untilOwnPodsRun } from "./own-pods.ts";
 import { untilSoaked } from "./soak.ts";
+import { describeWindows, untilOpen } from "./window.ts";
+import { isOpen } from "../../clusters/waves/windows.ts";
 
 /** A pool of a hundred nodes may take a day. */
 const turnDeadlineMs = 24 * 60 * 60 * 1000;
@@ -39,12 +40,13 @@ export const kubeletVersion: Phase<NodeView> = {
     if (file === undefined) return [];
     const was = versionOf(view);
     const before = movesPods(view) ? "drain the Node and run" : "run";
-    const { host, facts } = view;
+    const { host, facts, windows = [] } = view;
     const settings = facts.kubernetes.kubelet
       ? kubeletDifferences(host.kubelet ?? {}, facts.kubernetes.kubelet)
       : [];
     const kubelet = `kubelet ${file.version}${was === file.version ? " of another build" : ` (was ${was})`}`;
-    const intent = [`${before} ${kubelet}`, ...settings].join(", ");
+    const hours = windows.length === 0 ? [] : [`within ${describeWindows(windows)}`];
+    const intent = [`${before} ${kubelet}`, ...settings, ...hours].join(", ");
     return [{ intent, work: (context) => exchangeInTurn(view, context, file) }];
   },
 };
@@ -58,7 +60,7 @@ function movesPods(view: NodeView): boolean {
 }
 
 async function exchangeInTurn(view: NodeView, context: ChangeContext, file: BundleFile): Promise<void> {
-  const { host, clusterId, maxUnavailable = 1 } = view;
+  const { host, clusterId, maxUnavailable = 1, windows = [] } = view;
   const { signal, log } = context;
   const client = clientOf(view);
   const turn = {
@@ -70,9 +72,15 @@ async function exchangeInTurn(view: NodeView, context: ChangeContext, file: Bund
   };
   if (view.soak) await untilSoaked({ ...turn, ...view.soak, kubernetes: view.bundle.kubernetes });
   await bring(view, context, file);
-  await withDrainSlot(turn, () =>
-    mindRefusals(turnOf(view, context), () => exchangeDrained(view, context, file)),
-  );
+  // The window may close while others have their turns; and how the pool is when it opens again is judged anew.
+  for (let isDone = false; !isDone;) {
+    await untilOpen(windows, context);
+    isDone = await withDrainSlot(turn, async () => {
+      if (!isOpen(windows, Date.now())) return false;
+      await mindRefusals(turnOf(view, context), () => exchangeDrained(view, context, file));
+      return true;
+    });
+  }
 }
 
 /** It waits on the host for its turn, so that nobody is away for the sake of a download. */
@@ -86,15 +94,20 @@ async function exchangeDrained(view: NodeView, context: ChangeContext, file: Bun
   const client = clientOf(view);
   const isDrained = movesPods(view) && (await movePods(view, client, context));
   const letIn = async (): Promise<void> => {
-    // Whoever was cordoned before stays so.
-    if (!isDrained || view.node?.schedulable === false) return;
+    // Whom a person has cordoned stays so.
+    const isHeld = view.node?.schedulable === false && !(drainAnnotation in view.node.annotations);
+    if (!isDrained || isHeld) return;
     await cordon(client, view.host.nodeName, false, context.signal);
   };
   try {
     await exchange(view, context, file);
   } catch (error) {
     // The former kubelet is back. Where the API is not, the next run lets pods in.
-    if (KeelsonError.is(error) && error.code === "KEELSON_SETTING_REFUSED")
+    if (
+      KeelsonError.is(error) &&
+      error.code === "KEELSON_SETTING_REFUSED" &&
+      view.drain?.keepCordoned !== true
+    )
       await letIn().catch(() => undefined);
     throw error;
   }
@@ -107,13 +120,11 @@ async function movePods(
   client: KubeClient,
   { signal, log }: ChangeContext,
 ): Promise<boolean> {
-  const nodes = await listNodes(client, signal);
-  const others = [...nodes].filter(([name, node]) => name !== nodeName && canHost(node));
-  if (others.length === 0) {
+  if (!hasOtherHost(await listNodes(client, signal), nodeName)) {
     log("no other node takes pods: they stay while the kubelet is exchanged");
     return false;
   }
-  await drain(client, nodeName, { ...policy, signal, onProgress: log });
+  await drain(client, nodeName, { ...policy, comesBack: true, signal, onProgress: log });
   return true;
 }
 

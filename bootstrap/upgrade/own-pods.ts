@@ -5,8 +5,21 @@ import { listMembers } from "../etcd/etcdctl.ts";
 import { moveLeadershipAway } from "../etcd/leadership.ts";
 import { paths } from "../host/paths.ts";
 import type { ChangeContext, HostView } from "../host/view.ts";
+import { askOwnApi } from "../facts/script.ts";
+import { endComponents } from "../static-pods/end-components.ts";
 
 const deadlineMs = 240_000;
+
+/**
+ * Shell that ends a control plane's components while no kubelet runs. A kubelet of another minor starts them anew beside those of
+ * before, whose ports are taken until an API server tells it to end them.
+ */
+export const endOwnPods = endComponents([
+  "kube-controller-manager",
+  "kube-scheduler",
+  "kube-apiserver",
+  "etcd",
+]);
 
 /**
  * Lets etcd do without a control-plane host's member. A kubelet of another minor makes all static pods anew: their identity is a digest of
@@ -23,7 +36,10 @@ export async function spareOwnPods(
   await moveLeadershipAway(runner, host.nodeAddress, signal);
 }
 
-/** Waits until the kubelet itself says that etcd and the control plane's components run as it wants them, and are ready. */
+/**
+ * Waits until the kubelet itself says that etcd and the control plane's components run, and the API server that it is ready. The
+ * kubelet's own probes would say so 10 to 20 seconds later.
+ */
 export async function untilOwnPodsRun(
   { host, facts }: HostView,
   { runner, signal, log }: ChangeContext,
@@ -35,24 +51,28 @@ export async function untilOwnPodsRun(
   await waitFor({
     what: `the control plane's components to run on "${host.name}"`,
     deadlineMs,
+    longestPauseMs: 1000,
     signal,
     probe: async () => {
-      const ready = readyStaticPods((await runner.run(ask, { signal })).stdout);
-      missing = wanted.filter((name) => !ready.includes(`${name}-${host.nodeName}`));
-      return missing.length === 0 || undefined;
+      const running = runningStaticPods((await runner.run(ask, { signal })).stdout);
+      missing = wanted.filter((name) => !running.includes(`${name}-${host.nodeName}`));
+      if (missing.length > 0) return undefined;
+      return (await runner.run(askOwnApi(5), { signal })).stdout.trim() === "ok" || undefined;
     },
-    diagnose: () => Promise.resolve(`not ready: ${missing.join(", ")}`),
+    diagnose: () => Promise.resolve(`not ready: ${missing.join(", ") || "kube-apiserver"}`),
     onWaiting: log,
   });
 }
 
-/** The static pods of a kubelet whose containers are all ready, by its own list. Pure. */
-export function readyStaticPods(list: string): readonly string[] {
+/** The static pods of a kubelet whose containers all run, by its own list. Pure. */
+export function runningStaticPods(list: string): readonly string[] {
   const { items } = JSON.parse(list) as { readonly items: readonly KubeletPod[] | null };
   return (items ?? []).flatMap(({ metadata, status }) => {
     const isStatic = metadata.annotations?.["kubernetes.io/config.source"] === "file";
     const containers = status.containerStatuses ?? [];
-    return isStatic && containers.length > 0 && containers.every(({ ready }) => ready) ? [metadata.name] : [];
+    return isStatic && containers.length > 0 && containers.every(({ state }) => "running" in state)
+      ? [metadata.name]
+      : [];
   });
 }
 
@@ -61,5 +81,5 @@ interface KubeletPod {
     readonly name: string;
     readonly annotations?: Readonly<Record<string, string>>;
   };
-  readonly status: { readonly containerStatuses?: readonly { readonly ready: boolean }[] };
+  readonly status: { readonly containerStatuses?: readonly { readonly state: object }[] };
 }

@@ -13,6 +13,8 @@ import type { NodeView } from "../phases/node.ts";
 import { leadPlan, supplyPlan, workerJoinPlan, workerPlan, workerPreparationPlan } from "../plan/plan.ts";
 import { runPlan } from "../plan/run-plan.ts";
 import type { PlanTarget, Step } from "../plan/run-plan.ts";
+import type { NodeFacts } from "../host/node-facts.ts";
+import { versions } from "../../toolchain/versions.ts";
 
 /**
  * Brings one worker to Ready. Touches this host and the API alone.
@@ -115,7 +117,7 @@ async function isAsWanted(
   return (
     kubelet !== undefined &&
     node?.ready === true &&
-    node.kubeletVersion === cluster.kubernetes &&
+    hasPrograms(node, cluster.kubernetes) &&
     // The API does not tell what a kubelet was started with, and nothing of files and hooks: the host does.
     host.kubelet === undefined &&
     host.files === undefined &&
@@ -123,6 +125,14 @@ async function isAsWanted(
     !wantsCertificate(node) &&
     nodePatch(host, clusterId, node) === undefined
   );
+}
+
+/** A newer package brings another containerd to a program that has not changed. */
+function hasPrograms(
+  { kubeletVersion, containerd = versions.containerd }: NodeFacts,
+  kubernetes: string,
+): boolean {
+  return kubeletVersion === kubernetes && containerd === versions.containerd;
 }
 
 /** In the preview of a new cluster there is no kubeconfig yet, and nobody to ask. */
@@ -149,6 +159,7 @@ async function targetOf(
     host,
     drain,
     soak,
+    windows = [],
     maxUnavailable = 1,
     afterReset = false,
   }: Omit<WorkerRequest, "access">,
@@ -170,6 +181,7 @@ async function targetOf(
     client,
     ...(drain && { drain }),
     ...(soak && { soak }),
+    windows,
     maxUnavailable,
   };
   return {

@@ -1,7 +1,7 @@
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import { readIdentity } from "../../bootstrap/index.ts";
+import { adminKubectl, readIdentity } from "../../bootstrap/adoption/read-identity.ts";
 import type { HeldCluster } from "../../bootstrap/index.ts";
 import { KeelsonError } from "../../errors.ts";
 import type { Runner } from "../../remote/runner.ts";
@@ -27,7 +27,12 @@ export async function runAdopt(args: AdoptArguments, signal: AbortSignal): Promi
     const found = await readIdentity(address, runner, signal);
     if (!args.program) return await takeOver(args, found, signal);
     process.stdout.write(
-      programFor(found.owner.clusterName, found.owner.kubernetes, await nodesOf(runner, signal)),
+      programFor(
+        found.owner.clusterName,
+        found.owner.kubernetes,
+        await nodesOf(runner, signal),
+        found.kubeadm,
+      ),
     );
     return 0;
   });
@@ -61,7 +66,6 @@ async function takeOver(
 }
 
 async function nodesOf(runner: Runner, signal: AbortSignal): Promise<readonly ListedNode[]> {
-  const ask = "/usr/local/bin/kubectl --kubeconfig /etc/kubernetes/admin.conf get nodes -o json";
-  const { stdout } = await runner.run(ask, { signal });
+  const { stdout } = await runner.run(`${adminKubectl} get nodes -o json`, { signal });
   return (JSON.parse(stdout) as { readonly items: readonly ListedNode[] }).items;
 }

@@ -19,7 +19,7 @@ type Values = StackValues & Omit<AdoptArguments, "address" | keyof StackArgument
 
 export function addAdopt(parent: Command, run: (args: AdoptArguments) => Promise<void>): void {
   stackOptions(parent.command("adopt"))
-    .description("take over a living cluster whose stack has lost its state")
+    .description("take over a living cluster that kubeadm made, or whose stack has lost its state")
     .argument("<address>", "of a control-plane host")
     .option("--user <name>", "who logs in there (as for ssh)")
     .option("--port <number>", "of its SSH server (as for ssh)")

@@ -1,4 +1,5 @@
 import { hostAnnotation, poolLabel } from "../../bootstrap/api/node-settings.ts";
+import type { KubeadmCluster } from "../../bootstrap/adoption/describe-kubeadm.ts";
 
 /** A Node as `kubectl get nodes -o json` tells it, as far as it is read here. */
 export interface ListedNode {
@@ -12,9 +13,14 @@ export interface ListedNode {
 
 /**
  * A program that declares a living cluster by its Nodes: names, addresses and pools. What else was set, labels or flags for example, a
- * preview shows as changes. Pure.
+ * preview shows as changes; of a cluster that kubeadm made it has the network and the control plane's settings, too. Pure.
  */
-export function programFor(cluster: string, kubernetes: string, nodes: readonly ListedNode[]): string {
+export function programFor(
+  cluster: string,
+  kubernetes: string,
+  nodes: readonly ListedNode[],
+  kubeadm?: KubeadmCluster,
+): string {
   const isPlane = ({ metadata }: ListedNode): boolean =>
     "node-role.kubernetes.io/control-plane" in (metadata.labels ?? {});
   const workers = nodes.filter((node) => !isPlane(node));
@@ -22,13 +28,23 @@ export function programFor(cluster: string, kubernetes: string, nodes: readonly 
   const lines = pools.map(
     (pool) => `    ${key(pool)}: { hosts: { ${hosts(workers.filter((node) => poolOf(node) === pool))} } },\n`,
   );
+  const planes = `hosts: { ${hosts(nodes.filter(isPlane))} }`;
+  const plane = kubeadm
+    ? `network: {\n${properties(kubeadm.network)}  },\n  controlPlane: {\n    ${planes},\n${properties(kubeadm.controlPlane)}  }`
+    : `controlPlane: { ${planes} }`;
   return `import { BareMetalCluster } from "keelson/stacks";
 
 export const cluster = new BareMetalCluster(${JSON.stringify(cluster)}, {
   kubernetes: ${JSON.stringify(kubernetes)},
-  controlPlane: { hosts: { ${hosts(nodes.filter(isPlane))} } },
+  ${plane},
 ${lines.length === 0 ? "" : `  pools: {\n${lines.join("")}  },\n`}});
 `;
+}
+
+function properties(values: object): string {
+  return Object.entries(values)
+    .map(([name, value]) => `    ${key(name)}: ${JSON.stringify(value)},\n`)
+    .join("");
 }
 
 function poolOf({ metadata }: ListedNode): string {

@@ -8,6 +8,8 @@ export interface BackupSettings<Text = string> {
   readonly every?: string;
   /** How many of them each place keeps; the newest stay. @default 28 */
   readonly keep?: number;
+  /** Older ones go when another one is taken, however few are left: `12h`, `30d`. @default - their number alone counts */
+  readonly maxAge?: string;
   /**
    * The folder of the control-plane hosts that has them, and where copies go: one place or a list.
    * @default "/var/lib/keelson/backups"
@@ -54,6 +56,7 @@ export interface S3Place<Text = string> {
 export interface CompleteBackup {
   readonly everySeconds: number;
   readonly keep: number;
+  readonly maxAgeSeconds?: number;
   readonly folder: string;
   readonly copies: readonly Exclude<BackupPlace, string>[];
 }
@@ -90,10 +93,13 @@ const s3 = object(
 
 const places = { ssh: object({ ssh }, {}), s3: object({ s3 }, {}) };
 
+const time = text(/^[1-9]\d{0,5}[mhd]$/, 'a time such as "30m", "6h" or "1d"');
+
 const shape = object(
   {},
   {
-    every: text(/^[1-9]\d{0,5}[mhd]$/, 'a time such as "30m", "6h" or "1d"'),
+    every: time,
+    maxAge: time,
     keep: number({ min: 1, whole: true }),
     to: {
       schema: {},
@@ -120,15 +126,19 @@ export function backupProblems(settings: BackupSettings | undefined, where: stri
 }
 
 /** Fills in the defaults. Pure. */
-export function completeBackup({ every = "6h", keep = 28, to }: BackupSettings): CompleteBackup {
-  const seconds = { m: 60, h: 3600, d: 86_400 }[every.slice(-1)] ?? 0;
+export function completeBackup({ every = "6h", keep = 28, maxAge, to }: BackupSettings): CompleteBackup {
   const all = listOf(to) as readonly BackupPlace[];
   return {
-    everySeconds: Number.parseInt(every, 10) * seconds,
+    everySeconds: secondsOf(every),
+    ...(maxAge !== undefined && { maxAgeSeconds: secondsOf(maxAge) }),
     keep,
     folder: all.find((place) => typeof place === "string") ?? backupFolder,
     copies: all.filter((place) => typeof place !== "string"),
   };
+}
+
+function secondsOf(span: string): number {
+  return Number.parseInt(span, 10) * ({ m: 60, h: 3600, d: 86_400 }[span.slice(-1)] ?? 0);
 }
 
 function placeProblems(place: unknown, where: string): readonly Problem[] {

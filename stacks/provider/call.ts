@@ -66,7 +66,7 @@ export function openCall(
   values: readonly Value[],
 ): OpenCall {
   registerSecrets(shared.masker, values);
-  const seconds = subject.timeout > 0 ? subject.timeout : defaultTimeoutSeconds;
+  const seconds = subject.timeout > 0 ? subject.timeout : usualTimeout(subject.urn, mode);
   const late = AbortSignal.timeout(seconds * 1000);
   const signal = AbortSignal.any([shared.cancelled, late]);
   setMaxListeners(0, signal);
@@ -79,6 +79,7 @@ export function openCall(
     operation: {
       ...ownerOf(subject.urn),
       pool: shared.pool,
+      snapshotFolder: shared.world.snapshotFolder,
       signal,
       preview: mode !== "work",
       log: (host, line) => {
@@ -147,4 +148,9 @@ function registerSecrets(masker: Masker, values: readonly Value[]): void {
   for (const text of values.flatMap((value) => secretTexts(value))) {
     if (!open.has(text) && !isPublicPem(text)) masker.add(text);
   }
+}
+
+/** A worker waits for the others of its pool, the wave before it and a window that may be weekly; what it does has deadlines of its own. */
+function usualTimeout(urn: string, mode: string): number {
+  return mode === "work" && typeOf(urn) === "keelson:index:WorkerNode" ? 15 * 86_400 : defaultTimeoutSeconds;
 }

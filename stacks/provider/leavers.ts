@@ -37,6 +37,23 @@ export async function previewLeavers(
   }
 }
 
+/** Names the pods that would stop an upgrade: the record of hosts alone knows how all of them are drained, and comes first. */
+export async function refuseBlockedUpgrade(call: Call, inputs: ClusterHostsInputs): Promise<void> {
+  const access = await mintAccess(call, inputs);
+  if (access === undefined) return;
+  const policies = Object.fromEntries(
+    Object.entries(inputs.hosts).map(([name, { nodeName }]) => [
+      nodeName,
+      inputs.leaving?.[name]?.drain ?? {},
+    ]),
+  );
+  await call.world.bootstrap.foreseeDrains(call.operation, {
+    cluster: knownCluster(inputs.cluster),
+    access,
+    policies,
+  });
+}
+
 /** The call, made while its run holds the cluster whose hosts it resets. Without an API only the hosts' own locks hold. */
 export async function heldUntilItsEnd(call: Call, inputs: ClusterHostsInputs): Promise<Call> {
   const access = await mintAccess(call, inputs);

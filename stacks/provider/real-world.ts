@@ -21,6 +21,7 @@ export function realWorld(): World {
     rotateIdentity: bootstrap.rotateIdentity,
     mintKubeconfig: bootstrap.mintKubeconfig,
     machines: localMachines,
+    snapshotFolder: join(stateDirectory(), "snapshots"),
     // After an update of the package a run has two providers: the state's, which deletes, and the program's.
     leases: runLeases({}, process.ppid),
     bundle(kubernetes, options) {

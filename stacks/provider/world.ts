@@ -19,6 +19,7 @@ import type { Masker } from "../../remote/mask.ts";
 import type { RunnerPool } from "../../remote/runner.ts";
 import type { BundleOptions } from "../../toolchain/resolve-bundle.ts";
 import type { Bundle } from "../../toolchain/bundle.ts";
+import type { foreseeDrains } from "../../bootstrap/upgrade/foresee-drains.ts";
 
 /** Everything outside Pulumi that the resources work with. Tests give one of their own. */
 export interface World {
@@ -33,6 +34,8 @@ export interface World {
   ) => Promise<{ readonly kubeconfig: string }>;
   readonly machines: () => MachineDriver;
   readonly bundle: (kubernetes: string, options: BundleOptions) => Promise<Bundle>;
+  /** Where this computer keeps the snapshots from before upgrades. @default - nowhere */
+  readonly snapshotFolder?: string;
   /** What keeps two runs from changing one cluster. */
   readonly leases: RunLeases;
   /** `onFirstContact` hears of each host that is reached for the first time, and by which key it is known from then on. */
@@ -56,6 +59,7 @@ export interface Delivery extends Pick<typeof delivery, "apply" | "preview" | "r
 /** The operations of bootstrap/index.ts. */
 export interface Bootstrap {
   readonly inspectHosts: InspectHosts;
+  readonly foreseeDrains: typeof foreseeDrains;
   readonly applyControlPlane: ApplyControlPlane;
   readonly applyClusterServices: ApplyClusterServices;
   readonly applyWorker: ApplyWorker;

@@ -39,7 +39,7 @@ describe("defineCluster", () => {
 
   it("accepts exactly the versions that there are bundles for", () => {
     for (const kubernetes of kubernetesVersions) assert.deepEqual(problemsOf({ kubernetes }), []);
-    assert.deepEqual(supportedMinors, kubernetesVersions.map(minorOf));
+    assert.deepEqual(supportedMinors, [...new Set(kubernetesVersions.map(minorOf))]);
   });
 
   const refused: readonly (readonly [string, Partial<ClusterSpec>, string])[] = [

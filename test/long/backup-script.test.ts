@@ -131,6 +131,17 @@ describe("the script that takes snapshots, on a real etcd of three members", fun
     assert.deepEqual((await taken()).sort(), [...kept, stdout.trim()].sort());
   });
 
+  it("lets those go that are too old, however few are left", async () => {
+    const nameAt = (hoursAgo: number): string =>
+      `${identity.clusterId}-${new Date(Date.now() - hoursAgo * 3_600_000).toISOString().replaceAll(/[-:]|\.\d+/g, "")}.backup`;
+    const [old, young] = [nameAt(25), nameAt(23)];
+    for (const name of [old, young]) await put(`var/backups/${name}`, "");
+
+    const { stdout } = await run(1, "now", { keep: 9, maxAgeSeconds: 86_400 });
+
+    assert.deepEqual((await taken()).sort(), [young, stdout.trim()]);
+  });
+
   it("says why it failed, and leaves no draft", async () => {
     await put("admin.conf", "");
     const { exitCode, output } = await run(2, "now", { folder: "/proc/none" });

@@ -123,14 +123,23 @@ describe("the keys of a cluster with three control planes", function () {
     const watch = await watchTrustingly(former.kubeconfig);
     fleet.identity = await bootstrap.rotateIdentity(fleet.identity);
 
-    const exchanged = await fleet.apply(three);
+    const onIntent = ({ host, what }: bootstrap.Intent): void => {
+      console.log(`${process.uptime().toFixed(1)} ${host}: ${what.slice(0, 80)}`);
+    };
+
+    const exchanged = await fleet.apply(three, { onIntent });
     watch.trust(exchanged.state.kubeconfig);
-    const dropped = await fleet.apply(three);
+    const dropped = await fleet.apply(three, { onIntent });
     watch.trust(dropped.state.kubeconfig);
 
     const { asked, failures, longestSilenceMs } = await watch.end();
     console.log(`asked ${asked} times, ${failures.length} failed, longest silence ${longestSilenceMs} ms`);
     assert.ok(longestSilenceMs < 5000, [...new Set(failures)].join("\n"));
     assert.deepEqual((await fleet.apply(three)).intents, []);
+    const trusted = await fleet.run(
+      "cp1",
+      `${kubectl} -n kube-system get configmap extension-apiserver-authentication -o jsonpath='{.data.client-ca-file}{.data.requestheader-client-ca-file}'`,
+    );
+    assert.equal(trusted, fleet.identity.ca.certificate + fleet.identity.frontProxyCa.certificate);
   });
 });

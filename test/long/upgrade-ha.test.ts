@@ -1,30 +1,104 @@
 import assert from "node:assert/strict";
-import { printTables } from "../../bench/ha-tables.ts";
+import { mkdtemp, readFile, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setTimeout as pause } from "node:timers/promises";
+import { DoomedRun } from "../support/doomed-run.ts";
 import { HaStory } from "../support/ha-story.ts";
+import type { TimedRun } from "../support/metal-stack.ts";
 import { skipWithoutLocalMachines } from "../support/skip.ts";
+import { type Disruptions, watchUpgrade } from "../support/upgrade-watch.ts";
 
-describe("the upgrade of three control planes and two workers with an app", function () {
+const kubectl = "kubectl --kubeconfig /etc/kubernetes/admin.conf";
+const workers = ["w1", "w2"];
+
+/** The changes in which a run is killed, in their order, and how many milliseconds into each. */
+const deaths = [
+  ["the snapshot", /take a snapshot/, 1000],
+  ["the import of images", /import images/, 500],
+  ["etcd's restart on the way", /cp1.*restart etcd/, 3000],
+  ["an API server's restart", /cp2.*restart the API server with v1\.36/, 3000],
+  ["the exchange of a control plane's kubelet", /cp3.*run kubelet/, 6000],
+  ["the change of services", /change kube-proxy/, 1000],
+  ["a worker's drain", /"w\d".*drain the Node/, 3000],
+] as const;
+
+describe("the upgrade of three control planes and two workers with an app, over two minors", function () {
   this.timeout(1_500_000);
   let story: HaStory;
+  let folder: string;
+  let endWatch: (() => Promise<Disruptions>) | undefined;
 
   before(async function () {
     skipWithoutLocalMachines(this);
+    folder = await mkdtemp(join(tmpdir(), "keelson-upgrade-"));
     story = await HaStory.open("upgrade-ha");
-    await story.create();
-    await story.release("1", "deploy the app");
+    story.kubernetes = "1.34.4";
+    await story.release("1", "make the cluster, with the app");
+    story.kubernetes = "1.36.3";
+    // A gate that 1.36 has no more, where the program cannot see it.
+    for (const name of workers)
+      await story.stack.run(
+        name,
+        "echo KUBELET_EXTRA_ARGS=--feature-gates=MemoryManager=true >/etc/default/kubelet",
+      );
+    endWatch = await watchUpgrade(story);
   });
 
   after(async () => {
-    printTables(story);
+    await endWatch?.();
     await story.close();
+    await rm(folder, { recursive: true });
   });
 
-  it("fails no request of the app, and leaves nothing to do", async () => {
-    const { app } = await story.upgrade("1.36.3");
+  const up = (env = {}): Promise<TimedRun> =>
+    story.stack.pulumi(["up", "--yes", "--skip-preview"], story.settings(), env);
+  const ask = (words: string): Promise<string> => story.stack.run("cp1", `${kubectl} ${words}`);
 
-    assert.deepEqual(app.failures, []);
-    assert.ok(app.asked > 100);
-    assert.deepEqual(await story.readyNodes(), ["cp1", "cp2", "cp3", "w1", "w2"]);
+  it("is refused before anything moves while a pod would stop a drain", async () => {
+    await ask(`run naked --image=keelson.dev/demo:1 --overrides='{"spec":{"nodeName":"w2"}}'`);
+
+    const { output } = await up();
+
+    assert.match(output, /default\/naked on w2.*belongs to no controller/);
+    assert.match(await ask("version"), /Server Version: v1\.34\.4/);
+    await ask("delete pod naked --now");
+  });
+
+  for (const [index, [what, intent, intoMs]] of deaths.entries()) {
+    it(`gets to ${what}, and is killed in it`, async () => {
+      const file = join(folder, String(index));
+      const run = new DoomedRun((env) => up({ ...env, KEELSON_TEST_INTENTS: file }));
+
+      await run.until(what, async () => {
+        await pause(100);
+        const lines = (await readFile(file, "utf8").catch(() => "")).split("\n");
+        return lines.find((line) => line.includes('"mode":"work"') && intent.test(line));
+      });
+      await pause(intoMs);
+      await run.kill();
+    });
+  }
+
+  it("halts the pool at a kubelet that does not start, and says why", async () => {
+    const { exitCode, output } = await up();
+
+    assert.notEqual(exitCode, 0);
+    assert.match(output, /the former kubelet and its configuration are back[^]*MemoryManager/);
+    assert.match(output, /this host was not touched/);
+    assert.match(await ask("get nodes w1 w2 --no-headers"), /^(w\d +Ready .*v1\.34\.4\n){2}$/);
+  });
+
+  it("comes to its end, has failed no request and no budget, and leaves nothing to do", async () => {
+    for (const name of workers) await story.stack.run(name, "rm /etc/default/kubelet");
+
+    await story.stack.up(story.settings());
+
+    assert.match(await ask("get nodes --no-headers"), /^(\w+ +Ready .*v1\.36\.3\n){5}$/);
     await story.settle();
+    const { app, violations, looks } = (await endWatch?.()) ?? assert.fail();
+    console.log(`${app.asked} requests, ${looks} looks at budgets`);
+    assert.deepEqual({ failures: app.failures, violations }, { failures: [], violations: [] });
+    assert.ok(app.asked > 100 && looks > 20);
   });
 });

@@ -151,13 +151,6 @@ export class HaFleet {
     return (await this.pool.get(name, connection).run(command, options)).stdout;
   }
 
-  /** Copies a file of this computer to a host. */
-  async upload(name: string, local: string, path: string, sha256: string): Promise<void> {
-    const { connection } = this.host(name);
-    if (connection === undefined) throw new Error(`${name} cannot be reached`);
-    await this.pool.get(name, connection).upload(local, path, { sha256 });
-  }
-
   /** The names of etcd's members, as that host knows them; learners and the sick are marked. */
   async members(through: string): Promise<readonly string[]> {
     const { connection } = this.host(through);

@@ -3,9 +3,8 @@ import { kubeClient } from "../../kube/client.ts";
 import { constantApiName } from "../../bootstrap/api/api-names.ts";
 import type { Settings } from "../e2e/programs/ha/index.ts";
 import { succeed } from "./command.ts";
-import { askApp, type Failover, failOver, recover, type Scene } from "./failover.ts";
+import { type Failover, failOver, recover, type Scene } from "./failover.ts";
 import { MetalStack, type TimedRun } from "./metal-stack.ts";
-import { watch, type Watched } from "./watch.ts";
 
 /** One death of a control-plane host. */
 export interface Death extends Failover {
@@ -26,18 +25,20 @@ export class HaStory {
   /** What took how long, in seconds. */
   readonly times: (readonly [what: string, seconds: number])[] = [];
   readonly deaths: Death[] = [];
-  #controlPlanes: readonly string[] = ["cp1", "cp2", "cp3"];
+  #controlPlanes: readonly string[];
   #mode: Mode = "nodeLocal";
   #release: string | undefined;
-  #kubernetes: string | undefined;
+  /** What the next run declares. */
+  kubernetes: string | undefined;
 
-  private constructor(stack: MetalStack) {
+  private constructor(stack: MetalStack, controlPlanes: readonly string[]) {
+    this.#controlPlanes = controlPlanes;
     this.stack = stack;
   }
 
   /** Boots the hosts. */
-  static async open(fleet: string): Promise<HaStory> {
-    const story = new HaStory(await MetalStack.open(fleet));
+  static async open(fleet: string, controlPlanes = ["cp1", "cp2", "cp3"]): Promise<HaStory> {
+    const story = new HaStory(await MetalStack.open(fleet), controlPlanes);
     await story.stack.boot(...story.#controlPlanes, ...workers);
     return story;
   }
@@ -48,7 +49,7 @@ export class HaStory {
 
   /** From booted hosts to Ready Nodes. */
   async create(): Promise<TimedRun> {
-    const run = await this.stack.up(this.#settings());
+    const run = await this.stack.up(this.settings());
     this.times.push(["three control planes and two workers from booted hosts", run.seconds]);
     return run;
   }
@@ -56,7 +57,7 @@ export class HaStory {
   /** Puts the app there, or changes it. */
   async release(name: string, what: string): Promise<TimedRun> {
     this.#release = name;
-    const run = await this.stack.up(this.#settings());
+    const run = await this.stack.up(this.settings());
     this.times.push([what, run.seconds]);
     return run;
   }
@@ -74,17 +75,7 @@ export class HaStory {
   /** Moves the endpoint of the living cluster. */
   async move(mode: Mode): Promise<void> {
     this.#mode = mode;
-    this.times.push([`move the endpoint to ${mode}`, (await this.stack.up(this.#settings())).seconds]);
-  }
-
-  /** Brings the cluster to another version of Kubernetes while its app is asked again and again. */
-  async upgrade(kubernetes: string): Promise<{ readonly run: TimedRun; readonly app: Watched }> {
-    const app = watch((signal) => askApp(this.stack.machine(workers[0] ?? "").address, signal));
-    await app.answered;
-    this.#kubernetes = kubernetes;
-    const run = await this.stack.up(this.#settings());
-    this.times.push([`upgrade to ${kubernetes}`, run.seconds]);
-    return { run, app: await app.end() };
+    this.times.push([`move the endpoint to ${mode}`, (await this.stack.up(this.settings())).seconds]);
   }
 
   /** Puts a new host in the place of a dead one. */
@@ -92,7 +83,7 @@ export class HaStory {
     await this.stack.boot(fresh);
     this.#controlPlanes = [...this.#controlPlanes.filter((name) => name !== dead), fresh];
     // One resource at a time: what waits for another one within its own step would wait for ever.
-    const run = await this.stack.up(this.#settings(), "--parallel", "1");
+    const run = await this.stack.up(this.settings(), "--parallel", "1");
     this.times.push(["replace a dead control plane, from the booted host", run.seconds]);
     return run;
   }
@@ -100,12 +91,12 @@ export class HaStory {
   async settle(): Promise<void> {
     this.times.push([
       "up without a change",
-      (await this.stack.up(this.#settings(), "--expect-no-changes")).seconds,
+      (await this.stack.up(this.settings(), "--expect-no-changes")).seconds,
     ]);
   }
 
   async destroy(): Promise<TimedRun> {
-    const run = await this.stack.pulumi(["destroy", "--yes", "--skip-preview"], this.#settings());
+    const run = await this.stack.pulumi(["destroy", "--yes", "--skip-preview"], this.settings());
     succeed(run);
     this.times.push(["destroy", run.seconds]);
     return run;
@@ -138,7 +129,7 @@ export class HaStory {
     return { controlPlanes: this.#controlPlanes, workers, ...(this.#mode === "vip" && { vip: this.#vip() }) };
   }
 
-  #settings(): Settings {
+  settings(): Settings {
     const { stack } = this;
     return {
       controlPlane: {
@@ -147,7 +138,7 @@ export class HaStory {
       },
       pools: { general: { hosts: stack.hosts(...workers) } },
       ...(this.#release !== undefined && { release: this.#release }),
-      ...(this.#kubernetes !== undefined && { kubernetes: this.#kubernetes }),
+      ...(this.kubernetes !== undefined && { kubernetes: this.kubernetes }),
     };
   }
 

@@ -68,8 +68,12 @@ export class MetalStack {
 
   /** A machine of the same name with nothing on it: another host key, and perhaps another address. */
   async reinstall(name: string): Promise<void> {
-    await localMachines().destroy(`${this.#fleet}-${name}`);
+    await this.destroy(name);
     await this.boot(name);
+  }
+
+  async destroy(...names: readonly string[]): Promise<void> {
+    await Promise.all(names.map((name) => localMachines().destroy(`${this.#fleet}-${name}`)));
   }
 
   powerOff(name: string): Promise<void> {

@@ -19,13 +19,14 @@ export async function watchTrustingly(first: string): Promise<Watch> {
   if (good !== "") throw new Error(good);
   const asking = (async () => {
     while (!stop.signal.aborted) {
+      const next = pause(100);
       const failure = await ask(kubeconfig);
       asked += 1;
       if (failure === "") {
         longestSilenceMs = Math.max(longestSilenceMs, performance.now() - lastGood);
         lastGood = performance.now();
       } else failures.push(failure);
-      await pause(100);
+      await next;
     }
   })();
   return {
@@ -35,6 +36,8 @@ export async function watchTrustingly(first: string): Promise<Watch> {
     end: async () => {
       stop.abort();
       await asking;
+      // A silence that never ended counts, too.
+      longestSilenceMs = Math.max(longestSilenceMs, performance.now() - lastGood);
       return { failures, asked, longestSilenceMs: Math.round(longestSilenceMs) };
     },
   };

@@ -3,6 +3,7 @@ import type { Cluster } from "../../../clusters/cluster.ts";
 import type { Identity } from "../../../clusters/identity.ts";
 import type { HostFacts } from "../../../clusters/facts.ts";
 import {
+  compareVersions,
   defaultKubernetes,
   keptKubernetes,
   unrecordedKubernetes,
@@ -11,7 +12,7 @@ import { type Problem, ProblemsError } from "../../../errors.ts";
 import type { Change } from "../changes.ts";
 import { checkCluster, checkHosts } from "../checks.ts";
 import { type HostRecord, knownCluster, reachable, startedHosts, type UnversionedCluster } from "../hosts.ts";
-import { heldUntilItsEnd, type Leaving, previewLeavers } from "../leavers.ts";
+import { heldUntilItsEnd, type Leaving, previewLeavers, refuseBlockedUpgrade } from "../leavers.ts";
 import { type Pins, pinsOf, withPins } from "../pins.ts";
 import type { Call, Prior, Resource } from "../resource.ts";
 
@@ -78,7 +79,7 @@ export const clusterHosts: Resource<ClusterHostsInputs, ClusterHostsOutputs> = {
   async create(call, given) {
     const inputs = versioned(given);
     const facts = await inspect(call, inputs, Object.keys(inputs.hosts), {});
-    const { kubernetes } = inputs.cluster;
+    const kubernetes = given.cluster.kubernetes ?? notedVersion(facts) ?? defaultKubernetes;
     return { outputs: { facts, kubernetes, ...(await newPins(call, inputs)) } };
   },
   async update(call, given, prior) {
@@ -86,6 +87,7 @@ export const clusterHosts: Resource<ClusterHostsInputs, ClusterHostsOutputs> = {
     const recorded = prior.outputs.facts ?? {};
     const inputs = versioned(await pinned(call, given, prior), prior);
     const facts = await inspect(call, inputs, hostsToRead(call, inputs, prior), recorded);
+    if (inputs.cluster.kubernetes !== livingVersion(prior)) await refuseBlockedUpgrade(call, inputs);
     if (call.operation.preview) await previewLeavers(call, inputs, prior.inputs);
     const known = Object.entries({ ...recorded, ...facts }).filter(([name]) => name in inputs.hosts);
     const { kubernetes } = inputs.cluster;
@@ -127,6 +129,12 @@ function livingVersion(prior?: Prior<ClusterHostsInputs, ClusterHostsOutputs>): 
   // The state of an older package has it among the inputs alone.
   const living = outputs.kubernetes ?? settled.cluster.kubernetes ?? unrecordedKubernetes;
   return keptKubernetes(living);
+}
+
+/** A stack that takes a living cluster over learns the version from its hosts. */
+function notedVersion(facts: ClusterHostsOutputs["facts"]): string | undefined {
+  const noted = Object.values(facts).flatMap(({ owner }) => owner?.kubernetes ?? []);
+  return noted.map(keptKubernetes).sort(compareVersions).at(-1);
 }
 
 /** What the hosts are known by now. A preview leaves it as it is. */

@@ -37,12 +37,22 @@ export interface WorkerNodeInputs extends OnRestored {
   readonly maxUnavailable?: number;
   /** What the node waits for before it gets another version. */
   readonly soak?: WorkerRequest["soak"];
+  /** When it may begin with another version. */
+  readonly windows?: WorkerRequest["windows"];
 }
 
 export type WorkerNodeOutputs = Drifting;
 
 /** How the cluster is reached, and how the node is to leave one day: no difference to what it is. */
-const manner = new Set(["kubeconfig", "controlPlane", "caCertificate", "drain", "maxUnavailable", "soak"]);
+const manner = new Set([
+  "kubeconfig",
+  "controlPlane",
+  "caCertificate",
+  "drain",
+  "maxUnavailable",
+  "soak",
+  "windows",
+]);
 
 /** One host of a pool as a node of the cluster. */
 export const workerNode: Resource<WorkerNodeInputs, WorkerNodeOutputs> = {
@@ -123,7 +133,7 @@ function heldBy({ cluster: { name }, clusterId, access }: WorkerRequest): HeldCl
 
 async function requestOf(call: Call, inputs: WorkerNodeInputs): Promise<WorkerRequest> {
   const { cluster, clusterId = "", kubeconfig = "", controlPlane, name, host } = inputs;
-  const { caCertificate, drain, maxUnavailable, soak } = inputs;
+  const { caCertificate, drain, maxUnavailable, soak, windows } = inputs;
   const known = knownCluster(cluster);
   return {
     cluster: known,
@@ -134,5 +144,6 @@ async function requestOf(call: Call, inputs: WorkerNodeInputs): Promise<WorkerRe
     ...(drain === undefined ? {} : { drain }),
     ...(maxUnavailable === undefined ? {} : { maxUnavailable }),
     ...(soak && { soak }),
+    ...(windows && { windows }),
   };
 }

@@ -1,12 +1,16 @@
 import assert from "node:assert/strict";
-import { readyStaticPods } from "../../../bootstrap/upgrade/own-pods.ts";
+import { runningStaticPods } from "../../../bootstrap/upgrade/own-pods.ts";
 
 describe("the static pods of a kubelet", () => {
-  it("run when the kubelet has started and probed them, not when it only knows of them", () => {
+  it("run when the kubelet has started them, not when it only knows of them", () => {
     const file = { "kubernetes.io/config.source": "file" };
-    const pod = (name: string, ready: readonly boolean[], annotations = {}): object => ({
+    const pod = (name: string, running: readonly boolean[], annotations = {}): object => ({
       metadata: { name, annotations },
-      status: { ...(ready.length > 0 && { containerStatuses: ready.map((each) => ({ ready: each })) }) },
+      status: {
+        ...(running.length > 0 && {
+          containerStatuses: running.map((each) => ({ state: each ? { running: {} } : { waiting: {} } })),
+        }),
+      },
     });
     const list = {
       items: [
@@ -17,7 +21,7 @@ describe("the static pods of a kubelet", () => {
       ],
     };
 
-    assert.deepEqual(readyStaticPods(JSON.stringify(list)), ["etcd-cp1"]);
-    assert.deepEqual(readyStaticPods('{"items":null}'), []);
+    assert.deepEqual(runningStaticPods(JSON.stringify(list)), ["etcd-cp1"]);
+    assert.deepEqual(runningStaticPods('{"items":null}'), []);
   });
 });

@@ -13,6 +13,9 @@ import { versionRecord } from "../../../bootstrap/upgrade/version-record.ts";
 import type { HostFacts } from "../../../clusters/facts.ts";
 import type { ControlPlaneView, HostView, Phase } from "../../../bootstrap/host/view.ts";
 import { blankView, bundle, cluster, identity } from "../../support/bootstrap.ts";
+import { refuseUnwhole } from "../../../bootstrap/etcd/absence.ts";
+import { withKeys } from "../../../bootstrap/identity/component-keys.ts";
+import { componentVersions } from "../../../bootstrap/static-pods/phase.ts";
 
 const target = "1.36.3";
 const newer = {
@@ -73,6 +76,11 @@ describe("the upgrade of a worker", () => {
     assert.deepEqual(intentsOf(kubeletVersion, view), ["drain the Node and run kubelet 1.36.3 (was 1.35.4)"]);
   });
 
+  it("names the hours in which it moves", () => {
+    const view = { ...livingView("worker"), windows: [{ from: "22:00", to: "02:00", timeZone: "UTC" }] };
+    assert.match(intentsOf(kubeletVersion, view).join(), /, within daily 22:00-02:00 UTC$/);
+  });
+
   it("moves no pods for a patch, which Kubernetes allows on a node that runs some", () => {
     assert.deepEqual(intentsOf(kubeletVersion, livingView("worker", { to: "1.35.9" })), [
       "run kubelet 1.36.3 (was 1.35.4)",
@@ -112,6 +120,31 @@ describe("the upgrade of a control plane", () => {
       ...components,
       "drain the Node and run kubelet 1.36.3 (was 1.35.4)",
     ]);
+  });
+
+  it("waits for a member of etcd that is lost to be replaced, not for one that is starting", () => {
+    const members = ["a", "b", "c"].map((id) => ({
+      id,
+      name: id,
+      address: id,
+      isLearner: false,
+      isHealthy: id !== "c",
+    }));
+    refuseUnwhole(members, ["a", "b", "c"], "upgrade");
+    assert.throws(() => {
+      refuseUnwhole(members, ["a", "b"], "upgrade");
+    }, /etcd lacks "c"/);
+  });
+
+  it("has its order for a controller manager, too, that would not start with two authorities", () => {
+    const view = livingView("controlPlane");
+    const args = { "cluster-signing-cert-file": ["/etc/kubernetes/pki/ca.crt"] };
+    const staticPods = { "kube-controller-manager": { args, volumes: [], patch: "", isUnproven: false } };
+    const facts = { ...view.facts, kubernetes: { ...view.facts.kubernetes, staticPods } };
+    const rotated = withKeys(view.cluster, { ...identity, bridge: "" });
+
+    assert.deepEqual(intentsOf(componentVersions, { ...view, facts }), []);
+    assert.match(intentsOf(componentVersions, { ...view, facts, cluster: rotated }).join(), /issuing-ca/);
   });
 
   it("never goes back, also from an upgrade that was cut off", () => {

@@ -48,6 +48,7 @@ export class FakeWorld implements World {
   identities = 0;
 
   readonly bootstrap: { -readonly [Name in keyof Bootstrap]: Bootstrap[Name] } = {
+    foreseeDrains: () => Promise.resolve(),
     inspectHosts: (operation, { hosts }) => {
       this.#called("inspectHosts", operation);
       return Promise.resolve(

@@ -6,11 +6,16 @@ import { isNewerNote, readOwnerNote } from "../facts/owner-note.ts";
 import { identityPaths } from "../host/managed.ts";
 import { paths } from "../host/paths.ts";
 import { certificatesIn } from "../identity/bundle.ts";
+import { factsRequest, gatherFacts } from "../facts/gather.ts";
+import { adoptedId } from "../facts/unclaimed.ts";
+import { describeKubeadm, type KubeadmCluster } from "./describe-kubeadm.ts";
 
 /** A cluster as one of its control-plane hosts knows it. Holds its keys. */
 export interface HeldCluster {
   readonly owner: OwnerToken;
   readonly identity: Identity;
+  /** What its program has to say, if kubeadm made it; `owner` is what the host will note then. */
+  readonly kubeadm?: KubeadmCluster;
 }
 
 /**
@@ -20,7 +25,8 @@ export interface HeldCluster {
  */
 export async function readIdentity(host: string, runner: Runner, signal: AbortSignal): Promise<HeldCluster> {
   const read: Read = async (path) => (await runner.read(path, { signal }))?.toString() ?? "";
-  const owner = judgeOwner(host, readOwnerNote(await read(paths.owner)));
+  const note = readOwnerNote(await read(paths.owner));
+  const found = note ? { owner: judgeOwner(host, note) } : await readKubeadm(host, runner, signal);
   const files = await Promise.all(identityPaths.map(read));
   if (files.includes(""))
     throw refusal(host, "it has not all authorities and keys of a cluster", useControlPlane);
@@ -33,20 +39,55 @@ export async function readIdentity(host: string, runner: Runner, signal: AbortSi
       "Import the stack's state from its backup",
     );
   const identity = {
-    clusterId: owner.clusterId,
+    clusterId: found.owner.clusterId,
     ca: { certificate: ca, privateKey: caKey },
     frontProxyCa: { certificate: proxyCa, privateKey: proxyKey },
     etcdCa: { certificate: etcdCa, privateKey: etcdKey },
     serviceAccount: { publicKey, privateKey },
     ...(await readHistory(read)),
   };
-  return { owner, identity };
+  return { ...found, identity };
 }
 
 type Read = (path: string) => Promise<string>;
 
-function judgeOwner(host: string, owner: OwnerToken | undefined): OwnerToken {
-  if (owner === undefined) throw refusal(host, "keelson has made no cluster on it");
+/** Shell that asks the API as its administrator, with whichever kubectl the host has. */
+export const adminKubectl = `PATH=${paths.binaries}:$PATH kubectl --kubeconfig ${paths.adminConf} --request-timeout=30s`;
+
+async function readKubeadm(
+  host: string,
+  runner: Runner,
+  signal: AbortSignal,
+): Promise<Omit<HeldCluster, "identity">> {
+  const facts = await gatherFacts(runner, { ...factsRequest("controlPlane"), settings: true }, signal);
+  const { caSha256, staticPods } = facts.kubernetes;
+  if (caSha256 === undefined || staticPods === undefined)
+    throw refusal(host, "neither keelson nor kubeadm has made a control plane on it", useControlPlane);
+  if (!("etcd" in staticPods))
+    throw refusal(host, "its etcd runs elsewhere, and keelson's on the control-plane hosts");
+  const get = async (what: string): Promise<string> =>
+    (await runner.run(`${adminKubectl} -n kube-system get ${what}`, { signal })).stdout;
+  if ((await get("daemonset kube-proxy --ignore-not-found -o name")) === "")
+    throw refusal(host, "it does without kube-proxy, which keelson runs on every node");
+  const kubeadm = describeKubeadm(
+    await get("configmap kubeadm-config -o jsonpath={.data.ClusterConfiguration}"),
+    staticPods,
+  );
+  const { name: clusterName, kubernetes, network } = kubeadm;
+  if (network.podCidr === "")
+    throw refusal(
+      host,
+      "kubeadm does not know the range of its pods",
+      "Set networking.podSubnet in the ConfigMap kube-system/kubeadm-config",
+    );
+  const clusterId = adoptedId(clusterName, caSha256);
+  return {
+    kubeadm,
+    owner: { clusterId, clusterName, kubernetes, nodeName: facts.hostname, role: "controlPlane" },
+  };
+}
+
+function judgeOwner(host: string, owner: OwnerToken): OwnerToken {
   if (isNewerNote(owner)) throw refusal(host, "a newer release of keelson changed it last");
   if (owner.role === "worker")
     throw refusal(host, `it is a worker of "${owner.clusterName}"`, useControlPlane);

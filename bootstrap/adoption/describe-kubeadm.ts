@@ -1,0 +1,96 @@
+import { isDeepStrictEqual } from "node:util";
+import { parse } from "yaml";
+import type { Network } from "../../clusters/cluster.ts";
+import { defaultNetwork } from "../../clusters/define-cluster.ts";
+import { completeEndpoint, type EndpointSpec } from "../../clusters/endpoint.ts";
+import type { StaticPodFacts } from "../../clusters/facts.ts";
+import { keptKubernetes } from "../../clusters/kubernetes-versions.ts";
+import { components, isKubeadmVolume, pathTypes } from "../../clusters/settings/control-plane.ts";
+import type {
+  ComponentKey,
+  ComponentSettings,
+  ControlPlaneSettings,
+} from "../../clusters/settings/control-plane.ts";
+import { quotaFlag } from "../kubeadm/etcd-quota.ts";
+import { stockArgs } from "../static-pods/kubeadm-args.ts";
+
+/** What a program says of a cluster that kubeadm made, beside its hosts. */
+export interface KubeadmCluster {
+  readonly name: string;
+  readonly kubernetes: string;
+  readonly network: Network;
+  readonly controlPlane: ControlPlaneSettings & { readonly endpoint: EndpointSpec };
+}
+
+interface ClusterConfiguration {
+  readonly clusterName: string;
+  readonly kubernetesVersion: string;
+  readonly controlPlaneEndpoint?: string;
+  readonly networking: {
+    readonly podSubnet?: string;
+    readonly serviceSubnet: string;
+    readonly dnsDomain: string;
+  };
+  readonly apiServer?: { readonly certSANs?: readonly string[] };
+}
+
+type Pods = Readonly<Record<string, StaticPodFacts>>;
+
+/**
+ * Describes a cluster by kubeadm's configuration and the manifests of one host. Flags and volumes are the manifests': people edit those
+ * by hand, and a flag that the program lacks is taken away. Pure.
+ */
+export function describeKubeadm(configuration: string, pods: Pods): KubeadmCluster {
+  const {
+    clusterName: name,
+    kubernetesVersion,
+    controlPlaneEndpoint,
+    networking,
+    apiServer,
+  } = parse(configuration) as ClusterConfiguration;
+  const { podSubnet: podCidr = "", serviceSubnet: serviceCidr, dnsDomain } = networking;
+  const network: Network = { ...defaultNetwork, cni: "none", podCidr, serviceCidr, dnsDomain };
+  const flag = (pod: string, key: string): string => pods[pod]?.args[key]?.[0] ?? "";
+  const nodeAddress = flag("kube-apiserver", "advertise-address");
+  const [host = "", port = flag("kube-apiserver", "secure-port")] = (
+    controlPlaneEndpoint ?? nodeAddress
+  ).split(":");
+  const endpoint = { ...(host === nodeAddress ? { address: host } : { external: host }), port: Number(port) };
+  const kubernetes = keptKubernetes(kubernetesVersion.replace(/^v/, ""));
+  const view = {
+    host: { nodeAddress },
+    cluster: { name, kubernetes, network, endpoint: completeEndpoint(endpoint, {}) },
+  };
+  const settings = (Object.keys(components) as ComponentKey[]).flatMap((key) => {
+    const pod = pods[components[key]];
+    const own = pod ? settingsOf(pod, stockArgs(view, key)) : {};
+    return Object.keys(own).length === 0 ? [] : [[key, own] as const];
+  });
+  const quota = flag("etcd", quotaFlag);
+  const controlPlane = {
+    endpoint,
+    ...(apiServer?.certSANs && { certSans: apiServer.certSANs }),
+    ...Object.fromEntries(settings),
+    ...(quota !== "" && { etcd: { quotaBackendBytes: Number(quota) } }),
+  };
+  return { name, kubernetes, network, controlPlane };
+}
+
+function settingsOf(
+  { args, volumes }: StaticPodFacts,
+  stock: Readonly<Record<string, string>>,
+): ComponentSettings {
+  const flags = Object.entries(args)
+    .filter(([name, values]) => !isDeepStrictEqual(values, [stock[name]]))
+    .map(([name, values]) => [name, values.length === 1 ? values.join() : values] as const);
+  const extraVolumes = volumes
+    .filter(({ name }) => !isKubeadmVolume(name))
+    .map(({ pathType: type, ...volume }) => {
+      const pathType = pathTypes.find((each) => each === type);
+      return { ...volume, ...(pathType && { pathType }) };
+    });
+  return {
+    ...(flags.length > 0 && { extraArgs: Object.fromEntries(flags) }),
+    ...(extraVolumes.length > 0 && { extraVolumes }),
+  };
+}

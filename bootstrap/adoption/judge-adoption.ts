@@ -1,0 +1,55 @@
+import { compareVersions, minorOf } from "../../clusters/kubernetes-versions.ts";
+import type { ClusterHost } from "../../clusters/cluster.ts";
+import type { Problem } from "../../errors.ts";
+import type { NodeFacts } from "../host/node-facts.ts";
+
+/** Where a program and the Nodes of the cluster that it adopts disagree. Pure. */
+export function nodeProblems(
+  nodes: ReadonlyMap<string, NodeFacts>,
+  hosts: readonly Pick<ClusterHost, "nodeName">[],
+  kubernetes: string,
+): readonly Problem[] {
+  const fix =
+    "Begin with the program that `keelson adopt --program` prints, and change the cluster in later runs";
+  const problem = (where: string, message: string): Problem => ({
+    code: "KEELSON_NOT_SUPPORTED",
+    where,
+    message,
+    fix,
+  });
+  const declared = hosts.map(({ nodeName }) => nodeName);
+  const ofNodes = [...nodes].flatMap(([name, { kubeletVersion, containerd }]) => {
+    // A control plane that nobody declares would lose its member of etcd.
+    if (!declared.includes(name)) return [problem(name, "is a Node that the program does not declare")];
+    if (containerd === undefined)
+      return [{ ...problem(name, "does not run containerd"), fix: "Move the node to containerd first" }];
+    const fits =
+      minorOf(kubeletVersion) === minorOf(kubernetes) && compareVersions(kubeletVersion, kubernetes) <= 0;
+    return fits
+      ? []
+      : [problem(name, `runs Kubernetes ${kubeletVersion}, and the program wants ${kubernetes}`)];
+  });
+  return [
+    ...ofNodes,
+    ...declared.filter((name) => !nodes.has(name)).map((name) => problem(name, "is no Node of the cluster")),
+  ];
+}
+
+/** Why keelson's containerd would not find the containers of one with that configuration. Pure. */
+export function runtimeProblems(where: string, config: string): readonly Problem[] {
+  const valueOf = (key: string): string | undefined =>
+    new RegExp(`^\\s*${key}\\s*=\\s*["']?([\\w/.-]+)`, "m").exec(config)?.[1];
+  return runtimeSettings.flatMap(([key, wanted, usual = wanted]): Problem[] => {
+    const has = valueOf(key) ?? usual;
+    if (has === wanted) return [];
+    const message = `its containerd has ${key} = ${has}, and keelson's has ${wanted}`;
+    return [{ code: "KEELSON_NOT_SUPPORTED", where, message, fix: "Drain the node and change that first" }];
+  });
+}
+
+const runtimeSettings: readonly (readonly [key: string, wanted: string, usual?: string])[] = [
+  ["root", "/var/lib/containerd"],
+  ["state", "/run/containerd"],
+  ["snapshotter", "overlayfs"],
+  ["SystemdCgroup", "true", "false"],
+];

@@ -1,0 +1,26 @@
+import { setTimeout as pause } from "node:timers/promises";
+import { describeWindow, isOpen, type MaintenanceWindow } from "../../clusters/waves/windows.ts";
+import { throwIfAborted } from "../../errors.ts";
+import type { ChangeContext } from "../host/view.ts";
+
+/** The hours in which a node may move, in words. Pure. */
+export function describeWindows(windows: readonly MaintenanceWindow[]): string {
+  return windows.map(describeWindow).join(" or ");
+}
+
+/**
+ * Waits until one of the windows is open; not at all if there is none.
+ *
+ * @throws KeelsonError KEELSON_ABORTED
+ */
+export async function untilOpen(
+  windows: readonly MaintenanceWindow[],
+  { signal, log }: Pick<ChangeContext, "signal" | "log">,
+  { now = Date.now, pauseMs = 10_000 } = {},
+): Promise<void> {
+  if (!isOpen(windows, now())) log(`waits for its window: ${describeWindows(windows)}`);
+  while (!isOpen(windows, now())) {
+    await pause(pauseMs, undefined, { signal }).catch(() => undefined);
+    throwIfAborted(signal, "wait for a maintenance window");
+  }
+}

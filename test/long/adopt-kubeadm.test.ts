@@ -1,0 +1,101 @@
+import assert from "node:assert/strict";
+import { mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { runInThisContext } from "node:vm";
+import { phaseTimes } from "../../bench/phase-times.ts";
+import { backupKey, sealing } from "../../bootstrap/backup/seal.ts";
+import { stateDirectory } from "../../stacks/engine/state.ts";
+import type { Settings } from "../e2e/programs/ha/index.ts";
+import { runCommand, succeed } from "../support/command.ts";
+import { makeWithKubeadm } from "../support/kubeadm-cluster.ts";
+import { MetalStack } from "../support/metal-stack.ts";
+import { skipWithoutLocalMachines } from "../support/skip.ts";
+import { askReady, dialFromHere, watch } from "../support/watch.ts";
+
+describe("a cluster that kubeadm made", function () {
+  this.timeout(900_000);
+  let stack: MetalStack;
+  let folder: string;
+  let adopt: readonly string[];
+  let settings: Settings;
+
+  const ask = (words: string): Promise<string> =>
+    stack.run("cp1", `kubectl --kubeconfig /etc/kubernetes/admin.conf ${words}`);
+
+  before(async function () {
+    skipWithoutLocalMachines(this);
+    folder = await mkdtemp(join(tmpdir(), "keelson-adopt-test-"));
+    stack = await MetalStack.open("kubeadm");
+    await stack.boot("cp1", "w1");
+    await makeWithKubeadm(stack);
+    await ask("create secret generic precious --from-literal=data=kept");
+    await ask("create deployment app --image=keelson.dev/demo:1");
+    await ask("rollout status deployment/app --timeout=120s");
+    const { address, port, user, privateKey } = stack.machine("cp1");
+    await writeFile(join(folder, "id"), privateKey, { mode: 0o600 });
+    adopt = ["adopt", address, "--user", user, "--port", String(port), "--key", join(folder, "id")];
+  });
+
+  after(async () => {
+    await stack.close();
+    await rm(folder, { recursive: true });
+  });
+
+  it("is described by a program, whose preview touches nothing", async () => {
+    const hosts = stack.hosts("cp1");
+    const { stdout } = succeed(await stack.keelson([...adopt, "--program"], { controlPlane: { hosts } }));
+    const printed = runInThisContext(stdout.slice(stdout.indexOf('("ha"'))) as Settings;
+    settings = {
+      ...printed,
+      controlPlane: { ...printed.controlPlane, hosts },
+      pools: { general: { hosts: stack.hosts("w1") } },
+    };
+
+    const { output } = succeed(await stack.keelson([...adopt, "--preview"], settings));
+
+    console.log(stdout, output);
+    assert.match(output, /take over what kubeadm set up/);
+    assert.doesNotMatch(output, /restart the API server|initialize|put aside/);
+    assert.doesNotMatch(await stack.run("cp1", "ls /etc"), /keelson/);
+  });
+
+  it("is taken over while its pods and its API server run on, and has nothing to do afterwards", async () => {
+    const running = async (): Promise<string> =>
+      (await ask("get pods -o jsonpath={..containerID}")) +
+      (await stack.run("cp1", "pidof etcd kube-apiserver"));
+    const before = await running();
+
+    succeed(await stack.keelson([...adopt, "--yes"], settings));
+
+    assert.equal(await running(), before);
+    succeed(await stack.pulumi(["preview", "--expect-no-changes"], settings));
+  });
+
+  it("is upgraded like any other", async () => {
+    const api = watch((signal) => askReady(() => dialFromHere(stack.machine("cp1").address, 6443), signal));
+
+    const { log } = await stack.up({ ...settings, kubernetes: "1.36.3" }).finally(() => void api.end());
+
+    console.table(phaseTimes(log));
+    console.log(`the API was silent for ${(await api.end()).gapSeconds.toFixed(1)} s at the longest`);
+    assert.match(await ask("get nodes --no-headers"), /^(\w+ +Ready .*v1\.36\.3\n){2}$/);
+    assert.equal(atob(await ask("get secret precious -o jsonpath={.data.data}")), "kept");
+  });
+
+  it("has a snapshot of before on this computer, with the keys of its Secrets", async () => {
+    const snapshots = join(stateDirectory(), "snapshots");
+    const [name = ""] = await readdir(snapshots);
+    const ca = { certificate: "", privateKey: await stack.run("cp1", "cat /etc/kubernetes/pki/ca.key") };
+    await writeFile(join(folder, "key"), backupKey({ ca }), { mode: 0o600 });
+
+    const { stdout } = await runCommand("sh", [
+      "-c",
+      `${sealing(folder)}\nunseal "$0" | tar -tz`,
+      join(snapshots, name),
+    ]);
+
+    assert.match(name, /-1\.35\.4\.backup$/);
+    assert.match(stdout, /^pki\/encryption\.yaml$/m);
+  });
+});

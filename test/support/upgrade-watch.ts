@@ -1,0 +1,71 @@
+import { setTimeout as pause } from "node:timers/promises";
+import { constantApiName } from "../../bootstrap/api/api-names.ts";
+import { listNodes } from "../../bootstrap/drain/nodes.ts";
+import { kubeClient, type KubeClient } from "../../kube/client.ts";
+import type { Budget } from "../../kube/drain-blockers.ts";
+import { askApp } from "./failover.ts";
+import type { HaStory } from "./ha-story.ts";
+import { askReady, dialFromHere, watch, type Watched } from "./watch.ts";
+
+/** What users of a cluster saw of its upgrade. */
+export interface Disruptions {
+  readonly app: Watched;
+  /** Whether any API server was ready. */
+  readonly api: Watched;
+  /** Budgets that were violated: the pool's, of one node, and the app's. */
+  readonly violations: readonly string[];
+  /** How often they were looked at. */
+  readonly looks: number;
+}
+
+/** Watches the app, the API and the budgets of a story's cluster; resolves with what ends that. */
+export async function watchUpgrade(story: HaStory): Promise<() => Promise<Disruptions>> {
+  const { stack } = story;
+  const dials = Object.keys(story.settings().controlPlane.hosts).map(
+    (name) => () => dialFromHere(stack.machine(name).address, 6443),
+  );
+  const client = await kubeClient({
+    kubeconfig: await stack.kubeconfig(),
+    dials,
+    serverName: constantApiName,
+  });
+  const app = watch((signal) => askApp(stack.machine("w1").address, signal));
+  const api = watch((signal) => Promise.any(dials.map((dial) => askReady(dial, signal))));
+  const stop = new AbortController();
+  const seen: (readonly string[])[] = [];
+  const looking = (async () => {
+    while (!stop.signal.aborted) {
+      await violated(client, stop.signal).then(
+        (found) => seen.push(found),
+        () => undefined,
+      );
+      await pause(1000);
+    }
+  })();
+  return async () => {
+    stop.abort();
+    await looking;
+    client.close();
+    return {
+      app: await app.end(),
+      api: await api.end(),
+      violations: [...new Set(seen.flat())],
+      looks: seen.length,
+    };
+  };
+}
+
+async function violated(client: KubeClient, signal: AbortSignal): Promise<readonly string[]> {
+  const away = [...(await listNodes(client, signal))].filter(
+    ([name, { ready, schedulable }]) => name.startsWith("w") && !(ready && schedulable),
+  );
+  const { items } = await client.request<{ items: readonly Budget[] }>({
+    path: "/apis/policy/v1/poddisruptionbudgets",
+    signal,
+  });
+  const short = items.filter(
+    ({ metadata, status: { currentHealthy = 0, desiredHealthy = 0 } = {} }) =>
+      metadata.namespace !== "kube-system" && currentHealthy < desiredHealthy,
+  );
+  return [...(away.length > 1 ? ["the pool"] : []), ...short.map(({ metadata }) => metadata.name)];
+}
