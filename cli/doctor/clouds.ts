@@ -5,6 +5,7 @@ import { promisify } from "node:util";
 import { type Problem, throwIfAborted } from "../../errors.ts";
 import { quote } from "../../remote/quote.ts";
 import { fleetName } from "../../stacks/components/fleet-name.ts";
+import { adviceFor } from "./cloud-refusals.ts";
 import { type Billed, type CloudTool, cloudTools, type Listing } from "./cloud-tools.ts";
 
 /** What is left over in one cloud. */
@@ -30,6 +31,8 @@ interface Recorded {
   readonly urn: string;
   readonly type: string;
   readonly id?: string;
+  /** Why it is there and did not become ready. */
+  readonly initErrors?: readonly string[];
   readonly inputs?: Readonly<Record<string, unknown>>;
   readonly outputs?: Readonly<Record<string, unknown>>;
 }
@@ -39,7 +42,7 @@ interface Deployment {
   readonly pending_operations?: readonly { readonly type: string; readonly resource: Recorded }[];
 }
 
-/** What carries the stack's tag and is not in its state, and the creations whose end no run has seen. */
+/** What carries the stack's tag and is not in its state, and the creations that failed or were cut off. */
 export async function examineClouds(question: CloudQuestion): Promise<readonly CloudReport[]> {
   const { resources = [], pending_operations: pending = [] } =
     (JSON.parse(question.exported) as { deployment?: Deployment }).deployment ?? {};
@@ -47,13 +50,14 @@ export async function examineClouds(question: CloudQuestion): Promise<readonly C
   const manifest = resources.length > 0 ? {} : await dependenciesOf(question.directory);
   const reports = Object.entries(cloudTools).map(async ([cloud, tool]): Promise<readonly CloudReport[]> => {
     const isOwn = ({ type }: Recorded): boolean => type.startsWith(`${cloud}:`);
-    const [own, cutOff] = [[...resources, ...begun].filter(isOwn), begun.filter(isOwn).map(cutOffProblem)];
+    const own = [...resources, ...begun].filter(isOwn);
+    const recorded = [...begun.filter(isOwn).map(cutOffProblem), ...own.flatMap(failedProblems)];
     if (own.length === 0 && !(`@pulumi/${cloud}` in manifest)) return [];
     try {
-      return [{ cloud, problems: [...(await leftovers(tool, own, question)), ...cutOff] }];
+      return [{ cloud, problems: [...(await leftovers(tool, own, question)), ...recorded] }];
     } catch (error) {
       throwIfAborted(question.signal, `ask ${tool.command}`);
-      return [{ cloud, problems: cutOff, unasked: `"${tool.command}" ${failureOf(error)}` }];
+      return [{ cloud, problems: recorded, unasked: `"${tool.command}" ${failureOf(error)}` }];
     }
   });
   return (await Promise.all(reports)).flat();
@@ -117,6 +121,14 @@ function cutOffProblem({ urn, type, inputs }: Recorded): Problem {
     message: "a run began to make it and has not recorded the end",
     fix: "Unless that run goes on: remove it if the cloud has it, then run pulumi refresh --clear-pending-creates",
   };
+}
+
+/** The next run would update it, find nothing to change, and call it well. */
+function failedProblems({ urn, initErrors = [] }: Recorded): readonly Problem[] {
+  if (initErrors.length === 0) return [];
+  const message = initErrors.join("; ").replaceAll(/\s+/g, " ").trim();
+  const fix = `${adviceFor(message) ?? "Mend the cause"}. If it never worked, make it anew: pulumi up --replace ${quote(urn)}`;
+  return [{ code: "KEELSON_CLOUD_REFUSED", where: urn.split("::").at(-1) ?? "", message, fix }];
 }
 
 function failureOf(error: unknown): string {

@@ -9,7 +9,6 @@ import { type AzurePlace, type InGroup, placeRules, resourceGroup } from "./azur
 import { type Owner, shapeDigest } from "./common.ts";
 import { type ManagedArgs, managedRules } from "./managed-args.ts";
 import { type Declared, ManagedCluster, type NamedPool, type Service } from "./managed-cluster.ts";
-import { advised } from "./refusals.ts";
 import { anything, fields, matching, required, whole, word } from "./rules.ts";
 
 export interface AksClusterArgs extends ManagedArgs<AzureGrant>, AzurePlace {
@@ -160,7 +159,7 @@ function poolOf(
         vnetSubnetId: subnet,
       },
     },
-    advised(owner.parent),
+    { parent: owner.parent },
   );
 }
 

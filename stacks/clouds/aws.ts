@@ -9,7 +9,6 @@ import { awsNetwork, awsPrice, awsZones, isArm, regionOf } from "./aws-common.ts
 import { type CloudGroup, cloudMachines, type CommonArgs, commonRules, type Site } from "./cloud-machines.ts";
 import { type Owner, sharedParts, tagsOf } from "./common.ts";
 import { ownUser, userDataOf } from "./first-login.ts";
-import { advised } from "./refusals.ts";
 import { flag, matching, required, rule, whole } from "./rules.ts";
 
 export interface AwsArgs extends CommonArgs {
@@ -69,7 +68,7 @@ function open(group: CloudGroup, { size, zones, image, diskGib = 40, spot = fals
         metadataOptions: { httpEndpoint: "enabled", httpTokens: "required", httpPutResponseHopLimit: 1 },
         ...(spot && { instanceMarketOptions: { marketType: "spot" } }),
       },
-      { ...advised(parent), ignoreChanges: ["ami", "userData", "subnetId", "region", "placementGroup"] },
+      { parent, ignoreChanges: ["ami", "userData", "subnetId", "region", "placementGroup"] },
     );
     // A control plane is stopped for another size, and would come back at another address.
     const { publicIp } =

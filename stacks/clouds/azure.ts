@@ -13,7 +13,6 @@ import { type AzurePlace, type InGroup, placeRules, resourceGroup } from "./azur
 import { type CloudGroup, cloudMachines, type CommonArgs, commonRules, type Site } from "./cloud-machines.ts";
 import { networkRange, sharedParts } from "./common.ts";
 import { ownUser, userDataOf } from "./first-login.ts";
-import { advised } from "./refusals.ts";
 import { flag, matching, whole } from "./rules.ts";
 
 export interface AzureArgs extends CommonArgs, AzurePlace {
@@ -74,7 +73,7 @@ function open(group: CloudGroup, args: AzureArgs): Site {
         ...(spot && { priority: "Spot", evictionPolicy: "Delete" }),
       },
       // A network interface serves one machine at a time.
-      { ...advised(parent), dependsOn: guard, deleteBeforeReplace: true, ignoreChanges: fixedAtBirth },
+      { parent, dependsOn: guard, deleteBeforeReplace: true, ignoreChanges: fixedAtBirth },
     );
     return {
       id: made.virtualMachineId,

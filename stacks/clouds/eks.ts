@@ -12,7 +12,6 @@ import { appRole, ownRoles } from "./eks-roles.ts";
 import { homelessPods, type ManagedArgs, managedRules } from "./managed-args.ts";
 import { type Declared, effects, ManagedCluster, type NamedPool, type Service } from "./managed-cluster.ts";
 import { type LoginArgs, loginRules, managedKubeconfig } from "./managed-login.ts";
-import { advised } from "./refusals.ts";
 import { anything, listOf } from "./rules.ts";
 
 /** `identities` grant IAM policies, by ARN. */
@@ -66,11 +65,7 @@ function declare(owner: Owner, args: EksClusterArgs, pools: readonly NamedPool[]
   const nodes = { ...within, subnetIds, nodeRoleArn: roles.nodes, version: cluster.version };
   const groups = pools.map(
     (pool) =>
-      new NodeGroup(
-        `${name}-${pool.name}`,
-        { ...nodes, ...groupOf(pool) },
-        { ...advised(parent), dependsOn: agents },
-      ),
+      new NodeGroup(`${name}-${pool.name}`, { ...nodes, ...groupOf(pool) }, { parent, dependsOn: agents }),
   );
   // These are not healthy before they have nodes.
   const services = [

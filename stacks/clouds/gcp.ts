@@ -6,7 +6,6 @@ import { type CloudGroup, cloudMachines, type CommonArgs, commonRules, type Site
 import { networkRange, sharedParts, tagsOf } from "./common.ts";
 import { ownUser, userDataOf } from "./first-login.ts";
 import { gcpNetwork, gcpZones, regionOf } from "./gcp-common.ts";
-import { advised } from "./refusals.ts";
 import { flag, whole, word } from "./rules.ts";
 
 export interface GcpArgs extends CommonArgs {
@@ -57,7 +56,7 @@ function open(group: CloudGroup, args: GcpArgs): Site {
       },
       {
         ...{
-          ...advised(parent),
+          parent,
           dependsOn: [inside, ...firewalls],
           ignoreChanges: ["bootDisk", "zone", "metadata"],
         },

@@ -12,7 +12,6 @@ import { gcpNetwork, type GcpNetwork, gcpZones, regionOf } from "./gcp-common.ts
 import { homelessPods, type ManagedArgs, managedRules } from "./managed-args.ts";
 import { type Declared, effects, ManagedCluster, type NamedPool, type Service } from "./managed-cluster.ts";
 import { type LoginArgs, loginRules, managedKubeconfig } from "./managed-login.ts";
-import { advised } from "./refusals.ts";
 import { anything, fields, matching, required } from "./rules.ts";
 
 /** `identities` grant roles on the project: `roles/storage.objectViewer`. */
@@ -66,7 +65,7 @@ function declare(owner: Owner, args: GkeClusterArgs, pools: readonly NamedPool[]
       new NodePool(
         shortened(`${name}-${pool.name}`),
         { ...within, ...poolOf(pool, args.zones, nodes) },
-        advised(parent),
+        { parent },
       ),
   );
   const granted: Readonly<Record<string, readonly string[]>> = args.identities ?? {};

@@ -11,7 +11,6 @@ import { type CloudGroup, cloudMachines, type CommonArgs, commonRules } from "./
 import type { Opening, Site } from "./cloud-machines.ts";
 import { networkRange, sharedParts, tagsOf } from "./common.ts";
 import { userDataOf } from "./first-login.ts";
-import { advised } from "./refusals.ts";
 import { anything, flag, listOf, rule, word } from "./rules.ts";
 
 export interface HetznerArgs extends CommonArgs {
@@ -103,8 +102,8 @@ const sharedOf = sharedParts((group: CloudGroup, settings: { readonly "network z
  */
 function changesOf({ name, parent }: HostGroup): pulumi.CustomResourceOptions {
   return name === "controlPlane"
-    ? { ...advised(parent), ignoreChanges: ["image", "location", "sshKeys", "userData"] }
-    : { ...advised(parent), replaceOnChanges: ["serverType"] };
+    ? { parent, ignoreChanges: ["image", "location", "sshKeys", "userData"] }
+    : { parent, replaceOnChanges: ["serverType"] };
 }
 
 function labelsOf(group: HostGroup): Record<string, string> {

@@ -15,7 +15,6 @@ import type { Hosts } from "../components/machines.ts";
 import { type CloudGroup, cloudMachines, type CommonArgs, commonRules, type Site } from "./cloud-machines.ts";
 import { networkRange, type Owner, sharedParts, tagsOf } from "./common.ts";
 import { ownUser, userDataOf } from "./first-login.ts";
-import { advised } from "./refusals.ts";
 import { listOf, required, whole, word } from "./rules.ts";
 
 export interface OpenstackArgs extends CommonArgs {
@@ -69,7 +68,7 @@ function open(group: CloudGroup, args: OpenstackArgs): Site {
         schedulerHints: [{ group: spread.id }],
       },
       // A port serves one server at a time.
-      { ...advised(parent), deleteBeforeReplace: true, ignoreChanges: fixedAtBirth },
+      { parent, deleteBeforeReplace: true, ignoreChanges: fixedAtBirth },
     );
     const floating = new FloatingIp(
       name,

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { adviceFor } from "../../../stacks/clouds/refusals.ts";
+import { adviceFor } from "../../cli/doctor/cloud-refusals.ts";
 
 describe("the advice for a cloud's refusal", () => {
   const rows = {
@@ -8,12 +8,12 @@ describe("the advice for a cloud's refusal", () => {
     "api error RequestLimitExceeded": /rate/,
     "Error 403: Quota exceeded for quota metric 'Queries', rateLimitExceeded": /rate of requests/,
     ZonalAllocationFailed: /no capacity/,
-    "unexpected state 'ERROR', wanted target 'ACTIVE'": /--replace 'urn:a\$b'/,
+    "unexpected state 'ERROR', wanted target 'ACTIVE'": /could not start/,
     "image not found": /^$/,
   };
   for (const [said, advice] of Object.entries(rows)) {
     it(`fits "${said}"`, () => {
-      assert.match(adviceFor(said, "urn:a$b") ?? "", advice);
+      assert.match(adviceFor(said) ?? "", advice);
     });
   }
 });
