@@ -1,5 +1,6 @@
 import { readFile } from "node:fs/promises";
 import { KeelsonError } from "../../errors.ts";
+import { adviceFor } from "../doctor/cloud-refusals.ts";
 
 /**
  * What the manual says about the code of an error or a finding. The package brings both pages.
@@ -12,7 +13,7 @@ export async function explain(code: string): Promise<string> {
   );
   const known = new Map([...errorsIn(errors), ...findingsIn(findings)]);
   const wanted = code.trim().toLowerCase().replaceAll("_", "-");
-  const found = known.get(wanted) ?? known.get(`keelson-${wanted}`);
+  const found = known.get(wanted) ?? known.get(`keelson-${wanted}`) ?? adviceFor(code);
   if (found !== undefined) return found;
   const parts = wanted.split("-").filter((part) => part !== "" && part !== "keelson");
   const alike = [...known.keys()].filter((each) => parts.some((part) => each.includes(part)));
