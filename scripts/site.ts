@@ -30,7 +30,7 @@ function writePages(folder: string): void {
   const pages = sitePages(new Map([...written, ...libraryPages(root)]));
   for (const [path, text] of pages) {
     mkdirSync(dirname(join(folder, path)), { recursive: true });
-    writeFileSync(join(folder, path), text);
+    writeFileSync(join(folder, path), text.replaceAll(/^```mts$/gm, "```ts"));
   }
   for (const path of [...repositoryFiles(root, /^docs\//).keys()].filter(isAsset))
     cpSync(path, join(folder, "public", relative("docs", path)));

@@ -16,11 +16,11 @@ preview:
     - if: $CI_PIPELINE_SOURCE == "merge_request_event"
   script:
     - npm test
-    - bash ci/preview.sh
-  after_script:
+    - bash ci/preview.sh || failed=yes
     - |
       echo "PRIVATE-TOKEN: $GITLAB_TOKEN" | curl -fsS -o /dev/null --header @- --data-urlencode body@preview.md \
         "$CI_API_V4_URL/projects/$CI_PROJECT_ID/merge_requests/$CI_MERGE_REQUEST_IID/notes"
+    - test -z "${failed:-}"
 up:
   extends: .merged
   environment: production

@@ -82,7 +82,7 @@ class Reader {
       (node) => ts.getCombinedModifierFlags(node) & ts.ModifierFlags.Abstract,
     );
     // A component of Pulumi takes options after its own arguments.
-    const last = parameters.find((each) => each.name === "args") ?? parameters.at(-1);
+    const last = parameters.findLast((each) => !textOf(each).endsWith("ResourceOptions"));
     const taken =
       last === undefined || isAbstract === true
         ? []

@@ -1,14 +1,20 @@
 import { readFileSync } from "node:fs";
 import { defineConfig } from "vitepress";
 
-/** The theme puts a link into each option of its search, where screen readers do not find it: the link becomes the option. */
-const resultsAsOptions = {
-  name: "results-as-options",
+/** The theme's search is a button that holds options that hold links. Screen readers need a dialog whose links are the options. */
+const accessibleSearch = {
+  name: "accessible-search",
   enforce: "pre",
-  transform: (code, id) =>
-    id.endsWith("VPLocalSearchBox.vue")
-      ? code.replace(/(:id="'localsearch-item-[^>]*role="option")\s*>\s*<a/, 'role="none"><a $1')
-      : undefined,
+  transform(code, id) {
+    if (!id.endsWith("VPLocalSearchBox.vue")) return undefined;
+    return code
+      .replace(
+        /role="button"[^>]*aria-haspopup="listbox"/,
+        'role="dialog" aria-modal="true" aria-label="Search"',
+      )
+      .replace(/(:id="'localsearch-item-[^>]*role="option")\s*>\s*<a/, 'role="none"><a $1')
+      .replace(/:aria-label="\[\.\.\.p\.titles.*/, "");
+  },
 };
 
 export default defineConfig({
@@ -46,5 +52,5 @@ export default defineConfig({
     },
     theme: { light: "github-light-high-contrast", dark: "github-dark-high-contrast" },
   },
-  vite: { plugins: [resultsAsOptions], build: { chunkSizeWarningLimit: 2000 } },
+  vite: { plugins: [accessibleSearch], build: { chunkSizeWarningLimit: 2000 } },
 });

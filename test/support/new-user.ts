@@ -25,6 +25,8 @@ export class NewUser {
       npm_config_userconfig: join(homedir(), ".npmrc"),
       npm_config_cache: join(homedir(), ".npm"),
       npm_config_prefer_offline: "true",
+      // Where keelson is not installed, npx must not run what a registry has under that name.
+      npm_config_yes: "false",
       ...pulumiEnvironment({
         tools: [{ directory: join(home, "bin") }, ...pulumi.tools],
         home: join(home, ".pulumi"),

@@ -1,4 +1,4 @@
 import theme from "vitepress/theme-without-fonts";
-import "./contrast.css";
+import "./accessible.css";
 
 export default theme;
