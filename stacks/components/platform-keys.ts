@@ -1,4 +1,4 @@
-import { each, type KeysOf, open } from "../../clusters/data/known-keys.ts";
+import { each, type KeysOf, type Known, open } from "../../clusters/data/known-keys.ts";
 import type {
   GatewayProfile,
   IngressProfile,
@@ -10,7 +10,7 @@ import type {
 import type { PlatformArgs } from "./platform.ts";
 
 /** What may stand in a profile. */
-export const profile = {
+export const profile: Known = {
   [open]: true,
   ...{ kubernetes: true, podSecurity: true, secrets: true, clusterSet: true, dnsDomain: true, mesh: true },
   gateway: { name: true, namespace: true, listener: true, proxies: true } satisfies KeysOf<GatewayProfile>,
