@@ -8,7 +8,7 @@ import { type Files, nodeCheck } from "./bundle-constructs.ts";
 /** What users import beside the constructs, and the command. */
 export const libraryEntryPoints: readonly string[] = [
   "errors",
-  "stacks/policy/index",
+  "stacks/policy",
   "clusters/index",
   "bootstrap/index",
   "delivery/index",
