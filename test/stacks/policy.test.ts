@@ -5,7 +5,7 @@ import {
   type ResourceValidationArgs,
 } from "@pulumi/policy";
 import * as sdk from "@pulumi/policy";
-import { policies, type Rules } from "../../stacks/policy/index.ts";
+import { policies, type Rules } from "../../stacks/policy.ts";
 import { shopObjects } from "../support/sample-report.ts";
 
 /** What the SDK wraps properties in; its declarations leave it out. */

@@ -3,8 +3,6 @@ import { describeFinding, type Finding, type FindingCode } from "../../construct
 import { type Declared, declaredBy } from "./declared.ts";
 import { checkRules, judge, type Rules } from "./judge.ts";
 
-export type { ObjectException, Rules } from "./judge.ts";
-
 /**
  * The rules of the constructs for a `PolicyPack`: they judge Kubernetes objects that no component of keelson made. Errors are
  * mandatory, warnings advisory.
