@@ -7,7 +7,7 @@ export function shop(chart: Chart): void {
     // Put your own image here.
     image: "nginxinc/nginx-unprivileged:1.29",
     port: 8080,
-    health: { ready: "/", live: "/" },
+    health: { ready: "/" },
     expose: { nodePort: 30080 },
     access: { from: ["anywhere"] },
   });

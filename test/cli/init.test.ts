@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -84,6 +85,10 @@ describe("keelson init", () => {
     it(`refuses ${words}`, () =>
       assert.rejects(init(...words.split(" ")), { code: "KEELSON_INVALID_INPUT" }));
   }
+
+  it("gives projects a test that their app passes", () => {
+    execFileSync(process.execPath, ["--conditions=keelson-source", "templates/shop.test.ts"]);
+  });
 
   it("overwrites nothing, and says so", async () => {
     await writeFile(join(folder, "package.json"), "{}");
