@@ -85,7 +85,10 @@ describe("Projects of keelson init, from the packed library", function () {
       );
       for (const name of ["gh", "curl"])
         await user.write(`bin/${name}`, `#!/bin/sh\ncp preview.md '${user.home}/comment'\n`);
-      await user.write("nothing/action.yml", "name: nothing\nruns: { using: composite, steps: [{ run: echo, shell: bash }] }\n");
+      await user.write(
+        "nothing/action.yml",
+        "name: nothing\nruns: { using: composite, steps: [{ run: echo, shell: bash }] }\n",
+      );
       await user.type(`pulumi stack init dev; pulumi config set soakSeconds 0; rm shop.test.ts
         for name in staging production; do pulumi config set --secret --path kubeconfigs.$name <~/$name.kubeconfig; done
         git config --global user.name test; git config --global user.email test@localhost
