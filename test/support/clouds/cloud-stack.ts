@@ -12,7 +12,11 @@ export class CloudStack {
 
   private constructor(folder: string, env: Readonly<Record<string, string>>) {
     this.#folder = join(import.meta.dirname, "../../..", folder);
-    this.#env = { ...env, PATH: [plugins, env["PATH"], process.env["PATH"]].filter(Boolean).join(":") };
+    this.#env = {
+      ...env,
+      NODE_OPTIONS: "--conditions=keelson-source",
+      PATH: [plugins, env["PATH"], process.env["PATH"]].filter(Boolean).join(":"),
+    };
   }
 
   /** The project in a folder of the repository; `env` leads the cloud's plugin to the test's server; its PATH is put first. */

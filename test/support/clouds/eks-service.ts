@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import * as bootstrap from "../../../bootstrap/index.ts";
 import { localMachines } from "../../../machines/index.ts";
 import { kubeconfigOf } from "../../../stacks/kubeconfig-of.ts";
-import { defaultKubernetes } from "../../../toolchain/index.ts";
+import { defaultKubernetes, resolveBundle } from "../../../toolchain/index.ts";
 import { IamTokens } from "./iam-tokens.ts";
 import { type JsonServer, serveJson, type Values } from "./json-server.ts";
 
@@ -26,7 +26,9 @@ const apiServer = {
 export class EksService {
   readonly tokens = new IamTokens();
   readonly made = new Map<string, Asked>();
-  readonly #operation = bootstrap.openOperation({});
+  readonly #operation = bootstrap.openOperation({
+    bundle: (version) => resolveBundle(version, { extraImages: ["demo"] }),
+  });
   readonly #servers: JsonServer[] = [];
   readonly #groups = new Map<string, bootstrap.ReachableHost[]>();
   #plane!: Omit<bootstrap.WorkerRequest, "host">;
@@ -95,10 +97,6 @@ export class EksService {
       name: `${fleet}-${++this.#last}`,
       fleet,
     });
-    const taints =
-      role === "worker"
-        ? []
-        : [{ key: "node-role.kubernetes.io/control-plane", effect: "NoSchedule" } as const];
     return {
       name,
       role,
@@ -106,7 +104,7 @@ export class EksService {
       nodeAddress: address,
       mirror,
       labels,
-      taints,
+      taints: [],
       connection: { address, privateKey, hostKey },
     };
   }
@@ -128,7 +126,7 @@ export class EksService {
     const stdin = kubeconfigOf({ name: "iam", server: webhook.url, authority: "" }, {});
     await this.#operation.pool.get(host.name, host.connection!).run(`cat >${webhookFile}`, { stdin });
     const { cluster } = bootstrap.defineCluster({
-      ...{ name: fleet, kubernetes: defaultKubernetes, extraImages: ["demo"], controlPlane: { apiServer } },
+      ...{ name: fleet, kubernetes: defaultKubernetes, controlPlane: { apiServer } },
       hosts: { [host.name]: { role: "controlPlane", address: host.nodeAddress } },
     });
     const identity = await bootstrap.createIdentity(fleet);

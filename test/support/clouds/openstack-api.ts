@@ -152,7 +152,7 @@ export class OpenstackApi {
         port: port.id,
         status: "BUILD",
         flavor: { id: flavorRef },
-        image: imageRef && { id: imageRef },
+        image: imageRef ? { id: imageRef } : "",
       },
       "OS-EXT-AZ:availability_zone": availability_zone,
       addresses: {

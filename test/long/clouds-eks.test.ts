@@ -1,0 +1,86 @@
+import assert from "node:assert/strict";
+import { waitFor } from "../../remote/wait.ts";
+import { askApi, workerLabels } from "../support/clouds/cloud-cluster.ts";
+import { CloudStack } from "../support/clouds/cloud-stack.ts";
+import { EksService } from "../support/clouds/eks-service.ts";
+import { succeed } from "../support/command.ts";
+import { describeLong } from "../support/long.ts";
+import { skipWithoutLocalMachines } from "../support/skip.ts";
+
+describeLong("a cluster of EKS, by a stand-in plugin", () => {
+  let eks: EksService;
+  let stack: CloudStack;
+  let kubeconfig: string;
+  const nodes = { path: "/api/v1/nodes" };
+
+  before(async function () {
+    skipWithoutLocalMachines(this);
+    eks = new EksService();
+    stack = await CloudStack.open("examples/eks", await eks.start());
+    await stack.set({ image: "keelson.dev/demo:1" });
+  });
+
+  after(async () => {
+    await eks.stop();
+    await stack.forget();
+  });
+
+  it("says in a preview what its machines cost", async () => {
+    assert.match(succeed(await stack.pulumi("preview")).output, /general: 1 × m7i.large, 73.00 USD a month/);
+  });
+
+  it("comes up with the app on a node group", async () => {
+    await stack.up();
+
+    kubeconfig = await stack.output("kubeconfig");
+    assert.deepEqual(await workerLabels(kubeconfig, "keelson.dev/cloud"), ["aws"]);
+    const app = await askApi(kubeconfig, { path: "/apis/apps/v1/namespaces/shop/deployments/web" });
+    assert.partialDeepStrictEqual(app, { status: { readyReplicas: 2 } });
+  });
+
+  it("takes IAM's tokens for this cluster alone, and has nothing to do when they have expired", async () => {
+    const { id } = [...eks.made.values()].find(({ type }) => type.endsWith(":Cluster"))!;
+    const as = async (cluster: string): Promise<string> =>
+      kubeconfig.replace(/"token":"[^"]+"/, `"token":"${await eks.tokens.sign(cluster)}"`);
+    await askApi(await as(id), nodes);
+    await assert.rejects(askApi(await as("another"), nodes), { status: 401 });
+
+    eks.tokens.expireAll();
+
+    succeed(await stack.pulumi("preview", "--refresh", "--expect-no-changes"));
+  });
+
+  it("leaves the app alone in the preview of another size, of which no price is known", async () => {
+    const { output } = succeed(await stack.pulumi("preview", "--config", "size=m7i.xlarge"));
+    await stack.set({ size: "m7i.large" });
+
+    assert.match(output, /the cloud tells no price/);
+    assert.doesNotMatch(output, /kubernetes.* (replace|update)/);
+  });
+
+  it("gets another token when its own is revoked", async () => {
+    await askApi(kubeconfig, {
+      method: "DELETE",
+      path: "/api/v1/namespaces/kube-system/secrets/keelson-admin",
+    });
+    const probe = (): Promise<true | undefined> =>
+      askApi(kubeconfig, nodes).then(
+        () => undefined,
+        () => true,
+      );
+    await waitFor({ what: "the API server to forget the token", deadlineMs: 60_000, probe });
+
+    const { output } = await stack.up();
+
+    await askApi(await stack.output("kubeconfig"), nodes);
+    assert.doesNotMatch(output, /replac/);
+  });
+
+  it("leaves nothing behind, without a token of IAM", async () => {
+    eks.tokens.expireAll();
+
+    succeed(await stack.pulumi("destroy", "--yes", "--skip-preview"));
+
+    assert.deepEqual([...eks.made.keys(), ...eks.workers], []);
+  });
+});
