@@ -1,4 +1,4 @@
-name: aks
+name: shop-on-aks
 description: A cluster with an app on Azure Kubernetes Service
 runtime:
   name: nodejs

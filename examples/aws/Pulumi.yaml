@@ -1,4 +1,4 @@
-name: aws
+name: shop-on-aws
 description: A cluster with an app on instances of Amazon EC2
 runtime:
   name: nodejs

@@ -1,4 +1,4 @@
-name: azure
+name: shop-on-azure
 description: A cluster with an app on virtual machines of Azure
 runtime:
   name: nodejs

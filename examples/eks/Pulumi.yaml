@@ -1,4 +1,4 @@
-name: eks
+name: shop-on-eks
 description: A cluster with an app on Amazon EKS
 runtime:
   name: nodejs

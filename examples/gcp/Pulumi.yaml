@@ -1,4 +1,4 @@
-name: gcp
+name: shop-on-gcp
 description: A cluster with an app on instances of Google Compute Engine
 runtime:
   name: nodejs

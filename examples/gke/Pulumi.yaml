@@ -1,4 +1,4 @@
-name: gke
+name: shop-on-gke
 description: A cluster with an app on Google Kubernetes Engine
 runtime:
   name: nodejs

@@ -1,4 +1,4 @@
-name: openstack
+name: shop-on-openstack
 description: A cluster with an app on servers of an OpenStack
 runtime:
   name: nodejs

@@ -93,7 +93,7 @@ export class OpenstackApi {
   }
 
   #token(): Answer {
-    const catalog = ["compute/v2.1", "image", "network"].map((path) => ({
+    const catalog = ["identity/v3", "compute/v2.1", "image", "network"].map((path) => ({
       type: path.split("/")[0],
       endpoints: [
         {
