@@ -82,6 +82,8 @@ function knownEndpoint({ mode = "address", host, port, peers }: Partial<Endpoint
     name,
     (address as string | undefined) ?? `${unknownNetwork}.${String(index + 1)}`,
   ]);
+  // Unknown values arrive without their keys, and a kubeconfig needs one server.
+  if (known.length === 0) known.push(["unknown", `${unknownNetwork}.1`]);
   return {
     mode,
     host: host ?? (mode === "address" ? `${unknownNetwork}.1` : unknownEndpoint),
