@@ -97,7 +97,7 @@ function setUp(birth: Birth): string {
     from.filter((range) => !range.includes(":")).map((range) => `tcp dport ${port} ip saddr ${range} accept`),
   );
   const users = (cloudConfigOf(birth).users ?? []).map(
-    ({ name, sudo, ssh_authorized_keys }) => `id ${name} 2>/dev/null || useradd -m -s /bin/bash ${name}
+    ({ name, sudo, ssh_authorized_keys }) => `id ${name} 2>/dev/null || useradd -m -p '*' -s /bin/bash ${name}
 mkdir -p /home/${name}/.ssh
 echo '${ssh_authorized_keys.join("\n")}' >/home/${name}/.ssh/authorized_keys
 chown -R ${name} /home/${name}
