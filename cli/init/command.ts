@@ -73,12 +73,13 @@ function nextSteps(template: keyof typeof templates, folder: string): readonly s
   ];
 }
 
-const onHosts = ["pulumi config set --secret sshKey <~/.ssh/id_ed25519", "npx keelson up"];
+const find = "pulumi stack output addresses    # the app answers there as soon as its pods are ready";
+const onHosts = ["pulumi config set --secret sshKey <~/.ssh/id_ed25519", "npx keelson up", find];
 const lastSteps = {
-  local: ["npx keelson up"],
+  local: ["npx keelson up", find],
   metal: onHosts,
   ha: onHosts,
-  cloud: ["pulumi config set --secret hcloud:token", "pulumi up"],
+  cloud: ["pulumi config set --secret hcloud:token", "pulumi up", find],
   fleet: [
     "pulumi config set --secret --path kubeconfigs.staging <staging.kubeconfig",
     "pulumi config set --secret --path kubeconfigs.production <production.kubeconfig",

@@ -13,6 +13,7 @@ const accessibleSearch = {
         'role="dialog" aria-modal="true" aria-label="Search"',
       )
       .replace(/(:id="'localsearch-item-[^>]*role="option")\s*>\s*<a/, 'role="none"><a $1')
+      .replaceAll("<kbd :aria-label", '<kbd role="img" :aria-label')
       .replace(/:aria-label="\[\.\.\.p\.titles.*/, "");
   },
 };
