@@ -7,8 +7,9 @@ import type { Plane } from "./plane.ts";
  * come next, and a DaemonSet stops to roll at the first node that nobody hears of.
  */
 export async function leadWorkers(plane: Plane): Promise<void> {
-  const { request, begin } = plane;
-  if (begin !== undefined || (request.removed ?? []).length === 0) return;
+  const { request, begin, snapshot } = plane;
+  const isEmpty = begin !== undefined && snapshot === undefined;
+  if (isEmpty || (request.removed ?? []).length === 0) return;
   await onWorkers(plane, "lead the workers to the control plane", (operation, worker) =>
     leadWorker(operation, worker, plane),
   );

@@ -17,6 +17,7 @@ import { plannedChanges, runPlan } from "../plan/run-plan.ts";
 import type { PlanTarget, Step } from "../plan/run-plan.ts";
 import { warnOfBackup } from "./warn-of-backup.ts";
 import { WorkAhead } from "./work-ahead.ts";
+import { dropFormerLeaders, renewNodeServices } from "./after-restore.ts";
 
 /** Hosts that hold nothing yet, or no living API, are worked on at once: as many as a control plane may have. */
 const widest = 5;
@@ -50,6 +51,7 @@ async function changeAll(plane: Plane): Promise<readonly string[]> {
   try {
     const left = await change(plane, ahead);
     await ahead.end();
+    if (plane.snapshot) await renewNodeServices(plane);
     return left;
   } catch (error) {
     await ahead.giveUp();
@@ -70,6 +72,7 @@ async function change(plane: Plane, ahead: WorkAhead): Promise<readonly string[]
   await beginRestore(plane);
   await clearPlace(plane);
   await prepareAll(plane, fresh, ahead);
+  if (plane.snapshot) await dropFormerLeaders(plane);
   await careForEtcd(plane);
   const left = await changeMembers(plane);
   await leadWorkers(plane);

@@ -19,8 +19,8 @@ export function isUnclaimed({ owner, kubernetes }: HostFacts, clusterId: string)
   );
 }
 
-/** Such a host's control plane is complete, though it lacks the mark that says so: else it would be cleared. Pure. */
+/** What such a host has is the cluster's own, and complete without the mark that says so: else it would be cleared. Pure. */
 export function asAdopted(facts: HostFacts, clusterId: string): HostFacts {
   if (!isUnclaimed(facts, clusterId)) return facts;
-  return { ...facts, kubernetes: { ...facts.kubernetes, initialized: clusterId } };
+  return { ...facts, kubernetes: { ...facts.kubernetes, initialized: clusterId, former: [] } };
 }

@@ -11,6 +11,7 @@ import { hostWarnings } from "./host-warnings.ts";
 import { judgeHost, judgeTogether } from "./judge.ts";
 import type { InspectHosts, Operation, ReachableHost } from "../host/operation.ts";
 import { waitForCloudInit } from "../phases/first-boot.ts";
+import { asAdopted } from "../facts/unclaimed.ts";
 
 /**
  * Reads all hosts in parallel and judges them one by one and together. What is no problem but worth knowing is told by
@@ -46,7 +47,7 @@ export const inspectHosts: InspectHosts = async (operation, request) => {
       problems.push(...facts);
       continue;
     }
-    read[host.name] = facts;
+    read[host.name] = asAdopted(facts, identity.clusterId);
     problems.push(...judgeHost({ cluster, clusterId: identity.clusterId, owner, caSha256, host, facts }));
   }
   problems.push(...judgeTogether({ ...known, ...existing(hosts, read) }));

@@ -88,7 +88,8 @@ async function restore({ args, openPulumi, words, clusters }: Session): Promise<
     ...(wanted !== undefined && { snapshot: wanted }),
   });
   const isAsked = !args.yes && !args.preview;
-  const approved = args.yes ? ["--yes"] : [];
+  // A preview that nobody reads would wait for the lost hosts once more.
+  const approved = args.yes && !args.preview ? ["--yes", "--skip-preview"] : [];
   return openPulumi().run([
     args.preview ? "preview" : "up",
     ...words,

@@ -79,8 +79,8 @@ export const controlPlane: Resource<ControlPlaneInputs, ControlPlaneOutputs> = {
   async update(call, inputs, prior) {
     if (previewsStart(call, startedHosts(inputs.hosts, prior.inputs.hosts))) return {};
     const { kubeconfig } = prior.outputs;
-    // A host that leaves may be the only one that has the cluster yet.
-    const hosts = { ...prior.inputs.hosts, ...inputs.hosts };
+    // A host that leaves may be the only one that has the cluster yet; before a restore it is lost.
+    const hosts = { ...(inputs.restore ? {} : prior.inputs.hosts), ...inputs.hosts };
     const held =
       kubeconfig === undefined ? call : await holding(call, heldBy({ ...inputs, hosts }, kubeconfig));
     const changed = await apply(held, inputs, {
