@@ -37,10 +37,10 @@ interface ClusterConfiguration {
 type Pods = Readonly<Record<string, StaticPodFacts>>;
 
 /**
- * Describes a cluster by kubeadm's configuration and the manifests of one host. Flags and volumes are the manifests': people edit those
+ * Describes a cluster by kubeadm's configuration, kube-proxy's and the manifests of one host. Flags and volumes are the manifests': people edit those
  * by hand, and a flag that the program lacks is taken away. Pure.
  */
-export function describeKubeadm(configuration: string, pods: Pods): KubeadmCluster {
+export function describeKubeadm(configuration: string, pods: Pods, proxy: string): KubeadmCluster {
   const {
     clusterName: name,
     kubernetesVersion,
@@ -49,7 +49,14 @@ export function describeKubeadm(configuration: string, pods: Pods): KubeadmClust
     apiServer,
   } = parse(configuration) as ClusterConfiguration;
   const { podSubnet: podCidr = "", serviceSubnet: serviceCidr, dnsDomain } = networking;
-  const network: Network = { ...defaultNetwork, cni: "none", podCidr, serviceCidr, dnsDomain };
+  const network: Network = {
+    ...defaultNetwork,
+    cni: "none",
+    podCidr,
+    serviceCidr,
+    dnsDomain,
+    ...nodePortsOf(proxy),
+  };
   const flag = (pod: string, key: string): string => pods[pod]?.args[key]?.[0] ?? "";
   const nodeAddress = flag("kube-apiserver", "advertise-address");
   const [host = "", port = flag("kube-apiserver", "secure-port")] = (
@@ -74,6 +81,17 @@ export function describeKubeadm(configuration: string, pods: Pods): KubeadmClust
     ...(quota !== "" && { etcd: { quotaBackendBytes: Number(quota) } }),
   };
   return { name, kubernetes, network, controlPlane };
+}
+
+/** In nftables mode, keelson's, node ports are open on a node's primary address alone; in the others on all. */
+function nodePortsOf(proxy: string): Pick<Network, "nodePortAddresses"> {
+  const { mode, nodePortAddresses } = parse(proxy) as {
+    readonly mode?: string;
+    readonly nodePortAddresses?: readonly string[] | null;
+  };
+  const usual = mode === "nftables" ? "primary" : "0.0.0.0/0";
+  const ranges = nodePortAddresses?.length ? nodePortAddresses : [usual];
+  return ranges.includes("primary") ? {} : { nodePortAddresses: ranges };
 }
 
 function settingsOf(

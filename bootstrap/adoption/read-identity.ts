@@ -72,7 +72,10 @@ async function readKubeadm(
   const kubeadm = describeKubeadm(
     await get("configmap kubeadm-config -o jsonpath={.data.ClusterConfiguration}"),
     staticPods,
+    await get(String.raw`configmap kube-proxy -o 'jsonpath={.data.config\.conf}'`),
   );
+  if (kubeadm.controlPlane.apiServer?.extraArgs?.["secure-port"] !== undefined)
+    throw refusal(host, "its API servers listen behind a load balancer on another port than 6443");
   const { name: clusterName, kubernetes, network } = kubeadm;
   if (network.podCidr === "")
     throw refusal(

@@ -110,7 +110,7 @@ tar -c snapshot.db pki about.json | gzip -1 | seal sealed
 is_whole sealed && unseal sealed | tar -tz | grep -qx about.json || fail "the sealed snapshot cannot be opened again"
 mv sealed "../$name"
 cd ..
-ls | own | while read -r old; do rm -f "$old"; done
+[ "$1" = rescue ] || ls | own | while read -r old; do rm -f "$old"; done
 echo "$name"
 }`;
 }

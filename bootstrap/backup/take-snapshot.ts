@@ -8,19 +8,20 @@ import { readCondition } from "../etcd/condition.ts";
 import type { EtcdCondition } from "../etcd/condition.ts";
 import type { Operation, ReachableHost } from "../host/operation.ts";
 import { paths } from "../host/paths.ts";
-import { backupScript, memberFile } from "./script.ts";
+import { backupScript } from "./script.ts";
 import { placesFile } from "./places.ts";
 import { backupKey, keyFile } from "./seal.ts";
 import type { HeldSnapshot } from "./list-snapshots.ts";
 import { snapshotsOn } from "./snapshots.ts";
 import { ifAnswers } from "../host/if-answers.ts";
+import { chooseSurvivor } from "./survivor.ts";
 
 /** In the host's memory: whether the hosts take snapshots by themselves plays no part. */
 const home = `${paths.run}/backup`;
 
 /**
  * Takes a snapshot of a living cluster at once, on a host whose member of etcd does not lead if there is one. Without a
- * quorum it is made of the data of the survivor that wrote last, and stays on that host.
+ * quorum it is made of the data of the survivor with the newest ones, and stays on that host.
  *
  * @throws KeelsonError KEELSON_QUORUM_LOST if no host that answers has data; CommandError with why the snapshot failed
  */
@@ -61,23 +62,30 @@ interface Chosen {
 
 async function chooseHost(
   { pool, signal, onSilence }: Operation,
-  { cluster, hosts }: { readonly cluster: Cluster; readonly hosts: readonly ReachableHost[] },
+  { cluster, identity, hosts }: Parameters<typeof takeSnapshot>[1],
 ): Promise<Chosen & { readonly word: "now" | "rescue" }> {
   const looks = hosts.map(async (host) => {
-    const runner = host.connection && pool.get(host.name, host.connection);
-    return (
-      runner &&
-      ifAnswers(runner, signal, async (briefly) => ({ host, runner, ...(await look(runner, briefly)) }))
-    );
+    if (host.connection === undefined) return undefined;
+    const runner = pool.get(host.name, host.connection);
+    try {
+      return await ifAnswers(runner, signal, async (briefly) => ({
+        host,
+        runner,
+        condition: await readCondition(runner, briefly),
+      }));
+    } catch (error) {
+      // One that was installed anew has another key; the others may do.
+      if (!KeelsonError.is(error) || error.code === "KEELSON_ABORTED") throw error;
+      onSilence?.(error.message);
+      return undefined;
+    }
   });
   const known = (await Promise.all(looks)).filter((each) => each !== undefined);
   const [best] = known.flatMap(({ condition }) => (condition ? followersFirst(condition, known) : []));
   if (best) return { ...best, word: "now" };
-  const [survivor] = known
-    .filter(({ written }) => written > 0)
-    .sort((one, other) => other.written - one.written);
+  const survivor = await chooseSurvivor(known, identity.clusterId, signal);
   if (survivor === undefined) {
-    const state = "no control-plane host that answers has data of etcd";
+    const state = "no control-plane host that answers has its data";
     throw new KeelsonError(
       "KEELSON_QUORUM_LOST",
       `Cannot take a snapshot of cluster "${cluster.name}": ${state}`,
@@ -87,17 +95,6 @@ async function chooseHost(
     `etcd has no quorum: the snapshot is of what "${survivor.host.name}" has, which may lack the last changes`,
   );
   return { ...survivor, word: "rescue" };
-}
-
-/** How etcd is, which it tells with a quorum alone, and when the host's member last wrote. Data that began anew, empty, have no mark. */
-async function look(
-  runner: Runner,
-  signal: AbortSignal,
-): Promise<{ readonly condition: EtcdCondition | undefined; readonly written: number }> {
-  const { stdout } = await runner.run(command`[ ! -s ${paths.etcdMark} ] || stat -c %Y ${memberFile}`, {
-    signal,
-  });
-  return { condition: await readCondition(runner, signal), written: Number(stdout) };
 }
 
 function followersFirst({ members }: EtcdCondition, known: readonly Chosen[]): readonly Chosen[] {

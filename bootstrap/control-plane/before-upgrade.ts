@@ -17,7 +17,7 @@ export async function beforeUpgrade(plane: Plane): Promise<void> {
     view && componentVersions.plan(view).length > 0 ? [view] : [],
   );
   const [living] = due.flatMap(({ facts }) => livingVersions(facts)).sort(compareVersions);
-  if (living === undefined) return;
+  if (living === undefined || living === plane.request.cluster.kubernetes) return;
   await warnOfRemovedApis(plane);
   await demandWholeEtcd(plane);
   // A run that goes on with an upgrade would put data of both versions in the place of those of before.

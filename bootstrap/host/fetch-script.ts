@@ -77,7 +77,8 @@ for folder in "\${!into[@]}"; do mv -f -t "$folder" \${into[$folder]}; done
 [ \${#whole[@]} = 0 ] || note "\${whole[@]}"`;
 
 /**
- * A minimal host has no curl: then plain HTTP is read by bash itself, which is fastest, and HTTPS by the helper of apt.
+ * A minimal host has no curl: then plain HTTP is read by bash itself, which is fastest, and HTTPS by the helper of apt. A
+ * connection is tried twice: a firewall may refuse one from the port of another that has just ended.
  */
 const getFunction = String.raw`get() {
   case "$1" in
@@ -86,7 +87,7 @@ const getFunction = String.raw`get() {
   esac
   rest=${"$"}{1#http://}; host=${"$"}{rest%%/*}; port=80
   case $host in *:*) port=${"$"}{host##*:}; host=${"$"}{host%:*} ;; esac
-  exec 3<>"/dev/tcp/$host/$port" || return
+  exec 3<>"/dev/tcp/$host/$port" || { sleep 0.2; exec 3<>"/dev/tcp/$host/$port"; } || return
   printf "GET /%s HTTP/1.0\r\nHost: %s\r\n\r\n" "${"$"}{rest#*/}" "$host" >&3 || return
   IFS= read -r status <&3 || return
   case $status in *" 200"*) ;; *) echo "$1: $status" >&2; return 1 ;; esac

@@ -39,7 +39,7 @@ export async function bridgeAuthority(next: KeyPair, former: KeyPair): Promise<s
   const certificate = await x509.X509CertificateGenerator.create({
     serialNumber: serialNumber(),
     subject: subject.subject,
-    issuer: issuer.subject,
+    issuer: issuer.subjectName,
     notBefore: subject.notBefore,
     notAfter: issuer.notAfter,
     publicKey: subject.publicKey,
@@ -111,7 +111,7 @@ async function sign(ca: KeyPair, { subject, days, usage, extensions = [] }: Want
   const certificate = await x509.X509CertificateGenerator.create({
     serialNumber: serialNumber(),
     subject,
-    issuer: issuer.subject,
+    issuer: issuer.subjectName,
     ...times,
     publicKey: keys.publicKey,
     ...(await signerOf(ca.privateKey)),

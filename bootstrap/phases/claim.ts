@@ -36,7 +36,13 @@ function takeOver({ host, clusterId }: HostView): Change {
     intent: `take over what kubeadm set up, and keep containerd's configuration as ${kept}`,
     work: async ({ runner, signal }) => {
       await runner.run(command`[ -e ${kept} ] || cp -p ${paths.containerdConfig} ${kept}`, { signal });
-      await runner.run(command`mkdir -p ${paths.patches}`, { signal });
+      // An upgrade makes the kubelet's configuration anew, of the cluster's and this patch.
+      await runner.run(command`install -D -m 644 ${paths.kubeletConfig} ${paths.kubeletPatch}`, { signal });
+      // keelson's unit reads the kubelet's own flags where Debian has them.
+      await runner.run(
+        "[ -e /etc/default/kubelet ] || [ ! -e /etc/sysconfig/kubelet ] || ln -s /etc/sysconfig/kubelet /etc/default/kubelet",
+        { signal },
+      );
       if (host.role === "controlPlane") await runner.write(paths.initialized, `${clusterId}\n`, { signal });
     },
   };

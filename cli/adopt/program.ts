@@ -30,7 +30,7 @@ export function programFor(
   );
   const planes = `hosts: { ${hosts(nodes.filter(isPlane))} }`;
   const plane = kubeadm
-    ? `network: {\n${properties(kubeadm.network)}  },\n  controlPlane: {\n    ${planes},\n${properties(kubeadm.controlPlane)}  }`
+    ? `network: {\n${properties(kubeadm.network)}  },\n  controlPlane: {\n    ${planes},\n${properties(settingsOf(kubeadm, nodes.filter(isPlane)))}  }`
     : `controlPlane: { ${planes} }`;
   return `import { BareMetalCluster } from "keelson/stacks";
 
@@ -39,6 +39,15 @@ export const cluster = new BareMetalCluster(${JSON.stringify(cluster)}, {
   ${plane},
 ${lines.length === 0 ? "" : `  pools: {\n${lines.join("")}  },\n`}});
 `;
+}
+
+/** Several control planes that are found by the address of one of them get a balancer on each node. */
+function settingsOf({ controlPlane }: KubeadmCluster, planes: readonly ListedNode[]): object {
+  const named = Object.values(controlPlane.endpoint);
+  const isOwn = planes.some(({ status }) =>
+    status?.addresses?.some(({ address }) => named.includes(address)),
+  );
+  return planes.length > 1 && isOwn ? { ...controlPlane, endpoint: "nodeLocal" } : controlPlane;
 }
 
 function properties(values: object): string {

@@ -93,10 +93,15 @@ describe("the program for a cluster that kubeadm made", () => {
       networking: { podSubnet: 10.200.0.0/16, serviceSubnet: 10.96.0.0/12, dnsDomain: cluster.local } }`;
     const args = { "advertise-address": ["10.0.0.11"], "secure-port": ["6443"], "audit-log-path": ["-"] };
 
-    const found = describeKubeadm(configuration, {
-      "kube-apiserver": { args, volumes: [], patch: "", isUnproven: false },
-    });
+    const found = describeKubeadm(
+      configuration,
+      {
+        "kube-apiserver": { args, volumes: [], patch: "", isUnproven: false },
+      },
+      'mode: ""',
+    );
 
+    assert.deepEqual(found.network.nodePortAddresses, ["0.0.0.0/0"]);
     assert.equal(found.kubernetes, "1.35.4");
     assert.deepEqual(found.controlPlane, {
       endpoint: { external: "api.example.org", port: 443 },

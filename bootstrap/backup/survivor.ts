@@ -1,0 +1,25 @@
+import { command } from "../../remote/quote.ts";
+import type { Runner } from "../../remote/runner.ts";
+import { paths } from "../host/paths.ts";
+import { memberFile } from "./script.ts";
+
+/**
+ * The host with the newest data of the cluster, by their revision, which a restore raises too; undefined if none has any. Data that
+ * began anew, empty, have no mark. A running etcd locks its file, so a copy is asked.
+ */
+export async function chooseSurvivor<Host extends { readonly runner: Runner }>(
+  hosts: readonly Host[],
+  clusterId: string,
+  signal: AbortSignal,
+): Promise<Host | undefined> {
+  const copy = `${paths.state}/survivor.db`;
+  const ask = command`grep -qsF ${JSON.stringify(clusterId)} ${paths.etcdMark} && install -m 600 ${memberFile} ${copy} && ${paths.binaries}/etcdutl snapshot status ${copy} --write-out=json; rm -f ${copy}`;
+  const found = await Promise.all(
+    hosts.map(async (host) => {
+      const { stdout } = await host.runner.run(ask, { signal });
+      return { host, revision: Number(/"revision":(\d+)/.exec(stdout)?.[1] ?? 0) };
+    }),
+  );
+  return found.filter(({ revision }) => revision > 0).sort((one, other) => other.revision - one.revision)[0]
+    ?.host;
+}
