@@ -21,6 +21,7 @@ export interface Scope {
   readonly tag: string;
   readonly regions: readonly string[];
   readonly projects: readonly string[];
+  readonly subscriptions: readonly string[];
 }
 
 export interface CloudTool {
@@ -37,7 +38,10 @@ export const cloudTools: Readonly<Record<string, CloudTool>> = {
   },
   aws: { command: "aws", listings: ({ tag, regions }) => inEach("--region", regions, ofAws(tag)) },
   gcp: { command: "gcloud", listings: ({ tag, projects }) => inEach("--project", projects, ofGoogle(tag)) },
-  azure: { command: "az", listings: ofAzure },
+  azure: {
+    command: "az",
+    listings: ({ tag, subscriptions }) => inEach("--subscription", subscriptions, ofAzure(tag)),
+  },
 };
 
 /** Without any place, the tool's default counts. */
@@ -144,7 +148,7 @@ function ofGoogle(tag: string): readonly Listing[] {
   ];
 }
 
-function ofAzure({ tag }: Scope): readonly Listing[] {
+function ofAzure(tag: string): readonly Listing[] {
   // Azure hands tags down to disks, and AKS to all in its own group, MC_….
   const types = ["Compute/virtualMachines", "Network/publicIPAddresses", "ContainerService/managedClusters"];
   const isBilled = types.map((type) => `type=='Microsoft.${type}'`).join(" || ");

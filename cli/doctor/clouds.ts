@@ -79,6 +79,7 @@ async function leftovers(
     tag: fleetName(project, name),
     regions: all("region"),
     projects: all("project"),
+    subscriptions: [...new Set([...known].flatMap((id) => /^\/subscriptions\/([^/]+)/.exec(id)?.[1] ?? []))],
   }).map(async (listing) =>
     (await ask(command, listing, signal))
       .filter(({ id }) => !known.has(id.toLowerCase()))

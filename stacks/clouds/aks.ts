@@ -6,7 +6,7 @@ import { KubernetesClusterNodePool } from "@pulumi/azure/containerservice/kubern
 import type * as pulumi from "@pulumi/pulumi";
 import { mapValues } from "../map-values.ts";
 import { type AzurePlace, type InGroup, placeRules, resourceGroup } from "./azure-common.ts";
-import { type Owner, shapeDigest } from "./common.ts";
+import { type Owner, shapeDigest, shortened } from "./common.ts";
 import { type ManagedArgs, managedRules } from "./managed-args.ts";
 import { type Declared, ManagedCluster, type NamedPool, type Service } from "./managed-cluster.ts";
 import { anything, fields, matching, required, whole, word } from "./rules.ts";
@@ -15,7 +15,7 @@ export interface AksClusterArgs extends ManagedArgs<AzureGrant>, AzurePlace {
   /** The pool that AKS needs for its own pods; apps stay off it. @default { size: "Standard_D4s_v5", count: 2 } */
   readonly system?: { readonly size?: string; readonly count?: number };
   /** The pricing tier; `Free` has no SLA. @default "Free" */
-  readonly tier?: "Free" | "Standard" | "Premium";
+  readonly tier?: "Free" | "Standard";
   /** The id of a subnet of your own. @default - a network that AKS makes */
   readonly subnet?: pulumi.Input<string>;
 }
@@ -42,7 +42,7 @@ const aks: Service<AksClusterArgs> = {
     ...managedRules(fields({ role: required(word), scope: required(anything) })),
     ...placeRules,
     system: fields({ size: word, count: whole(1) }),
-    tier: matching(/^(Free|Standard|Premium)$/, '"Free", "Standard" or "Premium"'),
+    tier: matching(/^(Free|Standard)$/, '"Free" or "Standard"'),
     subnet: anything,
   },
   storage: {
@@ -53,9 +53,12 @@ const aks: Service<AksClusterArgs> = {
   declare,
 };
 
+/** AKS names the nodes' group MC_GROUP_CLUSTER_LOCATION, which must fit a label of 63 characters. */
+const longestName = 11;
+
 function declare(owner: Owner, args: AksClusterArgs, pools: readonly NamedPool[]): Declared {
   const { parent } = owner;
-  const place = resourceGroup(owner, args.location);
+  const place = resourceGroup(owner, args.location, shortened(owner.cluster, longestName));
   const cluster = controlPlaneOf(owner, args, place);
   const parts: pulumi.Resource[] = pools.map((pool) => poolOf(owner, args, cluster, pool));
   if (args.subnet !== undefined) {
@@ -93,7 +96,7 @@ function controlPlaneOf(
   const { kubernetes, zones = [], privateApi = false, apiFrom, tier = "Free", subnet } = args;
   const { size = "Standard_D4s_v5", count = 2 } = args.system ?? {};
   return new KubernetesCluster(
-    name,
+    shortened(name, longestName),
     {
       ...{
         ...place,

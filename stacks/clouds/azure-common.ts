@@ -24,10 +24,10 @@ export interface InGroup {
 }
 
 /** Declares the resource group of a cluster. */
-export function resourceGroup(owner: Owner, location: string): InGroup {
+export function resourceGroup(owner: Owner, location: string, name = owner.cluster): InGroup {
   const settings = { location, tags: tagsOf(owner) };
   return {
     ...settings,
-    resourceGroupName: new ResourceGroup(owner.cluster, settings, { parent: owner.parent }).name,
+    resourceGroupName: new ResourceGroup(name, settings, { parent: owner.parent }).name,
   };
 }

@@ -116,7 +116,9 @@ function hostsOf(
     const labels = labelsOf(group, {
       ...facts,
       "topology.kubernetes.io/region": site.region,
-      "topology.kubernetes.io/zone": zone,
+      // A living control plane stays where it is when zones are added, and must not look spread.
+      "topology.kubernetes.io/zone":
+        group.name === "controlPlane" && site.zones.length > 1 ? undefined : zone,
       "node.kubernetes.io/instance-type": size,
     });
     const machine = site.machine({ name, index, zone, keys });

@@ -48,6 +48,11 @@ export function shapeDigest(shape: object): string {
     .slice(0, 5);
 }
 
+/** A logical name of at most so many characters. Pulumi adds eight to it for the name in the cloud. */
+export function shortened(name: string, most: number): string {
+  return name.length <= most ? name : `${name.slice(0, most - 6)}-${shapeDigest({ name })}`;
+}
+
 /**
  * Declares what all machines of a cluster share when the first group asks for it.
  *

@@ -5,9 +5,11 @@ import { getClusterAuthOutput } from "@pulumi/aws/eks/getClusterAuth.js";
 import { NodeGroup, type NodeGroupArgs } from "@pulumi/aws/eks/nodeGroup.js";
 import { PodIdentityAssociation } from "@pulumi/aws/eks/podIdentityAssociation.js";
 import type * as pulumi from "@pulumi/pulumi";
+import { invalid } from "../../clusters/data/shape.ts";
+import type { Problem } from "../../errors.ts";
 import { mapValues } from "../map-values.ts";
 import { awsNetwork, awsPrice, awsZones, isArm, regionOf } from "./aws-common.ts";
-import { type Owner, tagsOf } from "./common.ts";
+import { type Owner, shortened, tagsOf } from "./common.ts";
 import { appRole, ownRoles } from "./eks-roles.ts";
 import { homelessPods, type ManagedArgs, managedRules } from "./managed-args.ts";
 import { type Declared, effects, ManagedCluster, type NamedPool, type Service } from "./managed-cluster.ts";
@@ -33,7 +35,7 @@ const eks: Service<EksClusterArgs> = {
   kind: "EksCluster",
   cloud: "aws",
   rules: { ...managedRules(anything), ...loginRules, zones: awsZones(2), subnets: listOf(anything, 2) },
-  conflicts: homelessPods,
+  conflicts: (args) => [...homelessPods(args), ...reservedLabels(args)],
   storage: { standard: { storageClass: "ebs-csi-default-sc", expandable: true } },
   declare,
 };
@@ -65,7 +67,11 @@ function declare(owner: Owner, args: EksClusterArgs, pools: readonly NamedPool[]
   const nodes = { ...within, subnetIds, nodeRoleArn: roles.nodes, version: cluster.version };
   const groups = pools.map(
     (pool) =>
-      new NodeGroup(`${name}-${pool.name}`, { ...nodes, ...groupOf(pool) }, { parent, dependsOn: agents }),
+      new NodeGroup(
+        shortened(`${name}-${pool.name}`, 55),
+        { ...nodes, ...groupOf(pool) },
+        { parent, dependsOn: agents },
+      ),
   );
   // These are not healthy before they have nodes.
   const services = [
@@ -124,12 +130,21 @@ function groupOf(pool: NamedPool): Omit<NodeGroupArgs, "clusterName" | "nodeRole
     capacityType: spot ? "SPOT" : "ON_DEMAND",
     diskSize: diskGib,
     scalingConfig: { desiredSize: count, minSize: count, maxSize: Math.max(1, count) },
-    // EKS starts the new nodes before it takes so many away.
-    updateConfig: { maxUnavailable: surge },
+    // EKS starts the new nodes before it takes so many away, and refuses more than the group has.
+    updateConfig: { maxUnavailable: Math.min(surge, Math.max(1, count)) },
     nodeRepairConfig: { enabled: true },
     labels,
     taints: taints.map((taint) => ({ ...taint, effect: effects[taint.effect] })),
   };
+}
+
+/** EKS would refuse them after the control plane is made. */
+function reservedLabels({ pools }: EksClusterArgs): readonly Problem[] {
+  return Object.entries(pools).flatMap(([name, { labels = {} }]) =>
+    Object.keys(labels)
+      .filter((key) => /(^|\.)(kubernetes\.io|k8s\.io|eks\.amazonaws\.com)\//.test(key))
+      .map((key) => invalid(`pools.${name}.labels.${key}`, "EKS reserves this prefix")),
+  );
 }
 
 function loginOf(owner: Owner, args: EksClusterArgs, cluster: Cluster): pulumi.Output<string> {

@@ -7,7 +7,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { invalid } from "../../clusters/data/shape.ts";
 import type { Problem } from "../../errors.ts";
 import { mapValues } from "../map-values.ts";
-import { type Owner, shapeDigest, tagsOf } from "./common.ts";
+import { type Owner, shapeDigest, shortened, tagsOf } from "./common.ts";
 import { gcpNetwork, type GcpNetwork, gcpZones, regionOf } from "./gcp-common.ts";
 import { homelessPods, type ManagedArgs, managedRules } from "./managed-args.ts";
 import { type Declared, effects, ManagedCluster, type NamedPool, type Service } from "./managed-cluster.ts";
@@ -33,7 +33,13 @@ const gke: Service<GkeClusterArgs> = {
   kind: "GkeCluster",
   cloud: "gcp",
   rules: {
-    ...managedRules(matching(/(^|\/)roles\/./, 'a role such as "roles/storage.objectViewer"')),
+    // Basic roles take no condition.
+    ...managedRules(
+      matching(
+        /(^|\/)roles\/(?!(owner|editor|viewer)$)./,
+        'a predefined or custom role such as "roles/storage.objectViewer"',
+      ),
+    ),
     ...loginRules,
     zones: gcpZones,
     subnet: fields({ network: required(anything), subnetwork: required(anything) }),
@@ -59,11 +65,12 @@ function declare(owner: Owner, args: GkeClusterArgs, pools: readonly NamedPool[]
     (role) => new IAMMember(`${name}/${role}`, { project, role, member: nodes.member }, { parent }),
   );
   const cluster = controlPlaneOf(owner, args, nodes, rights);
-  const within = { cluster: cluster.name, location: cluster.location, version: cluster.masterVersion };
+  // No version: it would fight the release channel, by which pools follow the control plane.
+  const within = { cluster: cluster.name, location: cluster.location };
   const made = pools.map(
     (pool) =>
       new NodePool(
-        shortened(`${name}-${pool.name}`),
+        shortened(`${name}-${pool.name}`, 31),
         { ...within, ...poolOf(pool, args.zones, nodes) },
         { parent },
       ),
@@ -75,7 +82,11 @@ function declare(owner: Owner, args: GkeClusterArgs, pools: readonly NamedPool[]
   const bound = Object.entries(granted).flatMap(([account, roles]) =>
     roles.map(
       (role) =>
-        new IAMMember(`${name}/${account}/${role}`, { project, role, member: memberOf(account) }, { parent }),
+        new IAMMember(
+          `${name}/${account}/${role}`,
+          { project, role, member: memberOf(account), condition: ownCondition(owner) },
+          { parent },
+        ),
     ),
   );
   const kubeconfig = managedKubeconfig(owner, args, {
@@ -103,7 +114,12 @@ function controlPlaneOf(
   nodes: Account,
   dependsOn: pulumi.Resource[],
 ): Cluster {
-  const { kubernetes, zones, privateApi = false, apiFrom = privateApi ? privateRanges : undefined } = args;
+  const {
+    kubernetes,
+    zones,
+    privateApi = false,
+    apiFrom = privateApi ? privateRanges : ["0.0.0.0/0"],
+  } = args;
   const location = regionOf(zones);
   return new Cluster(
     owner.cluster,
@@ -115,10 +131,9 @@ function controlPlaneOf(
       ...{ initialNodeCount: 1, removeDefaultNodePool: true, nodeConfig: { serviceAccount: nodes.email } },
       ...{ networkingMode: "VPC_NATIVE", ipAllocationPolicy: {}, datapathProvider: "ADVANCED_DATAPATH" },
       workloadIdentityConfig: { workloadPool: pulumi.interpolate`${nodes.project}.svc.id.goog` },
-      ...(privateApi && { privateClusterConfig: { enablePrivateNodes: true, enablePrivateEndpoint: true } }),
-      ...(apiFrom && {
-        masterAuthorizedNetworksConfig: { cidrBlocks: apiFrom.map((cidrBlock) => ({ cidrBlock })) },
-      }),
+      // Always stated: what is left out keeps its old value.
+      privateClusterConfig: { enablePrivateNodes: privateApi, enablePrivateEndpoint: privateApi },
+      masterAuthorizedNetworksConfig: { cidrBlocks: apiFrom.map((cidrBlock) => ({ cidrBlock })) },
     },
     // Once the first pool is gone it reads as another pool's, and a difference would replace the cluster.
     { parent: owner.parent, dependsOn, ignoreChanges: ["nodeConfig"] },
@@ -145,9 +160,10 @@ function poolOf(pool: NamedPool, zones: readonly string[], nodes: Account): Omit
   };
 }
 
-/** A pool's name has less than 40 characters, of which Pulumi takes eight. */
-function shortened(name: string): string {
-  return name.length <= 31 ? name : `${name.slice(0, 25)}-${shapeDigest({ name })}`;
+/** The project's clusters share their members. A condition that always holds makes a binding one cluster's own to delete. */
+function ownCondition(owner: Owner): { title: string; expression: string } {
+  const title = `keelson ${tagsOf(owner)["keelson-stack"]} ${owner.cluster}`;
+  return { title, expression: 'request.time > timestamp("2000-01-01T00:00:00Z")' };
 }
 
 function unevenPools({ pools, zones }: GkeClusterArgs): readonly Problem[] {

@@ -44,14 +44,14 @@ const rows = {
     fix: "gcloud compute instances delete b --zone z --project p",
   },
   azure: {
-    state: { id: "/group/a" },
+    state: { id: "/subscriptions/s/group/a" },
     tool: "az",
     asked: "resource",
     listed: [
-      { id: "/GROUP/a", name: "a" },
+      { id: "/subscriptions/s/GROUP/a", name: "a" },
       { id: "/GROUP/b", name: "b" },
     ],
-    fix: "az resource delete --ids /GROUP/b",
+    fix: "az resource delete --ids /GROUP/b --subscription s",
   },
 };
 

@@ -126,6 +126,7 @@ describe("machines of clouds", () => {
       ...{ "keelson.dev/cloud": "aws", "keelson.dev/spot": "true", "keelson.dev/hourly-price": "0.05" },
       ...{ "topology.kubernetes.io/region": "eu", "topology.kubernetes.io/zone": "eu-central-1c" },
     };
+    assert.doesNotMatch(JSON.stringify(all("ControlPlane")[0]?.inputs["hosts"]), /io\/zone/);
     has("WorkerNode", { host: { value: { labels } } });
   });
 

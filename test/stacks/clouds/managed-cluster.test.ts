@@ -89,18 +89,26 @@ describe("a managed cluster", () => {
 
   it("of GKE says them in Google's, with a count for each zone", async () => {
     await valueOf(
-      new GkeCluster("cloud", { ...gke, identities: { "shop/web": ["roles/viewer"] } }).provider.urn,
+      new GkeCluster("cloud", { ...gke, identities: { "shop/web": ["roles/pubsub.viewer"] } }).provider.urn,
     );
 
+    has("Cluster", {
+      privateClusterConfig: { enablePrivateEndpoint: false },
+      masterAuthorizedNetworksConfig: {},
+    });
+    assert.equal(all("NodePool")[0]?.inputs["version"], undefined);
     has("NodePool", {
-      version: "1.35.1-gke.1",
       nodeCount: 2,
       upgradeSettings: { maxSurge: 2 },
       nodeConfig: { spot: true },
     });
     assert.deepEqual(all("IAMMember").at(-1)?.inputs, {
       project: "acme",
-      role: "roles/viewer",
+      role: "roles/pubsub.viewer",
+      condition: {
+        title: "keelson project-stack cloud",
+        expression: 'request.time > timestamp("2000-01-01T00:00:00Z")',
+      },
       member: "serviceAccount:acme.svc.id.goog[shop/web]",
     });
   });
@@ -130,6 +138,25 @@ describe("a managed cluster", () => {
       /"get-token","--region","eu-central-1","--cluster-name","cloud-1"/,
     );
     assert.deepEqual([...all("AdminAccess"), ...all("Vpc")], []);
+  });
+
+  it("stays within the clouds' limits with the longest names, and a surge above the count", async () => {
+    const name = "n".repeat(30);
+    const pools = { [name]: { size: "s", surge: 2 } };
+    await valueOf(new EksCluster(name, { ...eks, pools }).provider.urn);
+    await valueOf(new AksCluster(name, { ...aks, pools }).provider.urn);
+
+    has("NodeGroup", { updateConfig: { maxUnavailable: 1 } });
+    assert.deepEqual(
+      ["NodeGroup", "ResourceGroup", "KubernetesCluster"].map((type) => all(type)[0]?.name.length),
+      [55, 11, 11],
+    );
+  });
+
+  it("of EKS is refused with a label that EKS reserves", () => {
+    const pools = { a: { size: "s", labels: { "node-role.kubernetes.io/worker": "" } } };
+
+    assert.throws(() => services.EKS.of({ pools }), /EKS reserves this prefix/);
   });
 
   const refused: Readonly<Record<string, readonly [object, RegExp]>> = {

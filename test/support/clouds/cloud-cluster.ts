@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { kubeClient, type KubeRequest } from "../../../kube/client.ts";
+import { waitFor } from "../../../remote/wait.ts";
 import { type Watch, watch } from "../watch.ts";
 
 /** One request to a cluster's API. */
@@ -25,6 +26,19 @@ export async function workerLabels(kubeconfig: string, key: string): Promise<rea
   return items.flatMap(({ metadata: { labels } }) =>
     "node-role.kubernetes.io/control-plane" in labels ? [] : [labels[key]],
   );
+}
+
+/** A node's kube-proxy learns of ready pods a moment after the run does. */
+export async function appAnswers(address: string): Promise<void> {
+  await waitFor({
+    what: `the app to answer at ${address}`,
+    deadlineMs: 60_000,
+    probe: (signal) =>
+      fetch(`http://${address}:30080/`, { signal }).then(
+        ({ ok }) => ok || undefined,
+        () => undefined,
+      ),
+  });
 }
 
 /** Asks the examples' app again and again. Slow is not failed: all machines share this computer's processors. */

@@ -28,7 +28,7 @@ const outputs = {
   "gcp:container/cluster:Cluster": {
     project: "acme",
     endpoint: publicIp,
-    masterVersion: "1.35.1-gke.1",
+
     masterAuth: { clusterCaCertificate: "ca" },
   },
   "azure:network/publicIp:PublicIp": { ipAddress: publicIp },
