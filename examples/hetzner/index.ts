@@ -5,11 +5,11 @@ import { BareMetalCluster, Workload } from "keelson/stacks";
 
 const config = new pulumi.Config();
 const servers = { size: "cx23", sshFrom: [config.require("sshFrom")], openPorts: [30080] };
-const count = config.getNumber("workers") ?? 1;
+const workers = { size: config.get("size") ?? servers.size, count: config.getNumber("workers") ?? 1 };
 
 const edge = new BareMetalCluster("edge", {
   controlPlane: { hosts: hetzner(servers) },
-  pools: { general: { hosts: hetzner({ ...servers, count }) } },
+  pools: { general: { hosts: hetzner({ ...servers, ...workers, surge: true }) } },
   extraImages: ["demo"],
 });
 

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { succeed } from "../support/command.ts";
+import { watchApp } from "../support/clouds/cloud-cluster.ts";
 import { CloudMachines } from "../support/clouds/cloud-machines.ts";
 import { CloudStack } from "../support/clouds/cloud-stack.ts";
 import { HetznerApi } from "../support/clouds/hetzner-api.ts";
 import { describeLong } from "../support/long.ts";
 import { skipWithoutLocalMachines } from "../support/skip.ts";
-import { watch } from "../support/watch.ts";
 
 type Addresses = Readonly<Record<string, Readonly<Record<string, { readonly urls: readonly string[] }>>>>;
 
@@ -48,21 +48,18 @@ describeLong("a cluster on servers of Hetzner Cloud", function () {
     });
   });
 
-  it("grows to three workers, and to two while the app goes on answering", async () => {
+  it("grows to three workers, and to two of another size while the app goes on answering", async () => {
     await stack.set({ workers: 3 });
     await stack.up();
     assert.deepEqual(await nodes(), ["cp1 Ready", "general-1 Ready", "general-2 Ready", "general-3 Ready"]);
-    const { address } = api.server("edge-general-1");
-    const watched = watch(async (signal) => {
-      const response = await fetch(`http://${address}:30080/`, { signal, headers: { connection: "close" } });
-      await response.text();
-      assert.ok(response.ok);
-    });
+    const { id } = api.server("edge-general-1");
+    const watched = watchApp(api.server("edge-cp1").address);
     await watched.answered;
 
-    await stack.set({ workers: 2 });
-    await stack.up();
+    await stack.set({ workers: 2, size: "cx33" });
+    await stack.up().finally(() => void watched.end());
 
+    assert.notEqual(api.server("edge-general-1").id, id);
     assert.deepEqual((await watched.end()).failures, []);
     assert.deepEqual(await nodes(), ["cp1 Ready", "general-1 Ready", "general-2 Ready"]);
     assert.equal(api.list().filter((name) => name.startsWith("servers/")).length, 3);
@@ -88,6 +85,12 @@ describeLong("a cluster on servers of Hetzner Cloud", function () {
   async function nodes(): Promise<readonly string[]> {
     const command = "kubectl --kubeconfig /etc/kubernetes/admin.conf get nodes --no-headers";
     const lines = (await machines.run(String(api.server("edge-cp1").id), command)).trim().split("\n");
-    return lines.map((line) => line.split(/\s+/).slice(0, 2).join(" "));
+    return lines.map((line) =>
+      line
+        .replace(/-[\da-f]{5} /, " ")
+        .split(/\s+/)
+        .slice(0, 2)
+        .join(" "),
+    );
   }
 });
