@@ -4,6 +4,8 @@ import { etcd } from "./host-programs.ts";
 import { calicoNode, coredns, demo, example, flannel, metallb, pause, traefik } from "./image-programs.ts";
 import { kubernetesServers } from "./kubernetes.ts";
 import type { ImageConfig } from "./oci.ts";
+import { type PlatformImage, platformImages } from "./platform-images.ts";
+import { platformArtifact } from "./platform-programs.ts";
 import { versions } from "./versions.ts";
 import type { KubernetesRelease } from "./versions.ts";
 
@@ -115,6 +117,7 @@ export const extraImageNames = [
   "traefik",
   "metallb-controller",
   "metallb-speaker",
+  ...(Object.keys(platformImages) as (keyof typeof platformImages)[]),
 ] as const;
 export type ExtraImage = (typeof extraImageNames)[number];
 
@@ -123,6 +126,7 @@ export function extraImageRecipe(name: ExtraImage): ImageRecipe {
   if (name === "traefik") return traefikRecipe();
   if (name === "metallb-controller") return metallbRecipe("controller");
   if (name === "metallb-speaker") return metallbRecipe("speaker");
+  if (name !== "demo" && name !== "example") return platformRecipe(platformImages[name]);
   const artifact = { demo, example }[name]();
   const program = `keelson-${name}`;
   return {
@@ -139,6 +143,21 @@ export function extraImageRecipe(name: ExtraImage): ImageRecipe {
       ExposedPorts: { "8080/tcp": {} },
     },
     isPublic: false,
+  };
+}
+
+function platformRecipe({ repository, tag, user, module, programs }: PlatformImage): ImageRecipe {
+  const artifact = platformArtifact(module);
+  const [program] = Object.values(programs);
+  const start = program === undefined ? { Cmd: ["sh"] } : { Entrypoint: [`/${program}`] };
+  return {
+    name: `${repository}:${tag ?? `v${artifact.version}`}`,
+    role: "node",
+    artifact,
+    programs,
+    hasBase: program === undefined,
+    config: { ...start, ...(user !== undefined && { User: user }), Env: [path], WorkingDir: "/" },
+    isPublic: true,
   };
 }
 
