@@ -14,6 +14,12 @@ export interface Profile {
   readonly gateway?: GatewayProfile;
   /** The ingress controller that carries it where there is no Gateway. @default - none */
   readonly ingress?: IngressProfile;
+  /** What makes the certificates of routes. @default - nothing does */
+  readonly certificates?: CertificatesProfile;
+  /** Where Flagger has the metric templates that judge rollouts. @default - nothing drives rollouts */
+  readonly rollouts?: { readonly namespace: string };
+  /** What the cluster is known not to have; objects that would wait for it get a warning. @default [] */
+  readonly lacks?: readonly ("loadBalancer" | "metrics" | "storage")[];
   /** Where the secrets of applications are kept, and what brings them to pods. @default - nothing does */
   readonly secrets?: SecretsProfile;
   /** What reads metrics. @default - nothing does */
@@ -37,6 +43,18 @@ export interface GatewayProfile {
   readonly listener?: string;
   /** The namespace of the proxies, from which requests come. @default - that of the Gateway */
   readonly proxies?: string;
+  /** A GatewayClass whose Gateways all answer at this one's address: a route with `tls` makes one. @default - none */
+  readonly className?: string;
+  /** Whose custom resources say what the Gateway API has no words for. @default - nobody's */
+  readonly implementation?: "traefik";
+}
+
+/** An installation of cert-manager. */
+export interface CertificatesProfile {
+  /** The name of a ClusterIssuer. */
+  readonly issuer: string;
+  /** Whether it proves names by HTTP at the gateway, which rules out `*.example.com`. @default false */
+  readonly httpChallenge?: boolean;
 }
 
 /** A controller of Ingress objects. */

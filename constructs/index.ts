@@ -66,6 +66,14 @@ export type { Autoscale, Metric, Scale } from "./application/scale.ts";
 export { Application } from "./application/application.ts";
 export { type Defaults, useDefaults } from "./application/defaults.ts";
 export type { ObjectRight, PathRight, Resource, Right, Verb } from "./rights/props.ts";
+export {
+  type AbortIf,
+  blueGreen,
+  type BlueGreenOptions,
+  canary,
+  type CanaryOptions,
+  type Rollout,
+} from "./rollout/rollout.ts";
 export type { MainPort } from "./pod/main-port.ts";
 export type {
   Check,
@@ -120,6 +128,7 @@ export type {
   GrpcRouteOptions,
   GrpcRouteProps,
   GrpcRouteRule,
+  Resilience,
   RoutedPort,
   RouteOptions,
   RoutePatch,
@@ -136,6 +145,7 @@ export type {
   ClusterSetImplementation,
   CsiSecrets,
   ExternalSecrets,
+  CertificatesProfile,
   GatewayProfile,
   IngressProfile,
   MonitoringProfile,

@@ -39,7 +39,15 @@ export const statusRules: ReadonlyMap<string, Rule> = new Map<string, Rule>([
   ["extensions/ReplicaSet", replicaSet],
   ["batch/Job", job],
   ["apiextensions.k8s.io/CustomResourceDefinition", definition],
+  ["flagger.app/Canary", canary],
 ]);
+
+/** Not of kstatus. Its phase does not say which version it is about, so only the first version is waited for. */
+function canary({ object }: Judged): Judgement {
+  return text(object, "status.lastPromotedSpec") === ""
+    ? inProgress("no version serves yet")
+    : current("a version serves");
+}
 
 function always(): Judgement {
   return current("there is nothing to wait for");

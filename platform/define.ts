@@ -1,23 +1,67 @@
 import type { Chart } from "cdk8s";
-import { RawObject } from "../constructs/index.ts";
+import { type Late, RawObject, registerCrds } from "../constructs/index.ts";
+import { isAtLeast } from "../toolchain/go-environment.ts";
 
-/** An object of any kind, custom resources included. */
-interface AnyObject {
-  readonly apiVersion: string;
-  readonly kind: string;
-  readonly metadata: { readonly name: string; readonly annotations?: Readonly<Record<string, string>> };
+type CustomResourceDefinition = Parameters<typeof registerCrds>[1];
+
+export type Annotations = Readonly<Record<string, string>>;
+
+/** Decides on a value once it is known which annotations the cluster's definition of that name has; undefined if it has none. */
+export type LookAtDefinition = <T>(name: string, decide: (found: Annotations | undefined) => T) => Late<T>;
+
+interface Sharing {
+  /** Whether programs of others may use them: they stay when the part goes, since all resources of a kind go with its definition. */
+  readonly shared?: boolean;
+  /** @default - nobody else has defined them */
+  readonly look?: LookAtDefinition | undefined;
+}
+
+const version = "gateway.networking.k8s.io/bundle-version";
+const channel = "gateway.networking.k8s.io/channel";
+const ours = "keelson.dev/defined";
+
+/** Definitions of custom resources, which are kept as text with one in each line. */
+export function readDefinitions(text: string): readonly CustomResourceDefinition[] {
+  return text
+    .trim()
+    .split("\n")
+    .map((line) => JSON.parse(line) as CustomResourceDefinition);
+}
+
+/** Adds such definitions to a chart. */
+export function addDefinitions(
+  chart: Chart,
+  definitions: string,
+  { shared = false, look }: Sharing = {},
+): void {
+  for (const definition of readDefinitions(definitions)) {
+    if (look !== undefined) registerCrds(chart, definition);
+    new RawObject(chart, definition.metadata?.name ?? "", shared ? share(definition, look) : definition);
+  }
 }
 
 /**
- * Adds definitions of custom resources to a chart, which are kept as text with one in each line. Those that are `shared` with
- * programs of others stay when the part goes, since all resources of a kind go with its definition.
+ * Whether a definition that the cluster has must stay as it is. Those of the Gateway API say what they are: ours would take
+ * fields from newer and from experimental ones. Of others nothing is known unless keelson made them. Pure.
  */
-export function addDefinitions(chart: Chart, definitions: string, { shared = false } = {}): void {
-  for (const line of definitions.trim().split("\n")) {
-    const definition = JSON.parse(line) as AnyObject;
-    const { name, annotations } = definition.metadata;
-    const marks = { "helm.sh/resource-policy": "keep", "pulumi.com/patchForce": "true" };
-    const metadata = shared ? { name, annotations: { ...annotations, ...marks } } : definition.metadata;
-    new RawObject<AnyObject>(chart, name, { ...definition, metadata });
-  }
+export function mustStay(found: Annotations | undefined, own: Annotations): boolean {
+  if (found === undefined) return false;
+  const [theirs, wanted] = [found[version], own[version]];
+  if (wanted === undefined) return found[ours] === undefined;
+  return theirs === undefined || found[channel] !== own[channel] || !isAtLeast(wanted, theirs);
+}
+
+/** Of a definition that must stay, only its names are applied: server-side apply leaves the other fields to their owner. */
+function share(definition: CustomResourceDefinition, look: Sharing["look"]): CustomResourceDefinition {
+  const { name = "", annotations: given = {} } = definition.metadata ?? {};
+  const own = version in given ? given : { ...given, [ours]: "true" };
+  const unlessTheirs = <T>(value: T): T =>
+    look === undefined ? value : (look(name, (found) => (mustStay(found, own) ? undefined : value)) as T);
+  const annotations = {
+    ...Object.fromEntries(Object.entries(own).map(([key, value]) => [key, unlessTheirs(value)])),
+    "helm.sh/resource-policy": "keep",
+    "pulumi.com/patchForce": "true",
+  };
+  const spec = { ...definition.spec, versions: unlessTheirs(definition.spec.versions) };
+  return { ...definition, metadata: { name, annotations }, spec };
 }

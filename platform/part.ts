@@ -1,6 +1,21 @@
 import type { Chart } from "cdk8s";
 import type { PodSecurityLevel, Profile } from "../clusters/profile.ts";
 import type { ExtraImage } from "../toolchain/image-recipes.ts";
+import type { LookAtDefinition } from "./define.ts";
+
+/** What a part knows of the cluster and of the other parts. */
+export interface Site {
+  /** Whether the cluster has nothing but what the platform brings. */
+  readonly isBare: boolean;
+  /** Whether an address could not move between two workers, so that control planes must take it, too. */
+  readonly hasFewWorkers: boolean;
+  readonly isBalanced: boolean;
+  readonly isMonitored: boolean;
+  /** How often the hosts take a snapshot. @default - never */
+  readonly backupSeconds?: number | undefined;
+  /** @default - nobody else defines custom resources */
+  readonly look?: LookAtDefinition | undefined;
+}
 
 /** Something that a cluster offers to applications: a recipe that is delivered as an application is. */
 export interface Part {
@@ -12,6 +27,8 @@ export interface Part {
   readonly podSecurity: PodSecurityLevel;
   /** The API groups whose custom resources it defines: they can be made once it is there. */
   readonly groups: readonly string[];
+  /** The parts that must work before it is made, by name. @default [] */
+  readonly after?: readonly string[];
   /** What the cluster's profile says once the part is there. */
   readonly profile: Omit<Partial<Profile>, "kubernetes">;
   /** The service at which requests for routes come in. @default - none */

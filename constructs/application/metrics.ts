@@ -69,7 +69,7 @@ export function checkMetrics(
   if (profile.monitoring !== undefined) return;
   draft.find("metrics-unscraped", "metrics", {
     message: "the cluster's profile names nothing that reads metrics",
-    fix: 'Say where it runs, useProfile(app, { kubernetes: "1.35", monitoring: { namespace: "monitoring", labels: {} } })',
+    fix: 'Add monitoring to its platform, or say where yours runs, useProfile(app, { kubernetes: "1.35", monitoring: { namespace: "monitoring", labels: {} } })',
   });
 }
 
@@ -92,8 +92,17 @@ export function podMonitorOf(
 }
 
 /** What tells a Prometheus of the pods that finds them by their annotations. */
-export function scrapeAnnotations({ number, path }: ScrapedPort): Readonly<Record<string, string>> {
-  return { "prometheus.io/scrape": "true", "prometheus.io/port": String(number), "prometheus.io/path": path };
+export function scrapeAnnotations({
+  number,
+  path,
+  intervalSeconds,
+}: ScrapedPort): Readonly<Record<string, string>> {
+  return {
+    "prometheus.io/scrape": "true",
+    "prometheus.io/port": String(number),
+    "prometheus.io/path": path,
+    ...(intervalSeconds !== undefined && { "prometheus.io/interval": `${intervalSeconds}s` }),
+  };
 }
 
 function checkMetricsPort(draft: Draft, port: unknown, all: Ports, main: string | undefined): void {

@@ -101,6 +101,7 @@ function itemOf(rendered: Rendered): Item {
 /** The API group of each kind that relations look at: other groups have a Service too. */
 const groups: Readonly<Record<string, string>> = {
   ConfigMap: "core",
+  PersistentVolumeClaim: "core",
   Pod: "core",
   Secret: "core",
   Service: "core",
@@ -109,6 +110,7 @@ const groups: Readonly<Record<string, string>> = {
   Deployment: "apps",
   ReplicaSet: "apps",
   StatefulSet: "apps",
+  HorizontalPodAutoscaler: "autoscaling",
   CronJob: "batch",
   Job: "batch",
   Ingress: "networking.k8s.io",
@@ -125,6 +127,9 @@ const groups: Readonly<Record<string, string>> = {
   PodMonitor: "monitoring.coreos.com",
   ServiceMonitor: "monitoring.coreos.com",
   ExternalSecret: "external-secrets.io",
+  Canary: "flagger.app",
+  ServersTransport: "traefik.io",
+  TraefikService: "traefik.io",
 };
 
 function podsOf(item: Item): PodItem | undefined {

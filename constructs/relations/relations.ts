@@ -5,6 +5,7 @@ import { Inventory } from "./inventory.ts";
 import { findInMonitors } from "./monitors.ts";
 import { findInNetwork, Network } from "./network.ts";
 import { findShutDoors } from "./outside.ts";
+import { findInPlatform } from "./platform.ts";
 import { findInReferences } from "./references.ts";
 import { findInRoutes } from "./routes.ts";
 import { findInServices } from "./services.ts";
@@ -21,5 +22,6 @@ export function findInRelations(rendered: readonly Rendered[]): readonly Finding
     ...findInReferences(inventory),
     ...findInRoutes(inventory, network),
     ...findInMonitors(inventory),
+    ...findInPlatform(inventory),
   ];
 }

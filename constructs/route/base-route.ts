@@ -3,14 +3,16 @@ import { Construct } from "constructs";
 import type { Profile } from "../../clusters/profile.ts";
 import { Application } from "../application/application.ts";
 import { Draft } from "../core/draft.ts";
+import { allow } from "../core/exceptions.ts";
 import { reportDraft } from "../checks/findings.ts";
 import { identify } from "../core/identity.ts";
-import { type Manifest, PatchedObject } from "../core/manifest.ts";
+import { PatchedObject } from "../core/manifest.ts";
 import { PatchedObjects } from "../core/patched-objects.ts";
 import { profileOf } from "../core/profile.ts";
 import { listOf, targetsOf } from "./backends.ts";
 import type { Backend, RoutedPort } from "./props.ts";
-import { grantOf, type RoutePlan } from "./render.ts";
+import { grantOf, type RouteObjects, type RoutePlan } from "./render.ts";
+import { checkTls } from "./tls.ts";
 
 /** How one kind of route becomes objects: the only thing in which kinds differ. */
 export interface RouteKind<Rule> {
@@ -18,14 +20,17 @@ export interface RouteKind<Rule> {
   /** The ids of the objects that it may become. */
   readonly patchable: readonly string[];
   readonly check: (draft: Draft, profile: Profile, namespace: string | undefined) => void;
-  /** The object and the id of its construct. Called when all is well, so the profile has a gateway or an ingress. */
-  readonly render: (plan: RoutePlan<Rule>, profile: Profile) => readonly [id: string, manifest: Manifest];
+  /** Finds what the cluster cannot do of a route that is well-formed. */
+  readonly checkPlan?: (draft: Draft, plan: RoutePlan<Rule>, profile: Profile) => void;
+  /** Called when all is well, so the profile has a gateway or an ingress. */
+  readonly render: (plan: RoutePlan<Rule>, profile: Profile) => RouteObjects;
 }
 
 interface Given<Rule> {
   readonly host: string | readonly string[];
   readonly to?: Backend | readonly RoutedPort[];
   readonly rules?: readonly Rule[];
+  readonly tls?: RoutePlan<Rule>["tls"];
   readonly name?: string;
   readonly allow?: ConstructorParameters<typeof Draft>[1];
   readonly patch?: object;
@@ -51,11 +56,30 @@ export abstract class BaseRoute<
     if (draft.hasErrors) return;
     const rules = props.rules ?? [{ to: props.to } as Rule];
     const hosts = typeof props.host === "string" ? [props.host] : props.host;
-    const plan = { name, labels, namespace, hosts, rules };
-    const [object, manifest] = how.render(plan, profile);
-    objects.add(this, object, () => manifest);
+    const plan = { name, labels, namespace, hosts, rules, tls: props.tls ?? false };
+    if (!isPossible(draft, plan, profile, how)) return;
+    const made = how.render(plan, profile);
+    for (const [object, manifest] of Object.entries(made)) objects.add(this, object, () => manifest);
+    this.#relate(made, rules);
     this.#grant(plan, how.kind);
     this.#open(rules, profile);
+  }
+
+  /** Nothing gets requests before what it refers to is there. */
+  #relate(made: RouteObjects, rules: readonly Rule[]): void {
+    for (const [id, { apiVersion }] of Object.entries(made)) {
+      const object = this.node.findChild(id);
+      if (id === "challenge")
+        allow(object, { code: "selects-nothing", reason: "cert-manager makes the pods" });
+      if (apiVersion.includes(".k8s.io/")) continue;
+      allow(object, { code: "unchecked-kind", reason: "keelson's tests check it against its definition" });
+      if (apiVersion.startsWith("traefik.io/")) this.node.findChild("route").node.addDependency(object);
+    }
+    for (const { service } of rules.flatMap(({ to }) => targetsOf(to))) {
+      const canary = this.node.tryFindChild(`canary-${service.name}`);
+      if (canary && service instanceof Application)
+        service.node.findChild("service").node.addDependency(canary);
+    }
   }
 
   #grant(plan: RoutePlan<Rule>, kind: RouteKind<Rule>["kind"]): void {
@@ -90,7 +114,7 @@ export function checkWay(
   if (gateway === undefined && ingress === undefined) {
     draft.find("gateway-missing", "", {
       message: "the cluster's profile has neither a gateway nor an ingress controller",
-      fix: 'Say which carries its requests, useProfile(app, { kubernetes: "1.35", gateway: { name, namespace } }), before the route is made',
+      fix: 'Add gateway to its platform, or say which carries its requests, useProfile(app, { kubernetes: "1.35", gateway: { name, namespace } }), before the route is made',
     });
   }
   const isElsewhere = targets
@@ -103,6 +127,17 @@ export function checkWay(
     message: "a program of the route is in another namespace, and the chart of the route names none",
     fix: "Give the chart a namespace, which the other one lets in",
   });
+}
+
+function isPossible<Rule>(
+  draft: Draft,
+  plan: RoutePlan<Rule>,
+  profile: Profile,
+  how: RouteKind<Rule>,
+): boolean {
+  checkTls(draft, plan, profile);
+  how.checkPlan?.(draft, plan, profile);
+  return !draft.hasErrors;
 }
 
 interface Placed {

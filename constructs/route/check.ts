@@ -9,9 +9,10 @@ export function checkRoute(
   draft: Draft,
   props: Readonly<Record<string, unknown>>,
   checkRule: (path: string, rule: Readonly<Record<string, unknown>>) => void,
+  more: readonly string[] = [],
 ): void {
   const { host, to, rules, allow } = props;
-  checkKeys(draft, "", props, ["host", "to", "rules", "name", "allow", "patch"]);
+  checkKeys(draft, "", props, ["host", "to", "rules", "tls", ...more, "name", "allow", "patch"]);
   checkExceptions(draft, (allow ?? []) as []);
   checkHosts(draft, host);
   if ((to === undefined) === (rules === undefined)) {

@@ -1,3 +1,4 @@
+import type { ConfigSource } from "../config/source.ts";
 import type { AppReference } from "../core/access.ts";
 import type { Exception } from "../core/finding.ts";
 import type { Patch } from "../patch/user-patch.ts";
@@ -8,8 +9,22 @@ import type { GRPCRoute, HTTPRoute } from "../kubernetes/types-custom.ts";
 export type RouteProps = RouteOptions & Targets<RouteRule>;
 
 export interface RouteOptions extends CommonOptions {
+  /** What the gateway does about slow or failing programs and about eager clients. @default - nothing */
+  readonly resilience?: Resilience;
   /** Changes the objects themselves, for what has no property here. @default - none */
   readonly patch?: RoutePatch;
+}
+
+/** What the gateway does for all rules of a route. Each of its proxies counts for itself, rule by rule. */
+export interface Resilience {
+  /** How long a program may take to begin its answer; then the client gets 504. @default - as long as it needs */
+  readonly timeoutSeconds?: number;
+  /** How often another pod is tried when one takes no connection. A request that a pod got is never repeated. @default 15 */
+  readonly retries?: number;
+  /** Answers 503 for `pauseSeconds`, 10 by default, once more than this share of the answers have a status from 500 on. @default - never */
+  readonly circuitBreaker?: { readonly errorPercent: number; readonly pauseSeconds?: number };
+  /** Answers 429 to a client's address that asks more often; `burst` may come at once, by default those of a second. @default - no limit */
+  readonly rateLimit?: { readonly perSecond: number; readonly burst?: number };
 }
 
 /** What a route for gRPC is made from. */
@@ -78,6 +93,11 @@ export interface RoutePatch {
 interface CommonOptions {
   /** One host name or several; `*.example.com` stands for all names below. */
   readonly host: string | readonly string[];
+  /**
+   * Answers by HTTPS, and sends plain HTTP there: with a certificate of the cluster's issuer, or with that of a secret that has
+   * `tls.crt` and `tls.key`. @default false
+   */
+  readonly tls?: boolean | ConfigSource;
   /** Pins the name, so that renaming the construct changes nothing. @default - the ids from the chart down, joined by `-` */
   readonly name?: string;
   /** Rules that do not hold here, with the reason. @default - none */

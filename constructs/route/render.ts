@@ -1,4 +1,6 @@
 import type { GatewayProfile, IngressProfile } from "../../clusters/profile.ts";
+import type { ConfigSource } from "../config/source.ts";
+import type { Manifest } from "../core/manifest.ts";
 import type { Ingress } from "../kubernetes/types.ts";
 import type { GRPCRoute, HTTPRoute, ReferenceGrant } from "../kubernetes/types-custom.ts";
 import { backendRef, type Target, targetsOf } from "./backends.ts";
@@ -11,6 +13,15 @@ export interface RoutePlan<Rule> {
   readonly namespace: string | undefined;
   readonly hosts: readonly string[];
   readonly rules: readonly Rule[];
+  readonly tls: boolean | ConfigSource;
+}
+
+/** The objects of a route by the ids of their constructs. */
+export type RouteObjects = Readonly<Record<string, Manifest>>;
+
+/** A custom resource whose definition comes with a part of the platform. */
+export interface CustomObject extends Manifest {
+  readonly spec: object;
 }
 
 /** The route of a gateway. Its TLS is the matter of the gateway's listeners. */
@@ -30,6 +41,16 @@ export function httpRouteOf(plan: RoutePlan<RouteRule>, gateway: GatewayProfile)
       })),
     },
   };
+}
+
+/** Sends the same requests from plain HTTP to HTTPS. */
+export function redirectOf(plan: RoutePlan<RouteRule>, gateway: GatewayProfile): HTTPRoute {
+  const route = httpRouteOf({ ...plan, name: `${plan.name}-redirect` }, gateway);
+  const filters = [
+    { type: "RequestRedirect", requestRedirect: { scheme: "https", statusCode: 301 } },
+  ] as const;
+  const rules = (route.spec.rules ?? []).map(({ matches = [] }) => ({ matches, filters }));
+  return { ...route, spec: { ...route.spec, rules } };
 }
 
 /** The route of a gateway for gRPC. */
@@ -55,8 +76,10 @@ export function grpcRouteOf(plan: RoutePlan<GrpcRouteRule>, gateway: GatewayProf
 }
 
 /** The same for a controller of Ingress objects. */
-export function ingressOf(plan: RoutePlan<RouteRule>, { className, issuer }: IngressProfile): Ingress {
-  const { name, labels, hosts, rules } = plan;
+export function ingressOf(plan: RoutePlan<RouteRule>, ingress: IngressProfile): Ingress {
+  const { name, labels, hosts, rules, tls } = plan;
+  const own = typeof tls === "object" ? { secretName: tls.objectName } : undefined;
+  const issuer = own ? undefined : ingress.issuer;
   const paths = rules.flatMap(({ path = "/", to }) =>
     targetsOf(to).map(({ service, port }) => ({
       ...(typeof path === "string"
@@ -74,8 +97,8 @@ export function ingressOf(plan: RoutePlan<RouteRule>, { className, issuer }: Ing
       ...(issuer !== undefined && { annotations: { "cert-manager.io/cluster-issuer": issuer } }),
     },
     spec: {
-      ingressClassName: className,
-      tls: [{ hosts, ...(issuer !== undefined && { secretName: `${name}-tls` }) }],
+      ingressClassName: ingress.className,
+      tls: [{ hosts, ...own, ...(issuer !== undefined && { secretName: `${name}-tls` }) }],
       rules: hosts.map((host) => ({ host, http: { paths } })),
     },
   };
@@ -99,12 +122,17 @@ export function grantOf(
   };
 }
 
-function parentOf({
+/** A reference to a Gateway; one without a namespace is in that of the route. */
+export function parentOf({
   name,
   namespace,
   listener,
 }: GatewayProfile): NonNullable<HTTPRoute["spec"]["parentRefs"]>[0] {
-  return { name, namespace, ...(listener !== undefined && { sectionName: listener }) };
+  return {
+    name,
+    ...(namespace !== "" && { namespace }),
+    ...(listener !== undefined && { sectionName: listener }),
+  };
 }
 
 function pathOf(path: NonNullable<RouteRule["path"]>): {

@@ -1,8 +1,12 @@
 import type { Construct } from "constructs";
 import { BaseRoute, checkWay } from "./base-route.ts";
+import { checkReleased, releasedIn } from "./canary.ts";
 import { checkGrpcRule, checkHttpRule, checkIngress, checkRoute } from "./check.ts";
+import { httpObjects } from "./http-objects.ts";
 import type { GrpcRouteProps, GrpcRouteRule, RouteProps, RouteRule } from "./props.ts";
-import { grpcRouteOf, httpRouteOf, ingressOf } from "./render.ts";
+import { grpcRouteOf } from "./render.ts";
+import { checkResilience } from "./resilience.ts";
+import { entranceOf, tlsObjects } from "./tls.ts";
 
 /**
  * Leads requests for a host from outside of the cluster to programs: an HTTPRoute at the gateway of the cluster's
@@ -14,19 +18,27 @@ export class Route extends BaseRoute<RouteRule> {
       kind: "HTTPRoute",
       patchable: ["route", "ingress"],
       check: (draft, profile, namespace) => {
-        checkRoute(draft, { ...props }, (path, rule) => {
-          checkHttpRule(draft, path, rule);
-        });
+        checkRoute(
+          draft,
+          { ...props },
+          (path, rule) => {
+            checkHttpRule(draft, path, rule);
+          },
+          ["resilience"],
+        );
         if (draft.hasErrors) return;
         checkWay(draft, profile, namespace, targetsIn(props));
         if (profile.gateway !== undefined || profile.ingress === undefined) return;
         const rules = (props.rules ?? []).map((rule, index) => [`rules.${index}`, { ...rule }] as const);
         checkIngress(draft, namespace, props.to === undefined ? rules : [["", { to: props.to }]]);
       },
-      render: (plan, { gateway, ingress }) => {
-        if (gateway !== undefined) return ["route", httpRouteOf(plan, gateway)];
-        return ["ingress", ingressOf(plan, ingress ?? { className: "", namespace: "" })];
+      checkPlan: (draft, plan, profile) => {
+        const { resilience, patch } = props;
+        if (resilience !== undefined) checkResilience(draft, plan, resilience, profile);
+        const route = { namespace: plan.namespace, resilience, patch: patch?.route };
+        for (const released of releasedIn(plan.rules)) checkReleased(draft, released, route);
       },
+      render: (plan, profile) => httpObjects(plan, profile, props.resilience),
     });
   }
 }
@@ -49,7 +61,10 @@ export class GrpcRoute extends BaseRoute<GrpcRouteRule> {
           fix: "Use a cluster whose profile has a gateway",
         });
       },
-      render: (plan, { gateway }) => ["route", grpcRouteOf(plan, gateway ?? { name: "", namespace: "" })],
+      render: (plan, profile) => ({
+        ...tlsObjects(plan, profile),
+        route: grpcRouteOf(plan, entranceOf(plan, profile.gateway ?? { name: "", namespace: "" })),
+      }),
     });
   }
 }

@@ -16,6 +16,7 @@ import type {
 import type { PodMonitor } from "../kubernetes/types-custom.ts";
 import type { MainPort } from "../pod/main-port.ts";
 import type { Health } from "../pod/props.ts";
+import type { Rollout } from "../rollout/rollout.ts";
 
 /** What a web service is made from. Only the image and the port must be said. */
 export type WebServiceProps = WebServiceOptions & Scale;
@@ -36,6 +37,8 @@ export interface WebServiceOptions extends DeploymentProps {
   readonly access?: Access;
   /** Where the program tells its metrics. Only those who read metrics may come there. @default - nowhere */
   readonly metrics?: Metrics;
+  /** How a new version gets the requests of its route: `canary()` or `blueGreen()`. @default - pod by pod, unjudged */
+  readonly rollout?: Rollout;
   /** Changes the objects themselves, for what has no property here. @default - none */
   readonly patch?: WebServicePatch;
 }

@@ -10,7 +10,10 @@ import { checkPorts, checkSpread, podProperties } from "../pod/check.ts";
 import { checkHealth } from "../pod/check-health.ts";
 import { checkMainPort, isNamed, mainPort, schemeOf } from "../pod/main-port.ts";
 import { type Ports, servedProbes } from "../pod/probes.ts";
+import { checkRollout } from "../rollout/check.ts";
+import { toPassed } from "../rollout/release.ts";
 import type { WebServiceProps } from "./props.ts";
+import { releasedObjects } from "./released.ts";
 import { serviceOf } from "./service.ts";
 
 const podSpec = ["spec", "template", "spec"] as const;
@@ -28,6 +31,7 @@ export const webService: Recipe<WebServiceProps> = {
     expose: true,
     access: true,
     metrics: true,
+    rollout: true,
     patch: true,
   },
   patches: {
@@ -50,11 +54,13 @@ export const webService: Recipe<WebServiceProps> = {
   objects: (context, props) => {
     const { draft, identity, ports } = context;
     const probes = servedProbes(draft, deploymentPods, props.health, ports);
+    const isReleased = props.rollout !== undefined;
+    const service = serviceOf(identity, props, ports);
     return {
       ...companions(context, props),
-      service: () => exported(context, serviceOf(identity, props, ports), isExported(props.expose)),
+      service: () => exported(context, isReleased ? toPassed(service) : service, isExported(props.expose)),
       serviceExport: isExported(props.expose) ? serviceExport(context) : undefined,
-      ...deploymentObjects(context, props, { probes, drains: true }),
+      ...(isReleased ? releasedObjects : deploymentObjects)(context, props, { probes, drains: true }),
     };
   },
 };
@@ -77,6 +83,7 @@ function checkWebService(draft: Draft, props: WebServiceProps): void {
     });
   }
   checkScale(draft, props);
+  checkRollout(draft, props.rollout);
   checkSpread(draft, spread);
   if (health !== undefined) checkHealth(draft, "health", health, portsOf(props));
   if (expose === undefined || ["cluster", "clusterSet", "loadBalancer"].includes(expose as string)) return;

@@ -2,6 +2,8 @@ import type { Construct } from "constructs";
 import { Application } from "../application/application.ts";
 import { blueprint } from "../application/recipe.ts";
 import type { AppReference } from "../core/access.ts";
+import { allow } from "../core/exceptions.ts";
+import type { Rollout } from "../rollout/rollout.ts";
 import { hostOf } from "../uses/resolve.ts";
 import { urlOf } from "../uses/variables.ts";
 import type { WebServiceProps } from "./props.ts";
@@ -15,9 +17,15 @@ import { webService } from "./recipe.ts";
 export class WebService extends Application implements AppReference {
   /** The port of the pods. */
   declare readonly port: number;
+  /** How a new version gets the requests of its route; undefined for pod by pod. */
+  readonly rollout: Rollout | undefined;
 
   constructor(scope: Construct, id: string, props: WebServiceProps) {
     super(scope, id, blueprint(webService, scope, props));
+    // With wrong properties there are no objects that a route could roll out.
+    const service = props.rollout && this.node.tryFindChild("service");
+    this.rollout = service ? props.rollout : undefined;
+    if (service) allow(service, { code: "selects-nothing", reason: "Flagger makes the pods that serve" });
   }
 
   /** Where the service answers inside the cluster. */

@@ -1,5 +1,5 @@
 name: platform
-description: An app behind a load balancer and a gateway of its own cluster
+description: An app on a cluster with every part of the platform
 runtime:
   name: nodejs
   options:

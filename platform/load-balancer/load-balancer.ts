@@ -1,6 +1,6 @@
 import { type Late, RawObject } from "../../constructs/index.ts";
 import { addDefinitions } from "../define.ts";
-import type { Part } from "../part.ts";
+import type { Part, Site } from "../part.ts";
 import { definitions } from "./definitions.ts";
 import { addController, addSpeaker } from "./programs.ts";
 
@@ -10,7 +10,7 @@ export interface LoadBalancerOptions {
 }
 
 /** Gives services of the type LoadBalancer addresses of the nodes' own network: MetalLB in layer 2. */
-export function loadBalancer({ addresses }: LoadBalancerOptions): Part {
+export function loadBalancer({ addresses }: LoadBalancerOptions, site: Site): Part {
   return {
     name: "load-balancer",
     images: ["metallb-controller", "metallb-speaker"],
@@ -21,7 +21,7 @@ export function loadBalancer({ addresses }: LoadBalancerOptions): Part {
     render: (chart) => {
       addDefinitions(chart, definitions);
       addController(chart);
-      addSpeaker(chart);
+      addSpeaker(chart, site);
       const name = "platform";
       const inGroup = { apiVersion: "metallb.io/v1beta1", metadata: { name } } as const;
       new RawObject(chart, "pool", { ...inGroup, kind: "IPAddressPool", spec: { addresses } });

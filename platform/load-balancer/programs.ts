@@ -1,16 +1,16 @@
 import type { Chart } from "cdk8s";
-import { Config, NodeAgent, type Right, SecretRef, Worker } from "../../constructs/index.ts";
+import { Config, NodeAgent, SecretRef, Worker } from "../../constructs/index.ts";
 import { imageName } from "../images.ts";
+import type { Site } from "../part.ts";
+import { events, read } from "../program.ts";
 
 /** The Secret with which speakers know each other; the controller makes it. */
 const memberlist = "memberlist";
 const metrics = 7472;
-const read = ["get", "list", "watch"] as const;
 const settings: readonly `${string}.${string}`[] = [
   ...(["bfdprofiles", "bgpadvertisements", "bgppeers", "communities"] as const),
   ...(["ipaddresspools", "l2advertisements"] as const),
 ].map((kind): `${string}.${string}` => `${kind}.metallb.io`);
-const events: Right = { verbs: ["create", "patch"], resources: ["events"], scope: "cluster" };
 
 /** The program that gives addresses to services. */
 export function addController(chart: Chart): void {
@@ -41,11 +41,11 @@ export function addController(chart: Chart): void {
 }
 
 /** The program that answers for addresses on the network, on every node. */
-export function addSpeaker(chart: Chart): void {
+export function addSpeaker(chart: Chart, { hasFewWorkers }: Site): void {
   const excluded = new Config(chart, "interfaces", { data: { "excludel2.yaml": notOfTheNetwork } });
   new NodeAgent(chart, "speaker", {
     image: imageName("metallb-speaker"),
-    args: [`--port=${metrics}`, "--log-level=info"],
+    args: [`--port=${metrics}`, "--log-level=info", ...(hasFewWorkers ? ["--ignore-exclude-lb"] : [])],
     env: {
       METALLB_NAMESPACE: { field: "metadata.namespace" },
       METALLB_NODE_NAME: { field: "spec.nodeName" },

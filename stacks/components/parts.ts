@@ -1,10 +1,13 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { Profile } from "../../clusters/profile.ts";
+import { completeBackup } from "../../clusters/settings/backup.ts";
 import { type Problem, ProblemsError } from "../../errors.ts";
+import type { LookAtDefinition } from "../../platform/define.ts";
+import { judgeParts } from "../../platform/judge.ts";
 import { judgeAddresses } from "../../platform/load-balancer/judge-addresses.ts";
 import { namespaceOf, type Part } from "../../platform/part.ts";
 import { partsOf, type PlatformSpec } from "../../platform/platform.ts";
-import { late } from "../late.ts";
+import { late, lateSecret } from "../late.ts";
 import type { Cluster } from "./cluster.ts";
 import type { PlatformArgs } from "./platform.ts";
 import { Workload, type WorkloadArgs } from "./workload.ts";
@@ -12,13 +15,15 @@ import { Workload, type WorkloadArgs } from "./workload.ts";
 /** What else uses addresses around a cluster, by what it is. */
 export type TakenAddresses = Readonly<Record<string, pulumi.Input<string>>>;
 
-/** What is known of the addresses around a cluster. */
+/** What is known around a cluster. */
 export interface Surroundings {
   readonly taken: TakenAddresses;
   /** Addresses of the nodes' network that nothing else will have. @default - nobody knows of any */
   readonly free?: (() => pulumi.Output<string>) | undefined;
   /** Whether services get addresses from nobody but the platform. @default false */
   readonly alone?: boolean;
+  /** @default - nobody else defines custom resources */
+  readonly look?: LookAtDefinition | undefined;
   /** The hosts, if the program has them. */
   readonly hosts?: {
     readonly workers: object;
@@ -29,17 +34,53 @@ export interface Surroundings {
 /**
  * The parts that a program asks for.
  *
- * @throws ProblemsError if addresses cannot be given to services
+ * @throws ProblemsError if a part is malformed or lacks another, or addresses cannot be given to services
  */
 export function planParts(cluster: string, args: PlatformArgs, surroundings: Surroundings): readonly Part[] {
-  const { loadBalancer = false, gateway } = args;
-  const { taken, free } = surroundings;
-  const problem = problemOf(args, surroundings);
-  if (problem !== undefined) throw notToBeMade(cluster, [problem]);
-  if (typeof loadBalancer === "object") {
-    return partsOf({ gateway, addresses: judged(cluster, loadBalancer.addresses, taken) });
-  }
-  return partsOf({ gateway, addresses: loadBalancer && free ? [late(free())] : undefined });
+  const { alone = false, hosts, look } = surroundings;
+  const problems = [problemOf(args, surroundings) ?? [], judgeParts(args, alone)].flat();
+  if (problems.length > 0) throw notToBeMade(cluster, problems);
+  const backup = hosts?.settings?.backup;
+  const spec = { ...withLateSecrets(args), addresses: addressesOf(cluster, args, surroundings) };
+  const parts = partsOf(spec, {
+    isBare: alone,
+    hasFewWorkers: hosts !== undefined && Object.keys(hosts.workers).length < 2,
+    backupSeconds: backup && completeBackup(backup).everySeconds,
+    look,
+  });
+  // Of a cluster without a platform nothing is said: its owner fits it out by other means.
+  const lacks = (["loadBalancer", "metrics", "storage"] as const).filter(
+    (part) => (args[part] ?? false) === false,
+  );
+  return alone ? parts.map((part) => ({ ...part, profile: { ...part.profile, lacks } })) : parts;
+}
+
+function addressesOf(
+  cluster: string,
+  { loadBalancer = false }: PlatformArgs,
+  { taken, free }: Surroundings,
+): PlatformSpec["addresses"] {
+  if (typeof loadBalancer === "object") return judged(cluster, loadBalancer.addresses, taken);
+  return loadBalancer && free ? [late(free())] : undefined;
+}
+
+function withLateSecrets({ certificates = false, monitoring = false, ...rest }: PlatformArgs): PlatformSpec {
+  const { authority, ...issuing } = typeof certificates === "object" ? certificates : {};
+  const { webhook, alertmanager, ...watching } = typeof monitoring === "object" ? monitoring : {};
+  return {
+    ...rest,
+    certificates: certificates !== false && {
+      ...issuing,
+      ...(authority && {
+        authority: { certificate: lateSecret(authority.certificate), key: lateSecret(authority.key) },
+      }),
+    },
+    monitoring: monitoring !== false && {
+      ...watching,
+      ...(webhook !== undefined && { webhook: lateSecret(webhook) }),
+      ...(alertmanager !== undefined && { alertmanager: lateSecret(alertmanager) }),
+    },
+  };
 }
 
 function problemOf(
@@ -55,7 +96,7 @@ function problemOf(
       fix: 'Name some: { addresses: ["10.0.0.240-10.0.0.250"] } for example',
     };
   }
-  if (loadBalancer !== false || !gateway || !alone) return undefined;
+  if (loadBalancer !== false || gateway === false || !alone) return undefined;
   return {
     code,
     where: "platform.gateway",
@@ -89,16 +130,19 @@ export function deliverParts(
   { engine }: Pick<PlatformArgs, "engine">,
 ): Delivered {
   const definitions = new Map<string, pulumi.Resource>();
+  const made = new Map<string, pulumi.Resource>();
   let gatewayAddress = pulumi.output<string | undefined>(undefined);
   for (const part of parts) {
-    const { name, podSecurity, groups, door, render } = part;
+    const { name, podSecurity, groups, door, render, after = [] } = part;
     const args: WorkloadArgs = {
       clusters: [cluster],
       namespace: { name: namespaceOf(part), podSecurity },
       app: render,
       ...(engine === "set" && { engine, set: { adopt: "always" } }),
     };
-    const workload = new Workload(`${cluster.name}-${name}`, args, { parent });
+    const dependsOn = after.flatMap((other) => made.get(other) ?? []);
+    const workload = new Workload(`${cluster.name}-${name}`, args, { parent, dependsOn });
+    made.set(name, workload);
     for (const group of groups) definitions.set(group, workload);
     if (door !== undefined)
       gatewayAddress = workload.addresses.apply((all) => all[cluster.name]?.[door]?.loadBalancer);

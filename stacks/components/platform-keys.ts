@@ -1,5 +1,6 @@
 import { each, type KeysOf, type Known, open } from "../../clusters/data/known-keys.ts";
 import type {
+  CertificatesProfile,
   GatewayProfile,
   IngressProfile,
   MonitoringProfile,
@@ -13,7 +14,17 @@ import type { PlatformArgs } from "./platform.ts";
 export const profile: Known = {
   [open]: true,
   ...{ kubernetes: true, podSecurity: true, secrets: true, clusterSet: true, dnsDomain: true, mesh: true },
-  gateway: { name: true, namespace: true, listener: true, proxies: true } satisfies KeysOf<GatewayProfile>,
+  gateway: {
+    name: true,
+    namespace: true,
+    listener: true,
+    proxies: true,
+    className: true,
+    implementation: true,
+  } satisfies KeysOf<GatewayProfile>,
+  certificates: { issuer: true, httpChallenge: true } satisfies KeysOf<CertificatesProfile>,
+  rollouts: { namespace: true },
+  lacks: true,
   ingress: { className: true, namespace: true, issuer: true } satisfies KeysOf<IngressProfile>,
   monitoring: { namespace: true, labels: true, finds: true } satisfies KeysOf<MonitoringProfile>,
   storage: {
@@ -30,6 +41,8 @@ export const profile: Known = {
 /** What may stand in a platform. */
 export const platform = {
   loadBalancer: { addresses: true },
-  gateway: true,
+  // The platform judges what is inside of these.
+  ...{ gateway: true, certificates: true, storage: true, metrics: true, monitoring: true, logs: true },
+  rollouts: true,
   engine: true,
 } satisfies KeysOf<PlatformArgs>;

@@ -1,22 +1,22 @@
 import type * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
 import type { Profile } from "../../clusters/profile.ts";
+import type { PartsSpec } from "../../platform/spec.ts";
 import { refuseUnknown } from "./arguments.ts";
 import { refuseOwnAddresses } from "./cloud-network.ts";
 import type { Cluster } from "./cluster.ts";
+import { lookAtDefinitions } from "./found-definitions.ts";
 import { deliverParts, offersOf, planParts, type TakenAddresses } from "./parts.ts";
 import type { WorkloadArgs } from "./workload.ts";
 
 /** What a cluster offers to applications beyond what Kubernetes itself does: each part is a word. */
-export interface PlatformArgs {
+export interface PlatformArgs extends PartsSpec<pulumi.Input<string>> {
   /**
    * Gives services of the type LoadBalancer addresses of the nodes' network: addresses that nothing else has
    * (`10.0.0.240`), ranges (`10.0.0.240-10.0.0.250`) or networks (`10.0.0.240/28`). `true` takes free ones of the network of
    * a `LocalCluster`. @default false
    */
   readonly loadBalancer?: boolean | { readonly addresses: readonly string[] };
-  /** Leads requests from outside to the services that a `Route` names: the Gateway API, behind the load balancer. @default false */
-  readonly gateway?: boolean;
   /** How the parts get to the cluster, as for a `Workload`. @default "objects" */
   readonly engine?: WorkloadArgs["engine"];
 }
@@ -41,17 +41,20 @@ export class Platform extends pulumi.ComponentResource implements Cluster {
     refuseOwnAddresses(cluster, args);
     super("keelson:index:Platform", cluster.name, {}, options);
     const nodes = Object.entries(cluster.nodeAddresses).map(([name, address]) => [`node ${name}`, address]);
-    const parts = planParts(cluster.name, args, { taken: Object.fromEntries(nodes) as TakenAddresses });
+    // A cluster whose hosts the program has may answer through SSH alone, and began with no definitions.
+    const look = nodes.length === 0 ? lookAtDefinitions(cluster.kubeconfig) : undefined;
+    const parts = planParts(cluster.name, args, { taken: Object.fromEntries(nodes) as TakenAddresses, look });
+    const lacks = cluster.profile.lacks?.filter((part) => (args[part] ?? false) === false);
     this.name = cluster.name;
     this.labels = cluster.labels;
     this.kubeconfig = cluster.kubeconfig;
-    this.profile = { ...offersOf(parts), ...cluster.profile };
+    this.profile = { ...offersOf(parts), ...cluster.profile, ...(lacks && { lacks }) };
     this.clusterId = cluster.clusterId;
     this.nodeAddresses = cluster.nodeAddresses;
     this.deletedWith = cluster.deletedWith;
     this.digestKey = cluster.digestKey;
     this.#cluster = cluster;
-    const { definitions, gatewayAddress } = deliverParts(this, cluster, parts, args);
+    const { definitions, gatewayAddress } = deliverParts(this, this, parts, args);
     this.definitions = new Map([...(cluster.definitions ?? []), ...definitions]);
     this.gatewayAddress = gatewayAddress;
     this.registerOutputs({});

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
+import { at, partAt } from "../../constructs/values/parts.ts";
 import { kubeClient } from "../../kube/client.ts";
 import { localMachines } from "../../machines/index.ts";
 import { waitFor } from "../../remote/wait.ts";
@@ -8,6 +9,7 @@ import { fleetName } from "../../stacks/components/fleet-name.ts";
 import type { Addresses } from "../../stacks/library.ts";
 import { type Asked, ask } from "../support/app-answers.ts";
 import { succeed } from "../support/command.ts";
+import { eventually } from "../support/gateway-requests.ts";
 import { describeLong } from "../support/long.ts";
 import { pulumiStack } from "../support/pulumi-cli.ts";
 import { skipWithoutLocalMachines } from "../support/skip.ts";
@@ -96,4 +98,42 @@ describeLong("The platform of a cluster with one control plane and one worker", 
     succeed(await pulumi(["up", "--yes", "--skip-preview"]));
     await hears({ address: await output<string>("gateway"), host: "shop.example.com" });
   });
+
+  for (const engine of ["objects", "set"]) {
+    it(`leaves a newer definition of a cluster of others as it is, with the engine "${engine}"`, async () => {
+      const env = { TEST_WITHOUT: "gateway" };
+      succeed(await pulumi(["up", "--yes", "--skip-preview"], { env }));
+      const all = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
+      const [name, version] = [
+        "grpcroutes.gateway.networking.k8s.io",
+        "gateway.networking.k8s.io/bundle-version",
+      ];
+      const path = `${all}/${name}`;
+      const present = await find(path);
+      const annotations = { ...partAt(present, "metadata", "annotations"), [version]: "v1.99.0" };
+      const spec: unknown = JSON.parse(
+        JSON.stringify(at(present, "spec")).replace(
+          '"hostnames":',
+          '"future":{"type":"string"},"hostnames":',
+        ),
+      );
+      const client = await kubeClient({ kubeconfig: await output<string>("kubeconfig") });
+      await client.request({ method: "DELETE", path });
+      await eventually(() =>
+        client.request({
+          method: "POST",
+          path: all,
+          body: { ...present, metadata: { name, annotations }, spec },
+        }),
+      );
+      client.close();
+
+      const existing = { env: { ...env, TEST_AS_EXISTING: engine } };
+      succeed(await pulumi(["up", "--yes"], existing));
+
+      const after = await find(path);
+      assert.deepEqual([at(after, "spec"), at(after, "metadata", "annotations", version)], [spec, "v1.99.0"]);
+      succeed(await pulumi(["preview", "--expect-no-changes"], existing));
+    });
+  }
 });

@@ -47,7 +47,12 @@ describe("the platform of a cluster", () => {
     );
     const { cluster } = plane!.inputs as { cluster: { extraImages: readonly string[] } };
     assert.deepEqual(cluster.extraImages, ["demo", "metallb-controller", "metallb-speaker", "traefik"]);
-    assert.deepEqual(profile.gateway, { name: "gateway", namespace: "keelson-gateway" });
+    assert.deepEqual(profile.gateway, {
+      name: "gateway",
+      namespace: "keelson-gateway",
+      className: "gateway",
+      implementation: "traefik",
+    });
     assert.deepEqual(other.profile.gateway, own);
   });
 

@@ -1,11 +1,18 @@
 import { Route, WebService } from "../../../../constructs/index.ts";
-import { LocalCluster, Workload } from "../../../../stacks/library.ts";
+import { ExistingCluster, LocalCluster, Platform, Workload } from "../../../../stacks/library.ts";
 
 const without = process.env["TEST_WITHOUT"] ?? "";
 const lab = new LocalCluster("lab", {
-  extraImages: ["demo"],
+  workers: Number(process.env["TEST_WORKERS"] ?? 1),
+  extraImages: ["demo", "traefik"],
   platform: { loadBalancer: !without.includes("loadBalancer"), gateway: !without.includes("gateway") },
 });
+
+const engine = process.env["TEST_AS_EXISTING"];
+if (engine === "objects" || engine === "set") {
+  const old = new ExistingCluster("old", { kubeconfig: lab.kubeconfig, profile: { kubernetes: "1.35" } });
+  new Platform(old, { gateway: true, engine });
+}
 
 const shop = new Workload("shop", {
   clusters: [lab],

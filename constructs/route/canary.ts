@@ -1,0 +1,110 @@
+import type { GatewayProfile } from "../../clusters/profile.ts";
+import type { Draft } from "../core/draft.ts";
+import { releaseName } from "../rollout/release.ts";
+import type { Rollout } from "../rollout/rollout.ts";
+import { type Target, targetsOf } from "./backends.ts";
+import type { RouteRule } from "./props.ts";
+import { type CustomObject, parentOf, type RoutePlan } from "./render.ts";
+
+/** A program with a rollout, and the rules that lead to it. */
+export interface Released {
+  readonly target: Target;
+  readonly rollout: Rollout;
+  readonly rules: readonly RouteRule[];
+}
+
+/** The programs with a rollout that these rules lead to. */
+export function releasedIn(rules: readonly RouteRule[]): readonly Released[] {
+  const found = new Map<object, Released>();
+  for (const rule of rules) {
+    for (const target of targetsOf(rule.to)) {
+      const { rollout } = target.service as { readonly rollout?: Rollout };
+      const before = found.get(target.service)?.rules ?? [];
+      if (rollout !== undefined) found.set(target.service, { target, rollout, rules: [...before, rule] });
+    }
+  }
+  return [...found.values()];
+}
+
+/** Flagger writes the HTTPRoute of such a program itself, and knows less than a route can say. */
+export function checkReleased(
+  draft: Draft,
+  { target, rules }: Released,
+  route: { readonly namespace: string | undefined; readonly resilience: unknown; readonly patch: unknown },
+): void {
+  const obstacles = {
+    "a route of another namespace": target.service.namespace !== route.namespace,
+    "shares of requests": rules.some(({ to }) => targetsOf(to).length > 1),
+    "rules to several of its ports": rules.some(({ to }) =>
+      targetsOf(to).some(({ port }) => port !== target.port),
+    ),
+    "a rule with several headers": rules.some(({ headers = {} }) => Object.keys(headers).length > 1),
+    timeoutSeconds: rules.some(({ timeoutSeconds }) => timeoutSeconds !== undefined),
+    resilience: route.resilience !== undefined,
+    "a patch of the route": route.patch !== undefined,
+  };
+  for (const [what] of Object.entries(obstacles).filter(([, isThere]) => isThere)) {
+    draft.find("rollout-unsupported", "", {
+      message: `the rollout of "${target.service.name}" does not go with ${what}`,
+      fix: "Leave one of the two out",
+    });
+  }
+}
+
+/** What tells Flagger of a program, its requests, and how its versions are judged. `templates` is the namespace of the metrics. */
+export function canaryOf(
+  { labels, hosts }: RoutePlan<RouteRule>,
+  { target, rollout, rules }: Released,
+  gateway: GatewayProfile,
+  templates: string,
+): CustomObject {
+  const name = releaseName(target.service.name);
+  const [portName] =
+    Object.entries(target.service.servicePorts ?? {}).find(([, port]) => port === target.port) ?? [];
+  return {
+    apiVersion: "flagger.app/v1beta1",
+    kind: "Canary",
+    // The field is there once the first version serves.
+    metadata: { name, labels, annotations: { "pulumi.com/waitFor": "jsonpath={.status.lastPromotedSpec}" } },
+    spec: {
+      // While a pod is not ready Flagger looks at no metrics, and only this ends a version that crashes.
+      progressDeadlineSeconds: rollout.readySeconds ?? 120,
+      targetRef: { apiVersion: "apps/v1", kind: "Deployment", name },
+      autoscalerRef: { apiVersion: "autoscaling/v2", kind: "HorizontalPodAutoscaler", name },
+      service: {
+        port: target.port,
+        // By name, since the version that serves may listen on another number than the new one.
+        targetPort: portName,
+        portName,
+        hosts,
+        gatewayRefs: [{ group: "gateway.networking.k8s.io", kind: "Gateway", ...parentOf(gateway) }],
+        match: rules.map(matchOf),
+      },
+      analysis: analysisOf(rollout, templates),
+    },
+  };
+}
+
+function matchOf({ path = "/", method, headers }: RouteRule): object {
+  const exactly = Object.entries(headers ?? {}).map(([name, exact]) => [name, { exact }] as const);
+  return {
+    uri: typeof path === "string" ? { prefix: path } : path,
+    ...(method && { method: { exact: method } }),
+    ...(headers && { headers: Object.fromEntries(exactly) }),
+  };
+}
+
+function analysisOf({ steps, stepSeconds = 60, abortIf = {} }: Rollout, namespace: string): object {
+  const { errorPercent = 1, latencyMs, fewerRequests } = abortIf;
+  const interval = `${stepSeconds}s`;
+  const limits = {
+    "error-percent": { max: errorPercent },
+    ...(latencyMs !== undefined && { "latency-ms": { max: latencyMs } }),
+    ...(fewerRequests !== undefined && { requests: { min: fewerRequests } }),
+  };
+  const metrics = Object.entries(limits).map(([name, thresholdRange]) => {
+    return { name, interval, templateRef: { name, namespace }, thresholdRange };
+  });
+  // With a second chance, a quiet step would let a version through that has failed.
+  return { interval, threshold: 1, stepWeights: steps, metrics };
+}

@@ -1,0 +1,60 @@
+import type { Chart } from "cdk8s";
+import { type Late, type Right, Worker } from "../../constructs/index.ts";
+import { addDefinitions } from "../define.ts";
+import { imageName } from "../images.ts";
+import { namespaceOf, type Part, type Site } from "../part.ts";
+import { events, manage, neverTwice, program, read, single } from "../program.ts";
+import type { CertificatesOptions } from "../spec.ts";
+import { definitions } from "./definitions.ts";
+import { addIssuer, issuerName } from "./issuer.ts";
+
+const name = "certificates";
+const port = 9402;
+
+/** Makes and renews certificates: the controller of cert-manager, and one ClusterIssuer. */
+export function certificates(options: CertificatesOptions<Late<string>>, site: Site): Part {
+  const isAcme = options.acme !== undefined;
+  return {
+    name,
+    images: isAcme ? ["cert-manager", "acme-solver"] : ["cert-manager"],
+    podSecurity: "restricted",
+    groups: ["cert-manager.io"],
+    // With the Gateway API turned on, it ends at once unless that is defined.
+    after: isAcme ? ["gateway"] : [],
+    profile: { certificates: { issuer: issuerName(options), httpChallenge: isAcme } },
+    render: (chart) => {
+      addDefinitions(chart, definitions, { shared: true, look: site.look });
+      addController(chart, isAcme, site);
+      addIssuer(chart, options);
+    },
+  };
+}
+
+function addController(chart: Chart, isAcme: boolean, { isMonitored }: Site): void {
+  new Worker(chart, "cert-manager", {
+    ...program("cert-manager", "256Mi"),
+    ...single("certificates are renewed weeks before they end"),
+    args: [
+      `--cluster-resource-namespace=${namespaceOf({ name })}`,
+      "--leader-elect=false",
+      `--acme-http01-solver-image=${imageName("acme-solver")}`,
+      ...(isAcme ? ["--enable-gateway-api"] : []),
+    ],
+    health: { ready: { tcp: port } },
+    ...(isMonitored && { metrics: { port } }),
+    rights: rightsOf(isAcme),
+    patch: neverTwice,
+  });
+}
+
+function rightsOf(isAcme: boolean): readonly Right[] {
+  const scope = "cluster";
+  const solvers = ["pods", "services", "httproutes.gateway.networking.k8s.io"] as const;
+  return [
+    { verbs: ["*"], resources: ["*.cert-manager.io", "*.acme.cert-manager.io"], scope },
+    { verbs: manage, resources: ["secrets"], scope },
+    { verbs: isAcme ? manage : read, resources: solvers, scope },
+    { verbs: read, resources: ["ingresses.networking.k8s.io", "gateways.gateway.networking.k8s.io"], scope },
+    events,
+  ];
+}

@@ -1,0 +1,53 @@
+import type { Chart } from "cdk8s";
+import { Config, type Late, Secret, WebService } from "../../constructs/index.ts";
+import { program, single } from "../program.ts";
+import type { MonitoringOptions } from "../spec.ts";
+import { standardAlerts } from "./alerts.ts";
+
+type Options = MonitoringOptions<Late<string>>;
+
+/** vmalert, which asks the database what is wrong, and Alertmanager, which tells somebody. */
+export function addAlerting(chart: Chart, options: Options, database: string): void {
+  const common = { ...single("so is the database"), access: { from: ["namespace"] }, metrics: {} } as const;
+  const alertmanager = new WebService(chart, "alerts", {
+    ...program("alertmanager"),
+    ...common,
+    args: ["--config.file=/etc/alerts/config.yaml", "--storage.path=/tmp", "--cluster.listen-address="],
+    files: { "/etc/alerts": new Secret(chart, "receivers", { data: receiversOf(options) }) },
+    port: 9093,
+    health: { ready: "/-/ready" },
+  });
+  const data = { "rules.yaml": JSON.stringify({ groups: [{ name: "cluster", rules: rulesOf(options) }] }) };
+  new WebService(chart, "rules", {
+    ...program("vmalert"),
+    ...common,
+    args: [
+      "-rule=/etc/rules/rules.yaml",
+      "-evaluationInterval=30s",
+      "-rule.evalDelay=2s",
+      // How long an alert has been pending is kept there, too, and outlives the pod.
+      ...["datasource", "remoteWrite", "remoteRead"].map((use) => `-${use}.url=${database}`),
+      `-notifier.url=${alertmanager.url}`,
+    ],
+    files: { "/etc/rules": new Config(chart, "alert-rules", { data }) },
+    port: 8880,
+    health: { ready: "/health" },
+  });
+}
+
+function rulesOf({ alerts }: Options): readonly object[] {
+  return Object.entries({ ...standardAlerts, ...alerts }).flatMap(([alert, given]) => {
+    if (given === false) return [];
+    const { when, forMinutes = 5, severity = "critical", summary } = given;
+    return [{ alert, expr: when, for: `${forMinutes}m`, labels: { severity }, annotations: { summary } }];
+  });
+}
+
+function receiversOf({ webhook, alertmanager }: Options): Readonly<Record<string, string | Late<string>>> {
+  const receiver = {
+    name: "default",
+    ...(webhook && { webhook_configs: [{ url_file: "/etc/alerts/webhook" }] }),
+  };
+  const config = { route: { receiver: receiver.name, group_by: ["alertname"] }, receivers: [receiver] };
+  return { "config.yaml": alertmanager ?? JSON.stringify(config), ...(webhook && { webhook }) };
+}

@@ -1,0 +1,61 @@
+import type { Alert } from "../spec.ts";
+
+const certificate = "Certificate {{ $labels.exported_namespace }}/{{ $labels.name }}";
+const etcd = (part: string): string =>
+  `sum by (instance) (rate(etcd_request_duration_seconds_${part}{operation=~"create|update|delete"}[5m]))`;
+
+/** What every cluster is watched for. */
+export const standardAlerts: Readonly<Record<string, Alert>> = {
+  NodeDown: {
+    when: 'kube_node_status_condition{condition="Ready",status="true"} == 0',
+    forMinutes: 2,
+    summary: "Node {{ $labels.node }} is not ready",
+  },
+  DiskFull: {
+    // Kubelets evict pods from 15 % on.
+    when: "min by (node, device) (node_filesystem_avail_bytes / node_filesystem_size_bytes and node_filesystem_readonly == 0) < 0.2",
+    summary: "{{ $labels.device }} of node {{ $labels.node }} has {{ $value | humanizePercentage }} left",
+  },
+  VolumeFull: {
+    when: "kubelet_volume_stats_available_bytes / kubelet_volume_stats_capacity_bytes < 0.1",
+    summary:
+      "Volume {{ $labels.namespace }}/{{ $labels.persistentvolumeclaim }} has {{ $value | humanizePercentage }} left",
+  },
+  CertificateDue: {
+    when: "(certmanager_certificate_renewal_timestamp_seconds > 0) < time() - 86400",
+    summary: `${certificate} should have been renewed a day ago`,
+  },
+  CertificateMissing: {
+    when: 'certmanager_certificate_ready_status{condition="True"} == 0',
+    forMinutes: 15,
+    summary: `${certificate} is not issued`,
+  },
+  BackupOld: {
+    when: "time() - keelson_backup_taken_seconds > 2 * keelson_backup_every_seconds or keelson_backup_failed == 1",
+    forMinutes: 30,
+    summary: "The last snapshot of the cluster failed, or two were missed",
+  },
+  EtcdSlow: {
+    when: `${etcd("sum")} / ${etcd("count")} > 0.25`,
+    forMinutes: 10,
+    summary: "A write to etcd takes {{ $value | humanizeDuration }} from {{ $labels.instance }}",
+  },
+  PodCrashing: {
+    when: "increase(kube_pod_container_status_restarts_total[15m]) > 2",
+    severity: "warning",
+    summary: "Pod {{ $labels.namespace }}/{{ $labels.pod }} keeps restarting",
+  },
+  TargetDown: {
+    when: "up == 0",
+    forMinutes: 10,
+    severity: "warning",
+    summary: "The metrics of {{ $labels.instance }} ({{ $labels.job }}) cannot be read",
+  },
+  RolloutFailed: {
+    // Flagger goes on saying so after the program has gone back to the version that serves.
+    when: "flagger_canary_status > 1 and changes(flagger_canary_status[1h]) > 0",
+    forMinutes: 0,
+    severity: "warning",
+    summary: "The new version of {{ $labels.exported_namespace }}/{{ $labels.name }} was taken back",
+  },
+};

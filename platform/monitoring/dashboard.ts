@@ -1,0 +1,66 @@
+const requests = (filter: string): string =>
+  `sum by (service) (rate(traefik_service_requests_total${filter}[2m]))`;
+
+/** The page of a cluster, in the format of VictoriaMetrics' own user interface. */
+export const dashboard = {
+  title: "Cluster",
+  rows: [
+    {
+      title: "Nodes",
+      panels: [
+        panel(
+          "Processors in use",
+          "%",
+          '100 * (1 - avg by (node) (rate(node_cpu_seconds_total{mode="idle"}[2m])))',
+        ),
+        panel(
+          "Memory in use",
+          "%",
+          "100 * max by (node) (1 - node_memory_MemAvailable_bytes / node_memory_MemTotal_bytes)",
+        ),
+        panel(
+          "Fullest disk",
+          "%",
+          "100 * max by (node) (1 - node_filesystem_avail_bytes / node_filesystem_size_bytes)",
+        ),
+      ],
+    },
+    {
+      title: "Namespaces",
+      panels: [
+        panel("Processors", "", "sum by (namespace) (rate(container_cpu_usage_seconds_total[2m]))"),
+        panel("Memory", "MiB", "sum by (namespace) (container_memory_working_set_bytes) / 2^20"),
+        panel(
+          "Restarts in an hour",
+          "",
+          "sum by (namespace) (increase(kube_pod_container_status_restarts_total[1h]))",
+        ),
+      ],
+    },
+    {
+      title: "Gateway",
+      panels: [
+        panel("Requests", "/s", requests("")),
+        panel("Errors", "/s", `${requests('{code=~"5.."}')} or 0 * ${requests("")}`),
+        panel(
+          "99th percentile",
+          "s",
+          "histogram_quantile(0.99, sum by (service, le) (rate(traefik_service_request_duration_seconds_bucket[2m])))",
+        ),
+      ],
+    },
+  ],
+};
+
+function panel(
+  title: string,
+  unit: string,
+  query: string,
+): {
+  readonly title: string;
+  readonly unit: string;
+  readonly expr: readonly [string];
+  readonly width: number;
+} {
+  return { title, unit, expr: [query], width: 4 };
+}

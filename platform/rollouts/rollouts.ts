@@ -1,0 +1,78 @@
+import type { Chart } from "cdk8s";
+import { RawObject, Worker } from "../../constructs/index.ts";
+import { trackLabel } from "../../clusters/data/platform-terms.ts";
+import { addDefinitions } from "../define.ts";
+import { metricsUrl } from "../monitoring/monitoring.ts";
+import { namespaceOf, type Part, type Site } from "../part.ts";
+import { events, manage, neverTwice, program, single } from "../program.ts";
+import { definitions } from "./definitions.ts";
+
+const name = "rollouts";
+
+/** Shifts requests to new versions of services, and back if the gateway's metrics speak against them: Flagger. */
+export function rollouts({ look }: Site): Part {
+  return {
+    name,
+    images: ["flagger"],
+    podSecurity: "restricted",
+    groups: ["flagger.app"],
+    profile: { rollouts: { namespace: namespaceOf({ name }) } },
+    render: (chart) => {
+      addDefinitions(chart, definitions, { shared: true, look });
+      const defined = [...chart.node.children];
+      // It ends at once unless its kinds are defined.
+      addFlagger(chart).node.addDependency(...defined);
+      for (const [metric, query] of Object.entries(queries)) {
+        // Flagger counts an empty answer as a failure; whether no requests are one is for the service to say.
+        const spec = {
+          provider: { type: "prometheus", address: metricsUrl },
+          query: `(${query}) or vector(0)`,
+        };
+        new RawObject(chart, metric, {
+          apiVersion: "flagger.app/v1beta1",
+          kind: "MetricTemplate",
+          metadata: { name: metric },
+          spec,
+        });
+      }
+    },
+  };
+}
+
+/** What Traefik counted for the new version in the last step. A counter that appears has counted from zero. */
+function counted(metric: string, filter = ""): string {
+  const service = "{{ namespace }}-{{ target }}-canary-http-[0-9]+@kubernetesgateway";
+  const gateway = namespaceOf({ name: "gateway" });
+  return `increase_pure(traefik_service_${metric}{namespace="${gateway}",service=~"${service}"${filter}}[{{ interval }}])`;
+}
+
+const queries = {
+  requests: `sum(${counted("requests_total")})`,
+  "error-percent": `100 * sum(${counted("requests_total", ',code=~"5.."')}) / sum(${counted("requests_total")})`,
+  "latency-ms": `1000 * histogram_quantile(0.99, sum by (le) (${counted("request_duration_seconds_bucket")}))`,
+};
+
+function addFlagger(chart: Chart): Worker {
+  const scope = "cluster";
+  return new Worker(chart, "flagger", {
+    ...program("flagger"),
+    ...single("requests go where they went while it is away"),
+    args: [
+      "-mesh-provider=gatewayapi:v1",
+      `-metrics-server=${metricsUrl}`,
+      `-selector-labels=${trackLabel}`,
+      "-control-loop-interval=2s",
+      "-log-level=info",
+    ],
+    health: { ready: { http: "/healthz", port: 8080 } },
+    metrics: { port: 8080 },
+    rights: [
+      { verbs: manage, resources: ["*.flagger.app", "httproutes.gateway.networking.k8s.io"], scope },
+      { verbs: manage, resources: ["deployments.apps", "horizontalpodautoscalers.autoscaling"], scope },
+      // The version that serves has copies of what its pods read.
+      { verbs: manage, resources: ["services", "configmaps", "secrets"], scope },
+      events,
+    ],
+    patch: neverTwice,
+  });
+}

@@ -1,0 +1,224 @@
+import assert from "node:assert/strict";
+import type { Chart } from "cdk8s";
+import type { Profile } from "../../clusters/profile.ts";
+import {
+  blueGreen,
+  canary,
+  type FindingCode,
+  GrpcRoute,
+  registerCrds,
+  Route,
+  SecretRef,
+  WebService,
+} from "../../constructs/index.ts";
+import { render, type Rendering } from "../../constructs/testing/index.ts";
+import { at, listAt } from "../../constructs/values/parts.ts";
+import { definitions as certificates } from "../../platform/certificates/definitions.ts";
+import { readDefinitions } from "../../platform/define.ts";
+import { definitions as traefik } from "../../platform/gateway/proxy-definitions.ts";
+import { definitions as flagger } from "../../platform/rollouts/definitions.ts";
+import { soundProps } from "../support/constructs.ts";
+
+const plain = { kubernetes: "1.35", gateway: { name: "gateway", namespace: "infra" } } as const;
+const traefikAlone = {
+  ...plain,
+  gateway: { ...plain.gateway, className: "shared", implementation: "traefik" },
+} as const;
+const whole: Profile = {
+  ...traefikAlone,
+  certificates: { issuer: "acme", httpChallenge: true },
+  rollouts: { namespace: "flagger" },
+};
+const definitions = [certificates, traefik, flagger].flatMap(readDefinitions);
+const host = "shop.example.com";
+
+interface Case {
+  readonly service?: object;
+  readonly route?: object | false;
+  readonly profile?: Profile;
+  readonly more?: (chart: Chart, web: WebService) => unknown;
+}
+
+function shop({ service, route, profile = whole, more }: Case): Rendering {
+  const build = (chart: Chart): void => {
+    registerCrds(chart, ...definitions);
+    const web = new WebService(chart, "web", { ...soundProps, ...service });
+    if (route !== false) new Route(chart, "front", { host, to: web, ...route });
+    more?.(chart, web);
+  };
+  return render(build, { profile });
+}
+
+describe("constructs that use a platform", () => {
+  it("serves a route with tls at its own listener alone, and redirects at the shared one", () => {
+    const app = shop({
+      route: { tls: true },
+      more: (chart, to) =>
+        new GrpcRoute(chart, "calls", { host: "grpc.example.com", tls: new SecretRef("own"), to }),
+    });
+
+    app.expectFindings();
+    assert.match(JSON.stringify(app.get("NetworkPolicy", "front-challenge")), /"infra".*8089.*http01-solver/);
+    app.expect("Certificate", {
+      spec: { dnsNames: [host], secretName: "front-tls", issuerRef: { name: "acme" } },
+    });
+    assert.deepEqual(at(app.get("HTTPRoute", "front"), "spec", "parentRefs"), [
+      { name: "front", namespace: "test" },
+    ]);
+    assert.deepEqual(at(app.get("HTTPRoute", "front-redirect"), "spec", "parentRefs"), [plain.gateway]);
+    assert.deepEqual(
+      at(listAt(app.get("Gateway", "calls"), "spec", "listeners")[0], "tls", "certificateRefs"),
+      [{ name: "own" }],
+    );
+  });
+
+  it("says resilience in Traefik's words, and a timeout in the standard's for other gateways", () => {
+    const resilience = {
+      timeoutSeconds: 5,
+      retries: 2,
+      rateLimit: { perSecond: 9 },
+      circuitBreaker: { errorPercent: 7 },
+    };
+    const app = shop({ route: { resilience } });
+    const other = shop({ route: { resilience: { timeoutSeconds: 5 } }, profile: plain });
+
+    app.expectFindings();
+    app.expect("Middleware", { metadata: { name: "front-retry" }, spec: { retry: { attempts: 3 } } });
+    app.expect("ServersTransport", { spec: { forwardingTimeouts: { responseHeaderTimeout: "5s" } } });
+    assert.deepEqual(listAt(other.get("HTTPRoute"), "spec", "rules")[0]?.["timeouts"], { request: "5s" });
+  });
+
+  it("leaves to Flagger the rules and the replicas of a service with a rollout, and no others", () => {
+    const app = shop({
+      service: { replicas: 3, rollout: canary({ abortIf: { latencyMs: 500, fewerRequests: 1 } }) },
+      route: false,
+      more: (chart, to) => {
+        const other = new WebService(chart, "other", soundProps);
+        new Route(chart, "front", {
+          host,
+          rules: [{ path: "/api", method: "GET", headers: { a: "b" }, to }, { to: other }],
+        });
+      },
+    });
+
+    app.expectFindings();
+    app.expect("Canary", {
+      spec: {
+        analysis: { stepWeights: [5, 25, 50] },
+        service: { targetPort: "http", portName: "http", match: [{ uri: { prefix: "/api" } }] },
+      },
+    });
+    assert.doesNotMatch(JSON.stringify(app.get("NetworkPolicy", "web")), /8080/);
+    assert.doesNotMatch(JSON.stringify(app.get("Deployment", "web-release")), /preStop/);
+    app.expect("HorizontalPodAutoscaler", { spec: { minReplicas: 3, maxReplicas: 3 } });
+    assert.equal(at(app.get("Deployment", "web-release"), "spec", "replicas"), undefined);
+    assert.equal(listAt(app.get("HTTPRoute"), "spec", "rules").length, 1);
+  });
+
+  const service = { rollout: blueGreen() };
+  const bare: Profile = { ...plain, lacks: ["loadBalancer", "metrics", "storage"] };
+  const volume = { replicas: 1, volumes: { data: { path: "/data", size: "1Gi" } } };
+  const second = (props: object): Case => ({
+    more: (chart, to) => new Route(chart, "second", { host: "b.example.com", to, ...props }),
+  });
+  const cases: readonly (readonly [string, Case, FindingCode, RegExp])[] = [
+    [
+      "tls without an issuer",
+      { route: { tls: true }, profile: traefikAlone },
+      "issuer-missing",
+      /nothing that makes/,
+    ],
+    ["a wildcard by ACME", { route: { tls: true, host: "*.example.com" } }, "issuer-missing", /cannot sign/],
+    [
+      "tls at another gateway",
+      { route: { tls: new SecretRef("own") }, profile: plain },
+      "route-unsupported",
+      /no class/,
+    ],
+    ["tls as text", { route: { tls: "yes" } }, "invalid-value", /neither true/],
+    [
+      "retries at another gateway",
+      { route: { resilience: { retries: 1 } }, profile: plain },
+      "route-unsupported",
+      /no standard word/,
+    ],
+    [
+      "a limit without a number",
+      { route: { resilience: { rateLimit: {} } } },
+      "invalid-value",
+      /whole number/,
+    ],
+    [
+      "two timeouts for one port",
+      { route: { resilience: { timeoutSeconds: 1 } }, ...second({ resilience: { timeoutSeconds: 2 } }) },
+      "timeout-ignored",
+      /another timeout/,
+    ],
+    [
+      "the timeout of a rule",
+      {
+        route: false,
+        more: (chart, to) => new Route(chart, "front", { host, rules: [{ timeoutSeconds: 1, to }] }),
+      },
+      "timeout-ignored",
+      /ignores/,
+    ],
+    [
+      "a rollout with a sidecar",
+      {
+        service: {
+          ...service,
+          sidecars: { side: { image: "side:1", env: { A: new SecretRef("a").value("a") } } },
+        },
+      },
+      "rollout-unsupported",
+      /sidecar/,
+    ],
+    [
+      "a rollout with a secret of an init container",
+      {
+        service: {
+          ...service,
+          init: { first: { image: "first:1", env: { A: new SecretRef("a").value("a") } } },
+        },
+      },
+      "rollout-unsupported",
+      /takes a variable/,
+    ],
+    ["falling steps", { service: { rollout: canary({ steps: [50, 5] }) } }, "invalid-value", /rising/],
+    [
+      "a rollout that nothing drives",
+      { service, profile: traefikAlone },
+      "rollout-unsupported",
+      /nothing that drives/,
+    ],
+    ["a rollout without a route", { service, route: false }, "rollout-unsupported", /0 lead/],
+    ["a rollout with two routes", { service, ...second({}) }, "rollout-unsupported", /2 lead/],
+    [
+      "a rollout with resilience",
+      { service, route: { resilience: { retries: 1 } } },
+      "rollout-unsupported",
+      /with resilience/,
+    ],
+    ["a rollout with a volume", { service: { ...service, ...volume } }, "rollout-unsupported", /one node/],
+    [
+      "an autoscaler without metrics",
+      { service: { autoscale: { max: 4 } }, profile: bare },
+      "part-missing",
+      /what pods use/,
+    ],
+    ["a volume without storage", { service: volume, profile: bare }, "part-missing", /a volume/],
+    [
+      "an address without a load balancer",
+      { service: { expose: "loadBalancer" }, profile: bare },
+      "part-missing",
+      /an address/,
+    ],
+  ];
+  for (const [title, given, code, says] of cases) {
+    it(`names ${title}`, () => {
+      const found = shop(given).findings.filter((finding) => finding.code === code);
+      assert.match(found.map(({ message }) => message).join("\n"), says);
+    });
+  }
+});

@@ -1,0 +1,103 @@
+import { blueGreen, canary, Route, WebService } from "../../../../constructs/index.ts";
+import { LocalCluster, type PlatformArgs, Workload } from "../../../../stacks/library.ts";
+
+/** What a test changes from one run to the next. */
+export interface Changes {
+  readonly platform?: PlatformArgs;
+  /** The version of the API; "broken" answers `/entries` with an error. */
+  readonly version?: string;
+  readonly rollout?: "canary" | "blueGreen" | "none";
+  /** The host name of the shop. */
+  readonly host?: string;
+}
+
+const changes = JSON.parse(process.env["TEST_CHANGES"] ?? "{}") as Changes;
+const { version = "first", rollout = "canary", host = "shop.example.com" } = changes;
+const engine = process.env["TEST_ENGINE"] === "set" ? "set" : "objects";
+
+const alerts = { Always: { when: "vector(1)", forMinutes: 0, summary: "Alerts arrive" } };
+const lab = new LocalCluster("lab", {
+  extraImages: ["example"],
+  controlPlane: { backup: {} },
+  platform: {
+    ...{ loadBalancer: true, gateway: true, certificates: true, storage: true, metrics: true },
+    logs: { clients: ["keelson-gateway"] },
+    monitoring: { webhook: "http://notes.shop/entries", alerts, clients: ["keelson-gateway"] },
+    rollouts: true,
+    engine,
+    ...changes.platform,
+  },
+});
+
+const example = {
+  image: "keelson.dev/example:1",
+  port: 8080,
+  health: { ready: "/readyz" },
+  size: { cpu: "10m", memory: "64Mi" },
+} as const;
+const rollouts = {
+  canary: {
+    rollout: canary({ steps: [10, 50], stepSeconds: 15, abortIf: { latencyMs: 5000, fewerRequests: 1 } }),
+  },
+  blueGreen: { rollout: blueGreen({ stepSeconds: 15 }) },
+  none: {},
+};
+
+new Workload("shop", {
+  clusters: [lab],
+  engine,
+  app: (chart) => {
+    const web = new WebService(chart, "web", {
+      ...example,
+      autoscale: { max: 3, cpu: 75 },
+      metrics: {},
+      nodes: { tolerate: [{ key: "node-role.kubernetes.io/control-plane", operator: "Exists" }] },
+    });
+    const notes = new WebService(chart, "notes", {
+      ...example,
+      replicas: 1,
+      // It may not call the other one, so that "/" takes three seconds.
+      env: { DATA: "/data", WEB_URL: web.url },
+      volumes: { data: { path: "/data", size: "1Gi" } },
+      access: { from: [{ namespace: "keelson-monitoring" }] },
+      allow: [{ code: "single-replica", reason: "it has one volume" }],
+    });
+    // The version that serves must stay reachable when a new one has another port.
+    const port = version === "broken" ? 8081 : 8080;
+    const env = { PORT: String(port), MESSAGE: version, ...(version !== "broken" && { DATA: "/tmp" }) };
+    const api = new WebService(chart, "api", { ...example, port, env, ...rollouts[rollout] });
+    new Route(chart, "front", { host, tls: true, to: web });
+    new Route(chart, "calls", { host: "api.example.com", tls: changes.host === undefined, to: api });
+    new Route(chart, "timed", {
+      host: "notes.example.com",
+      to: notes,
+      resilience: { timeoutSeconds: 2, retries: 2 },
+    });
+    new Route(chart, "limited", {
+      host: "limited.example.com",
+      to: web,
+      resilience: { rateLimit: { perSecond: 1, burst: 3 } },
+    });
+    new Route(chart, "fused", {
+      host: "fused.example.com",
+      to: web,
+      resilience: { circuitBreaker: { errorPercent: 50 } },
+    });
+  },
+});
+
+// The tests' way to the two databases.
+for (const [name, namespace] of Object.entries({ metrics: "keelson-monitoring", logs: "keelson-logs" })) {
+  new Workload(name, {
+    clusters: [lab],
+    engine,
+    namespace: { name: namespace, create: false },
+    app: (chart) => {
+      const allow = [{ code: "target-missing", reason: "the platform makes it" }] as const;
+      new Route(chart, "tests", { host: `${name}.example.com`, to: { name, namespace, port: 80 }, allow });
+    },
+  });
+}
+
+export const kubeconfig = lab.kubeconfig;
+export const gateway = lab.gatewayAddress;

@@ -1,0 +1,75 @@
+import assert from "node:assert/strict";
+import type { Profile } from "../../clusters/profile.ts";
+import { render } from "../../constructs/testing/index.ts";
+import { type Annotations, mustStay } from "../../platform/define.ts";
+import { imageName } from "../../platform/images.ts";
+import { judgeParts } from "../../platform/judge.ts";
+import { namespaceOf } from "../../platform/part.ts";
+import { partsOf } from "../../platform/platform.ts";
+
+describe("the parts of a platform", () => {
+  const all = {
+    gateway: true,
+    certificates: true,
+    storage: true,
+    metrics: true,
+    monitoring: true,
+    logs: true,
+    rollouts: true,
+  };
+  const site = { isBare: true, hasFewWorkers: true, backupSeconds: 600 };
+  const parts = partsOf({ ...all, addresses: ["10.0.0.240"] }, site);
+  const others = partsOf(
+    { gateway: { definitions: false }, certificates: { acme: { email: "ops@example.com" } } },
+    site,
+  );
+  const offers = Object.assign({ kubernetes: "1.35" }, ...parts.map(({ profile }) => profile)) as Profile;
+
+  for (const part of [...parts, ...others]) {
+    it(`renders ${part.name}${others.includes(part) ? " with options" : ""} without a finding, of images that nodes get`, () => {
+      const app = render(part.render, {
+        namespace: namespaceOf(part),
+        profile: { ...offers, podSecurity: part.podSecurity },
+      });
+
+      app.expectFindings();
+      const used = [...JSON.stringify(app.objects).matchAll(/"image\\?":\\?"([^"\\]+)/g)].map(
+        ([, image]) => image,
+      );
+      assert.deepEqual(
+        used.filter((name) => !part.images.some((image) => imageName(image) === name)),
+        [],
+      );
+    });
+  }
+
+  const refused: readonly (readonly [object, RegExp])[] = [
+    [{ logs: true }, /platform\.logs.*no storage/],
+    [{ rollouts: true, gateway: true }, /no monitoring/],
+    [{ certificates: { acme: { email: "ops@example.com" } } }, /no gateway/],
+    [{ certificates: { acme: {} } }, /acme\.email.*missing/],
+    [{ certificates: { authority: "PRIVATE" } }, /^(?!.*PRIVATE).*authority\.key/],
+    [{ storage: { path: "/data/.." } }, /absolute path/],
+    [{ storage: "yes" }, /not an object/],
+    [{ storage: true, logs: { retentionDay: 3 } }, /retentionDays/],
+    [{ storage: true, monitoring: { webhook: "a", alertmanager: "b" } }, /both/],
+    [{ storage: true, monitoring: { alertmanager: { route: {} } } }, /neither text/],
+  ];
+  for (const [spec, says] of refused) {
+    it(`refuses ${JSON.stringify(spec)}`, () => {
+      assert.match(JSON.stringify(judgeParts(spec, true)), says);
+    });
+  }
+
+  it("leaves newer, experimental and unknown definitions as they are, and replaces older ones and its own", () => {
+    const bundle = (version: string, channel = "standard"): Annotations => ({
+      "gateway.networking.k8s.io/bundle-version": version,
+      "gateway.networking.k8s.io/channel": channel,
+    });
+    const stays = (found: Annotations | undefined): boolean => mustStay(found, bundle("v1.6.0"));
+
+    assert.ok([bundle("v1.6.1"), bundle("v1.10.0"), bundle("v1.5.0", "experimental"), {}].every(stays));
+    assert.ok(![undefined, bundle("v1.5.1"), bundle("v1.6.0")].some(stays));
+    assert.deepEqual([mustStay({}, {}), mustStay({ "keelson.dev/defined": "true" }, {})], [true, false]);
+  });
+});
