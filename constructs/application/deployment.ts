@@ -21,7 +21,7 @@ export const deploymentPods = "deployment.spec.template.spec";
 export function deploymentObjects(
   context: Context,
   props: DeploymentProps & Scale,
-  pods: Pick<PodPlan, "probes" | "drains">,
+  pods: Pick<PodPlan, "probes" | "drains" | "spread">,
 ): Readonly<Record<"deployment" | "podDisruptionBudget" | "autoscaler", Render | undefined>> {
   const { draft, identity } = context;
   const { autoscale } = props;
@@ -38,7 +38,7 @@ export function deploymentObjects(
 function deploymentOf(
   { draft, identity, profile, pods: { ports, annotations } }: Context,
   props: DeploymentProps & Scale,
-  pods: Pick<PodPlan, "probes" | "drains">,
+  pods: Pick<PodPlan, "probes" | "drains" | "spread">,
 ): Deployment {
   const { name, selector } = identity;
   const why = "the service outlives one pod and one node";
@@ -50,9 +50,9 @@ function deploymentOf(
       path: deploymentPods,
       ports,
       annotations,
-      ...pods,
       // Counting by template keeps the pods of the old version out of the balance while a new one rolls out.
       spread: { given: props.spread, countBy: ["pod-template-hash"] },
+      ...pods,
     },
     props,
   );

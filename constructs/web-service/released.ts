@@ -18,8 +18,8 @@ export function releasedObjects(
   const { deployment, autoscaler, podDisruptionBudget } = deploymentObjects(
     context,
     { ...rest, autoscale },
-    // Flagger copies pods by the types of Kubernetes 1.27, which know no pause before a stop.
-    { ...pods, drains: false },
+    // Flagger writes pods by the types of Kubernetes 1.27: no pause before a stop, no affinity that counts by labels.
+    { ...pods, drains: false, spread: { given: props.spread, countBy: [] } },
   );
   const name = releaseName(context.identity.name);
   const scaleTargetRef = { apiVersion: "apps/v1", kind: "Deployment", name };

@@ -109,7 +109,7 @@ describe("constructs that use a platform", () => {
       },
     });
     assert.doesNotMatch(JSON.stringify(app.get("NetworkPolicy", "web")), /8080/);
-    assert.doesNotMatch(JSON.stringify(app.get("Deployment", "web-release")), /preStop/);
+    assert.doesNotMatch(JSON.stringify(app.get("Deployment", "web-release")), /preStop|matchLabelKeys/);
     app.expect("HorizontalPodAutoscaler", { spec: { minReplicas: 3, maxReplicas: 3 } });
     assert.equal(at(app.get("Deployment", "web-release"), "spec", "replicas"), undefined);
     assert.equal(listAt(app.get("HTTPRoute"), "spec", "rules").length, 1);
