@@ -1,0 +1,49 @@
+import * as pulumi from "@pulumi/pulumi";
+import { EksCluster } from "keelson/clouds/eks";
+import { hetzner } from "keelson/clouds/hetzner";
+import { openstack } from "keelson/clouds/openstack";
+import { canary, rest, waves } from "keelson/clusters";
+import { WebService } from "keelson/constructs";
+import { BareMetalCluster, LocalCluster, Workload } from "keelson/stacks";
+
+// Where this computer stands on the networks of its machines.
+const here = ["10.128.0.0/10"];
+const open = { sshFrom: here, openPorts: [30080] };
+const extraImages = ["demo"] as const;
+const machines = {
+  hetzner: (more = {}) => hetzner({ ...more, ...open, size: "cx23", price: 0.01 }),
+  openstack: (more = {}) =>
+    openstack({
+      ...more,
+      ...open,
+      size: "m1.medium",
+      image: "debian-12",
+      diskGib: 20,
+      region: "RegionOne",
+      price: 0.05,
+    }),
+};
+
+new Workload("shop", {
+  clusters: [
+    new LocalCluster("local", { workers: 1, extraImages }),
+    ...Object.entries(machines).map(
+      ([name, hosts]) =>
+        new BareMetalCluster(name, {
+          controlPlane: { hosts: hosts({ apiFrom: here }) },
+          pools: { general: { hosts: hosts() } },
+          extraImages,
+        }),
+    ),
+    new EksCluster("eks", {
+      kubernetes: "1.35",
+      zones: ["eu-central-1a", "eu-central-1b"],
+      pools: { general: { size: "m7i.large", price: 0.1 } },
+    }),
+  ],
+  engine: "set",
+  set: { lock: new pulumi.Config().require("lock"), rollout: waves([canary(1), rest()]) },
+  app: (chart) => {
+    new WebService(chart, "web", { image: "keelson.dev/demo:1", port: 8080, expose: { nodePort: 30080 } });
+  },
+});
