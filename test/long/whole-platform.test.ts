@@ -147,9 +147,10 @@ describeLong("Every part of a platform, on one control plane and one worker", ()
     });
   }
 
-  it("keeps answering while a rollout and parts go and come back", async () => {
-    const replies = await during({ ...door, url: api }, async () => {
+  it("keeps other services answering while a rollout and parts go and come back", async () => {
+    const replies = await during({ ...door, url: shop }, async () => {
       await up({ rollout: "none", platform: { rollouts: false, metrics: false } });
+      await says(api, /"pod":"api-(?!release)/);
       assert.equal(await read("/api/v1/namespaces/keelson-rollouts"), undefined);
       await up({});
       await says(api, /api-release-primary/);
