@@ -27,10 +27,20 @@ export function isAsWanted(wanted: unknown, live: unknown): boolean {
   if (typeof wanted === "object" && wanted !== null) {
     if (typeof live !== "object" || live === null) return isEmpty(wanted) && live === undefined;
     const fields = new Map<string, unknown>(Object.entries(live));
-    return Object.entries(wanted).every(([key, value]) => isAsWanted(value, fields.get(key)));
+    return Object.entries(wanted).every(([key, value]) =>
+      isAsWanted(value, ownPart(key, value, fields.get(key))),
+    );
   }
   // An empty text is what the API leaves out.
   return wanted === live || (wanted === "" && live === undefined);
+}
+
+/** An apply merges these lists, and never takes away the items of others: kubeadm's, in a cluster that it made. */
+function ownPart(key: string, wanted: unknown, live: unknown): unknown {
+  if (!["ports", "volumes"].includes(key) || !Array.isArray(wanted) || !Array.isArray(live)) return live;
+  const nameOf = ({ name }: { readonly name?: string }): string | undefined => name;
+  const names = wanted.map(nameOf);
+  return live.filter((item: object) => names.includes(nameOf(item)));
 }
 
 function isEmpty(value: object): boolean {

@@ -7,6 +7,7 @@ import { parseNode } from "../../../bootstrap/host/node-facts.ts";
 import { judgeOwner } from "../../../bootstrap/judge/judge-owner.ts";
 import { claim } from "../../../bootstrap/phases/claim.ts";
 import { blankView, cluster, identity } from "../../support/bootstrap.ts";
+import { isAsWanted } from "../../../bootstrap/services/drift.ts";
 
 describe("a node that kubeadm has joined", () => {
   const caSha256 = "a".repeat(64);
@@ -107,5 +108,15 @@ describe("the program for a cluster that kubeadm made", () => {
       endpoint: { external: "api.example.org", port: 443 },
       apiServer: { extraArgs: { "audit-log-path": "-" } },
     });
+  });
+});
+
+describe("the services of a cluster that kubeadm made", () => {
+  it("are as wanted with kubeadm's volumes beside their own, but not with more subjects", () => {
+    const [own, other] = [{ name: "config" }, { name: "config-volume" }];
+
+    assert.ok(isAsWanted({ volumes: [own] }, { volumes: [other, own] }));
+    assert.ok(!isAsWanted({ volumes: [own] }, { volumes: [other] }));
+    assert.ok(!isAsWanted({ subjects: [own] }, { subjects: [own, other] }));
   });
 });
