@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { HaFleet } from "../support/ha-fleet.ts";
 import { skipWithoutLocalMachines } from "../support/skip.ts";
 
-const [former, wanted] = ["1.35.4", "1.36.3"] as const;
+const [former, wanted] = ["1.34.4", "1.36.3"] as const;
 
-/** A control plane and a worker get another minor of Kubernetes: the thin way through an upgrade. */
+/** A control plane and a worker go through two minors of Kubernetes: the thin way through an upgrade. */
 describe("the upgrade of a control plane and a worker", function () {
   this.timeout(900_000);
   let fleet: HaFleet;
@@ -28,7 +28,10 @@ describe("the upgrade of a control plane and a worker", function () {
     await fleet.apply(["cp1"]);
     fleet.spec = { kubernetes: wanted };
     const preview = await fleet.apply(["cp1"], { preview: true });
-    const { intents } = await fleet.apply(["cp1"]);
+    const onPhase = (host: string, title: string): void => {
+      console.log(`${process.uptime().toFixed(0)} ${host}: ${title}`);
+    };
+    const { intents } = await fleet.apply(["cp1"], { onPhase });
     assert.deepEqual([...intents].sort(), [...preview.intents].sort());
   });
 
@@ -41,6 +44,6 @@ describe("the upgrade of a control plane and a worker", function () {
 
   it("refuses to go back, and touches nothing", async () => {
     fleet.spec = { kubernetes: former };
-    await assert.rejects(fleet.apply(["cp1"]), /runs Kubernetes 1\.36\.3 and cannot go back to 1\.35\.4/);
+    await assert.rejects(fleet.apply(["cp1"]), /runs Kubernetes 1\.36\.3 and cannot go back to 1\.34\.4/);
   });
 });
