@@ -105,7 +105,9 @@ function middlewaresOf({ rateLimit, circuitBreaker, retries }: Resilience): Read
         },
       },
     }),
-    ...(attempts !== false && { retry: { retry: { attempts } } }),
+    ...(attempts !== false && {
+      retry: { retry: { attempts, initialInterval: unreachablePods.initialInterval } },
+    }),
   };
 }
 

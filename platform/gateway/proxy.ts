@@ -10,7 +10,8 @@ const health = 8082;
 /** Traefik, behind an address of the load balancer. */
 export function addProxy(chart: Chart, site: Site): void {
   const { isMonitored, hasFewWorkers } = site;
-  const defaults = { http: { middlewares: { reach: { retry: { attempts: unreachablePods.attempts } } } } };
+  const { attempts, initialInterval } = unreachablePods;
+  const defaults = { http: { middlewares: { reach: { retry: { attempts, initialInterval } } } } };
   new WebService(chart, "traefik", {
     image: imageName("traefik"),
     user: 65_532,
