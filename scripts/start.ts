@@ -2,6 +2,7 @@ import { KeelsonError, ProblemsError } from "../errors.ts";
 import { localMachines } from "../machines/index.ts";
 import { defaultKubernetes, prepare } from "../toolchain/index.ts";
 import { listNodes, waitForAnswers, writeKubeconfigs } from "./local/clusters.ts";
+import { extraImages } from "./local/images.ts";
 import { describeError, say } from "./local/output.ts";
 import { openLocalStack, readOutputs, stack, type LocalStack } from "./local/stack.ts";
 
@@ -19,7 +20,7 @@ async function start(): Promise<number> {
   if (problems.length > 0) throw new ProblemsError("run clusters on this computer", problems);
   await prepare({
     kubernetes: defaultKubernetes,
-    extraImages: ["demo"],
+    extraImages,
     tools: ["pulumi", "pulumi-language-nodejs"],
     beside: (options) => localMachines().prepare(options),
     onProgress: say,

@@ -9,6 +9,7 @@ import { pruneCache } from "../toolchain/prune.ts";
 import { settings } from "../toolchain/settings.ts";
 import { staleArtifacts } from "../toolchain/stale.ts";
 import { tools } from "../toolchain/tools.ts";
+import { extraImages } from "./local/images.ts";
 
 /**
  * Prepares everything that `npm start` needs, and prints what is there. With `prune` it removes from the cache what
@@ -50,7 +51,7 @@ try {
 async function prepareAll(): Promise<void> {
   const options = { signal: controller.signal, onProgress: report };
   const rows: Row[] = [];
-  const bundle = await prepare({ kubernetes: values.kubernetes, extraImages: ["demo"], tools, ...options });
+  const bundle = await prepare({ kubernetes: values.kubernetes, extraImages, tools, ...options });
   for (const name of tools) {
     const { version, source, files } = await resolve(name, options);
     for (const { path, size } of Object.values(files)) rows.push({ name, version, source, size, path });

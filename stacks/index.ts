@@ -2,7 +2,11 @@ import { WebService } from "../constructs/index.ts";
 import { LocalCluster } from "./components/local-cluster.ts";
 import { Workload } from "./components/workload.ts";
 
-const east = new LocalCluster("east", { labels: { region: "east" }, extraImages: ["demo"] });
+const east = new LocalCluster("east", {
+  labels: { region: "east" },
+  extraImages: ["demo"],
+  platform: { loadBalancer: true, engine: "set" },
+});
 const west = new LocalCluster("west", { labels: { region: "west" }, extraImages: ["demo"] });
 
 // Applied by keelson itself: the first run then needs no Kubernetes provider of Pulumi.
@@ -14,7 +18,7 @@ const hello = new Workload("hello", {
       image: "keelson.dev/demo:1",
       port: 8080,
       health: { ready: "/readyz", live: "/healthz" },
-      expose: { nodePort: 30081 },
+      expose: name === "east" ? "loadBalancer" : { nodePort: 30081 },
       access: { to: [] },
       env: { CLUSTER: name, NODE_NAME: { field: "spec.nodeName" }, POD_NAME: { field: "metadata.name" } },
     });

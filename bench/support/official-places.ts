@@ -9,6 +9,7 @@ import { tmpdir } from "node:os";
 import { basename, dirname, join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { setTimeout as pause } from "node:timers/promises";
+import { extraImages } from "../../scripts/local/images.ts";
 import type { Artifact, Download } from "../../toolchain/artifact.ts";
 import { sha256Of } from "../../toolchain/download.ts";
 import { defaultKubernetes, resolveBundle } from "../../toolchain/index.ts";
@@ -109,7 +110,7 @@ export class OfficialPlaces {
 
   /** The images of the bundle's archives, each under its repository. */
   async #publishImages(): Promise<void> {
-    const bundle = await resolveBundle(defaultKubernetes);
+    const bundle = await resolveBundle(defaultKubernetes, { extraImages });
     for (const { kind, path } of bundle.files) {
       if (kind !== "images") continue;
       const layout = join(this.#directory, basename(path));

@@ -88,7 +88,8 @@ describe("npm start and npm run stop", function () {
     urls = [...output.matchAll(/^ {2}curl (\S+)$/gm)].map(([, url = ""]) => url);
     const answers = await Promise.all(urls.map(async (url) => (await fetch(url)).json()));
     const seen = answers.map((answer) => (answer as { cluster: string }).cluster);
-    assert.deepEqual(seen.sort(), ["east", "east", "west", "west"]);
+    assert.deepEqual(seen.sort(), ["east", "east", "east", "west", "west"]);
+    assert.equal(urls.filter((url) => new URL(url).port === "").length, 1, "east's load balancer");
     assert.deepEqual(await readyNodes(), ["east cp1", "east w1", "west cp1", "west w1"]);
   });
 
