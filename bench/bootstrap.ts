@@ -6,11 +6,13 @@ import { waitForAnswers } from "../scripts/local/clusters.ts";
 import { say } from "../scripts/local/output.ts";
 import { PulumiRunner } from "../stacks/engine/pulumi-run.ts";
 import { openState } from "../stacks/engine/state.ts";
+import { HaFleet } from "../test/support/ha-fleet.ts";
 import { defaultKubernetes, resolveBundle, resolvePulumi } from "../toolchain/index.ts";
 import { phaseTimes } from "./phase-times.ts";
 import { resourceTimes } from "./resource-times.ts";
+import { createWithKubeadm } from "./support/kubeadm-create.ts";
 
-/** `npm run bench:bootstrap`: how long it takes from nothing to two clusters with an app on both, and back. */
+/** `npm run bench:bootstrap`: how long it takes from nothing to two clusters with an app on both, and back, beside kubeadm. */
 const stack = "bench";
 const program = join(import.meta.dirname, "program");
 // The file that holds the stack's salt; one of an earlier run belongs to another passphrase.
@@ -22,19 +24,31 @@ process.env["KEELSON_STATE"] = join(directory, "state");
 // Without this the engine does not offer its event log.
 process.env["PULUMI_DEBUG_COMMANDS"] = "true";
 
-await resolveBundle(defaultKubernetes, { extraImages: ["demo"], onProgress: say });
+const bundle = await resolveBundle(defaultKubernetes, { extraImages: ["demo"], onProgress: say });
 const pulumi = new PulumiRunner(await resolvePulumi({ onProgress: say }), await openState(), program);
 const common = ["--stack", stack];
 const events = join(directory, "events.json");
 const rows: (readonly [what: string, seconds: number])[] = [];
 let log = "";
 try {
+  await measureScript();
   await measureAll();
   print();
 } finally {
   if ((await pulumi.run(["destroy", "--yes", "--skip-preview", ...common])) === 0) {
     await rm(directory, { recursive: true, force: true });
     await rm(configFile, { force: true });
+  }
+}
+
+async function measureScript(): Promise<void> {
+  const fleet = await HaFleet.open("plain");
+  try {
+    await measure("kubeadm by a plain script, until both apps answer", async () => {
+      await waitForAnswers(await createWithKubeadm(fleet, ["east", "west"], bundle));
+    });
+  } finally {
+    await fleet.close();
   }
 }
 
