@@ -13,18 +13,19 @@ import type { Toolchain } from "./settings.ts";
 export async function takeFromCondaForge(
   { name, version, target, files, condaForge }: Artifact,
   output: string,
-  { env, signal, progress }: Toolchain,
+  { sources, env, signal, progress }: Toolchain,
 ): Promise<boolean> {
-  if (condaForge === undefined || target.os !== "linux" || target.arch !== "amd64") return false;
+  if (condaForge === undefined || !sources.includes("conda-forge")) return false;
+  if (`${target.os}/${target.arch}` !== "linux/amd64") return false;
   const root = join(output, "conda");
   const prefix = join(root, "prefix");
   const spec = `${name}=${version}=${condaForge.build}`;
   const from = ["--override-channels", "--channel", "conda-forge", "--platform", "linux-64"];
   const args = ["create", "--yes", "--quiet", "--no-deps", "--root-prefix", root, "--prefix", prefix];
   try {
-    const { code } = await execute("micromamba", [...args, ...from, spec], { env, signal });
+    const { code, tail } = await execute("micromamba", [...args, ...from, spec], { env, signal });
     if (code !== 0) {
-      progress(`Cannot get "${spec}" from conda-forge; ${name} is built instead`);
+      progress(`Cannot get "${spec}" from conda-forge: ${tail}`);
       return false;
     }
     for (const file of files) {

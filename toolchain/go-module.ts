@@ -19,10 +19,12 @@ export async function artifactFolder(artifact: Artifact): Promise<string> {
 
 /** Digest over what an artifact is made from: its table entry and its module's files. Twelve hex digits. */
 export async function recipeDigest(artifact: Artifact): Promise<string> {
-  const { name, version, target, files } = artifact;
+  const { name, version, target, files, condaForge } = artifact;
   // How long it takes changes nothing of what is made.
   const build = { ...artifact.build, minutes: undefined };
-  const hash = createHash("sha256").update(JSON.stringify({ name, version, target, files, build }));
+  const hash = createHash("sha256").update(
+    JSON.stringify({ name, version, target, files, build, condaForge }),
+  );
   const directory = moduleDirectory(build.module);
   for (const file of (await readdir(directory, { recursive: true })).sort()) {
     if (!/^go\.(mod|sum)$|\.go$/.test(basename(file))) continue;

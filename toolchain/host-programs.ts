@@ -54,7 +54,7 @@ export function containerd(): Artifact {
       tags: ["no_btrfs", "no_devmapper", "no_zfs", "urfave_cli_no_docs"],
       values: { [`${module}/version.Version`]: `v${version}`, [`${module}/version.Package`]: module },
       go: "1.26.8",
-      minutes: 1,
+      minutes: 0.7,
     },
   };
 }

@@ -14,8 +14,8 @@ export function coredns(version: string): Artifact {
       packages: { coredns: "." },
       tags: ["grpcnotrace"],
       values: { "github.com/coredns/coredns/coremain.GitCommit": "keelson" },
-      go: "1.24.0",
-      minutes: 1,
+      go: "1.25.0",
+      minutes: 0.2,
     },
   };
 }
@@ -32,7 +32,7 @@ export function flannel(): Artifact {
       packages: { flanneld: "." },
       values: { "github.com/flannel-io/flannel/pkg/version.Version": `v${versions.flannel}` },
       go: "1.25.0",
-      minutes: 0.8,
+      minutes: 0.1,
     },
   };
 }
@@ -54,7 +54,7 @@ export function calicoNode(): Artifact {
         [`${module}/pkg/lifecycle/startup.VERSION`]: `v${version}`,
       },
       go: "1.23.8",
-      minutes: 1.3,
+      minutes: 0.7,
     },
   };
 }
@@ -77,7 +77,7 @@ export function calicoCni(): Artifact {
       packages: { calico: "github.com/projectcalico/calico/cni-plugin/cmd/calico" },
       values: { "main.VERSION": `v${version}` },
       go: "1.23.8",
-      minutes: 1,
+      minutes: 0.8,
     },
   };
 }

@@ -3,13 +3,13 @@ import type { Artifact, GoBuild } from "./artifact.ts";
 
 /** The programs that prepare a node and run it. */
 export function kubernetesNode(version: string): Artifact {
-  return kubernetes("kubernetes-node", version, ["kubeadm", "kubelet"], 4);
+  return kubernetes("kubernetes-node", version, ["kubeadm", "kubelet"], 3);
 }
 
 /** The programs that run from images. */
 export function kubernetesServers(version: string): Artifact {
   const names = ["kube-apiserver", "kube-controller-manager", "kube-scheduler", "kube-proxy"];
-  return kubernetes("kubernetes-servers", version, names, 1.6);
+  return kubernetes("kubernetes-servers", version, names, 1.2);
 }
 
 /** The API server alone. */

@@ -107,9 +107,9 @@ async function makeFiles(
       if (!downloader.isRepeated(error)) progress(`${error.message}; ${artifact.name} is built instead`);
     }
   }
+  if (await takeFromCondaForge(artifact, draft, toolchain)) return "download";
   if (canBuild) {
-    if (!(await takeFromCondaForge(artifact, draft, toolchain)))
-      await makers.build(artifact, draft, toolchain);
+    await makers.build(artifact, draft, toolchain);
     return "build";
   }
   const { name, version } = artifact;

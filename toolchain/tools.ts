@@ -58,7 +58,7 @@ function pulumi(): Artifact {
       tags: ["osusergo", "grpcnotrace", "disable_grpc_modules"],
       values: { [sdkVersion]: `v${version}` },
       go: "1.25.11",
-      minutes: 2.5,
+      minutes: 1.6,
     },
   };
 }
@@ -106,7 +106,7 @@ function pulumiKubernetes(): Artifact {
         "github.com/pulumi/pulumi-kubernetes/provider/v4/pkg/version.Version": version,
       },
       go: "1.24.7",
-      minutes: 9,
+      minutes: 5.5,
     },
   };
 }

@@ -72,10 +72,13 @@ describe("resolveArtifact", () => {
     const installs = (text: string): string =>
       `until [ "$1" = --prefix ]; do shift; done; /bin/mkdir -p "$2/bin"; printf ${text} >"$2/bin/kubectl"`;
 
-    async function resolvedWith(micromamba: string | undefined): Promise<string> {
+    async function resolvedWith(
+      micromamba: string | undefined,
+      sources = "conda-forge,build",
+    ): Promise<string> {
       if (micromamba !== undefined)
         await writeFile(join(directory, "micromamba"), `#!/bin/sh\n${micromamba}\n`, { mode: 0o755 });
-      const registries = toolchain({ sources: ["build"], env: { PATH: directory } });
+      const registries = toolchain({ env: { PATH: directory, KEELSON_SOURCES: sources } });
       const { files } = await resolveArtifact(packaged, registries, makers);
       return await readFile(files["kubectl"]?.path ?? "", "utf8");
     }
@@ -89,6 +92,10 @@ describe("resolveArtifact", () => {
         assert.equal(await resolvedWith(micromamba), expected);
       });
     }
+
+    it("builds for who allows builds alone", async () => {
+      assert.equal(await resolvedWith(installs("ready"), "build"), "built kubectl");
+    });
 
     it("refuses a program that is not the pinned one", async () => {
       await assert.rejects(resolvedWith(installs("other")), { code: "KEELSON_CHECKSUM_MISMATCH" });
