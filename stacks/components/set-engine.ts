@@ -6,6 +6,7 @@ import type { Adoption, DriftRule, IgnoredField, Inventory, KubeObject } from ".
 import { openReleases } from "../engine/releases.ts";
 import { type StackId, writeAccess } from "../engine/stack-records.ts";
 import { serviceAddress, type Services, type ServiceSpec } from "../objects/addresses.ts";
+import { isBalanced } from "../objects/balancer.ts";
 import { keptOf } from "../objects/keep.ts";
 import type { LateValues } from "../objects/late-values.ts";
 import type { OrderedObject, Plan } from "../objects/order.ts";
@@ -86,11 +87,15 @@ export function registerSet(
   const wanted = releases === undefined ? release : releases[cluster.name];
   if (wanted === undefined) return { services: {}, offer };
   const isDeletedWith = cluster.deletedWith !== undefined && !objects.some(outlivesCluster);
+  // Where no platform is known to give addresses, none may ever come.
+  const awaitsAddresses =
+    cluster.profile.lacks?.includes("loadBalancer") === false && objects.some(isBalanced);
+  const rules = { ...rulesOf(options), ...(awaitsAddresses && { awaitsAddresses }) };
   const set = withoutSourcePositions(
     () =>
       new AppliedSet(
         `${cluster.name}/${workload}`,
-        { cluster: cluster.name, clusterId, store, stack, release: wanted, inventory, ...rulesOf(options) },
+        { cluster: cluster.name, clusterId, store, stack, release: wanted, inventory, ...rules },
         {
           parent,
           dependsOn: [...definersOf(cluster, objects)],
@@ -120,9 +125,7 @@ export interface SetRegistration {
 
 /** What costs money outside of the cluster is taken away by the cluster, so it must go while the cluster lives. */
 export function outlivesCluster(object: OrderedObject): boolean {
-  if (object.kind === "PersistentVolumeClaim") return true;
-  const { spec } = object as { readonly spec?: { readonly type?: unknown } };
-  return object.kind === "Service" && spec?.type === "LoadBalancer";
+  return object.kind === "PersistentVolumeClaim" || isBalanced(object);
 }
 
 function rulesOf({ adopt, drift, force, ignore, allowRemoval }: SetOptions): Partial<AppliedSetArgs> {

@@ -1,6 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { Cluster } from "../components/cluster.ts";
-import { balancerIn, type ServiceStatus } from "./balancer.ts";
+import { balancerIn, isBalanced, type ServiceStatus } from "./balancer.ts";
 import type { OrderedObject } from "./order.ts";
 
 /** Where a service answers. */
@@ -68,10 +68,6 @@ export function serviceAddress(
       ...(port === undefined ? [] : addresses.map((address) => urlOf(address, port))),
     ]);
   return { clusterIp, nodePort, loadBalancer, urls };
-}
-
-function isBalanced(object: OrderedObject): boolean {
-  return (object as { readonly spec?: { readonly type?: string } }).spec?.type === "LoadBalancer";
 }
 
 function urlOf(address: string, port: number): string {

@@ -11,3 +11,9 @@ export function balancerIn(status: ServiceStatus | undefined): { readonly loadBa
   const loadBalancer = first?.ip ?? first?.hostname;
   return loadBalancer === undefined ? {} : { loadBalancer };
 }
+
+/** Whether an object is a Service that asks for a load balancer. */
+export function isBalanced(object: { readonly kind: string }): boolean {
+  const { spec } = object as { readonly spec?: { readonly type?: unknown } };
+  return object.kind === "Service" && spec?.type === "LoadBalancer";
+}

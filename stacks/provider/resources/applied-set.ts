@@ -17,7 +17,7 @@ import { label } from "../checker.ts";
 import { unfinishedKey } from "../state.ts";
 import type { Call, Drifting, Prior, Resource } from "../resource.ts";
 import { requireOwnCluster } from "./own-cluster.ts";
-import { readServices, type SetServices } from "./set-services.ts";
+import { awaitAddresses, readServices, type SetServices } from "./set-services.ts";
 
 export interface AppliedSetInputs {
   /** The cluster's name, for messages. */
@@ -37,6 +37,8 @@ export interface AppliedSetInputs {
   readonly ignore?: readonly IgnoredField[];
   /** Whether Namespaces, definitions and volumes may be deleted that a new release does not have any more. */
   readonly allowRemoval?: boolean;
+  /** Whether to wait until its Services have the addresses of their load balancers. */
+  readonly awaitsAddresses?: boolean;
 }
 
 export interface AppliedSetOutputs extends Drifting {
@@ -49,7 +51,16 @@ export interface AppliedSetOutputs extends Drifting {
 }
 
 /** How the set is applied, and how its cluster is reached: no difference to what it is. */
-const manner = new Set(["cluster", "store", "stack", "adopt", "drift", "force", "allowRemoval"]);
+const manner = new Set([
+  "cluster",
+  "store",
+  "stack",
+  "adopt",
+  "drift",
+  "force",
+  "allowRemoval",
+  "awaitsAddresses",
+]);
 
 /** The actions that change something. */
 const changing = new Set(["created", "changed", "corrected", "pruned", "kept", "terminating"]);
@@ -76,7 +87,7 @@ export const appliedSet: Resource<AppliedSetInputs, AppliedSetOutputs> = {
     inputs.at("inventory").text("namespace", { matches: label });
     inputs.oneOf("adopt", ["always", "ifNoDiff", "never"], true);
     inputs.oneOf("drift", ["correct", "report", "halt"], true);
-    for (const key of ["force", "allowRemoval"]) inputs.trueOrFalse(key, true);
+    for (const key of ["force", "allowRemoval", "awaitsAddresses"]) inputs.trueOrFalse(key, true);
   },
   id: ({ clusterId = "", inventory }) => `${clusterId}/${inventory.namespace}/${inventory.name}`,
   async create(call, inputs) {
@@ -119,7 +130,11 @@ async function deliver(call: Call, inputs: AppliedSetInputs): Promise<Partial<Ap
         return { applied: release, objects: objects.length, pending: [] };
       }
       const result = await call.world.delivery.apply(target, objects, optionsOf(call, inputs));
-      const services = await readServices(target.client, objects, inputs.inventory.namespace);
+      const read = (): Promise<SetServices> =>
+        readServices(target.client, objects, inputs.inventory.namespace);
+      const services = await (inputs.awaitsAddresses === true
+        ? awaitAddresses(call, cluster, objects, read)
+        : read());
       return { applied: release, version: result.release, objects: objects.length, services, pending: [] };
     });
   } catch (error) {

@@ -1,5 +1,8 @@
-import { balancerIn, type ServiceStatus } from "../../objects/balancer.ts";
+import { balancerIn, isBalanced, type ServiceStatus } from "../../objects/balancer.ts";
 import type { KubeClient, KubeObject } from "../../../delivery/index.ts";
+import { KeelsonError } from "../../../errors.ts";
+import { waitFor } from "../../../remote/wait.ts";
+import type { Call } from "../resource.ts";
 
 /** Where the services of a set answer, by name. */
 export type SetServices = Readonly<
@@ -39,6 +42,29 @@ export async function readServices(
     }),
   );
   return Object.fromEntries(entries);
+}
+
+/** Reads until the Services that ask for a load balancer have its address. One that gets none is a warning: the set is applied. */
+export async function awaitAddresses(
+  call: Call,
+  cluster: string,
+  objects: readonly KubeObject[],
+  read: () => Promise<SetServices>,
+): Promise<SetServices> {
+  const names = objects.filter(isBalanced).map(({ metadata }) => metadata.name);
+  const what = `the load balancer's address of "${names.join('", "')}"`;
+  const probe = async (): Promise<SetServices | undefined> => {
+    const services = await read();
+    return names.every((name) => services[name]?.loadBalancer !== undefined) ? services : undefined;
+  };
+  call.operation.log(cluster, `waiting for ${what}`);
+  try {
+    return await waitFor({ what, deadlineMs: 120_000, signal: call.operation.signal, probe });
+  } catch (error) {
+    if (!KeelsonError.is(error) || error.code !== "KEELSON_TIMEOUT") throw error;
+    call.warn(`${cluster}: ${error.message}. "kubectl describe service" says why`);
+    return await read();
+  }
 }
 
 function addressOf(service: Service | undefined): SetServices[string] {
