@@ -74,7 +74,12 @@ function nextSteps(template: keyof typeof templates, folder: string): readonly s
 }
 
 const find = "pulumi stack output addresses    # the app answers there as soon as its pods are ready";
-const onHosts = ["pulumi config set --secret sshKey <~/.ssh/id_ed25519", "npx keelson up", find];
+const onHosts = [
+  "# check that index.ts names your hosts, not the examples 10.0.0.x: they become a cluster",
+  "pulumi config set --secret sshKey <~/.ssh/id_ed25519",
+  "npx keelson up",
+  find,
+];
 const lastSteps = {
   local: ["npx keelson up", find],
   metal: onHosts,

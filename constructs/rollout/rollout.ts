@@ -37,5 +37,5 @@ export function canary({ steps = [5, 25, 50], ...rest }: CanaryOptions = {}): Ro
 
 /** Gives a new version all requests at once when its pods are ready; the old pods stay for one step, to take them back. */
 export function blueGreen(options: BlueGreenOptions = {}): Rollout {
-  return { steps: [100], ...options };
+  return { ...options, steps: [100] };
 }

@@ -56,6 +56,9 @@ async function waitForAnswer(url: string): Promise<void> {
       throw new KeelsonError(
         "KEELSON_TIMEOUT",
         `Cannot reach ${url}: ${seen} after ${answerDeadlineMs / 1000} s`,
+        {
+          fix: "Run it again: a cluster that did not answer, as a warning above would say, gets the app then",
+        },
       );
     }
     await pause(retryMs);
