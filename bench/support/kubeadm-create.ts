@@ -59,7 +59,7 @@ async function prepare(
   const paths = files.map(({ path }) => path);
   await fleet.run(host, command`mkdir -p ${paths.map((path) => dirname(path))}`);
   for (const { file, path } of files)
-    await fleet.upload(host, join(bundle.directory, file.path), path, file.sha256);
+    await fleet.runner(host).upload(join(bundle.directory, file.path), path, { sha256: file.sha256 });
   const archives = paths.filter((path) => path.endsWith(".tar")).join(" ");
   const script = await readFile(join(import.meta.dirname, "kubeadm-host.sh"), "utf8");
   await fleet.run(

@@ -14,7 +14,7 @@ describe("The page about reliability", () => {
     assert.ok(named.size > 20);
   });
 
-  const [, incidents = ""] = /^## Incidents of others\n([\s\S]*?)^## /m.exec(page) ?? [];
+  const [, incidents = ""] = /\n## Incidents of others\n([\s\S]*?)(?:\n## |$)/.exec(page) ?? [];
   const rows = [...incidents.matchAll(/^\| (.+?) \| .+? \| (`.+) \|$/gm)];
 
   it("lists incidents of others", () => {

@@ -9,7 +9,7 @@ import { kubeClient } from "../../kube/client.ts";
 import { localMachines } from "../../machines/index.ts";
 import type { Machine } from "../../machines/driver.ts";
 import { SshPool } from "../../remote/pool.ts";
-import type { RunOptions } from "../../remote/runner.ts";
+import type { Runner, RunOptions } from "../../remote/runner.ts";
 import { waitFor } from "../../remote/wait.ts";
 import { defaultKubernetes } from "../../toolchain/index.ts";
 import { TcpBalancer } from "./tcp-balancer.ts";
@@ -146,16 +146,18 @@ export class HaFleet {
   }
 
   async run(name: string, command: string, options: RunOptions = {}): Promise<string> {
+    return (await this.runner(name).run(command, options)).stdout;
+  }
+
+  runner(name: string): Runner {
     const { connection } = this.host(name);
     if (connection === undefined) throw new Error(`${name} cannot be reached`);
-    return (await this.pool.get(name, connection).run(command, options)).stdout;
+    return this.pool.get(name, connection);
   }
 
   /** The names of etcd's members, as that host knows them; learners and the sick are marked. */
   async members(through: string): Promise<readonly string[]> {
-    const { connection } = this.host(through);
-    if (connection === undefined) throw new Error(`${through} cannot be reached`);
-    const list = await listMembers(this.pool.get(through, connection));
+    const list = await listMembers(this.runner(through));
     return (list?.members ?? []).map(describe).sort();
   }
 

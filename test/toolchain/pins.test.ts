@@ -93,7 +93,7 @@ describe("what official files must be", () => {
 const names = [
   ...["amd64", "arm64"].flatMap((arch) => [
     `runc.${arch}`,
-    ...["3.6.6", "3.6.8"].map((version) => `etcd-v${version}-linux-${arch}.tar.gz`),
+    ...["3.6.5", "3.6.6", "3.6.8"].map((version) => `etcd-v${version}-linux-${arch}.tar.gz`),
     ...["linux", "darwin"].map((os) => `pulumi-resource-kubernetes-v4.25.0-${os}-${arch}.tar.gz`),
   ]),
   ...["x64", "arm64"].flatMap((arch) =>
