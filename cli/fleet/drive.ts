@@ -9,6 +9,7 @@ import {
 import type { Rollout } from "../../clusters/waves/rollout.ts";
 import { isOpen, type MaintenanceWindow, nextOpening } from "../../clusters/waves/windows.ts";
 import { throwIfAborted } from "../../errors.ts";
+import { Limiter } from "../../remote/limiter.ts";
 import { parallel } from "../../remote/parallel.ts";
 import type { FleetEvent } from "./events.ts";
 import { type TimedRollout, timesAfter } from "./wave-times.ts";
@@ -45,6 +46,7 @@ class Driver {
   readonly #options: DriveOptions;
   /** What the objects of clusters say since they were applied in this run. */
   readonly #versions = new Map<string, string>();
+  readonly #turns = new Limiter(watched);
   #rollout: TimedRollout;
   /** For the report; nothing is decided by it. */
   #stepBegan = 0;
@@ -146,7 +148,8 @@ class Driver {
   async #verify(clusters: readonly string[]): Promise<void> {
     await this.#learnVersions(clusters);
     const decided = new AbortController();
-    await parallel(clusters, this.#looking("wait for"), async (cluster) => {
+    // All soak at the same time: the deadline is the wave's. They take turns for each look.
+    await parallel(clusters, { ...this.#looking("wait for"), limit: clusters.length }, async (cluster) => {
       const verdict = await this.#verdictOn(cluster, decided.signal);
       if (verdict === undefined) return;
       if (verdict.state === "failed") await this.#tell({ type: "failed", cluster, reason: verdict.reason });
@@ -169,6 +172,7 @@ class Driver {
         soakMs: (rules.soakSeconds ?? 0) * 1000,
         http: rules.http ?? [],
         prometheus: rules.prometheus ?? [],
+        turns: this.#turns,
         signal: AbortSignal.any([signal, decided]),
       });
     } catch (error) {
@@ -210,9 +214,11 @@ class Driver {
   async #tell(event: RolloutEvent): Promise<void> {
     const before = this.#rollout;
     this.#rollout = advanceRollout(before, event);
-    for (const [cluster, { state }] of Object.entries(this.#rollout.targets)) {
-      if (state === before.targets[cluster]?.state) continue;
-      const reason = event.type === "failed" && event.cluster === cluster ? event.reason : undefined;
+    const { targets } = this.#rollout;
+    for (const cluster of "cluster" in event ? [event.cluster] : Object.keys(targets)) {
+      const state = targets[cluster]?.state;
+      if (state === undefined || state === before.targets[cluster]?.state) continue;
+      const reason = event.type === "failed" ? event.reason : undefined;
       this.#emit({
         type: "cluster",
         app: before.app,

@@ -28,8 +28,11 @@ export async function waitAtGate(
   let [healthySince, heard] = [Number.POSITIVE_INFINITY, performance.now()];
   let last: readonly string[] = ["its API server did not answer"];
   for (let pauseMs = firstPauseMs; ; pauseMs = Math.min(pauseMs * 1.5, longestPauseMs)) {
-    throwIfAborted(signal, `wait for "${target.name}"`);
-    const sight = await lookOnce(target, inventory, request, watches);
+    const { sight, queuedMs } = await inTurn(target, request, () =>
+      lookOnce(target, inventory, request, watches),
+    );
+    // Who was not asked was not silent.
+    heard += queuedMs;
     const now = performance.now();
     if (sight !== undefined) [last, heard] = [sight.reasons, now];
     else if (now - heard > silenceMs || now > deadline) return { state: "silent" };
@@ -49,6 +52,22 @@ export async function waitAtGate(
 interface Sight {
   readonly hasFailed: boolean;
   readonly reasons: readonly string[];
+}
+
+async function inTurn(
+  { name }: TargetCluster,
+  { turns, signal }: GateRequest,
+  look: () => Promise<Sight | undefined>,
+): Promise<{ readonly sight: Sight | undefined; readonly queuedMs: number }> {
+  const began = performance.now();
+  const leave = await turns?.enter();
+  const queuedMs = performance.now() - began;
+  try {
+    throwIfAborted(signal, `wait for "${name}"`);
+    return { sight: await look(), queuedMs };
+  } finally {
+    leave?.();
+  }
 }
 
 /** Looks at an app once; undefined if the cluster does not answer. */

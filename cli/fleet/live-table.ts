@@ -35,12 +35,18 @@ export class LiveTable {
       this.#draw([]);
       this.#terminal.write(`${line}\n`);
       [this.#view, this.#drawn] = [undefined, 0];
-    } else this.#draw(isKept(event) ? [line] : []);
+    } else if (isKept(event)) this.#draw([line]);
+    else if (event.type !== "cluster" || !this.#isLarge()) this.#draw([]);
   };
 
   /** Leaves the table as it is. */
   close(): void {
     clearInterval(this.#timer);
+  }
+
+  /** Then the timer draws what clusters do: each drawing ranks all of them. */
+  #isLarge(): boolean {
+    return (this.#view?.waves ?? []).reduce((sum, { clusters }) => sum + clusters.length, 0) > 100;
   }
 
   #draw(kept: readonly string[]): void {

@@ -1,6 +1,7 @@
 import type { FleetLock } from "../../clusters/lock/lock.ts";
 import type { HttpProbe, PrometheusProbe } from "../../clusters/waves/probes.ts";
 import type { Rollout } from "../../clusters/waves/rollout.ts";
+import type { Limiter } from "../../remote/limiter.ts";
 import type { AppOffer } from "../../stacks/components/app-offer.ts";
 
 /** What a cluster is after an update of the stack. */
@@ -28,6 +29,8 @@ export interface GateRequest {
   readonly http?: readonly HttpProbe[];
   /** What Prometheus must say, beside its health. @default [] */
   readonly prometheus?: readonly PrometheusProbe[];
+  /** Bounds how many clusters are asked at once. @default - nothing does */
+  readonly turns?: Limiter;
   /** Ends the wait: its result decides on nothing any more. */
   readonly signal: AbortSignal;
 }
@@ -47,7 +50,7 @@ export interface FleetWorld extends GateKeeper {
   /** Lets the program render, and gives what it would have its clusters run, by app. */
   readonly render: () => Promise<ReadonlyMap<string, AppOffer>>;
   /**
-   * Brings the stack to the lock: an ordinary `pulumi up`. Gives what became of the clusters of an app. Where nothing new is
+   * Brings the stack to the lock with `pulumi up`. Gives what became of the clusters of an app. Where nothing new is
    * wanted, only the clusters of `touched` are looked at. @default - all
    */
   readonly update: (app: string, touched?: readonly string[]) => Promise<Update>;

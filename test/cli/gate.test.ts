@@ -6,6 +6,7 @@ import { digestAnnotation, releaseDigest } from "../../delivery/digest.ts";
 import type { KubeObject } from "../../delivery/index.ts";
 import { KeelsonError } from "../../errors.ts";
 import { KubeError } from "../../kube/errors.ts";
+import { Limiter } from "../../remote/limiter.ts";
 import { configMap } from "../support/objects.ts";
 
 const inventory = { name: "keelson-shop", namespace: "shop" };
@@ -45,6 +46,22 @@ describe("The gate of a wave", () => {
     assert.equal(verdict.state, "verified");
     assert.ok(seen.length > 4 && seen.slice(3).every((digest) => digest === "d1"), seen.join());
   }).timeout(30_000);
+
+  it("holds a turn while it looks, and not while it soaks", async () => {
+    const turns = new Limiter(1);
+    const looks: string[] = [];
+    const soak = (name: string): Promise<Verdict> => {
+      const members = (): readonly KubeObject[] => {
+        looks.push(`${name} ${turns.held}`);
+        return [member("one", "d1")];
+      };
+      return wait(members, releaseDigest(["d1"]), { turns, soakMs: 1, deadlineMs: 20_000 });
+    };
+
+    await Promise.all(["eu1", "eu2"].map(soak));
+
+    assert.deepEqual(looks, ["eu1 1", "eu2 1", "eu1 1", "eu2 1"]);
+  });
 
   it("says how much of the soak was left at the deadline", async () => {
     const verdict = await wait(() => [member("one", "d1")], releaseDigest(["d1"]), { soakMs: 60_000 });

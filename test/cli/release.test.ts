@@ -23,6 +23,19 @@ describe("keelson fleet up", () => {
     release(fleet, "shop", offerOf(digest, waves, rules), options);
   const running = (): readonly string[] => all.map((name) => fleet.runs.get(name)?.slice(7, 8) ?? "none");
 
+  it("lets all clusters of a large wave soak at the same time", async () => {
+    const names = Array.from({ length: 100 }, (_, index) => `edge${index}`);
+    const large = new FakeFleet();
+    const allThere = Promise.withResolvers<{ state: "verified" }>();
+    const soaking = new Set<string>();
+    large.verify = (_app, cluster) => {
+      if (soaking.add(cluster).size === names.length) allThere.resolve({ state: "verified" });
+      return allThere.promise;
+    };
+
+    assert.equal(await release(large, "shop", offerOf(one, [names])), 0);
+  });
+
   it("takes a release through its waves, one update for each, and writes the lock", async () => {
     const events: FleetEvent[] = [];
 
