@@ -4,7 +4,6 @@ import { cpus, tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { parseArgs } from "node:util";
-import { emptyLock, serializeLock } from "../clusters/index.ts";
 import type { BenchSettings } from "./fleet-program/index.ts";
 import { buildIfChanged } from "../stacks/provider/build.ts";
 import { type CommandCost, costOf, lastWords } from "./support/command-cost.ts";
@@ -25,12 +24,23 @@ const { values } = parseArgs({
     latency: { type: "string", default: "5,50" },
     // Nothing but a small release, to a tenth of the clusters and to all.
     growth: { type: "boolean" },
+    // By which of the `paths` that goes.
+    by: { type: "string", default: "waves,wave,unsaved" },
   },
 });
+/** The commands by which a release reaches its clusters. */
+const paths = {
+  waves: "keelson fleet up, 3 waves",
+  wave: "keelson fleet up, 1 wave",
+  unsaved: "pulumi up, no checkpoints",
+  up: "pulumi up",
+};
+type Path = keyof typeof paths;
+const chosen = values.by.split(",") as Path[];
+if (!chosen.every((path) => path in paths)) throw new Error(`--by takes ${Object.keys(paths).join(", ")}`);
 const serverCount = Number(values.servers);
 const root = join(import.meta.dirname, "..");
 const folder = await mkdtemp(join(tmpdir(), "keelson-bench-fleet-"));
-const lock = join(folder, "fleet.lock.json");
 const members = new Members();
 const rows: string[][] = [];
 const settingsFiles: string[] = [];
@@ -39,11 +49,13 @@ const settingsFiles: string[] = [];
 for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => undefined);
 
 try {
-  spawnSync(process.execPath, [join(root, "bench/fleet-plan.ts")], { stdio: "inherit" });
+  if (!values.growth) spawnSync(process.execPath, [join(root, "bench/fleet-plan.ts")], { stdio: "inherit" });
   // Whoever installs keelson gets the provider built.
   await buildIfChanged();
-  await members.start(serverCount, Number(values.members), values.latency.split(",").map(Number));
-  if (values.growth) await compareSizes();
+  const count = Number(values.members);
+  const sizes = values.growth ? [Math.ceil(count / 10), count] : [count];
+  await members.start(serverCount, values.growth ? 0 : count, values.latency.split(",").map(Number));
+  if (values.growth) await compareSizes(sizes);
   else {
     await releaseToAll();
     await compareEngines(Number(values.objects));
@@ -69,19 +81,21 @@ async function releaseToAll(): Promise<void> {
   await stack.up("3 objects: another release, one cluster is dead", "3");
   members.way(-1).revive();
   await stack.up("3 objects: the dead cluster is back", "3");
-  await stack.waves("3 objects: another release in 3 waves, keelson fleet up", "4");
+  await stack.release("waves", "3 objects: another release", "4");
   await stack.up("50 objects: the first release", "5", 48);
   await stack.up("50 objects: nothing has changed", "5", 48);
   await stack.destroy("50 objects: destroy");
 }
 
-async function compareSizes(): Promise<void> {
-  for (const count of [Math.ceil(members.all.length / 10), members.all.length]) {
-    const some = members.all.slice(0, count);
-    const stack = await newStack(`of-${count}`, { members: some, engine: "set", configMaps: 1 });
-    await stack.up("3 objects: the first release", "1");
-    await stack.up("3 objects: another release", "2");
-    if (count < members.all.length) await stack.destroy("3 objects: destroy");
+/** Each stack has clusters of its own, so that its first release finds nothing. */
+async function compareSizes(sizes: readonly number[]): Promise<void> {
+  for (const path of chosen) {
+    for (const count of sizes) {
+      const name = `${path}-${count}`;
+      const stack = await newStack(name, { members: await members.add(count), engine: "set", configMaps: 1 });
+      await stack.release(path, "3 objects: the first release", `${name}-1`);
+      await stack.release(path, "3 objects: another release", `${name}-2`);
+    }
   }
 }
 
@@ -102,19 +116,16 @@ async function compareEngines(count: number): Promise<void> {
 
 interface Stack {
   readonly up: (what: string, version: string, configMaps?: number) => Promise<void>;
-  readonly waves: (what: string, version: string) => Promise<void>;
+  /** Fails unless every cluster has the version afterwards. */
+  readonly release: (path: Path, what: string, version: string) => Promise<void>;
   readonly destroy: (what: string) => Promise<void>;
 }
 
 async function newStack(name: string, base: Omit<BenchSettings, "version">): Promise<Stack> {
   const mode = `"${base.engine}", ${base.members.length} clusters`;
-  const row = async (
-    what: string,
-    args: readonly string[],
-    settings: Partial<BenchSettings>,
-  ): Promise<void> => {
+  const row = async (what: string, command: Command, settings: Partial<BenchSettings>): Promise<void> => {
     await writeSettings({ version: "1", ...base, ...settings });
-    const cost = await run(args);
+    const cost = await run(command);
     const bytes = (await stateBytes(name)) / base.members.length;
     const cells = [what, mode, ...shown(cost), bytes.toFixed(0)];
     const programs = cost.byProgram.map(([name, seconds]) => `${name} ${seconds.toFixed(1)}`);
@@ -131,41 +142,60 @@ async function newStack(name: string, base: Omit<BenchSettings, "version">): Pro
     up: (what, version, configMaps = base.configMaps) =>
       row(what, pulumi("up", ...place), { version, configMaps }),
     destroy: (what) => row(what, pulumi("destroy", ...place), {}),
-    async waves(what, version) {
-      const args = [
-        "cli/main.ts",
-        "fleet",
-        "up",
-        "-C",
-        "bench/fleet-program",
-        "--stack",
-        name,
-        "--lock",
-        lock,
-      ];
-      await writeFile(lock, serializeLock(emptyLock));
-      await row(what, args, { version, lock });
+    async release(path, what, version) {
+      const lock = join(folder, `${name}.lock.json`);
+      const isFleet = path === "waves" || path === "wave";
+      const command = isFleet
+        ? {
+            args: [
+              "cli/main.ts",
+              "fleet",
+              "up",
+              "-C",
+              "bench/fleet-program",
+              "--stack",
+              name,
+              "--lock",
+              lock,
+            ],
+          }
+        : {
+            ...pulumi("up", ...place),
+            ...(path === "unsaved" && { env: { PULUMI_SKIP_CHECKPOINTS: "true", PULUMI_PARALLEL: "32" } }),
+          };
+      await row(`${what}, ${paths[path]}`, command, {
+        version,
+        ...(isFleet && { lock, isOneWave: path === "wave" }),
+      });
+      const served = await members.holding(version);
+      if (served !== base.members.length) throw new Error(`Only ${served} clusters have the release`);
     },
   };
 }
 
-function pulumi(...args: readonly string[]): readonly string[] {
-  return ["scripts/pulumi.ts", ...args, "-C", "bench/fleet-program", "--non-interactive"];
+interface Command {
+  readonly args: readonly string[];
+  readonly env?: Readonly<Record<string, string>>;
+}
+
+function pulumi(...args: readonly string[]): Command {
+  return { args: ["scripts/pulumi.ts", ...args, "-C", "bench/fleet-program", "--non-interactive"] };
 }
 
 async function writeSettings(settings: BenchSettings): Promise<void> {
   await writeFile(join(folder, "settings.json"), JSON.stringify(settings), { mode: 0o600 });
 }
 
-async function run(args: readonly string[], output = join(folder, "log")): Promise<CommandCost> {
+async function run({ args, env: own }: Command, output = join(folder, "log")): Promise<CommandCost> {
   const env = {
+    ...own,
     BENCH_SETTINGS: join(folder, "settings.json"),
     KEELSON_STATE: join(folder, "state"),
     KEELSON_STORE: pathToFileURL(join(folder, "releases")).href,
   };
   const cost = await costOf({ args, cwd: root, env, output });
   // A cluster that does not answer is no failure.
-  if (cost.exitCode !== 0 && cost.exitCode !== 4) throw new Error(await lastWords(output));
+  if (cost.exitCode !== 0 && (cost.exitCode !== 4 || values.growth)) throw new Error(await lastWords(output));
   return cost;
 }
 

@@ -17,6 +17,8 @@ export interface BenchSettings {
   readonly members: readonly BenchMember[];
   readonly engine: "set" | "objects";
   readonly lock?: string;
+  /** Whether a rollout has one wave, and not three. @default false */
+  readonly isOneWave?: boolean;
   /** A text that is in every object. */
   readonly version: string;
   /** How many ConfigMaps there are beside a Secret and a Service. */
@@ -30,7 +32,10 @@ const sets = new SetEngine(
   "bench",
   settings.lock === undefined
     ? {}
-    : { lock: settings.lock, rollout: waves([canary(1), percent(25), rest()], { deadlineSeconds: 120 }) },
+    : {
+        lock: settings.lock,
+        rollout: waves(settings.isOneWave === true ? [rest()] : [canary(1), percent(25), rest()]),
+      },
   parent,
 );
 

@@ -8,6 +8,7 @@ export class Members {
   readonly all: BenchMember[] = [];
   readonly #servers: RealApiServer[] = [];
   readonly #ways: SlowWay[] = [];
+  #roundTripsMs: readonly number[] = [];
 
   /** Starts the servers, a few at a time; the members' round trips take turns, in milliseconds. */
   async start(servers: number, members: number, roundTripsMs: readonly number[]): Promise<void> {
@@ -20,11 +21,19 @@ export class Members {
       for (const one of started) if (one.status === "fulfilled") this.#servers.push(one.value);
       for (const one of started) if (one.status === "rejected") throw one.reason;
     }
-    for (let index = 0; index < members; index += 1) {
-      const server = this.#servers[index % servers];
+    this.#roundTripsMs = roundTripsMs;
+    await this.add(members);
+  }
+
+  /** Gives so many new members. */
+  async add(count: number): Promise<readonly BenchMember[]> {
+    const first = this.all.length;
+    for (let index = first; index < first + count; index += 1) {
+      const server = this.#servers[index % this.#servers.length];
       if (server === undefined) throw new Error("There is no API server");
-      await this.#add(server, `member-${index}`, roundTripsMs[index % roundTripsMs.length] ?? 0);
+      await this.#add(server, `member-${index}`, this.#roundTripsMs[index % this.#roundTripsMs.length] ?? 0);
     }
+    return this.all.slice(first);
   }
 
   /** The way to a member; a negative place counts from the end. */
@@ -32,6 +41,20 @@ export class Members {
     const way = this.#ways.at(place);
     if (way === undefined) throw new Error(`There is no member ${place}`);
     return way;
+  }
+
+  /** How many members hold a ConfigMap of this version. */
+  async holding(version: string): Promise<number> {
+    const query = { fieldSelector: "metadata.name=settings-0" };
+    const lists = await Promise.all(
+      this.#servers.map(({ client }) =>
+        client.request<{ items: readonly { data: { version: string } }[] }>({
+          path: "/api/v1/configmaps",
+          query,
+        }),
+      ),
+    );
+    return lists.flatMap(({ items }) => items).filter(({ data }) => data.version === version).length;
   }
 
   async close(): Promise<void> {
