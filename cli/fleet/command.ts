@@ -12,6 +12,7 @@ import { parallel } from "../../remote/parallel.ts";
 import { lockVariable, runVariable } from "../../stacks/components/set-workload.ts";
 import { openReleases, storeReference } from "../../stacks/engine/releases.ts";
 import type { AppliedSetInputs } from "../../stacks/provider/resources/applied-set.ts";
+import { bulkVariable } from "../../stacks/provider/resources/reserved-set.ts";
 import { watchedVariable } from "../../stacks/provider/watched.ts";
 import { preparePulumi } from "../stack/prepare-pulumi.ts";
 import { collectReleases } from "./collect.ts";
@@ -54,7 +55,7 @@ const commands: Readonly<Record<FleetCommand, (session: Session) => Promise<numb
   facts,
 };
 
-const unset = { [runVariable]: "", [lockVariable]: "", [watchedVariable]: "" };
+const unset = { [runVariable]: "", [lockVariable]: "", [watchedVariable]: "", [bulkVariable]: "" };
 
 async function openFleet(args: FleetArguments, signal: AbortSignal): Promise<RealFleet> {
   const directory = resolve(args.directory);
@@ -62,16 +63,26 @@ async function openFleet(args: FleetArguments, signal: AbortSignal): Promise<Rea
   // The program keeps its releases where they are looked for.
   process.env["KEELSON_STORE"] = args.store ?? storeReference();
   return new RealFleet({
-    pulumi: (variables) => {
-      // The runner's programs inherit the variables of this process.
-      Object.assign(process.env, unset, variables);
-      return openPulumi();
-    },
+    pulumi: (variables) => withVariables({ ...unset, ...variables }, openPulumi),
     store: await openReleases(storeReference(), { signal }),
     lock: resolve(directory, args.lock),
     ...(args.stack !== undefined && { stack: args.stack }),
     run: randomUUID(),
+    bulkFrom: args.bulkFrom,
+    signal,
   });
+}
+
+/** A runner takes the variables of this process when it is made; the next one must not find them there. */
+function withVariables<Made>(variables: Readonly<Record<string, string>>, make: () => Made): Made {
+  const before = { ...process.env };
+  Object.assign(process.env, variables);
+  try {
+    return make();
+  } finally {
+    for (const name of Object.keys(variables)) Reflect.deleteProperty(process.env, name);
+    Object.assign(process.env, before);
+  }
 }
 
 async function up({ args, fleet, signal, print }: Session): Promise<number> {

@@ -1,4 +1,4 @@
-import { Option, type Command } from "commander";
+import { InvalidArgumentError, Option, type Command } from "commander";
 import type { AllowedRemoval } from "../../clusters/waves/guards.ts";
 import { stackArguments, type StackArguments, stackOptions, type StackValues } from "../stack/options.ts";
 
@@ -15,6 +15,8 @@ export interface FleetArguments extends StackArguments {
   readonly retry: boolean;
   readonly ignoreWindows: boolean;
   readonly allowRemoval: AllowedRemoval;
+  /** From how many changes on the state is saved once for an update. @default 128 */
+  readonly bulkFrom?: number;
   readonly planning: Planning;
 }
 
@@ -53,6 +55,7 @@ interface Values extends StackValues {
   readonly now: boolean;
   readonly retry: boolean;
   readonly allowRemoval: readonly string[];
+  readonly bulkFrom?: number;
   readonly fleet: string;
   readonly replan: readonly string[];
   readonly giveUp: readonly string[];
@@ -90,6 +93,13 @@ function options(): readonly (readonly [option: Option, use: "" | "release" | "p
     [flag("--now", "begin waves outside of their windows"), "release"],
     [flag("--retry", "go on with a rollout that was halted"), "release"],
     [several("--allow-removal <app>", 'let an app lose many clusters; "all" for all of them'), "release"],
+    [
+      new Option(
+        "--bulk-from <changes>",
+        'save the state once for so many changes, or "never" (128)',
+      ).argParser(changes),
+      "release",
+    ],
     [new Option("--fleet <module>", "the clusters and the placements").default("fleet.ts"), "planning"],
     [several("--replan <app>", 'decide an app afresh; "all" for all of them'), "planning"],
     [several("--give-up <cluster>", "move elsewhere what it runs"), "planning"],
@@ -98,13 +108,20 @@ function options(): readonly (readonly [option: Option, use: "" | "release" | "p
   ];
 }
 
+function changes(text: string): number {
+  if (text === "never") return Infinity;
+  if (/^[1-9]\d*$/u.test(text)) return Number(text);
+  throw new InvalidArgumentError('It must be a whole number from 1, or "never".');
+}
+
 function readValues(command: FleetWord, apps: readonly string[], values: Values): FleetArguments {
   const { lock, store, json, approve, retry, now: ignoreWindows, allowRemoval, replan } = values;
-  const { fleet: module, giveUp, takeBack, write } = values;
+  const { fleet: module, giveUp, takeBack, write, bulkFrom } = values;
   return {
     ...{ command, apps, lock, json, approve, retry, ignoreWindows },
     ...stackArguments(values),
     ...(store !== undefined && { store }),
+    ...(bulkFrom !== undefined && { bulkFrom }),
     allowRemoval: allowRemoval.includes("all") ? true : allowRemoval,
     planning: { module, replan: replan.includes("all") ? true : replan, giveUp, takeBack, write },
   };

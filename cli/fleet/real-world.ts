@@ -4,21 +4,21 @@ import { connectCluster, type ReleaseStore, type TargetCluster } from "../../del
 import { KeelsonError } from "../../errors.ts";
 import { type AppOffer, readOffer } from "../../stacks/components/app-offer.ts";
 import { lockVariable, runVariable } from "../../stacks/components/set-workload.ts";
-import type { PulumiRunner } from "../../stacks/engine/pulumi-run.ts";
 import { readAccess, recordOf } from "../../stacks/engine/stack-records.ts";
 import type { AppliedSetInputs } from "../../stacks/provider/resources/applied-set.ts";
-import { watchedValue, watchedVariable } from "../../stacks/provider/watched.ts";
+import { isReserved } from "../../stacks/provider/resources/reserved-set.ts";
 import { waitAtGate } from "./gate.ts";
 import { readLockFile, writeLockFile } from "./lock-file.ts";
 import { RolloutRecords } from "./rollout-records.ts";
-import { type SetState, setsIn, withRunning } from "./stack-state.ts";
+import { type SetState, withRunning } from "./stack-state.ts";
+import { type OpenPulumi, StackUpdates, type UpdateOptions } from "./stack-updates.ts";
 import type { FleetWorld, GateRequest, Outcome, Update, Verdict } from "./world.ts";
 
 const probeMs = 5000;
 
-export interface FleetOptions {
+export interface FleetOptions extends UpdateOptions {
   /** Pulumi on the project, with these variables for its program. */
-  readonly pulumi: (variables: Readonly<Record<string, string>>) => Pick<PulumiRunner, "read">;
+  readonly pulumi: OpenPulumi;
   readonly store: ReleaseStore;
   /** Path of the lock file. */
   readonly lock: string;
@@ -31,11 +31,12 @@ export interface FleetOptions {
 /** The fleet of a Pulumi project: its lock file, its stack, its release store and its clusters. */
 export class RealFleet implements FleetWorld {
   readonly #options: FleetOptions;
-  #sets: ReadonlyMap<string, SetState> = new Map();
+  readonly #updates: StackUpdates;
   #stack: Promise<string> | undefined;
 
   constructor(options: FleetOptions) {
     this.#options = options;
+    this.#updates = new StackUpdates((variables) => this.#pulumi(variables), options);
   }
 
   get store(): ReleaseStore {
@@ -64,9 +65,7 @@ export class RealFleet implements FleetWorld {
   readonly render = async (): Promise<ReadonlyMap<string, AppOffer>> => {
     // The program reads the lock. In a new fleet there is none yet, and what an older one runs must not go with its absence.
     await this.writeLock(withRunning(await this.readLock(), await this.readSets()));
-    // What the program offers does not depend on what is on the clusters.
-    const nobody = { [watchedVariable]: watchedValue([]) };
-    await this.#pulumi(["preview"], { [runVariable]: this.#options.run, ...nobody });
+    await this.#updates.preview({ [runVariable]: this.#options.run });
     const { store, run } = this.#options;
     const folder = recordOf(await this.#stackId(), "apps", "");
     const names = await store.listRecords(folder);
@@ -79,24 +78,9 @@ export class RealFleet implements FleetWorld {
   };
 
   readonly update = async (app: string, touched?: readonly string[]): Promise<Update> => {
-    const watched = touched === undefined ? {} : { [watchedVariable]: watchedValue(touched) };
-    const refused = await this.#pulumi(
-      ["up", "--yes", "--skip-preview", "--continue-on-error"],
-      watched,
-    ).then(
-      () => undefined,
-      (error: unknown) => {
-        if (!KeelsonError.is(error) || error.code !== "KEELSON_COMMAND_FAILED") throw error;
-        // Another run has the stack: that says nothing of the release.
-        if (error.message.includes("stack is currently locked")) throw error;
-        return error.message;
-      },
-    );
-    await this.readSets();
-    const lock = await this.readLock();
-    return {
-      of: (cluster) => this.#outcome(app, cluster, { wanted: lock.releases[app]?.[cluster], refused }),
-    };
+    const releases = (await this.readLock()).releases[app] ?? {};
+    const refused = await this.#updates.update({ app, releases, touched });
+    return { of: (cluster) => this.#outcome(app, cluster, { wanted: releases[cluster], refused }) };
   };
 
   async verify(app: string, cluster: string, request: GateRequest): Promise<Verdict> {
@@ -106,13 +90,12 @@ export class RealFleet implements FleetWorld {
 
   /** What `pulumi preview` says with another lock in the program's place. */
   previewWith(lockPath: string): Promise<string> {
-    return this.#pulumi(["preview"], { [lockVariable]: lockPath });
+    return this.#pulumi({ [lockVariable]: lockPath }).read(["preview"]);
   }
 
   /** The sets of the stack, by `<cluster>/<app>`. */
-  async readSets(): Promise<ReadonlyMap<string, SetState>> {
-    this.#sets = setsIn(await this.#pulumi(["stack", "export"]));
-    return this.#sets;
+  readSets(): Promise<ReadonlyMap<string, SetState>> {
+    return this.#updates.readSets();
   }
 
   /** Works on the cluster of a set, which the release store knows how to reach. */
@@ -136,7 +119,7 @@ export class RealFleet implements FleetWorld {
   }
 
   async #outcome(app: string, cluster: string, { wanted, refused }: Wanted): Promise<Outcome> {
-    const set = this.#sets.get(`${cluster}/${app}`);
+    const set = this.#updates.sets.get(`${cluster}/${app}`);
     if (wanted !== undefined) return outcomeOf(set, { wanted, refused });
     if (set === undefined) return { state: "gone" };
     if (await this.#isSilent(set)) return { state: "silent" };
@@ -153,7 +136,7 @@ export class RealFleet implements FleetWorld {
   }
 
   #setOf(app: string, cluster: string): SetState {
-    const set = this.#sets.get(`${cluster}/${app}`);
+    const set = this.#updates.sets.get(`${cluster}/${app}`);
     if (set !== undefined) return set;
     throw new KeelsonError(
       "KEELSON_INTERNAL",
@@ -167,24 +150,30 @@ export class RealFleet implements FleetWorld {
 
   /** The stack as its program knows it, `shop/prod`. */
   #stackId(): Promise<string> {
-    this.#stack ??= this.#pulumi(["stack", "--show-name", "--fully-qualify-stack-names"]).then((printed) => {
-      const [stack = "", project] = printed.trim().split("/").toReversed();
-      if (project !== undefined) return `${project}/${stack}`;
-      throw new KeelsonError(
-        "KEELSON_NOT_SUPPORTED",
-        `Cannot tell the project of stack "${stack}" by its name`,
-        {
-          fix: "Run `pulumi state upgrade`, which sorts the stacks of an old backend by their projects",
-        },
-      );
-    });
+    this.#stack ??= this.#pulumi({})
+      .read(["stack", "--show-name", "--fully-qualify-stack-names"])
+      .then((printed) => {
+        const [stack = "", project] = printed.trim().split("/").toReversed();
+        if (project !== undefined) return `${project}/${stack}`;
+        throw new KeelsonError(
+          "KEELSON_NOT_SUPPORTED",
+          `Cannot tell the project of stack "${stack}" by its name`,
+          {
+            fix: "Run `pulumi state upgrade`, which sorts the stacks of an old backend by their projects",
+          },
+        );
+      });
     return this.#stack;
   }
 
-  #pulumi(args: readonly string[], variables: Readonly<Record<string, string>> = {}): Promise<string> {
+  /** Pulumi on the stack. */
+  #pulumi(variables: Readonly<Record<string, string>>): ReturnType<OpenPulumi> {
     const { pulumi, stack } = this.#options;
-    const words = stack === undefined ? [] : ["--stack", stack];
-    return pulumi(variables).read([...args, "--non-interactive", ...words], { explain: true });
+    const words = ["--non-interactive", ...(stack === undefined ? [] : ["--stack", stack])];
+    return {
+      read: (args) => pulumi(variables).read([...args, ...words], { explain: true }),
+      stream: (args, onLine) => pulumi(variables).stream([...args, ...words], onLine),
+    };
   }
 }
 
@@ -197,7 +186,7 @@ interface Wanted {
 function outcomeOf(set: SetState | undefined, { wanted, refused }: Wanted): Outcome {
   const { applied, version, pending = [], unfinished } = set?.outputs ?? {};
   if (unfinished !== undefined) return { state: "failed", reason: unfinished.reason ?? "it is not finished" };
-  if (pending.length > 0) return { state: "silent" };
+  if (pending.length > 0 && !isReserved({ pending })) return { state: "silent" };
   return applied === wanted && version !== undefined
     ? { state: "applied", version }
     : { state: "failed", reason: refused ?? "it was not applied" };

@@ -8,6 +8,7 @@ import { emptyLock, parseLock, withReleases } from "../../clusters/index.ts";
 import { openReleaseStore, type ReleaseStore } from "../../delivery/index.ts";
 import { KeelsonError } from "../../errors.ts";
 import { recordOf } from "../../stacks/engine/stack-records.ts";
+import { reserved } from "../../stacks/provider/resources/reserved-set.ts";
 import { digestOf, offerOf } from "../support/fake-fleet.ts";
 
 const [one, two] = [digestOf("1"), digestOf("2")];
@@ -37,6 +38,10 @@ describe("The fleet of a Pulumi project", () => {
       stack: "prod",
       run: "this-run",
       pulumi: (variables) => ({
+        stream: (args) => {
+          commands.push([...Object.values(variables), ...args].join(" "));
+          return Promise.resolve({ exitCode: 0, stderr: "" });
+        },
         read: (args) => {
           commands.push([...Object.values(variables), ...args].join(" "));
           return new Promise((resolve) => {
@@ -83,7 +88,7 @@ describe("The fleet of a Pulumi project", () => {
     assert.deepEqual([...offers.keys()], ["shop"]);
     assert.deepEqual(commands, [
       "stack export --non-interactive --stack prod",
-      "this-run [] preview --non-interactive --stack prod",
+      "this-run [] true preview --json --color=never --non-interactive --stack prod",
       "stack --show-name --fully-qualify-stack-names --non-interactive --stack prod",
     ]);
     assert.deepEqual(parseLock(await readFile(join(folder, "fleet.lock.json"), "utf8")), emptyLock);
@@ -130,6 +135,7 @@ describe("The fleet of a Pulumi project", () => {
       one,
       { state: "failed", reason: "no" },
     ],
+    ["refused what was reserved", reserved("eu1"), one, { state: "failed", reason: "Pulumi said no" }],
     ["has another one", { applied: two, version: "v" }, one, { state: "failed", reason: "Pulumi said no" }],
     ["is not in the stack", undefined, one, { state: "failed", reason: "Pulumi said no" }],
     ["is not to have it, and has not", undefined, undefined, { state: "gone" }],

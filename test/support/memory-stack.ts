@@ -1,4 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
+import type { OpenPulumi } from "../../cli/fleet/stack-updates.ts";
 import { KeelsonError } from "../../errors.ts";
 import { ExistingCluster } from "../../stacks/components/existing-cluster.ts";
 import { Workload, type WorkloadArgs } from "../../stacks/components/workload.ts";
@@ -35,9 +36,11 @@ export class MemoryStack {
   }
 
   /** What `keelson fleet` calls Pulumi with. */
-  readonly pulumi = (
-    variables: Readonly<Record<string, string>>,
-  ): { read: (args: readonly string[]) => Promise<string> } => ({
+  readonly pulumi: OpenPulumi = (variables) => ({
+    stream: async ([command]) => {
+      await this.run(command === "preview", variables);
+      return { exitCode: 0, stderr: "" };
+    },
     read: async (args) => {
       const [command, word] = args;
       if (command === "stack" && word === "export") return this.exported();

@@ -11,12 +11,15 @@ import type {
   SetHealth,
   TargetCluster,
 } from "../../../delivery/index.ts";
+import { readParentOf } from "../../../delivery/look.ts";
+import { openSession } from "../../../delivery/session.ts";
 import { referenceProblem } from "../../../delivery/store/open-store.ts";
 import { readAccess } from "../../engine/stack-records.ts";
 import { label } from "../checker.ts";
 import { unfinishedKey } from "../state.ts";
 import type { Call, Drifting, Prior, Resource } from "../resource.ts";
 import { requireOwnCluster } from "./own-cluster.ts";
+import { bulkVariable, reserved } from "./reserved-set.ts";
 import { awaitAddresses, readServices, type SetServices } from "./set-services.ts";
 
 export interface AppliedSetInputs {
@@ -91,7 +94,7 @@ export const appliedSet: Resource<AppliedSetInputs, AppliedSetOutputs> = {
   },
   id: ({ clusterId = "", inventory }) => `${clusterId}/${inventory.namespace}/${inventory.name}`,
   async create(call, inputs) {
-    return { outputs: await deliver(call, inputs) };
+    return { outputs: await deliver(call, inputs, { isUnrecorded: process.env[bulkVariable] === "true" }) };
   },
   async update(call, inputs, { outputs }) {
     // Who was silent is waited for once: by its own wave, or by a run that is about all clusters.
@@ -115,7 +118,11 @@ export const appliedSet: Resource<AppliedSetInputs, AppliedSetOutputs> = {
 };
 
 /** Applies the wanted release, or says what that would do. A cluster that does not answer fails nobody. */
-async function deliver(call: Call, inputs: AppliedSetInputs): Promise<Partial<AppliedSetOutputs>> {
+async function deliver(
+  call: Call,
+  inputs: AppliedSetInputs,
+  { isUnrecorded = false } = {},
+): Promise<Partial<AppliedSetOutputs>> {
   const { release, cluster, clusterId } = inputs;
   if (release === undefined || clusterId === undefined) {
     call.inform(`${cluster}: what would change is known once the cluster and all values are`);
@@ -123,6 +130,7 @@ async function deliver(call: Call, inputs: AppliedSetInputs): Promise<Partial<Ap
   }
   try {
     return await onCluster(call, inputs, async (target, store) => {
+      if (isUnrecorded && (await isVacant(call, target, inputs))) return reserved(cluster);
       const objects = await store.get(release, { signal: call.operation.signal });
       if (call.operation.preview) {
         const previews = await call.world.delivery.preview(target, objects, optionsOf(call, inputs));
@@ -143,6 +151,15 @@ async function deliver(call: Call, inputs: AppliedSetInputs): Promise<Partial<Ap
     call.warn(`${cluster} does not answer, so it waits for its release until the next run: ${why}`);
     return call.operation.preview ? {} : { pending: [waiting(inputs)] };
   }
+}
+
+/** What is reserved may be deleted, so it must not be what was there before, nor on a cluster that refuses access. */
+async function isVacant(
+  { operation: { signal } }: Call,
+  target: TargetCluster,
+  { inventory }: AppliedSetInputs,
+): Promise<boolean> {
+  return (await readParentOf(openSession(target, [], { signal }), inventory)) === undefined;
 }
 
 /** One list for each kind and namespace tells whether the set is still the release that was applied. */

@@ -1,4 +1,5 @@
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { setTimeout as pause } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
 import {
   canary,
@@ -13,6 +14,7 @@ import {
 } from "../../../../clusters/index.ts";
 import { WebService } from "../../../../constructs/index.ts";
 import { ExistingCluster, lateSecret, Workload } from "../../../../stacks/library.ts";
+import { ClusterIdentity } from "../../../../stacks/resources.ts";
 
 /** What the test decides. */
 export interface FleetSettings {
@@ -33,6 +35,13 @@ export interface FleetSettings {
   readonly ownImages?: Readonly<Record<string, string>>;
   /** Whether the app brings its own namespace. @default false: without controllers nobody ends one */
   readonly ownNamespace?: boolean;
+  /** Whether all clusters are in one wave. @default false */
+  readonly isOneWave?: boolean;
+  /**
+   * Path of a file that gets the id of a cluster identity, which no kill may lose. It is made once the app has an address, so no
+   * preview shows it; the run that writes the file waits to be killed. @default - there is no identity
+   */
+  readonly identityFile?: string;
   /** What the app says of itself. @default "1" */
   readonly version?: string;
 }
@@ -65,14 +74,16 @@ const shop = new Workload("shop", {
     ...(settings.lock !== undefined && {
       lock: settings.lock,
       rollout: waves(
-        [
-          canary(1),
-          canary(1),
-          rest({
-            approval: settings.approval === true,
-            ...(settings.windows !== undefined && { windows: settings.windows }),
-          }),
-        ],
+        settings.isOneWave === true
+          ? [rest()]
+          : [
+              canary(1),
+              canary(1),
+              rest({
+                approval: settings.approval === true,
+                ...(settings.windows !== undefined && { windows: settings.windows }),
+              }),
+            ],
         { deadlineSeconds: 60, ...settings.rules },
       ),
     }),
@@ -95,3 +106,15 @@ const shop = new Workload("shop", {
 });
 
 export const addresses = shop.addresses;
+
+const { identityFile } = settings;
+if (identityFile !== undefined) {
+  addresses.apply((all) => {
+    if (Object.values(all).every((services) => services["web"]?.clusterIp === undefined)) return;
+    new ClusterIdentity("later", { name: "later" }).clusterId.apply(async (id: string | undefined) => {
+      if (id === undefined || existsSync(identityFile)) return;
+      writeFileSync(identityFile, id);
+      await pause(60_000);
+    });
+  });
+}
