@@ -17,10 +17,6 @@ import type { PartsSpec } from "./spec.ts";
 export function judgeParts(spec: PartsSpec<unknown>, isBare: boolean): readonly Problem[] {
   const malformed = Object.entries(shapes).flatMap(([part, shape]) => {
     const given = spec[part as keyof typeof shapes];
-    if (part === "gateway" && typeof given === "string")
-      return [
-        { ...invalid("platform.gateway", "it is text"), fix: 'Say true, or { implementation: "contour" }' },
-      ];
     return given === undefined || typeof given === "boolean" ? [] : shape.problems(given, `platform.${part}`);
   });
   return malformed.length > 0 ? malformed : [...clashes(spec), ...sameGateway(spec), ...unmet(spec, isBare)];

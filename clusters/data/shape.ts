@@ -40,7 +40,10 @@ export function object<R extends Shapes, O extends Shapes>(
       additionalProperties: false,
     },
     problems: (value, where) => {
-      if (!isRecord(value)) return [invalid(where, `${show(value)} is not an object`)];
+      if (!isRecord(value)) {
+        const fix = `Write an object; its properties are ${[...shapes.keys()].join(", ")}`;
+        return [{ ...invalid(where, `${show(value)} is not an object`), fix }];
+      }
       const unknown = Object.keys(value).filter((key) => !shapes.has(key));
       const missing = Object.keys(required).filter((key) => value[key] === undefined);
       return [
