@@ -6,6 +6,7 @@ import { promisify } from "node:util";
 import { PulumiRunner } from "../../stacks/engine/pulumi-run.ts";
 import { openState } from "../../stacks/engine/state.ts";
 import { resolvePulumi } from "../../toolchain/index.ts";
+import { NpmRegistry } from "../support/npm-registry.ts";
 import { PackedLibrary, type Peer } from "../support/packed-library.ts";
 
 const root = join(import.meta.dirname, "../..");
@@ -141,6 +142,36 @@ describe("The npm package", function () {
     assert.match(stdout, /^shop\n {2}\+ eu1: 6 replicas \(newly placed\)\n {2}\+ eu2: 6 replicas/);
     assert.match(stdout, /From facts of 2026-11-30T10:00:00Z\nWritten into fleet\.lock\.json$/m);
     assert.match(await readFile(join(home, "fleet.lock.json"), "utf8"), /"eu1": 6/);
+  });
+
+  it("begins a project by npm create, from a registry that has it", async () => {
+    const cwd = library.folder;
+    const registry = await NpmRegistry.start();
+    const settings = [
+      `--registry=${registry.url}`,
+      `--${registry.url.replace("http:", "")}:_authToken=test`,
+      `--cache=${cwd}/cache`,
+      "--no-audit",
+      "--omit-lockfile-registry-resolved",
+      // The registry lacks the peers, which init does not load.
+      "--legacy-peer-deps",
+    ];
+    const npm = (...words: readonly string[]) => run("npm", [...settings, ...words], { cwd });
+    const create = (words: string) => npm("create", "--yes", "keelson", ...words.split(" "));
+
+    try {
+      for (const each of [library.tarball, join(root, "create")]) await npm("publish", each);
+      await create("made -- --template ha");
+      await assert.rejects(create("--template ha"), /Put -- before the options|EUNKNOWNCONFIG/);
+    } finally {
+      await registry.stop();
+    }
+
+    assert.match(await readFile(join(cwd, "made/index.ts"), "utf8"), /cp3: /);
+    assert.match(
+      await readFile(join(cwd, "made/package.json"), "utf8"),
+      new RegExp(`"keelson": "${registry.url}`),
+    );
   });
 
   /** Type-checks a project as strictly as its owner may. */

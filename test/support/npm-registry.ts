@@ -13,8 +13,8 @@ export class NpmRegistry {
     this.url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
   }
 
-  /** `others` is the address of the usual registry. */
-  static async start(others: string): Promise<NpmRegistry> {
+  /** `others` is the address of the usual registry; without it, there are no other packages. */
+  static async start(others?: string): Promise<NpmRegistry> {
     const published = new Map<string, Published>();
     const server = createServer((request, response) => {
       void answer(request, response, { published, others });
@@ -38,7 +38,7 @@ interface Published {
 
 interface Store {
   readonly published: Map<string, Published>;
-  readonly others: string;
+  readonly others: string | undefined;
 }
 
 async function answer(
@@ -55,7 +55,8 @@ async function answer(
   }
   const found = published.get(name);
   if (found === undefined) {
-    response.writeHead(307, { location: new URL(path, others).href }).end();
+    if (others === undefined) response.writeHead(404).end("{}");
+    else response.writeHead(307, { location: new URL(path, others).href }).end();
     return;
   }
   const { _attachments: tarballs = {}, ...description } = found;
