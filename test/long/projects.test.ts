@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { builtLanguageHost, languageHost } from "../../toolchain/language-host.ts";
 import { NewUser } from "../support/new-user.ts";
 import { PackedLibrary } from "../support/packed-library.ts";
 import { type RealApiServer, startRealApiServer } from "../support/real-api-server.ts";
@@ -20,7 +21,6 @@ describe("Projects of keelson init, from the packed library", function () {
       "constructs",
       "@pulumi/pulumi",
       "@pulumi/kubernetes",
-      "@pulumi/policy",
     ]);
     for (const name of ["staging", "production"]) {
       servers.push(await startRealApiServer({ isOneOfMany: true }));
@@ -53,12 +53,14 @@ describe("Projects of keelson init, from the packed library", function () {
 
   it("have a policy pack with which the engine keeps bad objects from the cluster", async () => {
     await init("checked", "-t local --policy");
-    // A language host that was built from its Go module cannot start a pack. An analyzer plugin can.
-    await user.write("checked/policy/PulumiPolicy.yaml", "runtime: sdk\n");
-    await user.write(
-      "bin/pulumi-analyzer-policy-sdk",
-      '#!/bin/sh\nexec node "$MODULES/@pulumi/pulumi/cmd/run-policy-pack" "$@"\n',
-    );
+    await user.type("rm node_modules; npm install --no-audit");
+    // A language host that was built from its Go module cannot start a pack. An official one is taken as it is.
+    if ((await user.try(`command -v ${builtLanguageHost}`)).exitCode === 0) {
+      const host = (await user.type(`command -v ${languageHost}`)).trim();
+      const front = `${process.cwd()}/test/support/language-host.ts`;
+      await user.write(`host/${languageHost}`, `#!/bin/sh\nexec node '${front}' '${host}' "$@"\n`);
+      await user.type(`echo "  languages: [{ name: nodejs, path: $HOME/host }]" >>Pulumi.yaml`);
+    }
     await user.write("checked/index.ts", rawObjects);
     const find = () => servers[0]!.client.find("/apis/apps/v1/namespaces/default/deployments/web", {});
     await user.type("pulumi stack init dev");

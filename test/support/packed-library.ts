@@ -9,7 +9,7 @@ const root = join(import.meta.dirname, "../..");
 const run = promisify(execFile);
 
 /** A package that this repository is developed with, in the version that it names. */
-export type Peer = "cdk8s" | "constructs" | "@pulumi/pulumi" | "@pulumi/kubernetes" | "@pulumi/policy";
+export type Peer = "cdk8s" | "constructs" | "@pulumi/pulumi" | "@pulumi/kubernetes";
 
 /** What `npm publish` would publish, and projects that have installed it. */
 export class PackedLibrary {
