@@ -6,18 +6,25 @@ import { measureTypeChecks, projects } from "./constructs/type-check.ts";
 import { node, print, root, withRivals } from "./support/rivals.ts";
 
 const shapes = [
-  { charts: 1, services: 250 },
-  { charts: 1, services: 500 },
+  { charts: 1, services: 3 },
+  { charts: 1, services: 100 },
   { charts: 1, services: 1000 },
-  { charts: 10, services: 1000 },
   { charts: 100, services: 1000 },
 ];
-const imports = ["constructs", "cdk8s", "keelson/constructs"];
-const contestants = ["keelson", "cdk8s-plus", "cdk8s"] as const;
+const imports = ["constructs", "cdk8s", "keelson/constructs", "cdk8s-plus-34"];
+const contestants = ["keelson", "keelson in the App of cdk8s", "cdk8s-plus", "cdk8s"] as const;
 const repeats = 5;
 
 await withRivals((folder) => {
-  print(["import", "ms, median", "ms, least"], imports.map(measureImport));
+  const loads = inTurns(imports, (name) => measureImport(name, folder));
+  print(
+    ["import", "ms, median", "ms, least"],
+    [...loads].map(([name, times]) => [name, ...summary(times).map((time) => time.toFixed(0))]),
+  );
+  print(
+    ["library, medians", "charts", "services", "objects", "s", "MB", "ms an object", "to cdk8s-plus"],
+    shapes.flatMap((shape) => compare(shape, folder)),
+  );
   for (const project of Object.keys(projects) as (keyof typeof projects)[]) {
     print(
       [`type-check of 20 services, ${project}`, "s of processor time, median", "least"],
@@ -27,25 +34,36 @@ await withRivals((folder) => {
       ]),
     );
   }
-  const rows = contestants.flatMap((name) => shapes.map((shape) => measure(name, shape, folder)));
-  print(["library", "charts", "services", "objects", "s", "MB"], rows);
 });
 
-function measureImport(name: string): readonly string[] {
-  const code = `const before = performance.now(); await import(${JSON.stringify(name)}); console.log(performance.now() - before)`;
-  const times = Array.from({ length: repeats }, () => Number(node(["--input-type=module", "-e", code])));
-  return [name, ...summary(times).map((time) => time.toFixed(0))];
+/** Each in its turn, so that a slow minute of the computer falls on all. */
+function inTurns<T>(names: readonly string[], run: (name: string) => T): ReadonlyMap<string, readonly T[]> {
+  const runs = new Map(names.map((name): [string, T[]] => [name, []]));
+  for (let round = 0; round < repeats; round++) for (const [name, own] of runs) own.push(run(name));
+  return runs;
 }
 
-function measure(
-  name: string,
-  { charts, services }: (typeof shapes)[number],
-  folder: string,
-): readonly string[] {
+function measureImport(name: string, folder: string): number {
+  const code = `const before = performance.now(); await import(${JSON.stringify(name)}); console.log(performance.now() - before)`;
+  return Number(node(["--input-type=module", "-e", code], folder));
+}
+
+function compare({ charts, services }: (typeof shapes)[number], folder: string): readonly string[][] {
   const program = join(root, "bench/constructs/contestant.ts");
-  const args = ["--disable-warning=KeelsonWarning", program, name, String(charts), String(services), folder];
-  const { seconds, megabytes, objects } = JSON.parse(node(args)) as Measured;
-  return [name, String(charts), String(services), String(objects), seconds.toFixed(2), megabytes.toFixed(0)];
+  const size = [String(charts), String(services)];
+  const runs = inTurns(contestants, (name) => JSON.parse(node([program, name, ...size, folder])) as Measured);
+  const median = (name: string, what: keyof Measured): number =>
+    summary(runs.get(name)!.map((run) => run[what]))[0];
+  const cost = (name: string): number => (1000 * median(name, "seconds")) / median(name, "objects");
+  return contestants.map((name) => [
+    name,
+    ...size,
+    String(median(name, "objects")),
+    median(name, "seconds").toFixed(3),
+    median(name, "megabytes").toFixed(0),
+    cost(name).toFixed(2),
+    (cost(name) / cost("cdk8s-plus")).toFixed(2),
+  ]);
 }
 
 /** The median and the least. */

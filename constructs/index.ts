@@ -1,3 +1,4 @@
+export { App } from "./app/app.ts";
 export { Config, type ConfigPatch, type ConfigProps } from "./config/config.ts";
 export { SecretRef, type SecretRefOptions } from "./config/secret-ref.ts";
 export { Secret, type SecretPatch, type SecretProps } from "./config/secret.ts";

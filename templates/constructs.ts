@@ -1,4 +1,5 @@
-import { App, Chart } from "cdk8s";
+import { Chart } from "cdk8s";
+import { App } from "keelson/constructs";
 import { shop } from "./shop.ts";
 
 // node main.ts writes the manifests to dist/.

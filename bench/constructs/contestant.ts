@@ -2,7 +2,7 @@
 import { join } from "node:path";
 import { createRequire } from "node:module";
 import * as cdk8s from "cdk8s";
-import { WebService } from "keelson/constructs";
+import { App, WebService } from "keelson/constructs";
 import { plusService } from "./cdk8s-plus.ts";
 import { rawService } from "./raw.ts";
 
@@ -13,24 +13,25 @@ export interface Measured {
   readonly objects: number;
 }
 
+type Library = Pick<typeof cdk8s, "App" | "Chart">;
 type Add = (chart: cdk8s.Chart, name: string) => void;
 
 const [, , name = "", charts = "1", services = "1", folder = ""] = process.argv;
 const require = createRequire(join(folder, "package.json"));
 const image = "ghcr.io/acme/web:1.4.2";
 
-const contestants: Readonly<Record<string, () => readonly [typeof cdk8s, Add]>> = {
-  keelson: () => [
-    cdk8s,
-    (chart, id): void => {
-      new WebService(chart, id, {
-        image,
-        port: 8080,
-        health: { ready: "/readyz" },
-        access: { from: ["namespace"] },
-      });
-    },
-  ],
+const webService: Add = (chart, id) => {
+  new WebService(chart, id, {
+    image,
+    port: 8080,
+    health: { ready: "/readyz" },
+    access: { from: ["namespace"] },
+  });
+};
+
+const contestants: Readonly<Record<string, () => readonly [Library, Add]>> = {
+  keelson: () => [{ App, Chart: cdk8s.Chart }, webService],
+  "keelson in the App of cdk8s": () => [cdk8s, webService],
   // A rival finds its own copy of cdk8s.
   "cdk8s-plus": () => [require("cdk8s") as typeof cdk8s, plusService(require("cdk8s-plus-34"), image)],
   cdk8s: () => [cdk8s, rawService(image)],
@@ -41,7 +42,7 @@ if (library === undefined || add === undefined)
   throw new Error(`Cannot measure "${name}": there is no such contestant`);
 process.stdout.write(JSON.stringify(run(library, add)));
 
-function run({ App, Chart }: typeof cdk8s, addTo: Add): Measured {
+function run({ App, Chart }: Library, addTo: Add): Measured {
   const before = performance.now();
   const app = new App();
   const all = Array.from(

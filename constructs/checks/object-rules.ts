@@ -36,7 +36,8 @@ class ObjectCheck {
 
   findings(): readonly Finding[] {
     const own = this.#catalogue.find(...this.#api);
-    const custom = this.#custom.get(this.#name) ?? wellKnownKind(...this.#api);
+    // An app of Kubernetes' own kinds never pays for reading the definitions of others.
+    const custom = own ? undefined : (this.#custom.get(this.#name) ?? wellKnownKind(...this.#api));
     const schema = own ?? (custom?.served === true ? custom : undefined);
     if (schema === undefined) return [this.#findUnknown()];
     const problems = validate(this.#rendered.json, schema.type).map((problem) =>

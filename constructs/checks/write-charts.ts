@@ -7,10 +7,7 @@ import type { IConstruct } from "constructs";
  */
 export function writeCharts<T>(root: IConstruct, synthesise: () => T): T {
   const charts = root.node.findAll().filter(isPlain);
-  for (const chart of charts) {
-    const value = (): unknown => objectsOf(chart).map((object) => object.toJson() as unknown);
-    Object.defineProperty(chart, "toJson", { value, configurable: true });
-  }
+  for (const chart of charts) Object.defineProperty(chart, "toJson", { value: asItIs, configurable: true });
   try {
     return synthesise();
   } finally {
@@ -19,8 +16,14 @@ export function writeCharts<T>(root: IConstruct, synthesise: () => T): T {
 }
 
 /** True for a chart whose class leaves to cdk8s how it is written. */
-function isPlain(construct: IConstruct): construct is Chart {
-  return Chart.isChart(construct) && construct.toJson === Chart.prototype.toJson;
+export function isPlain(construct: IConstruct): construct is Chart {
+  return (
+    Chart.isChart(construct) && (construct.toJson === Chart.prototype.toJson || construct.toJson === asItIs)
+  );
+}
+
+function asItIs(this: Chart): unknown[] {
+  return objectsOf(this).map((object) => object.toJson() as unknown);
 }
 
 /** The objects of a chart, without those of charts in it, in the order in which they are applied. */

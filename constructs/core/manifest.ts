@@ -1,4 +1,4 @@
-import { ApiObject, Lazy } from "cdk8s";
+import type { ApiObject } from "cdk8s";
 import type { Construct } from "constructs";
 import type { ObjectMeta } from "../kubernetes/types.ts";
 import { KeelsonError } from "../../errors.ts";
@@ -11,7 +11,7 @@ import type { Patched } from "../patch/json-patch.ts";
 import type { PlacedPatch } from "../patch/merge-patch.ts";
 import { keepMounted } from "./mounted-volumes.ts";
 import { profileOf } from "./profile.ts";
-import { tellManifest } from "./rendered.ts";
+import { PlainObject } from "./plain-object.ts";
 import { applyAny, findHidden, isMerge, targetsOf } from "../patch/user-patch.ts";
 
 /** A Kubernetes object as it is written down. */
@@ -39,19 +39,9 @@ export class PatchedObject {
     this.#scope = scope;
     this.#render = render;
     this.#patches = patches;
-    const { apiVersion, kind, metadata, ...rest } = this.#patched();
-    const parts = Object.keys(rest).map((key): [string, unknown] => [
-      key,
-      Lazy.any({ produce: () => valueOf(this.#patched(), key) }),
-    ]);
-    this.object = new ApiObject(scope, id, {
-      ...Object.fromEntries(parts),
-      apiVersion,
-      kind,
-      ...(metadata && { metadata: mutable(metadata) }),
-    });
-    tellManifest(this.object, () => this.#patched());
-    // It puts objects of the whole cluster into the chart's namespace, where there are none of them.
+    this.object = new PlainObject(scope, id, () => this.#patched());
+    const { apiVersion, kind } = this.object;
+    // cdk8s puts objects of the whole cluster into the chart's namespace, where there are none of them.
     if (catalogueOf(profileOf(scope).kubernetes).find(apiVersion, kind)?.namespaced === false) {
       Object.defineProperty(this.object.metadata, "namespace", { value: undefined });
     }
@@ -87,6 +77,7 @@ export class PatchedObject {
 
   /** Each patch, with what it makes of what the ones before it made; one that does not fit changes nothing. */
   #steps(): readonly Step[] {
+    if (this.#patches.length === 0) return [];
     const base = this.#render();
     const type = catalogueOf(profileOf(this.#scope).kubernetes).find(base.apiVersion, base.kind)?.type;
     let current: unknown = base;
@@ -147,13 +138,4 @@ function findBroken(
     if (broken !== undefined) return broken;
   }
   return undefined;
-}
-
-function valueOf(manifest: Manifest, key: string): unknown {
-  return (manifest as unknown as Readonly<Record<string, unknown>>)[key];
-}
-
-// cdk8s deletes from, and so must own, the metadata that it is given.
-function mutable(metadata: ObjectMeta): Record<string, unknown> {
-  return { ...metadata };
 }

@@ -63,7 +63,7 @@ export class Catalogue {
 
 /** The catalogue of a minor; for one that is not known, that of the nearest known one. */
 export function catalogueOf(minor: string): Catalogue {
-  const nearest = nearestMinor(minor);
+  const nearest = minors.find((each) => each === minor) ?? nearestMinor(minor);
   const known = catalogues.get(nearest);
   if (known !== undefined) return known;
   const catalogue = new Catalogue(nearest);

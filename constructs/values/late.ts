@@ -38,7 +38,7 @@ export function isLate(value: unknown): value is Late<unknown> {
   return typeof value === "object" && value !== null && lateMark in value;
 }
 
-/** Marks a cdk8s resolver that replaces late values. */
+/** Marks a cdk8s resolver that replaces late values, and leaves plain data as it is. */
 export const lateResolverMark: unique symbol = Symbol.for("keelson.late-resolver");
 
 /** What a text begins with that stands for a late value in a rendered object: private-use characters, so none does by chance. */

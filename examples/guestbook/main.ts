@@ -1,7 +1,7 @@
 // The guestbook: a frontend that keeps its entries in a store with a volume. `node main.ts` writes manifests to dist/,
 // and `kubectl apply --server-side -f dist/` deploys them. The cluster needs a default StorageClass.
-import { App, Chart } from "cdk8s";
-import { RawObject, StatefulService, WebService } from "keelson/constructs";
+import { Chart } from "cdk8s";
+import { App, RawObject, StatefulService, WebService } from "keelson/constructs";
 
 const app = new App();
 const chart = new Chart(app, "guestbook", { namespace: "guestbook" });

@@ -1,7 +1,7 @@
 // podinfo: a page that shows where it runs, and a backend behind it. `node main.ts` writes manifests to dist/, and
 // `kubectl apply --server-side -f dist/` deploys them.
-import { App, Chart } from "cdk8s";
-import { Config, RawObject, WebService } from "keelson/constructs";
+import { Chart } from "cdk8s";
+import { App, Config, RawObject, WebService } from "keelson/constructs";
 
 const app = new App();
 const chart = new Chart(app, "podinfo", { namespace: "podinfo" });

@@ -1,7 +1,7 @@
 // The guestbook of Kubernetes' tutorial: a page in PHP, and redis with a leader and followers. `node guestbook.ts` writes
 // manifests to dist/.
-import { App, Chart } from "cdk8s";
-import { useDefaults, WebService } from "keelson/constructs";
+import { Chart } from "cdk8s";
+import { App, useDefaults, WebService } from "keelson/constructs";
 
 const app = new App();
 const chart = new Chart(app, "guestbook", { namespace: "guestbook" });

@@ -1,7 +1,7 @@
 // The Online Boutique: ten services that call each other by gRPC, a cache for carts and visitors. `node online-boutique.ts`
 // writes manifests to dist/.
-import { App, Chart } from "cdk8s";
-import { useDefaults, type Uses, WebService, Worker } from "keelson/constructs";
+import { Chart } from "cdk8s";
+import { App, useDefaults, type Uses, WebService, Worker } from "keelson/constructs";
 
 const app = new App();
 const chart = new Chart(app, "boutique", { namespace: "boutique" });

@@ -1,6 +1,6 @@
 // podinfo with a cache, metrics and as many pods as the load needs. `node podinfo.ts` writes manifests to dist/.
-import { App, Chart } from "cdk8s";
-import { useProfile, WebService } from "keelson/constructs";
+import { Chart } from "cdk8s";
+import { App, useProfile, WebService } from "keelson/constructs";
 
 const app = new App();
 useProfile(app, {

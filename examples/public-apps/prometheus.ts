@@ -1,6 +1,6 @@
 // A Prometheus that finds what to read by asking the API. `node prometheus.ts` writes manifests to dist/.
-import { App, Chart } from "cdk8s";
-import { Config, StatefulService } from "keelson/constructs";
+import { Chart } from "cdk8s";
+import { App, Config, StatefulService } from "keelson/constructs";
 
 const app = new App();
 const chart = new Chart(app, "monitoring", { namespace: "monitoring" });

@@ -1,6 +1,6 @@
 // Redis with a configuration of its own, a password and its data on a volume. `node redis.ts` writes manifests to dist/.
-import { App, Chart } from "cdk8s";
-import { Config, Secret, StatefulService } from "keelson/constructs";
+import { Chart } from "cdk8s";
+import { App, Config, Secret, StatefulService } from "keelson/constructs";
 
 const app = new App();
 const chart = new Chart(app, "cache", { namespace: "cache" });

@@ -1,7 +1,7 @@
 // The voting app of Docker's samples: two pages, a queue, a worker and a database. `node voting-app.ts` writes manifests to
 // dist/.
-import { App, Chart } from "cdk8s";
-import { allow, Secret, StatefulService, WebService, Worker } from "keelson/constructs";
+import { Chart } from "cdk8s";
+import { App, allow, Secret, StatefulService, WebService, Worker } from "keelson/constructs";
 
 const app = new App();
 const chart = new Chart(app, "vote", { namespace: "vote" });

@@ -1,7 +1,7 @@
 // WordPress with MySQL, as in Kubernetes' tutorial: a password, two volumes and a load balancer. `node wordpress.ts` writes
 // manifests to dist/, the password in them.
-import { App, Chart } from "cdk8s";
-import { Secret, StatefulService, WebService } from "keelson/constructs";
+import { Chart } from "cdk8s";
+import { App, Secret, StatefulService, WebService } from "keelson/constructs";
 
 const app = new App();
 const chart = new Chart(app, "wordpress", { namespace: "wordpress" });

@@ -1,7 +1,15 @@
 // A shop of ten services, a store for carts, a program that buys things and a nightly report. `node main.ts` writes
 // manifests to dist/, and `kubectl apply --server-side -f dist/` deploys them. The cluster needs a default StorageClass.
-import { App, Chart } from "cdk8s";
-import { RawObject, ScheduledJob, StatefulService, type Uses, WebService, Worker } from "keelson/constructs";
+import { Chart } from "cdk8s";
+import {
+  App,
+  RawObject,
+  ScheduledJob,
+  StatefulService,
+  type Uses,
+  WebService,
+  Worker,
+} from "keelson/constructs";
 
 const app = new App();
 const chart = new Chart(app, "shop", { namespace: "shop" });

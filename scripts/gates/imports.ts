@@ -54,6 +54,9 @@ const onlyPackages: Readonly<Record<string, readonly string[]>> = {
   constructs: ["cdk8s", "constructs", "node:crypto"],
 };
 
+/** Files of such a folder that may import one more. */
+const ownPackages: Readonly<Record<string, string>> = { "constructs/app/app.ts": "node:fs" };
+
 /** Parts whose folders import one way, too. */
 const roomy: readonly string[] = ["bootstrap", "constructs"];
 
@@ -108,7 +111,7 @@ function judgeConstruct(target: string): string | undefined {
 
 function judgePackage(path: string, { specifier }: SourceImport): string | undefined {
   const from = partOf(path);
-  if (free.has(from) || !(from in mayImport)) return undefined;
+  if (free.has(from) || !(from in mayImport) || ownPackages[path] === specifier) return undefined;
   const allowed = onlyPackages[from];
   if (allowed !== undefined && !allowed.some((name) => isOf(specifier, name))) {
     return `${from} may import the packages ${allowed.join(" and ")} only`;

@@ -15,7 +15,7 @@ describe("What is checked", () => {
       useProfile(chart, cluster);
       build(chart);
       for (const { object, json } of renderScope(chart.node.root)) {
-        assert.equal(JSON.stringify(json), JSON.stringify(object.toJson()), title);
+        assert.equal(JSON.stringify(json), JSON.stringify(ApiObject.prototype.toJson.call(object)), title);
         compared += 1;
       }
     }
@@ -41,7 +41,7 @@ describe("What is checked", () => {
       change(deployment);
 
       const found = renderScope(service).find(({ object }) => object === deployment);
-      assert.equal(JSON.stringify(found?.json), JSON.stringify(deployment.toJson()));
+      assert.equal(JSON.stringify(found?.json), JSON.stringify(ApiObject.prototype.toJson.call(deployment)));
       assert.notEqual(JSON.stringify(found?.json), before);
     });
   }
@@ -56,6 +56,17 @@ describe("What is checked", () => {
     const rendered = JSON.stringify(renderScope(service).map(({ json }) => json));
     assert.match(rendered, /mirror\.example\.com/);
     assert.doesNotMatch(rendered, /ghcr\.io\/acme\/web/);
+  });
+
+  it("keeps the order of its keys if cdk8s is told not to sort", () => {
+    const deployment = webService().node.findChild("deployment") as ApiObject;
+    process.env["CDK8S_DISABLE_SORT"] = "1";
+    const texts = [deployment.toJson(), ApiObject.prototype.toJson.call(deployment)].map((each) =>
+      JSON.stringify(each),
+    );
+    delete process.env["CDK8S_DISABLE_SORT"];
+
+    assert.equal(texts[0], texts[1]);
   });
 
   it("is copied if it is plain data, and left to cdk8s if it is not", () => {

@@ -1,0 +1,63 @@
+import {
+  ApiObject,
+  type ApiObjectProps,
+  App,
+  ImplicitTokenResolver,
+  Lazy,
+  LazyResolver,
+  type JsonPatch,
+  NumberStringUnionResolver,
+} from "cdk8s";
+import type { Construct } from "constructs";
+import { lateResolverMark } from "../values/late.ts";
+import { plainCopy } from "../values/plain-copy.ts";
+
+/** An object that is rendered anew when it is written. Plain data is copied, where cdk8s shows each value to each resolver. */
+export class PlainObject extends ApiObject {
+  readonly #render: () => object;
+  readonly #keys: readonly string[];
+  #isPatched = false;
+
+  /** What the first call of `render` gives decides the kind, the metadata, and which other keys there are. */
+  constructor(scope: Construct, id: string, render: () => object) {
+    const { apiVersion, kind, metadata, ...rest } = render() as ApiObjectProps;
+    const keys = Object.keys(rest);
+    const parts = keys.map((key): [string, unknown] => [
+      key,
+      Lazy.any({ produce: (): unknown => Reflect.get(render(), key) }),
+    ]);
+    super(scope, id, { ...Object.fromEntries(parts), apiVersion, kind, ...(metadata && { metadata }) });
+    this.#render = render;
+    this.#keys = keys;
+  }
+
+  override addJsonPatch(...operations: JsonPatch[]): void {
+    this.#isPatched = true;
+    super.addJsonPatch(...operations);
+  }
+
+  override toJson(): unknown {
+    try {
+      const copy = this.#copy();
+      if (copy !== undefined) return copy;
+    } catch {
+      // cdk8s meets the same error, and says whose it is.
+    }
+    return super.toJson();
+  }
+
+  #copy(): object | undefined {
+    if (this.#isPatched || process.env["CDK8S_DISABLE_SORT"]) return undefined;
+    if (!App.of(this).resolvers.every(leavesPlainData)) return undefined;
+    const now = this.#render();
+    const rest = plainCopy(Object.fromEntries(this.#keys.map((key) => [key, Reflect.get(now, key)])));
+    const { apiVersion, kind, metadata } = this;
+    return rest && { apiVersion, kind, metadata: metadata.toJson() as unknown, ...rest };
+  }
+}
+
+const stock = new Set<unknown>([LazyResolver, ImplicitTokenResolver, NumberStringUnionResolver]);
+
+function leavesPlainData(resolver: object): boolean {
+  return stock.has(resolver.constructor) || lateResolverMark in resolver;
+}
