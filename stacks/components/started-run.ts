@@ -1,5 +1,6 @@
 import { randomBytes } from "node:crypto";
 import * as pulumi from "@pulumi/pulumi";
+import { withoutWaiting } from "../objects/backends.ts";
 import { doubtfulOf, type Intent } from "../objects/doubtful.ts";
 
 /** What the preview shows of an object that is applied although the program has not changed it. */
@@ -13,11 +14,17 @@ export class StartedRun extends pulumi.ComponentResource {
   readonly #run = randomBytes(6).toString("hex");
   readonly #finished: Promise<unknown>;
   readonly #doubtful: Promise<ReadonlySet<string>>;
+  /** False for a workload whose Services were made without the annotation: they are not changed for it. */
+  readonly #skipsWaits: Promise<boolean>;
 
   constructor(name: string, objects: Intent["objects"], parent: pulumi.Resource) {
     super("keelson:index:StartedRun", name, {}, { parent });
     const last = lastOutputs(this);
-    this.#finished = lastOutputs(parent).then(({ run }) => run);
+    const workload = lastOutputs(parent);
+    this.#finished = workload.then(({ run }) => run);
+    this.#skipsWaits = Promise.all([last, workload]).then(
+      ([{ skipsWaits }, { addresses }]) => skipsWaits === true || addresses === undefined,
+    );
     this.#doubtful = Promise.all([last, this.#finished]).then(([last, finished]) =>
       doubtfulOf(objects, { last, finished }),
     );
@@ -26,7 +33,7 @@ export class StartedRun extends pulumi.ComponentResource {
       const known = Object.entries(objects).map(([key, digest]) => [key, doubtful.has(key) ? "" : digest]);
       return { run: this.#run, objects: Object.fromEntries(known) as Intent["objects"] };
     });
-    this.registerOutputs(intent.then((all) => ({ ...all })));
+    this.registerOutputs(intent.then((all) => ({ ...all, skipsWaits: this.#skipsWaits })));
   }
 
   /**
@@ -36,6 +43,13 @@ export class StartedRun extends pulumi.ComponentResource {
   again<T extends { readonly metadata: object }>(name: string, object: T): T {
     const selfLink = this.#doubtful.then((doubtful) => (doubtful.has(name) ? reason : undefined));
     return { ...object, metadata: { ...object.metadata, selfLink } };
+  }
+
+  /** A Service in such a way that the provider does not wait for it. */
+  unawaited<T extends { readonly metadata: object }>(service: T): T {
+    const { annotations: own }: { readonly annotations?: object } = service.metadata;
+    const annotations = this.#skipsWaits.then((skips) => (skips ? withoutWaiting(own) : own));
+    return { ...service, metadata: { ...service.metadata, annotations } };
   }
 
   /** What the workload remembers as its last finished run: this one, once all of these are there. */

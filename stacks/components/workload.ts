@@ -11,6 +11,7 @@ import {
 import { KeelsonError } from "../../errors.ts";
 import { mapValues } from "../map-values.ts";
 import { givenTo, type ServiceAddress, serviceAddress, type Services } from "../objects/addresses.ts";
+import { backendsOf } from "../objects/backends.ts";
 import { digestOf, type Intent } from "../objects/doubtful.ts";
 import { KubernetesObject, type ObjectInputs } from "../objects/kubernetes-object.ts";
 import { keptOf } from "../objects/keep.ts";
@@ -177,11 +178,12 @@ export class Workload extends pulumi.ComponentResource {
     }
     const made: KubernetesObject[] = [];
     const isKept = keptOf(result.plan.objects);
-    const services: Record<string, Services[string]> = {};
     for (const [index, object] of result.plan.objects.entries()) {
       const dependsOn = (result.plan.before[index] ?? []).flatMap((earlier) => made[earlier] ?? []);
       const name = this.#logicalName(cluster, object);
-      const resource = new KubernetesObject(name, engine.again(name, late.fill(object) as ObjectInputs), {
+      const filled = engine.again(name, late.fill(object) as ObjectInputs);
+      const inputs = backendsOf(result.plan, index).length > 0 ? engine.unawaited(filled) : filled;
+      const resource = new KubernetesObject(name, inputs, {
         parent: this,
         provider: cluster.provider,
         dependsOn: [...dependsOn, ...definersOf(cluster, [object])],
@@ -191,13 +193,9 @@ export class Workload extends pulumi.ComponentResource {
           !outlivesCluster(object) && { deletedWith: cluster.deletedWith }),
       });
       made.push(resource);
-      if (object.apiVersion === "v1" && object.kind === "Service") {
-        const spec = givenTo(object, resource);
-        services[object.metadata.name] = { spec, address: serviceAddress(object, spec, cluster) };
-      }
     }
     this.#objects.push(...made);
-    return services;
+    return servicesOf(result.plan, made, cluster);
   }
 
   #logicalName(cluster: Cluster, { kind, metadata }: OrderedObject): string {
@@ -212,6 +210,18 @@ interface OnCluster {
   readonly late: LateValues;
   readonly result: Rendered;
   readonly imports: readonly ClusterSetService[];
+}
+
+/** Whoever takes what the cluster has given to a Service gets it once its pods are ready. */
+function servicesOf(plan: Rendered["plan"], made: readonly KubernetesObject[], cluster: Cluster): Services {
+  const entries = plan.objects.flatMap((object, index) => {
+    const resource = made[index];
+    if (resource === undefined || object.apiVersion !== "v1" || object.kind !== "Service") return [];
+    const ready = pulumi.all(backendsOf(plan, index).map((backend) => made[backend]?.urn));
+    const spec = pulumi.all([givenTo(object, resource), ready]).apply(([given]) => given);
+    return [[object.metadata.name, { spec, address: serviceAddress(object, spec, cluster) }] as const];
+  });
+  return Object.fromEntries(entries);
 }
 
 function importsIn(app: App): readonly ClusterSetService[] {
