@@ -1,12 +1,15 @@
 import { flagValues } from "../../clusters/settings/control-plane.ts";
 import type { ComponentSettings } from "../../clusters/settings/control-plane.ts";
 
-/** A component's settings as kubeadm's ClusterConfiguration has them; empty for a usual component. Pure. */
-export function kubeadmComponent({ extraArgs = {}, extraVolumes = [] }: ComponentSettings = {}): {
+/** A component's settings as kubeadm's ClusterConfiguration has them, over keelson's `own` flags; empty if there are none. Pure. */
+export function kubeadmComponent(
+  { extraArgs = {}, extraVolumes = [] }: ComponentSettings = {},
+  own: Readonly<Record<string, string>> = {},
+): {
   readonly extraArgs?: readonly object[];
   readonly extraVolumes?: readonly object[];
 } {
-  const args = Object.entries(extraArgs).flatMap(([name, value]) =>
+  const args = Object.entries({ ...own, ...extraArgs }).flatMap(([name, value]) =>
     flagValues(value).map((each) => ({ name, value: each })),
   );
   const volumes = extraVolumes.map(({ readOnly = true, ...volume }) => ({ ...volume, readOnly }));

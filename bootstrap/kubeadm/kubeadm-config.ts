@@ -8,6 +8,7 @@ import { kubernetesYaml } from "../host/kubernetes-yaml.ts";
 import { etcdArgs } from "./etcd-quota.ts";
 import { paths } from "../host/paths.ts";
 import { certificatesIn } from "../identity/bundle.ts";
+import { controllerBurst } from "./controller-burst.ts";
 import { kubeletAuthority } from "./kubelet-authority.ts";
 import { kubeletPatch } from "./kubelet-patch.ts";
 import { isAnyPodPatched } from "./pod-patch.ts";
@@ -125,8 +126,7 @@ function joiningConfig({ cluster, caCertificate }: HostView, user: object): stri
 function clusterConfiguration(view: ControlPlaneView): object {
   const { cluster, bundle, apiNames } = view;
   const { podCidr, serviceCidr, dnsDomain } = cluster.network;
-  const { apiServer = {}, controllerManager, scheduler } = cluster.controlPlane ?? {};
-  const extraArgs = { ...kubeletAuthority(view), ...apiServer.extraArgs };
+  const { apiServer, controllerManager, scheduler } = cluster.controlPlane ?? {};
   return {
     apiVersion,
     kind: "ClusterConfiguration",
@@ -135,8 +135,8 @@ function clusterConfiguration(view: ControlPlaneView): object {
     controlPlaneEndpoint: authorityOf(cluster.endpoint),
     encryptionAlgorithm: "ECDSA-P256",
     networking: { podSubnet: podCidr, serviceSubnet: serviceCidr, dnsDomain },
-    apiServer: { certSANs: apiNames, ...kubeadmComponent({ ...apiServer, extraArgs }) },
-    controllerManager: kubeadmComponent(controllerManager),
+    apiServer: { certSANs: apiNames, ...kubeadmComponent(apiServer, kubeletAuthority(view)) },
+    controllerManager: kubeadmComponent(controllerManager, controllerBurst(view)),
     scheduler: kubeadmComponent(scheduler),
     etcd: { local: { imageTag: heldBackEtcd(bundle.kubernetes), extraArgs: etcdArgs({ cluster }) } },
   };

@@ -10,6 +10,7 @@ import type { KubeClient } from "../../kube/client.ts";
 import { etcdArgs } from "../kubeadm/etcd-quota.ts";
 import { kubernetesYaml } from "../host/kubernetes-yaml.ts";
 import { kubeadmComponent } from "../kubeadm/component.ts";
+import { recordedBurst } from "../kubeadm/controller-burst.ts";
 import { recordedAuthority } from "../kubeadm/kubelet-authority.ts";
 import { removedKubeadmGates } from "../kubeadm/removed-gates.ts";
 import type { Operation } from "../host/operation.ts";
@@ -168,12 +169,14 @@ function componentChanges(
   cluster: Cluster,
   before: string,
 ): readonly (readonly [readonly string[], unknown])[] {
-  const { apiServer = {} } = cluster.controlPlane ?? {};
-  const extraArgs = { ...recordedAuthority(before), ...apiServer.extraArgs };
-  const controlPlane = { ...cluster.controlPlane, apiServer: { ...apiServer, extraArgs } };
+  const own = {
+    apiServer: recordedAuthority(before),
+    controllerManager: recordedBurst(before),
+    scheduler: {},
+  };
   const ofEtcd = [["etcd", "local", "extraArgs"], etcdArgs({ cluster })] as const;
   const ofComponents = (Object.keys(components) as ComponentKey[]).flatMap((key) => {
-    const wanted = kubeadmComponent(controlPlane[key]);
+    const wanted = kubeadmComponent(cluster.controlPlane?.[key], own[key]);
     return [
       [[key, "extraArgs"], wanted.extraArgs],
       [[key, "extraVolumes"], wanted.extraVolumes],

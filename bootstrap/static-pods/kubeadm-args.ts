@@ -1,6 +1,7 @@
 import { apiPortOf } from "../../clusters/endpoint.ts";
 import type { ComponentKey } from "../../clusters/settings/control-plane.ts";
 import { paths } from "../host/paths.ts";
+import { controllerBurst } from "../kubeadm/controller-burst.ts";
 import { kubeletAuthority } from "../kubeadm/kubelet-authority.ts";
 import type { ControlPlaneView } from "../host/view.ts";
 
@@ -11,7 +12,11 @@ type Args = Readonly<Record<string, string>>;
  * they are exactly these, every new cluster shows: it has nothing left to change. Pure.
  */
 export function kubeadmArgs(view: ControlPlaneView, key: ComponentKey): Args {
-  return { ...stockArgs(view, key), ...(key === "apiServer" && kubeletAuthority(view)) };
+  return {
+    ...stockArgs(view, key),
+    ...(key === "apiServer" && kubeletAuthority(view)),
+    ...(key === "controllerManager" && controllerBurst(view)),
+  };
 }
 
 /** What kubeadm's flags follow from. */

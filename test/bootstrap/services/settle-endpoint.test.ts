@@ -106,6 +106,18 @@ describe("the records of an endpoint", () => {
     }
   });
 
+  it("keep the controller manager's burst, unless it is one that the program has given up", async () => {
+    for (const [value, stale] of [
+      ["250", 0],
+      ["60", 1],
+    ] as const) {
+      const controllerManager = { extraArgs: [{ name: "kube-api-burst", value }] };
+      const text = stringify({ controlPlaneEndpoint: "127.0.0.1:7443", controllerManager, etcd });
+      const client = await apiWith({ "kubeadm-config": { ClusterConfiguration: text } });
+      assert.equal((await staleRecords(client, local, signal)).length, stale);
+    }
+  });
+
   it("carry the names for certificates, which come before the endpoint", async () => {
     const names = apiServerNames(local, controlPlane);
     const client = await apiWith({ "kubeadm-config": kubeadm("10.0.0.11:6443", ["10.0.0.11"]) });

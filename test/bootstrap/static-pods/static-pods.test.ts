@@ -54,6 +54,17 @@ describe("staticPods", () => {
     assert.deepEqual(intentsOf(recorded), []);
   });
 
+  it("leaves a controller manager the burst that it began with, until the program names one", () => {
+    const change = (text: string): string =>
+      text.replace("- --allocate-node-cidrs", "- --kube-api-burst=250\n    $&");
+    const own = { ...recorded, controllerManager: { extraArgs: { "kube-api-burst": 60 } } };
+
+    assert.deepEqual(intentsOf(recorded, { change }), []);
+    assert.deepEqual(intentsOf(own, { change }), [
+      "restart the controller manager with --kube-api-burst=60 (was 250)",
+    ]);
+  });
+
   it("names a flag and a volume that are new, changed, or wanted no more", () => {
     const extraArgs = { "audit-log-maxage": 10, "goaway-chance": "0.001" };
     const extraVolumes = [{ name: "policy", hostPath: "/etc/policy", mountPath: "/policy" }];
