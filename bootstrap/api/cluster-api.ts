@@ -2,7 +2,7 @@ import { randomBytes } from "node:crypto";
 import { defaultApiPort } from "../../clusters/endpoint.ts";
 import { KeelsonError } from "../../errors.ts";
 import { kubeClient } from "../../kube/client.ts";
-import type { KubeClient } from "../../kube/client.ts";
+import type { KubeClient, KubeClientOptions } from "../../kube/client.ts";
 import { hasStatus } from "../../kube/errors.ts";
 import { diagnoseNode } from "../../kube/node-diagnosis.ts";
 import { constantApiName } from "./api-names.ts";
@@ -45,11 +45,12 @@ const tokenFolder = "/api/v1/namespaces/kube-system/secrets";
 export function openClient(
   { pool }: Pick<Operation, "pool">,
   { kubeconfig, controlPlane, apiPort = defaultApiPort }: ClusterAccess,
+  options: Pick<KubeClientOptions, "maxWaiting"> = {},
 ): Promise<KubeClient> {
   const dials = controlPlane.flatMap(({ name, connection, nodeAddress }) =>
     connection === undefined ? [] : [() => pool.get(name, connection).dial(nodeAddress, apiPort)],
   );
-  return kubeClient({ kubeconfig, dials, serverName: constantApiName });
+  return kubeClient({ kubeconfig, dials, serverName: constantApiName, ...options });
 }
 
 /** The questions of bootstrap, asked through a client. */

@@ -24,12 +24,14 @@ import { adoptPlane } from "./adopt-plane.ts";
 export const applyControlPlane: ApplyControlPlane = async (operation, request) => {
   refuseCount(request);
   const { cluster, identity } = request;
-  if ((identity.accepted ?? []).length > 0) return rotate(operation, request, applyPlane);
+  // Each pass of a rotation needs the access of its own authority.
+  if ((identity.accepted ?? []).length > 0)
+    return rotate(operation, { ...request, admin: undefined }, applyPlane);
   return applyPlane(operation, { ...request, cluster: withKeys(cluster, identity) });
 };
 
 const applyPlane: ApplyControlPlane = async (operation, request) => {
-  const minted = await mintKubeconfig(request.identity, request.cluster);
+  const minted = request.admin ?? (await mintKubeconfig(request.identity, request.cluster));
   const client = await openClient(operation, {
     kubeconfig: minted.kubeconfig,
     // A host that leaves may be the only one that has the cluster yet.

@@ -118,6 +118,8 @@ export type ApplyControlPlane = (
      * they join as soon as they can. @default - nothing follows
      */
     readonly ahead?: readonly ReachableHost[];
+    /** Admin access that the identity's present authority has signed. @default - it signs one */
+    readonly admin?: Pick<ControlPlaneState, "kubeconfig" | "expires"> | undefined;
   },
 ) => Promise<ControlPlaneState>;
 

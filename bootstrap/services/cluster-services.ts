@@ -25,7 +25,8 @@ export const applyClusterServices: ApplyClusterServices = async (operation, { cl
     }
     return;
   }
-  const client = await openClient(operation, access);
+  // A dozen short questions: a connection for each would cost more than they do.
+  const client = await openClient(operation, access, { maxWaiting: 8 });
   try {
     const living = await withLivingEndpoint(client, cluster, operation.signal);
     await moveClusterServices(operation, client, living);

@@ -98,7 +98,7 @@ export const controlPlane: Resource<ControlPlaneInputs, ControlPlaneOutputs> = {
     const { inputs, outputs } = prior;
     const exists = outputs.kubeconfig !== undefined;
     const before = { exists, removed: removedHosts(inputs, prior), keepsFormer: keepsFormer(inputs, prior) };
-    const request = { ...(await requestOf(call, inputs)), ...before };
+    const request = { ...(await requestOf(call, inputs)), ...before, ...knownAdmin(prior) };
     const watch = new ExpiryWatch(call);
     const found = await call.world.bootstrap.pendingControlPlane(watch.operation, request);
     if (found === undefined) return "silent";
@@ -123,6 +123,15 @@ function keepsAccess(
   const isSame =
     isDeepStrictEqual(cluster.endpoint, inputs.cluster.endpoint) && cluster.name === inputs.cluster.name;
   return isSame && outputs.kubeconfig !== undefined && renewal(cluster.name, outputs.expires).length === 0;
+}
+
+/** The access of the state while it is good: a look that signs nothing need not load what signs. */
+function knownAdmin(
+  prior: Prior<ControlPlaneInputs, ControlPlaneOutputs>,
+): Pick<Parameters<ApplyControlPlane>[1], "admin"> {
+  const { kubeconfig = "", expires = "" } = prior.outputs;
+  const isGood = keepsAccess(prior.inputs, prior) && !keepsFormer(prior.inputs, prior);
+  return isGood ? { admin: { kubeconfig, expires } } : {};
 }
 
 /** Whether authorities of before stay accepted: the access that is known trusts those alone. */
