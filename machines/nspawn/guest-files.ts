@@ -10,7 +10,7 @@ import type { MachineSpec } from "../driver.ts";
 /** Folders of /var/lib on a real disk, with modes: an overlay cannot lie on an overlay, and etcd wants a plain disk. */
 export const realFolders = { containerd: 0o711, kubelet: 0o750, etcd: 0o700 } as const;
 
-const keyTypes = ["ed25519", "ecdsa", "rsa"] as const satisfies readonly KeyType[];
+const keyTypes = ["ed25519", "ecdsa"] as const satisfies readonly KeyType[];
 
 /** Runs before anything that needs the network, cgroups or sysctls. Container managers want a shared root mount. */
 const setupUnit = `[Unit]
@@ -102,6 +102,8 @@ function guestFiles(
     "etc/machine-id": `${machineId}\n`,
     // Nothing answers there, so a question for a public name fails at once instead of in a timeout.
     "etc/resolv.conf": `nameserver ${gateway}\n`,
+    // The kernel's log is the whole computer's.
+    "etc/systemd/journald.conf.d/keelson.conf": "[Journal]\nReadKMsg=no\n",
     "root/.ssh/authorized_keys": `${authorized}\n`,
     "usr/local/sbin/keelson-machine": setupScript(address, gateway),
     "etc/systemd/system/keelson-machine.service": setupUnit,
