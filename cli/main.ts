@@ -10,6 +10,11 @@ for (const name of ["SIGINT", "SIGTERM"] as const) {
   });
 }
 
+// A reader that has seen enough, such as `head`, is no reason to leave an update half done.
+process.stdout.on("error", (error: NodeJS.ErrnoException) => {
+  if (error.code !== "EPIPE") throw error;
+});
+
 const program = keelson(controller.signal, (code) => {
   process.exitCode = code;
 });
