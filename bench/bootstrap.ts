@@ -10,7 +10,9 @@ import { HaFleet } from "../test/support/ha-fleet.ts";
 import { defaultKubernetes, resolveBundle, resolvePulumi } from "../toolchain/index.ts";
 import { phaseTimes } from "./phase-times.ts";
 import { resourceTimes } from "./resource-times.ts";
+import { inTurns, type Samples } from "./support/in-turns.ts";
 import { createWithKubeadm } from "./support/kubeadm-create.ts";
+import { print } from "./support/rivals.ts";
 
 /** `npm run bench:bootstrap`: how long it takes from nothing to two clusters with an app on both, and back, beside kubeadm. */
 const stack = "bench";
@@ -27,38 +29,47 @@ process.env["PULUMI_DEBUG_COMMANDS"] = "true";
 const bundle = await resolveBundle(defaultKubernetes, { extraImages: ["demo"], onProgress: say });
 const pulumi = new PulumiRunner(await resolvePulumi({ onProgress: say }), await openState(), program);
 const common = ["--stack", stack];
+const up = ["up", "--yes", "--skip-preview", ...common];
+const destroy = ["destroy", "--yes", "--skip-preview", ...common];
+const fromNothing = "from nothing until both apps answer";
 const events = join(directory, "events.json");
 const rows: (readonly [what: string, seconds: number])[] = [];
 let log = "";
 try {
-  await measureScript();
-  await measureAll();
-  print();
+  await pulumi.read(["stack", "init", ...common]);
+  const beside = await inTurns(3, byScript, byKeelson);
+  printDetails();
+  print(["seconds", "kubeadm by a plain script", "keelson", "ratio"], beside);
 } finally {
-  if ((await pulumi.run(["destroy", "--yes", "--skip-preview", ...common])) === 0) {
+  if ((await pulumi.run(destroy)) === 0) {
     await rm(directory, { recursive: true, force: true });
     await rm(configFile, { force: true });
   }
 }
 
-async function measureScript(): Promise<void> {
+async function byScript(): Promise<Samples> {
   const fleet = await HaFleet.open("plain");
   try {
-    await measure("kubeadm by a plain script, until both apps answer", async () => {
+    const create = async (): Promise<void> => {
       await waitForAnswers(await createWithKubeadm(fleet, ["east", "west"], bundle));
-    });
+    };
+    return { [fromNothing]: [await secondsOf(create)] };
   } finally {
     await fleet.close();
   }
 }
 
-async function measureAll(): Promise<void> {
-  await pulumi.read(["stack", "init", ...common]);
-  const up = ["up", "--yes", "--skip-preview", ...common];
-  await measure("from nothing until both apps answer", async () => {
+async function byKeelson(): Promise<Samples> {
+  const seconds = await secondsOf(async () => {
     await run([...up, "--event-log", events]);
     await waitForAnswers(await urls());
   });
+  if (rows.length === 0) await measureChanges();
+  else await run(destroy);
+  return { [fromNothing]: [seconds] };
+}
+
+async function measureChanges(): Promise<void> {
   log = await readFile(events, "utf8");
   await measure("up without a change", () => run(up));
   await measure("preview without a change", () => run(["preview", ...common]));
@@ -71,13 +82,17 @@ async function measureAll(): Promise<void> {
   );
   rows.push(["of that, until its machine has booted", machine?.takes ?? 0]);
   await measure("remove it", () => run([...up, "--config", "workers=1"]));
-  await measure("destroy", () => run(["destroy", "--yes", "--skip-preview", ...common]));
+  await measure("destroy", () => run(destroy));
 }
 
 async function measure(what: string, work: () => Promise<void>): Promise<void> {
+  rows.push([what, await secondsOf(work)]);
+}
+
+async function secondsOf(work: () => Promise<void>): Promise<number> {
   const start = performance.now();
   await work();
-  rows.push([what, (performance.now() - start) / 1000]);
+  return (performance.now() - start) / 1000;
 }
 
 async function run(args: readonly string[]): Promise<void> {
@@ -93,7 +108,7 @@ async function urls(): Promise<readonly string[]> {
   );
 }
 
-function print(): void {
+function printDetails(): void {
   const memory = (totalmem() / 1024 ** 3).toFixed(0);
   process.stdout.write(
     `\n${cpus().length} processors, ${memory} GiB, Linux ${release()}, Kubernetes ${defaultKubernetes}, warm cache\n\n` +
@@ -109,6 +124,7 @@ function print(): void {
           ({ resource, what, begins, takes }) =>
             `| ${what} | ${resource} | ${String(begins)} | ${String(takes)} |\n`,
         )
-        .join(""),
+        .join("") +
+      "\n",
   );
 }

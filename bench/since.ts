@@ -1,47 +1,50 @@
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
+import { parseArgs } from "node:util";
 import { sourcesOf } from "../test/support/commit-sources.ts";
 import { type CommandCost, costOf, lastWords } from "./support/command-cost.ts";
+import { inTurns } from "./support/in-turns.ts";
 import { node, print } from "./support/rivals.ts";
 
 /**
- * `npm run bench:since -- COMMIT`: one program with the sources of an earlier commit and with those of HEAD, in turns. Both get
- * this checkout's toolchain, so that they install the same builds.
+ * `npm run bench:since -- COMMIT [--rounds 3] [--ha]`: one program with the sources of an earlier commit and with those of HEAD, in
+ * turns. Both get this checkout's toolchain, so that they install the same builds.
  */
-const [, , earlier = "4b63715"] = process.argv;
-const shared = ["toolchain", "clusters/kubernetes-versions.ts", "bench/program"];
-const shapes = {
-  "two clusters and an app": [],
-  "3+2 and an app": ["--config=controlPlanes=3", "--config=workers=2"],
-};
+const { values, positionals } = parseArgs({
+  allowPositionals: true,
+  options: { rounds: { type: "string", default: "3" }, ha: { type: "boolean", default: false } },
+});
+const [earlier = "4b63715"] = positionals;
+const shared = [
+  "toolchain",
+  "clusters/kubernetes-versions.ts",
+  "bench/program/index.ts",
+  "bench/program/app.ts",
+];
+const config = values.ha ? ["--config=controlPlanes=3", "--config=workers=2"] : [];
 const [then, today] = [await sourcesOf(earlier, shared), await sourcesOf("HEAD", shared)];
-const rows: string[][] = [];
 try {
   // Whoever installs keelson gets the provider built.
   for (const sources of [then, today]) node(["stacks/provider/build.ts"], sources);
-  for (const [shape, config] of Object.entries(shapes)) {
-    const [before, after] = [await measure(then, config), await measure(today, config)];
-    for (const what of ["from nothing", "without a change"] as const) {
-      const [was, is] = [before[what], after[what]];
-      rows.push([`${shape}, ${what}`, was.toFixed(1), is.toFixed(1), (is / was).toFixed(2)]);
-    }
-  }
+  const rows = await inTurns(
+    Number(values.rounds),
+    () => measure(then),
+    () => measure(today),
+  );
+  print(
+    [`pulumi up of ${values.ha ? "3+2" : "two clusters"} and an app, seconds`, earlier, "HEAD", "ratio"],
+    rows,
+  );
 } finally {
-  print(["pulumi up, seconds", earlier, "HEAD", "ratio"], rows);
   for (const sources of [then, today]) await rm(sources, { recursive: true });
 }
 
-async function measure(
-  sources: string,
-  config: readonly string[],
-): Promise<Record<"from nothing" | "without a change", number>> {
+async function measure(sources: string): Promise<Record<string, readonly number[]>> {
   const up = async (): Promise<number> =>
     (await pulumi(sources, "up", "--yes", "--skip-preview", ...config)).seconds;
   await pulumi(sources, "stack", "init");
   try {
-    const first = await up();
-    const [, median = 0] = [await up(), await up(), await up()].sort((a, b) => a - b);
-    return { "from nothing": first, "without a change": median };
+    return { "from nothing": [await up()], "without a change": [await up(), await up(), await up()] };
   } finally {
     await pulumi(sources, "destroy", "--yes", "--skip-preview", "--remove");
   }
