@@ -5,6 +5,7 @@ runtime:
   options:
     # Node runs TypeScript by itself.
     typescript: false
+    nodeargs: --conditions=keelson-source --import=keelson/preload
 main: stacks/index.ts
 plugins:
   providers:

@@ -64,6 +64,7 @@ if [ -z "$node" ] || ! "$node" -e "$fits"; then
   echo "Cannot start keelson's provider: no Node of version 22.18 or later on the PATH" >&2
   exit 1
 fi
+export NODE_COMPILE_CACHE="\${NODE_COMPILE_CACHE:-$here/../../../.keelson/compile-cache}"
 unset NODE_OPTIONS
 exec "$node" "$here/../main.js" "$@"
 `;

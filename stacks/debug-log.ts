@@ -6,12 +6,29 @@ import * as pulumi from "@pulumi/pulumi";
  */
 export function hideResponses(): void {
   const { debug } = pulumi.log;
-  Object.assign(pulumi.log, {
-    debug: (message: string, ...more: DebugOptions) => debug(withoutResponse(message), ...more),
-  });
+  // The Automation API runs the programs of several engines in one process.
+  const senders = new WeakMap<object, Send>();
+  const hidden: typeof debug = (message, ...more) => {
+    const engine = pulumi.runtime.getEngine();
+    if (engine === undefined || more.length > 0) return debug(withoutResponse(message), ...more);
+    const send = senders.get(engine) ?? batched(debug);
+    senders.set(engine, send);
+    return send(withoutResponse(message));
+  };
+  Object.assign(pulumi.log, { debug: hidden });
 }
 
-type DebugOptions = Parameters<typeof pulumi.log.debug> extends [string, ...infer Rest] ? Rest : never;
+type Send = (message: string) => Promise<void>;
+
+/** Sends lines together that come while others are under way: the SDK makes a call for each, three for every resource, read or not. */
+export function batched(send: Send): Send {
+  const waiting: string[] = [];
+  let last = Promise.resolve();
+  return (message) => {
+    if (waiting.push(message) === 1) last = last.then(() => send(waiting.splice(0).join("\n")));
+    return last;
+  };
+}
 
 /** A line of the SDK without what a call returned. */
 export function withoutResponse(message: string): string {

@@ -127,6 +127,8 @@ runtime:
   options:
     # Node runs TypeScript by itself.
     typescript: false
+    # Shortens the start of the program.
+    nodeargs: --import=keelson/preload
 main: index.ts
 plugins:
   providers:

@@ -2,13 +2,19 @@ import { readFileSync } from "node:fs";
 import { dirname, join, relative, resolve } from "node:path";
 import { build, type BuildOptions, type Metafile, type Plugin } from "esbuild";
 import manifest from "../../package.json" with { type: "json" };
-import { commonJsNames, dropUnusedModels } from "../../stacks/provider/build.ts";
+import {
+  commonJsNames,
+  dropUnusedModels,
+  requireHttp,
+  withoutWhitespace,
+} from "../../stacks/provider/build.ts";
 import { type Files, nodeCheck } from "./bundle-constructs.ts";
 
 /** What users import beside the constructs, and the command. */
 export const libraryEntryPoints: readonly string[] = [
   "errors",
   "stacks/policy",
+  "stacks/preload",
   "clusters/index",
   "bootstrap/index",
   "delivery/index",
@@ -38,7 +44,7 @@ export async function bundleLibrary(dist: string): Promise<Bundle> {
     splitting: true,
     chunkNames: "shared/[name]-[hash]",
     external: [...shared.flatMap((name) => [name, `${name}/*`]), ...nativeParts],
-    plugins: [keepConstructs(dist), keepModules(".."), dropUnusedModels()],
+    plugins: [keepConstructs(dist), keepModules(".."), dropUnusedModels(), requireHttp()],
   });
 }
 
@@ -46,7 +52,8 @@ export async function bundleLibrary(dist: string): Promise<Bundle> {
 export async function bundleProvider(dist: string): Promise<Bundle> {
   return await bundle(dist, ["stacks/provider/main"], {
     external: nativeParts,
-    plugins: [keepModules("../.."), dropUnusedModels()],
+    ...withoutWhitespace,
+    plugins: [keepModules("../.."), dropUnusedModels(), requireHttp()],
   });
 }
 
@@ -56,7 +63,10 @@ const nativeParts = ["cpu-features", "*.node"];
 async function bundle(
   dist: string,
   entries: readonly string[],
-  options: Pick<BuildOptions, "splitting" | "chunkNames" | "external" | "plugins">,
+  options: Pick<
+    BuildOptions,
+    "splitting" | "chunkNames" | "external" | "plugins" | keyof typeof withoutWhitespace
+  >,
 ): Promise<Bundle> {
   const { outputFiles, metafile } = await build({
     ...options,

@@ -17,6 +17,9 @@ export const commonJsNames = [
   "const __dirname = import.meta.dirname;",
 ].join("\n");
 
+/** The engine starts the provider twice in a run, and each time Node reads all of it. Names stay, for stack traces. */
+export const withoutWhitespace = { minifyWhitespace: true, lineLimit: 200 };
+
 /** What a bundle was made from: a digest over the contents of its sources, and their paths. */
 interface SourceRecord {
   readonly digest: string;
@@ -49,11 +52,12 @@ async function buildBundle(): Promise<void> {
     platform: "node",
     format: "esm",
     target: "node22",
+    ...withoutWhitespace,
     conditions: ["keelson-source"],
     // Native add-ons that make ssh2 a little faster; it does without them.
     external: ["cpu-features", "*.node"],
     banner: { js: commonJsNames },
-    plugins: [keepModuleUrls(), dropUnusedModels()],
+    plugins: [keepModuleUrls(), dropUnusedModels(), requireHttp()],
     logLevel: "warning",
   });
   await rename(temporary, bundle);
@@ -94,6 +98,20 @@ export function dropUnusedModels(): Plugin {
       builder.onResolve({ filter: /^\./ }, ({ path, importer, resolveDir }) =>
         isOfClient.test(importer) ? { path: join(resolveDir, path), sideEffects: false } : undefined,
       );
+    },
+  };
+}
+
+/** To `import` node:http is to read all that it exports, and its WebSocket loads undici: a fifth of the provider's start. */
+export function requireHttp(): Plugin {
+  const namespace = "required";
+  return {
+    name: "require-http",
+    setup(builder) {
+      builder.onResolve({ filter: /^(node:)?http$/ }, () => ({ path: "http", namespace }));
+      builder.onLoad({ filter: /^http$/, namespace }, () => ({
+        contents: 'module.exports = process.getBuiltinModule("node:http");',
+      }));
     },
   };
 }
