@@ -14,12 +14,14 @@ export class StartedRun extends pulumi.ComponentResource {
   readonly #run = randomBytes(6).toString("hex");
   readonly #finished: Promise<unknown>;
   readonly #doubtful: Promise<ReadonlySet<string>>;
+  readonly #last: Promise<Partial<Intent>>;
   /** False for a workload whose Services were made without the annotation: they are not changed for it. */
   readonly #skipsWaits: Promise<boolean>;
 
   constructor(name: string, objects: Intent["objects"], parent: pulumi.Resource) {
     super("keelson:index:StartedRun", name, {}, { parent });
     const last = lastOutputs(this);
+    this.#last = last;
     const workload = lastOutputs(parent);
     this.#finished = workload.then(({ run }) => run);
     this.#skipsWaits = Promise.all([last, workload]).then(
@@ -50,6 +52,16 @@ export class StartedRun extends pulumi.ComponentResource {
     const { annotations: own }: { readonly annotations?: object } = service.metadata;
     const annotations = this.#skipsWaits.then((skips) => (skips ? withoutWaiting(own) : own));
     return { ...service, metadata: { ...service.metadata, annotations } };
+  }
+
+  /**
+   * Waits for the backends of a new Service that the provider does not wait for. It is no Output, which would have those who take
+   * the address replaced together with a backend.
+   */
+  async untilServed(name: string, backends: readonly pulumi.Resource[]): Promise<void> {
+    const isNew = (await this.#last).objects?.[name] === undefined;
+    if (isNew && (await this.#skipsWaits))
+      await Promise.allSettled(backends.map(({ urn }) => promiseOf(urn)));
   }
 
   /** What the workload remembers as its last finished run: this one, once all of these are there. */

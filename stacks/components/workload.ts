@@ -195,7 +195,29 @@ export class Workload extends pulumi.ComponentResource {
       made.push(resource);
     }
     this.#objects.push(...made);
-    return servicesOf(result.plan, made, cluster);
+    return this.#servicesOf({ cluster, result }, made, engine);
+  }
+
+  /** The address of a new Service is known once its pods are ready. Cluster sets do not wait: those pods may need what they import. */
+  #servicesOf(
+    { cluster, result: { plan } }: Pick<OnCluster, "cluster" | "result">,
+    made: readonly KubernetesObject[],
+    run: StartedRun,
+  ): Services {
+    const entries = plan.objects.flatMap((object, index) => {
+      const resource = made[index];
+      if (resource === undefined || object.apiVersion !== "v1" || object.kind !== "Service") return [];
+      const spec = givenTo(object, resource);
+      const backends = backendsOf(plan, index).flatMap((backend) => made[backend] ?? []);
+      const served = run.untilServed(this.#logicalName(cluster, object), backends);
+      const address = serviceAddress(
+        object,
+        spec.apply((given) => served.then(() => given)),
+        cluster,
+      );
+      return [[object.metadata.name, { spec, address }] as const];
+    });
+    return Object.fromEntries(entries);
   }
 
   #logicalName(cluster: Cluster, { kind, metadata }: OrderedObject): string {
@@ -210,18 +232,6 @@ interface OnCluster {
   readonly late: LateValues;
   readonly result: Rendered;
   readonly imports: readonly ClusterSetService[];
-}
-
-/** Whoever takes what the cluster has given to a Service gets it once its pods are ready. */
-function servicesOf(plan: Rendered["plan"], made: readonly KubernetesObject[], cluster: Cluster): Services {
-  const entries = plan.objects.flatMap((object, index) => {
-    const resource = made[index];
-    if (resource === undefined || object.apiVersion !== "v1" || object.kind !== "Service") return [];
-    const ready = pulumi.all(backendsOf(plan, index).map((backend) => made[backend]?.urn));
-    const spec = pulumi.all([givenTo(object, resource), ready]).apply(([given]) => given);
-    return [[object.metadata.name, { spec, address: serviceAddress(object, spec, cluster) }] as const];
-  });
-  return Object.fromEntries(entries);
 }
 
 function importsIn(app: App): readonly ClusterSetService[] {

@@ -1,8 +1,13 @@
 import assert from "node:assert/strict";
+import * as pulumi from "@pulumi/pulumi";
 import { WebService } from "../../constructs/index.ts";
+import type { Chart } from "cdk8s";
+import { Workload } from "../../stacks/components/workload.ts";
 import { backendsOf } from "../../stacks/objects/backends.ts";
 import { type MockedEngine, mockEngine } from "../support/mocked-engine.ts";
 import { deployMocked, mockedCluster, web } from "../support/mocked-workload.ts";
+
+class Consumer extends pulumi.CustomResource {}
 
 const labels = { app: "web" };
 const metadata = { name: "web", namespace: "shop" };
@@ -51,6 +56,18 @@ describe("The Service of a workload", () => {
 
   afterEach(() => {
     engine.close();
+  });
+
+  it("has an address that depends on the Service alone", async () => {
+    engine = await mockEngine();
+    const app = (chart: Chart): void => void new WebService(chart, "web", web);
+    const { addresses } = new Workload("shop", { clusters: [mockedCluster("edge")], app });
+
+    await new Promise((resolve) =>
+      new Consumer("test:index:Consumer", "consumer", { addresses }).urn.apply(resolve),
+    );
+
+    assert.deepEqual(engine.find("consumer").dependsOn, ["edge/shop/Service/shop/web"]);
   });
 
   const deployed = { "keelson:index:Workload": { addresses: {} } };
