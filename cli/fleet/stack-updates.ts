@@ -82,16 +82,20 @@ export class StackUpdates {
     const due = this.#due;
     // Sets may depend on the rest, and an ordinary update alone keeps that order.
     if (due?.every((step) => suitsBulk(step, wave.app)) !== true) return this.#ordinary(wave.touched);
-    return this.#inBulk(wave, targetsFor(due));
+    return this.#inBulk(wave, due);
   }
 
-  async #inBulk({ app, releases, touched }: Wave, targets: readonly string[]): Promise<string | undefined> {
+  async #inBulk({ app, releases, touched }: Wave, due: readonly EngineStep[]): Promise<string | undefined> {
     // Who gets another release is looked at then. The others may be ahead of a state that a killed run did not save.
     const doubtful = touched?.filter(
       (name) => this.#sets.get(`${name}/${app}`)?.inputs.release === releases[name],
     );
-    let pass = await this.#pass(targets, doubtful);
-    if (pass.hasReserved) pass = await this.#pass(targets, doubtful);
+    // A set that is only reserved has no addresses yet, which other apps may take.
+    const goesAhead =
+      Object.keys(releases).some((name) => !this.#sets.has(`${name}/${app}`)) &&
+      this.#sets.keys().some((name) => !name.endsWith(`/${app}`));
+    let pass = await this.#pass(targetsFor(due, goesAhead ? `**/${app}` : "**"), doubtful);
+    if (pass.hasReserved || goesAhead) pass = await this.#pass(targetsFor(due, "**"), doubtful);
     const { refused, steps, hasReserved } = pass;
     // If no set has failed, the targets may have been in the way.
     if (refused !== undefined && !steps.some(({ hasFailed }) => hasFailed)) return this.#ordinary(touched);
@@ -147,11 +151,11 @@ function suitsBulk({ kind, op, urn }: EngineStep, app: string): boolean {
   return op === "update" || (urn.endsWith(`/${app}`) && (op === "create" || op === "delete"));
 }
 
-/** All sets, and all components of the types of those that change. */
-function targetsFor(due: readonly EngineStep[]): readonly string[] {
+/** The sets whose names match, and all components of the types of those that change. */
+function targetsFor(due: readonly EngineStep[], sets: string): readonly string[] {
   const components = due.filter(({ kind }) => kind === "component");
   const types = new Set(components.map(({ urn }) => urn.split("::").slice(0, 3).join("::")));
-  return [`**$${setType}`, ...types].map((type) => `--target=${type}::**`);
+  return [`--target=**$${setType}::${sets}`, ...[...types].map((type) => `--target=${type}::**`)];
 }
 
 function watching(clusters: Wave["touched"]): Variables {

@@ -14,6 +14,7 @@ interface Script {
   readonly done?: readonly object[];
   readonly fails?: boolean;
   readonly reserves?: boolean;
+  readonly hasOtherApp?: boolean;
   readonly isInterrupted?: boolean;
 }
 
@@ -59,6 +60,12 @@ describe("Updates of a fleet's stack", () => {
     assert.deepEqual(targets, [`--target=**$${setType}::**`, `--target=${urnOf(component, "**")}`]);
   });
 
+  it("leaves other apps alone while new sets have no addresses", async () => {
+    const { targets } = await update({ hasOtherApp: true });
+
+    assert.deepEqual(targets, [`--target=**$${setType}::**/shop`, `--target=**$${setType}::**`]);
+  });
+
   it("says which set has failed, and why", async () => {
     const diagnosticEvent = { urn: urnOf(setType, "eu1/shop"), severity: "error", message: "forbidden\n" };
     const done = [{ diagnosticEvent }, step("update", setType, "eu1/shop", "resOpFailedEvent")];
@@ -92,6 +99,9 @@ async function update(
     const outputs = script.reserves === true && runs.length === 1 ? reserved("us1") : {};
     const resources = [
       { urn: urnOf(setType, "us1/shop"), type: setType, inputs: { release: "new" }, outputs },
+      ...(script.hasOtherApp === true
+        ? [{ urn: urnOf(setType, "us1/db"), type: setType, inputs: { release: "db" }, outputs: {} }]
+        : []),
     ];
     return JSON.stringify({ deployment: { resources } });
   };
