@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { sourcesOf } from "../test/support/commit-sources.ts";
 import { type CommandCost, costOf, lastWords } from "./support/command-cost.ts";
-import { inTurns } from "./support/in-turns.ts";
+import { describe, inTurns, type Samples } from "./support/in-turns.ts";
 import { node, print } from "./support/rivals.ts";
 
 /**
@@ -35,23 +35,25 @@ try {
     [`pulumi up of ${values.ha ? "3+2" : "two clusters"} and an app, seconds`, earlier, "HEAD", "ratio"],
     rows,
   );
+  const { "without a change": floor = [] } = await measure(today, "bench/floor-program");
+  process.stdout.write(`Pulumi alone, six objects and no cluster, without a change: ${describe(floor)} s\n`);
 } finally {
   for (const sources of [then, today]) await rm(sources, { recursive: true });
 }
 
-async function measure(sources: string): Promise<Record<string, readonly number[]>> {
-  const up = async (): Promise<number> =>
-    (await pulumi(sources, "up", "--yes", "--skip-preview", ...config)).seconds;
-  await pulumi(sources, "stack", "init");
+async function measure(sources: string, program = "bench/program"): Promise<Samples> {
+  const run = (...words: readonly string[]): Promise<CommandCost> => pulumi(sources, ...words, "-C", program);
+  const up = async (): Promise<number> => (await run("up", "--yes", "--skip-preview", ...config)).seconds;
+  await run("stack", "init");
   try {
     return { "from nothing": [await up()], "without a change": [await up(), await up(), await up()] };
   } finally {
-    await pulumi(sources, "destroy", "--yes", "--skip-preview", "--remove");
+    await run("destroy", "--yes", "--skip-preview", "--remove");
   }
 }
 
 async function pulumi(cwd: string, ...words: readonly string[]): Promise<CommandCost> {
-  const args = ["scripts/pulumi.ts", ...words, "-C", "bench/program", "--stack=since", "--non-interactive"];
+  const args = ["scripts/pulumi.ts", ...words, "--stack=since", "--non-interactive"];
   const output = join(cwd, "log");
   const cost = await costOf({ args, cwd, env: { KEELSON_STATE: join(cwd, "state") }, output });
   if (cost.exitCode !== 0) throw new Error(await lastWords(output));

@@ -23,7 +23,8 @@ export async function inTurns(
   });
 }
 
-function describe(seconds: readonly number[]): string {
+/** The median, and the range. */
+export function describe(seconds: readonly number[]): string {
   return `${median(seconds).toFixed(1)} (${Math.min(...seconds).toFixed(1)} to ${Math.max(...seconds).toFixed(1)})`;
 }
 

@@ -1,0 +1,8 @@
+name: keelson-floor
+description: What Pulumi takes by itself, with no cluster to look at
+runtime:
+  name: nodejs
+  options:
+    typescript: false
+    nodeargs: --conditions=keelson-source --import=keelson/preload
+main: index.ts
