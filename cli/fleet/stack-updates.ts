@@ -93,7 +93,7 @@ export class StackUpdates {
     // A set that is only reserved has no addresses yet, which other apps may take.
     const goesAhead =
       Object.keys(releases).some((name) => !this.#sets.has(`${name}/${app}`)) &&
-      this.#sets.keys().some((name) => !name.endsWith(`/${app}`));
+      [...this.#sets.keys()].some((name) => !name.endsWith(`/${app}`));
     let pass = await this.#pass(targetsFor(due, goesAhead ? `**/${app}` : "**"), doubtful);
     if (pass.hasReserved || goesAhead) pass = await this.#pass(targetsFor(due, "**"), doubtful);
     const { refused, steps, hasReserved } = pass;
