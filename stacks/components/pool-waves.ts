@@ -53,16 +53,17 @@ export function placesOf(
 export function declareInWaves<Worker extends Place, Declared>(
   workers: Readonly<Record<string, Worker>>,
   declare: (name: string, worker: Omit<Worker, "wave">, before: readonly Declared[]) => Declared,
-): readonly Declared[] {
+): Record<string, Declared> {
   const numbers = [...new Set(Object.values(workers).map(({ wave = 0 }) => wave))].sort((a, b) => a - b);
   let before: readonly Declared[] = [];
-  return numbers.flatMap((number) => {
+  const entries = numbers.flatMap((number) => {
     const members = Object.entries(workers).filter(([, { wave = 0 }]) => wave === number);
     const declared = members.map(([name, member]) => {
       const { wave: _, ...worker } = member;
-      return declare(name, worker, before);
+      return [name, declare(name, worker, before)] as const;
     });
-    before = declared;
+    before = declared.map(([, each]) => each);
     return declared;
   });
+  return Object.fromEntries(entries);
 }

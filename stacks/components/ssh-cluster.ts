@@ -188,12 +188,10 @@ function declareWorkers(
   workers: SshClusterHosts["workers"],
   options: pulumi.CustomResourceOptions & { readonly dependsOn: pulumi.Resource },
 ): Record<string, WorkerNode> {
-  const nodes: Record<string, WorkerNode> = {};
-  declareInWaves(workers, (name, worker, before: readonly WorkerNode[]) => {
+  return declareInWaves(workers, (name, worker, before: readonly WorkerNode[]) => {
     const after = { ...options, dependsOn: [options.dependsOn, ...before] };
-    return (nodes[name] = new WorkerNode(`${cluster}-${name}`, { ...access, name, ...worker }, after));
+    return new WorkerNode(`${cluster}-${name}`, { ...access, name, ...worker }, after);
   });
-  return nodes;
 }
 
 /** The nodes hold what the platform runs, wherever they get images from. */
