@@ -45,7 +45,7 @@ export function describeEvent(event: FleetEvent): string {
   switch (event.type) {
     case "begins": {
       const waves = event.waves.map((clusters, index) => `${index + 1}: ${some(clusters)}`).join("; ");
-      return `${app}: ${event.resumed ? "goes on" : "begins"} in ${event.waves.length} waves: ${waves}`;
+      return `${app}: ${event.resumed ? "goes on" : "begins"} in ${event.waves.length} ${event.waves.length === 1 ? "wave" : "waves"}: ${waves}`;
     }
     case "wave":
       return `${app}: wave "${event.wave}": ${doing[event.do]} ${some(event.clusters)}`;
