@@ -43,10 +43,8 @@ export type FleetEvent =
 export function describeEvent(event: FleetEvent): string {
   const { app } = event;
   switch (event.type) {
-    case "begins": {
-      const waves = event.waves.map((clusters, index) => `${index + 1}: ${some(clusters)}`).join("; ");
-      return `${app}: ${event.resumed ? "goes on" : "begins"} in ${event.waves.length} ${event.waves.length === 1 ? "wave" : "waves"}: ${waves}`;
-    }
+    case "begins":
+      return `${app}: ${event.resumed ? "goes on" : "begins"} in ${describeWaves(event.waves)}`;
     case "wave":
       return `${app}: wave "${event.wave}": ${doing[event.do]} ${some(event.clusters)}`;
     case "cluster":
@@ -77,4 +75,9 @@ const endings: Readonly<Record<ExitCode, string>> = {
 
 function some(names: readonly string[]): string {
   return names.length > 6 ? `${names.slice(0, 5).join(", ")} and ${names.length - 5} more` : names.join(", ");
+}
+
+function describeWaves(waves: readonly (readonly string[])[]): string {
+  if (waves.length === 1) return `one wave: ${some(waves.flat())}`;
+  return `${waves.length} waves: ${waves.map((clusters, index) => `${index + 1}: ${some(clusters)}`).join("; ")}`;
 }
