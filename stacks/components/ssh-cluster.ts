@@ -11,6 +11,7 @@ import type { Registries, RegistryAccess } from "../../clusters/settings/registr
 import type { Profile } from "../../clusters/profile.ts";
 import type { Part } from "../../platform/part.ts";
 import { mapValues } from "../map-values.ts";
+import { promiseOf } from "../promise-of.ts";
 import {
   type ClusterArgs,
   ClusterEndpoint,
@@ -224,8 +225,10 @@ function offeredBy(
 }
 
 /** What the preflight found the cluster to have. */
-function versionOf({ kubernetes }: ClusterHosts): pulumi.Output<string> {
-  return kubernetes.apply((version) => version ?? unrecordedKubernetes);
+function versionOf({ kubernetes, urn }: ClusterHosts): pulumi.Output<string> {
+  // A preview takes an output that an older state lacks for unknown. The preflight itself always knows the version.
+  const found = pulumi.runtime.isDryRun() ? urn.apply(() => promiseOf(kubernetes)) : kubernetes;
+  return found.apply((version) => version ?? unrecordedKubernetes);
 }
 
 /** How the cluster may begin, and with which keys it goes on. */

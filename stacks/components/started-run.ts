@@ -2,6 +2,7 @@ import { randomBytes } from "node:crypto";
 import * as pulumi from "@pulumi/pulumi";
 import { withoutWaiting } from "../objects/backends.ts";
 import { doubtfulOf, type Intent } from "../objects/doubtful.ts";
+import { promiseOf } from "../promise-of.ts";
 
 /** What the preview shows of an object that is applied although the program has not changed it. */
 const reason = "applied again, since the last run was cut off";
@@ -79,8 +80,4 @@ async function lastOutputs(component: pulumi.Resource): Promise<Readonly<Record<
     readonly state?: Readonly<Record<string, unknown>>;
   };
   return found.state ?? {};
-}
-
-function promiseOf<T>(output: pulumi.Output<T>): Promise<T> {
-  return (output as unknown as { promise(): Promise<T> }).promise();
 }

@@ -257,6 +257,14 @@ describe("cluster components", () => {
     assert.deepEqual([...new Set(versionsOf())], ["1.36.3"]);
   });
 
+  it("know the version in a preview, too, if the state is too old to have it", async () => {
+    engine = await mockEngine({ preview: true });
+
+    await bareMetal();
+
+    assert.equal((engine.find("edge-w1").inputs["cluster"] as { kubernetes?: string }).kubernetes, "1.35.4");
+  });
+
   it("make a machine per node of a local cluster, in the stack's own fleet", async () => {
     await settled(new LocalCluster("east", { workers: 2 }));
     const machines = engine.registered.filter(({ type }) => type.endsWith(":LocalMachine"));
