@@ -6,7 +6,7 @@ import { invalid } from "../../clusters/data/shape.ts";
 import type { Profile } from "../../clusters/profile.ts";
 import { type Problem, ProblemsError } from "../../errors.ts";
 import type { Cluster } from "../components/cluster.ts";
-import { apiProvider } from "../components/ssh-cluster.ts";
+import { apiProvider } from "../components/api-provider.ts";
 import { factLabels, type Owner } from "./common.ts";
 import { tellCost } from "./cost.ts";
 import { type ManagedArgs, type ManagedPool, plainName } from "./managed-args.ts";

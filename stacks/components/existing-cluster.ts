@@ -6,7 +6,7 @@ import type { Profile } from "../../clusters/profile.ts";
 import { portableKubeconfig } from "../../kube/kubeconfig.ts";
 import { refuseUnknown } from "./arguments.ts";
 import type { Cluster } from "./cluster.ts";
-import { apiProvider } from "./ssh-cluster.ts";
+import { apiProvider } from "./api-provider.ts";
 
 export interface ExistingClusterArgs {
   /**

@@ -1,4 +1,4 @@
-import { Provider } from "@pulumi/kubernetes/provider.js";
+import type { Provider } from "@pulumi/kubernetes/provider.js";
 import * as pulumi from "@pulumi/pulumi";
 import type { Network } from "../../clusters/cluster.ts";
 import { apiPortOf, completeEndpoint } from "../../clusters/endpoint.ts";
@@ -32,6 +32,7 @@ import { defaultKubernetes, unrecordedKubernetes } from "../../clusters/kubernet
 import type { ExtraImage } from "../../toolchain/image-recipes.ts";
 import type { CertificateEnds } from "../provider/certificate-ends.ts";
 import { declareIdentity } from "./adopt.ts";
+import { apiProvider } from "./api-provider.ts";
 import { type ApiProxyArgs, proxiedKubeconfig } from "./api-proxy.ts";
 import type { Cluster } from "./cluster.ts";
 import { digestKeyOf } from "./digest-key.ts";
@@ -41,9 +42,6 @@ import type { PlatformArgs } from "./platform.ts";
 import { declareInWaves, type Place } from "./pool-waves.ts";
 import { restoreOf } from "./restore.ts";
 import { withSealedBackup } from "./sealed-backup.ts";
-
-/** A pod network, or connection, that hangs must not hang the run. In seconds. */
-const apiTimeoutSeconds = 30;
 
 /** What every cluster of hosts has, wherever its hosts come from. */
 export interface SshClusterArgs {
@@ -294,25 +292,6 @@ function reachableKubeconfig(
   const isApart = mode === "nodeLocal" && hosts.length > 1;
   const { apiAccess = isBehind || isApart ? "ssh" : "direct", apiProxyPort } = args;
   return apiAccess === "ssh" ? proxiedKubeconfig({ ...proxy, port: apiProxyPort }) : proxy.kubeconfig;
-}
-
-/** The Kubernetes provider of one cluster. */
-export function apiProvider(
-  name: string,
-  kubeconfig: pulumi.Input<string>,
-  clusterIdentifier: pulumi.Input<string>,
-  options: pulumi.CustomResourceOptions,
-): Provider {
-  const args = {
-    kubeconfig,
-    clusterIdentifier,
-    enableServerSideApply: true,
-    // Their names are fixed: a change is made in place, never by a moment without the object.
-    enableConfigMapMutable: true,
-    enableSecretMutable: true,
-    kubeClientSettings: { timeout: apiTimeoutSeconds },
-  };
-  return new Provider(name, args, options);
 }
 
 /** What a cluster of that version offers. */
