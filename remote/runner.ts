@@ -71,6 +71,16 @@ export interface WriteOptions {
   readonly signal?: AbortSignal;
 }
 
+export interface UploadOptions extends WriteOptions {
+  /** The local file's SHA-256, in hex. */
+  readonly sha256: string;
+  /**
+   * Called with the bytes that the host has and the file's size: as they arrive, and every few seconds with 0 while the
+   * upload waits for its turn.
+   */
+  readonly onProgress?: (sent: number, total: number) => void;
+}
+
 /** A command that stays open until it is closed: a lock that is held, a log that is followed. */
 export interface Session {
   /** The command's first line of output. */
@@ -99,7 +109,7 @@ export interface Runner {
   /** Writes a file at once: temporary file in the same folder, checksum, mode, rename. Makes missing folders. */
   write(path: string, content: string | Uint8Array, options?: WriteOptions): Promise<void>;
   /** Sends a local file, checks its SHA-256 on the host and renames it into place. */
-  upload(localPath: string, path: string, options: WriteOptions & { sha256: string }): Promise<void>;
+  upload(localPath: string, path: string, options: UploadOptions): Promise<void>;
   /** Opens a command that stays; resolves with its first line of output. */
   open(command: string, options?: { signal?: AbortSignal; stdin?: string }): Promise<Session>;
   /** A TCP connection that begins on the host: `direct-tcpip`. */
