@@ -1,14 +1,13 @@
 import { createHash } from "node:crypto";
-import { lstat, mkdir, readdir, readFile, readlink, rename, rm, symlink, writeFile } from "node:fs/promises";
+import { lstat, mkdir, readdir, readlink, symlink } from "node:fs/promises";
 import { join } from "node:path";
-import { hostTarget } from "./artifact.ts";
+import type { Target } from "./artifact.ts";
+import { cachedLayer } from "./cached-layer.ts";
 import { unpackDebianPackages } from "./debian.ts";
-import { withLock } from "./lock.ts";
-import { mediaTypes, writeLayer } from "./oci.ts";
+import { mediaTypes } from "./oci.ts";
 import type { Layer } from "./oci.ts";
 import type { Toolchain } from "./settings.ts";
 import type { TarEntry } from "./tar.ts";
-import { findChanged } from "./verify.ts";
 
 /** The packet filter's tools with their libraries, the names of protocols that they look up, and a shell. */
 const packages = [
@@ -44,62 +43,28 @@ const applets =
 /** Folders that hold nothing a container needs. */
 const pruned = /^(usr\/share\/|usr\/lib\/[^/]+\/(gconv|audit)(\/|$)|var\/|etc\/(init\.d|default)(\/|$))/;
 
-/** Every image that is composed here and needs more than its program starts with this layer. */
-export async function baseLayer(toolchain: Toolchain): Promise<Layer> {
-  const { cache, progress, signal } = toolchain;
-  const directory = join(cache, "artifacts", "base-layer", baseLayerRecipe());
-  const lock = join(cache, "locks", "base-layer.lock");
-  const work = async (): Promise<Layer> =>
-    (await readCached(directory, cache)) ?? (await make(directory, toolchain));
-  return await withLock(lock, "prepare the images' base layer", work, {
-    onWait: progress,
-    ...(signal ? { signal } : {}),
-  });
+/** The first layer of every built image that needs more than its binary, for hosts of this architecture. */
+export async function baseLayer(toolchain: Toolchain, arch: Target["arch"] = "amd64"): Promise<Layer> {
+  const entries = async (root: string): Promise<readonly TarEntry[]> => {
+    toolchain.progress(`Composing the images' base layer from Debian packages for ${arch}`);
+    await prepareRoot(root);
+    await unpackDebianPackages(packages, root, toolchain, arch);
+    await addLinks(root);
+    return await walk(root, "");
+  };
+  return await cachedLayer({ name: "base-layer", recipe: baseLayerRecipe(arch), entries }, toolchain);
 }
 
 /** Digest over what the layer is made from. Twelve hex digits. */
-export function baseLayerRecipe(): string {
+export function baseLayerRecipe(arch: Target["arch"] = "amd64"): string {
   const recipe = JSON.stringify({
     packages,
     applets,
     pruned: pruned.source,
     layer: mediaTypes.layer,
-    target: hostTarget(),
+    target: { os: "linux", arch },
   });
   return createHash("sha256").update(recipe).digest("hex").slice(0, 12);
-}
-
-async function make(directory: string, toolchain: Toolchain): Promise<Layer> {
-  toolchain.progress("Composing the images' base layer from Debian packages");
-  await rm(directory, { recursive: true, force: true });
-  const root = `${directory}.root`;
-  await rm(root, { recursive: true, force: true });
-  try {
-    await prepareRoot(root);
-    await unpackDebianPackages(packages, root, toolchain);
-    await addLinks(root);
-    await mkdir(directory, { recursive: true });
-    const path = join(directory, "layer.tar.zst");
-    const layer = await writeLayer(await walk(root, ""), `${path}.tmp`);
-    await rename(`${path}.tmp`, path);
-    await writeFile(join(directory, "record.json"), JSON.stringify(layer));
-    return { ...layer, from: { path } };
-  } finally {
-    await rm(root, { recursive: true, force: true });
-  }
-}
-
-async function readCached(directory: string, cache: string): Promise<Layer | undefined> {
-  const path = join(directory, "layer.tar.zst");
-  try {
-    const text = await readFile(join(directory, "record.json"), "utf8");
-    const layer = JSON.parse(text) as Layer;
-    const sha256 = layer.digest.replace("sha256:", "");
-    const changed = await findChanged([{ path, size: layer.size, sha256 }], cache);
-    return changed.length === 0 ? { ...layer, from: { path } } : undefined;
-  } catch {
-    return undefined;
-  }
 }
 
 /** Debian's merged layout: packages still name /bin, /lib and /sbin. */
