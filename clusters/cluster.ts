@@ -1,5 +1,6 @@
 import type { Endpoint } from "./endpoint.ts";
 import type { Proxy } from "./proxy.ts";
+import type { ArtifactSettings, ClusterImages } from "./settings/artifacts.ts";
 import type { ControlPlaneSettings } from "./settings/control-plane.ts";
 import type { Hooks } from "./settings/hooks.ts";
 import type { HostFiles } from "./settings/host-files.ts";
@@ -21,7 +22,23 @@ export interface Cluster {
   readonly registries?: Registries;
   /** How the control plane differs from kubeadm's. @default - not at all */
   readonly controlPlane?: ControlPlaneSettings;
+  /** Where binaries and images come from, and how they reach the hosts. @default - hosts download official releases */
+  readonly artifacts?: ArtifactSettings;
+  /** Other images for CoreDNS, kube-proxy and the pod network. @default - those of this keelson release */
+  readonly images?: ClusterImages;
+  /** Multiplies every timeout, for slow hosts: from 1 to 20. @default 1 */
+  readonly timeoutScale?: number;
 }
+
+/** The settings that a cluster may leave out. */
+export const optionalSettings = [
+  "proxy",
+  "registries",
+  "controlPlane",
+  "artifacts",
+  "images",
+  "timeoutScale",
+] as const;
 
 export interface Network {
   /** The pod network that keelson installs; `none` leaves it to the user. */
@@ -54,7 +71,7 @@ export interface ClusterHost {
   readonly nodeName: string;
   /** The address that other nodes use. @default - the SSH address */
   readonly nodeAddress: string;
-  /** Base of an HTTP mirror that the host can reach and that serves `/bundles`. @default - bundles are sent over SSH */
+  /** Base of an HTTP mirror that the host can reach and that serves `/bundles`. @default - as the cluster's `artifacts` say */
   readonly mirror?: string;
   readonly labels: Readonly<Record<string, string>>;
   readonly taints: readonly Taint[];

@@ -5,9 +5,11 @@ import { ProblemsError } from "../errors.ts";
 import type { Problem } from "../errors.ts";
 import { policyProblems } from "./address-policy.ts";
 import { formatCidr, overlaps, parseCidr } from "./cidr.ts";
-import type { Cluster, ClusterHost, Network, Taint } from "./cluster.ts";
+import { type Cluster, type ClusterHost, type Network, optionalSettings, type Taint } from "./cluster.ts";
+import { pickDefined } from "./data/pick-defined.ts";
 import { completeEndpoint, endpointProblems } from "./endpoint.ts";
 import type { EndpointSpec } from "./endpoint.ts";
+import { artifactProblems, imageProblems } from "./settings/artifacts.ts";
 import { controlPlaneProblems } from "./settings/control-plane.ts";
 import type { ControlPlaneSettings } from "./settings/control-plane.ts";
 import { hookProblems } from "./settings/hooks.ts";
@@ -20,6 +22,7 @@ import type { KubeletSettings } from "./settings/kubelet.ts";
 import { labelProblems, taintProblems } from "./settings/node-marks.ts";
 import { registryProblems } from "./settings/registries.ts";
 import type { Registries } from "./settings/registries.ts";
+import { timeoutScaleProblems } from "./settings/timeout-scale.ts";
 
 /** The network of a cluster that says nothing about it. */
 export const defaultNetwork: Network = {
@@ -30,7 +33,7 @@ export const defaultNetwork: Network = {
 };
 
 /** A cluster as people write it: everything that has a default may be left out. */
-export interface ClusterSpec {
+export interface ClusterSpec extends Pick<Cluster, "artifacts" | "images" | "timeoutScale"> {
   readonly name: string;
   /** Version without `v`, `1.35.4` for example. */
   readonly kubernetes: string;
@@ -104,9 +107,7 @@ export function defineCluster(spec: ClusterSpec): DefinedCluster {
     kubernetes: spec.kubernetes,
     endpoint,
     network,
-    ...(spec.proxy && { proxy: spec.proxy }),
-    ...(spec.registries && { registries: spec.registries }),
-    ...(spec.controlPlane && { controlPlane: spec.controlPlane }),
+    ...pickDefined(spec, optionalSettings),
   };
   const problems = [
     ...clusterProblems(cluster),
@@ -114,6 +115,9 @@ export function defineCluster(spec: ClusterSpec): DefinedCluster {
     ...proxyProblems(spec.proxy),
     ...controlPlaneProblems(spec.controlPlane),
     ...registryProblems(spec.registries),
+    ...artifactProblems(spec.artifacts),
+    ...imageProblems(spec.images),
+    ...timeoutScaleProblems(spec.timeoutScale),
     ...endpointProblems(endpoint, hosts),
     ...hostProblems(hosts),
     ...sharedNames(hosts),

@@ -1,5 +1,7 @@
 import type { Cluster } from "../../clusters/cluster.ts";
+import { pickDefined } from "../../clusters/data/pick-defined.ts";
 import { authorityOf } from "../../clusters/endpoint.ts";
+import { imageKeys } from "../../clusters/settings/artifacts.ts";
 import type { KubeObject } from "../../kube/object.ts";
 import type { Bundle } from "../../toolchain/bundle.ts";
 
@@ -19,11 +21,12 @@ export interface ServiceInputs {
   readonly endpoint: { readonly host: string; readonly port: string; readonly url: string };
 }
 
-/** The endpoint in the forms that the manifests need. */
+/** The endpoint in the forms that the manifests need, and the images with the program's overrides. */
 export function serviceInputs(cluster: Cluster, bundle: Bundle): ServiceInputs {
   const { host, port } = cluster.endpoint;
   const url = `https://${authorityOf(cluster.endpoint)}`;
-  return { cluster, bundle, endpoint: { host, port: String(port), url } };
+  const images = { ...bundle.images, ...pickDefined(cluster.images ?? {}, imageKeys) };
+  return { cluster, bundle: { ...bundle, images }, endpoint: { host, port: String(port), url } };
 }
 
 /** Metadata of an object in `kube-system`. */

@@ -1,6 +1,7 @@
 import type { AddressPolicy, Network } from "../../clusters/cluster.ts";
 import { each, instead, type KeysOf, type Known, unknownKeys } from "../../clusters/data/known-keys.ts";
 import type { EndpointSpec } from "../../clusters/endpoint.ts";
+import type { ArtifactSettings, ClusterImages } from "../../clusters/settings/artifacts.ts";
 import type { Proxy } from "../../clusters/proxy.ts";
 import { connectionSettings } from "../../clusters/settings/connection.ts";
 import type { ControlPlaneSettings } from "../../clusters/settings/control-plane.ts";
@@ -51,6 +52,9 @@ const sshCluster = {
   proxy: { http: true, https: true, noProxy: true } satisfies KeysOf<Proxy>,
   ...{ kubernetes: true, registries: true, hooks: true, extraImages: true, allowNewCluster: true },
   keyGeneration: true,
+  timeoutScale: true,
+  artifacts: { origin: true, mirror: true, transfer: true } satisfies KeysOf<ArtifactSettings>,
+  images: { coredns: true, kubeProxy: true, flannel: true, calicoNode: true } satisfies KeysOf<ClusterImages>,
   ...{ apiAccess: true, apiProxyPort: true, labels: true, platform, profile },
 } satisfies KeysOf<SshClusterArgs>;
 

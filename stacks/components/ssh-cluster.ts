@@ -1,6 +1,7 @@
 import type { Provider } from "@pulumi/kubernetes/provider.js";
 import * as pulumi from "@pulumi/pulumi";
 import type { Network } from "../../clusters/cluster.ts";
+import { pickDefined } from "../../clusters/data/pick-defined.ts";
 import { apiPortOf, completeEndpoint } from "../../clusters/endpoint.ts";
 import type { EndpointSpec } from "../../clusters/endpoint.ts";
 import { defaultNetwork } from "../../clusters/define-cluster.ts";
@@ -44,7 +45,7 @@ import { restoreOf } from "./restore.ts";
 import { withSealedBackup } from "./sealed-backup.ts";
 
 /** What every cluster of hosts has, wherever its hosts come from. */
-export interface SshClusterArgs {
+export interface SshClusterArgs extends Pick<ClusterArgs, "artifacts" | "images" | "timeoutScale"> {
   /** Version without `v`. @default - a living cluster keeps the one it has, a new one gets "1.35.4" */
   readonly kubernetes?: string;
   /** @default - canal with 10.244.0.0/16 for pods and 10.96.0.0/12 for services */
@@ -316,13 +317,13 @@ function describeCluster(
   args: SshClusterArgs,
   hosts: SshClusterHosts,
 ): ClusterHostsArgs["cluster"] {
-  const { kubernetes, network, extraImages, proxy, registries } = args;
+  const { kubernetes, network, proxy, registries } = args;
   const addresses = mapValues(hosts.controlPlane, ({ nodeAddress }) => nodeAddress);
   const endpoint = completeEndpoint(hosts.endpoint, addresses);
   const settings = hosts.settings && withSealedBackup(withoutUndefined(hosts.settings));
   const more = {
     ...(settings && Object.keys(settings).length > 0 && { controlPlane: settings }),
-    ...(extraImages && { extraImages }),
+    ...pickDefined(args, ["extraImages", "artifacts", "images", "timeoutScale"]),
     ...(proxy && { proxy: sealedProxy(proxy) }),
     ...(registries && { registries: mapValues(registries, sealedRegistry) }),
   };

@@ -7,6 +7,7 @@ import {
 import { defaultApiPort, endpointProblems } from "../../clusters/endpoint.ts";
 import type { Endpoint } from "../../clusters/endpoint.ts";
 import { directPattern, proxyPattern } from "../../clusters/proxy.ts";
+import { artifactProblems, imageProblems } from "../../clusters/settings/artifacts.ts";
 import { connectionProblems } from "../../clusters/settings/connection.ts";
 import { controlPlaneProblems } from "../../clusters/settings/control-plane.ts";
 import { hookProblems } from "../../clusters/settings/hooks.ts";
@@ -14,6 +15,7 @@ import { fileProblems } from "../../clusters/settings/host-files.ts";
 import { kubeletProblems } from "../../clusters/settings/kubelet.ts";
 import { labelProblems, taintProblems } from "../../clusters/settings/node-marks.ts";
 import { registryProblems } from "../../clusters/settings/registries.ts";
+import { timeoutScaleProblems } from "../../clusters/settings/timeout-scale.ts";
 import type { Problem } from "../../errors.ts";
 import { extraImageNames } from "../../toolchain/image-recipes.ts";
 import { kubernetesVersions } from "../../toolchain/versions.ts";
@@ -54,6 +56,9 @@ export function checkCluster(inputs: Checker, { mayKeepVersion = false } = {}): 
   );
   checkProxy(cluster.at("proxy"));
   cluster.rule("registries", registryProblems);
+  cluster.rule("artifacts", artifactProblems);
+  cluster.rule("images", imageProblems);
+  cluster.rule("timeoutScale", timeoutScaleProblems);
   cluster.rule("controlPlane", controlPlaneProblems);
   const network = cluster.at("network");
   network.oneOf("cni", ["canal", "none"]);

@@ -1,5 +1,6 @@
 import type { ClusterAccess, ReachableHost } from "../../bootstrap/host/operation.ts";
-import type { Cluster, Taint } from "../../clusters/cluster.ts";
+import { type Cluster, optionalSettings, type Taint } from "../../clusters/cluster.ts";
+import { pickDefined } from "../../clusters/data/pick-defined.ts";
 import { apiPortOf, defaultApiPort, unknownEndpoint } from "../../clusters/endpoint.ts";
 import type { Endpoint } from "../../clusters/endpoint.ts";
 import type { Identity } from "../../clusters/identity.ts";
@@ -46,18 +47,9 @@ export function toReachable(name: string, host: Partial<HostInputs>, index = 0):
     nodeAddress: nodeAddress ?? `${unknownNetwork}.${String(index + 1)}`,
     labels,
     taints,
-    ...given(host, ["kubelet", "files", "hooks", "mirror"]),
+    ...pickDefined(host, ["kubelet", "files", "hooks", "mirror"]),
     connection: isComplete(host.connection) && nodeAddress !== undefined ? host.connection : undefined,
   };
-}
-
-/** Those of the properties that the host has. */
-function given<Key extends keyof HostInputs>(
-  host: Partial<HostInputs>,
-  keys: readonly Key[],
-): Partial<Pick<HostInputs, Key>> {
-  const there = keys.flatMap((key) => (host[key] === undefined ? [] : [[key, host[key]] as const]));
-  return Object.fromEntries(there) as Partial<Pick<HostInputs, Key>>;
 }
 
 /** A cluster whose program may name no version. */
@@ -65,14 +57,12 @@ export type UnversionedCluster = Omit<Cluster, "kubernetes"> & Partial<Pick<Clus
 
 /** The cluster, for bootstrap. In a preview its endpoint may not be known yet. */
 export function knownCluster(cluster: Partial<Cluster> & Pick<Cluster, "name" | "network">): Cluster {
-  const { name, kubernetes = defaultKubernetes, network, proxy, registries, controlPlane } = cluster;
+  const { name, kubernetes = defaultKubernetes, network } = cluster;
   return {
     name,
     kubernetes,
     network,
-    ...(proxy && { proxy }),
-    ...(registries && { registries }),
-    ...(controlPlane && { controlPlane }),
+    ...pickDefined(cluster, optionalSettings),
     endpoint: knownEndpoint(cluster.endpoint),
   };
 }

@@ -1,0 +1,61 @@
+import type { Problem } from "../../errors.ts";
+import { object, oneOf, text } from "../data/shape.ts";
+
+/** Where a cluster's binaries and images come from, and how they reach its hosts. Plain data. */
+export interface ArtifactSettings {
+  /**
+   * `upstream` for the projects' official releases, `build` for builds from source on the computer that runs keelson.
+   * Setting it on an existing cluster replaces binaries and images that have the other origin.
+   *
+   * @default - an existing cluster keeps its origin; a new one gets "upstream", or "build" where upstream is unreachable
+   */
+  readonly origin?: "upstream" | "build";
+  /** Base URL of a mirror of the upstream download sites and registries. @default - KEELSON_MIRROR, else none */
+  readonly mirror?: string;
+  /** `upload` keeps hosts from trying to download: they get everything through SSH and from each other. @default "auto" */
+  readonly transfer?: "auto" | "upload";
+}
+
+/** Images that replace the default ones of the add-ons that every cluster runs. The kubelet pulls them. */
+export interface ClusterImages {
+  readonly coredns?: string;
+  readonly kubeProxy?: string;
+  readonly flannel?: string;
+  readonly calicoNode?: string;
+}
+
+/** The add-ons whose image can be replaced. */
+export const imageKeys = ["coredns", "kubeProxy", "flannel", "calicoNode"] as const;
+
+const url = "an http or https URL without credentials";
+
+const settings = object(
+  {},
+  {
+    origin: oneOf("upstream", "build"),
+    mirror: text(/^https?:\/\/[\w.:[\]-]+(\/[\w./~-]*)?$/, url),
+    transfer: oneOf("auto", "upload"),
+  },
+);
+
+const image = text(
+  /^[a-z0-9][\w.:/-]*(:\w[\w.-]{0,127}|@sha256:[0-9a-f]{64})$/,
+  "an image with a tag or digest, such as registry.k8s.io/coredns/coredns:v1.14.2",
+);
+
+const images = object({}, Object.fromEntries(imageKeys.map((key) => [key, image])));
+
+/** What is wrong with the artifact settings. Pure. */
+export function artifactProblems(artifacts: ArtifactSettings = {}): readonly Problem[] {
+  // A URL that is refused for its password must not be shown.
+  return settings
+    .problems(artifacts, "artifacts")
+    .map((problem) =>
+      problem.where === "artifacts.mirror" ? { ...problem, message: `it is not ${url}` } : problem,
+    );
+}
+
+/** What is wrong with the image overrides. Pure. */
+export function imageProblems(overrides: ClusterImages = {}): readonly Problem[] {
+  return images.problems(overrides, "images");
+}

@@ -1,0 +1,45 @@
+import assert from "node:assert/strict";
+import { serviceInputs } from "../../../bootstrap/services/object.ts";
+import { artifactProblems, imageProblems } from "../../../clusters/settings/artifacts.ts";
+import { timeoutScaleProblems } from "../../../clusters/settings/timeout-scale.ts";
+import { bundle, cluster } from "../../support/bootstrap.ts";
+
+describe("artifact settings", () => {
+  it("accepts an origin, a mirror and a transfer mode", () => {
+    const settings = {
+      origin: "build",
+      mirror: "https://mirror.example:8443/k8s",
+      transfer: "upload",
+    } as const;
+
+    assert.deepEqual(artifactProblems(settings), []);
+  });
+
+  it("refuses a mirror with credentials, without showing them", () => {
+    const problems = artifactProblems({ mirror: "https://ci:hunter2@mirror.example" });
+
+    assert.equal(problems[0]?.where, "artifacts.mirror");
+    assert.doesNotMatch(JSON.stringify(problems), /hunter2/);
+  });
+
+  it("refuses an image override without a tag, and an add-on that does not exist", () => {
+    const problems = imageProblems({ coredns: "registry.example:5000/coredns", kubeproxy: "a:1" } as never);
+
+    assert.deepEqual(problems.map(({ where }) => where).sort(), ["images.coredns", "images.kubeproxy"]);
+  });
+
+  it("gives the add-ons the images that the program overrides, and the others their defaults", () => {
+    const coredns = `registry.example/coredns@sha256:${"a".repeat(64)}`;
+
+    const { images } = serviceInputs({ ...cluster, images: { coredns } }, bundle).bundle;
+
+    assert.deepEqual(imageProblems({ coredns }), []);
+    assert.deepEqual(images, { ...bundle.images, coredns });
+  });
+
+  for (const scale of [0.5, 21, "3", Number.NaN]) {
+    it(`refuses the timeout scale ${String(scale)}`, () => {
+      assert.equal(timeoutScaleProblems(scale)[0]?.where, "timeoutScale");
+    });
+  }
+});
