@@ -11,13 +11,13 @@ const count = config.getNumber("workers") ?? 1;
 const edge = new BareMetalCluster("edge", {
   controlPlane: { hosts: azure(servers) },
   pools: { general: { hosts: azure({ ...servers, count }) } },
-  extraImages: ["demo"],
 });
 
 const shop = new Workload("shop", {
   clusters: [edge],
   app: (chart) => {
-    new WebService(chart, "web", { image: "keelson.dev/demo:1", port: 8080, expose: { nodePort: 30080 } });
+    const image = "nginxinc/nginx-unprivileged:1.29";
+    new WebService(chart, "web", { image, port: 8080, expose: { nodePort: 30080 } });
   },
 });
 export const addresses = shop.addresses;

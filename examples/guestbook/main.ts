@@ -1,5 +1,7 @@
 // The guestbook: a frontend that keeps its entries in a store with a volume. `node main.ts` writes manifests to dist/,
 // and `kubectl apply --server-side -f dist/` deploys them. The cluster needs a default StorageClass.
+// The image is keelson's test program, which only a LocalCluster with `extraImages: ["example"]` has. For any other
+// cluster, see the apps with public images in ../public-apps.
 import { Chart } from "cdk8s";
 import { App, RawObject, StatefulService, WebService } from "keelson/constructs";
 

@@ -11,13 +11,13 @@ const loadBalancer = { ports: { 80: 30080 } };
 const edge = new BareMetalCluster("edge", {
   controlPlane: { hosts: hetzner(servers) },
   pools: { general: { hosts: hetzner({ ...servers, ...workers, loadBalancer, surge: true }) } },
-  extraImages: ["demo"],
 });
 
 new Workload("shop", {
   clusters: [edge],
   app: (chart) => {
-    new WebService(chart, "web", { image: "keelson.dev/demo:1", port: 8080, expose: { nodePort: 30080 } });
+    const image = "nginxinc/nginx-unprivileged:1.29";
+    new WebService(chart, "web", { image, port: 8080, expose: { nodePort: 30080 } });
   },
 });
 export const { loadBalancers } = edge;

@@ -12,14 +12,14 @@ const loadBalancer = { ports: { 80: 30080 } };
 const edge = new BareMetalCluster("edge", {
   controlPlane: { hosts: openstack({ ...servers, count: 3, apiFrom: sshFrom, loadBalancer: true }) },
   pools: { general: { hosts: openstack({ ...servers, ...workers, loadBalancer }) } },
-  extraImages: ["demo"],
 });
 
 new Workload("shop", {
   clusters: [edge],
   engine: "set",
   app: (chart) => {
-    new WebService(chart, "web", { image: "keelson.dev/demo:1", port: 8080, expose: { nodePort: 30080 } });
+    const image = "nginxinc/nginx-unprivileged:1.29";
+    new WebService(chart, "web", { image, port: 8080, expose: { nodePort: 30080 } });
   },
 });
 export const { loadBalancers, kubeconfig } = edge;

@@ -1,5 +1,7 @@
 // podinfo: a page that shows where it runs, and a backend behind it. `node main.ts` writes manifests to dist/, and
 // `kubectl apply --server-side -f dist/` deploys them.
+// The image is keelson's test program, which only a LocalCluster with `extraImages: ["example"]` has. For any other
+// cluster, see the apps with public images in ../public-apps.
 import { Chart } from "cdk8s";
 import { App, Config, RawObject, WebService } from "keelson/constructs";
 

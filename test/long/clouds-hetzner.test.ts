@@ -16,7 +16,7 @@ describeLong("a cluster on servers of Hetzner Cloud", function () {
   before(async function () {
     skipWithoutLocalMachines(this);
     api = await HetznerApi.start(machines);
-    stack = await CloudStack.open("examples/hetzner", { HCLOUD_ENDPOINT: api.endpoint });
+    stack = await CloudStack.openExample("hetzner", { HCLOUD_ENDPOINT: api.endpoint });
     // Where this computer stands on the networks of its machines.
     await stack.set({ sshFrom: "10.128.0.0/10" });
   });

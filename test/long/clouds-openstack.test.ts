@@ -22,7 +22,7 @@ describeLong("a cluster with three control planes on OpenStack, by Pulumi's plug
   before(async function () {
     skipWithoutLocalMachines(this);
     api = await OpenstackApi.start(new CloudMachines("openstack"));
-    stack = await CloudStack.open("examples/openstack", { ...api.env, PATH: await openstackPlugin() });
+    stack = await CloudStack.openExample("openstack", { ...api.env, PATH: await openstackPlugin() });
     // Where this computer stands on the networks of its machines.
     await stack.set({ sshFrom: "10.128.0.0/10" });
   });

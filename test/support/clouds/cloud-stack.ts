@@ -1,8 +1,10 @@
-import { rm } from "node:fs/promises";
+import { cp, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { type CommandResult, type Intervention, succeed } from "../command.ts";
 import { runScript } from "../pulumi-cli.ts";
+import { withTestImage } from "../test-image.ts";
 
+const root = join(import.meta.dirname, "../../..");
 const plugins = join(import.meta.dirname, "bin");
 
 /** A stack that makes machines in a cloud; the cloud is a server of the test. */
@@ -11,7 +13,7 @@ export class CloudStack {
   readonly #env: Readonly<Record<string, string>>;
 
   private constructor(folder: string, env: Readonly<Record<string, string>>) {
-    this.#folder = join(import.meta.dirname, "../../..", folder);
+    this.#folder = join(root, folder);
     this.#env = {
       ...env,
       NODE_OPTIONS: "--conditions=keelson-source",
@@ -26,6 +28,16 @@ export class CloudStack {
     await stack.forget();
     succeed(await stack.pulumi("stack", "init"));
     return stack;
+  }
+
+  /** Opens a copy of an example, with an image that the test's machines have in place of the public one. */
+  static async openExample(name: string, env: Readonly<Record<string, string>>): Promise<CloudStack> {
+    // As deep in the repository as the example, whose Pulumi.yaml has a relative path.
+    const copy = `.keelson/example-${name}`;
+    const program = join(root, copy, "index.ts");
+    await cp(join(root, "examples", name), join(root, copy), { recursive: true });
+    await writeFile(program, withTestImage(await readFile(program, "utf8")));
+    return await CloudStack.open(copy, env);
   }
 
   /** Runs Pulumi; it may fail. */
