@@ -5,13 +5,13 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { parseArgs } from "node:util";
 import { say } from "../scripts/local/output.ts";
+import { Upstream } from "../test/support/upstream/upstream.ts";
 import { defaultKubernetes } from "../toolchain/index.ts";
-import { OfficialPlaces } from "./support/official-places.ts";
 
 /**
  * `npm run bench:cold`: how long `npm start` takes in a fresh clone with empty caches, and what it does in that time. By
- * default it builds everything; with `-- --official` it downloads from a server of this computer that is laid out as the
- * official places are, at 100 Mbit/s (the warm cache has what it serves). With `-- --test` it runs `npm test` instead.
+ * default it builds everything; with `-- --official` it downloads from the stand-in for
+ * upstream, at 100 Mbit/s (the warm cache has what it serves). With `-- --test` it runs `npm test` instead.
  * `-- --keep FOLDER` moves the cache that the run has filled there.
  */
 const { values } = parseArgs({
@@ -36,15 +36,17 @@ const root = join(import.meta.dirname, "..");
 const directory = await mkdtemp(join(tmpdir(), "keelson-cold-"));
 const clone = join(directory, "clone");
 const rows: Row[] = [];
-let places: OfficialPlaces | undefined;
+let upstream: Upstream | undefined;
 try {
-  if (values.official) places = await OfficialPlaces.open({ megabits: 100, onProgress: say });
-  const env = environment(places?.url);
+  if (values.official) upstream = await Upstream.start({ megabits: 100 });
+  await upstream?.prepare();
+  await upstream?.prepareTools();
+  const env = environment(upstream?.url);
   await run("git", ["clone", "--quiet", root, clone], { cwd: directory, env });
   await (values.test ? measure("npm", ["test"], env) : measureStart(env));
   print();
 } finally {
-  await places?.close();
+  await upstream?.close();
   if (values.keep !== undefined)
     await run("mv", [join(directory, "cache"), values.keep], { cwd: root, env: process.env });
   await rm(directory, { recursive: true, force: true });
