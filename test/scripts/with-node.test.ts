@@ -1,9 +1,14 @@
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
+import { readFileSync } from "node:fs";
 import { chmod, cp, mkdir, mkdtemp, readFile, rm, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
+
+const ownNode = JSON.parse(readFileSync("scripts/node/package.json", "utf8")) as {
+  readonly optionalDependencies: Readonly<Record<string, string>>;
+};
 
 describe("scripts/with-node.sh", () => {
   let root: string;
@@ -46,6 +51,26 @@ describe("scripts/with-node.sh", () => {
     await run();
 
     assert.equal(await installations(), "ci\nci\n");
+  });
+
+  for (const name of Object.keys(ownNode.optionalDependencies)) {
+    it(`runs the Node of ${name} where npm installed that package`, async () => {
+      const folder = join(root, "node_modules", name, "bin");
+      await mkdir(folder, { recursive: true });
+      await writeFile(join(folder, "node"), `#!/bin/sh\necho ${name}\n`, { mode: 0o755 });
+
+      assert.equal(await run(), `${name}\n`);
+    });
+  }
+
+  it("has a Node for every system that keelson runs on", async () => {
+    type Lock = { packages: Record<string, { os: string; cpu: string } | undefined> };
+    const { packages } = JSON.parse(await readFile("package-lock.json", "utf8")) as Lock;
+
+    const locked = Object.keys(ownNode.optionalDependencies).map((name) => packages[`node_modules/${name}`]);
+
+    const systems = locked.map((each) => `${each?.os ?? ""}/${each?.cpu ?? ""}`);
+    assert.deepEqual(systems, ["darwin/arm64", "darwin/x64", "linux/arm64", "linux/x64"]);
   });
 
   it("takes over from an installation that was killed", async () => {
