@@ -3,7 +3,7 @@ import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import type { Artifact } from "./artifact.ts";
-import { artifactFolder } from "./go-module.ts";
+import { artifactFolder, upstreamFolder } from "./go-module.ts";
 import type { Toolchain } from "./settings.ts";
 
 /**
@@ -42,14 +42,15 @@ export async function builtLater(
 }
 
 /** What of the plan is not in the cache yet. */
-export async function missingOf({ cache, planned }: Toolchain): Promise<readonly Artifact[]> {
-  const unique = [
-    ...new Map(planned.map((artifact) => [`${artifact.name} ${artifact.version}`, artifact])).values(),
-  ];
-  const folders = await Promise.all(unique.map(artifactFolder));
-  return unique.filter(
-    (_, index) => !existsSync(join(cache, "artifacts", folders[index] ?? "", "record.json")),
-  );
+export async function missingOf({ cache, planned, origin }: Toolchain): Promise<readonly Artifact[]> {
+  const has = (folder: string): boolean => existsSync(join(cache, "artifacts", folder, "record.json"));
+  const missing = new Map<string, Artifact>();
+  for (const artifact of planned) {
+    if (origin !== "build" && has(upstreamFolder(artifact))) continue;
+    if (origin !== "upstream" && has(await artifactFolder(artifact))) continue;
+    missing.set(upstreamFolder(artifact), artifact);
+  }
+  return [...missing.values()];
 }
 
 function isAlike(other: Artifact, { build, target }: Artifact): boolean {

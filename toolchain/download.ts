@@ -2,160 +2,163 @@ import { createHash } from "node:crypto";
 import { createReadStream, createWriteStream } from "node:fs";
 import { mkdir, rename, rm, stat } from "node:fs/promises";
 import { dirname } from "node:path";
+import { buffer } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
-import { setTimeout as delay } from "node:timers/promises";
 import { KeelsonError } from "../errors.ts";
+import { DownloadError, shownUrl, statusError } from "./download-error.ts";
 import { request } from "./http.ts";
 import type { Answer } from "./http.ts";
+import { Retrier } from "./retry.ts";
+import type { RetryOptions } from "./retry.ts";
+
+export { isUnreachable } from "./download-error.ts";
 
 export interface DownloaderOptions {
   readonly env?: NodeJS.ProcessEnv;
-  /** Until the connection stands, in milliseconds. @default 3000 */
+  /** Time to connect, in milliseconds; each retry gets as much again. @default 5000 */
   readonly connectTimeout?: number;
   /** Without a byte arriving, in milliseconds. @default 30000 */
   readonly idleTimeout?: number;
-  /** Further tries after a broken connection or a server error. @default 3 */
+  /** Further attempts after a broken connection or a server error. @default 5 */
   readonly retries?: number;
   /** Pause before the first retry, in milliseconds; it doubles. @default 500 */
   readonly pause?: number;
 }
 
-export interface DownloadOptions {
-  readonly signal?: AbortSignal | undefined;
+/** Supplies the `Authorization` header of a server's requests. */
+export interface Authorizer {
+  header(): string | undefined;
+  /** Answers the `WWW-Authenticate` header of a 401. True if the request should be sent again. */
+  renew(challenge: string): Promise<boolean>;
+}
+
+export interface DownloadOptions extends RetryOptions {
   readonly headers?: Readonly<Record<string, string>>;
+  readonly authorizer?: Authorizer;
+  /** Removed from a server's error text, which may quote the request. */
+  readonly secrets?: readonly string[];
+  /** CA certificates to trust in addition to Node's own, PEM. */
+  readonly ca?: string | undefined;
   /** @default - nothing is checked */
   readonly sha256?: string;
   readonly onBytes?: (received: number, total: number | undefined) => void;
 }
 
-/** Downloads over HTTP: resumes, retries, verifies, and asks a host that was out of reach only once. */
+/** Sends the request of one attempt. */
+type Send = (headers?: Readonly<Record<string, string>>) => Promise<Answer>;
+
+/** A fresh token can expire before it is used; a server that rejects this many in a row means it. */
+const maxRenewals = 3;
+
+/** Downloads over HTTP: retries, resumes and verifies. Its methods throw KEELSON_DOWNLOAD_FAILED. */
 export class Downloader {
   readonly #options: Required<DownloaderOptions>;
-  readonly #unreachable = new Map<string, string>();
-  readonly #repeated = new WeakSet<object>();
+  readonly #retrier: Retrier;
+  readonly #texts = new Map<string, Promise<string>>();
 
   constructor(options: DownloaderOptions = {}) {
-    this.#options = {
-      env: process.env,
-      connectTimeout: 3000,
-      idleTimeout: 30_000,
-      retries: 3,
-      pause: 500,
-      ...options,
-    };
+    const defaults = { env: process.env, connectTimeout: 5000, idleTimeout: 30_000, retries: 5, pause: 500 };
+    this.#options = { ...defaults, ...options };
+    this.#retrier = new Retrier(this.#options);
   }
 
-  /** A small text, such as a list of checksums. Throws KEELSON_DOWNLOAD_FAILED. */
-  async text(url: string, options: DownloadOptions = {}): Promise<string> {
-    return await this.#retry(url, options.signal, async () => {
-      const answer = await this.open(url, options);
-      let body = "";
-      for await (const chunk of answer.body) body += String(chunk);
-      return body;
+  /** A small public text, such as a list of checksums. Concurrent calls for one URL share a request. */
+  async text(url: string, options: RetryOptions = {}): Promise<string> {
+    const text =
+      this.#texts.get(url) ??
+      this.bytes(url, options)
+        .then(({ bytes }) => bytes.toString())
+        .finally(() => this.#texts.delete(url));
+    this.#texts.set(url, text);
+    return await text;
+  }
+
+  /** A small response, with its media type. */
+  async bytes(
+    url: string,
+    options: DownloadOptions = {},
+  ): Promise<{ bytes: Buffer; mediaType: string | undefined }> {
+    return await this.#retry(url, options, async (send) => {
+      const answer = await send();
+      if (answer.status >= 300) throw await statusError(url, answer, secretsOf(options));
+      return { bytes: await buffer(answer.body), mediaType: answer.headers["content-type"]?.split(";")[0] };
     });
   }
 
   /**
-   * A file with its checksum verified; it appears under its name only when it is whole, and a broken download goes on
-   * where it stopped. Throws KEELSON_DOWNLOAD_FAILED and KEELSON_CHECKSUM_MISMATCH.
+   * A file with its checksum verified; it appears under its name only when it is complete, and an interrupted download
+   * resumes. Also throws KEELSON_CHECKSUM_MISMATCH.
    */
   async file(url: string, target: string, options: DownloadOptions = {}): Promise<void> {
     const part = `${target}.part`;
     await mkdir(dirname(target), { recursive: true });
-    const resumed = await sizeOf(part);
-    await this.#retry(url, options.signal, () => this.#fetchRest(url, part, options));
+    const isResumed = (await sizeOf(part)) > 0;
+    await this.#complete(url, part, options);
     if (options.sha256 !== undefined) {
-      let actual = await sha256Of(part);
-      if (actual !== options.sha256 && resumed > 0) {
-        // The rest of an older file may have been glued to the beginning of a newer one.
-        await rm(part);
-        await this.#retry(url, options.signal, () => this.#fetchRest(url, part, options));
-        actual = await sha256Of(part);
-      }
+      const actual = await sha256Of(part);
       if (actual !== options.sha256) {
         await rm(part);
+        // An earlier run may have left the beginning of another file.
+        if (isResumed) {
+          await this.file(url, target, options);
+          return;
+        }
         throw new KeelsonError(
           "KEELSON_CHECKSUM_MISMATCH",
-          `Cannot use "${url}": its sha256 is ${actual}, wanted is ${options.sha256}`,
+          `Cannot use "${shownUrl(url)}": its sha256 is ${actual}, wanted is ${options.sha256}`,
         );
       }
     }
     await rename(part, target);
   }
 
-  /** The answer of one request that succeeded, with its body unread. Throws KEELSON_DOWNLOAD_FAILED. */
-  async open(url: string, options: DownloadOptions = {}): Promise<Answer> {
-    const answer = await this.probe(url, options);
-    if (answer.status < 300) return answer;
-    answer.body.resume();
-    throw failure(url, `the server answered ${answer.status}`, { cause: new StatusError(answer.status) });
+  /** The response to a request whatever its status, with its body unread. Only connection failures are retried. */
+  async probe(url: string, options: DownloadOptions = {}): Promise<Answer> {
+    return await this.#retry(url, options, (send) => send());
   }
 
-  /** The answer of one request whatever its status, with its body unread. Throws KEELSON_DOWNLOAD_FAILED. */
-  async probe(url: string, { headers = {}, signal }: DownloadOptions = {}): Promise<Answer> {
-    const { host } = new URL(url);
-    const known = this.#unreachable.get(host);
-    if (known !== undefined) {
-      const repeated = failure(url, known, { cause: undefined });
-      this.#repeated.add(repeated);
-      throw repeated;
-    }
-    const { env, connectTimeout, idleTimeout } = this.#options;
-    try {
-      return await request(url, { headers, env, connectTimeout, idleTimeout, signal });
-    } catch (cause) {
-      if (signal?.aborted)
-        throw new KeelsonError("KEELSON_ABORTED", `Cannot download "${url}": the run was cancelled`);
-      if (isUnreachable(cause))
-        this.#unreachable.set(host, `${host} was out of reach before (${messageOf(cause)})`);
-      throw failure(url, messageOf(cause), { cause });
-    }
-  }
-
-  /** True for an error that only says again that a host is out of reach, which a reader knows by then. */
+  /** True for an error that only repeats that a host is unreachable, which the user has been told by then. */
   isRepeated(error: KeelsonError): boolean {
-    return this.#repeated.has(error);
+    return error instanceof DownloadError && error.details.isRepeated === true;
   }
 
-  async #fetchRest(url: string, part: string, options: DownloadOptions): Promise<void> {
-    const have = await sizeOf(part);
-    const headers = have > 0 ? { ...options.headers, range: `bytes=${have}-` } : { ...options.headers };
-    let answer: Answer;
-    try {
-      answer = await this.open(url, { ...options, headers });
-    } catch (error) {
-      // Nothing is left to send: the part is whole already, which the checksum will tell.
-      if (statusOf(error) === 416) return;
-      throw error;
-    }
-    const resumes = answer.status === 206;
-    let received = resumes ? have : 0;
-    const length = answer.headers["content-length"];
-    const total = length === undefined ? undefined : received + Number(length);
-    answer.body.on("data", (chunk: Buffer) => {
-      received += chunk.length;
-      options.onBytes?.(received, total);
-    });
-    await pipeline(answer.body, createWriteStream(part, { flags: resumes ? "a" : "w" }));
-    if (total !== undefined && received !== total)
-      throw new Error(`the connection ended after ${received} of ${total} bytes`);
-  }
-
-  async #retry<T>(url: string, signal: AbortSignal | undefined, work: () => Promise<T>): Promise<T> {
-    for (let attempt = 0; ; attempt += 1) {
+  async #complete(url: string, part: string, options: DownloadOptions): Promise<void> {
+    let furthest = await sizeOf(part);
+    await this.#retry(url, options, async (send, advanced) => {
       try {
-        return await work();
-      } catch (error) {
-        if (signal?.aborted)
-          throw new KeelsonError("KEELSON_ABORTED", `Cannot download "${url}": the run was cancelled`);
-        const isFinal =
-          attempt >= this.#options.retries ||
-          this.#unreachable.has(new URL(url).host) ||
-          isClientError(error);
-        if (isFinal) throw KeelsonError.is(error) ? error : failure(url, messageOf(error), { cause: error });
-        await delay(this.#options.pause * 2 ** attempt, undefined, { signal }).catch(() => undefined);
+        await fetchRest(url, part, send, options);
+      } finally {
+        const size = await sizeOf(part);
+        if (size > furthest) advanced();
+        furthest = Math.max(furthest, size);
       }
-    }
+    });
+  }
+
+  async #retry<T>(
+    url: string,
+    options: DownloadOptions,
+    work: (send: Send, advanced: () => void) => Promise<T>,
+  ): Promise<T> {
+    const { env, idleTimeout } = this.#options;
+    const { authorizer, ca, signal } = options;
+    return await this.#retrier.run(url, options, async ({ number, onAnswer, advanced }) => {
+      const connectTimeout = this.#options.connectTimeout * number;
+      const http = { env, ca, connectTimeout, idleTimeout, signal, onAnswer };
+      const send: Send = async (extra = {}) => {
+        for (let renewals = 0; ; renewals += 1) {
+          const authorization = authorizer?.header();
+          const headers = { ...options.headers, ...extra, ...(authorization ? { authorization } : {}) };
+          const answer = await request(url, { ...http, headers });
+          // A host that the request was redirected to must not choose where credentials go.
+          const isChallenge = answer.status === 401 && answer.url.host === new URL(url).host;
+          if (!isChallenge || !authorizer || renewals === maxRenewals) return answer;
+          const rejection = await statusError(url, answer, secretsOf(options));
+          if (!(await authorizer.renew(answer.headers["www-authenticate"] ?? ""))) throw rejection;
+        }
+      };
+      return await work(send, advanced);
+    });
   }
 }
 
@@ -166,41 +169,36 @@ export async function sha256Of(path: string): Promise<string> {
   return hash.digest("hex");
 }
 
-class StatusError extends Error {
-  readonly status: number;
-  constructor(status: number) {
-    super(`HTTP status ${status}`);
-    this.status = status;
+async function fetchRest(url: string, part: string, send: Send, options: DownloadOptions): Promise<void> {
+  const have = await sizeOf(part);
+  const answer = await send(have > 0 ? { range: `bytes=${have}-` } : {});
+  if (answer.status >= 300) {
+    const error = await statusError(url, answer, secretsOf(options));
+    // Nothing is left to send: the part is complete already, which the checksum will tell.
+    if (answer.status === 416 && have > 0) return;
+    throw error;
+  }
+  const resumes = answer.status === 206;
+  let received = resumes ? have : 0;
+  const length = answer.headers["content-length"];
+  const total = length === undefined ? undefined : received + Number(length);
+  answer.body.on("data", (chunk: Buffer) => {
+    received += chunk.length;
+    options.onBytes?.(received, total);
+  });
+  try {
+    await pipeline(answer.body, createWriteStream(part, { flags: resumes ? "a" : "w" }));
+  } catch (cause) {
+    const { code, path, message } = cause as NodeJS.ErrnoException;
+    if (code === "ENOSPC" || code === "EDQUOT")
+      throw new KeelsonError("KEELSON_DISK_FULL", `Cannot write "${part}": the disk is full`, { cause });
+    const state = `${message} after ${received} of ${total ?? "its"} bytes`;
+    throw new DownloadError(`download "${shownUrl(url)}"`, state, { isTransient: path === undefined });
   }
 }
 
-function failure(url: string, state: string, options: { cause: unknown }): KeelsonError {
-  return new KeelsonError("KEELSON_DOWNLOAD_FAILED", `Cannot download "${url}": ${state}`, options);
-}
-
-function statusOf(error: unknown): number | undefined {
-  return KeelsonError.is(error) && error.cause instanceof StatusError ? error.cause.status : undefined;
-}
-
-function isClientError(error: unknown): boolean {
-  const status = statusOf(error);
-  return status !== undefined && status < 500 && status !== 408 && status !== 429;
-}
-
-function isUnreachable(cause: unknown): boolean {
-  const code = (cause as NodeJS.ErrnoException | undefined)?.code ?? "";
-  return [
-    "ENOTFOUND",
-    "EAI_AGAIN",
-    "ECONNREFUSED",
-    "EHOSTUNREACH",
-    "ENETUNREACH",
-    "ECONNECTTIMEOUT",
-  ].includes(code);
-}
-
-function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
+function secretsOf({ secrets = [], authorizer }: DownloadOptions): readonly string[] {
+  return [...(authorizer?.header()?.split(" ").slice(1) ?? []), ...secrets];
 }
 
 async function sizeOf(path: string): Promise<number> {

@@ -1,8 +1,10 @@
 import { createHash } from "node:crypto";
+import { existsSync } from "node:fs";
 import { readdir, readFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import type { AnyArtifact } from "./artifact.ts";
+import type { AnyArtifact, Artifact } from "./artifact.ts";
+import { officialPlaces } from "./settings.ts";
 
 const modules = fileURLToPath(new URL("./modules/", import.meta.url));
 
@@ -11,10 +13,22 @@ export function moduleDirectory(name: string): string {
   return join(modules, name);
 }
 
-/** Where an artifact is kept, below `artifacts` of the cache. Another recipe is another folder. */
+/** Where a built artifact is kept, below `artifacts` of the cache. Another recipe is another folder. */
 export async function artifactFolder(artifact: AnyArtifact): Promise<string> {
   const { name, version, target } = artifact;
   return `${name}/${version}-${target.os}-${target.arch}-${await recipeDigest(artifact)}`;
+}
+
+/** Where an official download is kept, below `artifacts` of the cache. It depends on no Go module and no mirror. */
+export function upstreamFolder({ name, version, target, files, download }: AnyArtifact): string {
+  const recipe = JSON.stringify({ files, download: download?.(officialPlaces, target) });
+  const digest = createHash("sha256").update(recipe).digest("hex").slice(0, 12);
+  return `${name}/${version}-${target.os}-${target.arch}-${digest}`;
+}
+
+/** Whether keelson has a Go module to build the artifact from. A Kubernetes patch that it does not list has none. */
+export function hasModule({ build }: Artifact): boolean {
+  return existsSync(moduleDirectory(build.module));
 }
 
 /** Digest over what an artifact is made from: its table entry and its module's files. Twelve hex digits. */
@@ -27,7 +41,8 @@ export async function recipeDigest(artifact: AnyArtifact): Promise<string> {
     JSON.stringify({ name, version, target, files, build, condaForge }),
   );
   const directory = moduleDirectory(build.module);
-  for (const file of (await readdir(directory, { recursive: true })).sort()) {
+  const sources = hasModule(artifact) ? await readdir(directory, { recursive: true }) : [];
+  for (const file of sources.sort()) {
     if (!/^go\.(mod|sum)$|\.go$/.test(basename(file))) continue;
     hash.update(file).update(await readFile(join(directory, file)));
   }

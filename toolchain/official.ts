@@ -2,13 +2,16 @@ import { existsSync } from "node:fs";
 import { chmod, mkdir, rename, rm } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { KeelsonError } from "../errors.ts";
-import type { Artifact, Checked, Download } from "./artifact.ts";
+import type { AnyArtifact, Artifact, Checked, Download, Target } from "./artifact.ts";
 import { missingOf } from "./build-plan.ts";
+import { DownloadError, shownUrl } from "./download-error.ts";
+import { withProgress } from "./download-progress.ts";
 import { sha256Of } from "./download.ts";
 import { execute } from "./execute.ts";
+import { withLock } from "./lock.ts";
 import { pinOf, remember } from "./pins.ts";
 import { pullImage } from "./registry.ts";
-import { officialPlaces } from "./settings.ts";
+import { officialPlaces, requireDownloads } from "./settings.ts";
 import type { Toolchain } from "./settings.ts";
 
 /**
@@ -24,16 +27,15 @@ export async function downloadOfficial(
   toolchain: Toolchain,
 ): Promise<void> {
   if (download.kind === "files") {
-    for (const [file, checked] of Object.entries(download.files)) {
-      const held = await fetchChecked(checked, artifact, toolchain);
-      await rename(held, join(output, file));
-    }
+    for (const [file, checked] of Object.entries(download.files))
+      await withDownload(checked, artifact, toolchain, (held) => rename(held, join(output, file)));
   } else if (download.kind === "archive") {
-    const held = await fetchChecked(download.archive, artifact, toolchain);
-    await extract(held, download.members, output, toolchain);
-    if (!(await isWantedAgain(download.archive, artifact, toolchain))) await rm(held);
+    await withDownload(download.archive, artifact, toolchain, async (held) => {
+      await extract(held, download.members, output, toolchain);
+      if (!(await isWantedAgain(download.archive, artifact, toolchain))) await rm(held);
+    });
   } else {
-    await extractFromImage(download, output, toolchain);
+    await extractFromImage(download, artifact.target, output, toolchain);
   }
   for (const file of filesOf(download)) await chmod(join(output, file), 0o755);
 }
@@ -50,12 +52,36 @@ export function checksumIn(list: string, file: string): string | undefined {
 /** The checksum that a file's maker publishes. Throws KEELSON_DOWNLOAD_FAILED. */
 export async function publishedChecksum(
   { url, checksums }: Checked,
-  { downloader, signal }: Toolchain,
+  { downloader, signal, progress }: Toolchain,
 ): Promise<string> {
-  const sha256 = checksumIn(await downloader.text(checksums, { signal }), basename(url));
+  const sha256 = checksumIn(await downloader.text(checksums, { signal, progress }), basename(url));
   if (sha256 !== undefined) return sha256;
-  const state = `"${checksums}" has no sha256 of it`;
-  throw new KeelsonError("KEELSON_DOWNLOAD_FAILED", `Cannot download "${url}": ${state}`);
+  throw new DownloadError(`download "${shownUrl(url)}"`, `"${shownUrl(checksums)}" has no sha256 of it`);
+}
+
+/**
+ * The SHA-256 that a file is pinned to, and its official URL, which is the pin's name. If it has none yet, the published
+ * checksum is fetched and the cache remembers it. The file itself is not downloaded. Throws KEELSON_DOWNLOAD_FAILED.
+ */
+export async function pinnedChecksum(
+  checked: Checked,
+  artifact: AnyArtifact,
+  toolchain: Toolchain,
+): Promise<{ name: string; sha256: string }> {
+  const name = officialUrl(checked, artifact, toolchain);
+  const known = await pinOf(name, toolchain);
+  if (known !== undefined) return { name, sha256: known };
+  requireDownloads(`look up the checksum of "${name}"`, toolchain);
+  const sha256 = await publishedChecksum(checked, toolchain);
+  await remember(name, sha256, toolchain);
+  return { name, sha256 };
+}
+
+/** The names of the pins that an artifact's download is verified by. */
+export function pinNames({ download, target }: AnyArtifact): readonly string[] {
+  const official = download?.(officialPlaces, target);
+  if (official === undefined) return [];
+  return official.kind === "image" ? [official.image] : filesToFetch(official).map(({ url }) => url);
 }
 
 /** Every file that a download fetches. Those of an image are pinned by the image's name. */
@@ -64,25 +90,30 @@ export function filesToFetch(download: Download): readonly Checked[] {
   return download.kind === "archive" ? [download.archive] : [];
 }
 
-async function fetchChecked(checked: Checked, artifact: Artifact, toolchain: Toolchain): Promise<string> {
+/** Downloads and verifies a file, and keeps other runs away from it while it is used: artifacts may share an archive. */
+async function withDownload(
+  checked: Checked,
+  artifact: Artifact,
+  toolchain: Toolchain,
+  use: (path: string) => Promise<void>,
+): Promise<void> {
   const { downloader, signal, cache, progress } = toolchain;
-  const { url } = checked;
-  const file = basename(url);
+  const file = basename(checked.url);
   const official = officialUrl(checked, artifact, toolchain);
   const sha256 = (await pinOf(official, toolchain)) ?? (await publishedChecksum(checked, toolchain));
-  progress(`Downloading ${artifact.name} ${artifact.version}: ${file}`);
   // The name holds the checksum, so a part that is resumed belongs to the same file.
   const held = join(cache, "downloads", `${sha256.slice(0, 12)}-${file}`);
-  if (existsSync(held) && (await sha256Of(held)) === sha256) return held;
-  await downloader.file(url, held, {
-    sha256,
-    signal,
-    onBytes: everyTenth((percent) => {
-      progress(`Downloading ${file}: ${percent} %`);
-    }),
-  });
-  await remember(official, sha256, toolchain);
-  return held;
+  const work = async (): Promise<void> => {
+    if (!existsSync(held) || (await sha256Of(held)) !== sha256) {
+      await withProgress(`Downloading ${artifact.name} ${artifact.version}: ${file}`, progress, (onBytes) =>
+        downloader.file(checked.url, held, { sha256, signal, progress, onBytes }),
+      );
+    }
+    await remember(official, sha256, toolchain);
+    await use(held);
+  };
+  const lock = join(cache, "locks", `download-${sha256.slice(0, 12)}.lock`);
+  await withLock(lock, `download ${file}`, work, { onWait: progress, ...(signal ? { signal } : {}) });
 }
 
 /** Whether another artifact of the plan comes from the same archive, as Pulumi's programs do. */
@@ -95,7 +126,7 @@ async function isWantedAgain({ url }: Checked, { name }: Artifact, toolchain: To
 }
 
 /** Where the maker has a file that comes from a mirror here. */
-function officialUrl({ url }: Checked, { download, target }: Artifact, { places }: Toolchain): string {
+function officialUrl({ url }: Checked, { download, target }: AnyArtifact, { places }: Toolchain): string {
   if (!download) return url;
   const here = filesToFetch(download(places, target)).findIndex((file) => file.url === url);
   return filesToFetch(download(officialPlaces, target))[here]?.url ?? url;
@@ -103,10 +134,11 @@ function officialUrl({ url }: Checked, { download, target }: Artifact, { places 
 
 async function extractFromImage(
   { image, members }: Extract<Download, { kind: "image" }>,
+  { arch }: Target,
   output: string,
   toolchain: Toolchain,
 ): Promise<void> {
-  const pulled = await pullImage(image, toolchain);
+  const pulled = await pullImage(image, toolchain, arch);
   const missing = new Map(Object.entries(members));
   for (const layer of [...pulled.layers].reverse()) {
     for (const [file, member] of missing) {
@@ -143,19 +175,4 @@ async function extract(
 
 function filesOf(download: Download): readonly string[] {
   return Object.keys(download.kind === "files" ? download.files : download.members);
-}
-
-/** Passes on every tenth percent, so that progress stays readable. */
-export function everyTenth(
-  report: (percent: number) => void,
-): (received: number, total: number | undefined) => void {
-  let last = 0;
-  return (received, total) => {
-    if (total === undefined || total === 0) return;
-    const tenth = Math.floor((received / total) * 10) * 10;
-    if (tenth > last) {
-      last = tenth;
-      report(tenth);
-    }
-  };
 }

@@ -1,23 +1,36 @@
+import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { KeelsonError } from "../errors.ts";
-import { hostTarget } from "./artifact.ts";
-import type { Answer } from "./http.ts";
-import { bytesBlob } from "./oci.ts";
+import type { Target } from "./artifact.ts";
+import { DownloadError, shownUrl } from "./download-error.ts";
+import { withProgress } from "./download-progress.ts";
+import { withLock } from "./lock.ts";
+import { bytesBlob, mediaTypes } from "./oci.ts";
 import type { Blob, Image } from "./oci.ts";
 import { pinOf, remember } from "./pins.ts";
+import { openRepository } from "./repository.ts";
+import type { Repository } from "./repository.ts";
+import { requireDownloads } from "./settings.ts";
 import type { Toolchain } from "./settings.ts";
 import { findChanged } from "./verify.ts";
 
+type CachedBlob = Blob & { readonly from: { readonly path: string }; readonly path: string };
+
 /** An image whose layers are files of the cache. */
 export interface PulledImage extends Image {
-  readonly layers: readonly (Blob & { readonly from: { readonly path: string }; readonly path: string })[];
+  readonly layers: readonly CachedBlob[];
+}
+
+interface Platform {
+  readonly os?: string;
+  readonly architecture?: string;
 }
 
 interface Descriptor {
   readonly mediaType: string;
   readonly digest: string;
   readonly size: number;
-  readonly platform?: { readonly os: string; readonly architecture: string };
+  readonly platform?: Platform;
 }
 
 interface Manifest {
@@ -28,13 +41,13 @@ interface Manifest {
 }
 
 interface Session {
-  /** Up to the repository: `https://registry.k8s.io/v2/etcd`. */
-  readonly base: string;
+  readonly name: string;
+  readonly reference: string;
+  readonly repository: Repository;
   readonly toolchain: Toolchain;
-  token: string | undefined;
 }
 
-const accepted = [
+const accept = [
   "application/vnd.oci.image.index.v1+json",
   "application/vnd.docker.distribution.manifest.list.v2+json",
   "application/vnd.oci.image.manifest.v1+json",
@@ -42,137 +55,169 @@ const accepted = [
 ].join(", ");
 
 /**
- * Pulls a public image for Linux on this processor. A tag may move, so what it meant is pinned by this package, or by the
+ * Pulls an image for Linux on an architecture. A tag may move, so its digest comes from the toolchain's pins, or from the
  * first pull of this cache; every blob is verified by the digest that names it.
  * Throws KEELSON_DOWNLOAD_FAILED and KEELSON_CHECKSUM_MISMATCH.
  */
-export async function pullImage(name: string, toolchain: Toolchain): Promise<PulledImage> {
-  const { session, reference } = openRepository(name, toolchain);
-  const pinned = await pinOf(name, toolchain);
-  let blob = await fetchManifest(session, pinned === undefined ? reference : `sha256:${pinned}`);
-  await remember(name, hexOf(blob.digest), toolchain);
-  let manifest = parse(blob);
-  if (manifest.manifests) {
-    const { os, arch } = hostTarget();
-    const chosen = manifest.manifests.find(
-      ({ platform }) => platform?.os === os && platform.architecture === arch,
-    );
-    if (!chosen) throw failed(name, `it has no manifest for ${os}/${arch}`);
-    blob = await fetchManifest(session, chosen.digest);
-    manifest = parse(blob);
-  }
-  if (!manifest.config || !manifest.layers) throw failed(name, "its manifest has no layers");
-  const config = await fetchBlob(session, manifest.config);
-  const layers = [];
-  for (const layer of manifest.layers) layers.push(await fetchBlob(session, layer));
-  return { manifest: blob, config, layers };
+export async function pullImage(
+  name: string,
+  toolchain: Toolchain,
+  arch: Target["arch"] = "amd64",
+): Promise<PulledImage> {
+  const session = openSession(name, toolchain);
+  return await withProgress(`Pulling ${name} for ${arch}`, toolchain.progress, async (onBytes) => {
+    const { blob, manifest } = await platformManifest(session, arch);
+    if (!manifest.config || !manifest.layers) throw unusable(name, "its manifest has no layers");
+    const config = await fetchBlob(session, manifest.config, () => undefined);
+    // Only the configuration tells the platform of an image that has no index.
+    const { os = "linux", architecture = arch } = (parse(await readFile(config.path)) ?? {}) as Platform;
+    if (os !== "linux" || architecture !== arch) throw wrongPlatform(name, arch, [{ os, architecture }]);
+    const total = manifest.layers.reduce((sum, { size }) => sum + size, 0);
+    const layers: CachedBlob[] = [];
+    for (const layer of manifest.layers) {
+      const done = layers.reduce((sum, { size }) => sum + size, 0);
+      const onLayerBytes = (received: number): void => {
+        onBytes(done + received, total);
+      };
+      layers.push(await fetchBlob(session, layer, onLayerBytes));
+    }
+    return { manifest: blob, config, layers };
+  });
 }
 
-/** What a registry means by an image's name at this moment: the SHA-256 of its manifest. Throws KEELSON_DOWNLOAD_FAILED. */
+/** The SHA-256, in hex, of the manifest or index that a registry has for a name now. Throws KEELSON_DOWNLOAD_FAILED. */
 export async function publishedDigest(name: string, toolchain: Toolchain): Promise<string> {
-  const { session, reference } = openRepository(name, toolchain);
-  return hexOf((await fetchManifest(session, reference)).digest);
+  const session = openSession(name, toolchain);
+  return hexOf((await fetchManifest(session, session.reference)).blob.digest);
 }
 
-/** Where blobs wait until their image is an archive, so that an interrupted pull goes on. */
+/**
+ * The SHA-256, in hex, that an image is pinned to. If it has none yet, its registry is asked and the cache remembers the
+ * answer. No layer is downloaded. Throws KEELSON_DOWNLOAD_FAILED.
+ */
+export async function pinnedDigest(image: string, toolchain: Toolchain): Promise<string> {
+  const known = await knownDigest(image, toolchain);
+  if (known !== undefined) return known;
+  requireDownloads(`look up the digest of "${image}"`, toolchain);
+  const digest = await publishedDigest(image, toolchain);
+  await remember(image, digest, toolchain);
+  return digest;
+}
+
+/** Where blobs wait until their image is an archive, so that an interrupted pull resumes. */
 export function blobsDirectory({ cache }: Pick<Toolchain, "cache">): string {
   return join(cache, "downloads", "blobs");
 }
 
-/** The parts of a full image name, which always names its registry. */
+/** The parts of a full image name, which always names its registry. A digest wins over a tag. */
 export function parseName(name: string): { host: string; repository: string; reference: string } {
-  const match = /^([^/]+)\/([^:@]+)(?::([^@]+)|@(sha256:[0-9a-f]{64}))$/.exec(name);
+  const match = /^([^/]+)\/([^:@]+)(?::([^@]+))?(?:@(sha256:[0-9a-f]{64}))?$/.exec(name);
   const [, host, repository, tag, digest] = match ?? [];
-  const reference = tag ?? digest;
+  const reference = digest ?? tag;
   if (host === undefined || repository === undefined || reference === undefined) {
     throw new KeelsonError(
       "KEELSON_INVALID_INPUT",
       `Cannot pull image "${name}": it is no full name with a tag or digest`,
     );
   }
-  return { host, repository, reference };
+  const isLibrary = host === "docker.io" && !repository.includes("/");
+  return { host, repository: isLibrary ? `library/${repository}` : repository, reference };
 }
 
-function openRepository(name: string, toolchain: Toolchain): { session: Session; reference: string } {
-  const { host, repository, reference } = parseName(name);
-  // The registry of Docker answers under another name than its images have.
-  const address = host === "docker.io" ? "registry-1.docker.io" : host;
-  const origin = toolchain.places.registry ?? `https://${address}`;
-  return { session: { base: `${origin}/v2/${repository}`, toolchain, token: undefined }, reference };
+function openSession(name: string, toolchain: Toolchain): Session {
+  const { reference, ...parts } = parseName(name);
+  return { name, reference, repository: openRepository({ name, ...parts }, toolchain), toolchain };
+}
+
+async function knownDigest(name: string, toolchain: Toolchain): Promise<string | undefined> {
+  const { reference } = parseName(name);
+  return reference.startsWith("sha256:") ? hexOf(reference) : await pinOf(name, toolchain);
+}
+
+async function platformManifest(
+  session: Session,
+  arch: Target["arch"],
+): Promise<{ blob: Blob; manifest: Manifest }> {
+  const { name, reference, toolchain } = session;
+  const known = await knownDigest(name, toolchain);
+  const top = await fetchManifest(session, known === undefined ? reference : `sha256:${known}`);
+  if (known === undefined) await remember(name, hexOf(top.blob.digest), toolchain);
+  const { manifests } = top.manifest;
+  if (!manifests) return top;
+  const chosen = manifests.find(({ platform }) => platform?.os === "linux" && platform.architecture === arch);
+  if (chosen) return await fetchManifest(session, chosen.digest);
+  const platforms = manifests.flatMap(({ platform }) => platform ?? []);
+  throw wrongPlatform(name, arch, platforms);
+}
+
+async function fetchManifest(
+  { repository, toolchain }: Session,
+  reference: string,
+): Promise<{ blob: Blob; manifest: Manifest }> {
+  return await repository(`manifests/${reference}`, async (url, options) => {
+    const { bytes, mediaType } = await toolchain.downloader.bytes(url, { ...options, headers: { accept } });
+    const manifest: Manifest = parse(bytes) ?? {};
+    const blob = bytesBlob(manifest.mediaType ?? mediaType ?? mediaTypes.manifest, bytes);
+    if (reference.startsWith("sha256:") && blob.digest !== reference) {
+      const message = `Cannot use "${shownUrl(url)}": its digest is ${blob.digest}`;
+      throw new KeelsonError("KEELSON_CHECKSUM_MISMATCH", message);
+    }
+    // The login page of a captive portal must not be pinned as the image.
+    if (!isValid(manifest))
+      throw new DownloadError(`use "${shownUrl(url)}"`, "the response is not an image manifest");
+    return { blob, manifest };
+  });
+}
+
+async function fetchBlob(
+  { repository, toolchain }: Session,
+  { digest, mediaType, size }: Descriptor,
+  onBytes: (received: number) => void,
+): Promise<CachedBlob> {
+  const { cache, downloader, signal } = toolchain;
+  const sha256 = hexOf(digest);
+  const path = join(blobsDirectory(toolchain), sha256);
+  const work = async (): Promise<void> => {
+    if ((await findChanged([{ path, size, sha256 }], cache)).length === 0) return;
+    await repository(`blobs/${digest}`, (url, options) =>
+      downloader.file(url, path, { ...options, sha256, onBytes }),
+    );
+  };
+  // Images share layers, and may be pulled at the same time.
+  const lock = join(cache, "locks", `download-${sha256.slice(0, 12)}.lock`);
+  await withLock(lock, `download ${digest}`, work, signal ? { signal } : {});
+  return { digest, mediaType, size, from: { path }, path };
+}
+
+/** Digests become file names, so they are checked here. */
+function isValid({ manifests, config, layers }: Manifest): boolean {
+  const descriptors: unknown = manifests ?? (config && [config, layers ?? []].flat());
+  const hasDigest = (each: Descriptor | null): boolean => /^sha256:[0-9a-f]{64}$/.test(each?.digest ?? "");
+  return Array.isArray(descriptors) && (descriptors as Descriptor[]).every(hasDigest);
+}
+
+function parse(bytes: Buffer): object | undefined {
+  try {
+    const value: unknown = JSON.parse(bytes.toString());
+    return typeof value === "object" && value !== null ? value : undefined;
+  } catch {
+    return undefined;
+  }
 }
 
 function hexOf(digest: string): string {
   return digest.replace(/^sha256:/, "");
 }
 
-async function fetchManifest(session: Session, reference: string): Promise<Blob> {
-  const answer = await open(session, `${session.base}/manifests/${reference}`, { accept: accepted });
-  const chunks: Buffer[] = [];
-  for await (const chunk of answer.body) chunks.push(chunk as Buffer);
-  const bytes = Buffer.concat(chunks);
-  const blob = bytesBlob(answer.headers["content-type"]?.split(";")[0] ?? accepted, bytes);
-  if (reference.startsWith("sha256:") && blob.digest !== reference) {
-    const url = `${session.base}/manifests/${reference}`;
-    throw new KeelsonError("KEELSON_CHECKSUM_MISMATCH", `Cannot use "${url}": its digest is ${blob.digest}`);
-  }
-  return blob;
+function wrongPlatform(name: string, arch: string, platforms: readonly Platform[]): KeelsonError {
+  // Attestations are listed as the platform "unknown/unknown".
+  const real = platforms.filter(({ os }) => os !== "unknown");
+  const names = [...new Set(real.map(({ os = "", architecture = "" }) => `${os}/${architecture}`))];
+  const others = names.length === 0 ? "" : `, only for ${names.join(", ")}`;
+  return unusable(name, `it is not published for linux/${arch}${others}`);
 }
 
-async function fetchBlob(
-  session: Session,
-  { digest, mediaType, size }: Descriptor,
-): Promise<PulledImage["layers"][number]> {
-  const { cache, downloader, signal } = session.toolchain;
-  const sha256 = hexOf(digest);
-  const path = join(blobsDirectory(session.toolchain), sha256);
-  const isHere = (await findChanged([{ path, size, sha256 }], cache)).length === 0;
-  if (!isHere) {
-    const headers = authorization(session);
-    await downloader.file(`${session.base}/blobs/${digest}`, path, { sha256, headers, signal });
-  }
-  return { digest, mediaType, size, from: { path }, path };
-}
-
-/** Registries hand an anonymous token to whoever asks where their challenge says. */
-async function open(
-  session: Session,
-  url: string,
-  headers: Readonly<Record<string, string>>,
-): Promise<Answer> {
-  const { downloader, signal } = session.toolchain;
-  session.token ??= await anonymousToken(session);
-  return await downloader.open(url, { headers: { ...headers, ...authorization(session) }, signal });
-}
-
-async function anonymousToken({ base, toolchain }: Session): Promise<string> {
-  const { downloader, signal } = toolchain;
-  const root = `${base.slice(0, base.indexOf("/v2/"))}/v2/`;
-  const answer = await downloader.probe(root, { signal });
-  answer.body.resume();
-  if (answer.status !== 401) return "";
-  const challenge = answer.headers["www-authenticate"] ?? "";
-  const field = (name: string): string | undefined => new RegExp(`${name}="([^"]*)"`).exec(challenge)?.[1];
-  const [realm, service] = [field("realm"), field("service")];
-  if (realm === undefined) return "";
-  const url = new URL(realm);
-  if (service !== undefined) url.searchParams.set("service", service);
-  url.searchParams.set("scope", `repository:${base.slice(base.indexOf("/v2/") + 4)}:pull`);
-  const body = JSON.parse(await downloader.text(url.href, { signal })) as {
-    token?: string;
-    access_token?: string;
-  };
-  return body.token ?? body.access_token ?? "";
-}
-
-function authorization({ token }: Session): Readonly<Record<string, string>> {
-  return token === undefined || token === "" ? {} : { authorization: `Bearer ${token}` };
-}
-
-function parse(blob: Blob): Manifest {
-  if (!("bytes" in blob.from)) return {};
-  return JSON.parse(blob.from.bytes.toString()) as Manifest;
-}
-
-function failed(name: string, state: string): KeelsonError {
-  return new KeelsonError("KEELSON_DOWNLOAD_FAILED", `Cannot pull image "${name}": ${state}`);
+function unusable(name: string, state: string): KeelsonError {
+  const fix = "Use an image that is published for the architecture of your hosts";
+  return new DownloadError(`pull image "${name}"`, state, { fix });
 }

@@ -1,5 +1,6 @@
 import { homedir } from "node:os";
 import { join } from "node:path";
+import type { Registries } from "../clusters/settings/registries.ts";
 import { KeelsonError } from "../errors.ts";
 import type { Artifact } from "./artifact.ts";
 import { digests } from "./digests.ts";
@@ -10,12 +11,21 @@ import { type Pins, readPins } from "./pins.ts";
 export const allSources = ["path", "cache", "download", "conda-forge", "pypi", "build"] as const;
 export type Source = (typeof allSources)[number];
 
+/** Where a cluster's artifacts come from: official downloads, or builds from source, conda-forge and PyPI. */
+export type Origin = "upstream" | "build";
+
 /** How artifacts are found; everything has a default. */
 export interface ToolchainOptions {
   /** @default - KEELSON_CACHE, then the XDG cache folder's `keelson` */
   readonly cache?: string;
   /** @default - KEELSON_SOURCES, a list with commas, then all */
   readonly sources?: readonly Source[];
+  /** Allows artifacts of this origin only. @default - official downloads, and builds where upstream is unreachable */
+  readonly origin?: Origin | undefined;
+  /** Mirrors, credentials and CAs for image pulls. @default - anonymous pulls from each registry */
+  readonly registries?: Registries | undefined;
+  /** A server that replaces all official download sites and registries. @default - KEELSON_MIRROR */
+  readonly mirror?: string | undefined;
   /** One line of progress. */
   readonly onProgress?: (line: string) => void;
   readonly signal?: AbortSignal;
@@ -44,6 +54,10 @@ export interface Places {
 export interface Toolchain {
   readonly cache: string;
   readonly sources: readonly Source[];
+  readonly origin: Origin | undefined;
+  readonly registries: Registries;
+  /** Without a slash at the end. */
+  readonly mirror: string | undefined;
   readonly progress: (line: string) => void;
   readonly signal: AbortSignal | undefined;
   readonly env: NodeJS.ProcessEnv;
@@ -65,13 +79,17 @@ export const officialPlaces: Places = {
 export function settings(options: ToolchainOptions = {}): Toolchain {
   const env = options.env ?? process.env;
   const progress = options.onProgress ?? (() => undefined);
+  const mirror = mirrorOf(options.mirror ?? env["KEELSON_MIRROR"]);
   return {
     cache: options.cache ?? cacheDirectory(env),
     sources: options.sources ?? sourcesOf(env),
+    origin: options.origin,
+    registries: options.registries ?? {},
+    mirror,
     progress,
     signal: options.signal,
     env,
-    places: { ...placesOf(env), ...options.places },
+    places: { ...placesOf(mirror), ...options.places },
     pins: options.pins ?? readPins(digests),
     planned: options.planned ?? [],
     downloader: options.downloader ?? new Downloader({ env }),
@@ -84,10 +102,28 @@ export function cacheDirectory(env: NodeJS.ProcessEnv = process.env): string {
   return join(env["XDG_CACHE_HOME"] || join(env["HOME"] || homedir(), ".cache"), "keelson");
 }
 
+/** Throws KEELSON_ARTIFACT_UNAVAILABLE unless KEELSON_SOURCES allows downloads. `action` completes "Cannot …". */
+export function requireDownloads(action: string, { sources }: Pick<Toolchain, "sources">): void {
+  if (sources.includes("download")) return;
+  throw new KeelsonError(
+    "KEELSON_ARTIFACT_UNAVAILABLE",
+    `Cannot ${action}: the allowed sources "${sources.join(",")}" exclude official downloads`,
+    { fix: 'Add "download" to KEELSON_SOURCES, or unset it' },
+  );
+}
+
+function mirrorOf(value: string | undefined): string | undefined {
+  if (!value) return undefined;
+  if (/^https?:\/\//.test(value) && URL.canParse(value)) return value.replace(/\/+$/, "");
+  // The value may hold a password.
+  throw new KeelsonError("KEELSON_INVALID_INPUT", "Cannot use the mirror: it is not an http or https URL", {
+    fix: 'Set KEELSON_MIRROR or artifacts.mirror to a URL such as "https://mirror.example.org"',
+  });
+}
+
 /** KEELSON_MIRROR is a server that has each official place in a folder of its name, and the images of all registries. */
-function placesOf(env: NodeJS.ProcessEnv): Places {
-  const mirror = env["KEELSON_MIRROR"]?.replace(/\/+$/, "");
-  if (!mirror) return officialPlaces;
+function placesOf(mirror: string | undefined): Places {
+  if (mirror === undefined) return officialPlaces;
   const { pulumi, kubernetes, github } = officialPlaces;
   const [first, second, third] = [pulumi, kubernetes, github].map((url) => `${mirror}/${new URL(url).host}`);
   return { pulumi: first ?? "", kubernetes: second ?? "", github: third ?? "", registry: mirror };

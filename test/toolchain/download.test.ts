@@ -95,7 +95,11 @@ describe("Downloader", () => {
 
   it("asks once for what is not there", async () => {
     const attempt = downloader.file(`${server.url}/none`, target);
-    await rejectsWith(attempt, "KEELSON_DOWNLOAD_FAILED", /: the server answered 404$/);
+    await rejectsWith(
+      attempt,
+      "KEELSON_DOWNLOAD_FAILED",
+      /: the server answered 404 Not Found; this version may not be published$/,
+    );
     assert.equal(server.requests.length, 1);
   });
 
@@ -120,9 +124,8 @@ describe("Downloader", () => {
     await rejectsWith(
       downloader.file(`${server.url}/file`, target),
       "KEELSON_DOWNLOAD_FAILED",
-      /Cannot download "http/,
+      /aborted after 10 of 10000 bytes; gave up after 6 attempts$/,
     );
-    assert.equal(server.requests.length, 4);
   });
 
   it("follows redirects, without its credentials to another host", async () => {
@@ -153,7 +156,7 @@ describe("Downloader", () => {
     const { url } = gone;
     await gone.stop();
     await rejectsWith(downloader.text(`${url}/a`), "KEELSON_DOWNLOAD_FAILED", /ECONNREFUSED/);
-    await rejectsWith(downloader.text(`${url}/b`), "KEELSON_DOWNLOAD_FAILED", /was out of reach before/);
+    await rejectsWith(downloader.text(`${url}/b`), "KEELSON_DOWNLOAD_FAILED", /ECONNREFUSED/);
     const isRepeated = (error: unknown): boolean => KeelsonError.is(error) && downloader.isRepeated(error);
     await assert.rejects(downloader.text(`${url}/c`), isRepeated);
   });

@@ -72,7 +72,7 @@ describe("what official files must be", () => {
   it("is asked for every system and image, and a change of what was pinned is refused", async () => {
     server.twist = (request, response) => {
       const url = request.url ?? "";
-      if (url.startsWith("/v2/")) response.end(url);
+      if (url.startsWith("/v2/")) response.end(JSON.stringify({ manifests: [], url }));
       // One list that has every file of its folder, as a checksum of its own or by name.
       else if (/\.sha256(sum)?$/.test(url) && !url.endsWith("runc.sha256sum")) response.end(sha256(url));
       else response.end(names.map((name) => `${sha256(name)}  ${name}\n`).join(""));
@@ -82,7 +82,10 @@ describe("what official files must be", () => {
 
     const archive = `${server.url}/etcd-io/etcd/releases/download/v3.6.6/etcd-v3.6.6-linux-arm64.tar.gz`;
     assert.equal(pins.get(archive), sha256("etcd-v3.6.6-linux-arm64.tar.gz"));
-    assert.equal(pins.get("registry.k8s.io/etcd:3.6.6-0"), sha256("/v2/etcd/manifests/3.6.6-0"));
+    assert.equal(
+      pins.get("registry.k8s.io/etcd:3.6.6-0"),
+      sha256(JSON.stringify({ manifests: [], url: "/v2/etcd/manifests/3.6.6-0" })),
+    );
     assert.ok([...pins.keys()].some((name) => name.includes("darwin")));
     assert.deepEqual(readPins(writePins(pins)), new Map([...pins].sort()));
     const other = new Map([[archive, sha256("another")]]);

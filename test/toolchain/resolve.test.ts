@@ -15,6 +15,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { KeelsonError } from "../../errors.ts";
 import type { ErrorCode } from "../../errors.ts";
+import { Downloader } from "../../toolchain/download.ts";
 import { downloadOfficial } from "../../toolchain/official.ts";
 import { resolveArtifact } from "../../toolchain/resolve.ts";
 import type { Makers } from "../../toolchain/resolve.ts";
@@ -61,7 +62,8 @@ describe("resolveArtifact", () => {
   function toolchain(options: ToolchainOptions = {}): Toolchain {
     const places = { kubernetes: server.url, github: server.url, pulumi: server.url };
     const onProgress = (line: string): void => void progress.push(line);
-    return settings({ cache: join(directory, "cache"), places, env: {}, onProgress, ...options });
+    const downloader = new Downloader({ pause: 1, env: {} });
+    return settings({ cache: join(directory, "cache"), places, env: {}, onProgress, downloader, ...options });
   }
 
   describe("with a package of conda-forge", () => {
@@ -164,12 +166,6 @@ describe("resolveArtifact", () => {
     assert.deepEqual(server.requests, []);
   });
 
-  it("builds what is not published, and says so", async () => {
-    const resolved = await resolveArtifact(artifact, toolchain(), makers);
-    assert.equal(resolved.source, "build");
-    assert.match(progress.join("\n"), /the server answered 404; kubectl is built instead/);
-  });
-
   it("does not build around a wrong checksum", async () => {
     publish("changed kubectl", sha256("official kubectl"));
     await rejectsWith(
@@ -192,7 +188,7 @@ describe("resolveArtifact", () => {
   });
 
   it("makes a file anew that was changed, cut short or removed", async () => {
-    const { directory: made } = await resolveArtifact(artifact, toolchain(), makers);
+    const { directory: made } = await resolveArtifact(artifact, toolchain({ origin: "build" }), makers);
     const file = join(made, "kubectl");
     const damages = [
       () => appendFile(file, "more"),
@@ -202,19 +198,19 @@ describe("resolveArtifact", () => {
     ];
     for (const damage of damages) {
       await damage();
-      await resolveArtifact(artifact, toolchain(), makers);
+      await resolveArtifact(artifact, toolchain({ origin: "build" }), makers);
       assert.equal(await readFile(file, "utf8"), "built kubectl");
     }
     assert.equal(builds, 1 + damages.length);
   });
 
   it("notices a change that kept size and modification time", async () => {
-    const { directory: made } = await resolveArtifact(artifact, toolchain(), makers);
+    const { directory: made } = await resolveArtifact(artifact, toolchain({ origin: "build" }), makers);
     const file = join(made, "kubectl");
     const { atime, mtime } = await stat(file);
     await writeFile(file, "Built kubectl");
     await utimes(file, atime, mtime);
-    await resolveArtifact(artifact, toolchain(), makers);
+    await resolveArtifact(artifact, toolchain({ origin: "build" }), makers);
     assert.equal(await readFile(file, "utf8"), "built kubectl");
   });
 
@@ -226,13 +222,19 @@ describe("resolveArtifact", () => {
         throw new KeelsonError("KEELSON_BUILD_FAILED", "Cannot build kubectl: no");
       },
     };
-    await rejectsWith(resolveArtifact(artifact, toolchain(), failing), "KEELSON_BUILD_FAILED", /no/);
-    const resolved = await resolveArtifact(artifact, toolchain(), makers);
+    await rejectsWith(
+      resolveArtifact(artifact, toolchain({ origin: "build" }), failing),
+      "KEELSON_BUILD_FAILED",
+      /no/,
+    );
+    const resolved = await resolveArtifact(artifact, toolchain({ origin: "build" }), makers);
     assert.equal(await readFile(join(resolved.directory, "kubectl"), "utf8"), "built kubectl");
   });
 
   it("makes an artifact once for two that want it at the same time", async () => {
-    await Promise.all([1, 2].map(async () => resolveArtifact(artifact, toolchain(), makers)));
+    await Promise.all(
+      [1, 2].map(async () => resolveArtifact(artifact, toolchain({ origin: "build" }), makers)),
+    );
     assert.equal(builds, 1);
   });
 
@@ -253,7 +255,7 @@ describe("resolveArtifact", () => {
 
     it("passes over an old tool and one of another major version", async () => {
       const folders = [await install("3.1.0"), await install("4.0.0")];
-      const only = toolchain({ env: { PATH: folders.join(":") } });
+      const only = toolchain({ env: { PATH: folders.join(":") }, sources: ["path", "build"] });
       const resolved = await resolveArtifact(toolArtifact("pulumi"), only, makers);
       assert.equal(resolved.source, "build");
       assert.match(
