@@ -2,6 +2,8 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { readFleetArguments } from "../support/words.ts";
+import recorded from "./a0f5108/commands.json" with { type: "json" };
+import { commandLine, type Usage } from "./command-line.ts";
 
 /** What `keelson --help` said at that commit. */
 const usage = readFileSync(join(import.meta.dirname, "4b63715/usage.txt"), "utf8");
@@ -24,3 +26,21 @@ describe("the command line of 4b63715", () => {
     });
   }
 });
+
+describe("the command line of a0f5108", () => {
+  for (const [name, before] of Object.entries<Usage>(recorded)) {
+    it(`has ${name} with its arguments and options`, () => {
+      const now = commandLine()[name];
+
+      assert.ok(now);
+      assert.ok(now.least <= before.least, "it needs more arguments");
+      assert.ok((now.most ?? Infinity) >= (before.most ?? Infinity), "it takes fewer arguments");
+      assert.deepEqual(without(before.options, now.options), []);
+      assert.deepEqual(without(now.mandatory, before.mandatory), []);
+    });
+  }
+});
+
+function without(all: readonly string[], others: readonly string[]): readonly string[] {
+  return all.filter((each) => !others.includes(each));
+}

@@ -1,19 +1,24 @@
 /**
- * Writes the state of a resource of every kind as the code of this commit has it: `record-states.ts FILE`. The engine, the
+ * Writes the state of a resource of every kind as the code of this commit has it: `record-states.ts COMMIT`. The engine, the
  * hosts and every secret are made up.
  */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseFacts } from "../../bootstrap/facts/parse.ts";
-import { reveal, wrap } from "../../stacks/provider/values.ts";
+import { newKeyPair } from "../../remote/new-key.ts";
+import { reveal, Secret, type Value, wrap } from "../../stacks/provider/values.ts";
 import { Harness } from "../stacks/provider/support/harness.ts";
-import { declare } from "./program.ts";
-import { runProgram } from "./recording-engine.ts";
+import { bootMachines, startClouds } from "./made-up-clouds.ts";
+import { programOf, runProgram } from "./recording-engine.ts";
 
-const [file = "states.json"] = process.argv.slice(2);
+const [commit = ""] = process.argv.slice(2);
+const file = join(import.meta.dirname, commit, "states.json");
+const declare = await programOf(commit);
+const clouds = await startClouds();
 const store = mkdtempSync(join(tmpdir(), "keelson-store-"));
 const harness = await Harness.start();
+bootMachines(harness);
 const host = readFileSync(new URL("../golden/hosts/debian-12.facts", import.meta.url), "utf8");
 const facts = parseFacts(host.replace(/^=== /gm, "\u001e"), 0);
 harness.world.bootstrap.inspectHosts = (_operation, { hosts }) =>
@@ -26,25 +31,36 @@ bootstrap.applyControlPlane = async (...request) => ({
   ...(await applyControlPlane(...request)),
   kubeconfig,
 });
-harness.world.delivery.know("cloud", "cloud");
 
 const states = await runProgram(
   () => declare(`file://${store}`),
   async ({ type, name, inputs }) => {
     const refused = await harness.check(type, inputs);
     if (refused.length > 0) throw new Error(`${type} ${name}: ${refused.join("\n")}`);
-    const { release = "" } = reveal(inputs) as { readonly release?: string };
+    const { release = "", stack } = reveal(inputs) as { readonly release?: string; readonly stack?: string };
+    harness.world.delivery.know("cloud", "cloud", stack);
     harness.world.delivery.releases.set(release, [
       { apiVersion: "v1", kind: "Service", metadata: { name: "web" } },
     ]);
+    // A real private key has no place in a repository, even one that opens nothing.
+    if (type === "SshKey") return { type, name, id: name, inputs, outputs: madeUpKey(name) };
     const { id, outputs } = await harness.create(type, inputs);
     return { type, name, id, inputs, outputs };
   },
+  clouds,
 );
 
 const wire = states.map((state) => ({ ...state, inputs: wrap(state.inputs), outputs: wrap(state.outputs) }));
-writeFileSync(file, `${JSON.stringify(wire, undefined, 1).replaceAll(store, "/srv/releases")}\n`);
+const text = clouds.toRecorded(JSON.stringify(wire, undefined, 1));
+writeFileSync(file, `${text.replaceAll(store, "/srv/releases")}\n`);
 harness.stop();
+await clouds.stop();
 rmSync(store, { recursive: true });
 process.stdout.write(`${states.length} states in ${file}\n`);
 process.exit(0);
+
+function madeUpKey(name: string): Value {
+  const body = Buffer.from(`made-up key of ${name}`).toString("base64");
+  const privateKey = `-----BEGIN OPENSSH PRIVATE KEY-----\n${body}\n-----END OPENSSH PRIVATE KEY-----\n`;
+  return { privateKey: new Secret(privateKey), publicKey: newKeyPair().publicKey };
+}

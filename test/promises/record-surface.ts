@@ -6,6 +6,7 @@ import { writeFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import ts from "typescript";
 
+const clouds = ["hetzner", "openstack", "aws", "gcp", "azure", "eks", "gke", "aks"];
 /** The entry points of the package, by what the file calls them. */
 const modules = {
   constructs: "constructs/index.ts",
@@ -15,8 +16,13 @@ const modules = {
   delivery: "delivery/index.ts",
   errors: "errors.ts",
   stacks: "stacks/library.ts",
+  policy: "stacks/policy.ts",
+  ...Object.fromEntries(clouds.map((name) => [name, `stacks/clouds/${name}.ts`])),
 } as const;
-const specifiers: Readonly<Record<string, string>> = { testing: "keelson/constructs/testing" };
+const specifiers: Readonly<Record<string, string>> = {
+  testing: "keelson/constructs/testing",
+  ...Object.fromEntries(clouds.map((name) => [name, `keelson/clouds/${name}`])),
+};
 const deepest = 5;
 
 const root = join(import.meta.dirname, "../..");

@@ -1,6 +1,17 @@
+import { readdirSync } from "node:fs";
 import * as pulumi from "@pulumi/pulumi";
 import { isRecord, reveal, Secret, type Value } from "../../stacks/provider/values.ts";
 import { fromStruct } from "../../stacks/provider/wire.ts";
+import type { MadeUpClouds } from "./made-up-clouds.ts";
+
+/** The commits whose promises are kept, each in a folder of its name. */
+export const commits = readdirSync(import.meta.dirname).filter((name) => /^[0-9a-f]{7}$/.test(name));
+
+/** A commit's program, which has a resource of every kind; its argument is the release store. */
+export async function programOf(commit: string): Promise<(store: string) => unknown> {
+  const { declare } = (await import(`./${commit}/program.ts`)) as { declare: (store: string) => unknown };
+  return declare;
+}
 
 /** What the engine keeps of a resource, with what it is called. */
 export interface Recorded {
@@ -17,8 +28,15 @@ export type Answer = (resource: Pick<Recorded, "type" | "name" | "inputs">) => P
 const prefix = "keelson:index:";
 const providerType = "pulumi:providers:keelson";
 
-/** Runs a program of resources whose state somebody else gives, and resolves with all of keelson's. */
-export async function runProgram(declare: () => unknown, answer: Answer): Promise<readonly Recorded[]> {
+/** A cloud replaces these when an input changes, and a node goes with each. */
+const machineTypes = new Set(["hcloud:index/server:Server", "aws:eks/nodeGroup:NodeGroup"]);
+
+/** Runs a program whose resources get their state from `answer`. Resolves with keelson's resources and the clouds' machines. */
+export async function runProgram(
+  declare: () => unknown,
+  answer: Answer,
+  clouds: Pick<MadeUpClouds, "outputsOf">,
+): Promise<readonly Recorded[]> {
   const inputs = new Map<string, Value>();
   const recorded: Recorded[] = [];
   const newResource: pulumi.runtime.Mocks["newResource"] = async ({ type, name, inputs: plain, custom }) => {
@@ -27,8 +45,13 @@ export async function runProgram(declare: () => unknown, answer: Answer): Promis
     if (type === providerType && known !== undefined) {
       recorded.push({ type: "provider", name, id: "provider", inputs: known, outputs: {} });
     }
+    if (machineTypes.has(type) && known !== undefined) {
+      recorded.push({ type: "machine", name, id: type, inputs: known, outputs: {} });
+    }
     if (!type.startsWith(prefix) || custom !== true || known === undefined) {
-      return { id: `${name}-id`, state: plain as object };
+      // Hetzner's ids are numbers.
+      const id = type.startsWith("hcloud:") ? "4711" : `${name}-id`;
+      return { id, state: { ...(plain as object), ...clouds.outputsOf(type, name) } };
     }
     const made = await answer({ type: type.slice(prefix.length), name, inputs: known });
     recorded.push(made);
@@ -40,7 +63,10 @@ export async function runProgram(declare: () => unknown, answer: Answer): Promis
     return { id: made.id, state: { ...(plain as object), ...(Object.fromEntries(state) as object) } };
   };
   await pulumi.runtime.setMocks(
-    { newResource, call: ({ inputs: given }) => given as object },
+    {
+      newResource,
+      call: ({ inputs: given }) => ({ ...(given as object), token: "made-up token of a cloud" }),
+    },
     "shop",
     "prod",
   );

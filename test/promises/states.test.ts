@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { reveal, unwrap, type Value, type ValueRecord, type Wire } from "../../stacks/provider/values.ts";
@@ -8,23 +8,28 @@ import { inspectHosts } from "../../bootstrap/index.ts";
 import { fakePool } from "../support/fake-runner.ts";
 import { SimulatedHost } from "../support/simulated-host.ts";
 import { Harness } from "../stacks/provider/support/harness.ts";
-import { declare } from "./program.ts";
-import { labelOf, type Recorded, runProgram } from "./recording-engine.ts";
-
-/** Commits whose states are kept in folders of their names, written by their own code with `record-states.ts`. */
-const commits = readdirSync(import.meta.dirname).filter((name) => /^[0-9a-f]{7}$/.test(name));
+import { bootMachines, type MadeUpClouds, startClouds } from "./made-up-clouds.ts";
+import { commits, labelOf, programOf, type Recorded, runProgram } from "./recording-engine.ts";
 
 const host = readFileSync(new URL("../golden/hosts/debian-12.facts", import.meta.url), "utf8");
 const debian = host.replace(/^=== /gm, "\u001e");
 
 for (const commit of commits) {
   describe(`a stack that ${commit} made`, () => {
-    const states = readStates(commit);
+    let states = readStates(commit);
     let harness: Harness;
+    let clouds: MadeUpClouds;
+
+    before(async () => {
+      clouds = await startClouds();
+      states = readStates(commit, clouds.toLive);
+    });
+
+    after(() => clouds.stop());
 
     beforeEach(async () => {
       harness = await Harness.start();
-      harness.world.delivery.know("cloud", "cloud");
+      bootMachines(harness);
       harness.world.createIdentity = () => Promise.reject(new Error("the identity must be the state's"));
     });
 
@@ -32,10 +37,15 @@ for (const commit of commits) {
       harness.stop();
     });
 
-    for (const state of states.filter(({ type }) => type !== "provider")) {
-      it(`has a ${labelOf(state)} that is checked, compared, read, updated and deleted`, async () => {
+    for (const label of states.filter(isServed).map(labelOf)) {
+      it(`has a ${label} that is checked, compared, read, updated and deleted`, async () => {
+        const state = states.find((each) => labelOf(each) === label) as Recorded;
         const { type, inputs } = state;
-        const { release = "" } = reveal(inputs) as { readonly release?: string };
+        const { release = "", stack } = reveal(inputs) as {
+          readonly release?: string;
+          readonly stack?: string;
+        };
+        harness.world.delivery.know("cloud", "cloud", stack);
         harness.world.delivery.releases.set(release, []);
         harness.world.machineStates.set(state.id, "running");
 
@@ -53,6 +63,7 @@ for (const commit of commits) {
     it("is not changed by the same program with this package", async () => {
       const store = mkdtempSync(join(tmpdir(), "keelson-store-"));
       const known = new Map(states.map((state) => [labelOf(state), state]));
+      const declare = await programOf(commit);
       const wanted = await runProgram(
         () => declare(`file://${store}`),
         (resource) => {
@@ -60,11 +71,13 @@ for (const commit of commits) {
           assert.ok(before, `${labelOf(resource)} is new`);
           return Promise.resolve({ ...before, inputs: resource.inputs });
         },
+        clouds,
       );
       rmSync(store, { recursive: true });
 
       assert.deepEqual(wanted.map(labelOf), states.map(labelOf));
-      for (const { type, name, inputs } of wanted.filter((each) => each.type !== "provider")) {
+      assert.deepEqual(wanted.filter(isMachine), states.filter(isMachine));
+      for (const { type, name, inputs } of wanted.filter(isServed)) {
         const before = known.get(labelOf({ type, name })) as Recorded;
         const { properties, replaces } = await harness.diff(type, before, inputs);
         // What an app is made of may become better; what a cluster is made of stays.
@@ -98,8 +111,17 @@ for (const commit of commits) {
   });
 }
 
-function readStates(commit: string): readonly Recorded[] {
-  const text = readFileSync(join(import.meta.dirname, commit, "states.json"), "utf8");
+function isMachine({ type }: Recorded): boolean {
+  return type === "machine";
+}
+
+function isServed(state: Recorded): boolean {
+  return state.type !== "provider" && !isMachine(state);
+}
+
+/** What the commit's own code wrote with `record-states.ts`. */
+function readStates(commit: string, adapt = (text: string): string => text): readonly Recorded[] {
+  const text = adapt(readFileSync(join(import.meta.dirname, commit, "states.json"), "utf8"));
   const wire = JSON.parse(text) as readonly (Omit<Recorded, "inputs" | "outputs"> & {
     readonly inputs: Wire;
     readonly outputs: Wire;
