@@ -1,3 +1,4 @@
+import { thisTarget } from "./artifact.ts";
 import type { Artifact } from "./artifact.ts";
 import { execute } from "./execute.ts";
 import { compilerFlags, goEnvironment } from "./go-environment.ts";
@@ -15,7 +16,9 @@ const atLowPriority = 'echo 19 2>/dev/null >/proc/self/autogroup; exec nice -n 1
 export async function compileAhead(artifacts: readonly Artifact[], toolchain: Toolchain): Promise<void> {
   for (const artifact of artifacts) {
     if (toolchain.signal?.aborted === true) return;
-    const { build } = artifact;
+    const { build, target } = artifact;
+    // Its cross compiler is prepared by its own build.
+    if (build.c && target.arch !== thisTarget().arch) continue;
     const env = await goEnvironment(artifact, toolchain);
     // It asks for the compiled form of each package, and links nothing.
     const list = [

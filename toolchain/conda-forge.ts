@@ -16,7 +16,11 @@ export async function takeFromCondaForge(
   { sources, env, signal, progress }: Toolchain,
 ): Promise<boolean> {
   if (condaForge === undefined || !sources.includes("conda-forge")) return false;
-  if (`${target.os}/${target.arch}` !== "linux/amd64") return false;
+  const system = `${target.os}/${target.arch}`;
+  if (system !== "linux/amd64") {
+    progress(`Skipping conda-forge: its ${name} ${version} is pinned for linux/amd64, not for ${system}`);
+    return false;
+  }
   const root = join(output, "conda");
   const prefix = join(root, "prefix");
   const spec = `${name}=${version}=${condaForge.build}`;

@@ -58,6 +58,18 @@ export async function unpackDebianPackages(
   }
 }
 
+/** The architecture of this computer's own Debian packages; undefined where it has none, as on macOS and Fedora. */
+export async function debianArchitecture({ env, signal }: Toolchain): Promise<string | undefined> {
+  if (process.platform !== "linux") return undefined;
+  try {
+    const { code, stdout } = await execute("dpkg", ["--print-architecture"], { env, signal });
+    return code === 0 ? stdout.trim() : undefined;
+  } catch (error) {
+    if (KeelsonError.is(error) && error.code === "KEELSON_TOOL_MISSING") return undefined;
+    throw error;
+  }
+}
+
 /** Runs work while nobody else of this cache changes Debian's packages or their lists: apt waits for neither by itself. */
 export async function withApt<T>(cache: string, what: string, work: () => Promise<T>): Promise<T> {
   return await withLock(join(cache, "locks", "apt.lock"), what, work);

@@ -2,11 +2,13 @@ import { randomUUID } from "node:crypto";
 import { existsSync } from "node:fs";
 import { mkdir, readdir, rename, rm, statfs } from "node:fs/promises";
 import { basename, join } from "node:path";
+import { isDeepStrictEqual } from "node:util";
 import { KeelsonError } from "../errors.ts";
+import { thisTarget } from "./artifact.ts";
 import type { Artifact } from "./artifact.ts";
 import { builtLater, builtTogether, describeRest } from "./build-plan.ts";
+import { prepareC } from "./c-environment.ts";
 import { compileAhead } from "./compile-ahead.ts";
-import { requireDebianPackages } from "./debian.ts";
 import { execute } from "./execute.ts";
 import { buildCache, compilerFlags, compilers, goEnvironment, requireGo } from "./go-environment.ts";
 import { moduleDirectory, recipeDigest } from "./go-module.ts";
@@ -29,18 +31,20 @@ export async function buildFromSource(
   output: string,
   toolchain: Toolchain,
 ): Promise<void> {
-  const { build, name, version } = artifact;
+  const { build } = artifact;
   const env = await goEnvironment(artifact, toolchain);
   await requireGo(build.go, env, toolchain);
-  if (build.c) await requireDebianPackages(build.c, toolchain);
   const work = async (): Promise<void> => {
     const waiting = await waitingFolder(artifact, toolchain);
-    if (!existsSync(waiting)) await buildAll(await builtTogether(artifact, toolchain), env, toolchain);
+    if (!existsSync(waiting)) {
+      const withC = { ...env, ...(await prepareC(artifact, toolchain)) };
+      await buildAll(await builtTogether(artifact, toolchain), withC, toolchain);
+    }
     await mkdir(output, { recursive: true });
     for (const file of artifact.files) await rename(join(waiting, file), join(output, file));
     await rm(waiting, { recursive: true });
   };
-  await withLock(buildLock(toolchain), `build ${name} ${version}`, work, {
+  await withLock(buildLock(toolchain), `build ${titleOf([artifact])}`, work, {
     ...(toolchain.signal ? { signal: toolchain.signal } : {}),
     onWait: toolchain.progress,
   });
@@ -89,7 +93,7 @@ async function buildAll(
 ): Promise<void> {
   const { cache, progress } = toolchain;
   await requireSpace(cache);
-  const title = `${artifacts.map(({ name }) => name).join(", ")} ${artifacts[0]?.version ?? ""}`;
+  const title = titleOf(artifacts);
   const started = performance.now();
   const seconds = (): number => Math.round((performance.now() - started) / 1000);
   let isBuilt = false;
@@ -140,7 +144,7 @@ async function goBuild(
 ): Promise<number> {
   const [first] = artifacts;
   if (first === undefined) return 0;
-  const { build, name, version } = first;
+  const { build, name, version, target } = first;
   const packages = Object.assign(
     {},
     ...artifacts.map((each) => each.build.packages),
@@ -158,7 +162,7 @@ async function goBuild(
     isOwn ? join(output, only) : `${output}/`,
     ...Object.values(packages),
   ];
-  const log = join(toolchain.cache, "logs", `${name}-${version}.log`);
+  const log = join(toolchain.cache, "logs", `${name}-${version}-${target.os}-${target.arch}.log`);
   await rm(log, { force: true });
   await mkdir(output, { recursive: true });
   const options = { cwd: moduleDirectory(build.module), env, log, signal: toolchain.signal };
@@ -166,7 +170,7 @@ async function goBuild(
   const { code, tail, stdout } = await execute(shell, [...rest, "go", ...args], options);
   if (code !== 0) {
     const state = `go ended with exit code ${String(code)}\n${tail}`;
-    throw new KeelsonError("KEELSON_BUILD_FAILED", `Cannot build ${name} ${version}: ${state}`, {
+    throw new KeelsonError("KEELSON_BUILD_FAILED", `Cannot build ${titleOf([first])}: ${state}`, {
       fix: `Read the build log "${log}"`,
     });
   }
@@ -174,6 +178,13 @@ async function goBuild(
     if (programOf(path) !== file) await rename(join(output, programOf(path)), join(output, file));
   }
   return secondsOf(stdout);
+}
+
+/** Names artifacts of one build in messages, with their system unless it is this computer's. */
+function titleOf(artifacts: readonly Artifact[]): string {
+  const { version = "", target = thisTarget() } = artifacts[0] ?? {};
+  const system = isDeepStrictEqual(target, thisTarget()) ? "" : ` for ${target.os}/${target.arch}`;
+  return `${artifacts.map(({ name }) => name).join(", ")} ${version}${system}`;
 }
 
 /** The name that `go build` gives the program of a package: its last part that is no major version. */

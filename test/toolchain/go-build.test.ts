@@ -184,6 +184,57 @@ done`;
     assert.match(call, /-extldflags -static/);
   });
 
+  const crossCompilers = [
+    ["amd64", "arm64", "aarch64-linux-gnu", "gcc-aarch64-linux-gnu libc6-dev-arm64-cross pkg-config"],
+    ["arm64", "amd64", "x86_64-linux-gnu", "gcc-x86-64-linux-gnu libc6-dev-amd64-cross pkg-config"],
+  ] as const;
+  for (const [native, arch, triplet, packages] of crossCompilers) {
+    it(`builds runc for ${arch} on ${native} with a cross compiler and a sysroot`, async () => {
+      const toolchain = await withGo(`echo "$GOARCH $CC $PKG_CONFIG_LIBDIR" >${directory}/compiler`);
+      const scripts = {
+        dpkg: `echo ${native}`,
+        "dpkg-query": `echo "$3" >>${directory}/required; printf "install ok installed"`,
+        "apt-get": `[ "$1" != -c ] || echo "$(grep 'Architecture "' "$2") $3 $4" >${directory}/apt`,
+      };
+      for (const [name, script] of Object.entries(scripts))
+        await writeFile(join(directory, "bin", name), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+
+      await buildFromSource({ ...runc(), target: { os: "linux", arch } }, join(directory, "out"), toolchain);
+
+      const read = async (name: string): Promise<string> =>
+        (await readFile(join(directory, name), "utf8")).trim().replaceAll("\n", " ");
+      const libraries = `${directory}/cache/build/sysroot-${arch}/usr/lib/${triplet}/pkgconfig`;
+      assert.equal(await read("compiler"), `${arch} ${triplet}-gcc ${libraries}`);
+      assert.equal(await read("required"), packages);
+      assert.equal(await read("apt"), `APT::Architecture "${arch}"; download libseccomp-dev`);
+    });
+  }
+
+  it("says that runc cannot be built without Debian's packages, as on macOS", async () => {
+    const toolchain = { ...(await withGo(":")), env: { PATH: join(directory, "bin") } };
+
+    const attempt = buildFromSource(runc(), join(directory, "out"), toolchain);
+
+    const { message, fix } = await failure(attempt, "KEELSON_TOOL_MISSING");
+    assert.match(message, /^Cannot build runc \S+ for linux\/\w+: it needs a C compiler/);
+    assert.match(fix, /official downloads/);
+  });
+
+  it("keeps the builds and logs of two architectures apart", async () => {
+    const both = (["amd64", "arm64"] as const).map((arch) => ({
+      ...artifact,
+      target: { os: "linux", arch } as const,
+    }));
+    const toolchain = await withGo('echo "compiled for $GOARCH"', {}, both);
+
+    for (const each of both) await buildFromSource(each, join(directory, each.target.arch), toolchain);
+
+    for (const arch of ["amd64", "arm64"]) {
+      const log = join(directory, `cache/logs/etcd-${artifact.version}-linux-${arch}.log`);
+      assert.match(await readFile(log, "utf8"), new RegExp(`^compiled for ${arch}\n`));
+    }
+  });
+
   it("ends the build, and what it started, when the run is cancelled", async () => {
     const controller = new AbortController();
     const toolchain = await withGo(`echo $$ >${directory}/pid; exec sleep 600`);
