@@ -1,44 +1,54 @@
-/** What belongs to one Kubernetes version: the parts that kubeadm of that version expects, without leading `v`. */
+/** A Kubernetes version and the components that keelson runs with it, without leading `v`. */
 export interface KubernetesRelease {
   readonly kubernetes: string;
   readonly etcd: string;
-  /** The suffix that kubeadm's etcd image tag has after the version, `-0` for example. */
+  /** What etcd's image tag has after the version, `-0` for example. */
   readonly etcdSuffix: string;
-  /** Whether kubeadm would take another etcd unless it is told. */
-  readonly isEtcdHeldBack?: boolean;
   readonly coredns: string;
   readonly pause: string;
 }
 
-/** Kubernetes minors that this release brings up. */
+/** Kubernetes minors that this release supports. A cluster can have any published patch of them. */
 export const supportedMinors = ["1.34", "1.35", "1.36", "1.37"] as const;
 
-/** A patch stays as long as its minor does: programs name it. keelson applies CoreDNS itself, so minors may share one. */
-const minors: Readonly<
-  Record<
-    (typeof supportedMinors)[number],
-    Omit<KubernetesRelease, "kubernetes"> & { readonly patches: readonly number[] }
-  >
-> = {
-  "1.34": { patches: [4], etcd: "3.6.5", etcdSuffix: "-0", coredns: "1.13.1", pause: "3.10.1" },
-  "1.35": { patches: [4, 12], etcd: "3.6.6", etcdSuffix: "-0", coredns: "1.13.1", pause: "3.10.1" },
-  "1.36": { patches: [3, 8], etcd: "3.6.8", etcdSuffix: "-0", coredns: "1.14.2", pause: "3.10.2" },
-  // kubeadm has etcd 3.7, which members older than 3.6.11 cannot come to one by one. The API server needs 3.5.24.
-  "1.37": {
-    patches: [3],
+interface Minor extends Omit<KubernetesRelease, "kubernetes"> {
+  /** The newest patch that this release knows of. */
+  readonly newest: number;
+  /** The patches that have a Go module in `toolchain/modules`. One stays as long as its minor does: clusters run it. */
+  readonly buildable: readonly number[];
+}
+
+/** keelson applies CoreDNS itself, so minors may share one. */
+const minors: Readonly<Record<(typeof supportedMinors)[number], Minor>> = {
+  "1.34": { newest: 13, buildable: [4], etcd: "3.6.5", etcdSuffix: "-0", coredns: "1.13.1", pause: "3.10.1" },
+  "1.35": {
+    newest: 12,
+    buildable: [4, 12],
+    etcd: "3.6.6",
+    etcdSuffix: "-0",
+    coredns: "1.13.1",
+    pause: "3.10.1",
+  },
+  "1.36": {
+    newest: 8,
+    buildable: [3, 8],
     etcd: "3.6.8",
     etcdSuffix: "-0",
-    isEtcdHeldBack: true,
     coredns: "1.14.2",
     pause: "3.10.2",
   },
+  "1.37": { newest: 3, buildable: [3], etcd: "3.6.8", etcdSuffix: "-0", coredns: "1.14.2", pause: "3.10.2" },
 };
 
-/** The releases that clusters are made of, oldest first. */
-export const kubernetesReleases: readonly KubernetesRelease[] = supportedMinors.flatMap((minor) => {
-  const { patches, ...parts } = minors[minor];
-  return patches.map((patch) => ({ kubernetes: `${minor}.${String(patch)}`, ...parts }));
-});
+/** The newest known patch of each minor, oldest minor first. */
+export const newestKubernetes: readonly string[] = supportedMinors.map(
+  (minor) => `${minor}.${String(minors[minor].newest)}`,
+);
+
+/** The versions that can be built from source, oldest first. Any other can only be downloaded. */
+export const buildableKubernetes: readonly string[] = supportedMinors.flatMap((minor) =>
+  minors[minor].buildable.map((patch) => `${minor}.${String(patch)}`),
+);
 
 /** The Kubernetes version of a new cluster that does not name one. */
 export const defaultKubernetes: string = "1.35.4";
@@ -49,21 +59,28 @@ export const unrecordedKubernetes = "1.35.4";
 /** The versions that constructs know the objects of, one of each minor, oldest first. */
 export const describedKubernetes: readonly string[] = ["1.34.4", "1.35.4", "1.36.3"];
 
-/**
- * The version that a living cluster keeps if its program names none. A patch that this release has no programs for gives way
- * to the next one of the same minor that it has. Pure.
- */
-export function keptKubernetes(living: string): string {
-  const release = kubernetesReleases.find(
-    ({ kubernetes }) => minorOf(kubernetes) === minorOf(living) && compareVersions(kubernetes, living) >= 0,
-  );
-  return release?.kubernetes ?? living;
+/** Whether a version can be built from source. */
+export function isBuildable(version: string): boolean {
+  return buildableKubernetes.includes(version);
 }
 
-/** The tag of etcd's image that kubeadm of a version must be told; undefined where it is kubeadm's own. Pure. */
-export function heldBackEtcd(version: string): string | undefined {
-  const release = kubernetesReleases.find(({ kubernetes }) => kubernetes === version);
-  return release?.isEtcdHeldBack === true ? `${release.etcd}${release.etcdSuffix}` : undefined;
+/** The components of any patch of a supported minor; undefined for any other text. */
+export function findRelease(kubernetes: string): KubernetesRelease | undefined {
+  const minor = supportedMinors.find((each) => each === minorOf(kubernetes));
+  if (minor === undefined || !/^\d+\.\d+\.(0|[1-9]\d*)$/.test(kubernetes)) return undefined;
+  const { etcd, etcdSuffix, coredns, pause } = minors[minor];
+  return { kubernetes, etcd, etcdSuffix, coredns, pause };
+}
+
+/** The version that a running cluster keeps if its program names none. */
+export function keptKubernetes(running: string): string {
+  return running;
+}
+
+/** The tag of etcd's image. kubeadm is always told it, because its own default differs by minor and by patch. */
+export function etcdImageTag(kubernetes: string): string | undefined {
+  const release = findRelease(kubernetes);
+  return release && `${release.etcd}${release.etcdSuffix}`;
 }
 
 /** How many minors a kubelet may be older than its API server. */
@@ -76,13 +93,13 @@ export interface NoPath {
 }
 
 /**
- * The versions through which a living cluster comes to another one, that one last: API servers take one minor after the
- * other. Pure.
+ * The versions that an upgrade passes through, the wanted one last: API servers take one minor at a time, each at its
+ * newest known patch. Pure.
  */
 export function upgradePath(
   living: string,
   wanted: string,
-  releases: readonly Pick<KubernetesRelease, "kubernetes">[] = kubernetesReleases,
+  steps: readonly string[] = newestKubernetes,
 ): readonly string[] | NoPath {
   const [major, from] = partsOf(living);
   const [, to] = partsOf(wanted);
@@ -92,13 +109,13 @@ export function upgradePath(
     return { why, fix: `Upgrade to ${nameOf(from + kubeletSkew)} first` };
   }
   const between = Array.from({ length: Math.max(0, to - from - 1) }, (_, index) => nameOf(from + 1 + index));
-  const path = between.map((minor) => releases.find(({ kubernetes }) => minorOf(kubernetes) === minor));
+  const path = between.map((minor) => steps.find((step) => minorOf(step) === minor));
   const lacked = between[path.indexOf(undefined)];
   if (lacked !== undefined) {
     const why = `with this release of keelson, which has no programs of ${lacked} on the way`;
     return { why, fix: `Upgrade to ${lacked} with an earlier release first` };
   }
-  return [...path.flatMap((release) => release?.kubernetes ?? []), wanted];
+  return [...path.flatMap((step) => step ?? []), wanted];
 }
 
 function partsOf(version: string): readonly [major: number, minor: number] {

@@ -1,4 +1,11 @@
-import { type KubernetesRelease, kubernetesReleases } from "../clusters/kubernetes-versions.ts";
+import {
+  buildableKubernetes,
+  compareVersions,
+  findRelease,
+  type KubernetesRelease,
+  newestKubernetes,
+  supportedMinors,
+} from "../clusters/kubernetes-versions.ts";
 import { KeelsonError } from "../errors.ts";
 
 export { defaultKubernetes, type KubernetesRelease } from "../clusters/kubernetes-versions.ts";
@@ -20,16 +27,18 @@ export const versions = {
   example: "1",
 } as const;
 
-/** The Kubernetes versions that a bundle can be made for. */
-export const kubernetesVersions: readonly string[] = kubernetesReleases.map(({ kubernetes }) => kubernetes);
+/** The Kubernetes versions that this release lists, oldest first. Other patches of their minors work too. */
+export const kubernetesVersions: readonly string[] = [
+  ...new Set([...buildableKubernetes, ...newestKubernetes]),
+].sort(compareVersions);
 
-/** The parts of a Kubernetes version, written with or without a leading `v`. Throws KEELSON_ARTIFACT_UNAVAILABLE. */
+/** The components of a Kubernetes version, written with or without a leading `v`. Throws KEELSON_ARTIFACT_UNAVAILABLE. */
 export function releaseOf(version: string): KubernetesRelease {
-  const wanted = version.replace(/^v/, "");
-  const release = kubernetesReleases.find(({ kubernetes }) => kubernetes === wanted);
+  const release = findRelease(version.replace(/^v/, ""));
   if (release) return release;
   throw new KeelsonError(
     "KEELSON_ARTIFACT_UNAVAILABLE",
-    `Cannot prepare Kubernetes "${version}": available are ${kubernetesVersions.map((known) => `"${known}"`).join(", ")}`,
+    `Cannot prepare Kubernetes "${version}": it is not a patch release of ${supportedMinors.join(", ")}`,
+    { fix: `Use a published patch of a supported minor, such as ${newestKubernetes.join(", ")}` },
   );
 }

@@ -4,7 +4,6 @@ import type { Network } from "../../clusters/cluster.ts";
 import { defaultNetwork } from "../../clusters/define-cluster.ts";
 import { completeEndpoint, type EndpointSpec } from "../../clusters/endpoint.ts";
 import type { StaticPodFacts } from "../../clusters/facts.ts";
-import { keptKubernetes } from "../../clusters/kubernetes-versions.ts";
 import { components, isKubeadmVolume, pathTypes } from "../../clusters/settings/control-plane.ts";
 import type {
   ComponentKey,
@@ -63,7 +62,7 @@ export function describeKubeadm(configuration: string, pods: Pods, proxy: string
     controlPlaneEndpoint ?? nodeAddress
   ).split(":");
   const endpoint = { ...(host === nodeAddress ? { address: host } : { external: host }), port: Number(port) };
-  const kubernetes = keptKubernetes(kubernetesVersion.replace(/^v/, ""));
+  const kubernetes = kubernetesVersion.replace(/^v/, "");
   const view = {
     host: { nodeAddress },
     cluster: { name, kubernetes, network, endpoint: completeEndpoint(endpoint, {}) },

@@ -1,4 +1,4 @@
-import { compareVersions, kubernetesReleases, minorOf } from "../../clusters/kubernetes-versions.ts";
+import { compareVersions, findRelease, minorOf } from "../../clusters/kubernetes-versions.ts";
 import type { ClusterHost } from "../../clusters/cluster.ts";
 import type { Problem } from "../../errors.ts";
 import type { NodeFacts } from "../host/node-facts.ts";
@@ -38,7 +38,7 @@ export function nodeProblems(
 /** Why keelson's etcd could not read the data of one with that image; undefined if it can. Pure. */
 export function etcdObstacle(image: string | undefined, kubernetes: string): string | undefined {
   const has = /:v?(\d+\.\d+)\./.exec(image ?? "")?.[1];
-  const own = kubernetesReleases.find((each) => minorOf(each.kubernetes) === minorOf(kubernetes))?.etcd;
+  const own = findRelease(kubernetes)?.etcd;
   if (has === undefined || own === undefined || compareVersions(has, minorOf(own)) <= 0) return undefined;
   return `it runs etcd ${has}, whose data keelson's etcd ${own} cannot read`;
 }

@@ -1,3 +1,4 @@
+import { compareVersions } from "../../clusters/kubernetes-versions.ts";
 import { command, quote } from "../../remote/quote.ts";
 import { askOwnApi } from "../facts/script.ts";
 import { patchAnnotation } from "../kubeadm/pod-patch.ts";
@@ -39,7 +40,7 @@ async function restart(view: ControlPlaneView, context: ChangeContext): Promise<
 
 /** The change as a trial: what must hold first, and the manifest that is made. Pure. */
 export function memberTrial(
-  view: Pick<ControlPlaneView, "cluster" | "bundle" | "identity">,
+  view: Pick<ControlPlaneView, "cluster" | "bundle" | "identity" | "facts">,
 ): Parameters<typeof runTrial>[2] {
   const wanted = quotaOf(view);
   const flags = [
@@ -50,7 +51,7 @@ export function memberTrial(
   const drop = [...[stateFlag.name, quotaFlag].map((name) => `/^ *- --${name}=/d`), `/^ *${markPattern}:/d`];
   const mark = `s/^\\( *\\)annotations:$/&\\n\\1  ${markPattern}: "${keys}"/`;
   const put = `s/^\\( *\\)- etcd$/&${flags.map((flag) => `\\n\\1- ${flag}`).join("")}/`;
-  const image = `s|^\\( *\\)image: .*|\\1image: ${view.bundle.images.etcd}|`;
+  const image = `s|^\\( *\\)image: .*|\\1image: ${memberImage(view)}|`;
   const edits = [...drop, image, put, ...(keys === "" ? [] : [mark])].flatMap((edit) => ["-e", edit]);
   return {
     component: "etcd",
@@ -76,8 +77,16 @@ function describe(differences: readonly string[]): string {
   return `restart etcd with ${differences.join(", ")}`;
 }
 
-function versionDifference({ bundle }: ControlPlaneView, has: string | undefined): readonly string[] {
-  const wanted = bundle.images.etcd;
+/** The bundle's image, unless the member runs a later etcd: one of an adopted cluster, or of a later keelson. */
+function memberImage({ bundle, facts }: Pick<ControlPlaneView, "bundle" | "facts">): string {
+  const running = facts.kubernetes.staticPods?.["etcd"]?.image ?? "";
+  const versionOf = (image: string): string => /:v?(\d+\.\d+\.\d+)[^/]*$/.exec(image)?.[1] ?? "0.0.0";
+  const isLater = compareVersions(versionOf(running), versionOf(bundle.images.etcd)) > 0;
+  return isLater ? running : bundle.images.etcd;
+}
+
+function versionDifference(view: ControlPlaneView, has: string | undefined): readonly string[] {
+  const wanted = memberImage(view);
   if (has === undefined || has === wanted) return [];
   return [`${tagOf(wanted)} (was ${tagOf(has)})`];
 }

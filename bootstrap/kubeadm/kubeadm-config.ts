@@ -2,7 +2,7 @@ import { stringify } from "yaml";
 import type { ClusterHost } from "../../clusters/cluster.ts";
 import { apiPortOf, authorityOf } from "../../clusters/endpoint.ts";
 import type { HostFacts } from "../../clusters/facts.ts";
-import { heldBackEtcd } from "../../clusters/kubernetes-versions.ts";
+import { etcdImageTag } from "../../clusters/kubernetes-versions.ts";
 import { settingsFile } from "./kubelet-settings-file.ts";
 import { kubernetesYaml } from "../host/kubernetes-yaml.ts";
 import { etcdArgs } from "./etcd-quota.ts";
@@ -138,7 +138,7 @@ function clusterConfiguration(view: ControlPlaneView): object {
     apiServer: { certSANs: apiNames, ...kubeadmComponent(apiServer, kubeletAuthority(view)) },
     controllerManager: kubeadmComponent(controllerManager, controllerBurst(view)),
     scheduler: kubeadmComponent(scheduler),
-    etcd: { local: { imageTag: heldBackEtcd(bundle.kubernetes), extraArgs: etcdArgs({ cluster }) } },
+    etcd: { local: { imageTag: etcdImageTag(bundle.kubernetes), extraArgs: etcdArgs({ cluster }) } },
   };
 }
 
@@ -151,7 +151,8 @@ function nodeRegistration({ host }: HostView, ignorePreflightErrors: readonly st
   return {
     name: host.nodeName,
     criSocket: paths.containerdSocket,
-    imagePullPolicy: "IfNotPresent",
+    // The host has its images by now. kubeadm would also pull the pause and CoreDNS tags of its own patch, which no pod uses.
+    imagePullPolicy: "Never",
     ...registration(host),
     ...(ignorePreflightErrors.length > 0 && { ignorePreflightErrors }),
   };

@@ -3,7 +3,7 @@ import type { Document } from "yaml";
 import { authorityOf } from "../../clusters/endpoint.ts";
 import type { Endpoint } from "../../clusters/endpoint.ts";
 import type { Cluster } from "../../clusters/cluster.ts";
-import { heldBackEtcd } from "../../clusters/kubernetes-versions.ts";
+import { etcdImageTag } from "../../clusters/kubernetes-versions.ts";
 import { components } from "../../clusters/settings/control-plane.ts";
 import type { ComponentKey } from "../../clusters/settings/control-plane.ts";
 import type { KubeClient } from "../../kube/client.ts";
@@ -92,7 +92,7 @@ export function staleBeginnings(
   const changes = [
     [["apiServer", "certSANs"], names],
     [["kubernetesVersion"], `v${kubernetes}`],
-    [["etcd", "local", "imageTag"], heldBackEtcd(kubernetes)],
+    [["etcd", "local", "imageTag"], etcdImageTag(kubernetes)],
     ...removedKubeadmGates(kubernetes).map((name) => [["featureGates", name], undefined] as const),
   ] as const;
   return staleRecord(

@@ -1,7 +1,12 @@
 import assert from "node:assert/strict";
-import { keptKubernetes, kubernetesReleases, upgradePath } from "../../clusters/kubernetes-versions.ts";
+import {
+  findRelease,
+  isBuildable,
+  newestKubernetes,
+  upgradePath,
+} from "../../clusters/kubernetes-versions.ts";
 
-const releases = ["1.34.4", "1.35.4", "1.36.3", "1.37.1"].map((kubernetes) => ({ kubernetes }));
+const releases = ["1.34.4", "1.35.4", "1.36.3", "1.37.1"];
 
 describe("the way of a cluster to another version", () => {
   it("leads through every minor, and through no other patch of its own", () => {
@@ -22,13 +27,22 @@ describe("the way of a cluster to another version", () => {
   });
 });
 
-describe("the version of a living cluster whose program names none", () => {
-  it("stays, unless this release has a later patch in its place", () => {
-    for (const { kubernetes } of kubernetesReleases) {
-      assert.equal(keptKubernetes(kubernetes), kubernetes);
-    }
-    assert.deepEqual(["1.35.0", "1.35.5"].map(keptKubernetes), ["1.35.4", "1.35.12"]);
-    assert.equal(keptKubernetes("1.36.99"), "1.36.99");
-    assert.equal(keptKubernetes("1.12.3"), "1.12.3");
+describe("a patch that this release does not list", () => {
+  it("gets the components of its minor", () => {
+    assert.deepEqual(findRelease("1.35.99"), { ...findRelease("1.35.4"), kubernetes: "1.35.99" });
+    assert.equal(findRelease("1.34.0")?.kubernetes, "1.34.0");
+  });
+
+  it("cannot be built from source", () => {
+    assert.deepEqual(["1.34.3", "1.34.4"].map(isBuildable), [false, true]);
+  });
+
+  it("is upgraded through the newest patch of each minor between", () => {
+    assert.deepEqual(upgradePath("1.34.3", "1.37.99"), [...newestKubernetes.slice(1, 3), "1.37.99"]);
+  });
+
+  it("must be a full version of a supported minor", () => {
+    for (const version of ["1.33.9", "1.38.0", "1.35", "1.35.04", "1.35.4-rc.0", "1.35.4/../x", "v1.35.4"])
+      assert.equal(findRelease(version), undefined, version);
   });
 });

@@ -127,7 +127,10 @@ describe("resolveBundle", () => {
     await assert.rejects(resolve("1.2.3"), (error) => {
       assert.ok(KeelsonError.is(error));
       assert.equal(error.code, "KEELSON_ARTIFACT_UNAVAILABLE");
-      assert.match(error.message, /^Cannot prepare Kubernetes "1.2.3": available are "1.34.4", "1.35.4"/);
+      assert.match(
+        error.message,
+        /^Cannot prepare Kubernetes "1.2.3": it is not a patch release of 1.34, 1.35/,
+      );
       return true;
     });
   });

@@ -10,7 +10,8 @@ import { imageRecipes } from "../../toolchain/image-recipes.ts";
 import { checksumIn } from "../../toolchain/official.ts";
 import { cacheDirectory, settings } from "../../toolchain/settings.ts";
 import { toolArtifact, tools } from "../../toolchain/tools.ts";
-import { kubernetesVersions, releaseOf } from "../../toolchain/versions.ts";
+import { buildableKubernetes } from "../../clusters/kubernetes-versions.ts";
+import { releaseOf } from "../../toolchain/versions.ts";
 
 describe("settings", () => {
   it("find the cache by KEELSON_CACHE, the XDG folder, then the home folder", () => {
@@ -76,7 +77,7 @@ describe("isAtLeast", () => {
 describe("recipes", () => {
   const artifacts = [
     ...tools.map(toolArtifact),
-    ...kubernetesVersions.flatMap((version) =>
+    ...buildableKubernetes.flatMap((version) =>
       imageRecipes(releaseOf(version)).map(({ artifact }) => artifact),
     ),
   ];

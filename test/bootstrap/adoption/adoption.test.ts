@@ -110,7 +110,7 @@ describe("the program for a cluster that kubeadm made", () => {
     );
 
     assert.deepEqual(found.network.nodePortAddresses, ["0.0.0.0/0"]);
-    assert.equal(found.kubernetes, "1.35.4");
+    assert.equal(found.kubernetes, "1.35.1");
     assert.deepEqual(found.controlPlane, {
       endpoint: { external: "api.example.org", port: 443 },
       apiServer: { extraArgs: { "audit-log-path": "-" } },

@@ -8,18 +8,19 @@ import { blankFacts } from "../../../bootstrap/facts/blank.ts";
 import { etcdMember, memberTrial } from "../../../bootstrap/etcd/member.ts";
 import { initConfig } from "../../../bootstrap/kubeadm/kubeadm-config.ts";
 import type { ControlPlaneView } from "../../../bootstrap/host/view.ts";
+import { etcdImageTag } from "../../../clusters/kubernetes-versions.ts";
 import { blankView, cluster, identity } from "../../support/bootstrap.ts";
 
 const gibibyte = 1024 ** 3;
 
-function viewOf(quotaBackendBytes?: number, has?: string): ControlPlaneView {
+function viewOf(quotaBackendBytes?: number, has?: string, image?: string): ControlPlaneView {
   const blank = blankFacts({ name: "cp1" });
   const args = has === undefined ? {} : { "quota-backend-bytes": [has] };
   const kubernetes = {
     ...blank.kubernetes,
     initialized: identity.clusterId,
     apiReady: true,
-    staticPods: { etcd: { args, volumes: [], patch: "", isUnproven: false } },
+    staticPods: { etcd: { args, volumes: [], patch: "", isUnproven: false, ...(image && { image }) } },
   };
   const etcd = quotaBackendBytes === undefined ? {} : { etcd: { quotaBackendBytes } };
   return blankView("controlPlane", {
@@ -45,12 +46,26 @@ describe("etcdMember", () => {
     assert.deepEqual(intents(undefined, "5"), ["restart etcd with no --quota-backend-bytes (was 5)"]);
   });
 
+  it("upgrades an older etcd", () => {
+    const [change] = etcdMember.plan(viewOf(undefined, undefined, "registry.k8s.io/etcd:3.5.24-0"));
+
+    assert.match(change?.intent ?? "", /^restart etcd with 3\.6\.\d+-0 \(was 3\.5\.24-0\)$/);
+  });
+
+  for (const image of ["registry.k8s.io/etcd:3.6.100-0", "mirror.example:5000/etcd:v3.6.99@sha256:12ab"]) {
+    it(`never downgrades ${image}, even when it restarts for another reason`, () => {
+      assert.deepEqual(etcdMember.plan(viewOf(undefined, undefined, image)), []);
+      assert.ok(memberTrial(viewOf(gibibyte, undefined, image)).make.includes(`image: ${image}|`));
+    });
+  }
+
   it("is in the configuration with which kubeadm makes a cluster", () => {
     const [, config] = parseAllDocuments(initConfig(viewOf(gibibyte))).map(
       (document) => document.toJS() as { etcd?: object },
     );
     assert.deepEqual(config?.etcd, {
       local: {
+        imageTag: etcdImageTag(cluster.kubernetes),
         extraArgs: [
           { name: "initial-cluster-state", value: "existing" },
           { name: "quota-backend-bytes", value: "1073741824" },

@@ -35,6 +35,14 @@ describe("kubeadm's configuration", () => {
     assert.equal(initOf(stock).patches, undefined);
   });
 
+  it("makes kubeadm of an unlisted patch use keelson's etcd and pull no image", () => {
+    const view = blankView("controlPlane");
+    const config = initConfig({ ...view, bundle: { ...view.bundle, kubernetes: "1.35.99" } });
+
+    assert.match(config, /^ {4}imageTag: "?3\.6\.\d+-0"?$/m);
+    assert.match(config, /^ {2}imagePullPolicy: "?Never"?$/m);
+  });
+
   it("has the deviations that a container with cgroup v1 needs", () => {
     assert.match(kubeletPatch(container) ?? "", /failCgroupV1: false/);
     assert.deepEqual(initOf(container).nodeRegistration["ignorePreflightErrors"], [

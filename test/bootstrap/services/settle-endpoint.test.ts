@@ -9,6 +9,7 @@ import {
 import { apiServerNames } from "../../../bootstrap/api/api-names.ts";
 import { blankFacts } from "../../../bootstrap/facts/blank.ts";
 import { completeEndpoint } from "../../../clusters/endpoint.ts";
+import { etcdImageTag } from "../../../clusters/kubernetes-versions.ts";
 import { kubeClient } from "../../../kube/client.ts";
 import type { KubeClient } from "../../../kube/client.ts";
 import { startApiServer } from "../../support/api-server.ts";
@@ -43,7 +44,8 @@ describe("the records of an endpoint", () => {
     return client;
   }
 
-  const etcd = { local: { extraArgs: [{ name: "initial-cluster-state", value: "existing" }] } };
+  const extraArgs = [{ name: "initial-cluster-state", value: "existing" }];
+  const etcd = { local: { imageTag: etcdImageTag("1.35.4"), extraArgs } };
   const kubeadm = (controlPlaneEndpoint: string, certSANs: readonly string[]): object => ({
     ClusterConfiguration: stringify({
       ...{ clusterName: "edge", kubernetesVersion: "v1.35.4", controlPlaneEndpoint },
@@ -92,7 +94,7 @@ describe("the records of an endpoint", () => {
       apiServer: { certSANs: right },
       controllerManager: {},
       scheduler: { extraArgs: [{ name: "v", value: "4" }] },
-      etcd,
+      etcd: { local: { extraArgs } },
     });
   });
 
@@ -121,10 +123,10 @@ describe("the records of an endpoint", () => {
   it("carry the names for certificates, which come before the endpoint", async () => {
     const names = apiServerNames(local, controlPlane);
     const client = await apiWith({ "kubeadm-config": kubeadm("10.0.0.11:6443", ["10.0.0.11"]) });
-    const [record] = await staleBeginnings(client, { names, kubernetes: "1.36.3" }, signal);
+    const [record] = await staleBeginnings(client, { names, kubernetes: "1.35.12" }, signal);
     assert.deepEqual(parse(record?.data["ClusterConfiguration"] ?? ""), {
       clusterName: "edge",
-      kubernetesVersion: "v1.36.3",
+      kubernetesVersion: "v1.35.12",
       controlPlaneEndpoint: "10.0.0.11:6443",
       apiServer: { certSANs: names },
       etcd,
@@ -134,7 +136,7 @@ describe("the records of an endpoint", () => {
     assert.deepEqual(await staleBeginnings(await apiWith({}), { names, kubernetes: "1.36.3" }, signal), []);
   });
 
-  it("name the etcd that is held back, and no gate that the new kubeadm refuses", async () => {
+  it("name keelson's etcd, and no gate that the new kubeadm refuses", async () => {
     const featureGates = { NodeLocalCRISocket: true, RootlessControlPlane: false };
     const client = await apiWith({ "kubeadm-config": { ClusterConfiguration: stringify({ featureGates }) } });
 
@@ -143,7 +145,7 @@ describe("the records of an endpoint", () => {
     assert.deepEqual(parse(record?.data["ClusterConfiguration"] ?? ""), {
       apiServer: { certSANs: [] },
       kubernetesVersion: "v1.37.3",
-      etcd: { local: { imageTag: "3.6.8-0" } },
+      etcd: { local: { imageTag: etcdImageTag("1.37.3") } },
       featureGates: { RootlessControlPlane: false },
     });
   });
