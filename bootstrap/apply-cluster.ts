@@ -2,6 +2,7 @@ import type { Cluster } from "../clusters/cluster.ts";
 import { apiPortOf } from "../clusters/endpoint.ts";
 import type { Identity } from "../clusters/identity.ts";
 import { parallel } from "../remote/parallel.ts";
+import { withTimeoutScale } from "../remote/timeout-scale.ts";
 import { applyClusterServices } from "./services/cluster-services.ts";
 import { applyControlPlane } from "./control-plane/control-plane.ts";
 import { knownAuthorities, mintKubeconfig } from "./identity/identity.ts";
@@ -11,26 +12,29 @@ import { settleEndpoint } from "./services/settle-endpoint.ts";
 import { applyWorker } from "./workers/worker.ts";
 import { foreseeDrains } from "./upgrade/foresee-drains.ts";
 
+interface Request {
+  readonly cluster: Cluster;
+  readonly identity: Identity;
+  readonly hosts: readonly ReachableHost[];
+  /** Control-plane hosts of before that shall leave. @default [] */
+  readonly removed?: readonly ReachableHost[];
+  /** Lets the cluster begin anew although it was up before, unless some host still has it. @default false */
+  readonly allowNewCluster?: boolean;
+  /** Lets the cluster begin anew from a snapshot, whatever its hosts have. @default - it goes on with its data */
+  readonly restore?: Restore;
+}
+
 /**
  * Brings a whole cluster to the wanted state, for programs without Pulumi: all hosts are judged first, then come the
  * control plane, its services, and all workers side by side. Run again, it goes on where it stopped, or does nothing.
  *
  * @throws ProblemsError with every problem of every host, before anything is touched
  */
-export async function applyCluster(
-  operation: Operation,
-  request: {
-    readonly cluster: Cluster;
-    readonly identity: Identity;
-    readonly hosts: readonly ReachableHost[];
-    /** Control-plane hosts of before that shall leave. @default [] */
-    readonly removed?: readonly ReachableHost[];
-    /** Lets the cluster begin anew although it was up before, unless some host still has it. @default false */
-    readonly allowNewCluster?: boolean;
-    /** Lets the cluster begin anew from a snapshot, whatever its hosts have. @default - it goes on with its data */
-    readonly restore?: Restore;
-  },
-): Promise<ControlPlaneState> {
+export function applyCluster(operation: Operation, request: Request): Promise<ControlPlaneState> {
+  return withTimeoutScale(request.cluster, () => apply(operation, request));
+}
+
+async function apply(operation: Operation, request: Request): Promise<ControlPlaneState> {
   const { cluster, identity, hosts, removed = [], allowNewCluster = false, restore } = request;
   const { clusterId } = identity;
   const caCertificate = knownAuthorities(identity);

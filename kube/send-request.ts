@@ -1,6 +1,7 @@
 import type { IncomingMessage } from "node:http";
 import { request as httpsRequest } from "node:https";
 import { KeelsonError } from "../errors.ts";
+import { scaled } from "../remote/timeout-scale.ts";
 import type { Access } from "./access.ts";
 import type { KubeRequest, Method } from "./client.ts";
 import type { Credentials } from "./credentials.ts";
@@ -76,7 +77,7 @@ export function sendRequest<Answer>(way: Way, request: KubeRequest): Promise<Ans
         });
       },
     );
-    const patienceMs = request.timeoutMs ?? defaultTimeoutMs;
+    const patienceMs = request.timeoutMs ?? scaled(defaultTimeoutMs);
     agent.limitConnecting(outgoing, Math.min(patienceMs, connectingMs), () => {
       tell?.("silent");
       fail(new Error("no connection in time"));

@@ -1,6 +1,7 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { KeelsonError, throwIfAborted } from "../errors.ts";
 import type { ErrorCode } from "../errors.ts";
+import { scaled, timeoutError } from "./timeout-scale.ts";
 
 const firstPauseMs = 200;
 const usualPauseMs = 2000;
@@ -15,7 +16,7 @@ const transient: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
 export interface Wait<Value> {
   /** What is waited for: `the API server of cp1 to answer`. */
   readonly what: string;
-  /** How long to wait, in milliseconds. */
+  /** How long to wait, in milliseconds, before the cluster's `timeoutScale` is applied. */
   readonly deadlineMs: number;
   readonly signal?: AbortSignal;
   /**
@@ -39,7 +40,7 @@ export interface Wait<Value> {
  * @throws KeelsonError KEELSON_TIMEOUT with the last diagnosis, KEELSON_ABORTED
  */
 export async function waitFor<Value>(wait: Wait<Value>): Promise<Value> {
-  const deadline = AbortSignal.timeout(wait.deadlineMs);
+  const deadline = AbortSignal.timeout(scaled(wait.deadlineMs));
   const signal = wait.signal === undefined ? deadline : AbortSignal.any([wait.signal, deadline]);
   const reporter = new Reporter(wait);
   const { longestPauseMs = usualPauseMs } = wait;
@@ -72,7 +73,7 @@ class Reporter {
   }
 
   async last(): Promise<string> {
-    await this.#diagnose(AbortSignal.timeout(longestDiagnosisMs));
+    await this.#diagnose(AbortSignal.timeout(scaled(longestDiagnosisMs)));
     return this.#why;
   }
 
@@ -105,12 +106,11 @@ async function rest(ms: number, signal: AbortSignal): Promise<void> {
 }
 
 function timedOut(wait: Wait<unknown>, why: string): KeelsonError {
-  const seconds = (wait.deadlineMs / 1000).toLocaleString("en", {
+  const seconds = (scaled(wait.deadlineMs) / 1000).toLocaleString("en", {
     maximumFractionDigits: 1,
     useGrouping: false,
   });
-  return new KeelsonError(
-    "KEELSON_TIMEOUT",
+  return timeoutError(
     `Cannot wait any longer for ${wait.what}: not so after ${seconds} s${why === "" ? "" : ` (${why})`}`,
   );
 }

@@ -5,6 +5,7 @@ import { kubeClient } from "../../kube/client.ts";
 import type { KubeClient, KubeClientOptions } from "../../kube/client.ts";
 import { hasStatus } from "../../kube/errors.ts";
 import { diagnoseNode } from "../../kube/node-diagnosis.ts";
+import { scaled } from "../../remote/timeout-scale.ts";
 import { constantApiName } from "./api-names.ts";
 import { nodePath } from "../../kube/node-path.ts";
 import type { ClusterAccess, Operation } from "../host/operation.ts";
@@ -22,7 +23,7 @@ export interface ClusterApi {
   /** No error if it is gone. */
   deleteNode(name: string): Promise<void>;
   patchNode(name: string, patch: NodePatch): Promise<void>;
-  /** A token with which one kubelet may ask for its certificate, good for 15 minutes or until it is revoked. */
+  /** A token with which one kubelet may ask for its certificate, good for 15 minutes times `timeoutScale`, or until it is revoked. */
   mintJoinToken(nodeName: string): Promise<{ readonly token: string; readonly revoke: () => Promise<void> }>;
   /** Signs the certificate by which a kubelet is known as a server: PEM for a request as PEM. */
   signServing(nodeName: string, request: string): Promise<string>;
@@ -90,7 +91,7 @@ async function readKubeletConfig(
     const { kubeletconfig } = await client.request<{ readonly kubeletconfig?: KubeletConfig }>({
       path,
       signal,
-      timeoutMs: kubeletPatienceMs,
+      timeoutMs: scaled(kubeletPatienceMs),
     });
     return kubeletconfig;
   } catch (error) {
@@ -138,7 +139,7 @@ function tokenSecret(id: string, secret: string, nodeName: string): object {
       "token-id": id,
       "token-secret": secret,
       description: `keelson: join of ${nodeName}`,
-      expiration: new Date(Date.now() + tokenLifeMs).toISOString().replace(/\.\d+Z$/, "Z"),
+      expiration: new Date(Date.now() + scaled(tokenLifeMs)).toISOString().replace(/\.\d+Z$/, "Z"),
       "usage-bootstrap-authentication": "true",
       "auth-extra-groups": "system:bootstrappers:kubeadm:default-node-token",
     },

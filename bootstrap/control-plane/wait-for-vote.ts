@@ -1,6 +1,7 @@
 import { command } from "../../remote/quote.ts";
 import type { Runner } from "../../remote/runner.ts";
 import { waitFor } from "../../remote/wait.ts";
+import { scaled } from "../../remote/timeout-scale.ts";
 import type { Plane } from "./plane.ts";
 import type { Seat } from "../etcd/membership.ts";
 import { askMembers } from "./wait-for-quorum.ts";
@@ -26,7 +27,7 @@ export async function waitForVote(
   { seat, runner }: Joining,
   { seats, signal }: { readonly seats: readonly Seat[]; readonly signal: AbortSignal },
 ): Promise<void> {
-  await runner.run(command`timeout ${longestSeconds} bash -c ${untilReady}`, { signal });
+  await runner.run(command`timeout ${scaled(longestSeconds)} bash -c ${untilReady}`, { signal });
   await waitFor({
     what: `the etcd of "${seat.name}" to vote`,
     deadlineMs: 60_000,

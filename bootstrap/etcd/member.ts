@@ -1,5 +1,6 @@
 import { compareVersions } from "../../clusters/kubernetes-versions.ts";
 import { command, quote } from "../../remote/quote.ts";
+import { scaled } from "../../remote/timeout-scale.ts";
 import { askOwnApi } from "../facts/script.ts";
 import { patchAnnotation } from "../kubeadm/pod-patch.ts";
 import { etcdKeys } from "../identity/component-keys.ts";
@@ -110,7 +111,7 @@ function demand(quota: number): string {
   return `${etcdctl}
 size=$(etcd endpoint status --write-out=json 2>/dev/null | grep -o '"dbSize":[0-9]*' | head -n 1 | cut -d : -f 2)
 [ "\${size:-0}" -le ${most} ] || refuse "its file of $size bytes leaves no room in a quota of ${String(quota)}"
-end=$(($(date +%s) + 60)); while :; do
+end=$(($(date +%s) + ${String(scaled(60))})); while :; do
 voters=$(etcd member list 2>/dev/null | grep -c ', started, .*, false$')
 fit=$(etcd endpoint health --cluster --write-out=json 2>/dev/null | tr '{' '\\n' | grep -c ${serving})
 [ $voters -ne 1 ] && [ $((fit - 1)) -le $((voters / 2)) ] || break

@@ -1,5 +1,6 @@
 import { CommandError } from "../../errors.ts";
 import { command, quote } from "../../remote/quote.ts";
+import { scaled, timeoutError } from "../../remote/timeout-scale.ts";
 import { paths } from "./paths.ts";
 import type { ChangeContext } from "./view.ts";
 
@@ -11,6 +12,7 @@ export interface UnitRun {
   readonly name: string;
   /** A shell script without secrets. */
   readonly script: string;
+  /** Before the cluster's `timeoutScale` is applied. */
   readonly deadlineSeconds: number;
 }
 
@@ -19,29 +21,37 @@ export interface UnitRun {
  * output goes to a file that only root reads, since kubeadm prints tokens; the error carries its end without them.
  *
  * @throws CommandError if the script fails
+ * @throws KeelsonError KEELSON_TIMEOUT if systemd stopped it at its deadline
  */
 export async function runUnit(
   context: ChangeContext,
   { name, script, deadlineSeconds }: UnitRun,
 ): Promise<void> {
   const { runner, signal } = context;
+  const seconds = scaled(deadlineSeconds);
   const unit = `${unitPrefix}${name}`;
   const log = `${paths.run}/${name}.log`;
   // systemd would expand variables in a command line, so that the script comes as a file.
   const file = `${paths.run}/${name}.sh`;
   const line = [
     command`mkdir -p -m 700 ${paths.run} && cat >${file} && systemd-run --quiet --wait --collect --unit=${unit}`,
-    command`--description=${`keelson: ${name}`} --property=RuntimeMaxSec=${deadlineSeconds} sh ${file}`,
+    command`--description=${`keelson: ${name}`} --property=RuntimeMaxSec=${seconds} sh ${file}`,
     `|| { code=$?; ${tail(log)}; ${untilGone}; exit $code; }; ${command`rm -f ${[log, file]}`}`,
   ].join(" ");
   const stdin = `umask 077; exec >${log} 2>&1 </dev/null; umask 022\n${script}\n`;
+  const started = performance.now();
   try {
     await runner.run(line, { signal, stdin });
   } catch (error) {
     if (signal.aborted) await stopUnits(context, [`${unit}.service`]).catch(() => undefined);
     if (!(error instanceof CommandError)) throw error;
     const { host, exitCode, stdout, stderr } = error;
-    throw new CommandError({ host, command: name, exitCode, stdout, stderr });
+    const failure = new CommandError({ host, command: name, exitCode, stdout, stderr });
+    // systemd-run has no exit code of its own for a deadline.
+    if (performance.now() - started < seconds * 1000) throw failure;
+    const last = stderr.trimEnd().split("\n").at(-1) ?? "";
+    const state = `it did not finish within ${String(seconds)} s${last === "" ? "" : ` (${last})`}`;
+    throw timeoutError(`Cannot run "${name}" on ${host}: ${state}`, failure);
   }
 }
 

@@ -13,6 +13,7 @@ import type { AnyResource, Prior } from "./resource.ts";
 import { settle, type Stored, unfinishedKey } from "./state.ts";
 import { isRecord, peel, reveal, type Value, type ValueRecord } from "./values.ts";
 import type { World } from "./world.ts";
+import { withClusterTimeouts } from "./cluster-timeouts.ts";
 
 export interface Outcome {
   readonly id: string;
@@ -82,7 +83,7 @@ export class Provider {
     const call = this.#open(subject, preview ? "preview" : "work", [inputs]);
     const plain = reveal(inputs);
     try {
-      const created = await resource.create(call, plain);
+      const created = await withClusterTimeouts(inputs, () => resource.create(call, plain));
       const id = created.id ?? (preview ? "" : resource.id(plain));
       return outcome(resource, id, settle(resource, { outputs: created.outputs, preview }));
     } catch (error) {
@@ -103,7 +104,9 @@ export class Provider {
     const values = [inputs, stored.inputs, stored.outputs];
     const call = this.#open(subject, preview ? "preview" : "work", values);
     try {
-      const changed = await resource.update(call, reveal(inputs), priorOf(resource, stored));
+      const changed = await withClusterTimeouts(inputs, () =>
+        resource.update(call, reveal(inputs), priorOf(resource, stored)),
+      );
       const outputs = settle(resource, { before: stored.outputs, outputs: changed, preview });
       return outcome(resource, stored.id, outputs);
     } catch (error) {
@@ -125,7 +128,9 @@ export class Provider {
       throw cannotImport(resource.type);
     const call = this.#open(subject, "read", [stored.inputs, stored.outputs]);
     try {
-      const found = await readLeniently(resource, call, priorOf(resource, stored));
+      const found = await withClusterTimeouts(stored.inputs, () =>
+        readLeniently(resource, call, priorOf(resource, stored)),
+      );
       this.#standing.delete(subject.urn);
       if (found === "gone") return undefined;
       this.#standing.set(subject.urn, priorOf(resource, stored));
@@ -145,7 +150,7 @@ export class Provider {
     const stored = currentState(resource, state);
     const call = this.#open(subject, "work", [stored.inputs, stored.outputs]);
     try {
-      await resource.delete(call, priorOf(resource, stored));
+      await withClusterTimeouts(stored.inputs, () => resource.delete(call, priorOf(resource, stored)));
     } catch (error) {
       throw new Error(call.explain(error), { cause: error });
     } finally {

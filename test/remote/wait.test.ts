@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
-import { KeelsonError } from "../../errors.ts";
+import { errorCodes, KeelsonError } from "../../errors.ts";
+import { withTimeoutScale } from "../../remote/timeout-scale.ts";
 import { waitFor } from "../../remote/wait.ts";
 
 const unreachable = new KeelsonError("KEELSON_HOST_UNREACHABLE", "Cannot reach cp1:22: refused");
@@ -108,5 +109,19 @@ describe("waitFor", () => {
         }),
     });
     await assert.rejects(waiting, { code: "KEELSON_TIMEOUT" });
+  });
+
+  it("multiplies the deadline by the timeoutScale of its own cluster, and names that as a fix", async () => {
+    const wait = (): Promise<unknown> =>
+      waitFor({ what: "it", deadlineMs: 100, probe: () => Promise.resolve(undefined) });
+
+    await Promise.all([
+      assert.rejects(withTimeoutScale({ timeoutScale: 3 }, wait), {
+        message: /after 0\.3 s/,
+        fix: /timeoutScale \(now 3\)/,
+      }),
+      assert.rejects(withTimeoutScale({}, wait), { message: /after 0\.1 s/, fix: /timeoutScale \(now 1\)/ }),
+      assert.rejects(wait(), { fix: errorCodes.KEELSON_TIMEOUT }),
+    ]);
   });
 });

@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { enableUnit } from "../../../bootstrap/host/unit.ts";
+import { enableUnit, runUnit } from "../../../bootstrap/host/unit.ts";
+import { withTimeoutScale } from "../../../remote/timeout-scale.ts";
 import { execute } from "../../../toolchain/execute.ts";
+import { FakeRunner } from "../../support/fake-runner.ts";
 import { standIns } from "../../support/stand-ins.ts";
 
 const states = [
@@ -56,5 +58,33 @@ describe("enableUnit", () => {
     } finally {
       await programs.remove();
     }
+  });
+});
+
+describe("runUnit", () => {
+  const run = (runner: FakeRunner, deadlineSeconds: number): Promise<void> =>
+    withTimeoutScale({ timeoutScale: 2.5 }, () =>
+      runUnit(
+        { runner, signal: new AbortController().signal, log: () => undefined },
+        { name: "reset", script: "true", deadlineSeconds },
+      ),
+    );
+  const failing = (): FakeRunner =>
+    new FakeRunner("w1", [[/systemd-run/, { exitCode: 1, stderr: "unmounting\n" }]]);
+
+  it("gives systemd the deadline times the cluster's timeoutScale, and reports an earlier failure as it is", async () => {
+    const runner = failing();
+
+    await assert.rejects(run(runner, 120), { code: "KEELSON_COMMAND_FAILED" });
+
+    assert.match(runner.commands.join(), /RuntimeMaxSec=300 /);
+  });
+
+  it("reports a unit that ended at its deadline as a timeout", async () => {
+    await assert.rejects(run(failing(), 0), {
+      code: "KEELSON_TIMEOUT",
+      message: 'Cannot run "reset" on w1: it did not finish within 0 s (unmounting)',
+      fix: /timeoutScale/,
+    });
   });
 });

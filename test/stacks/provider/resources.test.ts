@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { Secret, type ValueRecord } from "../../../stacks/provider/values.ts";
+import { scaled } from "../../../remote/timeout-scale.ts";
 import { Harness, InitFailed, type Answer } from "./support/harness.ts";
 import { controlPlane, worker } from "./support/inputs.ts";
 
@@ -118,6 +119,18 @@ describe("the resources of a cluster", () => {
     const { id, outputs } = await harness.create("WorkerNode", worker());
     await harness.delete("WorkerNode", { id, inputs: worker(), outputs });
     assert.deepEqual(harness.notes, ["Host w1 does not answer"]);
+  });
+
+  it("gives bootstrap the cluster's timeoutScale, also when the resource is deleted", async () => {
+    const seconds: number[] = [];
+    harness.world.onChange = () => void seconds.push(scaled(10));
+    const usual = worker();
+    const inputs = { ...usual, cluster: { ...(usual.cluster as object), timeoutScale: 3 } };
+
+    const { id, outputs } = await harness.create("WorkerNode", inputs);
+    await harness.delete("WorkerNode", { id, inputs, outputs });
+
+    assert.deepEqual(seconds, [30, 30, 30]);
   });
 });
 
