@@ -1,5 +1,6 @@
 import type { KubeClient } from "./client.ts";
 import { nodePath } from "./node-path.ts";
+import { describePods, unreadyPods } from "./unready-pods.ts";
 
 interface Condition {
   readonly type: string;
@@ -10,21 +11,6 @@ interface Condition {
 
 interface Node {
   readonly status?: { readonly conditions?: readonly Condition[] };
-}
-
-interface ContainerStatus {
-  readonly name: string;
-  readonly ready: boolean;
-  readonly state?: { readonly waiting?: { readonly reason?: string; readonly message?: string } };
-}
-
-interface Pod {
-  readonly metadata: { readonly name: string; readonly namespace: string };
-  readonly status?: {
-    readonly phase?: string;
-    readonly containerStatuses?: readonly ContainerStatus[];
-    readonly initContainerStatuses?: readonly ContainerStatus[];
-  };
 }
 
 interface Event {
@@ -41,10 +27,10 @@ export async function diagnoseNode(client: KubeClient, node: string, signal?: Ab
   });
   if (found === undefined) return "the kubelet has not registered its Node yet";
   const [pods, warning] = await Promise.all([
-    waitingPods(client, node, signal),
+    unreadyPods(client, { node, signal }),
     lastWarning(client, node, signal),
   ]);
-  return [...badConditions(found), ...pods, ...warning].join("; ") || "nothing is known yet";
+  return [...badConditions(found), ...describePods(pods), ...warning].join("; ") || "nothing is known yet";
 }
 
 function badConditions({ status }: Node): string[] {
@@ -54,25 +40,6 @@ function badConditions({ status }: Node): string[] {
       ({ type, status: value, message, reason }) =>
         `${type} is ${value}: ${message ?? reason ?? "no reason given"}`,
     );
-}
-
-async function waitingPods(client: KubeClient, node: string, signal?: AbortSignal): Promise<string[]> {
-  const { items } = await client.request<{ readonly items: readonly Pod[] }>({
-    path: "/api/v1/namespaces/kube-system/pods",
-    query: { fieldSelector: `spec.nodeName=${node}` },
-    ...(signal && { signal }),
-  });
-  return items.flatMap(({ metadata, status }) =>
-    [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])]
-      .filter(
-        ({ ready, state }) =>
-          !ready && state?.waiting !== undefined && state.waiting.reason !== "PodInitializing",
-      )
-      .map(
-        ({ state }) =>
-          `pod ${metadata.name} waits: ${state?.waiting?.message ?? state?.waiting?.reason ?? ""}`,
-      ),
-  );
 }
 
 async function lastWarning(client: KubeClient, node: string, signal?: AbortSignal): Promise<string[]> {

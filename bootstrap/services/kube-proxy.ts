@@ -116,6 +116,8 @@ function container(image: string): object {
       "--hostname-override=$(NODE_NAME)",
     ],
     env: [{ name: "NODE_NAME", valueFrom: { fieldRef: { fieldPath: "spec.nodeName" } } }],
+    // Without a request it gets the smallest CPU share of all pods, and starves on a busy node.
+    resources: { requests: { cpu: "100m" } },
     readinessProbe: { httpGet: { path: "/healthz", port: 10256 }, periodSeconds: 2, failureThreshold: 5 },
     securityContext: { privileged: true },
     volumeMounts: [

@@ -8,6 +8,12 @@ import { bundle, cluster } from "../../support/bootstrap.ts";
 const titles = (cni: "canal" | "none"): readonly string[] =>
   clusterServicesOf({ ...cluster, network: { ...cluster.network, cni } }, bundle).map(({ title }) => title);
 
+interface Workload {
+  readonly spec: {
+    template: { spec: { containers: { name: string; resources?: { requests: { cpu?: string } } }[] } };
+  };
+}
+
 describe("clusterServicesOf", () => {
   it("leaves the pod network to the user who asks for none, and CoreDNS out of the gate", () => {
     assert.deepEqual(titles("canal"), ["the pod network canal", "kube-proxy", "CoreDNS"]);
@@ -16,6 +22,19 @@ describe("clusterServicesOf", () => {
     assert.deepEqual(
       services.map(({ gates }) => gates.length),
       [1, 0],
+    );
+  });
+
+  it("requests CPU for every container, so that none starves on a busy node", () => {
+    const workloads = clusterServicesOf(cluster, bundle).flatMap(({ gates }) => gates);
+    const containers = workloads.flatMap(
+      (each) => (each as unknown as Workload).spec.template.spec.containers,
+    );
+
+    assert.ok(containers.some(({ name }) => name === "kube-proxy"));
+    assert.deepEqual(
+      containers.filter(({ resources }) => resources?.requests.cpu === undefined),
+      [],
     );
   });
 

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { closedGates } from "../../../bootstrap/services/gate.ts";
+import { closedGates, diagnoseGates } from "../../../bootstrap/services/gate.ts";
 import { kubeClient } from "../../../kube/client.ts";
 import { startApiServer } from "../../support/api-server.ts";
 
@@ -54,4 +54,48 @@ describe("the gate of a cluster's services", () => {
       assert.equal(await isClosed(seen), closed);
     });
   }
+
+  it("names the pod, its node and the probe that it has not passed, and why another has not started", async () => {
+    const readinessProbe = { httpGet: { path: "/healthz", port: 10_256 } };
+    const pods = [
+      { metadata: { name: "ready", uid: "0" }, status: { conditions: [{ type: "Ready", status: "True" }] } },
+      {
+        metadata: { name: "coredns-7", uid: "1" },
+        spec: { nodeName: "w2" },
+        status: {
+          containerStatuses: [
+            { name: "coredns", ready: false, state: { waiting: { reason: "ContainerCreating" } } },
+          ],
+        },
+      },
+      {
+        metadata: { name: "kube-proxy-x", uid: "2" },
+        spec: { nodeName: "w1", containers: [{ name: "kube-proxy", readinessProbe }] },
+        status: { containerStatuses: [{ name: "kube-proxy", ready: false, state: { running: {} } }] },
+      },
+    ];
+    const events = [
+      { involvedObject: { uid: "1" }, message: "Failed to create pod sandbox" },
+      {
+        involvedObject: { uid: "2", fieldPath: "spec.containers{kube-proxy}" },
+        message: "Readiness probe failed: refused",
+      },
+    ];
+    const lists: Readonly<Record<string, readonly object[]>> = { pods, events };
+    const server = await startApiServer(({ path }) => ({
+      body: { metadata: {}, items: lists[path.split("/").at(-1) ?? ""] ?? [] },
+    }));
+    const client = await kubeClient({ kubeconfig: server.kubeconfig });
+
+    const diagnosis = await diagnoseGates(client, [gate], new AbortController().signal).finally(() => {
+      client.close();
+      return server.stop();
+    });
+
+    assert.deepEqual(diagnosis.split("; "), [
+      "not running: DaemonSet kube-system/canal",
+      "pod kube-system/kube-proxy-x on node w1: container kube-proxy has not passed its readiness probe GET :10256/healthz (Readiness probe failed: refused)",
+      "pod kube-system/coredns-7 on node w2: it has not started (Failed to create pod sandbox)",
+    ]);
+  });
 });

@@ -1,0 +1,145 @@
+import type { KubeClient } from "./client.ts";
+
+/** The namespace of the pods that make a node work. */
+export const systemPodsPath = "/api/v1/namespaces/kube-system/pods";
+
+/** A pod of kube-system that is not ready. */
+export interface UnreadyPod {
+  readonly name: string;
+  /** The container that is the cause, if one has been started. */
+  readonly container?: string;
+  /** Whether that container crashed and waits for its next start. */
+  readonly isCrashLooping: boolean;
+  /** `pod kube-system/canal-x2 on node w1: container flannel is not ready (Readiness probe failed: …)`. */
+  readonly description: string;
+}
+
+/** The pods of kube-system that are not ready, on one node or on all, each with its node, its container and the failing probe. */
+export async function unreadyPods(
+  client: KubeClient,
+  { node, signal }: { readonly node?: string; readonly signal?: AbortSignal | undefined },
+): Promise<readonly UnreadyPod[]> {
+  const list = async <Item>(path: string, fieldSelector?: string): Promise<readonly Item[]> => {
+    const request = { path, ...(fieldSelector && { query: { fieldSelector } }), ...(signal && { signal }) };
+    return (await client.request<{ readonly items: readonly Item[] }>(request)).items;
+  };
+  const all = await list<Pod>(systemPodsPath, node && `spec.nodeName=${node}`);
+  const pods = all.filter(isUnready);
+  if (pods.length === 0) return [];
+  const warnings = await list<Event>("/api/v1/namespaces/kube-system/events", "type=Warning");
+  const sorted = warnings.toSorted((left, right) => timeOf(left).localeCompare(timeOf(right)));
+  const found = pods.map((pod) => explain(pod, sorted));
+  // A pod that waits for a node is more often the effect than the cause.
+  return found.toSorted((left, right) => Number(!left.container) - Number(!right.container));
+}
+
+/** Descriptions for a message of one line: a large cluster may have hundreds of such pods. */
+export function describePods(pods: readonly UnreadyPod[]): readonly string[] {
+  const more = pods.length - mostPods;
+  const shown = pods.slice(0, mostPods).map(({ description }) => description);
+  return more > 0 ? [...shown, `${String(more)} more pods are not ready`] : shown;
+}
+
+const mostPods = 5;
+
+interface Pod {
+  readonly metadata: { readonly name: string; readonly uid?: string };
+  readonly spec?: { readonly nodeName?: string; readonly containers?: readonly Container[] };
+  readonly status?: {
+    readonly phase?: string;
+    readonly conditions?: readonly { readonly type: string; readonly status: string }[];
+    readonly initContainerStatuses?: readonly ContainerStatus[];
+    readonly containerStatuses?: readonly ContainerStatus[];
+  };
+}
+
+interface Container {
+  readonly name: string;
+  readonly startupProbe?: Probe;
+  readonly readinessProbe?: Probe;
+}
+
+interface Probe {
+  readonly httpGet?: { readonly port: number | string; readonly path?: string };
+  readonly tcpSocket?: { readonly port: number | string };
+  readonly exec?: { readonly command: readonly string[] };
+}
+
+interface ContainerStatus {
+  readonly name: string;
+  readonly ready: boolean;
+  readonly started?: boolean;
+  readonly state?: {
+    readonly waiting?: { readonly reason?: string; readonly message?: string };
+    readonly terminated?: { readonly reason?: string };
+  };
+}
+
+interface Event {
+  readonly involvedObject: { readonly uid?: string; readonly fieldPath?: string };
+  readonly message?: string;
+  readonly lastTimestamp?: string | null;
+  readonly eventTime?: string | null;
+}
+
+function isUnready({ status: { phase, conditions = [] } = {} }: Pod): boolean {
+  return (
+    phase !== "Succeeded" && !conditions.some(({ type, status }) => type === "Ready" && status === "True")
+  );
+}
+
+function explain(pod: Pod, warnings: readonly Event[]): UnreadyPod {
+  const { metadata, spec = {}, status = {} } = pod;
+  const { name, uid } = metadata;
+  const own = warnings.filter(({ involvedObject }) => involvedObject.uid === uid);
+  const place = `pod kube-system/${name} ${spec.nodeName === undefined ? "on no node" : `on node ${spec.nodeName}`}`;
+  const cause = [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])].find(isCause);
+  if (cause === undefined) {
+    const state = status.phase === "Running" ? "it is not ready" : "it has not started";
+    return { name, isCrashLooping: false, description: `${place}: ${state}${detail(own.at(-1)?.message)}` };
+  }
+  return {
+    name,
+    container: cause.name,
+    isCrashLooping: cause.state?.waiting?.reason === "CrashLoopBackOff",
+    description: `${place}: container ${cause.name} ${stateOf(pod, cause, own)}`,
+  };
+}
+
+function isCause({ ready, state = {} }: ContainerStatus): boolean {
+  return !ready && !waitsForOthers.has(state.waiting?.reason ?? state.terminated?.reason ?? "");
+}
+
+const waitsForOthers = new Set(["PodInitializing", "ContainerCreating", "Completed"]);
+
+function stateOf(pod: Pod, status: ContainerStatus, warnings: readonly Event[]): string {
+  const { waiting, terminated } = status.state ?? {};
+  if (waiting) return `is in ${waiting.reason ?? "a wait"}${detail(waiting.message)}`;
+  if (terminated) return `has exited${detail(terminated.reason)}`;
+  const last = warnings.findLast(({ involvedObject }) =>
+    involvedObject.fieldPath?.endsWith(`{${status.name}}`),
+  );
+  return `${failingProbe(pod, status)}${detail(last?.message)}`;
+}
+
+function failingProbe({ spec }: Pod, { name, started }: ContainerStatus): string {
+  const { startupProbe, readinessProbe } = spec?.containers?.find((each) => each.name === name) ?? {};
+  if (started === false && startupProbe)
+    return `has not passed its startup probe ${describeProbe(startupProbe)}`;
+  return readinessProbe
+    ? `has not passed its readiness probe ${describeProbe(readinessProbe)}`
+    : "is not ready";
+}
+
+function describeProbe({ httpGet, tcpSocket, exec }: Probe): string {
+  if (httpGet) return `GET :${String(httpGet.port)}${httpGet.path ?? "/"}`;
+  return tcpSocket ? `TCP :${String(tcpSocket.port)}` : `"${exec?.command.join(" ") ?? "gRPC"}"`;
+}
+
+function detail(message: string | undefined): string {
+  return message === undefined ? "" : ` (${message.replaceAll(/\s+/g, " ").trim().slice(0, 240)})`;
+}
+
+function timeOf({ lastTimestamp, eventTime }: Event): string {
+  return lastTimestamp ?? eventTime ?? "";
+}
