@@ -24,6 +24,8 @@ export interface HostFacts {
   readonly addresses: readonly HostAddress[];
   readonly routes: readonly HostRoute[];
   readonly cgroupVersion: 1 | 2;
+  /** True if the kernel's memory controller is off, as on Raspberry Pi OS. */
+  readonly lacksMemoryCgroup?: true;
   /** Whether root has CAP_SYS_RESOURCE; containers often lack it. */
   readonly canRaiseLimits: boolean;
   readonly swap: SwapFacts;
@@ -102,6 +104,8 @@ export interface PackageFacts {
   readonly manager: "apt" | "dnf" | "zypper" | "none";
   /** Whether an earlier installation was cut off and must be completed first. */
   readonly interrupted: boolean;
+  /** Packages whose installation by keelson was interrupted before it was on disk. Absent if there are none. */
+  readonly unfinished?: readonly string[];
   /** Processes that hold its locks, `apt-get (812)` for example. Looked for only while a command is missing. */
   readonly holders: readonly string[];
 }

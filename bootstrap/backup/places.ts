@@ -35,7 +35,7 @@ printf '%s\\n' ${quote(privateKey.trimEnd())} >"$keys/id"
 printf '%s\\n' ${quote(`${known} ${hostKey.trim()}`)} >"$keys/known"
 to() { ${ssh} -i "$keys/id" -o UserKnownHostsFile="$keys/known" ${quote(`${user}@${address}`)} "$1"; }
 case $1 in
-put) to "umask 077; mkdir -p ${folder} && cat >${folder}/.$3 && mv ${folder}/.$3 ${folder}/$3" <"$2" ;;
+put) to "umask 077; mkdir -p ${folder} && cat >${folder}/.$3 && { sync ${folder}/.$3 2>/dev/null || true; } && mv ${folder}/.$3 ${folder}/$3" <"$2" ;;
 get) to "cat ${folder}/$2" >"$3" ;;
 list) to "ls ${folder} 2>/dev/null || true" </dev/null ;;
 drop) to "rm -f ${folder}/$2" </dev/null ;;

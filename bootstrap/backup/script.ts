@@ -108,7 +108,9 @@ ${encryptionPart}
 echo '${JSON.stringify(about).slice(0, -1)},"taken":'$now',"etcd":'"$status"'}' >about.json
 tar -c snapshot.db pki about.json | gzip -1 | seal sealed
 is_whole sealed && unseal sealed | tar -tz | grep -qx about.json || fail "the sealed snapshot cannot be opened again"
+sync sealed
 mv sealed "../$name"
+sync ..
 cd ..
 [ "$1" = rescue ] || ls | own | while read -r old; do rm -f "$old"; done
 echo "$name"

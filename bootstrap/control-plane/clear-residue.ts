@@ -6,6 +6,7 @@ import { seedDraft } from "../kubeadm/etcd-seed.ts";
 import { withHostLock } from "../lease/host-lock.ts";
 import { ownerAnnotation } from "../api/node-settings.ts";
 import { paths } from "../host/paths.ts";
+import { flush } from "../host/flush.ts";
 import { stateOf } from "./plane.ts";
 import type { Plane, PlaneHost } from "./plane.ts";
 import { runUnit } from "../host/unit.ts";
@@ -81,12 +82,14 @@ export function clearScript(isKept: boolean): string {
   const data = `${paths.etcdData}/member`;
   return `
 rm -f ${paths.initialized} ${paths.initConfig}
+${flush(paths.initialized)}
 systemctl kill --signal=KILL kubepods.slice
 systemctl stop kubepods.slice
 cut -d ' ' -f 2 /proc/self/mounts | grep '^${paths.kubelet}/' | sort -r | while read -r m; do umount "$m" || umount -l "$m"; done
 rm -f ${paths.manifests}/*.yaml ${paths.kubernetes}/*.conf ${leaves.join(" ")}
 [ ! -d ${paths.kubelet} ] || find ${paths.kubelet} -xdev -mindepth 1 -delete
 ${isKept ? `rm -rf ${formerData}; mv ${data} ${formerData}` : `rm -rf --one-file-system ${data} ${seedDraft}`}
+${flush(data)}
 [ ! -e ${paths.kubeletUnit} ] || systemctl enable --quiet kubelet.service
 `;
 }

@@ -17,6 +17,7 @@ import type { HeldSnapshot } from "../backup/list-snapshots.ts";
 import type { ApplyControlPlane, Operation, ReachableHost } from "../host/operation.ts";
 import { paths } from "../host/paths.ts";
 import { withHostLock } from "../lease/host-lock.ts";
+import { flush } from "../host/flush.ts";
 import type { Plane, PlaneHost } from "./plane.ts";
 
 type Request = Parameters<ApplyControlPlane>[1];
@@ -168,7 +169,8 @@ async function endPlane(
   if (preview) return;
   const end =
     "systemctl disable --quiet --now kubelet.service; systemctl kill --signal=KILL kubepods.slice; systemctl stop kubepods.slice";
-  await withHostLock(runner, signal, () => runner.run(`${end} || true`, { signal }));
+  const disabled = flush("/etc/systemd/system/multi-user.target.wants/kubelet.service");
+  await withHostLock(runner, signal, () => runner.run(`${end}; ${disabled}`, { signal }));
 }
 
 async function onThisComputer(path: string): Promise<FoundSnapshot> {

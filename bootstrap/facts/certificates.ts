@@ -51,7 +51,8 @@ export function parseCertificates(sections: Sections): CertificateFacts {
   const { lines } = sections;
   const texts = certificateTexts(lines("certificates"));
   const configs = readKubeconfigs(lines("kubeconfigs"));
-  const authority = texts.get(authorityPaths.ca);
+  // A file that a power cut left empty is not another cluster's CA.
+  const authority = texts.get(authorityPaths.ca) || undefined;
   const api = texts.get(paths.apiCertificate);
   const own = planeLeaves.flatMap(({ path }): (readonly [string, string])[] => {
     const text = texts.get(path) ?? configs.get(path)?.certificate;

@@ -2,6 +2,7 @@ import type { EtcdMark, KubernetesFacts } from "../../clusters/facts.ts";
 import { KeelsonError } from "../../errors.ts";
 import { command } from "../../remote/quote.ts";
 import { paths } from "../host/paths.ts";
+import { flush } from "../host/flush.ts";
 import type { Sections } from "./sections.ts";
 import type { WholeFile } from "./whole-files.ts";
 
@@ -37,7 +38,7 @@ export function parseEtcd({ text }: Sections): Pick<KubernetesFacts, "etcdMark" 
 /** Shell that marks etcd's data as complete, and keeps the mark over a power cut: without it they would be taken for old ones. */
 export function markEtcd({ clusterId, generation }: EtcdMark): string {
   const text = JSON.stringify({ version: format, clusterId, generation });
-  return command`echo ${text} > ${paths.etcdMark} && sync ${paths.etcdMark}`;
+  return `${command`echo ${text} > ${paths.etcdMark}`} && ${flush(paths.etcdMark)}`;
 }
 
 /** Half a mark is none: the host lost its power. */

@@ -41,6 +41,7 @@ export function parsePackages({ text, lines }: Sections, { family }: OperatingSy
   return {
     manager: found?.name ?? "none",
     interrupted: text("dpkg") !== "",
+    ...(text("installing") !== "" && { unfinished: text("installing").split(" ") }),
     holders: lines("holders"),
   };
 }

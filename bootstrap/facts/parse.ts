@@ -24,7 +24,7 @@ import { readOwnerNote } from "./owner-note.ts";
 import { readSections } from "./sections.ts";
 import type { Sections } from "./sections.ts";
 import { parseStrangers } from "./strangers.ts";
-import { parseNames, parseOs, parseSecurity, parseTimeService } from "./surroundings.ts";
+import { lacksMemoryCgroup, parseNames, parseOs, parseSecurity, parseTimeService } from "./surroundings.ts";
 import { parseSwap } from "./swap.ts";
 import { parseSync } from "./sync-latency.ts";
 import { parseUnits } from "./units.ts";
@@ -59,6 +59,7 @@ export function parseFacts(output: string, middleMs: number): HostFacts {
     addresses: parseAddresses(lines("addresses"), parseMtus(lines("links"))),
     routes: parseRoutes(lines("routes")),
     cgroupVersion: text("cgroup") === "cgroup2fs" ? 2 : 1,
+    ...(lacksMemoryCgroup(sections) && { lacksMemoryCgroup: true }),
     canRaiseLimits: hasCapability(text("capabilities"), 24n),
     swap: parseSwap(sections),
     kernelFeatures: parseFeatures(lines("modules"), lines("filesystems"), lines("symbols")),

@@ -1,4 +1,5 @@
 import { quote } from "../../remote/quote.ts";
+import { scaled } from "../../remote/timeout-scale.ts";
 import { paths } from "../host/paths.ts";
 import { hooksPart } from "../hooks/hooked.ts";
 import { hostFileLists, hostFilesPart } from "./host-files.ts";
@@ -101,7 +102,7 @@ export function factsScript(request: FactsRequest): string {
     `\nsection files; digests ${files.map(quote).join(" ")}`,
     unitsPart(units),
     listedUnitsPart(timeServices),
-    kubernetesPart,
+    kubernetesPart(),
     strangersPart,
     etcdPart,
     certificatesPart,
@@ -126,7 +127,7 @@ export function askOwnApi(
 ): string {
   const manifest = `${paths.manifests}/kube-apiserver.yaml`;
   const port = `$(sed -n 's/.*--secure-port=//p' ${manifest})`;
-  return `[ -e ${manifest} ] && ${kubectl} --kubeconfig ${paths.adminConf} --tls-server-name kubernetes --server "https://127.0.0.1:${port}" --request-timeout=${String(seconds)}s get --raw ${path}`;
+  return `[ -e ${manifest} ] && ${kubectl} --kubeconfig ${paths.adminConf} --tls-server-name kubernetes --server "https://127.0.0.1:${port}" --request-timeout=${String(scaled(seconds))}s get --raw ${path}`;
 }
 
 const identityPart = `
@@ -152,6 +153,7 @@ const usualFiles: readonly WholeFile[] = [
   ["filesystems", "/proc/filesystems"],
   ["owner", paths.owner],
   ["initialized", paths.initialized],
+  ["installing", paths.installing],
   ["formerNote", paths.former],
   ["firewallUndo", paths.firewallUndo],
   etcdMarkFile,
@@ -178,15 +180,15 @@ if timeout 10 getent ahosts "$n" >/dev/null; then echo "$n yes"; else echo "$n n
 }
 
 /** A host that kubeadm set up has the kubectl of its distribution. */
-const kubernetesPart = `
+const kubernetesPart = (): string => `
 section present; for f in ${paths.bootstrapKubeletConf} ${paths.adminConf} ${paths.initialized} ${paths.etcdData}/member; do
 [ -e $f ] && echo $f; done
 ${hasKubeletCertificate} && echo ${paths.kubeletConf}
 section routerIds; for f in /etc/keepalived/*.conf; do [ -e "$f" ] && sed -n 's/^ *virtual_router_id *//p' "$f"; done
 section manifests; list ${paths.manifests}
 section api; k=${paths.binaries}/kubectl; [ -x $k ] || k=kubectl; ${askOwnApi(3, "/readyz", "$k")}
-section kubelet; case "$listening" in ''|*":10248 "*) bash -c 'exec 3<>/dev/tcp/127.0.0.1/10248 && printf "GET /healthz HTTP/1.0\\r\\n\\r\\n" >&3 && timeout 2 cat <&3';; esac
-section images; [ -S /run/containerd/containerd.sock ] && timeout 5 ${paths.binaries}/ctr -n k8s.io images ls -q
+section kubelet; case "$listening" in ''|*":10248 "*) bash -c 'exec 3<>/dev/tcp/127.0.0.1/10248 && printf "GET /healthz HTTP/1.0\\r\\n\\r\\n" >&3 && timeout ${String(scaled(2))} cat <&3';; esac
+section images; [ -S /run/containerd/containerd.sock ] && timeout ${String(scaled(5))} ${paths.binaries}/ctr -n k8s.io images ls -q
 section archives; list ${paths.importedArchives}`;
 
 const tracesPart = `

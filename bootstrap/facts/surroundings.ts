@@ -29,8 +29,17 @@ export const surroundingFiles: readonly WholeFile[] = [
   ["selinux", "/sys/fs/selinux/enforce"],
   ["apparmor", "/sys/module/apparmor/parameters/enabled"],
   ["legacyTables", "/proc/net/ip_tables_names"],
+  ["controllers", "/sys/fs/cgroup/cgroup.controllers"],
+  ["cgroupsV1", "/proc/cgroups"],
   ["resolvers", "/etc/resolv.conf"],
 ];
+
+/** Whether the kernel says that it has no memory controller, with cgroup v2 or v1. */
+export function lacksMemoryCgroup({ text }: Sections): boolean {
+  if (text("cgroup") === "cgroup2fs")
+    return text("controllers") !== "" && !/\bmemory\b/.test(text("controllers"));
+  return text("cgroupsV1") !== "" && !/^memory\s.*\s1$/m.test(text("cgroupsV1"));
+}
 
 export function parseSecurity({ text, lines }: Sections): SecurityFacts {
   return {

@@ -2,6 +2,7 @@ import type { Hook, HookPoint } from "../../clusters/settings/hooks.ts";
 import { command } from "../../remote/quote.ts";
 import { paths } from "../host/paths.ts";
 import type { Change, ChangeContext, HostView, Phase } from "../host/view.ts";
+import { flush } from "../host/flush.ts";
 import { runHook } from "./run-hook.ts";
 
 /**
@@ -74,7 +75,8 @@ function noting({ intent, work }: Change, after: readonly NamedHook[]): Change {
     intent,
     work: async (context: ChangeContext) => {
       const { runner, signal } = context;
-      await runner.run(command`mkdir -p ${paths.dueHooks} && touch ${notes}`, { signal });
+      const note = command`mkdir -p ${paths.dueHooks} && touch ${notes}`;
+      await runner.run(`${note} && ${flush(paths.dueHooks)}`, { signal });
       await work(context);
     },
   };

@@ -1,10 +1,12 @@
 import type { Hook } from "../../clusters/settings/hooks.ts";
 import { CommandError, KeelsonError } from "../../errors.ts";
 import { command, quote } from "../../remote/quote.ts";
+import { scaled } from "../../remote/timeout-scale.ts";
 import { paths } from "../host/paths.ts";
 import { runUnit } from "../host/unit.ts";
 import { verdictMark, verdictOf } from "../host/verdict.ts";
 import type { ChangeContext, HostView } from "../host/view.ts";
+import { flushSystem } from "../host/flush.ts";
 
 const defaultSeconds = 300;
 
@@ -22,7 +24,7 @@ export async function runHook(
   { name, hook }: { readonly name: string; readonly hook: Hook },
 ): Promise<void> {
   const { runner, signal } = context;
-  const seconds = hook.timeoutSeconds ?? defaultSeconds;
+  const seconds = hook.timeoutSeconds ?? scaled(defaultSeconds);
   const file = `${folder}/${name}`;
   await runner.write(file, hook.script, { mode: 0o600, signal });
   const script = unitScript(view, { name, file, seconds });
@@ -61,7 +63,7 @@ function unitScript(
 trap ${quote(command`rm -f ${[file, output]}`)} EXIT
 began=$(date +%s)
 timeout --kill-after=10 ${String(seconds)} sh ${quote(file)} >${quote(output)} 2>&1; code=$?
-[ $code != 0 ] || { ${command`rm -f ${`${paths.dueHooks}/${name}`}`}; exit 0; }
+[ $code != 0 ] || { ${flushSystem} || exit; ${command`rm -f ${`${paths.dueHooks}/${name}`}`}; exit 0; }
 why="it ended with exit code $code"
 [ $(($(date +%s) - began)) -lt ${String(seconds)} ] || why="it did not end within ${String(seconds)} s"
 printf '%s\\n' ${quote(verdictMark)} "$why" "$(grep -v '^ *$' ${quote(output)} | tail -n 8 | cut -c 1-300)"

@@ -2,6 +2,7 @@ import { command, quote } from "../../remote/quote.ts";
 import { paths } from "../host/paths.ts";
 import { sha256 } from "../host/view.ts";
 import type { ChangeContext, HostView, Phase, WantedFile } from "../host/view.ts";
+import { flush, replaceFile } from "../host/flush.ts";
 
 /** Is added to the name of a file that was there before the program's. */
 export const formerSuffix = ".keelson-former";
@@ -64,9 +65,10 @@ async function own({ runner, signal }: ChangeContext, files: readonly string[]):
   if (files.length === 0) return;
   const lines = files.map((path) => {
     const former = `${path}${formerSuffix}`;
-    return command`[ ! -e ${path} ] || [ -e ${former} ] || cp -p ${path} ${former}; echo ${path} >> ${paths.ownedFiles}`;
+    const keep = `${command`cp -p ${path} ${`${former}.part`}`} && ${replaceFile(`${former}.part`, former)}`;
+    return `${command`[ ! -e ${path} ] || [ -e ${former} ]`} || { ${keep}; }; ${command`echo ${path} >> ${paths.ownedFiles}`}`;
   });
-  await runner.run([`mkdir -p /etc/keelson`, ...lines].join("\n"), { signal });
+  await runner.run([`mkdir -p /etc/keelson`, ...lines, flush(paths.ownedFiles)].join("\n"), { signal });
 }
 
 /** The note goes last, so that a removal which was cut off goes on. */
@@ -74,5 +76,6 @@ function disownLine(path: string): string {
   const former = `${path}${formerSuffix}`;
   const list = paths.ownedFiles;
   return `${command`rm -f ${path}; [ ! -e ${former} ] || mv -f ${former} ${path}`}
-grep -vxF ${quote(path)} ${list} >${list}.part; mv -f ${list}.part ${list}`;
+${flush(path)}
+grep -vxF ${quote(path)} ${list} >${list}.part; ${replaceFile(`${list}.part`, list)}`;
 }

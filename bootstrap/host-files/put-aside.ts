@@ -1,5 +1,6 @@
 import { command } from "../../remote/quote.ts";
 import { paths } from "../host/paths.ts";
+import { flush } from "../host/flush.ts";
 import { formerSuffix } from "./phases.ts";
 
 /**
@@ -13,12 +14,14 @@ export function putAside(former: readonly string[], hasNetwork: boolean): string
   return [
     "set -e",
     "mkdir -p -m 755 /etc/keelson",
+    `copy() { cp -p "$1" "$2.part"; sync "$2.part"; mv "$2.part" "$2"; }`,
     `aside() { [ -e "$2${formerSuffix}" ] || $1 "$2" "$2${formerSuffix}"; }`,
     `inside() { for f in "$1"/*; do case $f in */lost+found|*${formerSuffix}) ;; *) [ ! -e "$f" ] || aside mv "$f";; esac; done; }`,
     ...former.flatMap((path) => [
       command`echo ${path} >>${paths.former}`,
+      flush(paths.former),
       isCopied(path)
-        ? command`aside ${"cp -p"} ${path}`
+        ? command`aside copy ${path}`
         : command`if [ -d ${path} ]; then inside ${path}; else aside mv ${path}; fi`,
     ]),
     "",

@@ -26,6 +26,11 @@ export const nodeDoorUnit: OwnUnit = {
   paths: [paths.nodeDoorUnit, paths.nodeDoor],
 };
 
+export const networkManagerUnit = "NetworkManager.service";
+
+/** NetworkManager's units that add routing rules on cloud machines. */
+export const cloudSetupUnits = ["nm-cloud-setup.timer", "nm-cloud-setup.service"];
+
 /** The timer by which control-plane hosts take snapshots of the cluster's data. */
 export const backupTimer = "keelson-backup.timer";
 

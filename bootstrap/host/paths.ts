@@ -33,6 +33,8 @@ export const paths = {
   /** One file per image archive that was imported completely, named by its SHA-256. */
   importedArchives: "/var/lib/keelson/images",
   downloads: "/var/lib/keelson/downloads",
+  /** The packages that are being installed, until they are on disk. */
+  installing: "/var/lib/keelson/installing",
   binaries: "/usr/local/bin",
   cniPlugins: "/opt/cni/bin",
   cniConfig: "/etc/cni/net.d",
@@ -40,9 +42,12 @@ export const paths = {
   sysctls: "/etc/sysctl.d/zz-keelson.conf",
   /** Where the first release had them. */
   formerSysctls: "/etc/sysctl.d/90-keelson.conf",
+  /** Raises kernel limits at boot. */
+  limits: "/etc/systemd/system/systemd-sysctl.service.d/keelson.conf",
+  networkManager: "/etc/NetworkManager/conf.d/keelson.conf",
   modules: "/etc/modules-load.d/keelson.conf",
   fstab: "/etc/fstab",
-  /** Units that were masked so that swap stays off, one a line. */
+  /** Units that were masked so that swap or nm-cloud-setup stays off, one a line. */
   maskedUnits: "/etc/keelson/masked-units",
   /** Paths of what others had where a cluster keeps its own, one a line: it is put aside until the host leaves. */
   former: "/etc/keelson/former",
@@ -81,6 +86,8 @@ export const paths = {
   kubeletConf: "/etc/kubernetes/kubelet.conf",
   bootstrapKubeletConf: "/etc/kubernetes/bootstrap-kubelet.conf",
   manifests: "/etc/kubernetes/manifests",
+  /** Keeps the folder on a worker, whose kubelet logs an error every second without it. Kubernetes' own packages have it too. */
+  manifestsKeep: "/etc/kubernetes/manifests/.kubelet-keep",
   etcdData: "/var/lib/etcd",
   /** Lies among the data, so that it is gone when they are. */
   etcdMark: "/var/lib/etcd/member/keelson.json",
@@ -91,4 +98,6 @@ export const paths = {
   servingCertificate: "/var/lib/kubelet/pki/kubelet.crt",
   servingKey: "/var/lib/kubelet/pki/kubelet.key",
   kubeletConfig: "/var/lib/kubelet/config.yaml",
+  kubeletInstanceConfig: "/var/lib/kubelet/instance-config.yaml",
+  kubeletFlags: "/var/lib/kubelet/kubeadm-flags.env",
 } as const;

@@ -4,9 +4,18 @@ import type { HostProblem, Judged } from "./judged.ts";
 /** Certificates begin that long before they are made, by the clock of the computer that makes them. */
 const certificateSlackMs = 5 * 60 * 1000;
 
-/** What around the cluster keeps it from working on a host: its clock, its names. */
+/** What around the cluster keeps it from working on a host: its clock, its names, its cgroups. */
 export function judgeSurroundings({ facts }: Pick<Judged, "facts">): HostProblem[] {
-  return [...judgeClock(facts), ...judgeNames(facts)];
+  return [...judgeClock(facts), ...judgeNames(facts), ...judgeCgroups(facts)];
+}
+
+function judgeCgroups({ lacksMemoryCgroup }: HostFacts): HostProblem[] {
+  if (lacksMemoryCgroup !== true) return [];
+  const fix =
+    'Add "cgroup_enable=memory" to the kernel command line (on a Raspberry Pi: /boot/firmware/cmdline.txt) and reboot';
+  return [
+    ["KEELSON_HOST_MISSING_CAPABILITY", "has no memory cgroup controller, which the kubelet needs", fix],
+  ];
 }
 
 function judgeClock({ clockOffsetMs }: HostFacts): HostProblem[] {

@@ -1,7 +1,9 @@
 import { command, quote } from "../../remote/quote.ts";
+import { scaled } from "../../remote/timeout-scale.ts";
 import { draftFolder } from "../host/fetch-script.ts";
 import { paths } from "../host/paths.ts";
 import { verdictMark } from "../host/verdict.ts";
+import { editFile, flush, replaceFile } from "../host/flush.ts";
 
 const folder = `${paths.run}/kubelet`;
 const programs = draftFolder(paths.binaries);
@@ -16,7 +18,7 @@ const kept = `${paths.kept}/kubelet.yaml`;
 const formerKubelet = `${programs}/kubelet-before`;
 
 /** kubeadm 1.34 writes a flag that its kubelet passes over, and with which that of 1.35 does not start. */
-const dropFormerFlags = `sed -i 's/ *--pod-infra-container-image=[^ "]*//' ${paths.kubelet}/kubeadm-flags.env`;
+const dropFormerFlags = editFile(paths.kubeletFlags, 's/ *--pod-infra-container-image=[^ "]*//');
 
 /** How long a kubelet may take to be healthy, in seconds, and how long it must stay so. */
 const seconds = { ready: 60, steady: 5 };
@@ -35,39 +37,41 @@ export function changeScript(meanwhile?: string): string {
 ${meanwhile ?? ""}
 ${dropFormerFlags}
 [ -e ${formerKubelet} ] || ln ${paths.binaries}/kubelet ${formerKubelet}
-mv -f ${newKubelet} ${paths.binaries}/kubelet`;
+${replaceFile(newKubelet, `${paths.binaries}/kubelet`)}`;
   return `export HOME=/root
 live=${paths.kubeletConfig}; began=$(date +%s)
-${functions}
+${functions()}
 rm -rf ${folder}/patches && mkdir -p -m 700 ${folder}/patches ${paths.kept} || exit 1
 [ ! -d ${paths.patches} ] || cp ${paths.patches}/* ${folder}/patches/
 cp ${newSettings} ${folder}/patches/$(basename ${paths.kubeletSettings}) || exit 1
-[ -e ${kept} ] || { cp -p $live ${kept}.part && mv ${kept}.part ${kept}; } || exit 1
+[ -s ${kept} ] || { cp -p $live ${kept}.part && ${replaceFile(`${kept}.part`, kept)}; } || exit 1
+[ -s $live ] || put ${kept}
 trap 'restore >/dev/null; exit 143' TERM
 ${command`kubeadm upgrade node phase kubelet-config --patches ${`${folder}/patches`}`} || { put ${kept}; rm -f ${kept}; exit 1; }
 rm -rf ${paths.kubernetes}/tmp/kubeadm-kubelet-config*
+${flush(paths.kubeletConfig, paths.kubeletInstanceConfig)}
 ${meanwhile === undefined ? "" : exchange}
 start
-if steady; then cp ${newSettings} ${paths.kubeletSettings}.part && chmod 644 ${paths.kubeletSettings}.part && mv -f ${paths.kubeletSettings}.part ${paths.kubeletSettings} && rm -f ${kept} && rm -rf ${folder} ${programs}; exit; fi
+if steady; then cp ${newSettings} ${paths.kubeletSettings}.part && chmod 644 ${paths.kubeletSettings}.part && ${replaceFile(`${paths.kubeletSettings}.part`, paths.kubeletSettings)} && rm -f ${kept} && rm -rf ${folder} ${programs}; exit; fi
 words=$(journalctl -u kubelet -o cat --no-pager --since "@$began" | grep -E '^[EF][0-9]|^Error|rror:' | tail -n 3 | cut -c 1-400)
 outcome=$(restore)
 printf '%s\\n' ${quote(verdictMark)} "$outcome" "$words"
 exit 1`;
 }
 
-const functions = `pid() { systemctl show -p MainPID --value kubelet.service; }
-healthy() { bash -c 'exec 3<>/dev/tcp/127.0.0.1/10248 && printf "GET /healthz HTTP/1.0\\r\\n\\r\\n" >&3 && timeout 2 cat <&3' 2>/dev/null | grep -q '^ok'; }
+const functions = (): string => `pid() { systemctl show -p MainPID --value kubelet.service; }
+healthy() { bash -c 'exec 3<>/dev/tcp/127.0.0.1/10248 && printf "GET /healthz HTTP/1.0\\r\\n\\r\\n" >&3 && timeout ${String(scaled(2))} cat <&3' 2>/dev/null | grep -q '^ok'; }
 start() { systemctl daemon-reload; systemctl reset-failed kubelet.service; systemctl restart kubelet.service; } 2>/dev/null
-steady() { good=0; last=""; ends=0; end=$(($(date +%s) + ${String(seconds.ready)}))
+steady() { good=0; last=""; ends=0; end=$(($(date +%s) + ${String(scaled(seconds.ready))}))
 while [ $(date +%s) -lt $end ]; do
 now=$(pid); if [ "$now" != "$last" ]; then [ -z "$last" ] || ends=$((ends + 1)); last=$now; good=0; fi
 if [ "$now" != 0 ] && healthy; then good=$((good + 1)); else good=0; fi
 [ $good -lt ${String(seconds.steady)} ] || return 0
 [ $ends -lt 4 ] || return 1
 sleep 1; done; return 1; }
-put() { cp -p "$1" ${paths.kubelet}/.config.yaml && mv -f ${paths.kubelet}/.config.yaml $live; }
+put() { cp -p "$1" ${paths.kubelet}/.config.yaml && ${replaceFile(`${paths.kubelet}/.config.yaml`, paths.kubeletConfig)}; }
 restore() { trap '' TERM; put ${kept}; former="its former configuration is"
-[ ! -e ${formerKubelet} ] || { mv -f ${formerKubelet} ${paths.binaries}/kubelet; former="the former kubelet and its configuration are"; }
+[ ! -e ${formerKubelet} ] || { ${replaceFile(formerKubelet, `${paths.binaries}/kubelet`)}; former="the former kubelet and its configuration are"; }
 start
 if steady; then echo "$former back, and it is healthy"
 else echo "$former back, but it is not healthy yet"; fi; rm -f ${kept}; rm -rf ${folder} ${programs}; }`;

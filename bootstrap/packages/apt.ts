@@ -11,7 +11,9 @@ export const apt: PackageManager = {
     nft: "nftables",
   },
   apparmor: "apparmor",
-  install: installScript,
+  install: (names) => installScript(names, []),
+  // dpkg flushes a package's files before it records them, and apt knows which packages dpkg did not finish.
+  repair: (names) => installScript(names, ["--reinstall", "--fix-broken"]),
   failures: {
     locked: /Could not get lock|Unable to acquire the dpkg frontend lock|is held by process/,
     unavailable:
@@ -25,11 +27,11 @@ const get = command`apt-get -qq -o ${"DPkg::Lock::Timeout=300"} -o ${"Dpkg::Opti
  * Package lists are read anew only if the first attempt fails: most hosts have them. Packages neither start their
  * services, of which AppArmor's alone is wanted, nor tell systemd that they came: it finds units when it is asked for them.
  */
-function installScript(names: readonly string[]): string {
+function installScript(names: readonly string[], options: readonly string[]): string {
   return `
 export DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1 SYSTEMD_OFFLINE=1 LC_ALL=C
 [ -z "$(ls /var/lib/dpkg/updates)" ] || dpkg --force-confold --configure -a
-install() { ${get} ${command`install --no-install-recommends -y ${names}`}; }
+install() { ${get} ${command`install --no-install-recommends ${[...options, "-y"]} ${names}`}; }
 have_lists() { ls /var/lib/apt/lists | grep -q _Packages; }
 { have_lists && install; } || { ${get} update && install; } || exit
 ${names.includes("apparmor") ? "SYSTEMD_OFFLINE=0 systemctl start apparmor.service" : ""}`;

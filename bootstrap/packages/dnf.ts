@@ -1,5 +1,6 @@
 import { command } from "../../remote/quote.ts";
 import type { PackageManager } from "./managers.ts";
+import { recentPackages } from "./rpm.ts";
 
 /** Rocky, Alma, Fedora and their kin. dnf waits for its lock by itself, as long as it is let. */
 export const dnf: PackageManager = {
@@ -14,6 +15,8 @@ export const dnf: PackageManager = {
   install: (names) => `
 export LC_ALL=C
 ${command`dnf -y -q --setopt=install_weak_deps=False install ${names}`}`,
+  repair: () => `${recentPackages}
+[ -z "$recent" ] || LC_ALL=C dnf -y -q reinstall $recent`,
   failures: {
     locked: /Waiting for process with pid|can't create .*transaction lock/,
     unavailable:

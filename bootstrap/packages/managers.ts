@@ -23,6 +23,8 @@ export interface PackageManager {
   readonly selinux?: string;
   /** A shell script that installs packages without a question, and waits a while for others to end. */
   readonly install: (names: readonly string[]) => string;
+  /** A shell script that installs again what an interrupted installation of these packages may have left damaged. */
+  readonly repair: (names: readonly string[]) => string;
   /** Output which says that another process held the lock, or that no package could be had. */
   readonly failures: { readonly locked: RegExp; readonly unavailable: RegExp };
 }

@@ -1,5 +1,6 @@
 import { command } from "../../remote/quote.ts";
 import type { PackageManager } from "./managers.ts";
+import { recentPackages } from "./rpm.ts";
 
 /** openSUSE Leap and Tumbleweed. */
 export const zypper: PackageManager = {
@@ -18,6 +19,8 @@ export LC_ALL=C ZYPP_LOCK_TIMEOUT=300
 ${command`zypper --non-interactive --quiet install --no-recommends ${names}`}
 code=$?
 case $code in 102 | 103) exit 0 ;; *) exit $code ;; esac`,
+  repair: () => `${recentPackages}
+[ -z "$recent" ] || LC_ALL=C zypper --non-interactive --quiet in --force --no-recommends $recent || [ $? -ge 100 ]`,
   failures: {
     locked: /System management is locked/,
     unavailable:

@@ -108,6 +108,6 @@ export HOME=/root
 cp -p ${paths.pki}/ca.crt ${paths.pki}/ca.key ${folder}
 ${[command`kubeadm init phase certs apiserver --config ${config}`, ...bridgeLines(identity, folder)].join("\n")}
 for f in apiserver.key apiserver.crt; do
-cp -p ${folder}/$f ${paths.pki}/.$f && mv -f ${paths.pki}/.$f ${paths.pki}/$f
+cp -p ${folder}/$f ${paths.pki}/.$f; sync ${paths.pki}/.$f; mv -f ${paths.pki}/.$f ${paths.pki}/$f; sync ${paths.pki}
 done
 rm -rf ${folder}`;

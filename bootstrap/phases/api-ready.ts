@@ -1,6 +1,7 @@
 import { waitFor } from "../../remote/wait.ts";
 import { askOwnApi } from "../facts/script.ts";
 import type { ChangeContext, ControlPlaneView, Phase } from "../host/view.ts";
+import { diagnoseKubelet } from "../host/diagnose-kubelet.ts";
 
 /** The gate of a control plane: its API server says that it is ready, which includes etcd. Never Node Ready. */
 export const apiReady: Phase<ControlPlaneView> = {
@@ -17,7 +18,7 @@ export const apiReady: Phase<ControlPlaneView> = {
             deadlineMs: 240_000,
             signal: context.signal,
             probe: () => isReady(context),
-            diagnose: () => diagnose(context),
+            diagnose: (signal) => diagnose({ ...context, signal }),
             onWaiting: context.log,
           });
         },
@@ -31,11 +32,14 @@ async function isReady({ runner, signal }: ChangeContext): Promise<true | undefi
   return stdout.trim() === "ok" ? true : undefined;
 }
 
-/** The kubelet's last words and the control plane's containers that do not run. */
-async function diagnose({ runner, signal }: ChangeContext): Promise<string> {
-  const { stdout } = await runner.run(
-    `systemctl is-active containerd kubelet | tr '\\n' ' '; journalctl -u kubelet -n 3 -o cat --no-pager | cut -c 1-300`,
-    { signal },
-  );
-  return `containerd and kubelet: ${stdout.trim()}`;
+/** The checks of the API server's readiness probe that fail, and what the kubelet says. */
+async function diagnose(context: ChangeContext): Promise<string> {
+  const { runner, signal } = context;
+  const [{ stdout }, kubelet] = await Promise.all([
+    runner.run(`{ ${askOwnApi(3)}; } 2>&1 || true`, { signal }),
+    diagnoseKubelet(context),
+  ]);
+  const checks = [...stdout.matchAll(/\[-\](\S+) failed/g)].map(([, name]) => name);
+  const answer = checks.length > 0 ? `fails for ${checks.join(", ")}` : "gets no answer";
+  return [`pod kube-apiserver on ${runner.host}: GET /readyz ${answer}`, kubelet].filter(Boolean).join("; ");
 }

@@ -4,6 +4,8 @@ import type { DueLeaf, Leaf } from "../identity/leaves.ts";
 import { command } from "../../remote/quote.ts";
 import { killContainer } from "../static-pods/kill-container.ts";
 import { waitFor } from "../../remote/wait.ts";
+import { replaceFile } from "../host/flush.ts";
+import { diagnoseKubelet } from "../host/diagnose-kubelet.ts";
 import { bridgeLines } from "./trusted-authorities.ts";
 import { certificateConfig } from "../kubeadm/kubeadm-config.ts";
 import { paths } from "../host/paths.ts";
@@ -44,6 +46,7 @@ async function renew(view: ControlPlaneView, context: ChangeContext, due: readon
       const ask = "timeout 3 bash -c '</dev/tcp/127.0.0.1/10257 && </dev/tcp/127.0.0.1/10259' 2>/dev/null";
       return (await runner.run(ask, { signal, okCodes: [0, 1, 124] })).exitCode === 0 ? true : undefined;
     },
+    diagnose: (within) => diagnoseKubelet({ runner, signal: within }),
   });
 }
 
@@ -95,10 +98,10 @@ function placeLine({ path, kind }: Leaf): string {
 
 /** A rename within the folder: nobody ever reads half a file. */
 function replaceLine(path: string, from: string): string {
-  return command`cp -p ${from} ${`${path}.new`} && mv -f ${`${path}.new`} ${path}`;
+  return `(${command`cp -p ${from} ${`${path}.new`}`} && ${replaceFile(`${path}.new`, path)})`;
 }
 
 /** The kubelet keeps certificate and key in one file, to which a link leads. */
 const kubeletLine = `(umask 077; f=${made.conf}/kubelet.conf; to=${paths.kubelet}/pki/kubelet-client-$(date +%Y-%m-%d-%H-%M-%S).pem
 for key in certificate key; do sed -n "s/^ *client-$key-data: *//p" $f | base64 -d; done >$to
-ln -sfn $to ${paths.kubeletCertificate})`;
+sync $to; ln -sfn $to ${paths.kubeletCertificate}; sync ${paths.kubelet}/pki)`;

@@ -7,6 +7,7 @@ import { paths } from "../host/paths.ts";
 import type { Change, HostView, Phase } from "../host/view.ts";
 import { isUnclaimed } from "../facts/unclaimed.ts";
 import { command } from "../../remote/quote.ts";
+import { flush } from "../host/flush.ts";
 
 /** Writes the owner token, so that no other cluster takes the host and only its owner ever resets it. */
 export const claim: Phase = {
@@ -35,9 +36,11 @@ function takeOver({ host, clusterId }: HostView): Change {
   return {
     intent: `take over what kubeadm set up, and keep containerd's configuration as ${kept}`,
     work: async ({ runner, signal }) => {
-      await runner.run(command`[ -e ${kept} ] || cp -p ${paths.containerdConfig} ${kept}`, { signal });
+      const keep = command`[ -s ${kept} ] || cp -p ${paths.containerdConfig} ${kept}`;
+      await runner.run(`${keep} && ${flush(kept)}`, { signal });
       // An upgrade makes the kubelet's configuration anew, of the cluster's and this patch.
-      await runner.run(command`install -D -m 644 ${paths.kubeletConfig} ${paths.kubeletPatch}`, { signal });
+      const patch = command`install -D -m 644 ${paths.kubeletConfig} ${paths.kubeletPatch}`;
+      await runner.run(`${patch} && ${flush(paths.patches)}`, { signal });
       // keelson's unit reads the kubelet's own flags where Debian has them.
       await runner.run(
         "[ -e /etc/default/kubelet ] || [ ! -e /etc/sysconfig/kubelet ] || ln -s /etc/sysconfig/kubelet /etc/default/kubelet",

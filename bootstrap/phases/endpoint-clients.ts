@@ -1,9 +1,10 @@
 import { apiPortOf, authorityOf } from "../../clusters/endpoint.ts";
-import { command } from "../../remote/quote.ts";
 import { waitFor } from "../../remote/wait.ts";
 import { paths } from "../host/paths.ts";
 import { reaches } from "../host/reaches.ts";
 import type { ChangeContext, HostView, Phase } from "../host/view.ts";
+import { editFile } from "../host/flush.ts";
+import { diagnoseKubelet } from "../host/diagnose-kubelet.ts";
 import { apiOf } from "./node.ts";
 import type { NodeView } from "./node.ts";
 
@@ -36,7 +37,7 @@ export function wantedServers({ host, cluster: { endpoint } }: HostView): Readon
 export function leadTo({ path, server }: Lead): string {
   const text = server.replace(/[\\&#]/g, "\\$&");
   const expression = `s#^\\( *server: \\).*#\\1${text}#`;
-  return command`sed -i ${expression} ${path}`;
+  return editFile(path, expression);
 }
 
 interface Lead {
@@ -74,5 +75,6 @@ async function lead(view: NodeView, context: ChangeContext, { path, server }: Le
       const node = await apiOf(view).node(view.host.nodeName);
       return node !== undefined && node.heartbeat !== before ? true : undefined;
     },
+    diagnose: (within) => diagnoseKubelet({ runner, signal: within }),
   });
 }

@@ -4,6 +4,7 @@ import { command } from "../../remote/quote.ts";
 import { ruleText } from "../facts/firewall.ts";
 import { paths } from "../host/paths.ts";
 import type { Change, ChangeContext, ControlPlaneView, HostView, Phase } from "../host/view.ts";
+import { flush, replaceFile } from "../host/flush.ts";
 import { dropNodeDoor, keepNodeDoor, portsOfNodes } from "./node-door.ts";
 
 /**
@@ -151,7 +152,11 @@ function openScript(steps: readonly Step[]): string {
   return [
     "set -e",
     "export LC_ALL=C",
-    ...steps.flatMap(({ run, undo }) => [command`echo ${undo} >>${paths.firewallUndo}`, `${run} >/dev/null`]),
+    ...steps.flatMap(({ run, undo }) => [
+      command`echo ${undo} >>${paths.firewallUndo}`,
+      flush(paths.firewallUndo),
+      `${run} >/dev/null`,
+    ]),
     "",
   ].join("\n");
 }
@@ -164,7 +169,7 @@ function closeScript(undo: readonly string[]): string {
     "export LC_ALL=C",
     ...undo.flatMap((line) => [
       `${line} >/dev/null`,
-      command`grep -vxF -e ${line} ${list} >${`${list}.part`}; mv -f ${`${list}.part`} ${list}`,
+      `${command`grep -vxF -e ${line} ${list} >${`${list}.part`}`}; ${replaceFile(`${list}.part`, list)}`,
     ]),
     "",
   ].join("\n");

@@ -1,11 +1,11 @@
 import { command } from "../../remote/quote.ts";
 import { etcdctl } from "../etcd/etcdctl.ts";
-import { markEtcd } from "../facts/etcd.ts";
 import { emptySnapshot, seedEtcd, seedPath } from "../kubeadm/etcd-seed.ts";
 import { initConfig } from "../kubeadm/kubeadm-config.ts";
 import { paths } from "../host/paths.ts";
 import { runUnit } from "../host/unit.ts";
 import type { ControlPlaneView, Phase } from "../host/view.ts";
+import { markInitialized, removeEmptyFiles } from "./kubeadm-files.ts";
 
 /**
  * Makes the control plane with kubeadm. Run again after it was cut off, kubeadm keeps what is right of certificates,
@@ -44,8 +44,8 @@ function script(view: ControlPlaneView): string {
   const { clusterId, generation } = view;
   return `set -e
 export HOME=/root
+${removeEmptyFiles}
 ${seedEtcd(view)}${view.snapshot ? `\n${acceptWrites}` : ""}
 ${command`kubeadm init --config ${paths.initConfig}`}
-${markEtcd({ clusterId, generation })}
-${command`echo ${clusterId} > ${paths.initialized}`}`;
+${markInitialized({ clusterId, generation })}`;
 }

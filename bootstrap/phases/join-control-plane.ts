@@ -1,7 +1,6 @@
 import type { Cluster } from "../../clusters/cluster.ts";
 import { authorityOf } from "../../clusters/endpoint.ts";
 import { command } from "../../remote/quote.ts";
-import { markEtcd } from "../facts/etcd.ts";
 import { controlPlaneJoinConfig } from "../kubeadm/kubeadm-config.ts";
 import { paths } from "../host/paths.ts";
 import type { ControlPlaneView, Phase } from "../host/view.ts";
@@ -9,6 +8,7 @@ import { leadTo, wantedServers } from "./endpoint-clients.ts";
 import { enterCluster } from "./join.ts";
 import { bootstrapThrough, settleKubelet } from "./kubelet-bootstrap.ts";
 import type { NodeView } from "./node.ts";
+import { markInitialized } from "./kubeadm-files.ts";
 
 /** Joins the host to the control plane with kubeadm: its etcd learns, is promoted, and only then the host is marked. */
 export const joinControlPlane: Phase<ControlPlaneView & NodeView> = {
@@ -51,6 +51,5 @@ ${bootstrapThrough(servers)}
 ${command`kubeadm join --config ${paths.joinConfig}`}
 ${settleKubelet(servers)}
 ${leadTo({ path: paths.adminConf, server: wanted[paths.adminConf] ?? "" })}
-${markEtcd({ clusterId, generation })}
-${command`echo ${clusterId} > ${paths.initialized}`}`;
+${markInitialized({ clusterId, generation })}`;
 }

@@ -8,6 +8,7 @@ import { runUnit } from "../host/unit.ts";
 import type { ChangeContext, Phase } from "../host/view.ts";
 import { apiOf, waitForNode } from "./node.ts";
 import type { NodeView } from "./node.ts";
+import { flushKubeadmFiles, removeEmptyFiles } from "./kubeadm-files.ts";
 
 /**
  * Joins the host to its cluster with kubeadm. The token is made for this join alone and taken back after it; it is
@@ -39,9 +40,9 @@ export const registration: Phase<NodeView> = {
     return [
       {
         intent: "restart the kubelet, so that it registers its Node again",
-        work: async ({ runner, signal }) => {
-          await runner.run("systemctl restart kubelet.service", { signal });
-          await waitForNode(view, signal);
+        work: async (context) => {
+          await context.runner.run("systemctl restart kubelet.service", { signal: context.signal });
+          await waitForNode(view, context);
         },
       },
     ];
@@ -74,7 +75,7 @@ export async function enterCluster(
     const own = `trap ${quote(removeConfigs)} EXIT\n${script}`;
     await runUnit(context, { name: unit, script: own, deadlineSeconds: 300 });
     // The kubelet registers its Node a moment after kubeadm is done.
-    await waitForNode(view, signal);
+    await waitForNode(view, context);
   } finally {
     await Promise.allSettled([revoke(), runner.run(removeConfigs)]);
   }
@@ -103,6 +104,8 @@ async function removeStaleNode(view: NodeView): Promise<void> {
 /** The kubelet of a join that was cut off goes on by itself, and may have joined since the host was read. */
 const script = `export HOME=/root
 systemctl stop kubelet.service
-if ${hasKubeletCertificate}; then rm -f ${paths.bootstrapKubeletConf}; systemctl start kubelet.service; exit; fi
-rm -f ${paths.kubeletConf}
-${command`kubeadm join --config ${paths.joinConfig}`}`;
+if ${hasKubeletCertificate}; then rm -f ${paths.bootstrapKubeletConf}; systemctl start kubelet.service; else
+${removeEmptyFiles}
+${command`kubeadm join --config ${paths.joinConfig}`}
+fi || exit
+${flushKubeadmFiles}`;

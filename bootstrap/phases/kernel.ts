@@ -6,12 +6,11 @@ import { differs, isContainer, writeFiles } from "../host/view.ts";
 import type { Change, Phase } from "../host/view.ts";
 
 const moduleNames = ["overlay", "br_netfilter", "nf_conntrack"];
-const inotifyInstances = 1024;
 
-/** Loads kernel modules and sets sysctls, now and after a reboot. */
+/** Loads kernel modules, sets sysctls and raises limits, now and after a reboot. */
 export const kernel: Phase = {
   title: "kernel",
-  plan: ({ facts }) => [...loadModules(facts), ...setSysctls(facts)],
+  plan: ({ facts }) => [...loadModules(facts), ...setSysctls(facts), ...raiseLimits(facts)],
 };
 
 function loadModules(facts: HostFacts): readonly Change[] {
@@ -38,16 +37,21 @@ function isModule(facts: HostFacts, name: string): boolean {
   return facts.kernelFeatures[name] === "loaded" || facts.kernelFeatures[name] === "loadable";
 }
 
+const switches = [
+  "net.ipv4.ip_forward",
+  "net.bridge.bridge-nf-call-iptables",
+  "net.bridge.bridge-nf-call-ip6tables",
+];
+
 function setSysctls(facts: HostFacts): readonly Change[] {
-  const wanted = sysctlsFor(facts);
-  const file = { path: paths.sysctls, content: contentOf(wanted) };
-  const wrong = Object.entries(wanted).filter(([name, value]) => !holds(facts, name, value));
+  const file = { path: paths.sysctls, content: switches.map((name) => `${name} = 1\n`).join("") };
+  const wrong = switches.filter((name) => valueOf(facts, name) !== 1);
   const isMoved = facts.files[paths.formerSysctls] !== undefined;
   if (wrong.length === 0 && !isMoved && !differs(facts, file)) return [];
-  const commands = wrong.map(([name, value]) => `echo ${String(value)} > ${sysctlPath(name)}`);
+  const commands = wrong.map((name) => `echo 1 > ${sysctlPath(name)}`);
   return [
     {
-      intent: `set sysctls ${Object.keys(wanted).join(", ")}`,
+      intent: `set sysctls ${switches.join(", ")}`,
       work: async ({ runner, signal }) => {
         await runner.write(file.path, file.content, { signal });
         if (isMoved) await runner.run(command`rm -f ${paths.formerSysctls}`, { signal });
@@ -57,31 +61,42 @@ function setSysctls(facts: HostFacts): readonly Change[] {
   ];
 }
 
-/** Limits are only ever raised, a container's never: they are its computer's. kube-proxy leaves the connection table alone, so that it is sized here, per host. */
-function sysctlsFor(facts: HostFacts): Record<string, number> {
-  const base = {
-    "net.ipv4.ip_forward": 1,
-    "net.bridge.bridge-nf-call-iptables": 1,
-    "net.bridge.bridge-nf-call-ip6tables": 1,
+/**
+ * A file in sysctl.d would also lower a limit that the kernel or the administrator has set higher. So the value is compared on
+ * the host: now, when the modules are loaded, and at each boot, when systemd has applied sysctl.d.
+ */
+function raiseLimits(facts: HostFacts): readonly Change[] {
+  const limits = Object.entries(limitsFor(facts));
+  if (limits.length === 0) return [];
+  const commands = limits.map(([name, least]) => {
+    const path = sysctlPath(name);
+    return `[ "$(cat ${path})" -ge ${String(least)} ] || echo ${String(least)} > ${path}`;
+  });
+  // systemd reads $$ as one dollar sign.
+  const atBoot = commands.map((line) => `ExecStartPost=-/bin/sh -c '${line.replaceAll("$", () => "$$")}'\n`);
+  const file = { path: paths.limits, content: `# Written by keelson.\n[Service]\n${atBoot.join("")}` };
+  if (limits.every(([name, least]) => valueOf(facts, name) >= least) && !differs(facts, file)) return [];
+  return [
+    {
+      intent: `raise ${limits.map(([name, least]) => `${name} to at least ${String(least)}`).join(", ")}`,
+      work: async ({ runner, signal }) => {
+        await runner.write(file.path, file.content, { signal });
+        await runner.run(`set -e\n${commands.join("\n")}`, { signal });
+      },
+    },
+  ];
+}
+
+/** A container's limits are its computer's. kube-proxy leaves the connection table alone, so that it is sized here, per host. */
+function limitsFor(facts: HostFacts): Record<string, number> {
+  return {
     ...(facts.sysctls["net.netfilter.nf_conntrack_max"]?.writable !== false && {
       "net.netfilter.nf_conntrack_max": Math.max(131_072, 32_768 * facts.cpus),
     }),
+    ...(!isContainer(facts) && { "fs.inotify.max_user_instances": 1024 }),
   };
-  const raised = { ...base, "fs.inotify.max_user_instances": inotifyInstances };
-  const isRaised = [paths.sysctls, paths.formerSysctls].some(
-    (path) => !differs(facts, { path, content: contentOf(raised) }),
-  );
-  const instances = Number(facts.sysctls["fs.inotify.max_user_instances"]?.value ?? 0);
-  return !isContainer(facts) && (isRaised || instances < inotifyInstances) ? raised : base;
 }
 
-function contentOf(sysctls: Readonly<Record<string, number>>): string {
-  return Object.entries(sysctls)
-    .map(([name, value]) => `${name} = ${String(value)}\n`)
-    .join("");
-}
-
-function holds(facts: HostFacts, name: string, value: number): boolean {
-  const current = Number(facts.sysctls[name]?.value ?? Number.NaN);
-  return value === 1 ? current === 1 : current >= value;
+function valueOf(facts: HostFacts, name: string): number {
+  return Number(facts.sysctls[name]?.value ?? 0);
 }

@@ -4,8 +4,10 @@ import { waitFor } from "../../remote/wait.ts";
 import { bootstrapConfig } from "../kubeadm/kubeadm-config.ts";
 import { paths } from "../host/paths.ts";
 import type { ChangeContext, Phase } from "../host/view.ts";
+import { diagnoseKubelet } from "../host/diagnose-kubelet.ts";
 import { apiOf } from "./node.ts";
 import type { NodeView } from "./node.ts";
+import { flushKubeadmFiles } from "./kubeadm-files.ts";
 
 /**
  * Gives a worker's kubelet another certificate when its own has ended while it did not run, with a token that is made
@@ -34,7 +36,9 @@ async function renew(view: NodeView, { runner, signal }: ChangeContext): Promise
       deadlineMs: 90_000,
       signal,
       probe: async () => ((await runner.run(newest, { signal })).stdout === before ? undefined : true),
+      diagnose: (within) => diagnoseKubelet({ runner, signal: within }),
     });
+    await runner.run(flushKubeadmFiles, { signal });
   } finally {
     const forget = runner.run(command`rm -f ${paths.bootstrapKubeletConf}`);
     await Promise.allSettled([revoke(), forget]);

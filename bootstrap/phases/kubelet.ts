@@ -9,7 +9,7 @@ import type { Change, HostView, Phase, WantedFile } from "../host/view.ts";
 
 const unit = "kubelet.service";
 
-/** Installs the kubelet's unit. kubeadm starts it. */
+/** Installs the kubelet's unit and its folder for static pods. kubeadm starts it. */
 export const kubelet: Phase = {
   title: "kubelet",
   plan: ({ facts }) => installUnit(facts),
@@ -45,7 +45,7 @@ export const kubeletRunning: Phase = {
 
 function installUnit(facts: HostFacts): readonly Change[] {
   const isEnabled = facts.units[unit]?.enabled === true;
-  const [write] = writeFiles(facts, "", unitFiles);
+  const [write] = writeFiles(facts, "", [...unitFiles, { path: paths.manifestsKeep, content: "" }]);
   if (!write && isEnabled) return [];
   return [
     {
@@ -95,7 +95,7 @@ WantedBy=multi-user.target
     content: `[Service]
 Environment="KUBELET_KUBECONFIG_ARGS=--bootstrap-kubeconfig=${paths.bootstrapKubeletConf} --kubeconfig=${paths.kubeletConf}"
 Environment="KUBELET_CONFIG_ARGS=--config=${paths.kubelet}/config.yaml"
-EnvironmentFile=-${paths.kubelet}/kubeadm-flags.env
+EnvironmentFile=-${paths.kubeletFlags}
 EnvironmentFile=-/etc/default/kubelet
 ExecStart=
 ExecStart=${paths.binaries}/kubelet $KUBELET_KUBECONFIG_ARGS $KUBELET_CONFIG_ARGS $KUBELET_KUBEADM_ARGS $KUBELET_EXTRA_ARGS

@@ -10,6 +10,7 @@ import { nodePatch, servingNote } from "../api/node-settings.ts";
 import type { Soak } from "../host/operation.ts";
 import type { ChangeContext, HostView, Phase } from "../host/view.ts";
 import type { MaintenanceWindow } from "../../clusters/waves/windows.ts";
+import { diagnoseKubelet } from "../host/diagnose-kubelet.ts";
 
 /** A view whose phases talk to the cluster's API. */
 export interface NodeView extends HostView {
@@ -45,13 +46,14 @@ export function apiOf({ api, cluster }: NodeView): ClusterApi {
  *
  * @throws KeelsonError KEELSON_TIMEOUT after a minute
  */
-export function waitForNode(view: NodeView, signal: AbortSignal): Promise<NodeFacts> {
+export function waitForNode(view: NodeView, context: ChangeContext): Promise<NodeFacts> {
   return waitFor({
     what: `Node "${view.host.nodeName}" to register`,
     deadlineMs: 60_000,
     longestPauseMs: 500,
-    signal,
+    signal: context.signal,
     probe: () => apiOf(view).node(view.host.nodeName),
+    diagnose: (signal) => diagnose(view, { ...context, signal }),
   });
 }
 
@@ -66,8 +68,8 @@ export const nodeSettings: Phase<NodeView> = {
     return [
       {
         intent: `set on the Node: ${patch.summary}`,
-        work: async ({ signal }) => {
-          const node = await waitForNode(view, signal);
+        work: async (context) => {
+          const node = await waitForNode(view, context);
           const fresh = nodePatch(view.host, view.clusterId, node, serving);
           if (fresh) await apiOf(view).patchNode(view.host.nodeName, fresh);
         },
@@ -92,7 +94,7 @@ export const nodeReady: Phase<NodeView> = {
             longestPauseMs: 500,
             signal: context.signal,
             probe: async () => isReady(view, await apiOf(view).node(view.host.nodeName)) || undefined,
-            diagnose: () => diagnose(view, context),
+            diagnose: (signal) => diagnose(view, { ...context, signal }),
             onWaiting: context.log,
           });
         },
@@ -133,14 +135,12 @@ function joining({ host }: HostView): NodeFacts {
 async function diagnose(view: NodeView, { runner, signal }: ChangeContext): Promise<string> {
   const { host: address, port } = view.cluster.endpoint;
   const endpoint = `${address}:${String(port)}`;
-  const [known, { stdout }] = await Promise.all([
+  const found = await Promise.all([
     apiOf(view).diagnose(view.host.nodeName),
-    runner.run(
-      `systemctl is-active -q kubelet || echo "the kubelet is not running"
-${reaches(address, port)} || echo "the host does not reach "${quote(endpoint)}
-journalctl -u kubelet -o cat --no-pager -n 200 | grep -E '^[EF][0-9]' | tail -n 1 | cut -c 1-300`,
-      { signal, okCodes: [0, 1] },
-    ),
+    runner
+      .run(`${reaches(address, port)} || echo "the host does not reach "${quote(endpoint)}`, { signal })
+      .then(({ stdout }) => stdout.trim()),
+    diagnoseKubelet({ runner, signal }),
   ]);
-  return [known, ...stdout.trim().split("\n")].filter(Boolean).join("; ");
+  return found.filter(Boolean).join("; ");
 }

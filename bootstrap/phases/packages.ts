@@ -4,6 +4,7 @@ import { waitFor } from "../../remote/wait.ts";
 import { lockHolders } from "../facts/first-boot.ts";
 import { missingPackages, missingPolicies, packageManager } from "../packages/managers.ts";
 import type { PackageManager } from "../packages/managers.ts";
+import { flush, flushSystem } from "../host/flush.ts";
 import { useProxy } from "./proxy.ts";
 import { paths } from "../host/paths.ts";
 import { runUnit } from "../host/unit.ts";
@@ -16,7 +17,8 @@ export const packages: Phase = {
   plan: (view) => {
     const { facts } = view;
     const manager = packageManager(facts.packages);
-    const names = missingPackages(view);
+    const { unfinished = [] } = facts.packages;
+    const names = [...new Set([...missingPackages(view), ...unfinished])].sort();
     if (manager === undefined || names.length === 0) return [];
     const holders = facts.packages.holders.join(", ");
     return [
@@ -89,8 +91,16 @@ async function install(
   }
 }
 
+/**
+ * That a command exists does not say that its package is configured and on disk. A mark stays until it is, and whoever finds
+ * the mark repairs first. After an ordinary failure it goes too: the user may then install the packages by hand.
+ */
 function installScript(manager: PackageManager, names: readonly string[]): string {
-  return `${useProxy}\n(${manager.install(names)}\n) || exit\n${idle(names)}`;
+  return `${useProxy}
+if [ -s ${paths.installing} ]; then (${manager.repair(names)}\n) || exit; fi
+${command`mkdir -p ${paths.state} && echo ${names} >${paths.installing}`} && ${flush(paths.installing)} || exit
+(${manager.install(names)}\n) && (${idle(names)}); code=$?
+${flushSystem} && rm -f ${paths.installing} && exit $code`;
 }
 
 /**
@@ -99,7 +109,7 @@ function installScript(manager: PackageManager, names: readonly string[]): strin
  */
 function idle(names: readonly string[]): string {
   const services = names.filter((name) => withService.has(name)).map((name) => `${name}.service`);
-  return services.length === 0 ? "" : command`SYSTEMD_OFFLINE=1 systemctl disable --quiet ${services}`;
+  return services.length === 0 ? "true" : command`SYSTEMD_OFFLINE=1 systemctl disable --quiet ${services}`;
 }
 
 const withService = new Set(["haproxy", "keepalived"]);

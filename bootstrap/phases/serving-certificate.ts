@@ -52,7 +52,7 @@ async function exchange(view: View, { runner, signal }: ChangeContext): Promise<
   const [newKey, newCertificate] = [`${paths.servingKey}.new`, `${paths.servingCertificate}.new`];
   await runner.write(newKey, privateKey, { mode: 0o600, signal });
   await runner.write(newCertificate, certificate, { signal });
-  const swap = command`mv -f ${newKey} ${paths.servingKey} && mv -f ${newCertificate} ${paths.servingCertificate}`;
+  const swap = command`mv -f ${newKey} ${paths.servingKey} && mv -f ${newCertificate} ${paths.servingCertificate} && sync ${`${paths.kubelet}/pki`}`;
   await runner.run(swap, { signal });
   if (isLiving(view) && shownUntil(view.node) === undefined)
     await apiOf(view).patchNode(view.host.nodeName, servingPatch());

@@ -2,19 +2,15 @@ import { command } from "../../remote/quote.ts";
 import { paths } from "../host/paths.ts";
 import { isContainer } from "../host/view.ts";
 import type { Phase } from "../host/view.ts";
+import { editFile } from "../host/flush.ts";
+import { maskFunction } from "../host/mask-units.ts";
+
+const swapLine = String.raw`^\s*[^#[:space:]]\S*\s\+\S\+\s\+swap\s`;
 
 const script = `set -eu
 swapoff -a
-[ ! -f ${paths.fstab} ] || sed -i.keelson -E 's/^[[:space:]]*[^#[:space:]][^[:space:]]*[[:space:]]+[^[:space:]]+[[:space:]]+swap[[:space:]]/# keelson: &/' ${paths.fstab}
-mkdir -p -m 755 /etc/keelson
-off() {
-  f=/etc/systemd/system/$1
-  [ "$f" -ef /dev/null ] && return
-  printf '%s\\n' "$1" >>${paths.maskedUnits}
-  systemctl stop "$1" || true
-  [ ! -f "$f" ] || mv "$f" "$f.keelson"
-  systemctl mask --quiet "$1"
-}
+[ ! -f ${paths.fstab} ] || ${editFile(paths.fstab, `s/${swapLine}/# keelson: &/`)}
+${maskFunction}
 for unit in $(systemctl list-units --plain --no-legend --all --type=swap | cut -d ' ' -f 1); do off "$unit"; done
 `;
 

@@ -7,6 +7,7 @@ import type { ControlPlaneView, Phase } from "../host/view.ts";
 import { caHashes } from "../identity/bundle.ts";
 import { authorityPaths } from "../identity/leaves.ts";
 import { isRotated } from "../identity/component-keys.ts";
+import { editFile } from "../host/flush.ts";
 
 /**
  * Lets the clients of a control plane's host trust all authorities that are accepted: kubeadm's kubeconfigs have one alone, and another
@@ -42,7 +43,7 @@ export function distrusting({ kubernetes: { trusted = {} } }: HostFacts, certifi
 export function trustLine(path: string, certificates: string): string {
   const data = Buffer.from(certificates).toString("base64");
   const edit = `s#^\\( *certificate-authority-data: \\).*#\\1${data}#`;
-  return command`sed -i ${edit} ${path}`;
+  return editFile(path, edit);
 }
 
 /**

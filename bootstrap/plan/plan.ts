@@ -22,6 +22,7 @@ import { kernel } from "../phases/kernel.ts";
 import { kubeletCredentials } from "../phases/kubelet-credentials.ts";
 import { kubeletSettings } from "../kubelet-settings/phase.ts";
 import { kubelet, kubeletPatches, kubeletRunning } from "../phases/kubelet.ts";
+import { networkManager } from "../phases/network-manager.ts";
 import { nodeReady, nodeSettings } from "../phases/node.ts";
 import type { NodeView } from "../phases/node.ts";
 import { containersNeedPackages, needrestart, packages } from "../phases/packages.ts";
@@ -47,6 +48,7 @@ const systemPackages = hooked("packages", packages);
 const base: Step<HostView> = [
   hooked("kernel", kernel),
   swap,
+  networkManager,
   hooked("firewall", firewall),
   binaries,
   imageArchives,

@@ -1,3 +1,4 @@
+import { posix } from "node:path";
 import { draftFolder } from "../host/fetch-script.ts";
 import { paths } from "../host/paths.ts";
 import { ourMark } from "../facts/registries.ts";
@@ -10,6 +11,9 @@ import {
   nodeDoorUnit,
   virtualAddressUnit,
 } from "../host/managed.ts";
+import { editFile, flush, flushSystem } from "../host/flush.ts";
+import { unmaskUnits } from "../host/mask-units.ts";
+import { reloadNetworkManager } from "../phases/network-manager.ts";
 
 const chains = "(cali-|cali:|KUBE-|FLANNEL|CNI-)";
 
@@ -53,7 +57,9 @@ ${role === "controlPlane" ? emptyEtcd : ""}
 sed -n 's/^[^ ]* [^ ]* //p' ${paths.sums} | grep -E '^(${paths.binaries}|${paths.cniPlugins})/' | while read -r f; do rm -f "$f"; done
 rm -rf ${draftFolder(paths.binaries)} ${draftFolder(paths.cniPlugins)}
 rm -f ${[...balancerUnit.paths, ...virtualAddressUnit.paths].join(" ")} ${paths.nodeDoorUnit} ${paths.backupTimer} ${paths.backupUnit} ${paths.containerdUnit} ${paths.kubeletUnit} ${paths.sysctls} ${paths.formerSysctls} ${paths.modules} ${paths.needrestart}
-[ ! -f ${paths.fstab} ] || sed -i 's/^# keelson: //' ${paths.fstab}
+! grep -qs '^# keelson: ' ${paths.fstab} || ${editFile(paths.fstab, "s/^# keelson: //")}
+rm -f ${paths.fstab}.keelson ${paths.limits}; rmdir ${posix.dirname(paths.limits)}
+[ ! -e ${paths.networkManager} ] || { rm -f ${paths.networkManager}; ${reloadNetworkManager}; }
 rm -rf --one-file-system ${kubeadmFiles.join(" ")} ${paths.containerdRegistries}/*/keelson-*.crt
 grep -ls '^${ourMark}' ${paths.containerdConfig} ${paths.containerdRegistries}/*/hosts.toml | while IFS= read -r f; do rm -f "$f"; done
 find ${paths.kubernetes} /etc/containerd -depth -type d -exec rmdir --ignore-fail-on-non-empty {} +
@@ -65,13 +71,12 @@ ${giveFormerBack}
 ${giveFilesBack}
 [ ! -f ${paths.nodeDoor} ] || sh ${paths.nodeDoor} close
 [ ! -f ${paths.firewallUndo} ] || sh ${paths.firewallUndo}
-[ ! -f ${paths.maskedUnits} ] || while read -r unit; do
-systemctl unmask --quiet "$unit"; [ ! -e "/etc/systemd/system/$unit.keelson" ] || mv "/etc/systemd/system/$unit.keelson" "/etc/systemd/system/$unit"
-done <${paths.maskedUnits}
-systemctl daemon-reload
+${unmaskUnits}
 systemctl reset-failed
 rm -rf ${paths.state}
+${flushSystem}
 rm -rf /etc/keelson
+${flush("/etc/keelson")}
 `;
 }
 

@@ -7,6 +7,7 @@ import { authorityPaths } from "../identity/leaves.ts";
 import type { NodeView } from "../phases/node.ts";
 import { restartInTurn } from "../phases/serving-certificate.ts";
 import { distrusting, trustLine } from "../phases/trusted-authorities.ts";
+import { flush, replaceFile } from "../host/flush.ts";
 
 /**
  * Brings a worker to the authorities of a pass, and gives its kubelet certificates of the one that issues if that is another than before.
@@ -62,15 +63,12 @@ async function certificateLines({ host, facts }: NodeView, ca: KeyPair): Promise
           ...placeLines(paths.servingCertificate, serving.certificate, 644),
         ]),
     command`ln -sfn ${file} ${paths.kubeletCertificate}`,
+    flush(paths.kubeletCertificate),
   ];
 }
 
 /** The text is in the script, which comes by standard input. `printf` is the shell's own: no process has a key in its command line. */
 function placeLines(path: string, text: string, mode: number): readonly string[] {
   const next = `${path}.new`;
-  return [
-    command`printf %s ${text} >${next}`,
-    command`chmod ${mode} ${next}`,
-    command`mv -f ${next} ${path}`,
-  ];
+  return [command`printf %s ${text} >${next}`, command`chmod ${mode} ${next}`, replaceFile(next, path)];
 }

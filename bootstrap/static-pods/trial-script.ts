@@ -1,4 +1,5 @@
 import { quote } from "../../remote/quote.ts";
+import { scaled } from "../../remote/timeout-scale.ts";
 import { paths } from "../host/paths.ts";
 import { verdictMark } from "../host/verdict.ts";
 import { endComponents } from "./end-components.ts";
@@ -43,14 +44,14 @@ healthy() { ${isHealthy}
 ending() {
 ${endComponents([...dependents, component])}
 }
-${functions}
+${functions()}
 rm -rf $new && mkdir -p -m 700 $new ${paths.kept} || exit 1
 ${make}
 [ -s $new/$c.yaml ] && [ -s $new/args ] || exit 1
-[ -e $kept ] || { cp -p $live $kept.part && mv $kept.part $kept; } || exit 1
+[ -s $kept ] || { cp -p $live $kept.part && sync $kept.part && mv $kept.part $kept && sync ${paths.kept}; } || exit 1
 trap 'restore >/dev/null; exit 143' TERM
 old=""; cmp -s $new/$c.yaml $live || { old=$(processes); place $new/$c.yaml; }
-if proven ${String(readySeconds)} $new/args; then ${keep === "" ? "" : `${keep}; `}rm -f $kept; rm -rf ${folder}; exit 0; fi
+if proven ${String(scaled(readySeconds))} $new/args; then ${keep === "" ? "" : `${keep}; `}rm -f $kept; rm -rf ${folder}; exit 0; fi
 words=$(last_words)
 outcome=$(restore)
 printf '%s\\n' ${quote(verdictMark)} "$outcome" "$words"
@@ -66,9 +67,10 @@ exit 1`;
  * one, and while none runs: a kubelet that sees it while the former process lives looks again after 10 to 15 seconds, one that
  * begins anew starts it at once.
  */
-const functions = `processes() { short=$(printf %.15s $c); for p in /proc/[0-9]*; do read -r name <$p/comm && [ "$name" = "$short" ] && echo \${p#/proc/}; done; } 2>/dev/null
-place() { cp -p "$1" ${paths.kubernetes}/.$c.yaml && chmod 600 ${paths.kubernetes}/.$c.yaml || return
-systemctl stop kubelet.service; mv -f ${paths.kubernetes}/.$c.yaml $live && (ending)
+const functions =
+  (): string => `processes() { short=$(printf %.15s $c); for p in /proc/[0-9]*; do read -r name <$p/comm && [ "$name" = "$short" ] && echo \${p#/proc/}; done; } 2>/dev/null
+place() { cp -p "$1" ${paths.kubernetes}/.$c.yaml && chmod 600 ${paths.kubernetes}/.$c.yaml && sync ${paths.kubernetes}/.$c.yaml || return
+systemctl stop kubelet.service; mv -f ${paths.kubernetes}/.$c.yaml $live && sync ${paths.manifests} && (ending)
 systemctl reset-failed kubelet.service 2>/dev/null; systemctl start kubelet.service; }
 is_new() { for p in $(processes); do
 case " $(echo $old) " in *" $p "*) continue;; esac
@@ -88,5 +90,5 @@ last_words() { newest=$(logs); said=""
 [ -n "$said" ] || said=$(journalctl -u kubelet -o cat --no-pager --since "@$began" | grep -F "$c-$node" | grep '^[EW]' | sed -e 's/^[EW][0-9]* [^]]*\\] //' -e 's/^Operation for .*durationBeforeRetry [^)]*). Error: //' | tail -n 2)
 printf '%s\\n' "$said" | awk '!seen[$0]++' | cut -c 1-400; } 2>/dev/null
 restore() { trap '' TERM; old=$(processes); place $kept
-if proven ${String(readySeconds)} ""; then rm -f $kept; rm -rf ${folder}; echo "its former manifest is back, and it is ready"
+if proven ${String(scaled(readySeconds))} ""; then rm -f $kept; rm -rf ${folder}; echo "its former manifest is back, and it is ready"
 else echo "its former manifest is back, but it is not ready yet"; rm -f $kept; fi; }`;

@@ -6,7 +6,9 @@ import { dirname, join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseFacts } from "../../bootstrap/facts/parse.ts";
 import { factsScript } from "../../bootstrap/facts/script.ts";
+import type { Change } from "../../bootstrap/host/view.ts";
 import type { HostFacts } from "../../clusters/facts.ts";
+import { FakeRunner } from "./fake-runner.ts";
 
 /** A host's folders below a temporary one, in which scripts for hosts find all their paths. */
 export class HostTree {
@@ -16,7 +18,20 @@ export class HostTree {
   /** What would reach out of the tree does nothing, and is noted. */
   constructor() {
     mkdirSync(this.#bin);
-    const programs = ["systemctl", "umount", "ip", "nft", "ipset", "busctl", "modprobe", "ss", "ufw"];
+    const programs = [
+      "systemctl",
+      "umount",
+      "ip",
+      "nft",
+      "ipset",
+      "busctl",
+      "modprobe",
+      "ss",
+      "ufw",
+      "systemd-detect-virt",
+    ];
+    // The computer's file systems are not the tree's to flush.
+    this.standIn("sync", "");
     for (const name of [
       ...programs,
       ...["iptables", "ip6tables"].flatMap((tool) => [`${tool}-save`, `${tool}-restore`]),
@@ -24,6 +39,13 @@ export class HostTree {
       writeFileSync(join(this.#bin, name), `#!/bin/sh\necho "${name} $*" >>${this.#root}/log\nexit 1\n`);
       chmodSync(join(this.#bin, name), 0o755);
     }
+  }
+
+  /** Replaces a program by a script, whose calls are noted too. */
+  standIn(name: string, script: string): this {
+    const text = `#!/bin/sh\necho "${name} $*" >>${this.#root}/log\n${this.#inside(script)}\n`;
+    writeFileSync(join(this.#bin, name), text, { mode: 0o755 });
+    return this;
   }
 
   write(files: readonly string[]): this {
@@ -56,6 +78,21 @@ export class HostTree {
     });
   }
 
+  /** Makes a phase's changes in the tree. A transient unit's script runs directly. */
+  async apply(changes: readonly Change[]): Promise<void> {
+    const runner = new FakeRunner("tree", [
+      [/systemd-run/, (_, stdin) => this.run(stdin.slice(stdin.indexOf("\n")))],
+      [/^/, (command) => this.run(command)],
+    ]);
+    runner.write = (path, content) => {
+      this.write([path]);
+      writeFileSync(join(this.#root, path), content);
+      return Promise.resolve();
+    };
+    for (const { work } of changes)
+      await work({ runner, signal: new AbortController().signal, log: () => undefined });
+  }
+
   /** What a look at the host tells about it. */
   look(): HostFacts {
     const output = this.run(factsScript({ files: [], units: {}, settings: true, traces: true }));
@@ -77,7 +114,7 @@ export class HostTree {
   }
 
   get log(): string {
-    return readFileSync(join(this.#root, "log"), "utf8");
+    return readFileSync(join(this.#root, "log"), "utf8").replaceAll(this.#root, "");
   }
 
   close(): void {

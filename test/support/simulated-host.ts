@@ -58,7 +58,7 @@ export class SimulatedHost extends FakeRunner {
       [/^modprobe -a /, (command) => this.#load(command.split(" ").slice(2))],
       [/\/proc\/sys\//, (command) => this.#setSysctls(command)],
       [/^set -eu\nswapoff/, () => this.#swapOff()],
-      [/^sed -i 's#\^/, (command) => this.#lead(command)],
+      [/^\(draft=.* sed -i 's#\^/, (command) => this.#lead(command)],
       [/systemctl restart containerd/, () => this.#start("containerd.service")],
       [/systemctl enable --quiet --no-reload kubelet/, () => this.#enable("kubelet.service")],
       [/systemctl restart kubelet/, () => this.#startKubelet()],
@@ -67,7 +67,10 @@ export class SimulatedHost extends FakeRunner {
       [/dev\/tcp\/127\.0\.0\.1\/2381/, () => this.etcd?.untilVotes(this.host) ?? ""],
       [/dev\/tcp/, ""],
       [/--tls-server-name/, "ok"],
-      [/^mkdir -p \S+due-hooks && touch /, (command) => this.#owe(command.split(" && touch ")[1] ?? "")],
+      [
+        /^mkdir -p \S+due-hooks && touch /,
+        (command) => this.#owe(/ && touch ([^&]+) &&/.exec(command)?.[1] ?? ""),
+      ],
       [/^echo '.*' > \S+keelson\.json && /, (command) => this.#mark(command)],
       [/^readlink -f /, () => this.#facts.kubernetes.certificates?.[paths.kubeletConf] ?? ""],
       [/^rm -f /, (command) => this.#remove(command.split(" ").slice(2))],
@@ -75,6 +78,8 @@ export class SimulatedHost extends FakeRunner {
       [/^\[ -e \/run\/cloud-init/, () => ((this.#facts.firstBoot = false), "status: done\n")],
       [/^\{\nfor p in \$\(find \/proc/, ""],
       ["true", ""],
+      [/^\{ find -H .* .sync /, ""],
+      [/journalctl /, ""],
       [/^cat \S+kubelet\.crt$/, () => certificateIn(this.files)],
       ["sh -s", (_, stdin) => this.#shell(stdin)],
     );
@@ -188,7 +193,7 @@ export class SimulatedHost extends FakeRunner {
   }
 
   #lead(command: string): string {
-    const [, server = "", path = ""] = /1(https:\S+)#' (\S+)/.exec(command) ?? [];
+    const [, path = "", server = ""] = /cp -p (\S+) .*1(https:\S+)#' /.exec(command) ?? [];
     this.#facts.kubernetes.servers = { ...this.#facts.kubernetes.servers, [path]: server };
     return command.includes("restart kubelet") ? this.#startKubelet() : "";
   }

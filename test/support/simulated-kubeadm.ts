@@ -85,7 +85,7 @@ export const kubeadmUnits: Readonly<
     on.tick("learner promoted");
     await on.afterVote();
     on.tick("API server started");
-    for (const [, server = "", path = ""] of script.matchAll(/1(https:\S+)#' (\S+)/g))
+    for (const [, path = "", server = ""] of script.matchAll(/cp -p (\S+) .*1(https:\S+)#' /g))
       if (kubernetes.servers?.[path] !== undefined) kubernetes.servers[path] = server;
     mark(on, script);
   },

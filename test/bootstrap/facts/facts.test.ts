@@ -54,7 +54,7 @@ describe("factsScript", () => {
       assert.ok(!hasCredentials());
       writeFileSync(join(etc, "kubelet.conf"), "    client-certificate: /var/lib/kubelet/pki/x.pem\n");
       assert.ok(!hasCredentials());
-      writeFileSync(join(pki, "kubelet-client-current.pem"), "");
+      writeFileSync(join(pki, "kubelet-client-current.pem"), "certificate and key");
       assert.ok(hasCredentials());
     });
 
@@ -176,4 +176,16 @@ describe("parseFacts", () => {
     assert.equal(parse({ owner: '{"clusterId": "edge-' }).owner?.clusterId, "unreadable");
     assert.equal(parse({ owner: "" }).owner, undefined);
   });
+
+  const cgroups = [
+    ["v2 with", { cgroup: "cgroup2fs", controllers: "cpuset cpu io memory pids" }, undefined],
+    ["v2 without", { cgroup: "cgroup2fs", controllers: "cpuset cpu io pids" }, true],
+    ["v1 with", { cgroupsV1: "cpu\t2\t60\t1\nmemory\t4\t80\t1" }, undefined],
+    ["v1 without", { cgroupsV1: "cpu\t2\t60\t1\nmemory\t0\t1\t0" }, true],
+  ] as const;
+  for (const [what, sections, lacks] of cgroups) {
+    it(`recognises cgroup ${what} a memory controller`, () => {
+      assert.equal(parse(sections).lacksMemoryCgroup, lacks);
+    });
+  }
 });

@@ -30,10 +30,10 @@ describe("an endpoint's address in a script", () => {
     it(`is a word of it and no code: ${address}`, () => {
       const words = `timeout() { printf '%s\\n' "$@"; }\n${reaches(address, 1)}`;
       assert.deepEqual(outputOf(words).split("\n").slice(-4), ["-", address, "1", ""]);
-      const lead = leadTo({ path: "-", server: `https://${address}#;e touch hit` });
+      const lead = leadTo({ path: "config", server: `https://${address}#;e touch hit` });
       const config = "    server: https://10.0.0.11:6443\n";
       assert.equal(
-        outputOf(lead.replace("sed -i", "sed"), config),
+        outputOf(`d=$(mktemp -d); cd "$d"; cat >config; ${lead}; cat ./*; rm -r "$d"`, config),
         `    server: https://${address}#;e touch hit\n`,
       );
     });

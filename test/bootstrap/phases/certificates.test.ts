@@ -106,10 +106,10 @@ describe("certificates", () => {
     assert.equal(spawnSync("sh", ["-n"], { input: script }).stderr.toString(), "");
     assert.ok(script.lastIndexOf("kubeadm init phase") < script.indexOf("mv -f"));
     for (const { path, kind } of planeLeaves) {
-      const placed = script.indexOf(` ${path}\n`);
+      const placed = script.indexOf(` ${path} && sync `);
       assert.ok(placed > 0, path);
       if (kind === "certificate")
-        assert.ok(script.indexOf(` ${path.replace(/crt$/, "key")}\n`) < placed, path);
+        assert.ok(script.indexOf(` ${path.replace(/crt$/, "key")} && sync `) < placed, path);
     }
   });
 

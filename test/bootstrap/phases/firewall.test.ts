@@ -5,6 +5,8 @@ import type { Cluster } from "../../../clusters/cluster.ts";
 import { blankFacts } from "../../../bootstrap/facts/blank.ts";
 import { parseFirewall } from "../../../bootstrap/facts/firewall.ts";
 import { readSections } from "../../../bootstrap/facts/sections.ts";
+import { flush } from "../../../bootstrap/host/flush.ts";
+import { paths } from "../../../bootstrap/host/paths.ts";
 import { blankView, cluster } from "../../support/bootstrap.ts";
 import { FakeRunner } from "../../support/fake-runner.ts";
 
@@ -65,7 +67,8 @@ describe("the firewall phase", () => {
     const lines = (await scriptFor(ufw)).split("\n");
 
     const noted = lines.indexOf("echo 'ufw delete allow from 10.244.0.0/16' >>/etc/keelson/firewall-undo");
-    assert.equal(noted + 1, lines.indexOf("ufw allow from 10.244.0.0/16 comment keelson >/dev/null"));
+    assert.equal(lines[noted + 1], flush(paths.firewallUndo));
+    assert.equal(noted + 2, lines.indexOf("ufw allow from 10.244.0.0/16 comment keelson >/dev/null"));
   });
 
   it("opens what is missing in the zone of the node address, now and for good, with firewalld", async () => {

@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
 import { paths } from "../../../bootstrap/host/paths.ts";
+import { sysctlPath } from "../../../bootstrap/host/sysctl-path.ts";
 import { kernel } from "../../../bootstrap/phases/kernel.ts";
 import { clusterHost, viewOf } from "../../support/bootstrap.ts";
+import { HostTree } from "../../support/host-tree.ts";
 import { SimulatedHost } from "../../support/simulated-host.ts";
 
 async function run(runner: SimulatedHost): Promise<number> {
@@ -25,7 +27,7 @@ describe("the kernel phase", () => {
     assert.match(paths.sysctls, new RegExp(`/${names.sort().at(-1) ?? ""}$`));
   });
 
-  it("moves the file of the first release, with the limits that it raised", async () => {
+  it("moves the file of the first release", async () => {
     const runner = new SimulatedHost("w1");
     await run(runner);
     const first = runner.files.get(paths.sysctls)?.toString() ?? "";
@@ -39,8 +41,34 @@ describe("the kernel phase", () => {
     assert.equal(await run(old), 1);
 
     assert.equal(old.files.get(paths.sysctls)?.toString(), first);
-    assert.match(first, /max_user_instances/);
     assert.equal(old.facts.files[paths.formerSysctls], undefined);
     assert.equal(await run(old), 0);
   });
+
+  const table = "net.netfilter.nf_conntrack_max";
+  const rows = [
+    ["raises a small connection table", 65_536, 131_072],
+    ["never lowers a large connection table", 1_048_576, 1_048_576],
+  ] as const;
+  for (const [title, before, after] of rows) {
+    it(`${title}, now and at boot`, async () => {
+      // The module is not loaded yet, so that the facts cannot tell the value.
+      const runner = new SimulatedHost("w1");
+      await run(runner);
+      const dropIn = runner.files.get(paths.limits)?.toString() ?? "";
+      const atBoot = [...dropIn.matchAll(/^ExecStartPost=-\/bin\/(.*)$/gm)].map(([, line = ""]) =>
+        line.replaceAll("$$", "$"),
+      );
+      const now = runner.commands.filter((command) => command.includes(sysctlPath(table)));
+
+      for (const lines of [now, atBoot]) {
+        const tree = new HostTree().write([sysctlPath(table), sysctlPath("fs.inotify.max_user_instances")]);
+        const script = [`echo ${String(before)} >${sysctlPath(table)}`, ...lines, `cat ${sysctlPath(table)}`];
+        const value = Number(tree.run(script.join("\n")));
+        tree.close();
+        assert.equal(value, after);
+      }
+      assert.doesNotMatch(runner.files.get(paths.sysctls)?.toString() ?? "", /conntrack|inotify/);
+    });
+  }
 });

@@ -1,9 +1,13 @@
 import assert from "node:assert/strict";
+import { blankFacts } from "../../../bootstrap/facts/blank.ts";
 import { isEtcdData } from "../../../bootstrap/facts/strangers.ts";
 import { putAside } from "../../../bootstrap/host-files/put-aside.ts";
+import { networkManager } from "../../../bootstrap/phases/network-manager.ts";
+import { swap } from "../../../bootstrap/phases/swap.ts";
 import { resetScript } from "../../../bootstrap/reset/reset-script.ts";
 import { residue } from "../../../bootstrap/reset/residue.ts";
 import type { HostFacts } from "../../../clusters/facts.ts";
+import { blankView } from "../../support/bootstrap.ts";
 import { HostTree } from "../../support/host-tree.ts";
 
 const container = "/run/containerd/io.containerd.runtime.v2.task/k8s.io/0123456789abcdef/config.json";
@@ -119,4 +123,44 @@ describe("the reset of a host", () => {
       );
     });
   }
+
+  it("turns swap back on, with the fstab of before and without a copy of it", async () => {
+    const fstab = "/dev/vda / ext4 defaults 0 1\n/swap.img\tnone swap sw 0 0\n#/old none swap sw 0 0";
+    host.write(["/etc/fstab", "/etc/fstab.keelson"]).run(`echo '${fstab}' >/etc/fstab`);
+    host.standIn("swapoff", "").standIn("systemctl", "");
+    const facts = {
+      ...blankFacts({ name: "w1" }),
+      swap: { active: ["/swap.img"], configured: ["swap.img.swap"] },
+    };
+    await host.apply(swap.plan(blankView("worker", { facts })));
+    assert.deepEqual(host.look().swap.configured, []);
+
+    host.run(resetScript("worker"));
+
+    assert.deepEqual(host.files, [`/etc/fstab: ${fstab}`]);
+    assert.match(
+      host.log,
+      /unmask --quiet swap\.img\.swap\nsystemctl daemon-reload\nsystemctl start swap\.target/,
+    );
+  });
+
+  it("gives NetworkManager its interfaces and nm-cloud-setup back", async () => {
+    const on = { active: true, enabled: true, stale: false };
+    const units = { "NetworkManager.service": on, "nm-cloud-setup.timer": on };
+    const view = blankView("worker", { facts: { ...blankFacts({ name: "w1" }), units } });
+    await host.standIn("systemctl", "").apply(networkManager.plan(view));
+    assert.match(host.files.join(), /unmanaged-devices\+=interface-name:cali\*;interface-name:flannel\*/);
+    assert.match(
+      host.log,
+      /reload NetworkManager.*mask --quiet nm-cloud-setup\.timer.*mask --quiet nm-cloud-setup\.service/s,
+    );
+
+    host.run(resetScript("worker"));
+
+    assert.deepEqual(host.files, []);
+    assert.match(
+      host.log,
+      /stop containerd.*reload NetworkManager.*unmask --quiet nm-cloud-setup\.timer.*start --no-block nm-cloud-setup\.timer/s,
+    );
+  });
 });
