@@ -57,7 +57,7 @@ export const defaultKubernetes: string = "1.35.4";
 export const unrecordedKubernetes = "1.35.4";
 
 /** The versions that constructs know the objects of, one of each minor, oldest first. */
-export const describedKubernetes: readonly string[] = ["1.34.4", "1.35.4", "1.36.3"];
+export const describedKubernetes: readonly string[] = ["1.34.4", "1.35.4", "1.36.3", "1.37.3"];
 
 /** Whether a version can be built from source. */
 export function isBuildable(version: string): boolean {

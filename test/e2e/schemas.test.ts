@@ -60,9 +60,9 @@ interface Sample {
 
 /** One object of every kind with every field set, as the API module of Kubernetes keeps them for its own tests. */
 function samples(): readonly Sample[] {
-  const folder = goModule("k8s.io/api", "0.36.3", true);
+  const folder = goModule("k8s.io/api", "0.37.3", true);
   assert.ok(folder);
-  const folders = { "1.34": "v1.34.0", "1.35": "v1.35.0", "1.36": "HEAD" };
+  const folders = { "1.34": "v1.34.0", "1.35": "v1.35.0", "1.36": "v1.36.0", "1.37": "HEAD" };
   return Object.entries(folders).flatMap(([minor, name]) => {
     const directory = join(folder, "testdata", name);
     return readdirSync(directory)

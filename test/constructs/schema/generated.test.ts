@@ -1,9 +1,14 @@
 import assert from "node:assert/strict";
+import { supportedMinors } from "../../../clusters/kubernetes-versions.ts";
 import { minors } from "../../../constructs/kubernetes/schema.ts";
 import { catalogueOf, defaultMinor, lifecycleOf } from "../../../constructs/schema/catalogue.ts";
 import type { Field } from "../../../constructs/schema/type.ts";
 
 describe("The schemas of Kubernetes", () => {
+  it("cover every minor that a cluster can have", () => {
+    assert.deepEqual(minors, supportedMinors);
+  });
+
   it("know what each minor serves", () => {
     const gang = (minor: string): unknown =>
       catalogueOf(minor).find("scheduling.k8s.io/v1alpha1", "Workload");
@@ -45,7 +50,7 @@ describe("The schemas of Kubernetes", () => {
   });
 
   it("stand in for a minor that is not known by the nearest older one", () => {
-    assert.equal(catalogueOf("1.99").minor, "1.36");
+    assert.equal(catalogueOf("1.99").minor, "1.37");
     assert.equal(catalogueOf("1.2").minor, "1.34");
   });
 
