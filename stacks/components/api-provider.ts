@@ -15,6 +15,9 @@ export function apiProvider(
     kubeconfig,
     clusterIdentifier,
     enableServerSideApply: true,
+    // Objects that are kept on destroy, such as claims and their namespaces, are taken over by the next deployment. Since
+    // 4.29 that is an error without this option; earlier versions always did it, and drop the option.
+    upsertExistingObjects: true,
     // Their names are fixed: a change is made in place, never by a moment without the object.
     enableConfigMapMutable: true,
     enableSecretMutable: true,

@@ -23,7 +23,7 @@ export class KubernetesObject extends pulumi.CustomResource {
 
   constructor(name: string, object: ObjectInputs, options: pulumi.CustomResourceOptions) {
     const secrets = isSecret(object) ? ["data", "stringData"] : [];
-    const inputs: Record<string, unknown> = { spec: undefined, status: undefined, ...object };
+    const inputs: Record<string, unknown> = { spec: undefined, status: undefined, ...withoutNulls(object) };
     for (const key of secrets) if (key in inputs) inputs[key] = pulumi.secret(inputs[key]);
     super(typeOf(object), name, inputs, {
       ...options,
@@ -31,6 +31,24 @@ export class KubernetesObject extends pulumi.CustomResource {
       additionalSecretOutputs: secrets,
     });
   }
+}
+
+/**
+ * The provider dropped null fields until 4.29, and keeps them since. A null that appears in an immutable field, such as
+ * `creationTimestamp` of a claim template, would differ from the state and replace the object.
+ */
+function withoutNulls<Value>(value: Value): Value {
+  if (Array.isArray(value)) return value.map(withoutNulls) as Value;
+  // Outputs and promises are left as they are.
+  if (
+    typeof value !== "object" ||
+    value === null ||
+    pulumi.Output.isInstance(value) ||
+    value instanceof Promise
+  )
+    return value;
+  const fields = Object.entries(value).filter(([, inner]) => inner !== null);
+  return Object.fromEntries(fields.map(([key, inner]) => [key, withoutNulls(inner)])) as Value;
 }
 
 function typeOf({ apiVersion, kind }: ObjectInputs): string {
