@@ -17,11 +17,6 @@ export function regionOf([zone = ""]: readonly string[]): string {
   return zone.slice(0, -1);
 }
 
-/** Graviton's types have a `g` after their generation. */
-export function isArm(size: string): boolean {
-  return /^(a1\.|[a-z]+\d+g)/.test(size);
-}
-
 export interface AwsNetwork {
   readonly vpcId: pulumi.Output<string>;
   /** The id of a zone's subnet, which is declared when it is first asked for. */

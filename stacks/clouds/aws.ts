@@ -1,20 +1,20 @@
-import { getAmiOutput } from "@pulumi/aws/ec2/getAmi.js";
 import { Eip } from "@pulumi/aws/ec2/eip.js";
 import { Instance } from "@pulumi/aws/ec2/instance.js";
 import { PlacementGroup } from "@pulumi/aws/ec2/placementGroup.js";
 import { SecurityGroup } from "@pulumi/aws/ec2/securityGroup.js";
-import type * as pulumi from "@pulumi/pulumi";
 import type { Hosts } from "../components/machines.ts";
-import { awsNetwork, awsPrice, awsZones, isArm, regionOf } from "./aws-common.ts";
+import { perMachineType } from "./architecture.ts";
+import { awsNetwork, awsPrice, awsZones, regionOf } from "./aws-common.ts";
+import { amiFor, isGraviton } from "./aws-image.ts";
 import { type CloudGroup, cloudMachines, type CommonArgs, commonRules, type Site } from "./cloud-machines.ts";
-import { type Owner, sharedParts, tagsOf } from "./common.ts";
+import { sharedParts, tagsOf } from "./common.ts";
 import { ownUser, userDataOf } from "./first-login.ts";
-import { flag, matching, required, rule, whole } from "./rules.ts";
+import { flag, matching, whole } from "./rules.ts";
 
 export interface AwsArgs extends CommonArgs {
   /** Availability zones of one region, which machines take in turn: `["eu-central-1a"]`. */
   readonly zones: readonly string[];
-  /** The id of an AMI with cloud-init. @default - Debian 12, the newest when a machine is made */
+  /** The id of an AMI with cloud-init. @default - Debian 12 for the architecture of `size`, the newest when a machine is made */
   readonly image?: string;
   /** @default 40 */
   readonly diskGib?: number;
@@ -24,15 +24,12 @@ export interface AwsArgs extends CommonArgs {
 
 const rules = {
   ...{ ...commonRules, zones: awsZones(1), diskGib: whole(10), spot: flag },
-  size: required(
-    rule("an instance type with amd64 processors", (size) => typeof size === "string" && !isArm(size)),
-  ),
   image: matching(/^ami-[\da-f]+$/, "the id of an AMI"),
 };
 
 /** Instances of Amazon EC2, with a VPC, a subnet for each zone, security groups and placement groups. */
 export function aws(args: AwsArgs): Hosts {
-  return cloudMachines<AwsArgs>({ name: "aws", rules, open }, args);
+  return cloudMachines<AwsArgs>({ name: "aws", rules, isArm: isGraviton, open }, args);
 }
 
 function open(group: CloudGroup, { zones, image, diskGib = 40, spot = false }: AwsArgs): Site {
@@ -52,14 +49,14 @@ function open(group: CloudGroup, { zones, image, diskGib = 40, spot = false }: A
     { region, tags, strategy: "partition", partitionCount: 7 },
     { parent },
   );
-  const ami = image ?? debian(group, region);
-  const machine: Site["machine"] = ({ name, zone = "", size, image: own, keys }) => {
+  const amiOf = perMachineType((type, given) => amiFor({ parent, region }, type, given));
+  const machine: Site["machine"] = ({ name, zone = "", size, arch, image: own = image, keys }) => {
     const instance = new Instance(
       name,
       {
         ...{
           region,
-          ami: own ?? ami,
+          ami: amiOf({ size, arch }, own),
           instanceType: size,
           userData: userDataOf(keys),
           tags: { ...tags, Name: name },
@@ -94,10 +91,3 @@ const sharedOf = sharedParts((group, { region }: { readonly region: string }) =>
   const settings = { ...traffic, region, tags: tagsOf(group), vpcId: network.vpcId };
   return { ...network, inside: new SecurityGroup(group.cluster, settings, { parent: group.parent }) };
 });
-
-const debianAccount = "136693071363";
-
-function debian({ parent }: Owner, region: string): pulumi.Output<string> {
-  const filters = [{ name: "name", values: ["debian-12-amd64-*"] }];
-  return getAmiOutput({ region, owners: [debianAccount], mostRecent: true, filters }, { parent }).id;
-}

@@ -9,6 +9,7 @@ import { PublicIp } from "@pulumi/azure/network/publicIp.js";
 import { Subnet } from "@pulumi/azure/network/subnet.js";
 import { VirtualNetwork } from "@pulumi/azure/network/virtualNetwork.js";
 import type { Hosts } from "../components/machines.ts";
+import { archNamedIn, type MachineType, requireMatchingImage } from "./architecture.ts";
 import { type AzurePlace, type InGroup, placeRules, resourceGroup } from "./azure-common.ts";
 import { type CloudGroup, cloudMachines, type CommonArgs, commonRules, type Site } from "./cloud-machines.ts";
 import { networkRange, sharedParts } from "./common.ts";
@@ -16,7 +17,10 @@ import { ownUser, userDataOf } from "./first-login.ts";
 import { flag, matching, whole } from "./rules.ts";
 
 export interface AzureArgs extends CommonArgs, AzurePlace {
-  /** An image with cloud-init: `publisher:offer:sku:version`, or a resource id. @default "Debian:debian-12:12-gen2:latest" */
+  /**
+   * An image with cloud-init: `publisher:offer:sku:version`, or a resource id.
+   * @default - "Debian:debian-12:12-gen2:latest" or "Debian:debian-12:12-arm64:latest", by the architecture of `size`
+   */
   readonly image?: string;
   /** @default 40 */
   readonly diskGib?: number;
@@ -31,21 +35,15 @@ const rules = {
 
 /** Virtual machines of Azure, with a resource group, a virtual network, security groups and public addresses. */
 export function azure(args: AzureArgs): Hosts {
-  return cloudMachines<AzureArgs>({ name: "azure", rules, open }, args);
+  return cloudMachines<AzureArgs>({ name: "azure", rules, isArm, open }, args);
 }
 
 function open(group: CloudGroup, args: AzureArgs): Site {
-  const {
-    location,
-    zones = [],
-    image = "Debian:debian-12:12-gen2:latest",
-    diskGib = 40,
-    spot = false,
-  } = args;
+  const { location, zones = [], image, diskGib = 40, spot = false } = args;
   const { parent } = group;
   const { place, subnetId } = sharedOf(group, { location });
   const networkSecurityGroupId = firewallOf(group, place).id;
-  const machine: Site["machine"] = ({ name, zone, size, image: own = image, keys }) => {
+  const machine: Site["machine"] = ({ name, zone, size, arch, image: own = image, keys }) => {
     // etcd wants a fast disk, which only sizes with an "s" take.
     const storageAccountType = /^Standard_[^_]*s/i.test(size) ? "Premium_LRS" : "StandardSSD_LRS";
     const address = new PublicIp(
@@ -64,7 +62,13 @@ function open(group: CloudGroup, args: AzureArgs): Site {
     const made = new LinuxVirtualMachine(
       name,
       {
-        ...{ ...place, ...sourceOf(own), size, networkInterfaceIds: [card.id], adminUsername: ownUser },
+        ...{
+          ...place,
+          ...sourceOf(imageOf({ size, arch }, own)),
+          size,
+          networkInterfaceIds: [card.id],
+          adminUsername: ownUser,
+        },
         ...(zone !== undefined && { zone: zone.slice(-1) }),
         adminSshKeys: [{ username: ownUser, publicKey: keys.login.publicKey }],
         customData: userDataOf(keys).apply((text) => Buffer.from(text).toString("base64")),
@@ -82,7 +86,24 @@ function open(group: CloudGroup, args: AzureArgs): Site {
   };
   // As Kubernetes names the zones of Azure.
   const named = zones.map((zone) => `${location}-${zone}`);
-  return { region: location, zones: named, user: ownUser, shape: { image, diskGib, spot }, machine };
+  // Workers' names stand for the size too, so one image name serves for the defaults of both architectures.
+  const shape = { image: image ?? debian.amd64, diskGib, spot };
+  return { region: location, zones: named, user: ownUser, shape, machine };
+}
+
+const debian = { amd64: "Debian:debian-12:12-gen2:latest", arm64: "Debian:debian-12:12-arm64:latest" };
+
+/** A `p` among the letters after the number of vCPUs marks Ampere and Cobalt. Pulumi's SDK has no lookup of sizes. */
+function isArm(size: string): boolean {
+  return /^Standard_[a-z]+[\d-]+[a-z]*p/i.test(size);
+}
+
+function imageOf({ size, arch = isArm(size) ? "arm64" : "amd64" }: MachineType, image?: string): string {
+  if (image === undefined) return debian[arch];
+  // These publishers mark only their arm64 images. Of a resource id, the resource group says nothing about the image.
+  const unmarked = /^(Debian|Canonical):/i.test(image) ? "amd64" : undefined;
+  requireMatchingImage({ size, arch }, image, archNamedIn(image.split("/images/").at(-1)) ?? unmarked);
+  return image;
 }
 
 /** A change of these would wipe a living machine. */

@@ -3,6 +3,7 @@ import { invalid } from "../../clusters/data/shape.ts";
 import { defaultApiPort } from "../../clusters/endpoint.ts";
 import { type Problem, ProblemsError } from "../../errors.ts";
 import { type HostGroup, type Hosts, machinesOf } from "../components/machines.ts";
+import { type Arch, archRule, type MachineType } from "./architecture.ts";
 import {
   type BalancerArgs,
   type BalancerPlan,
@@ -30,6 +31,12 @@ import {
 
 /** What machines of every cloud have. */
 export interface CommonArgs extends Sizing {
+  /**
+   * The CPU architecture of `size`, which the default image follows. Needed only for a machine type that keelson does not
+   * recognize.
+   * @default - what the cloud reports, or what the name of the machine type says
+   */
+  readonly arch?: Arch;
   /** The IPv4 ranges from which SSH is let in. @default - the address from which this program reaches the world */
   readonly sshFrom?: readonly pulumi.Input<string>[];
   /**
@@ -43,11 +50,12 @@ export interface CommonArgs extends Sizing {
    * Of a pool: its first `count` machines get this size or image. Raise `count` run by run to replace the pool in steps.
    * @default - all machines are alike
    */
-  readonly next?: Partial<Sizing> & { readonly count: number; readonly image?: string };
+  readonly next?: Partial<Sizing> & { readonly count: number; readonly image?: string; readonly arch?: Arch };
 }
 
 export const commonRules: Rules<CommonArgs> = {
   ...sizingRules,
+  arch: archRule,
   sshFrom: listOf(range, 1),
   apiFrom: listOf(range, 1),
   openPorts: listOf(whole(1, 65_535)),
@@ -61,6 +69,8 @@ export interface Cloud<Args> {
   readonly rules: Rules<Args>;
   /** What is wrong between arguments that are each well formed. */
   readonly conflicts?: (args: Args) => readonly Problem[];
+  /** Whether the cloud's naming convention marks a machine type as arm64. */
+  readonly isArm: (size: string) => boolean;
   /** Declares what the machines of a group share. */
   readonly open: (group: CloudGroup, args: Args) => Site;
 }
@@ -97,13 +107,12 @@ export interface Site {
 }
 
 /** One machine to be declared. */
-export interface Order {
+export interface Order extends MachineType {
   /** The logical name of its resources. */
   readonly name: string;
   /** From 0. */
   readonly index: number;
   readonly zone: string | undefined;
-  readonly size: string;
   /** Undefined for that of the group. */
   readonly image: string | undefined;
   readonly keys: Keys;
@@ -129,7 +138,9 @@ export function cloudMachines<Args extends MachineArgs>(cloud: Cloud<Args>, args
     const { listPrice } = site;
     const kinds = batchesOf(args).flatMap((batch) => {
       tellCost(group.parent, group.name, batch, listPrice && (() => listPrice(batch.size)));
-      return Array.from({ length: batch.count }, () => ({ ...batch, facts: factLabels(cloud.name, batch) }));
+      const isArm = batch.arch === undefined ? cloud.isArm(batch.size) : batch.arch === "arm64";
+      const kind = { ...batch, isArm, facts: factLabels(cloud.name, batch) };
+      return Array.from({ length: batch.count }, () => kind);
     });
     return hostsOf(opened, site, kinds);
   };
@@ -142,8 +153,8 @@ function problemsOf<Args extends MachineArgs>(
   { rules, conflicts }: Cloud<Args>,
   args: Args,
 ): readonly Problem[] {
-  const { size, image, price, count } = rules;
-  const next = fields({ size: optional(size), image: optional(image), price, count: required(count) });
+  const { size, image, arch, price, count } = rules;
+  const next = fields({ size: optional(size), image: optional(image), arch, price, count: required(count) });
   const misshapen = required(fields({ ...rules, next }))(args, "");
   if (misshapen.length > 0) return misshapen;
   return [...stepProblems(args), ...(conflicts?.(args) ?? [])];
@@ -156,36 +167,40 @@ function stepProblems({ next, count = 1 }: MachineArgs): readonly Problem[] {
 }
 
 /** Machines that are alike. They have an `image` only if it is not that of their group. */
-type Batch = Sizing & { readonly count: number; readonly image?: string; readonly spot: boolean };
+type Batch = Sizing &
+  MachineType & { readonly count: number; readonly image?: string; readonly spot: boolean };
 
 function batchesOf({
   size,
   count = 1,
+  arch,
   price,
   spot = false,
   next = { count: 0 },
 }: MachineArgs): readonly Batch[] {
-  const priced = price !== undefined && { price };
+  const ofSize = { arch, ...(price !== undefined && { price }) };
   const { size: other = size } = next;
   return [
-    { ...(other === size && priced), ...next, size: other, spot },
-    { ...priced, size, spot, count: count - next.count },
+    { ...(other === size && ofSize), ...next, size: other, spot },
+    { ...ofSize, size, spot, count: count - next.count },
   ];
 }
 
 function hostsOf(
   group: CloudGroup,
   site: Site,
-  kinds: readonly (Batch & { readonly facts: Readonly<Record<string, string>> })[],
+  kinds: readonly (Batch & { readonly isArm: boolean; readonly facts: Readonly<Record<string, string>> })[],
 ): Hosts {
   const { cluster, parent, login } = group;
-  const made = kinds.map(({ size, image, facts }, index) => {
+  const made = kinds.map(({ size, arch, isArm, image, facts }, index) => {
     const zone = site.zones[index % site.zones.length];
     const keepsName = group.name === "controlPlane" || site.shape === undefined;
     const shape = { ...site.shape, ...(image !== undefined && { image }), size, zone };
     const host = group.hostName(index + 1) + (keepsName ? "" : `-${shapeDigest(shape)}`);
     const name = `${cluster}-${host}`;
-    const keys = { user: site.user, login, host: new SshKey(name, { parent }) };
+    // A control plane is resized in place, so its key refuses another architecture before the machine is stopped.
+    const fixed = group.name === "controlPlane" && isArm ? ({ arch: "arm64" } as const) : {};
+    const keys = { user: site.user, login, host: new SshKey(name, { parent }, fixed) };
     const labels = labelsOf(group, {
       ...facts,
       "topology.kubernetes.io/region": site.region,
@@ -194,7 +209,7 @@ function hostsOf(
         group.name === "controlPlane" && site.zones.length > 1 ? undefined : zone,
       "node.kubernetes.io/instance-type": size,
     });
-    const machine = site.machine({ name, index, zone, size, image, keys });
+    const machine = site.machine({ name, index, zone, size, arch, image, keys });
     return { host, name, machine, booted: { ...bootedHost(name, machine, keys, { parent }), labels } };
   });
   if (site.balancer) group.balancers[group.name] = withMembers(site.balancer, made);

@@ -8,7 +8,8 @@ import type * as pulumi from "@pulumi/pulumi";
 import { invalid } from "../../clusters/data/shape.ts";
 import type { Problem } from "../../errors.ts";
 import { mapValues } from "../map-values.ts";
-import { awsNetwork, awsPrice, awsZones, isArm, regionOf } from "./aws-common.ts";
+import { awsNetwork, awsPrice, awsZones, regionOf } from "./aws-common.ts";
+import { amiTypeFor, type AwsPlace } from "./aws-image.ts";
 import { type Owner, shortened, tagsOf } from "./common.ts";
 import { appRole, ownRoles } from "./eks-roles.ts";
 import { homelessPods, type ManagedArgs, managedRules } from "./managed-args.ts";
@@ -70,7 +71,7 @@ function declare(owner: Owner, args: EksClusterArgs, pools: readonly NamedPool[]
     (pool) =>
       new NodeGroup(
         shortened(`${name}-${pool.name}`, 55),
-        { ...nodes, ...groupOf(pool) },
+        { ...nodes, ...groupOf(pool, { parent, region }) },
         { parent, dependsOn: agents },
       ),
   );
@@ -124,11 +125,14 @@ function controlPlaneOf(
   );
 }
 
-function groupOf(pool: NamedPool): Omit<NodeGroupArgs, "clusterName" | "nodeRoleArn" | "subnetIds"> {
+function groupOf(
+  pool: NamedPool,
+  place: AwsPlace,
+): Omit<NodeGroupArgs, "clusterName" | "nodeRoleArn" | "subnetIds"> {
   const { size, count, spot, surge, diskGib, image, labels, taints } = pool;
   return {
     instanceTypes: [size],
-    amiType: image ?? (isArm(size) ? "AL2023_ARM_64_STANDARD" : "AL2023_x86_64_STANDARD"),
+    amiType: amiTypeFor(place, size, image),
     capacityType: spot ? "SPOT" : "ON_DEMAND",
     diskSize: diskGib,
     scalingConfig: { desiredSize: count, minSize: count, maxSize: Math.max(1, count) },

@@ -2,16 +2,21 @@ import { Address } from "@pulumi/gcp/compute/address.js";
 import { Firewall } from "@pulumi/gcp/compute/firewall.js";
 import { Instance } from "@pulumi/gcp/compute/instance.js";
 import type { Hosts } from "../components/machines.ts";
+import { perMachineType } from "./architecture.ts";
 import { type CloudGroup, cloudMachines, type CommonArgs, commonRules, type Site } from "./cloud-machines.ts";
 import { networkRange, sharedParts, tagsOf } from "./common.ts";
 import { ownUser, userDataOf } from "./first-login.ts";
 import { gcpNetwork, gcpZones, regionOf } from "./gcp-common.ts";
+import { gcpImage, isArm, ubuntu } from "./gcp-image.ts";
 import { flag, whole, word } from "./rules.ts";
 
 export interface GcpArgs extends CommonArgs {
   /** Zones of one region, which machines take in turn: `["europe-west3-a"]`. */
   readonly zones: readonly string[];
-  /** An image or family with cloud-init, which Google's Debian lacks. @default "ubuntu-os-cloud/ubuntu-2404-lts-amd64" */
+  /**
+   * An image or family with cloud-init, which Google's Debian lacks.
+   * @default - "ubuntu-os-cloud/ubuntu-2404-lts-amd64" or "…-arm64", by the architecture of `size`
+   */
   readonly image?: string;
   /** @default 40 */
   readonly diskGib?: number;
@@ -23,11 +28,11 @@ const rules = { ...commonRules, zones: gcpZones, image: word, diskGib: whole(10)
 
 /** Instances of Google Compute Engine, with a network and firewall rules. They have no service account. */
 export function gcp(args: GcpArgs): Hosts {
-  return cloudMachines<GcpArgs>({ name: "gcp", rules, open }, args);
+  return cloudMachines<GcpArgs>({ name: "gcp", rules, isArm, open }, args);
 }
 
 function open(group: CloudGroup, args: GcpArgs): Site {
-  const { zones, image = "ubuntu-os-cloud/ubuntu-2404-lts-amd64", diskGib = 40, spot = false } = args;
+  const { zones, image, diskGib = 40, spot = false } = args;
   const [region, labels, { parent }] = [regionOf(zones), tagsOf(group), group];
   const { network, subnetwork, inside } = sharedOf(group, { region });
   const tag = `${group.cluster}-${group.name}`.toLowerCase();
@@ -40,7 +45,8 @@ function open(group: CloudGroup, args: GcpArgs): Site {
     );
   });
   const isPlane = group.name === "controlPlane";
-  const machine: Site["machine"] = ({ name, zone = "", size, image: own = image, keys }) => {
+  const imageOf = perMachineType((type, given) => gcpImage({ parent, zone: zones[0] ?? "" }, type, given));
+  const machine: Site["machine"] = ({ name, zone = "", size, arch, image: own = image, keys }) => {
     // A control plane is stopped for another size, and would come back at another address.
     const access = isPlane ? { natIp: new Address(name, { region, labels }, { parent }).address } : {};
     const instance = new Instance(
@@ -49,7 +55,7 @@ function open(group: CloudGroup, args: GcpArgs): Site {
         ...{ zone, labels, machineType: size, tags: [tag], allowStoppingForUpdate: true },
         bootDisk: {
           initializeParams: {
-            image: own,
+            image: imageOf({ size, arch }, own),
             size: diskGib,
             ...(hasSlowDisk.test(size) && { type: "pd-balanced" }),
           },
@@ -74,7 +80,8 @@ function open(group: CloudGroup, args: GcpArgs): Site {
       privateAddress: instance.networkInterfaces.apply(([first]) => first?.networkIp ?? ""),
     };
   };
-  return { region, zones, user: ownUser, shape: { image, diskGib, spot }, machine };
+  // Workers' names stand for the size too, so one image name serves for the defaults of both architectures.
+  return { region, zones, user: ownUser, shape: { image: image ?? ubuntu.amd64, diskGib, spot }, machine };
 }
 
 /** The first two generations get spinning disks unless told otherwise, too slow for etcd; the newest take no pd-balanced. */

@@ -12,7 +12,7 @@ import { gcpNetwork, type GcpNetwork, gcpZones, regionOf } from "./gcp-common.ts
 import { homelessPods, type ManagedArgs, managedRules } from "./managed-args.ts";
 import { type Declared, effects, ManagedCluster, type NamedPool, type Service } from "./managed-cluster.ts";
 import { type LoginArgs, loginRules, managedKubeconfig } from "./managed-login.ts";
-import { anything, fields, matching, required } from "./rules.ts";
+import { anything, fields, flag, matching, required } from "./rules.ts";
 
 /** `identities` grant roles on the project: `roles/storage.objectViewer`. */
 export interface GkeClusterArgs extends ManagedArgs<string>, LoginArgs {
@@ -20,6 +20,12 @@ export interface GkeClusterArgs extends ManagedArgs<string>, LoginArgs {
   readonly zones: readonly string[];
   /** A subnetwork of your own in that region. @default - a new network */
   readonly subnet?: GcpNetwork;
+  /**
+   * Whether GKE taints arm64 nodes with `kubernetes.io/arch=arm64:NoSchedule`. Set it to false if your images are built for
+   * arm64 too.
+   * @default - GKE's default, which is true
+   */
+  readonly armTaint?: boolean;
 }
 
 /** A regional cluster of Google Kubernetes Engine with node pools, Dataplane V2 and Workload Identity. */
@@ -42,6 +48,7 @@ const gke: Service<GkeClusterArgs> = {
     ),
     ...loginRules,
     zones: gcpZones,
+    armTaint: flag,
     subnet: fields({ network: required(anything), subnetwork: required(anything) }),
   },
   conflicts: (args) => [...homelessPods(args), ...unevenPools(args)],
@@ -72,7 +79,7 @@ function declare(owner: Owner, args: GkeClusterArgs, pools: readonly NamedPool[]
     (pool) =>
       new NodePool(
         shortened(`${name}-${pool.name}`, 31),
-        { ...within, ...poolOf(pool, args.zones, nodes) },
+        { ...within, ...poolOf(pool, args, nodes) },
         { parent },
       ),
   );
@@ -144,7 +151,11 @@ function controlPlaneOf(
 
 const privateRanges = ["10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16"];
 
-function poolOf(pool: NamedPool, zones: readonly string[], nodes: Account): Omit<NodePoolArgs, "cluster"> {
+function poolOf(
+  pool: NamedPool,
+  { zones, armTaint }: GkeClusterArgs,
+  nodes: Account,
+): Omit<NodePoolArgs, "cluster"> {
   const { size, count, spot, surge, diskGib, image, labels, taints } = pool;
   return {
     nodeLocations: [...zones],
@@ -155,6 +166,9 @@ function poolOf(pool: NamedPool, zones: readonly string[], nodes: Account): Omit
     nodeConfig: {
       ...{ machineType: size, diskSizeGb: diskGib, imageType: image, spot, labels },
       taints: taints.map(({ key, value = "", effect }) => ({ key, value, effect: effects[effect] })),
+      ...(armTaint !== undefined && {
+        taintConfig: { architectureTaintBehavior: armTaint ? "ARM" : "NONE" },
+      }),
       serviceAccount: nodes.email,
       oauthScopes: ["https://www.googleapis.com/auth/cloud-platform"],
       workloadMetadataConfig: { mode: "GKE_METADATA" },

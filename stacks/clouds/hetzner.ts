@@ -26,7 +26,7 @@ export interface HetznerArgs extends CommonArgs, BalancerArgs {
   readonly surge?: boolean;
   /** @default "fsn1" */
   readonly location?: keyof typeof networkZones;
-  /** @default "debian-12" */
+  /** A name, which Pulumi's plugin looks up for the architecture of `size`, or an id. @default "debian-12" */
   readonly image?: string;
 }
 
@@ -48,7 +48,11 @@ const rules = {
 
 /** Servers of Hetzner Cloud, with what they need: keys, a private network, firewalls, placement groups. */
 export function hetzner(args: HetznerArgs): Hosts {
-  return cloudMachines<HetznerArgs>({ name: "hetzner", rules, conflicts, open }, args);
+  return cloudMachines<HetznerArgs>({ name: "hetzner", rules, conflicts, isArm, open }, args);
+}
+
+function isArm(size: string): boolean {
+  return size.startsWith("cax");
 }
 
 function conflicts(args: HetznerArgs): readonly Problem[] {

@@ -29,7 +29,7 @@ export interface ManagedArgs<Grant = unknown> {
 }
 
 export interface ManagedPool extends Sizing {
-  /** The kind of node image: EKS's AMI type, GKE's image type, AKS's OS SKU. @default - the cloud's usual Linux */
+  /** The kind of node image: EKS's AMI type, GKE's image type, AKS's OS SKU. @default - the cloud's usual Linux for the architecture of `size` */
   readonly image?: string;
   /** @default - the cloud's */
   readonly diskGib?: number;

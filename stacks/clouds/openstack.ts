@@ -12,15 +12,17 @@ import { SecGroupRule } from "@pulumi/openstack/networking/secGroupRule.js";
 import { Subnet } from "@pulumi/openstack/networking/subnet.js";
 import { getVersion } from "@pulumi/openstack/utilities.js";
 import type { Hosts } from "../components/machines.ts";
+import { perMachineType } from "./architecture.ts";
 import { type BalancerArgs, balancerRule } from "./balancer.ts";
 import { type CloudGroup, cloudMachines, type CommonArgs, commonRules, type Site } from "./cloud-machines.ts";
 import { networkRange, type Owner, sharedParts, tagsOf } from "./common.ts";
 import { ownUser, userDataOf } from "./first-login.ts";
 import { openstackBalancer } from "./openstack-balancer.ts";
+import { checkedFlavor } from "./openstack-flavor.ts";
 import { listOf, required, whole, word } from "./rules.ts";
 
 export interface OpenstackArgs extends CommonArgs, BalancerArgs {
-  /** The name of an image with cloud-init. Each OpenStack has names of its own. */
+  /** The name of an image with cloud-init, for the architecture of `size`. Each OpenStack has names of its own. */
   readonly image: string;
   /** Availability zones, which machines take in turn. @default - the cloud chooses */
   readonly zones?: readonly string[];
@@ -41,7 +43,8 @@ const rules = {
 
 /** Servers of an OpenStack, with a private network, a router, security groups, server groups and floating addresses. */
 export function openstack(args: OpenstackArgs): Hosts {
-  return cloudMachines<OpenstackArgs>({ name: "openstack", rules, open }, args);
+  // Flavors have no naming convention.
+  return cloudMachines<OpenstackArgs>({ name: "openstack", rules, isArm: () => false, open }, args);
 }
 
 function open(group: CloudGroup, args: OpenstackArgs): Site {
@@ -57,7 +60,9 @@ function open(group: CloudGroup, args: OpenstackArgs): Site {
     { parent },
   );
   const disks: Record<string, InstanceArgs> = {};
-  const machine: Site["machine"] = ({ name, zone, size, image: own = image, keys }) => {
+  const flavorOf = perMachineType((type, given = image) => checkedFlavor({ parent, ...where }, type, given));
+  const machine: Site["machine"] = ({ name, zone, size, arch, image: own = image, keys }) => {
+    const flavorName = flavorOf({ size, arch }, own);
     const disk = (disks[own] ??= diskOf(group, { ...args, image: own }, where));
     const link = { networkId: subnet.networkId, fixedIps: [{ subnetId: subnet.id }], securityGroupIds };
     // Without the router a first boot finds no user data, and a floating address no way.
@@ -65,7 +70,7 @@ function open(group: CloudGroup, args: OpenstackArgs): Site {
     const server = new Instance(
       name,
       {
-        ...{ ...marked, ...disk, flavorName: size, metadata: tagsOf(group), userData: userDataOf(keys) },
+        ...{ ...marked, ...disk, flavorName, metadata: tagsOf(group), userData: userDataOf(keys) },
         ...(zone !== undefined && { availabilityZone: zone }),
         networks: [{ port: port.id }],
         schedulerHints: [{ group: spread.id }],

@@ -8,11 +8,15 @@ export class SshKey extends pulumi.CustomResource {
   /** `ssh-ed25519 AAAA…` */
   declare readonly publicKey: pulumi.Output<string>;
 
-  constructor(name: string, options?: pulumi.CustomResourceOptions) {
+  constructor(
+    name: string,
+    options?: pulumi.CustomResourceOptions,
+    machine: { readonly arch?: "arm64" } = {},
+  ) {
     super(
       "keelson:index:SshKey",
       name,
-      withOutputs({ name }, ["privateKey", "publicKey"]),
+      withOutputs({ name, ...machine }, ["privateKey", "publicKey"]),
       versioned(options),
     );
   }

@@ -65,6 +65,12 @@ describeLong("a pool of machines of Hetzner Cloud, with the real engine", () => 
     succeed(await stack.pulumi("preview", "--expect-no-changes"));
   });
 
+  it("moves to arm64 with the same image name", async () => {
+    await stack.up("--config", "size=cax21");
+
+    assert.equal(api.server("edge-general-1").size, "cax21");
+  });
+
   it("leaves nothing behind that costs money", async () => {
     succeed(await stack.pulumi("destroy", "--yes", "--skip-preview"));
 

@@ -38,6 +38,8 @@ function identityOf(name: string): { readonly clusterId: string; readonly identi
 export class MockedEngine {
   readonly registered: Registered[] = [];
   readonly warnings: string[] = [];
+  /** Answers to lookups, by the function's name (`getAmi`). Other lookups get their inputs back. */
+  readonly lookups: Record<string, (inputs: Record<string, unknown>) => Record<string, unknown>> = {};
 
   /** All Kubernetes objects, in the order of their registration. */
   objects(): readonly Registered[] {
@@ -77,7 +79,10 @@ export interface MockedEngineOptions {
 export async function mockEngine(options: MockedEngineOptions = {}): Promise<MockedEngine> {
   const engine = new MockedEngine();
   const mocks: pulumi.runtime.Mocks = {
-    call: ({ inputs }) => inputs as Record<string, unknown>,
+    call: ({ token, inputs }) => {
+      const given = inputs as Record<string, unknown>;
+      return engine.lookups[token.slice(token.lastIndexOf(":") + 1)]?.(given) ?? given;
+    },
     newResource: ({ name, type, inputs }) => ({
       id: `${name}-id`,
       state: {

@@ -1,9 +1,12 @@
+import { KeelsonError } from "../../../errors.ts";
 import { newKeyPair, type KeyPair } from "../../../remote/new-key.ts";
 import type { Resource } from "../resource.ts";
 
 export interface SshKeyInputs {
   /** What the key is for. */
   readonly name: string;
+  /** Of a control-plane machine's host key: the machine's architecture, which cannot change. @default "amd64" */
+  readonly arch?: "arm64";
 }
 
 /** An SSH key of a login or of a host. Made once: no change of the program makes it anew. */
@@ -12,13 +15,22 @@ export const sshKey: Resource<SshKeyInputs, KeyPair> = {
   outputs: ["privateKey", "publicKey"],
   secretOutputs: ["privateKey"],
   refreshBeforeUpdate: false,
-  diff: { ignores: () => true },
+  diff: { ignores: ([key]) => key !== "arch" },
   check(inputs) {
     inputs.text("name");
+    inputs.oneOf("arch", ["arm64"], true);
   },
   id: ({ name }) => name,
   create: ({ operation }) => Promise.resolve({ outputs: operation.preview ? {} : newKeyPair() }),
-  update: () => Promise.resolve({}),
+  update(_call, { name, arch }, prior) {
+    const [before, after] = [(prior.settled ?? prior.inputs).arch ?? "amd64", arch ?? "amd64"];
+    if (before === after) return Promise.resolve({});
+    throw new KeelsonError(
+      "KEELSON_INVALID_INPUT",
+      `Cannot change the control-plane machine "${name}" from ${before} to ${after}: its disk would not boot`,
+      { fix: `Choose a size with ${before} processors, or create a new cluster` },
+    );
+  },
   read: () => Promise.resolve({}),
   delete: () => Promise.resolve(),
 };

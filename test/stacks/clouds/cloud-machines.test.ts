@@ -117,6 +117,20 @@ describe("machines of clouds", () => {
     });
   }
 
+  // Nodes fetch artifacts from control planes at TCP 10299, beside the ports of Kubernetes. Hetzner's firewalls do not apply
+  // to private networks, and Azure's default rules admit them.
+  it("reach each other at every port", async () => {
+    for (const name of ["aws", "gcp", "openstack"] as const) {
+      const cluster = new BareMetalCluster(name, { controlPlane: { hosts: clouds[name].of({}) } });
+      await valueOf(cluster.kubeconfig);
+    }
+
+    has("SecurityGroup", { ingress: [{ protocol: "-1", self: true }] });
+    has("Firewall", { allows: [{ protocol: "all" }], sourceRanges: ["10.0.0.0/16"] });
+    const among = { securityGroupId: "openstack-id", remoteGroupId: "openstack-id" };
+    assert.deepEqual(all("SecGroupRule")[0]?.inputs, { direction: "ingress", ethertype: "IPv4", ...among });
+  });
+
   it("of Hetzner are targets of load balancers while they are nodes, and the kubeconfig names the API's", async () => {
     const cluster = await declare(
       hetzner({ ...base, apiFrom: ["0.0.0.0/0"], loadBalancer: true }),
@@ -219,11 +233,7 @@ describe("machines of clouds", () => {
     "swapped ports": [() => hetzner({ ...base, loadBalancer: { ports: { 30080: 80 } } }), /a node port from/],
     "next machines like the others": [() => aws({ ...ec2, next: { count: 1 } }), /neither size nor image/],
     "more next machines than there are": [() => aws({ ...ec2, next: { count: 2 } }), /more than count/],
-    "next machines with ARM": [
-      () => aws({ ...ec2, next: { count: 1, size: "t4g.small" } }),
-      /next.size.*amd64/,
-    ],
-    "ARM processors": [() => aws({ ...ec2, size: "t4g.small" }), /amd64/],
+    "an unknown architecture": [() => aws({ ...ec2, arch: "aarch64" as never }), /"amd64" or "arm64"/],
     "no image on OpenStack": [() => openstack(base as never), /image: is missing/],
     "a control plane on spot machines": [
       () => declare(aws({ ...ec2, spot: true }), {}),

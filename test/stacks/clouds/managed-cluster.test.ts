@@ -123,6 +123,17 @@ describe("a managed cluster", () => {
     });
   });
 
+  it("of GKE keeps the cloud's taint on arm64 nodes unless armTaint is false", async () => {
+    await valueOf(new GkeCluster("a", gke).provider.urn);
+    await valueOf(new GkeCluster("b", { ...gke, armTaint: false }).provider.urn);
+
+    const none = { architectureTaintBehavior: "NONE" };
+    assert.deepEqual(
+      all("NodePool").map(({ inputs }) => (inputs["nodeConfig"] as { taintConfig?: object }).taintConfig),
+      [undefined, undefined, none, none],
+    );
+  });
+
   it("of AKS says them in Azure's", async () => {
     const cluster = new AksCluster("cloud", {
       ...aks,

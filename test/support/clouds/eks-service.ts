@@ -61,6 +61,10 @@ export class EksService {
   async #invoke({ type, inputs }: Asked): Promise<Values> {
     if (type.endsWith(":getClusterAuth")) return { token: await this.tokens.sign(String(inputs["name"])) };
     if (type.endsWith(":getAddonVersion")) return { version: "v1.0.0-eksbuild.1" };
+    if (type.endsWith(":getInstanceType"))
+      return {
+        supportedArchitectures: [String(inputs["instanceType"]).startsWith("m7g.") ? "arm64" : "x86_64"],
+      };
     assert.match(JSON.stringify(inputs), /"m7i\.large"/, "Pricing product query did not return any elements");
     const OnDemand = { term: { priceDimensions: { hour: { pricePerUnit: { USD: "0.1000000000" } } } } };
     return { result: JSON.stringify({ terms: { OnDemand } }) };

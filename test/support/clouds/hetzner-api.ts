@@ -22,7 +22,7 @@ interface Service {
   readonly health_check: { readonly interval: number; readonly http?: { readonly path: string } };
 }
 
-const sizes = ["cx23", "cx33"];
+const sizes = ["cx23", "cx33", "cax21"];
 
 /** An answer that is an error of Hetzner's (docs.hetzner.cloud, "Errors"). */
 class Refusal extends Error {

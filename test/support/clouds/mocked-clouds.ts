@@ -52,6 +52,8 @@ export function mockedClouds(): {
   readonly all: (type: string) => readonly Registered[];
   /** Asserts that the first resource of a type has these inputs, among others. */
   readonly has: (type: string, inputs: object) => void;
+  /** Makes the cloud answer these lookups. */
+  readonly answer: (lookups: MockedEngine["lookups"]) => void;
 } {
   let engine: MockedEngine;
   beforeEach(async () => {
@@ -67,6 +69,7 @@ export function mockedClouds(): {
   return {
     valueOf: (output) => engine.valueOf(output),
     all,
+    answer: (lookups) => void Object.assign(engine.lookups, lookups),
     has(type, inputs) {
       assert.partialDeepStrictEqual(all(type)[0]?.inputs, inputs);
     },

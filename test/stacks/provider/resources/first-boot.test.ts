@@ -71,4 +71,19 @@ describe("The first boot of a cloud's machine", () => {
     assert.doesNotMatch(openText(state.outputs), /PRIVATE KEY/);
     assert.deepEqual((await harness.diff("SshKey", state, { name: "other" })).properties, []);
   });
+
+  const [amd64, arm64] = [{ name: "edge-cp1" }, { name: "edge-cp1", arch: "arm64" }];
+  for (const [before, after, message] of [
+    [amd64, arm64, /"edge-cp1" from amd64 to arm64/],
+    [arm64, amd64, /"edge-cp1" from arm64 to amd64/],
+  ] as const) {
+    it(`has a host key that refuses to change a control plane ${message.source.slice(11)}`, async () => {
+      const state = { ...(await harness.create("SshKey", before)), inputs: before };
+
+      assert.deepEqual(await harness.diff("SshKey", state, after), { properties: ["arch"], replaces: [] });
+      await assert.rejects(harness.update("SshKey", state, after, true), message);
+      await assert.rejects(harness.update("SshKey", state, after), message);
+      assert.deepEqual((await harness.diff("SshKey", state, before)).properties, []);
+    });
+  }
 });
