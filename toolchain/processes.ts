@@ -26,7 +26,9 @@ export async function bootId(): Promise<string> {
 
 async function startTimeFromPs(pid: number): Promise<string | undefined> {
   try {
-    const { stdout } = await promisify(execFile)("ps", ["-o", "lstart=", "-p", String(pid)]);
+    // ps prints local time in the user's language, and other processes compare this text with theirs.
+    const env = { ...process.env, TZ: "UTC", LC_ALL: "C" };
+    const { stdout } = await promisify(execFile)("ps", ["-o", "lstart=", "-p", String(pid)], { env });
     return stdout.trim() || undefined;
   } catch {
     return undefined;
