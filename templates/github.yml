@@ -49,6 +49,12 @@ jobs:
       - uses: pulumi/actions@v6
       - run: npm ci
       - run: npm test
+      # Holds the binaries and images that keelson uploads to hosts that cannot download them.
+      - uses: actions/cache@v4
+        with:
+          path: ~/.cache/keelson
+          key: keelson-${{ hashFiles('package-lock.json', 'index.ts', 'Pulumi.*.yaml') }}
+          restore-keys: keelson-
       - run: npm run up -- --yes
   release:
     if: github.ref == 'refs/heads/main' && github.event_name != 'schedule'

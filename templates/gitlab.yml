@@ -24,6 +24,9 @@ preview:
 up:
   extends: .merged
   environment: production
+  # Holds the binaries and images that keelson uploads to hosts that cannot download them.
+  variables: { KEELSON_CACHE: $CI_PROJECT_DIR/.keelson-cache }
+  cache: { key: keelson, paths: [.keelson-cache], when: always }
   script:
     - npm test
     - npm run up -- --yes

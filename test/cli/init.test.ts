@@ -7,6 +7,7 @@ import { parse } from "yaml";
 import { runInit } from "../../cli/init/command.ts";
 import { addInit } from "../../cli/init/options.ts";
 import { Words } from "../../cli/words.ts";
+import { cacheDirectory } from "../../toolchain/settings.ts";
 
 describe("keelson init", () => {
   let folder: string;
@@ -76,6 +77,28 @@ describe("keelson init", () => {
       for (const path of (github + gitlab).match(/ci\/\w+\.sh/g) ?? []) await read(path);
     });
   }
+
+  it("caches keelson's cache folder in the job that changes hosts", async () => {
+    await init("-t", "metal", "--ci", "github");
+    await init("-t", "metal", "--ci", "gitlab");
+
+    const github = parse(await read(".github/workflows/clusters.yml")) as { jobs: { up: object } };
+    assert.partialDeepStrictEqual(github.jobs.up, {
+      steps: [{ with: { path: cacheDirectory({ HOME: "~" }) } }, { run: "npm run up -- --yes" }],
+    });
+    assert.partialDeepStrictEqual(parse(await read(".gitlab-ci.yml")), {
+      up: {
+        variables: { KEELSON_CACHE: "$CI_PROJECT_DIR/.keelson-cache" },
+        cache: { paths: [".keelson-cache"] },
+      },
+    });
+  });
+
+  it("lets a project take any later 4.x of @pulumi/kubernetes", async () => {
+    await init("-t", "metal");
+
+    assert.match(await read("package.json"), /"@pulumi\/kubernetes": "\^4\.25\./);
+  });
 
   for (const words of [
     "-t ha --control-plane a",
