@@ -11,13 +11,15 @@ import {
   text,
 } from "../clusters/data/shape.ts";
 import type { Problem } from "../errors.ts";
+import { addOnImages } from "./images.ts";
 import type { PartsSpec } from "./spec.ts";
 
 /** What is wrong with the parts that a program asks for, which no compiler may have seen. Pure. */
 export function judgeParts(spec: PartsSpec<unknown>, isBare: boolean): readonly Problem[] {
   const malformed = Object.entries(shapes).flatMap(([part, shape]) => {
     const given = spec[part as keyof typeof shapes];
-    return given === undefined || typeof given === "boolean" ? [] : shape.problems(given, `platform.${part}`);
+    const isSwitch = typeof given === "boolean" && part !== "images";
+    return given === undefined || isSwitch ? [] : shape.problems(given, `platform.${part}`);
   });
   return malformed.length > 0 ? malformed : [...clashes(spec), ...sameGateway(spec), ...unmet(spec, isBare)];
 }
@@ -37,6 +39,10 @@ function isLater(value: object): boolean {
 }
 
 const name = text(/^[a-z\d]([a-z\d.-]*[a-z\d])?$/, "a name of Kubernetes");
+const image = text(
+  /^[a-z\d][\w.:/-]*(:(?!latest$)\w[\w.-]{0,127}|@sha256:[\da-f]{64})$/,
+  'an image with a digest or a tag other than "latest", such as docker.io/library/traefik:v3.7.20',
+);
 const proxy = oneOf("traefik", "contour");
 const words = text(/\S/, "text");
 const alert = object(
@@ -84,6 +90,7 @@ const shapes: Readonly<Record<keyof PartsSpec<unknown>, Shape<unknown>>> = {
   ),
   logs: object({}, database),
   rollouts: flag,
+  images: object({}, Object.fromEntries(Object.keys(addOnImages).map((key) => [key, image]))),
 };
 
 function unless(isFine: (value: unknown) => boolean, shape: Shape<unknown>): Shape<unknown> {

@@ -2,6 +2,7 @@ import type { Chart } from "cdk8s";
 import type { GatewayImplementation, PodSecurityLevel, Profile } from "../clusters/profile.ts";
 import type { ExtraImage } from "../toolchain/image-recipes.ts";
 import type { LookAtDefinition } from "./define.ts";
+import type { ImageName } from "./images.ts";
 
 /** What a part knows of the cluster and of the other parts. */
 export interface Site {
@@ -13,6 +14,8 @@ export interface Site {
   readonly isMonitored: boolean;
   /** What has the gateway's address, if there is a gateway. */
   readonly gateway: GatewayImplementation;
+  /** The name under which pods run an image, which `platform.images` may have replaced. */
+  readonly image: (image: ExtraImage) => ImageName;
   /** How often the hosts take a snapshot. @default - never */
   readonly backupSeconds?: number | undefined;
   /** @default - nobody else defines custom resources */
@@ -23,7 +26,7 @@ export interface Site {
 export interface Part {
   /** Names its workload; its namespace has `keelson-` before it. */
   readonly name: string;
-  /** What its pods run. */
+  /** The images that nodes preload for its pods: all but those that `platform.images` replaces. */
   readonly images: readonly ExtraImage[];
   /** The Pod Security level that its pods need. */
   readonly podSecurity: PodSecurityLevel;

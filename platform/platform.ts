@@ -1,6 +1,7 @@
 import type { Late } from "../constructs/index.ts";
 import { certificates } from "./certificates/certificates.ts";
 import { gateway } from "./gateway/gateway.ts";
+import { imageName, overrideOf } from "./images.ts";
 import { loadBalancer } from "./load-balancer/load-balancer.ts";
 import { logs } from "./logs/logs.ts";
 import { metrics } from "./metrics/metrics.ts";
@@ -19,12 +20,13 @@ export interface PlatformSpec extends PartsSpec<Late<string>> {
 /** The parts that make a platform; each comes after those that it needs. */
 export function partsOf(
   spec: PlatformSpec,
-  around: Omit<Site, "isMonitored" | "isBalanced" | "gateway">,
+  around: Omit<Site, "isMonitored" | "isBalanced" | "gateway" | "image">,
 ): readonly Part[] {
-  const { addresses } = spec;
+  const { addresses, images } = spec;
   const { implementation = "traefik" } = typeof spec.gateway === "object" ? spec.gateway : {};
-  const site = {
+  const site: Site = {
     ...around,
+    image: (image) => imageName(image, images),
     gateway: implementation,
     isMonitored: Boolean(spec.monitoring),
     isBalanced: addresses !== undefined,
@@ -34,7 +36,7 @@ export function partsOf(
     recipe: (options: Partial<Options>, site: Site) => Part,
   ): readonly Part[] =>
     given === undefined || given === false ? [] : [recipe(given === true ? {} : given, site)];
-  return [
+  const parts = [
     ...(addresses === undefined ? [] : [loadBalancer({ addresses }, site)]),
     ...part(spec.gateway, gateway),
     ...part(spec.certificates, certificates),
@@ -44,4 +46,8 @@ export function partsOf(
     ...part(spec.logs, logs),
     ...(spec.rollouts === true ? [rollouts(site)] : []),
   ];
+  return parts.map((each) => ({
+    ...each,
+    images: each.images.filter((image) => overrideOf(image, images) === undefined),
+  }));
 }

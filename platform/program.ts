@@ -1,6 +1,5 @@
-import type { ExtraImage } from "../toolchain/image-recipes.ts";
 import type { ContainerProps, Exception, Right, WebServiceProps } from "../constructs/index.ts";
-import { imageName } from "./images.ts";
+import type { ImageName } from "./images.ts";
 import type { DatabaseOptions } from "./spec.ts";
 
 export const read = ["get", "list", "watch"] as const;
@@ -16,10 +15,10 @@ type Memory = NonNullable<DatabaseOptions["memory"]>;
 
 /** A program that is idle most of the time: it leaves the processors of small clusters to apps. */
 export function program(
-  image: ExtraImage,
+  image: ImageName,
   memory: Memory = "128Mi",
 ): Pick<ContainerProps, "image" | "user" | "size"> {
-  return { image: imageName(image), user: 65_534, size: { cpu: "10m", memory } };
+  return { image, user: 65_534, size: { cpu: "10m", memory } };
 }
 
 /** One pod, and why that is enough. */
@@ -29,7 +28,7 @@ export function single(reason: string): { readonly replicas: 1; readonly allow: 
 
 /** One of VictoriaMetrics' databases, with a volume that outlives it. */
 export function database(
-  image: ExtraImage,
+  image: ImageName,
   options: DatabaseOptions,
   {
     port,

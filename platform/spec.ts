@@ -1,4 +1,5 @@
 import type { GatewayImplementation, Profile } from "../clusters/profile.ts";
+import type { PlatformImages } from "./images.ts";
 
 /** The parts of a platform beside its load balancer. `Secret` is what secret text is given as. */
 export interface PartsSpec<Secret> {
@@ -16,6 +17,11 @@ export interface PartsSpec<Secret> {
   readonly logs?: boolean | DatabaseOptions;
   /** Takes new versions of services through `canary()` and `blueGreen()`. Needs `gateway` and `monitoring`. @default false */
   readonly rollouts?: boolean;
+  /**
+   * Other images for the add-ons, such as a newer patch: `{ traefik: "docker.io/library/traefik:v3.7.21" }`. The kubelet
+   * pulls them. CRDs, RBAC and flags stay those of the default release. @default - the images of this keelson release
+   */
+  readonly images?: PlatformImages;
 }
 
 export interface GatewayOptions {

@@ -11,6 +11,7 @@ export { ClusterSet, type ClusterSetArgs } from "./components/cluster-set.ts";
 export { ExistingCluster, type ExistingClusterArgs } from "./components/existing-cluster.ts";
 export { LocalCluster, type LocalClusterArgs } from "./components/local-cluster.ts";
 export { Platform, type PlatformArgs } from "./components/platform.ts";
+export type { PlatformImages } from "../platform/images.ts";
 export { type Addresses, type AppContext, Workload, type WorkloadArgs } from "./components/workload.ts";
 export type { SetOptions } from "./components/set-engine.ts";
 export { late, lateSecret } from "./late.ts";

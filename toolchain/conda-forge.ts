@@ -6,6 +6,9 @@ import { execute } from "./execute.ts";
 import { movePinned } from "./move-pinned.ts";
 import type { Toolchain } from "./settings.ts";
 
+/** conda-forge's package of an artifact. It names its version where that is not the Go module's. */
+export type CondaPackage = NonNullable<Artifact["condaForge"]> & { readonly version?: string };
+
 /**
  * Puts conda-forge's build of an artifact into a folder, which spares building it here. False if there is none, or no
  * micromamba that gets it. Throws KEELSON_CHECKSUM_MISMATCH for programs that are not the pinned ones.
@@ -23,7 +26,8 @@ export async function takeFromCondaForge(
   }
   const root = join(output, "conda");
   const prefix = join(root, "prefix");
-  const spec = `${name}=${version}=${condaForge.build}`;
+  const { version: taken = version }: CondaPackage = condaForge;
+  const spec = `${name}=${taken}=${condaForge.build}`;
   const from = ["--override-channels", "--channel", "conda-forge", "--platform", "linux-64"];
   const args = ["create", "--yes", "--quiet", "--no-deps", "--root-prefix", root, "--prefix", prefix];
   try {
@@ -36,7 +40,7 @@ export async function takeFromCondaForge(
       const pin = { what: `"${file}" of conda-forge's "${spec}"`, sha256: condaForge.sha256[file] };
       await movePinned(join(prefix, "bin", file), join(output, file), pin);
     }
-    progress(`Took ${name} ${version} from conda-forge`);
+    progress(`Took ${name} ${taken} from conda-forge`);
     return true;
   } catch (error) {
     if (KeelsonError.is(error) && error.code === "KEELSON_TOOL_MISSING") return false;

@@ -93,44 +93,6 @@ export function pause(version: string): Artifact {
   };
 }
 
-/** A controller of the Gateway API and of Ingress objects; its official form is the image. */
-export function traefik(): Artifact {
-  return {
-    name: "traefik",
-    version: versions.traefik,
-    target: hostTarget(),
-    files: ["traefik"],
-    condaForge: {
-      build: "h1266ff2_0",
-      sha256: { traefik: "19cfcf6cfcaa8c2838a629de85d5b0cb0e36a4b96a215595da7eef7c6b4cee30" },
-    },
-    build: {
-      module: "traefik",
-      packages: { traefik: "github.com/traefik/traefik/v3/cmd/traefik" },
-      values: { "github.com/traefik/traefik/v3/pkg/version.Version": versions.traefik },
-      go: "1.25.0",
-      minutes: 6,
-    },
-  };
-}
-
-/** The load balancer of clusters without a cloud: one program that gives addresses, one that announces them. */
-export function metallb(): Artifact {
-  const module = "go.universe.tf/metallb";
-  return {
-    name: "metallb",
-    version: versions.metallb,
-    target: hostTarget(),
-    files: ["controller", "speaker"],
-    build: {
-      module: "metallb",
-      packages: { controller: `${module}/controller`, speaker: `${module}/speaker` },
-      go: "1.25.0",
-      minutes: 0.4,
-    },
-  };
-}
-
 /** A small HTTP server that tells where it runs. */
 export function demo(): Artifact {
   return ownProgram("demo", versions.demo);

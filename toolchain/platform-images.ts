@@ -1,108 +1,66 @@
+import type { OfficialRepository } from "./official-images.ts";
 import type { PlatformProgram } from "./platform-programs.ts";
 
-/** An official image that holds one program. */
+/** The official image of an add-on, and what stands in for it where images are built. */
 export interface PlatformImage {
-  readonly repository: string;
-  /** @default - the version of the module, with `v` */
-  readonly tag?: string;
-  /** For pods that name no user and must not run as root. @default - root */
-  readonly user?: string;
-  /** Whether pods use the shell's tools that the official image has beside the program. @default false */
-  readonly hasTools?: boolean;
-  readonly module: PlatformProgram;
-  /** Where the official image has the program. Without one, the image is a shell and its tools. */
-  readonly programs: Readonly<Record<string, string>>;
+  readonly repository: OfficialRepository;
+  readonly tag: string;
+  /** Where a built image gets its binaries. */
+  readonly module: PlatformProgram | "envoy";
 }
 
+const metallb = { tag: "v0.16.2", module: "metallb" } as const;
+const certManager = { tag: "v1.21.3", module: "cert-manager" } as const;
+const metrics = { tag: "v1.153.0", module: "victoria-metrics" } as const;
 /** The release that the module's own changelog ends with. */
-const logs = { module: "victoria-logs", tag: "v1.52.0" } as const;
+const logs = { tag: "v1.52.0", module: "victoria-logs" } as const;
 
-/** The images of a platform's parts, and two apps to try them with. */
+/** The images of a platform's add-ons, and two apps to try them with. */
 export const platformImages = {
+  traefik: { repository: "docker.io/library/traefik", tag: "v3.7.20", module: "traefik" },
+  // The one that Contour's release names.
+  envoy: { repository: "docker.io/envoyproxy/envoy", tag: "distroless-v1.38.9", module: "envoy" },
+  "metallb-controller": { repository: "quay.io/metallb/controller", ...metallb },
+  "metallb-speaker": { repository: "quay.io/metallb/speaker", ...metallb },
   "local-path-provisioner": {
     repository: "docker.io/rancher/local-path-provisioner",
+    tag: "v0.0.37",
     module: "local-path-provisioner",
-    programs: { "local-path-provisioner": "usr/bin/local-path-provisioner" },
   },
-  busybox: {
-    repository: "docker.io/library/busybox",
-    tag: "1.37.0",
-    module: "local-path-provisioner",
-    programs: {},
-  },
+  busybox: { repository: "docker.io/library/busybox", tag: "1.37.0", module: "local-path-provisioner" },
   "metrics-server": {
     repository: "registry.k8s.io/metrics-server/metrics-server",
+    tag: "v0.9.1",
     module: "metrics-server",
-    programs: { "metrics-server": "metrics-server" },
   },
-  "cert-manager": {
-    repository: "quay.io/jetstack/cert-manager-controller",
-    module: "cert-manager",
-    programs: { "cert-manager": "app/cmd/controller/controller" },
-  },
-  "acme-solver": {
-    repository: "quay.io/jetstack/cert-manager-acmesolver",
-    user: "65532",
-    module: "cert-manager",
-    programs: { "cert-manager": "app/cmd/acmesolver/acmesolver" },
-  },
-  "victoria-metrics": {
-    repository: "docker.io/victoriametrics/victoria-metrics",
-    module: "victoria-metrics",
-    programs: { "victoria-metrics": "victoria-metrics-prod" },
-  },
-  vmalert: {
-    repository: "docker.io/victoriametrics/vmalert",
-    module: "victoria-metrics",
-    programs: { vmalert: "vmalert-prod" },
-  },
-  alertmanager: {
-    repository: "quay.io/prometheus/alertmanager",
-    module: "alertmanager",
-    programs: { alertmanager: "bin/alertmanager" },
-  },
+  "cert-manager": { repository: "quay.io/jetstack/cert-manager-controller", ...certManager },
+  "acme-solver": { repository: "quay.io/jetstack/cert-manager-acmesolver", ...certManager },
+  "victoria-metrics": { repository: "docker.io/victoriametrics/victoria-metrics", ...metrics },
+  vmalert: { repository: "docker.io/victoriametrics/vmalert", ...metrics },
+  alertmanager: { repository: "quay.io/prometheus/alertmanager", tag: "v0.35.1", module: "alertmanager" },
   "node-exporter": {
     repository: "quay.io/prometheus/node-exporter",
+    tag: "v1.13.1",
     module: "node-exporter",
-    programs: { node_exporter: "bin/node_exporter" },
   },
   "kube-state-metrics": {
     repository: "registry.k8s.io/kube-state-metrics/kube-state-metrics",
+    tag: "v2.21.0",
     module: "kube-state-metrics",
-    programs: { "kube-state-metrics": "kube-state-metrics" },
   },
-  "victoria-logs": {
-    ...logs,
-    repository: "docker.io/victoriametrics/victoria-logs",
-    programs: { "victoria-logs": "victoria-logs-prod" },
-  },
-  vlagent: {
-    ...logs,
-    repository: "docker.io/victoriametrics/vlagent",
-    programs: { vlagent: "vlagent-prod" },
-  },
-  flagger: {
-    repository: "ghcr.io/fluxcd/flagger",
-    tag: "1.36.1",
-    module: "flagger",
-    programs: { flagger: "flagger" },
-  },
-  contour: {
-    repository: "ghcr.io/projectcontour/contour",
-    module: "contour",
-    programs: { contour: "bin/contour" },
-  },
-  podinfo: {
-    repository: "ghcr.io/stefanprodan/podinfo",
-    tag: "6.9.2",
-    hasTools: true,
-    module: "podinfo",
-    programs: { podinfo: "home/app/podinfo" },
-  },
+  "victoria-logs": { repository: "docker.io/victoriametrics/victoria-logs", ...logs },
+  vlagent: { repository: "docker.io/victoriametrics/vlagent", ...logs },
+  flagger: { repository: "ghcr.io/fluxcd/flagger", tag: "1.44.0", module: "flagger" },
+  contour: { repository: "ghcr.io/projectcontour/contour", tag: "v1.33.8", module: "contour" },
+  podinfo: { repository: "ghcr.io/stefanprodan/podinfo", tag: "6.9.2", module: "podinfo" },
   "echo-basic": {
     repository: "registry.k8s.io/gateway-api/echo-basic",
     tag: "v1.5.1",
     module: "gateway-conformance",
-    programs: { "echo-basic": "echo-basic" },
   },
 } as const satisfies Readonly<Record<string, PlatformImage>>;
+
+/** The release that a tag stands for: `1.38.9` for `distroless-v1.38.9`. */
+export function releaseOfTag(tag: string): string {
+  return /\d+(\.\d+)+/.exec(tag)?.[0] ?? tag;
+}

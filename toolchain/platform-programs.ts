@@ -1,10 +1,35 @@
 import { type Artifact, type GoBuild, hostTarget, type WheelArtifact } from "./artifact.ts";
+import type { CondaPackage } from "./conda-forge.ts";
 
 const metrics = "github.com/VictoriaMetrics/VictoriaMetrics/app";
 const logs = "github.com/VictoriaMetrics/VictoriaLogs/app";
 
-/** What the parts of a platform run, by the name of its module. Their official form is the image. */
+type Recipe = Omit<GoBuild, "module"> & { readonly version: string; readonly condaForge?: CondaPackage };
+
+/**
+ * The add-ons' binaries for built images, by the name of their Go module. A version here may be older than the official
+ * image's, which `platform-images.ts` pins; docs/guides/add-on-images.md lists both.
+ */
 export const platformPrograms = {
+  traefik: {
+    // The Go modules of 3.7 cannot all be downloaded, so only conda-forge's build has the official image's minor.
+    version: "3.6.12",
+    condaForge: {
+      version: "3.7.1",
+      build: "h1266ff2_0",
+      sha256: { traefik: "d7c2a9516e14603c86653449dbca21a8cdad7169c6a434d2178be9d36f81f158" },
+    },
+    packages: { traefik: "github.com/traefik/traefik/v3/cmd/traefik" },
+    values: { "github.com/traefik/traefik/v3/pkg/version.Version": "3.6.12" },
+    go: "1.25.0",
+    minutes: 6,
+  },
+  metallb: {
+    version: "0.15.2",
+    packages: { controller: "go.universe.tf/metallb/controller", speaker: "go.universe.tf/metallb/speaker" },
+    go: "1.25.0",
+    minutes: 0.4,
+  },
   "local-path-provisioner": {
     version: "0.0.37",
     packages: { "local-path-provisioner": "github.com/rancher/local-path-provisioner" },
@@ -49,10 +74,10 @@ export const platformPrograms = {
     minutes: 0.3,
   },
   flagger: {
-    version: "1.36.1",
+    version: "1.44.0",
     packages: { flagger: "github.com/fluxcd/flagger/cmd/flagger" },
-    go: "1.25.0",
-    minutes: 1,
+    go: "1.26.0",
+    minutes: 2,
   },
   contour: {
     version: "1.33.8",
@@ -72,15 +97,16 @@ export const platformPrograms = {
     go: "1.26.0",
     minutes: 2,
   },
-} as const satisfies Readonly<Record<string, Omit<GoBuild, "module"> & { readonly version: string }>>;
+} as const satisfies Readonly<Record<string, Recipe>>;
 
 export type PlatformProgram = keyof typeof platformPrograms;
 
 /** The programs of one of these modules. */
 export function platformArtifact(name: PlatformProgram): Artifact {
-  const { version, ...build } = platformPrograms[name];
+  const { version, condaForge, ...build }: Recipe = platformPrograms[name];
   const files = Object.keys(build.packages);
-  return { name, version, target: hostTarget(), files, build: { module: name, ...build } };
+  const sources = { ...(condaForge && { condaForge }), build: { module: name, ...build } };
+  return { name, version, target: hostTarget(), files, ...sources };
 }
 
 /** Envoy where its image is out of reach: the last patch of the image's minor version that PyPI has. */

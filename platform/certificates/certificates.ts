@@ -1,7 +1,6 @@
 import type { Chart } from "cdk8s";
 import { type Late, type Right, Worker } from "../../constructs/index.ts";
 import { addDefinitions } from "../define.ts";
-import { imageName } from "../images.ts";
 import { namespaceOf, type Part, type Site } from "../part.ts";
 import { events, manage, neverTwice, program, read, single } from "../program.ts";
 import type { CertificatesOptions } from "../spec.ts";
@@ -30,18 +29,18 @@ export function certificates(options: CertificatesOptions<Late<string>>, site: S
   };
 }
 
-function addController(chart: Chart, isAcme: boolean, { isMonitored }: Site): void {
+function addController(chart: Chart, isAcme: boolean, site: Site): void {
   new Worker(chart, "cert-manager", {
-    ...program("cert-manager", "256Mi"),
+    ...program(site.image("cert-manager"), "256Mi"),
     ...single("certificates are renewed weeks before they end"),
     args: [
       `--cluster-resource-namespace=${namespaceOf({ name })}`,
       "--leader-elect=false",
-      `--acme-http01-solver-image=${imageName("acme-solver")}`,
+      `--acme-http01-solver-image=${site.image("acme-solver")}`,
       ...(isAcme ? ["--enable-gateway-api"] : []),
     ],
     health: { ready: { tcp: port } },
-    ...(isMonitored && { metrics: { port } }),
+    ...(site.isMonitored && { metrics: { port } }),
     rights: rightsOf(isAcme),
     patch: neverTwice,
   });

@@ -1,7 +1,6 @@
 import type { Chart } from "cdk8s";
 import { unreachablePods } from "../../clusters/data/platform-terms.ts";
 import { Config, jsonPatch, WebService } from "../../constructs/index.ts";
-import { imageName } from "../images.ts";
 import type { Site } from "../part.ts";
 import { events, program, read } from "../program.ts";
 import { definitions } from "./contour-definitions.ts";
@@ -44,12 +43,12 @@ function add(chart: Chart, site: Site): WebService {
     cluster: { "circuit-breakers": perService },
   };
   const controller = {
-    ...program("contour", "256Mi"),
+    ...program(site.image("contour"), "256Mi"),
     command: ["contour"],
     env: { CONTOUR_NAMESPACE: namespace },
   };
   return new WebService(chart, name, {
-    image: imageName("envoy"),
+    image: site.image("envoy"),
     user: 65_534,
     size: { cpu: "100m", memory: "256Mi" },
     command: ["envoy"],

@@ -92,7 +92,7 @@ export function addService(proxy: WebService, name: string, { isBalanced }: Site
 /** What every proxy reads and writes; `group` is that of its own kinds. */
 export function proxyRights(group: string): readonly Right[] {
   const scope = "cluster";
-  const kinds = ["gatewayclasses", "gateways", "httproutes", "grpcroutes", "backendtlspolicies"];
+  const kinds = ["gatewayclasses", "gateways", "httproutes", "grpcroutes", "tlsroutes", "backendtlspolicies"];
   return [
     { verbs: read, resources: ["services", "secrets", "configmaps"], scope },
     { verbs: read, resources: ["namespaces"] },

@@ -1,7 +1,6 @@
 import type { Chart } from "cdk8s";
 import { Config, WebService } from "../../constructs/index.ts";
 import { unreachablePods } from "../../clusters/data/platform-terms.ts";
-import { imageName } from "../images.ts";
 import type { Site } from "../part.ts";
 import { behindBalancer, door, type GatewayProxy, proxyRights } from "./proxy.ts";
 import { definitions } from "./traefik-definitions.ts";
@@ -23,7 +22,9 @@ export const traefik: GatewayProxy = {
     unitMs: 1000,
     status: "code",
     service: "service",
-    serviceOf: (namespace, name) => `${namespace}-${name}-http-[0-9]+@kubernetesgateway`,
+    // Since 3.7.6 the name starts with the route's rule. The second form is that of the older releases in built images.
+    serviceOf: (namespace, name) =>
+      `(httproute-.+-svc-${namespace}-${name}|${namespace}-${name}-http)-[0-9]+@kubernetesgateway`,
   },
 };
 
@@ -32,7 +33,7 @@ function add(chart: Chart, site: Site): WebService {
   const { attempts, initialInterval } = unreachablePods;
   const defaults = { http: { middlewares: { reach: { retry: { attempts, initialInterval } } } } };
   return new WebService(chart, "traefik", {
-    image: imageName("traefik"),
+    image: site.image("traefik"),
     user: 65_532,
     size: { cpu: "100m", memory: "256Mi" },
     args: [...argsOf(chart.namespace ?? ""), ...(isMonitored ? metricsArgs : [])],

@@ -20,7 +20,7 @@ export function loadBalancer({ addresses }: LoadBalancerOptions, site: Site): Pa
     profile: {},
     render: (chart) => {
       addDefinitions(chart, definitions);
-      addController(chart);
+      addController(chart, site);
       addSpeaker(chart, site);
       const name = "platform";
       const inGroup = { apiVersion: "metallb.io/v1beta1", metadata: { name } } as const;

@@ -1,31 +1,39 @@
 import type { Chart } from "cdk8s";
-import { Config, NodeAgent, SecretRef, Worker } from "../../constructs/index.ts";
-import { imageName } from "../images.ts";
+import { Config, NodeAgent, type Right, SecretRef, Worker } from "../../constructs/index.ts";
 import type { Site } from "../part.ts";
-import { events, read } from "../program.ts";
+import { events, manage, read } from "../program.ts";
 
 /** The Secret with which speakers know each other; the controller makes it. */
 const memberlist = "memberlist";
+/** Probed by TCP: MetalLB 0.16 serves HTTPS there, to callers with a token, and the 0.15 of built images plain HTTP. */
 const metrics = 7472;
 const settings: readonly `${string}.${string}`[] = [
   ...(["bfdprofiles", "bgpadvertisements", "bgppeers", "communities"] as const),
   ...(["ipaddresspools", "l2advertisements"] as const),
 ].map((kind): `${string}.${string}` => `${kind}.metallb.io`);
 
+/** Each program reports errors in its configuration there, and watches the kind in all namespaces. */
+const configurationStates: Right = {
+  verbs: manage,
+  resources: statuses("configurationstates"),
+  scope: "cluster",
+};
+
 /** The program that gives addresses to services. */
-export function addController(chart: Chart): void {
+export function addController(chart: Chart, site: Site): void {
   new Worker(chart, "controller", {
-    image: imageName("metallb-controller"),
+    image: site.image("metallb-controller"),
     user: 65_534,
     // The program itself judges what its webhook would.
     args: [`--port=${metrics}`, "--log-level=info", "--webhook-mode=disabled"],
     env: {
       METALLB_NAMESPACE: { field: "metadata.namespace" },
+      METALLB_POD_NAME: { field: "metadata.name" },
       METALLB_DEPLOYMENT: "controller",
       METALLB_ML_SECRET_NAME: memberlist,
     },
     replicas: 1,
-    health: { ready: { http: "/metrics", port: metrics } },
+    health: { ready: { tcp: metrics } },
     rights: [
       { verbs: read, resources: ["services"], scope: "cluster" },
       { verbs: ["update"], resources: ["services/status"], scope: "cluster" },
@@ -35,17 +43,20 @@ export function addController(chart: Chart): void {
       { verbs: ["get"], resources: ["deployments.apps"], names: ["controller"] },
       { verbs: read, resources: settings },
       { verbs: ["update"], resources: ["ipaddresspools.metallb.io/status"] },
+      // Its own pod, which owns its ConfigurationState.
+      { verbs: ["get"], resources: ["pods"] },
+      configurationStates,
     ],
     allow: [{ code: "single-replica", reason: "addresses that are given stay while it is away" }],
   });
 }
 
 /** The program that answers for addresses on the network, on every node. */
-export function addSpeaker(chart: Chart, { hasFewWorkers }: Site): void {
+export function addSpeaker(chart: Chart, site: Site): void {
   const excluded = new Config(chart, "interfaces", { data: { "excludel2.yaml": notOfTheNetwork } });
   new NodeAgent(chart, "speaker", {
-    image: imageName("metallb-speaker"),
-    args: [`--port=${metrics}`, "--log-level=info", ...(hasFewWorkers ? ["--ignore-exclude-lb"] : [])],
+    image: site.image("metallb-speaker"),
+    args: [`--port=${metrics}`, "--log-level=info", ...(site.hasFewWorkers ? ["--ignore-exclude-lb"] : [])],
     env: {
       METALLB_NAMESPACE: { field: "metadata.namespace" },
       METALLB_NODE_NAME: { field: "spec.nodeName" },
@@ -56,7 +67,7 @@ export function addSpeaker(chart: Chart, { hasFewWorkers }: Site): void {
       METALLB_ML_SECRET_KEY_PATH: "/etc/ml_secret_key",
     },
     files: { "/etc/ml_secret_key": new SecretRef(memberlist), "/etc/metallb": excluded },
-    health: { ready: { http: "/metrics", port: metrics } },
+    health: { ready: { tcp: metrics } },
     rights: [
       { verbs: read, resources: ["services", "endpointslices.discovery.k8s.io"], scope: "cluster" },
       { verbs: read, resources: ["namespaces", "nodes"] },
@@ -64,6 +75,7 @@ export function addSpeaker(chart: Chart, { hasFewWorkers }: Site): void {
       { verbs: read, resources: ["pods", "secrets", "configmaps", ...settings] },
       { verbs: ["*"], resources: statuses("servicel2statuses"), scope: "cluster" },
       { verbs: ["*"], resources: statuses("servicebgpstatuses") },
+      configurationStates,
     ],
     patch: {
       pod: { hostNetwork: true, securityContext: { runAsNonRoot: false } },

@@ -5,7 +5,7 @@ import { database, program, read } from "../program.ts";
 import type { DatabaseOptions } from "../spec.ts";
 
 /** Keeps what all pods print: VictoriaLogs, and its agent on every node. */
-export function logs(options: DatabaseOptions, { isMonitored }: Site): Part {
+export function logs(options: DatabaseOptions, site: Site): Part {
   return {
     name: "logs",
     images: ["victoria-logs", "vlagent"],
@@ -19,16 +19,16 @@ export function logs(options: DatabaseOptions, { isMonitored }: Site): Part {
       const most = `${Math.round(Number.parseFloat(size) * 80) / 100}${size.slice(-2)}B`;
       const args = [`-retention.maxDiskSpaceUsageBytes=${most}`];
       const store = new WebService(chart, "logs", {
-        ...database("victoria-logs", options, { port: 9428, args }),
-        ...(isMonitored && { metrics: {} }),
+        ...database(site.image("victoria-logs"), options, { port: 9428, args }),
+        ...(site.isMonitored && { metrics: {} }),
       });
-      addAgent(chart, store);
+      addAgent(chart, store, site);
     },
   };
 }
 
-function addAgent(chart: Chart, store: WebService): void {
-  const { image, size = "small" } = program("vlagent");
+function addAgent(chart: Chart, store: WebService, site: Site): void {
+  const { image, size = "small" } = program(site.image("vlagent"));
   new NodeAgent(chart, "agent", {
     image,
     size,

@@ -1,6 +1,6 @@
 import type { Chart } from "cdk8s";
 import { RawObject, WebService } from "../../constructs/index.ts";
-import { namespaceOf, type Part } from "../part.ts";
+import { namespaceOf, type Part, type Site } from "../part.ts";
 import { program, read, single } from "../program.ts";
 import type { KubeletAccess } from "../spec.ts";
 
@@ -11,7 +11,7 @@ const group = "metrics.k8s.io";
 const port = 10_250;
 
 /** Tells autoscalers and `kubectl top` what pods and nodes use: metrics-server. */
-export function metrics({ verifyKubelets = true }: KubeletAccess): Part {
+export function metrics({ verifyKubelets = true }: KubeletAccess, site: Site): Part {
   return {
     name,
     images: ["metrics-server"],
@@ -19,7 +19,7 @@ export function metrics({ verifyKubelets = true }: KubeletAccess): Part {
     groups: [],
     profile: {},
     render: (chart) => {
-      const server = addServer(chart, verifyKubelets);
+      const server = addServer(chart, verifyKubelets, site);
       const api = new RawObject(chart, "api", {
         apiVersion: "apiregistration.k8s.io/v1",
         kind: "APIService",
@@ -46,9 +46,9 @@ export function metrics({ verifyKubelets = true }: KubeletAccess): Part {
   };
 }
 
-function addServer(chart: Chart, verifyKubelets: boolean): WebService {
+function addServer(chart: Chart, verifyKubelets: boolean, site: Site): WebService {
   return new WebService(chart, "metrics-server", {
-    ...program("metrics-server", "256Mi"),
+    ...program(site.image("metrics-server"), "256Mi"),
     ...single("autoscalers keep their pods while it is away"),
     args: [
       "--cert-dir=/tmp",

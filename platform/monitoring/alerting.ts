@@ -1,5 +1,6 @@
 import type { Chart } from "cdk8s";
 import { Config, type Late, Secret, WebService } from "../../constructs/index.ts";
+import type { Site } from "../part.ts";
 import { program, single } from "../program.ts";
 import type { MonitoringOptions } from "../spec.ts";
 import { standardAlerts } from "./alerts.ts";
@@ -7,10 +8,10 @@ import { standardAlerts } from "./alerts.ts";
 type Options = MonitoringOptions<Late<string>>;
 
 /** vmalert, which asks the database what is wrong, and Alertmanager, which tells somebody. */
-export function addAlerting(chart: Chart, options: Options, database: string): void {
+export function addAlerting(chart: Chart, options: Options, database: string, site: Site): void {
   const common = { ...single("so is the database"), access: { from: ["namespace"] }, metrics: {} } as const;
   const alertmanager = new WebService(chart, "alerts", {
-    ...program("alertmanager"),
+    ...program(site.image("alertmanager")),
     ...common,
     args: ["--config.file=/etc/alerts/config.yaml", "--storage.path=/tmp", "--cluster.listen-address="],
     files: { "/etc/alerts": new Secret(chart, "receivers", { data: receiversOf(options) }) },
@@ -19,7 +20,7 @@ export function addAlerting(chart: Chart, options: Options, database: string): v
   });
   const data = { "rules.yaml": JSON.stringify({ groups: [{ name: "cluster", rules: rulesOf(options) }] }) };
   new WebService(chart, "rules", {
-    ...program("vmalert"),
+    ...program(site.image("vmalert")),
     ...common,
     args: [
       "-rule=/etc/rules/rules.yaml",

@@ -15,7 +15,8 @@ const namespace = namespaceOf({ name });
 export const metricsUrl = `http://metrics.${namespace}`;
 
 /** Keeps and shows metrics, and sends alerts: VictoriaMetrics, exporters of nodes and objects, and Alertmanager. */
-export function monitoring(options: MonitoringOptions<Late<string>>, { backupSeconds }: Site): Part {
+export function monitoring(options: MonitoringOptions<Late<string>>, site: Site): Part {
+  const { backupSeconds } = site;
   const images = [
     "victoria-metrics",
     "vmalert",
@@ -31,16 +32,16 @@ export function monitoring(options: MonitoringOptions<Late<string>>, { backupSec
     groups: [],
     profile: { monitoring: { namespace, labels: {}, finds: "annotations" } },
     render: (chart) => {
-      addDatabase(chart, options);
-      addAlerting(chart, options, metricsUrl);
-      addNodeExporter(chart);
-      addObjectExporter(chart);
-      if (backupSeconds !== undefined) addBackupExporter(chart, backupSeconds);
+      addDatabase(chart, options, site);
+      addAlerting(chart, options, metricsUrl, site);
+      addNodeExporter(chart, site);
+      addObjectExporter(chart, site);
+      if (backupSeconds !== undefined) addBackupExporter(chart, backupSeconds, site);
     },
   };
 }
 
-function addDatabase(chart: Chart, options: MonitoringOptions<unknown>): void {
+function addDatabase(chart: Chart, options: MonitoringOptions<unknown>, site: Site): void {
   const data = {
     "scrape.yaml": JSON.stringify(scrapeConfig(options)),
     "cluster.json": JSON.stringify(dashboard),
@@ -60,7 +61,7 @@ function addDatabase(chart: Chart, options: MonitoringOptions<unknown>): void {
   ];
   const clients = [namespaceOf({ name: "rollouts" })];
   new WebService(chart, "metrics", {
-    ...database("victoria-metrics", options, { port: 8428, args, clients }),
+    ...database(site.image("victoria-metrics"), options, { port: 8428, args, clients }),
     files: { "/etc/metrics": new Config(chart, "settings", { data }) },
     metrics: {},
     rights: [

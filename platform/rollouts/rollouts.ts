@@ -12,7 +12,8 @@ import { definitions } from "./definitions.ts";
 const name = "rollouts";
 
 /** Shifts requests to new versions of services, and back if the gateway's metrics speak against them: Flagger. */
-export function rollouts({ look, gateway }: Site): Part {
+export function rollouts(site: Site): Part {
+  const { look, gateway } = site;
   return {
     name,
     images: ["flagger"],
@@ -23,7 +24,7 @@ export function rollouts({ look, gateway }: Site): Part {
       addDefinitions(chart, definitions, { shared: true, look });
       const defined = [...chart.node.children];
       // It ends at once unless its kinds are defined.
-      addFlagger(chart).node.addDependency(...defined);
+      addFlagger(chart, site).node.addDependency(...defined);
       for (const [metric, query] of Object.entries(queriesOf(proxies[gateway].metrics))) {
         // Flagger counts an empty answer as a failure; whether no requests are one is for the service to say.
         const spec = {
@@ -60,10 +61,10 @@ function queriesOf({
   };
 }
 
-function addFlagger(chart: Chart): Worker {
+function addFlagger(chart: Chart, site: Site): Worker {
   const scope = "cluster";
   return new Worker(chart, "flagger", {
-    ...program("flagger"),
+    ...program(site.image("flagger")),
     ...single("requests go where they went while it is away"),
     args: [
       "-mesh-provider=gatewayapi:v1",

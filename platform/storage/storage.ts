@@ -1,6 +1,5 @@
 import type { Chart } from "cdk8s";
 import { Config, RawObject, Worker } from "../../constructs/index.ts";
-import { imageName } from "../images.ts";
 import type { Part, Site } from "../part.ts";
 import { events, manage, neverTwice, program, read, single } from "../program.ts";
 import type { StorageOptions } from "../spec.ts";
@@ -10,10 +9,7 @@ const storageClass = "keelson-local";
 const provisioner = "keelson.dev/local-path";
 
 /** Gives each volume a folder on the node of its first pod: Rancher's local-path-provisioner. */
-export function storage(
-  { path = "/var/lib/keelson-storage", classes }: StorageOptions,
-  { isBare }: Site,
-): Part {
+export function storage({ path = "/var/lib/keelson-storage", classes }: StorageOptions, site: Site): Part {
   const standard = {
     storageClass,
     accessModes: ["ReadWriteOnce", "ReadWriteOncePod"],
@@ -27,8 +23,8 @@ export function storage(
     groups: [],
     profile: { storage: { standard, ...classes } },
     render: (chart) => {
-      addProvisioner(chart, path);
-      const isDefault = isBare && classes?.["standard"] === undefined;
+      addProvisioner(chart, path, site);
+      const isDefault = site.isBare && classes?.["standard"] === undefined;
       const annotations = {
         // Unlike those of hostPath, the kubelet gives such volumes to the pod's group and tells how full they are.
         defaultVolumeType: "local",
@@ -46,7 +42,7 @@ export function storage(
   };
 }
 
-function addProvisioner(chart: Chart, path: string): void {
+function addProvisioner(chart: Chart, path: string, site: Site): void {
   const helper = {
     apiVersion: "v1",
     kind: "Pod",
@@ -55,7 +51,7 @@ function addProvisioner(chart: Chart, path: string): void {
       priorityClassName: "system-node-critical",
       automountServiceAccountToken: false,
       tolerations: [{ operator: "Exists" }],
-      containers: [{ name: "helper", image: imageName("busybox") }],
+      containers: [{ name: "helper", image: site.image("busybox") }],
     },
   };
   const nodePathMap = [{ node: "DEFAULT_PATH_FOR_NON_LISTED_NODES", paths: [`${path}/volumes`] }];
@@ -70,7 +66,7 @@ function addProvisioner(chart: Chart, path: string): void {
     },
   });
   new Worker(chart, "provisioner", {
-    ...program("local-path-provisioner"),
+    ...program(site.image("local-path-provisioner")),
     ...single("volumes that are there work without it"),
     command: ["/usr/bin/local-path-provisioner", "start"],
     args: [

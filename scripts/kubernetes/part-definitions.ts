@@ -1,8 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseAllDocuments } from "yaml";
-import { platformPrograms } from "../../toolchain/platform-programs.ts";
-import { versions } from "../../toolchain/versions.ts";
+import { platformImages, releaseOfTag } from "../../toolchain/platform-images.ts";
 import { gatewayApi, type PublishedDefinition } from "./custom.ts";
 import { goModule } from "./spec.ts";
 
@@ -21,11 +20,11 @@ interface Source {
 const sources: Readonly<Record<string, Source>> = {
   "platform/load-balancer/definitions.ts": {
     module: "go.universe.tf/metallb",
-    release: versions.metallb,
+    release: releaseOfTag(platformImages["metallb-controller"].tag),
     folder: "config/crd/bases/metallb.io_",
     files: [
       ...["bfdprofiles", "bgpadvertisements", "bgppeers", "communities", "ipaddresspools"],
-      ...["l2advertisements", "servicebgpstatuses", "servicel2statuses"],
+      ...["l2advertisements", "servicebgpstatuses", "servicel2statuses", "configurationstates"],
     ],
   },
   "platform/gateway/definitions.ts": {
@@ -33,11 +32,14 @@ const sources: Readonly<Record<string, Source>> = {
     folder: "config/crd/standard/gateway.networking.k8s.io_",
     files: [
       ...["gatewayclasses", "gateways", "httproutes", "grpcroutes", "referencegrants", "backendtlspolicies"],
+      // Traefik serves no route until it can watch this kind.
+      "tlsroutes",
     ],
   },
   "platform/gateway/traefik-definitions.ts": {
     module: "github.com/traefik/traefik/v3",
-    release: versions.traefik,
+    // The newest patch that is to be had as a Go module. Traefik's migration guide lists no CRD change up to 3.7.20.
+    release: "3.7.13",
     license: "MIT",
     folder: "docs/content/reference/dynamic-configuration/traefik.io_",
     // It waits for all of them, used or not.
@@ -48,14 +50,14 @@ const sources: Readonly<Record<string, Source>> = {
   },
   "platform/gateway/contour-definitions.ts": {
     module: "github.com/projectcontour/contour",
-    release: platformPrograms.contour.version,
+    release: releaseOfTag(platformImages.contour.tag),
     folder: "examples/contour/",
     files: ["01-crds"],
     kinds: ["HTTPProxy", "TLSCertificateDelegation"],
   },
   "platform/certificates/definitions.ts": {
     module: "github.com/cert-manager/cert-manager",
-    release: platformPrograms["cert-manager"].version,
+    release: releaseOfTag(platformImages["cert-manager"].tag),
     folder: "deploy/crds/",
     files: [
       ...["challenges", "orders"].map((kind) => `acme.cert-manager.io_${kind}`),
@@ -66,7 +68,7 @@ const sources: Readonly<Record<string, Source>> = {
   },
   "platform/rollouts/definitions.ts": {
     module: "github.com/fluxcd/flagger",
-    release: platformPrograms.flagger.version,
+    release: releaseOfTag(platformImages.flagger.tag),
     folder: "artifacts/flagger/",
     files: ["crd"],
   },

@@ -45,5 +45,6 @@ export const platform = {
   // The platform judges what is inside of these.
   ...{ gateway: true, certificates: true, storage: true, metrics: true, monitoring: true, logs: true },
   rollouts: true,
+  images: true,
   engine: true,
 } satisfies KeysOf<PlatformArgs>;

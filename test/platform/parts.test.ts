@@ -51,6 +51,12 @@ describe("the parts of a platform", () => {
 
   const refused: readonly (readonly [object, RegExp])[] = [
     [{ gateway: { implementation: "nginx" } }, /contour/],
+    [{ images: { treafik: "traefik:v3.7.21" } }, /platform\.images\.treafik.*id you mean \W+traefik/],
+    [{ images: { "cert-manager": "acme/controller:1" } }, /id you mean \W+certManager/],
+    [{ images: { traefik: "traefik" } }, /images\.traefik.*digest or a tag/],
+    [{ images: { traefik: "registry.example.com:5000/traefik" } }, /digest or a tag/],
+    [{ images: { busybox: "busybox:latest" } }, /other than/],
+    [{ images: true }, /not an object.*traefik/],
     [{ gateway: { next: "traefik" } }, /implementation already/],
     [{ logs: true }, /platform\.logs.*no storage/],
     [{ rollouts: true, gateway: true }, /no monitoring/],

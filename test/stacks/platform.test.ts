@@ -3,7 +3,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { Route, WebService } from "../../constructs/index.ts";
 import { BareMetalCluster, type BareMetalClusterArgs } from "../../stacks/components/bare-metal-cluster.ts";
 import { LocalCluster } from "../../stacks/components/local-cluster.ts";
-import { Platform } from "../../stacks/components/platform.ts";
+import { Platform, type PlatformArgs } from "../../stacks/components/platform.ts";
 import { Workload } from "../../stacks/components/workload.ts";
 import { type MockedEngine, mockEngine } from "../support/mocked-engine.ts";
 import { mockedCluster, web } from "../support/mocked-workload.ts";
@@ -54,6 +54,30 @@ describe("the platform of a cluster", () => {
       implementation: "traefik",
     });
     assert.deepEqual(other.profile.gateway, own);
+  });
+
+  it("runs an overridden image, and leaves it to the kubelet to pull", async () => {
+    const images = { traefik: "registry.example.com/traefik:v3.7.21" } as const;
+    edge({ platform: { loadBalancer: { addresses }, gateway: true, images } });
+    new Platform(mockedCluster("old"), { gateway: true, images });
+    await pulumi.runtime.disconnect();
+
+    const plane = engine.registered.find(({ type }) => type.endsWith("ControlPlane"));
+    const { cluster } = plane!.inputs as { cluster: { extraImages: readonly string[] } };
+    assert.deepEqual(cluster.extraImages, ["metallb-controller", "metallb-speaker"]);
+    for (const name of ["edge", "old"]) {
+      const { inputs } = engine.find(`${name}/${name}-gateway/Deployment/keelson-gateway/traefik`);
+      assert.partialDeepStrictEqual(inputs, {
+        spec: { template: { spec: { containers: [{ image: images.traefik }] } } },
+      });
+    }
+  });
+
+  it("suggests the add-on that a misspelled image override means", () => {
+    const platform = { images: { flager: "ghcr.io/fluxcd/flagger:1.44.1" } } as PlatformArgs;
+
+    assert.throws(() => edge({ platform }), /platform\.images\.flager.*"flagger"/);
+    assert.throws(() => new Platform(mockedCluster("old"), platform), /platform\.images\.flager.*"flagger"/);
   });
 
   it("lets routes of apps wait for the gateway, and nothing else of them", async () => {

@@ -83,7 +83,7 @@ function definitions(): readonly KubeObject[] {
 function allow(chart: Chart, account: string): void {
   const name = "traefik";
   const read = ["get", "list", "watch"];
-  const kinds = ["gatewayclasses", "gateways", "httproutes", "grpcroutes", "referencegrants"];
+  const kinds = ["gatewayclasses", "gateways", "httproutes", "grpcroutes", "tlsroutes", "referencegrants"];
   const group = "gateway.networking.k8s.io";
   new RawObject(chart, "role", {
     apiVersion: "rbac.authorization.k8s.io/v1",
