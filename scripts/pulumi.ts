@@ -13,9 +13,7 @@ try {
   const onProgress = (line: string): void => void process.stderr.write(`${line}\n`);
   const namesFolder = process.argv.some((argument) => /^(-C|--cwd)/.test(argument));
   const folder = namesFolder ? process.cwd() : callersProject();
-  // The program of this repository needs no Kubernetes provider; those in other folders may.
-  const isElsewhere = namesFolder || folder !== process.cwd();
-  const pulumi = await resolvePulumi({ onProgress, providerWhenAsked: !isElsewhere });
+  const pulumi = await resolvePulumi({ onProgress, providerWhenAsked: true });
   const state = await openState();
   const runner = new PulumiRunner(pulumi, state, folder);
   // A backend of the user's own is the user's to look after.

@@ -37,8 +37,8 @@ export async function builtLater(
   present: readonly Artifact[],
   toolchain: Toolchain,
 ): Promise<readonly Artifact[]> {
-  const names = new Set(present.map(({ name }) => name));
-  return (await missingOf(toolchain)).filter(({ name }) => !names.has(name));
+  const folders = new Set(present.map(upstreamFolder));
+  return (await missingOf(toolchain)).filter((artifact) => !folders.has(upstreamFolder(artifact)));
 }
 
 /** What of the plan is not in the cache yet. */

@@ -4,8 +4,10 @@ import type { ResolvedArtifact } from "./artifact.ts";
 export interface PulumiEnvironmentOptions {
   /** The engine, its language host and the Kubernetes provider. */
   readonly tools: readonly Pick<ResolvedArtifact, "directory">[];
-  /** Where Pulumi keeps its own files. */
-  readonly home: string;
+  /** Where Pulumi keeps its own files; undefined leaves that to the user and to Pulumi. */
+  readonly home: string | undefined;
+  /** Whether Pulumi may download missing plugins. @default false */
+  readonly downloadsPlugins?: boolean;
   /** `file:///…` for a folder. @default - the user's own choice */
   readonly backendUrl?: string;
   /** Opens the stack's secrets. @default - the user's own choice */
@@ -14,7 +16,7 @@ export interface PulumiEnvironmentOptions {
   readonly env?: NodeJS.ProcessEnv;
 }
 
-/** The environment in which Pulumi finds its plugins and this Node, and asks the network for nothing. */
+/** The environment in which Pulumi finds its plugins and this Node, and does not check for updates. */
 export function pulumiEnvironment(options: PulumiEnvironmentOptions): Record<string, string> {
   const env = options.env ?? process.env;
   const folders = [dirname(process.execPath), ...options.tools.map(({ directory }) => directory)];
@@ -22,9 +24,9 @@ export function pulumiEnvironment(options: PulumiEnvironmentOptions): Record<str
   return {
     ...Object.fromEntries(inherited),
     PATH: [...new Set(folders), env["PATH"] ?? ""].join(delimiter),
-    PULUMI_HOME: options.home,
+    ...(options.home === undefined ? {} : { PULUMI_HOME: options.home }),
     PULUMI_SKIP_UPDATE_CHECK: "true",
-    PULUMI_DISABLE_AUTOMATIC_PLUGIN_ACQUISITION: "true",
+    ...(options.downloadsPlugins === true ? {} : { PULUMI_DISABLE_AUTOMATIC_PLUGIN_ACQUISITION: "true" }),
     ...(options.backendUrl === undefined ? {} : { PULUMI_BACKEND_URL: options.backendUrl }),
     ...(options.passphrase === undefined ? {} : { PULUMI_CONFIG_PASSPHRASE: options.passphrase }),
   };

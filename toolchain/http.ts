@@ -1,7 +1,7 @@
 import { Agent as HttpAgent, request as httpRequest } from "node:http";
 import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
 import { Agent as HttpsAgent, request as httpsRequest } from "node:https";
-import { getCACertificates } from "node:tls";
+import { checkServerIdentity, getCACertificates } from "node:tls";
 import { HttpProxyAgent } from "http-proxy-agent";
 import { HttpsProxyAgent } from "https-proxy-agent";
 import { proxyFor } from "./proxy.ts";
@@ -78,6 +78,9 @@ async function send(address: URL, options: HttpOptions): Promise<IncomingMessage
       headers: { "user-agent": "keelson", ...options.headers },
       agent: agentFor(address, proxy, signal),
       signal,
+      // Through a proxy, the certificate of an IP address would be checked against the proxy's name.
+      checkServerIdentity: (_, certificate) =>
+        checkServerIdentity(address.hostname.replace(/^\[|\]$/g, ""), certificate),
       ...(ca === undefined ? {} : { ca: [...getCACertificates(), ca] }),
     });
     let response: IncomingMessage | undefined;

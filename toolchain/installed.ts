@@ -1,34 +1,40 @@
 import { access, constants, realpath } from "node:fs/promises";
-import { delimiter, dirname, join } from "node:path";
+import { delimiter, dirname, join, resolve } from "node:path";
 import { KeelsonError } from "../errors.ts";
-import type { Artifact, ResolvedArtifact } from "./artifact.ts";
+import type { Artifact, Installed, ResolvedArtifact } from "./artifact.ts";
 import { execute } from "./execute.ts";
 import { isAtLeast } from "./go-environment.ts";
 import type { Toolchain } from "./settings.ts";
 import { describeKnown } from "./verify.ts";
 import type { Expected } from "./verify.ts";
 
-/** The artifact's programs on the PATH, if they are there in a version that fits; a random old tool is passed over. */
+/** The artifact's programs, if they lie beside a program on the PATH whose version fits. */
 export async function findInstalled(
   artifact: Artifact,
-  { env, signal, progress, cache }: Toolchain,
+  toolchain: Toolchain,
 ): Promise<ResolvedArtifact | undefined> {
-  const { installed } = artifact;
-  if (!installed) return undefined;
-  for (const folder of (env["PATH"] ?? "").split(delimiter)) {
+  const found = artifact.installed && (await findOnPath(artifact.installed, toolchain));
+  if (!found) return undefined;
+  const directory = dirname(await realpath(found.program));
+  const files = await describeAll(artifact.files, directory, toolchain.cache);
+  const { version } = found;
+  return files && { name: artifact.name, version, source: "path", isCached: false, directory, files };
+}
+
+/** The first program on the PATH whose version fits. Its path is not resolved: a version manager's shim needs its name. */
+export async function findOnPath(
+  installed: Installed,
+  toolchain: Toolchain,
+): Promise<{ program: string; version: string } | undefined> {
+  for (const folder of (toolchain.env["PATH"] ?? "").split(delimiter)) {
     if (folder === "") continue;
-    const program = join(folder, installed.program);
+    const program = resolve(folder, installed.program);
     if (!(await isExecutable(program))) continue;
-    const version = await versionOf(program, installed.args, signal);
-    if (version === undefined || !fits(version, installed.atLeast)) {
-      progress(
-        `Passing over "${program}": its version is "${version ?? "unknown"}", needed is ${installed.atLeast}`,
-      );
-      continue;
-    }
-    const directory = dirname(await realpath(program));
-    const files = await describeAll(artifact.files, directory, cache);
-    if (files) return { name: artifact.name, version, source: "path", isCached: false, directory, files };
+    const version = await versionOf(program, installed.args, toolchain);
+    if (version !== undefined && fits(version, installed.atLeast)) return { program, version };
+    toolchain.progress(
+      `Passing over "${program}": its version is "${version ?? "unknown"}", needed is ${installed.atLeast}`,
+    );
   }
   return undefined;
 }
@@ -41,10 +47,12 @@ function fits(version: string, atLeast: string): boolean {
 async function versionOf(
   program: string,
   args: readonly string[],
-  signal: AbortSignal | undefined,
+  { env, signal }: Toolchain,
 ): Promise<string | undefined> {
   try {
-    const { code, stdout } = await execute(program, args, { signal });
+    // Even `pulumi version` would ask pulumi.com for updates.
+    const offline = { ...env, PULUMI_SKIP_UPDATE_CHECK: "true" };
+    const { code, stdout } = await execute(program, args, { env: offline, signal });
     return code === 0 ? /\d+\.\d+\.\d+/.exec(stdout)?.[0] : undefined;
   } catch (error) {
     if (KeelsonError.is(error) && error.code === "KEELSON_ABORTED") throw error;

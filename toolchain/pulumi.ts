@@ -2,13 +2,14 @@ import { createHash } from "node:crypto";
 import { lstat, mkdir, readlink, rm, symlink } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { clearBuildCache } from "./go-build.ts";
+import { findOnPath } from "./installed.ts";
 import { builtLanguageHost, languageHost, writeLauncher } from "./language-host.ts";
 import { linkOrCopy } from "./link.ts";
 import { resolve } from "./resolve.ts";
 import type { ResolvedArtifact } from "./artifact.ts";
 import { settings } from "./settings.ts";
 import type { ToolchainOptions } from "./settings.ts";
-import { toolArtifact } from "./tools.ts";
+import { supportedPulumi, toolArtifact } from "./tools.ts";
 import { findChanged } from "./verify.ts";
 import { resolveWhenAsked } from "./when-asked.ts";
 
@@ -20,6 +21,10 @@ export interface Pulumi {
   readonly tools: readonly { readonly directory: string }[];
   /** Providers, for `linkPlugins`. */
   readonly plugins: readonly ResolvedArtifact[];
+  /** Whether it is the user's installation with its own home and plugins, which keelson leaves alone. @default false */
+  readonly isUserManaged?: boolean;
+  /** Whether Pulumi may download the plugins that a program needs and keelson does not supply. @default false */
+  readonly downloadsPlugins?: boolean;
 }
 
 export interface PulumiOptions extends ToolchainOptions {
@@ -27,20 +32,27 @@ export interface PulumiOptions extends ToolchainOptions {
   readonly providerWhenAsked?: boolean;
 }
 
-/** Finds the engine, the Node language host and the Kubernetes provider. Throws as `resolve` does. */
+/** The Pulumi that the user installed, if the PATH has a supported one. Downloads nothing. */
+export async function installedPulumi(options: ToolchainOptions = {}): Promise<Pulumi | undefined> {
+  const toolchain = settings(options);
+  const found = toolchain.sources.includes("path") ? await findOnPath(supportedPulumi, toolchain) : undefined;
+  return found && { program: found.program, tools: [], plugins: [], isUserManaged: true };
+}
+
+/**
+ * Finds the engine with its Node language host, the installed ones if there are any, and keelson's own Kubernetes provider.
+ * Throws as `resolve` does.
+ */
 export async function resolvePulumi(options: PulumiOptions = {}): Promise<Pulumi> {
-  const planned = ["pulumi", "pulumi-language-nodejs"].map(toolArtifact);
-  const shared = { planned, downloader: settings(options).downloader, ...options };
-  const engine = await resolve("pulumi", shared);
-  const language = await resolve("pulumi-language-nodejs", shared);
+  const toolchain = settings(options);
+  const shared = { ...options, downloader: toolchain.downloader };
+  const installed = await installedPulumi(options);
+  const { program, artifacts } = installed ? { ...installed, artifacts: [] } : await ownEngine(shared);
   const find = options.providerWhenAsked === true ? resolveWhenAsked : resolve;
   const kubernetes = await find("pulumi-resource-kubernetes", shared);
-  const toolchain = settings(options);
-  if ([engine, language, kubernetes].some(({ source, isCached }) => source === "build" && !isCached)) {
+  if ([...artifacts, kubernetes].some(({ source, isCached }) => source === "build" && !isCached))
     await clearBuildCache(toolchain);
-  }
-  const directory = await besideEachOther(engine, language, toolchain.cache);
-  return { program: join(directory, "pulumi"), tools: [{ directory }], plugins: [kubernetes] };
+  return { program, tools: [{ directory: dirname(program) }], plugins: [kubernetes] };
 }
 
 /** Makes providers known to a Pulumi home as if it had installed them itself; those that it has installed stay. */
@@ -53,13 +65,24 @@ export async function linkPlugins(home: string, { plugins }: Pick<Pulumi, "plugi
   }
 }
 
+async function ownEngine(
+  options: ToolchainOptions,
+): Promise<{ program: string; artifacts: readonly ResolvedArtifact[] }> {
+  const { cache, sources } = settings(options);
+  const planned = ["pulumi", "pulumi-language-nodejs"].map(toolArtifact);
+  const shared = { planned, ...options, sources: sources.filter((source) => source !== "path") };
+  const engine = await resolve("pulumi", shared);
+  const language = await resolve("pulumi-language-nodejs", shared);
+  const directory = await besideEachOther(engine, language, cache);
+  return { program: join(directory, "pulumi"), artifacts: [engine, language] };
+}
+
 /** Pulumi warns about a language host that is only on the PATH; its own lies beside the engine. */
 async function besideEachOther(
   engine: ResolvedArtifact,
   language: ResolvedArtifact,
   cache: string,
 ): Promise<string> {
-  if (engine.directory === language.directory) return engine.directory;
   const isBuilt = language.source === "build";
   const files = [...Object.entries(engine.files), ...Object.entries(language.files)].map(
     ([name, file]) => [isBuilt && name === languageHost ? builtLanguageHost : name, file] as const,

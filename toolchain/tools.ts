@@ -1,10 +1,13 @@
 import { KeelsonError } from "../errors.ts";
 import { thisTarget } from "./artifact.ts";
-import type { Artifact, Download, Target } from "./artifact.ts";
+import type { Artifact, Download, Installed, Target } from "./artifact.ts";
 import { kubernetesBuild } from "./kubernetes.ts";
 import { defaultKubernetes, versions } from "./versions.ts";
 
 const sdkVersion = "github.com/pulumi/pulumi/sdk/v3/go/common/version.Version";
+
+/** The oldest Pulumi CLI that keelson works with, as for the peer dependency on its SDK. */
+export const supportedPulumi: Installed = { program: "pulumi", args: ["version"], atLeast: "3.249.0" };
 
 /** The programs that run on the machine that runs keelson. */
 export const tools = ["pulumi", "pulumi-language-nodejs", "pulumi-resource-kubernetes", "kubectl"] as const;
@@ -49,7 +52,7 @@ function pulumi(): Artifact {
     version,
     target: thisTarget(),
     files: ["pulumi"],
-    installed: { program: "pulumi", args: ["version"], atLeast: version },
+    installed: supportedPulumi,
     download: (places, system) => pulumiArchive(places.pulumi, system, "pulumi"),
     build: {
       module: "pulumi",
@@ -70,6 +73,7 @@ function pulumiLanguage(): Artifact {
     version,
     target: thisTarget(),
     files: ["pulumi-language-nodejs"],
+    installed: supportedPulumi,
     download: (places, system) => pulumiArchive(places.pulumi, system, "pulumi-language-nodejs"),
     build: {
       module: "pulumi-language-nodejs",

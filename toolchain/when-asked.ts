@@ -2,15 +2,17 @@ import { chmod, mkdir, rename, rm, symlink, writeFile } from "node:fs/promises";
 import { randomUUID } from "node:crypto";
 import { extname, join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { readCached } from "./artifact-cache.ts";
 import type { ResolvedArtifact } from "./artifact.ts";
-import { resolve } from "./resolve.ts";
 import { settings } from "./settings.ts";
 import type { ToolchainOptions } from "./settings.ts";
 import { toolArtifact } from "./tools.ts";
 import { describeFile } from "./verify.ts";
 
-/** The module that prepares a tool, as a program; it has the extension of this one, in the sources and when installed. */
-const preparer = fileURLToPath(new URL(`./prepare-tool${extname(import.meta.url)}`, import.meta.url));
+/** The script that prepares a tool. In the package this module is bundled into a file of a sibling folder. */
+const preparer = fileURLToPath(
+  new URL(`../toolchain/prepare-tool${extname(import.meta.url)}`, import.meta.url),
+);
 
 /**
  * Stands in for a tool until somebody starts it: then it is prepared, however long that takes, and started. Its folder is
@@ -23,16 +25,15 @@ program=$(KEELSON_CACHE="$here/../.." "$here/node" "$here/prepare${extname(prepa
 exec "$program" "$@"
 `;
 
-/** The tool if it is here, else what prepares it when it is started. */
+/** The tool if it is cached, else what prepares it when it is started. Never waits for another process's build. */
 export async function resolveWhenAsked(
   name: string,
   options: ToolchainOptions = {},
 ): Promise<ResolvedArtifact> {
-  const { cache, sources } = settings(options);
-  const here = sources.filter((source) => source === "path" || source === "cache");
-  const found = await resolve(name, { ...options, sources: here }).catch(() => undefined);
+  const toolchain = settings(options);
+  const found = await readCached(toolArtifact(name), toolchain);
   if (found !== undefined) return found;
-  const directory = join(cache, "pulumi", "when-asked");
+  const directory = join(toolchain.cache, "pulumi", "when-asked");
   await mkdir(directory, { recursive: true });
   await point(join(directory, "node"), process.execPath);
   await point(join(directory, `prepare${extname(preparer)}`), preparer);

@@ -1,5 +1,6 @@
 import { openOperation } from "../../bootstrap/index.ts";
 import { errorCodes, type Problem } from "../../errors.ts";
+import { cacheDirectory } from "../../toolchain/settings.ts";
 import { chooseCluster } from "../stack/clusters.ts";
 import { openStack } from "../stack/open-stack.ts";
 import { withPool } from "../stack/with-pool.ts";
@@ -7,6 +8,7 @@ import { examineClouds } from "./clouds.ts";
 import { examineCluster } from "./cluster.ts";
 import { examineComputer } from "./computer.ts";
 import type { DoctorArguments } from "./options.ts";
+import { cacheOrigins, clusterOrigin } from "./origins.ts";
 
 /** `keelson doctor`: 0 if nothing is wrong, 2 otherwise. */
 export async function runDoctor(args: DoctorArguments, signal: AbortSignal): Promise<number> {
@@ -20,7 +22,12 @@ export async function runDoctor(args: DoctorArguments, signal: AbortSignal): Pro
         [`${what}: ${problems.length === 0 ? "well" : ""}`.trimEnd(), ...problems.map(describe)].join("\n"),
       );
   };
+  // With --json, every line of the standard output is a problem.
+  const note = (lines: readonly string[]): void => {
+    for (const line of lines) (args.json ? process.stderr : process.stdout).write(`  ${line}\n`);
+  };
   tell("this computer", await examineComputer());
+  note(await cacheOrigins(cacheDirectory()));
   const { clusters, exported, openPulumi, words } = await openStack(args, signal);
   const chosen = args.cluster === undefined ? clusters : [chooseCluster(clusters, args.cluster)];
   const stack = async (): Promise<string> =>
@@ -35,8 +42,10 @@ export async function runDoctor(args: DoctorArguments, signal: AbortSignal): Pro
     if (unasked === undefined || problems.length > 0) tell(`cloud ${cloud}`, problems);
   }
   await withPool(async (pool) => {
-    for (const each of chosen)
+    for (const each of chosen) {
       tell(`cluster ${each.cluster.name}`, await examineCluster(openOperation({ pool, signal }), each));
+      note(clusterOrigin(each));
+    }
   });
   return count === 0 ? 0 : 2;
 }

@@ -11,6 +11,12 @@ import type {
   ControlPlaneOutputs,
 } from "../../stacks/provider/resources/control-plane.ts";
 import type { WorkerNodeInputs } from "../../stacks/provider/resources/worker-node.ts";
+import type { Origin } from "../../toolchain/settings.ts";
+
+interface RecordedArtifacts {
+  readonly origin: Origin;
+  readonly digests: Readonly<Record<string, string>>;
+}
 
 /** A cluster as the state of its stack has it. Holds its keys. */
 export interface StackCluster {
@@ -20,6 +26,8 @@ export interface StackCluster {
   readonly kubeconfig: string | undefined;
   /** Undefined if its creation was cut off. */
   readonly certificates: CertificateEnds | undefined;
+  /** Where its binaries and images come from; undefined in the state of an earlier version. */
+  readonly artifacts?: RecordedArtifacts | undefined;
   /** Of its control plane. */
   readonly hosts: readonly ReachableHost[];
   readonly workers: readonly ReachableHost[];
@@ -38,9 +46,11 @@ export function clustersIn(exported: string): readonly StackCluster[] {
     if (!identity) return [];
     const own = workers.filter((worker) => worker.cluster.name === cluster.name);
     const { kubeconfig, certificates } = (outputs ?? {}) as Partial<ControlPlaneOutputs>;
+    const { artifacts } = (outputs ?? {}) as { artifacts?: RecordedArtifacts };
     return [
       {
         ...{ cluster: knownCluster(cluster), identity, kubeconfig, certificates, hosts: reachable(hosts) },
+        ...(artifacts && { artifacts }),
         workers: own.map(({ name, host }) => toReachable(name, host)),
       },
     ];

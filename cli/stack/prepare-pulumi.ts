@@ -2,23 +2,32 @@ import { settleKilledRuns } from "../../stacks/engine/killed-runs.ts";
 import { loginOf } from "../../stacks/engine/login.ts";
 import { PulumiRunner } from "../../stacks/engine/pulumi-run.ts";
 import { openState } from "../../stacks/engine/state.ts";
-import { resolvePulumi } from "../../toolchain/index.ts";
+import { installedPulumi, resolvePulumi } from "../../toolchain/pulumi.ts";
+import type { Pulumi } from "../../toolchain/pulumi.ts";
+import { settings } from "../../toolchain/settings.ts";
 
 /**
  * Finds Pulumi, and the stacks of the project in a folder. What it returns opens a runner, whose programs inherit what is among
  * this process's variables then.
  */
 export async function preparePulumi(folder: string, signal: AbortSignal): Promise<() => PulumiRunner> {
-  const onProgress = (line: string): void => void process.stderr.write(`${line}\n`);
-  // A checkout may have to build the Kubernetes provider, for minutes, and `keelson ssh` after `npm start` needs none.
-  const providerWhenAsked = import.meta.url.endsWith(".ts");
-  const [tools, state] = await Promise.all([
-    resolvePulumi({ onProgress, signal, providerWhenAsked }),
-    openState(),
-  ]);
+  const state = await openState();
   Object.assign(process.env, await loginOf(folder, state));
-  const open = (): PulumiRunner => new PulumiRunner(tools, state, folder);
+  const isUsersBackend = process.env["PULUMI_BACKEND_URL"] !== undefined;
+  const pulumi = await findPulumi(isUsersBackend, signal);
+  const open = (): PulumiRunner => new PulumiRunner(pulumi, state, folder);
   // A backend of the user's own is the user's to look after.
-  if (process.env["PULUMI_BACKEND_URL"] === undefined) await settleKilledRuns(open(), state);
+  if (!isUsersBackend) await settleKilledRuns(open(), state);
   return open;
+}
+
+/** Stacks in keelson's state folder keep keelson's Pulumi home, which records the selected stack. */
+async function findPulumi(isUsersBackend: boolean, signal: AbortSignal): Promise<Pulumi> {
+  const installed = isUsersBackend ? await installedPulumi({ signal }) : undefined;
+  if (installed) return installed;
+  const onProgress = (line: string): void => void process.stderr.write(`${line}\n`);
+  const pulumi = await resolvePulumi({ onProgress, signal, providerWhenAsked: true });
+  // In a checkout Pulumi would download a plugin for every cloud SDK that the tests install.
+  const isCheckout = import.meta.url.endsWith(".ts");
+  return { ...pulumi, downloadsPlugins: !isCheckout && settings().sources.includes("download") };
 }

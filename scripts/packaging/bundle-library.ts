@@ -10,7 +10,7 @@ import {
 } from "../../stacks/provider/build.ts";
 import { type Files, nodeCheck } from "./bundle-constructs.ts";
 
-/** What users import beside the constructs, and the command. */
+/** What users import beside the constructs, the command, and the script that the command's Pulumi may start. */
 export const libraryEntryPoints: readonly string[] = [
   "errors",
   "stacks/policy",
@@ -23,6 +23,7 @@ export const libraryEntryPoints: readonly string[] = [
     (name) => `stacks/clouds/${name}`,
   ),
   "cli/main",
+  "toolchain/prepare-tool",
 ];
 
 /** Packages that a program and the library must share, so that users install them. */

@@ -25,8 +25,13 @@ export async function loginOf(
   if (own.some((file) => file.endsWith(".json"))) return {};
   const { current } = await readRecord(join(home, "credentials.json"));
   const declared = isRecord(project["backend"]) ? project["backend"]["url"] : undefined;
-  const backend = declared ?? current;
+  const backend = declared ?? current ?? pulumiCloud(env);
   return typeof backend === "string" ? { PULUMI_BACKEND_URL: backend, PULUMI_HOME: home } : {};
+}
+
+/** A CI job has a token for Pulumi Cloud, and has never logged in. */
+function pulumiCloud(env: NodeJS.ProcessEnv): string | undefined {
+  return env["PULUMI_ACCESS_TOKEN"] ? (env["PULUMI_API"] ?? "https://api.pulumi.com") : undefined;
 }
 
 /** A map in YAML or JSON; an empty one if there is no such file. */

@@ -22,13 +22,14 @@ interface Ended {
 /** Runs Pulumi on the stacks of a state folder. */
 export class PulumiRunner {
   readonly #pulumi: Pulumi;
-  readonly #home: string;
+  readonly #home: string | undefined;
   readonly #env: Readonly<Record<string, string>>;
   readonly #directory: string;
 
   /** `directory` holds the project. What the user set wins: another home, another backend with its own passphrase. */
   constructor(pulumi: Pulumi, state: StateFolder, directory: string) {
-    const home = process.env["PULUMI_HOME"] ?? join(state.path, "pulumi");
+    const { tools, isUserManaged = false, downloadsPlugins = isUserManaged } = pulumi;
+    const home = isUserManaged ? undefined : (process.env["PULUMI_HOME"] ?? join(state.path, "pulumi"));
     const own = process.env["PULUMI_BACKEND_URL"] === undefined ? state.env : {};
     const compiled = {
       NODE_COMPILE_CACHE: process.env["NODE_COMPILE_CACHE"] ?? join(state.path, "compile-cache"),
@@ -36,7 +37,7 @@ export class PulumiRunner {
     };
     this.#pulumi = pulumi;
     this.#home = home;
-    this.#env = { ...compiled, ...pulumiEnvironment({ tools: pulumi.tools, home }), ...own };
+    this.#env = { ...compiled, ...pulumiEnvironment({ tools, home, downloadsPlugins }), ...own };
     this.#directory = directory;
   }
 
@@ -71,7 +72,8 @@ export class PulumiRunner {
    * It ends without saving at a second one, and npm sends one in addition to the terminal's.
    */
   async #spawn(args: readonly string[], output: Output): Promise<Ended> {
-    await linkPlugins(this.#home, this.#pulumi);
+    // Reading a stack needs no plugins.
+    if (this.#home !== undefined && args[0] !== "stack") await linkPlugins(this.#home, this.#pulumi);
     const temporary = await temporaryFolder();
     try {
       return await this.#spawnIn(temporary, args, output);

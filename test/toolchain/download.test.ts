@@ -2,11 +2,14 @@ import assert from "node:assert/strict";
 import { mkdtemp, readdir, readFile, rm, stat, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { mock } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { KeelsonError } from "../../errors.ts";
 import type { ErrorCode } from "../../errors.ts";
-import { Downloader } from "../../toolchain/download.ts";
-import { FileServer, sha256 } from "./support/file-server.ts";
+import { retryAfter } from "../../toolchain/download-error.ts";
+import { withProgress } from "../../toolchain/download-progress.ts";
+import { Downloader, isUnreachable } from "../../toolchain/download.ts";
+import { closedUrl, FileServer, sha256 } from "./support/file-server.ts";
 
 describe("Downloader", () => {
   const content = Buffer.from("0123456789".repeat(1000));
@@ -128,6 +131,99 @@ describe("Downloader", () => {
     );
   });
 
+  it("resumes for as long as each attempt gets further", async () => {
+    server.twist = ({ headers: { range } }, response) => {
+      const from = Number(/\d+/.exec(range ?? "")?.[0] ?? 0);
+      if (from >= 8000) return false;
+      const arrived = async (): Promise<void> => {
+        while ((await stat(`${target}.part`).catch(() => undefined))?.size !== from + 1000) await nextTurn();
+      };
+      response.writeHead(from > 0 ? 206 : 200, { "content-length": content.length - from });
+      response.write(
+        content.subarray(from, from + 1000),
+        () => void arrived().then(() => response.destroy()),
+      );
+      return true;
+    };
+    await downloader.file(`${server.url}/file`, target, { sha256: sum });
+    assert.equal(server.requests.length, 9);
+  });
+
+  it("retries a response that stalls, and says so", async () => {
+    const lines: string[] = [];
+    server.twist = (_request, response) => server.requests.length === 1 && response.write("0");
+    const impatient = new Downloader({ pause: 1, env: {}, idleTimeout: 200 });
+
+    await impatient.file(`${server.url}/file`, target, { sha256: sum, progress: (line) => lines.push(line) });
+
+    assert.match(lines[0] ?? "", /^Retrying .*: no data from 127.0.0.1:\d+ for 0.2 s/);
+  });
+
+  it("waits for as long as Retry-After says, with all requests to that host", async () => {
+    let until: number | undefined;
+    server.twist = (_request, response) => {
+      until ??= performance.now() + 1000;
+      return performance.now() < until && Boolean(response.writeHead(429, { "retry-after": "1" }).end());
+    };
+    let second: Promise<unknown> | undefined;
+    const progress = (line: string): void => {
+      assert.match(line, /^Retrying ".*" in 1 s: the server answered 429 Too Many Requests$/);
+      second = downloader.file(`${server.url}/file`, target);
+    };
+
+    await downloader.text(`${server.url}/file`, { progress });
+    await second;
+
+    assert.equal(server.requests.length, 3);
+  });
+
+  it("fails at once when Retry-After is hours", async () => {
+    server.twist = (_request, response) => Boolean(response.writeHead(429, { "retry-after": "21600" }).end());
+    await rejectsWith(downloader.text(`${server.url}/file`), "KEELSON_DOWNLOAD_FAILED", /wait 360 min$/);
+    assert.equal(server.requests.length, 1);
+  });
+
+  it("reads a date in Retry-After by the server's clock", () => {
+    const date = "Wed, 21 Oct 2015 07:28:00 GMT";
+    const headers = ["Wed, 21 Oct 2015 07:28:30 GMT", "Wed, 21 Oct 2015 07:00:00 GMT", "7", "soon"];
+    assert.deepEqual(
+      headers.map((header) => retryAfter(header, date)),
+      [30_000, 0, 7000, undefined],
+    );
+  });
+
+  it("does not call a host unreachable that has answered", async () => {
+    const gone = await closedUrl();
+    server.twist = (_request, response) => Boolean(response.writeHead(302, { location: gone }).end());
+    await assert.rejects(downloader.text(`${server.url}/file`), (error) => !isUnreachable(error));
+    await assert.rejects(downloader.text(gone), isUnreachable);
+  });
+
+  it("keeps the password of a mirror's URL out of its errors", async () => {
+    const url = `${server.url.replace("//", "//user:hunter2@")}/none`;
+    await rejectsWith(downloader.text(url), "KEELSON_DOWNLOAD_FAILED", /^Cannot download "http:\/\/127/);
+  });
+
+  it("reports progress every few seconds", async () => {
+    const lines: string[] = [];
+    mock.timers.enable({ apis: ["setInterval"] });
+    try {
+      await withProgress(
+        "Pulling",
+        (line) => lines.push(line),
+        (onBytes) => {
+          onBytes(1024 ** 2, 4 * 1024 ** 2);
+          mock.timers.tick(3000);
+          return Promise.resolve();
+        },
+      );
+      mock.timers.tick(3000);
+    } finally {
+      mock.timers.reset();
+    }
+    assert.deepEqual(lines, ["Pulling", "Pulling: 1.0 of 4.0 MiB"]);
+  });
+
   it("follows redirects, without its credentials to another host", async () => {
     const other = new FileServer();
     await other.start();
@@ -143,7 +239,7 @@ describe("Downloader", () => {
         return true;
       };
       const headers = { authorization: "Bearer secret" };
-      assert.equal(await downloader.text(`${server.url}/file`, { headers }), "moved");
+      assert.equal(String((await downloader.bytes(`${server.url}/file`, { headers })).bytes), "moved");
       assert.equal(seen, undefined);
     } finally {
       await other.stop();
@@ -151,10 +247,7 @@ describe("Downloader", () => {
   });
 
   it("asks a host that is out of reach only once in a run", async () => {
-    const gone = new FileServer();
-    await gone.start();
-    const { url } = gone;
-    await gone.stop();
+    const url = await closedUrl();
     await rejectsWith(downloader.text(`${url}/a`), "KEELSON_DOWNLOAD_FAILED", /ECONNREFUSED/);
     await rejectsWith(downloader.text(`${url}/b`), "KEELSON_DOWNLOAD_FAILED", /ECONNREFUSED/);
     const isRepeated = (error: unknown): boolean => KeelsonError.is(error) && downloader.isRepeated(error);

@@ -12,7 +12,7 @@ import type { Makers } from "../../toolchain/resolve.ts";
 import { settings } from "../../toolchain/settings.ts";
 import type { Toolchain, ToolchainOptions } from "../../toolchain/settings.ts";
 import { kubectl } from "../../toolchain/tools.ts";
-import { FileServer, sha256 } from "./support/file-server.ts";
+import { closedUrl, FileServer, sha256 } from "./support/file-server.ts";
 
 describe("the origin of an artifact", () => {
   const server = new FileServer();
@@ -59,11 +59,7 @@ describe("the origin of an artifact", () => {
 
   /** A toolchain whose upstream refuses connections. */
   async function offline(options: ToolchainOptions = {}): Promise<Toolchain> {
-    const gone = new FileServer();
-    await gone.start();
-    const places = { kubernetes: gone.url };
-    await gone.stop();
-    return toolchain({ places, ...options });
+    return toolchain({ places: { kubernetes: await closedUrl() }, ...options });
   }
 
   function publish(content: string, sum = sha256(content)): void {

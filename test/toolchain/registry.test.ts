@@ -3,16 +3,16 @@ import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { KeelsonError } from "../../errors.ts";
-import { hostTarget } from "../../toolchain/artifact.ts";
-import { parseName, pullImage } from "../../toolchain/registry.ts";
+import { Downloader, isUnreachable } from "../../toolchain/download.ts";
+import { parseName, pinnedDigest, pullImage } from "../../toolchain/registry.ts";
 import { settings } from "../../toolchain/settings.ts";
 import type { Toolchain } from "../../toolchain/settings.ts";
-import { FileServer, sha256 } from "./support/file-server.ts";
+import { closedUrl, FileServer, sha256 } from "./support/file-server.ts";
 
 describe("pullImage", () => {
   const server = new FileServer();
   const name = "registry.example/group/image:1.2";
-  const { os, arch: architecture } = hostTarget();
+  const [os, architecture] = ["linux", "amd64"];
   let directory: string;
 
   before(async () => {
@@ -46,14 +46,113 @@ describe("pullImage", () => {
     return { digest, size: content.length, mediaType: `test/${kind}` };
   }
 
-  function toolchain(): Toolchain {
-    return settings({ cache: directory, env: {}, places: { registry: server.url } });
+  function toolchain(mirror = server.url): Toolchain {
+    const downloader = new Downloader({ env: {}, pause: 1 });
+    return settings({ cache: directory, env: {}, mirror, downloader });
   }
 
-  it("takes the manifest of this processor, and its blobs", async () => {
+  it("takes the manifest for amd64, and its blobs", async () => {
     const { config, layers } = await pullImage(name, toolchain());
     assert.equal(config.digest, `sha256:${sha256("{}")}`);
     assert.equal(await readFile(layers[0]!.path, "utf8"), "layer");
+  });
+
+  it("takes the manifest of the architecture that is asked for", async () => {
+    const manifests = ["amd64", "arm64"].map((arch) => {
+      const config = put("blobs", JSON.stringify({ os, architecture: arch }));
+      const manifest = put("manifests", JSON.stringify({ config, layers: [put("blobs", arch)] }));
+      return { ...manifest, platform: { os, architecture: arch } };
+    });
+    server.files.set("/v2/group/image/manifests/1.2", JSON.stringify({ manifests }));
+
+    const { layers } = await pullImage(name, toolchain(), "arm64");
+
+    assert.equal(await readFile(layers[0]!.path, "utf8"), "arm64");
+  });
+
+  it("refuses an image for one platform that is another, before it downloads a layer", async () => {
+    const [config, layer] = [put("blobs", JSON.stringify({ os, architecture })), put("blobs", "layer")];
+    server.files.set("/v2/group/image/manifests/1.2", JSON.stringify({ config, layers: [layer] }));
+
+    await assert.rejects(pullImage(name, toolchain(), "arm64"), /for linux\/arm64, only for linux\/amd64$/);
+    assert.ok(!server.requests.some((request) => request.endsWith(layer.digest)));
+  });
+
+  it("pins a tag with one request, and no page that is not a manifest", async () => {
+    const path = "/v2/group/image/manifests/1.2";
+    const index = server.files.get(path)!;
+    server.files.set(path, "<html>Log in to the hotel's network</html>");
+    await assert.rejects(pinnedDigest(name, toolchain()), /not an image manifest/);
+    server.files.set(path, index);
+    server.requests.length = 0;
+
+    const digests = [await pinnedDigest(name, toolchain()), await pinnedDigest(name, toolchain())];
+
+    assert.deepEqual(digests, [sha256(index), sha256(index)]);
+    assert.deepEqual(server.requests, [`GET ${path}`]);
+    const pins = new Map([[name, sha256("recorded")]]);
+    assert.equal(await pinnedDigest(name, { ...toolchain(), pins }), sha256("recorded"));
+  });
+
+  it("pulls two images that share their layers at the same time", async () => {
+    await Promise.all([1, 2].map(() => pullImage(name, toolchain())));
+    assert.equal(server.requests.filter((request) => request.includes("/blobs/")).length, 2);
+  });
+
+  for (const kind of ["token", "manifests", "blobs"]) {
+    for (const trouble of [429, 503, "a reset"] as const) {
+      it(`survives ${trouble} for its ${kind}, with tokens that expire after one request`, async () => {
+        let [token, wasTroubled] = [0, false];
+        server.twist = ({ url = "", headers, socket }, response) => {
+          const isAllowed = url.startsWith("/token") || headers.authorization === `Bearer t${token}`;
+          if (!isAllowed) response.writeHead(401, { "www-authenticate": challenge() }).end();
+          else if (url.includes(`/${kind}`) && !wasTroubled) {
+            wasTroubled = true;
+            if (trouble === "a reset") socket.destroy();
+            else response.writeHead(trouble).end();
+          } else if (url.startsWith("/token")) response.end(JSON.stringify({ access_token: `t${token}` }));
+          else token += 1;
+          return response.writableEnded || socket.destroyed;
+        };
+
+        assert.equal((await pullImage(name, toolchain())).layers.length, 1);
+        assert.ok(wasTroubled);
+      });
+    }
+  }
+
+  function challenge(origin = server.url): string {
+    return `Bearer realm="${origin}/token",service="here"`;
+  }
+
+  it("reports the registry's own error text", async () => {
+    const errors = [{ code: "TOOMANYREQUESTS", message: "You have reached your pull rate limit" }];
+    server.twist = (_request, response) => Boolean(response.writeHead(429).end(JSON.stringify({ errors })));
+
+    const expected =
+      /Cannot pull image ".*:1.2": .* 429 Too Many Requests \(TOOMANYREQUESTS: You have reached/;
+    await assert.rejects(pullImage(name, toolchain()), expected);
+  });
+
+  it("stops when fresh tokens are rejected too", async () => {
+    server.twist = ({ url = "" }, response) => {
+      if (url.startsWith("/token")) response.end('{"token":"useless"}');
+      else response.writeHead(401, { "www-authenticate": challenge() }).end();
+      return true;
+    };
+    await assert.rejects(pullImage(name, toolchain()), /401 Unauthorized$/);
+  });
+
+  it("does not call a registry unreachable whose token service is", async () => {
+    const gone = await closedUrl();
+    server.twist = (_request, response) =>
+      Boolean(response.writeHead(401, { "www-authenticate": challenge(gone) }).end());
+
+    await assert.rejects(pullImage(name, toolchain()), (error: Error) => {
+      assert.match(error.message, /no token from .*ECONNREFUSED/);
+      return !isUnreachable(error);
+    });
+    await assert.rejects(pullImage(name, toolchain(gone)), isUnreachable);
   });
 
   it("asks for no blob that it has", async () => {

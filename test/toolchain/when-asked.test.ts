@@ -4,8 +4,11 @@ import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
+import { cachedOrMade } from "../../toolchain/artifact-cache.ts";
 import { linkPlugins } from "../../toolchain/pulumi.ts";
-import { resolveWhenAsked } from "../../toolchain/when-asked.ts";
+import { settings } from "../../toolchain/settings.ts";
+import { toolArtifact } from "../../toolchain/tools.ts";
+import { launcher, resolveWhenAsked } from "../../toolchain/when-asked.ts";
 
 const name = "pulumi-resource-kubernetes";
 
@@ -15,6 +18,16 @@ describe("a tool that is prepared when it is started", () => {
     directory = await mkdtemp(join(tmpdir(), "keelson when asked-"));
   });
   afterEach(() => rm(directory, { recursive: true }));
+
+  it("does not wait for a run that is building it", async () => {
+    const options = { cache: join(directory, "cache"), env: {} };
+
+    await cachedOrMade(toolArtifact(name), { ...settings(options), origin: "build" }, async (draft) => {
+      const { files } = await resolveWhenAsked(name, options);
+      assert.equal(await readFile(files[name]?.path ?? "", "utf8"), launcher);
+      await writeFile(join(draft, name), "built");
+    });
+  });
 
   it("is built by its first start, becomes the tool, and is the tool itself from then on", async () => {
     const cache = join(directory, "cache");

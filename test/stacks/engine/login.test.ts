@@ -28,6 +28,11 @@ describe("Where keelson's commands look for stacks", () => {
     assert.deepEqual(await find(), { PULUMI_BACKEND_URL: "file://~", PULUMI_HOME: join(folder, ".pulumi") });
   });
 
+  it("is Pulumi Cloud for a CI job that has only an access token", async () => {
+    env["PULUMI_ACCESS_TOKEN"] = "token";
+    assert.equal((await find())["PULUMI_BACKEND_URL"], "https://api.pulumi.com");
+  });
+
   it("is what the project says", async () => {
     await login("file://~");
     await writeFile(join(folder, "Pulumi.yaml"), "name: shop\nbackend: { url: s3://states }\n");
