@@ -85,10 +85,19 @@ export async function pullImage(
   });
 }
 
-/** The SHA-256, in hex, of the manifest or index that a registry has for a name now. Throws KEELSON_DOWNLOAD_FAILED. */
-export async function publishedDigest(name: string, toolchain: Toolchain): Promise<string> {
+/**
+ * The SHA-256, in hex, of the manifest or index that a registry has for a name now.
+ * Throws KEELSON_DOWNLOAD_FAILED, also if no index lists each of the architectures.
+ */
+export async function publishedDigest(
+  name: string,
+  toolchain: Toolchain,
+  architectures: readonly Target["arch"][] = [],
+): Promise<string> {
   const session = openSession(name, toolchain);
-  return hexOf((await fetchManifest(session, session.reference)).blob.digest);
+  const { blob, manifest } = await fetchManifest(session, session.reference);
+  for (const arch of architectures) entryFor(name, arch, manifest.manifests ?? []);
+  return hexOf(blob.digest);
 }
 
 /**
@@ -143,9 +152,12 @@ async function platformManifest(
   const top = await fetchManifest(session, known === undefined ? reference : `sha256:${known}`);
   if (known === undefined) await remember(name, hexOf(top.blob.digest), toolchain);
   const { manifests } = top.manifest;
-  if (!manifests) return top;
-  const chosen = manifests.find(({ platform }) => platform?.os === "linux" && platform.architecture === arch);
-  if (chosen) return await fetchManifest(session, chosen.digest);
+  return manifests ? await fetchManifest(session, entryFor(name, arch, manifests).digest) : top;
+}
+
+function entryFor(name: string, arch: Target["arch"], manifests: readonly Descriptor[]): Descriptor {
+  const entry = manifests.find(({ platform }) => platform?.os === "linux" && platform.architecture === arch);
+  if (entry) return entry;
   const platforms = manifests.flatMap(({ platform }) => platform ?? []);
   throw wrongPlatform(name, arch, platforms);
 }

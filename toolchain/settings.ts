@@ -1,3 +1,4 @@
+import { readFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
 import type { Registries } from "../clusters/settings/registries.ts";
@@ -37,7 +38,7 @@ export interface ToolchainOptions {
   readonly planned?: readonly Artifact[];
   /** Remembers which hosts are out of reach. @default - a new one */
   readonly downloader?: Downloader;
-  /** What official files and images must be. @default - what this package pins */
+  /** What official files and images must be. @default - KEELSON_DIGESTS, then what this package pins */
   readonly pins?: Pins;
 }
 
@@ -90,7 +91,7 @@ export function settings(options: ToolchainOptions = {}): Toolchain {
     signal: options.signal,
     env,
     places: { ...placesOf(mirror), ...options.places },
-    pins: options.pins ?? readPins(digests),
+    pins: options.pins ?? defaultPins(env),
     planned: options.planned ?? [],
     downloader: options.downloader ?? new Downloader({ env }),
   };
@@ -110,6 +111,15 @@ export function requireDownloads(action: string, { sources }: Pick<Toolchain, "s
     `Cannot ${action}: the allowed sources "${sources.join(",")}" exclude official downloads`,
     { fix: 'Add "download" to KEELSON_SOURCES, or unset it' },
   );
+}
+
+function defaultPins({ KEELSON_DIGESTS: path }: NodeJS.ProcessEnv): Pins {
+  try {
+    return readPins(path ? readFileSync(path, "utf8") : digests);
+  } catch (cause) {
+    const message = `Cannot read KEELSON_DIGESTS: ${(cause as Error).message}`;
+    throw new KeelsonError("KEELSON_INVALID_INPUT", message, { cause });
+  }
 }
 
 function mirrorOf(value: string | undefined): string | undefined {

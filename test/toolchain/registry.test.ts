@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
-import { mkdtemp, readFile, rm } from "node:fs/promises";
+import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { KeelsonError } from "../../errors.ts";
 import { Downloader, isUnreachable } from "../../toolchain/download.ts";
-import { parseName, pinnedDigest, pullImage } from "../../toolchain/registry.ts";
+import { parseName, pinnedDigest, publishedDigest, pullImage } from "../../toolchain/registry.ts";
 import { settings } from "../../toolchain/settings.ts";
 import type { Toolchain } from "../../toolchain/settings.ts";
 import { closedUrl, FileServer, sha256 } from "./support/file-server.ts";
@@ -76,6 +76,21 @@ describe("pullImage", () => {
 
     await assert.rejects(pullImage(name, toolchain(), "arm64"), /for linux\/arm64, only for linux\/amd64$/);
     assert.ok(!server.requests.some((request) => request.endsWith(layer.digest)));
+  });
+
+  it("checks the architectures of an index whose digest is asked for", async () => {
+    await publishedDigest(name, toolchain(), ["amd64"]);
+    await assert.rejects(
+      publishedDigest(name, toolchain(), ["amd64", "arm64"]),
+      /not published for linux\/arm64/,
+    );
+  });
+
+  it("takes its pins from KEELSON_DIGESTS", async () => {
+    const env = { KEELSON_DIGESTS: join(directory, "list") };
+    assert.throws(() => settings({ env }), /Cannot read KEELSON_DIGESTS: ENOENT/);
+    await writeFile(env.KEELSON_DIGESTS, `${sha256("own")}  ${name}\n`);
+    assert.equal(await pinnedDigest(name, settings({ cache: directory, env })), sha256("own"));
   });
 
   it("pins a tag with one request, and no page that is not a manifest", async () => {
