@@ -1,16 +1,34 @@
 import { SshPool } from "../remote/pool.ts";
+import { Bundles } from "../toolchain/bundles.ts";
 import { resolveBundle } from "../toolchain/index.ts";
 import type { Operation } from "./host/operation.ts";
 
 /** An operation over SSH with the toolchain's bundles, for programs without Pulumi. Close its pool at the end. */
 export function openOperation(options: Partial<Operation> = {}): Operation {
-  return {
+  const clusters = new Map<string, Bundles>();
+  const bundle: Operation["bundle"] = (kubernetes, request) => {
+    if (request === undefined) return resolveBundle(kubernetes);
+    const { name, artifacts } = request.cluster;
+    const key = JSON.stringify([name, artifacts]);
+    const bundles = clusters.get(key) ?? openBundles(name, operation);
+    clusters.set(key, bundles);
+    return bundles.get(kubernetes, request);
+  };
+  const operation: Operation = {
     pool: new SshPool(),
     signal: new AbortController().signal,
     preview: false,
     log: () => undefined,
     onIntent: () => undefined,
-    bundle: (kubernetes) => resolveBundle(kubernetes),
+    bundle,
     ...options,
   };
+  return operation;
+}
+
+function openBundles(cluster: string, { log, signal }: Operation): Bundles {
+  const onProgress = (line: string): void => {
+    log(cluster, line);
+  };
+  return new Bundles({ onProgress, signal });
 }

@@ -10,6 +10,7 @@ import type { Hooks } from "../clusters/settings/hooks.ts";
 import type { HostFiles } from "../clusters/settings/host-files.ts";
 import type { KubeletSettings } from "../clusters/settings/kubelet.ts";
 import type { DrainPolicy } from "../kube/drain-blockers.ts";
+import type { ArtifactRecord } from "../toolchain/bundle.ts";
 import type { ExtraImage } from "../toolchain/image-recipes.ts";
 import { hideResponses } from "./debug-log.ts";
 import type { CertificateEnds } from "./provider/certificate-ends.ts";
@@ -195,6 +196,8 @@ export class ControlPlane extends pulumi.CustomResource {
   /** When the admin certificate ends, ISO 8601. */
   declare readonly expires: pulumi.Output<string>;
   declare readonly certificates: pulumi.Output<CertificateEnds>;
+  /** The origin and digests of what the hosts run. */
+  declare readonly artifacts: pulumi.Output<ArtifactRecord>;
 
   constructor(name: string, args: ControlPlaneArgs, options?: pulumi.CustomResourceOptions) {
     const inputs = {
@@ -206,7 +209,7 @@ export class ControlPlane extends pulumi.CustomResource {
     super(
       "keelson:index:ControlPlane",
       name,
-      withOutputs(inputs, ["kubeconfig", "expires", "certificates"]),
+      withOutputs(inputs, ["kubeconfig", "expires", "certificates", "artifacts"]),
       versioned(options),
     );
   }
@@ -261,6 +264,8 @@ export interface WorkerNodeArgs extends ClusterServicesArgs, LeavingArgs {
   /** The host's logical name. */
   readonly name: string;
   readonly host: HostArgs;
+  /** What the control plane has recorded. */
+  readonly artifacts?: pulumi.Input<ArtifactRecord>;
   /** Another value makes the node anew. */
   readonly generation?: Generation;
   /** What the node waits for before it gets another version. */

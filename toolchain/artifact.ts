@@ -4,8 +4,12 @@ import type { Expected } from "./verify.ts";
 /** A system that programs run on, in Go's words. */
 export interface Target {
   readonly os: "linux" | "darwin";
-  readonly arch: "amd64" | "arm64";
+  readonly arch: Arch;
 }
+
+/** The architectures that hosts may have. */
+export const architectures = ["amd64", "arm64"] as const;
+export type Arch = (typeof architectures)[number];
 
 /** Programs that are versioned, downloaded and built together. */
 export interface Artifact {
@@ -79,9 +83,14 @@ export function thisTarget(): Target {
   };
 }
 
-/** What hosts run: Linux, on the same processor as this machine. */
-export function hostTarget(): Target {
-  return { ...thisTarget(), os: "linux" };
+/** What hosts of an architecture run. It never depends on the machine that runs keelson. */
+export function hostTarget(arch: Arch = "amd64"): Target {
+  return { os: "linux", arch };
+}
+
+/** The same artifact for hosts of that architecture. */
+export function forHosts<Kind extends AnyArtifact>(artifact: Kind, arch: Arch): Kind {
+  return { ...artifact, target: hostTarget(arch) };
 }
 
 /** An artifact that is here and verified. */

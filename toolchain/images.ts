@@ -1,116 +1,109 @@
 import { createHash } from "node:crypto";
-import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
+import { mkdir, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { KeelsonError } from "../errors.ts";
-import { hostTarget } from "./artifact.ts";
+import { type Arch, forHosts } from "./artifact.ts";
 import { baseLayer, baseLayerRecipe } from "./base-layer.ts";
+import { cachedFile } from "./cached-file.ts";
+import { certificatesLayer, certificatesLayerRecipe } from "./certificates-layer.ts";
 import { recipeDigest } from "./go-module.ts";
-import { extraImageRecipe } from "./image-recipes.ts";
-import type { ExtraImage, ImageRecipe } from "./image-recipes.ts";
+import { type ExtraImage, extraImageRecipe, type ImageRecipe } from "./image-recipes.ts";
 import { withLock } from "./lock.ts";
 import { composeImage, mediaTypes, writeArchive, writeLayer } from "./oci.ts";
 import type { Image, Layer } from "./oci.ts";
-import { pullImage } from "./registry.ts";
+import { blobsDirectory, pinnedDigest, pullImage } from "./registry.ts";
 import { resolveArtifact } from "./resolve.ts";
-import { settings } from "./settings.ts";
-import type { Toolchain, ToolchainOptions } from "./settings.ts";
+import { settings, type Toolchain, type ToolchainOptions } from "./settings.ts";
 import type { TarEntry } from "./tar.ts";
-import { describeFile, findChanged } from "./verify.ts";
 import type { Expected } from "./verify.ts";
 
-/** An image archive that is here and verified. */
-export interface ResolvedImage extends Expected {
-  /** The image's full name. */
-  readonly name: string;
-  readonly version: string;
+/** An OCI archive to write, for `ctr images import`. */
+interface ArchiveTarget {
+  readonly path: string;
+  readonly arch: Arch;
 }
 
-/** An image, and whether it was pulled or composed. */
-export interface MadeImage {
-  readonly name: string;
-  readonly image: Image;
-  readonly source: "download" | "build";
-}
-
-/** An image beside Kubernetes' own, as an OCI archive for `ctr images import`. */
-export async function resolveImage(name: ExtraImage, options: ToolchainOptions = {}): Promise<ResolvedImage> {
+/**
+ * An image beside Kubernetes' own, as an archive in the cache. It is pulled if a registry has it and the origin and sources
+ * allow that, else built.
+ */
+export async function resolveImage(
+  name: ExtraImage,
+  { arch = "amd64", ...options }: ToolchainOptions & { readonly arch?: Arch } = {},
+): Promise<Expected> {
   const toolchain = settings(options);
-  const { cache, progress, signal } = toolchain;
   const recipe = extraImageRecipe(name);
-  const path = join(cache, "images", `${name}-${await imageDigest(recipe)}.tar`);
-  const work = async (): Promise<ResolvedImage> => {
-    const found = await readRecord(path, cache);
-    return {
-      ...(found ?? (await make(recipe, path, toolchain))),
-      name: recipe.name,
-      version: recipe.artifact.version,
-    };
+  const isPulled = recipe.isPublic && toolchain.origin !== "build" && toolchain.sources.includes("download");
+  if (isPulled) return await pulledArchive(recipe.name, arch, toolchain);
+  const path = join(toolchain.cache, "images", `${name}-${await imageDigest(recipe, arch)}.tar`);
+  return await cachedFile(path, toolchain, () => writeBuiltArchive([recipe], { path, arch }, toolchain));
+}
+
+/** An image of a registry as an archive in the cache, which bundles of all versions share. Throws as `pullImage` does. */
+export async function pulledArchive(name: string, arch: Arch, toolchain: Toolchain): Promise<Expected> {
+  const digest = await pinnedDigest(name, toolchain);
+  const key = createHash("sha256").update([name, digest, arch].join()).digest("hex").slice(0, 12);
+  const path = join(toolchain.cache, "images", `pulled-${key}.tar`);
+  const pull = async (): Promise<void> => {
+    await writeArchive({ [name]: await pullImage(name, toolchain, arch) }, path);
   };
-  const options_ = { onWait: progress, ...(signal ? { signal } : {}) };
-  return await withLock(join(cache, "locks", `image-${name}.lock`), `prepare image ${name}`, work, options_);
+  return await cachedFile(path, toolchain, () => whilePulling(name, toolchain, pull));
 }
 
-/** Pulls an image or, where its registry is out of reach, composes it of programs; blobs are kept in the folder. */
-export async function makeImage(
-  recipe: ImageRecipe,
-  blobs: string,
+/** Runs work that pulls an image, one at a time since pulls share their blobs; these are removed when it has succeeded. */
+export function whilePulling<T>(name: string, toolchain: Toolchain, work: () => Promise<T>): Promise<T> {
+  const { cache, progress, signal } = toolchain;
+  const pull = async (): Promise<T> => {
+    const result = await work();
+    await rm(blobsDirectory(toolchain), { recursive: true, force: true });
+    return result;
+  };
+  const options = { onWait: progress, ...(signal && { signal }) };
+  return withLock(join(cache, "locks", "pull.lock"), `pull ${name}`, pull, options);
+}
+
+/** Composes images of built binaries into one archive, in which they share their base layer. */
+export async function writeBuiltArchive(
+  recipes: readonly ImageRecipe[],
+  { path, arch }: ArchiveTarget,
   toolchain: Toolchain,
-): Promise<MadeImage> {
-  const { sources, progress, downloader } = toolchain;
-  const { name } = recipe;
-  if (recipe.isPublic && sources.includes("download")) {
-    try {
-      return { name, image: await pullImage(name, toolchain), source: "download" };
-    } catch (error) {
-      if (!KeelsonError.is(error) || error.code !== "KEELSON_DOWNLOAD_FAILED") throw error;
-      if (!sources.includes("build")) throw error;
-      if (!downloader.isRepeated(error)) progress(`${error.message}; images of this registry are composed`);
-    }
-  }
-  return { name, image: await compose(recipe, blobs, toolchain), source: "build" };
-}
-
-/** Digest over what an image is made from. Twelve hex digits. */
-export async function imageDigest({ artifact, ...rest }: ImageRecipe): Promise<string> {
-  const base = rest.hasBase ? baseLayerRecipe() : undefined;
-  const program = await recipeDigest(artifact);
-  const text = JSON.stringify({
-    ...rest,
-    base,
-    artifact: program,
-    target: hostTarget(),
-    layer: mediaTypes.layer,
-  });
-  return createHash("sha256").update(text).digest("hex").slice(0, 12);
-}
-
-async function make(recipe: ImageRecipe, path: string, toolchain: Toolchain): Promise<Expected> {
+  compose: typeof composeFromSource = composeFromSource,
+): Promise<void> {
   const blobs = `${path}.blobs`;
   await mkdir(blobs, { recursive: true });
   try {
-    const { name, image } = await makeImage(recipe, blobs, toolchain);
-    await writeArchive({ [name]: image }, path);
-    const described = await describeFile(path);
-    await writeFile(`${path}.json`, JSON.stringify(described));
-    return described;
+    const images: Record<string, Image> = {};
+    for (const recipe of recipes) images[recipe.name] = await compose(recipe, { arch, blobs }, toolchain);
+    await writeArchive(images, path);
   } finally {
     await rm(blobs, { recursive: true, force: true });
   }
 }
 
-async function readRecord(path: string, cache: string): Promise<Expected | undefined> {
-  try {
-    const { size, sha256 } = JSON.parse(await readFile(`${path}.json`, "utf8")) as Expected;
-    const changed = await findChanged([{ path, size, sha256 }], cache);
-    return changed.length === 0 ? { path, size, sha256 } : undefined;
-  } catch {
-    return undefined;
-  }
+/** Digest over what a built image is made from. Twelve hex digits. */
+export async function imageDigest({ artifact, ...rest }: ImageRecipe, arch: Arch = "amd64"): Promise<string> {
+  const text = JSON.stringify({
+    ...rest,
+    base: rest.hasBase ? baseLayerRecipe(arch) : undefined,
+    certificates: certificatesLayerRecipe(),
+    artifact: await recipeDigest(forHosts(artifact, arch)),
+    arch,
+    layer: mediaTypes.layer,
+  });
+  return createHash("sha256").update(text).digest("hex").slice(0, 12);
 }
 
-async function compose(recipe: ImageRecipe, blobs: string, toolchain: Toolchain): Promise<Image> {
-  const resolved = await resolveArtifact(recipe.artifact, toolchain);
-  const layers: Layer[] = recipe.hasBase ? [await baseLayer(toolchain)] : [];
+/** Composes an image of built binaries; its own layer is kept in the folder `blobs`. */
+export async function composeFromSource(
+  recipe: ImageRecipe,
+  { arch, blobs }: { readonly arch: Arch; readonly blobs: string },
+  toolchain: Toolchain,
+): Promise<Image> {
+  const resolved = await resolveArtifact(forHosts(recipe.artifact, arch), { ...toolchain, origin: "build" });
+  const layers: Layer[] = [
+    ...(recipe.hasBase ? [await baseLayer(toolchain, arch)] : []),
+    await certificatesLayer(toolchain),
+  ];
   const entries: TarEntry[] = [{ kind: "directory", path: "tmp", mode: 0o1777 }];
   const folders = new Set<string>();
   for (const [program, path] of Object.entries(recipe.programs)) {
@@ -124,8 +117,8 @@ async function compose(recipe: ImageRecipe, blobs: string, toolchain: Toolchain)
     }
     entries.push({ kind: "file", path, from: file.path, size: file.size, mode: 0o755 });
   }
-  layers.push(await writeLayer(entries, join(blobs, `${await imageDigest(recipe)}.layer`)));
-  return composeImage(layers, recipe.config, hostTarget().arch);
+  layers.push(await writeLayer(entries, join(blobs, `${await imageDigest(recipe, arch)}.layer`)));
+  return composeImage(layers, recipe.config, arch);
 }
 
 function parents(path: string): readonly string[] {

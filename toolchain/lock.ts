@@ -26,6 +26,9 @@ export interface LockOptions {
   readonly onWait?: (message: string) => void;
 }
 
+/** A long wait is reported again, since callers take silence for a stall. */
+const reminderMilliseconds = 60_000;
+
 const pollMilliseconds = 150;
 
 /**
@@ -84,7 +87,7 @@ async function newOwner(what: string): Promise<LockOwner> {
 }
 
 async function acquire(path: string, mine: LockOwner, { signal, onWait }: LockOptions): Promise<void> {
-  let waitsFor = "";
+  let [waitsFor, toldAt] = ["", 0];
   while (!(await create(path, mine))) {
     throwIfAborted(signal, `lock "${path}"`);
     const owner = await readOwner(path);
@@ -94,8 +97,8 @@ async function acquire(path: string, mine: LockOwner, { signal, onWait }: LockOp
       continue;
     }
     // That this process does two things at once is no news.
-    if (owner.id !== waitsFor && owner.pid !== process.pid) {
-      waitsFor = owner.id;
+    if ((owner.id !== waitsFor || Date.now() - toldAt > reminderMilliseconds) && owner.pid !== process.pid) {
+      [waitsFor, toldAt] = [owner.id, Date.now()];
       onWait?.(`Waiting for process ${owner.pid} on ${owner.host}: ${owner.what}, since ${owner.since}`);
     }
     await delay(pollMilliseconds, undefined, { signal }).catch(() => undefined);

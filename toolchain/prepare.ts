@@ -1,18 +1,20 @@
-import type { Artifact } from "./artifact.ts";
+import { type Artifact, forHosts } from "./artifact.ts";
+import { programsOf } from "./bundle-contents.ts";
 import type { Bundle } from "./bundle.ts";
 import { clearBuildCache, withBuildCache } from "./go-build.ts";
 import { extraImageNames, extraImageRecipe, imageRecipes } from "./image-recipes.ts";
-import { programsOf, resolveBundle } from "./resolve-bundle.ts";
+import { chooseOrigin } from "./origin.ts";
+import { resolveBundle } from "./resolve-bundle.ts";
 import type { BundleOptions } from "./resolve-bundle.ts";
-import { resolveArtifact } from "./resolve.ts";
+import { buildInstead, resolveArtifact } from "./resolve.ts";
 import { settings } from "./settings.ts";
-import type { Toolchain, ToolchainOptions } from "./settings.ts";
+import type { Origin, Toolchain, ToolchainOptions } from "./settings.ts";
 import { toolArtifact } from "./tools.ts";
 import type { tools } from "./tools.ts";
 import { releaseOf } from "./versions.ts";
 
 /** What a command needs before it can begin. */
-export interface Needs extends BundleOptions {
+export interface Needs extends Omit<BundleOptions, "origin"> {
   readonly kubernetes: string;
   /** Programs of this computer. */
   readonly tools: readonly (typeof tools)[number][];
@@ -30,7 +32,12 @@ export async function prepare({ kubernetes, tools: wanted, beside, ...options }:
   const signal = AbortSignal.any([ended.signal, ...(options.signal ? [options.signal] : [])]);
   const artifacts = wanted.map(toolArtifact);
   const planned = planOf(kubernetes, options, artifacts);
-  const shared = { ...options, planned, signal, downloader: settings(options).downloader };
+  const { downloader } = settings(options);
+  const { origin, unreachable } = await chooseOrigin(
+    kubernetes,
+    settings({ ...options, signal, downloader }),
+  );
+  const shared = { ...options, planned, signal, downloader };
   const toolchain = settings(shared);
   const failures: unknown[] = [];
   // The first failure ends the rest, and is the one that counts.
@@ -43,54 +50,43 @@ export async function prepare({ kubernetes, tools: wanted, beside, ...options }:
       throw error;
     }
   };
-  return await withBuildCache(toolchain, async () => {
-    const bundle = orEnd(resolveBundle(kubernetes, shared));
-    const ahead = orEnd(resolveAhead(planned, artifacts, toolchain));
+  const work = async (): Promise<Bundle> => {
+    const bundle = orEnd(resolveBundle(kubernetes, { ...shared, origin }));
+    const ahead = orEnd(resolveAhead(artifacts, origin, toolchain));
     await Promise.allSettled([bundle, ahead, orEnd(beside?.(shared) ?? Promise.resolve())]);
     if (failures.length > 0) throw failures[0];
     await clearBuildCache(toolchain);
     return await bundle;
-  });
+  };
+  const run = (): Promise<Bundle> => withBuildCache(toolchain, work);
+  return await (unreachable ? buildInstead(unreachable, `Kubernetes ${kubernetes}`, toolchain, run) : run());
 }
 
 /** Everything that may have to be built, in this order. Images are put together while the tools compile. */
 function planOf(
   kubernetes: string,
-  { extraImages = [] }: BundleOptions,
+  { extraImages = [], arch = "amd64" }: BundleOptions,
   tools: readonly Artifact[],
 ): readonly Artifact[] {
   const release = releaseOf(kubernetes);
-  return [
+  const forNodes = [
     ...programsOf(release).map(({ artifact }) => artifact),
     ...imageRecipes(release).map(({ artifact }) => artifact),
     ...extraImages.map((name) => extraImageRecipe(name).artifact).filter((artifact) => "build" in artifact),
-    ...tools,
   ];
+  return [...forNodes.map((artifact) => forHosts(artifact, arch)), ...tools];
 }
 
 /**
- * Prepares programs without a pause, so that the next one compiles while the bundle puts an image together. Where there are
- * downloads, images come from their registries, and of their programs only those are needed that no registry has.
+ * Prepares programs without a pause, so that the next one compiles while the bundle puts an image together. With the origin
+ * upstream, images come from their registries, and of their programs only those are needed that no registry has.
  */
-async function resolveAhead(
-  planned: readonly Artifact[],
-  tools: readonly Artifact[],
-  toolchain: Toolchain,
-): Promise<void> {
+async function resolveAhead(tools: readonly Artifact[], origin: Origin, toolchain: Toolchain): Promise<void> {
   const unpublished = extraImageNames.map(extraImageRecipe).filter(({ isPublic }) => !isPublic);
-  const isNeeded = ({ name }: Artifact): boolean =>
-    [...tools, ...unpublished.map(({ artifact }) => artifact)].some((artifact) => artifact.name === name);
-  const isOnline = await canDownload(toolchain);
-  for (const artifact of isOnline ? planned.filter(isNeeded) : planned)
-    await resolveArtifact(artifact, toolchain);
-}
-
-async function canDownload({ sources, downloader, places, signal }: Toolchain): Promise<boolean> {
-  if (!sources.includes("build")) return true;
-  if (!sources.includes("download")) return false;
-  const asked = [places.kubernetes, places.registry ?? "https://registry.k8s.io"].map(async (url) => {
-    const answer = await downloader.probe(`${url}/`, { signal });
-    answer.body.resume();
-  });
-  return (await Promise.allSettled(asked)).some(({ status }) => status === "fulfilled");
+  const isBuilt = ({ name }: Artifact): boolean =>
+    origin === "build" || unpublished.some(({ artifact }) => artifact.name === name);
+  for (const artifact of toolchain.planned) {
+    if (tools.includes(artifact)) await resolveArtifact(artifact, toolchain);
+    else if (isBuilt(artifact)) await resolveArtifact(artifact, { ...toolchain, origin: "build" });
+  }
 }

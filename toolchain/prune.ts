@@ -38,7 +38,7 @@ export async function pruneCache(
       pruned.push(described);
     }
   };
-  const lock = join(cache, "locks", "bundles.lock");
+  const lock = join(cache, "locks", "prune.lock");
   await withLock(lock, "prune the cache", work, signal ? { signal } : {});
   return pruned;
 }

@@ -1,42 +1,48 @@
 import { readdir, stat } from "node:fs/promises";
-import { join } from "node:path";
-import type { AnyArtifact } from "./artifact.ts";
+import { basename, join } from "node:path";
+import { type AnyArtifact, type Arch, architectures } from "./artifact.ts";
 import { baseLayerRecipe } from "./base-layer.ts";
+import { builtEntries } from "./built-entries.ts";
+import { bundleFolder, programsOf } from "./bundle-contents.ts";
+import { certificatesLayerRecipe } from "./certificates-layer.ts";
 import { apiServerArtifact, apiServerVersions, checkerArtifact, checkers } from "./checkers.ts";
 import { extraImageNames, extraImageRecipe, imageRecipes } from "./image-recipes.ts";
 import { imageDigest } from "./images.ts";
-import { bundleFolder, programsOf } from "./resolve-bundle.ts";
-import { artifactFolder } from "./go-module.ts";
+import { artifactFolder, upstreamFolder } from "./go-module.ts";
 import { toolArtifact, tools } from "./tools.ts";
 import { kubernetesVersions, releaseOf } from "./versions.ts";
 
 /** Names that keelson gives: whatever else lies in the cache is somebody's own. Drafts of killed runs end with `.tmp`. */
 const ours = {
   artifact: /-(linux|darwin)-(amd64|arm64)-[0-9a-f]{12}(\.tmp)?$/,
-  baseLayer: /^[0-9a-f]{12}(\.root)?$/,
-  bundle: /^\d+\.\d+\.\d+-[0-9a-f]{12}(\.tmp)?$/,
+  layer: /^[0-9a-f]{12}(\.root)?$/,
+  bundle: /^\d+\.\d+\.\d+-(amd64-|arm64-)?[0-9a-f]{12}(\.tmp)?$/,
   image: /^[a-z-]+-[0-9a-f]{12}\.tar(\.json|\.blobs)?$/,
   tools: /^[0-9a-f]{12}$/,
 };
 
 /** What earlier recipes left in the cache: artifacts, bundles and images that nothing of this version uses. */
 export async function staleArtifacts(cache: string): Promise<readonly string[]> {
-  const artifacts = presentArtifacts();
-  const folders = await Promise.all(artifacts.map(artifactFolder));
-  const releases = kubernetesVersions.map(releaseOf);
-  const bundles = await Promise.all(releases.map(bundleFolder));
-  const images = await Promise.all(extraImageNames.map((name) => imageFile(name)));
+  const artifacts = architectures.flatMap((arch) =>
+    presentArtifacts().map((artifact) => withArch(artifact, arch)),
+  );
+  const folders = [...(await Promise.all(artifacts.map(artifactFolder))), ...artifacts.map(upstreamFolder)];
+  const layers = architectures.map((arch) => baseLayerRecipe(arch));
+  const images = await Promise.all(
+    architectures.flatMap((arch) => extraImageNames.map((name) => imageFile(name, arch))),
+  );
+  const bundles = await presentBundles();
+  const ofBundles = [...bundles].map(([folder, archives]) =>
+    staleArchives(join(cache, "bundles", folder), archives),
+  );
   return [
-    ...(await others(join(cache, "artifacts/base-layer"), ours.baseLayer, [baseLayerRecipe()])),
+    ...(await others(join(cache, "artifacts/base-layer"), ours.layer, layers)),
+    ...(await others(join(cache, "artifacts/certificates-layer"), ours.layer, [certificatesLayerRecipe()])),
     ...(await staleFolders(join(cache, "artifacts"), folders)),
-    ...(await others(join(cache, "bundles"), ours.bundle, bundles)),
-    ...(await others(
-      join(cache, "images"),
-      ours.image,
-      images.flatMap((name) => [name, `${name}.json`]),
-    )),
+    ...(await others(join(cache, "bundles"), ours.bundle, [...bundles.keys()])),
+    ...(await others(join(cache, "images"), ours.image, images.flatMap(withRecord))),
     ...(await staleTools(cache, folders)),
-    ...(await staleExtras(cache, bundles, images)),
+    ...(await Promise.all(ofBundles)).flat(),
   ];
 }
 
@@ -53,12 +59,41 @@ export function presentArtifacts(): readonly AnyArtifact[] {
   ];
 }
 
-async function imageFile(name: (typeof extraImageNames)[number]): Promise<string> {
-  return `${name}-${await imageDigest(extraImageRecipe(name))}.tar`;
+function withArch(artifact: AnyArtifact, arch: Arch): AnyArtifact {
+  return { ...artifact, target: { ...artifact.target, arch } };
+}
+
+async function imageFile(name: (typeof extraImageNames)[number], arch: Arch): Promise<string> {
+  return `${name}-${await imageDigest(extraImageRecipe(name), arch)}.tar`;
+}
+
+function withRecord(name: string): readonly string[] {
+  return [name, `${name}.json`];
+}
+
+/** The folders of this version's bundles, each with the image archives that it may have if it is built. */
+async function presentBundles(): Promise<ReadonlyMap<string, readonly string[] | undefined>> {
+  const bundles = new Map<string, readonly string[] | undefined>();
+  for (const release of kubernetesVersions.map(releaseOf)) {
+    for (const arch of architectures) {
+      const entries = await builtEntries({
+        release,
+        arch,
+        role: "controlPlane",
+        extraImages: extraImageNames,
+      });
+      bundles.set(
+        await bundleFolder(release, arch, "build"),
+        entries.map(({ file }) => basename(file.path)),
+      );
+      bundles.set(await bundleFolder(release, arch, "upstream"), undefined);
+    }
+  }
+  return bundles;
 }
 
 async function staleFolders(artifacts: string, wanted: readonly string[]): Promise<readonly string[]> {
-  const names = (await namesIn(artifacts)).filter((name) => name !== "base-layer");
+  const names = (await namesIn(artifacts)).filter((name) => !name.endsWith("-layer"));
   const kept = (name: string): readonly string[] =>
     wanted.filter((folder) => folder.startsWith(`${name}/`)).map((folder) => folder.slice(name.length + 1));
   const found = names.map((name) => others(join(artifacts, name), ours.artifact, kept(name)));
@@ -75,14 +110,14 @@ async function staleTools(cache: string, wanted: readonly string[]): Promise<rea
   return folders.filter((_, index) => verdicts[index]);
 }
 
-/** Extra images of earlier recipes that lie in bundles of this version. */
-async function staleExtras(
-  cache: string,
-  bundles: readonly string[],
-  wanted: readonly string[],
+/** Built images of earlier recipes that lie in a bundle of this version. */
+async function staleArchives(
+  bundle: string,
+  wanted: readonly string[] | undefined,
 ): Promise<readonly string[]> {
-  const folders = bundles.map((bundle) => join(cache, "bundles", bundle, "images/extra"));
-  return (await Promise.all(folders.map((folder) => others(folder, ours.image, wanted)))).flat();
+  return wanted === undefined
+    ? []
+    : await others(join(bundle, "images"), ours.image, wanted.flatMap(withRecord));
 }
 
 /** Files by name and size. */

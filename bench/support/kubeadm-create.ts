@@ -1,7 +1,7 @@
 import { readFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { App, Chart, Yaml } from "cdk8s";
-import { deliveryOf } from "../../bootstrap/host/fetch.ts";
+import { deliveryOf } from "../../bootstrap/artifacts/delivery.ts";
 import { canalObjects } from "../../bootstrap/services/canal.ts";
 import { serviceInputs } from "../../bootstrap/services/object.ts";
 import type { Cluster } from "../../clusters/cluster.ts";

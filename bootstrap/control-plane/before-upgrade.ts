@@ -1,5 +1,6 @@
 import { compareVersions, minorOf } from "../../clusters/kubernetes-versions.ts";
 import { refuseUnwhole } from "../etcd/absence.ts";
+import { missingImages } from "../phases/images.ts";
 import { keepData } from "../upgrade/keep-data.ts";
 import { componentVersions } from "../static-pods/phase.ts";
 import { findRemovedApis } from "../upgrade/removed-apis.ts";
@@ -17,7 +18,10 @@ export async function beforeUpgrade(plane: Plane): Promise<void> {
     view && componentVersions.plan(view).length > 0 ? [view] : [],
   );
   const [living] = due.flatMap(({ facts }) => livingVersions(facts)).sort(compareVersions);
-  if (living === undefined || living === plane.request.cluster.kubernetes) return;
+  if (living === undefined || living === plane.request.cluster.kubernetes) {
+    if (!plane.operation.preview && getsOtherImages(plane)) await supplyNodes(plane);
+    return;
+  }
   await warnOfRemovedApis(plane);
   await demandWholeEtcd(plane);
   // A run that goes on with an upgrade would put data of both versions in the place of those of before.
@@ -26,6 +30,15 @@ export async function beforeUpgrade(plane: Plane): Promise<void> {
   );
   if (plane.answers && !hasBegun) await keepData(plane.operation, plane.request, living);
   if (!plane.operation.preview) await supplyNodes(plane);
+}
+
+/** A later keelson, or another origin, brings other images of add-ons; these roll out on all nodes before the workers' turn. */
+function getsOtherImages({ hosts }: Plane): boolean {
+  return hosts.some(({ view }) => {
+    const isRunning =
+      view?.facts.kubernetes.kubeletConf === true && view.facts.units["containerd.service"]?.active === true;
+    return isRunning && missingImages(view).some(({ role }) => role === "node");
+  });
 }
 
 /** Members whose hosts answer are this run's to mend; each restart asks again whether the others are a majority. */

@@ -12,12 +12,12 @@ export async function onWorkers(
   what: string,
   work: (operation: Operation, worker: Omit<WorkerRequest, "access">) => Promise<void>,
 ): Promise<void> {
-  const { cluster, identity, ahead = [] } = request;
+  const { cluster, identity, hosts: peers, ahead = [] } = request;
   const { clusterId, ca } = identity;
   const options = { what, where: nameOf, limit: widest, signal: operation.signal };
   await parallel(ahead, options, async (host) => {
     try {
-      await work(operation, { cluster, clusterId, caCertificate: ca.certificate, host });
+      await work(operation, { cluster, clusterId, caCertificate: ca.certificate, host, peers });
     } catch (error) {
       if (!KeelsonError.is(error) || error.code === "KEELSON_ABORTED") throw error;
       operation.log(host.name, error.message);

@@ -1,4 +1,5 @@
 import { compareVersions, upgradePath } from "../../clusters/kubernetes-versions.ts";
+import { supplyFor } from "../artifacts/supply.ts";
 import { preparationPlan, servingPlan } from "../plan/plan.ts";
 import { runPlan } from "../plan/run-plan.ts";
 import { afterPassing, componentVersions } from "../upgrade/versions.ts";
@@ -48,7 +49,10 @@ function reopen(
   const wanted = { ...request, cluster: { ...request.cluster, kubernetes } };
   const look: typeof lookAtHost = async (...asked) => {
     const facts = await lookAtHost(...asked);
-    return passed === undefined ? facts : afterPassing(facts, await operation.bundle(passed));
+    if (passed === undefined) return facts;
+    const before = { cluster: { ...request.cluster, kubernetes: passed }, host: asked[1], facts };
+    const { bundle } = await supplyFor(operation, { ...before, controlPlane: request.hosts });
+    return afterPassing(facts, bundle);
   };
   return openPlane(operation, wanted, { client, api, ...(operation.preview && { look }) });
 }

@@ -1,4 +1,4 @@
-import type { ClusterHost } from "../../clusters/cluster.ts";
+import type { Cluster, ClusterHost } from "../../clusters/cluster.ts";
 import type { HostFacts } from "../../clusters/facts.ts";
 import { KeelsonError } from "../../errors.ts";
 import type { KubeClient } from "../../kube/client.ts";
@@ -6,6 +6,7 @@ import { parallel } from "../../remote/parallel.ts";
 import type { Runner } from "../../remote/runner.ts";
 import { apiServerNames } from "../api/api-names.ts";
 import type { ClusterApi } from "../api/cluster-api.ts";
+import { supplyFor } from "../artifacts/supply.ts";
 import { chooseBeginning } from "./choose-beginning.ts";
 import type { Candidate } from "./choose-beginning.ts";
 import { chooseRestored, findSnapshot } from "./restore.ts";
@@ -84,7 +85,7 @@ export async function openPlane(
   const look: typeof read = async (...asked) => asAdopted(await read(...asked), identity.clusterId);
   const [seen, leaving] = await Promise.all([
     lookAtAll(operation, request, look),
-    lookAtLeaving(operation, removed, (briefly, host) => look(briefly, host, cluster.kubernetes)),
+    lookAtLeaving(operation, removed, (briefly, host) => look(briefly, host, cluster)),
   ]);
   if (seen.every(({ facts }) => facts === undefined)) throw seen[0]?.silence;
   const all = [...seen, ...leaving].map(({ facts }) => facts);
@@ -99,7 +100,8 @@ export async function openPlane(
   const lineage = lineageOf(identity, all, snapshot !== undefined);
   const entrance = entranceOf(request, lineage, { seen, leaving });
   const coming = { generation: comingGeneration(lineage, all), ...(entrance && { entrance }), snapshot };
-  const looking = { operation, request, client, api, look, answers, ownCa, coming };
+  const reachable = seen.filter(({ facts }) => facts !== undefined).map(({ host }) => host);
+  const looking = { operation, request, client, api, look, reachable, answers, ownCa, coming };
   const hosts = await Promise.all(seen.map((found) => toPlaneHost(looking, found)));
   for (const { target, view } of hosts) if (view) target.judge(view);
   const begin = snapshot
@@ -139,7 +141,7 @@ function lookAtAll(
     try {
       return {
         host,
-        facts: await settledFacts(operation, host, () => look(operation, host, cluster.kubernetes)),
+        facts: await settledFacts(operation, host, () => look(operation, host, cluster)),
         silence: undefined,
       };
     } catch (error) {
@@ -215,11 +217,11 @@ async function settledFacts(
 export async function lookAtHost(
   operation: Operation,
   host: ReachableHost,
-  kubernetes: string,
+  cluster: Cluster,
 ): Promise<HostFacts> {
   const runner = runnerOf(operation, host);
   if (runner === undefined) return blankFacts(host);
-  const wanted = factsRequest("controlPlane", await operation.bundle(kubernetes));
+  const wanted = factsRequest("controlPlane", await operation.bundle(cluster.kubernetes, { cluster }));
   const hostFiles = Object.keys(host.files ?? {});
   return gatherFacts(runner, { ...wanted, hostFiles }, operation.signal);
 }
@@ -227,6 +229,8 @@ export async function lookAtHost(
 interface Looking extends Required<PlaneAccess> {
   readonly operation: Operation;
   readonly request: ControlPlaneRequest;
+  /** The declared hosts that answered. */
+  readonly reachable: readonly ReachableHost[];
   readonly answers: boolean;
   readonly ownCa: readonly string[];
   /** What a host is told that joins. */
@@ -244,7 +248,6 @@ async function toPlaneHost(looking: Looking, { host, facts, silence }: Found): P
     caCertificate: identity.ca.certificate,
     identity,
     ...coming,
-    bundle: await operation.bundle(cluster.kubernetes),
     api,
     client,
     apiNames: apiServerNames(cluster, request.hosts),
@@ -255,13 +258,19 @@ async function toPlaneHost(looking: Looking, { host, facts, silence }: Found): P
     const ends = firstEnd(seen);
     if (ends !== undefined) operation.onExpiry?.(host.name, ends);
     const isServed = answers || (apiReady && ownCa.includes(caSha256 ?? ""));
-    return { ...fixed, facts: seen, node: isServed ? await api.node(host.nodeName) : undefined };
+    const supply = await supplyFor(operation, {
+      cluster,
+      host,
+      facts: seen,
+      controlPlane: looking.reachable,
+    });
+    return { ...fixed, ...supply, facts: seen, node: isServed ? await api.node(host.nodeName) : undefined };
   };
   const runner = runnerOf(operation, host);
   const target: PlanTarget<PlaneView> = {
     host: host.name,
     runner,
-    look: async () => withNode(await looking.look(operation, host, cluster.kubernetes)),
+    look: async () => withNode(await looking.look(operation, host, cluster)),
     lookAtNode: ({ facts: seen }) => withNode(seen),
     judge: (view) => {
       judgeTarget(view, ownCa);

@@ -56,9 +56,9 @@ export class WorkAhead {
   }
 
   async #bringUp(host: ReachableHost): Promise<void> {
-    const { cluster, identity } = this.#plane.request;
+    const { cluster, identity, hosts: peers } = this.#plane.request;
     const { clusterId, ca } = identity;
-    const request = { cluster, clusterId, caCertificate: ca.certificate, host };
+    const request = { cluster, clusterId, caCertificate: ca.certificate, host, peers };
     await this.#inTurn(() => prepareWorker(this.#operation, request));
     await this.#served.promise;
     await this.#inTurn(() => joinWorker(this.#operation, request, this.#plane));

@@ -2,7 +2,7 @@ import type { HostFacts } from "../../clusters/facts.ts";
 import type { Runner } from "../../remote/runner.ts";
 import { filesFor } from "../../toolchain/bundle.ts";
 import type { Bundle } from "../../toolchain/bundle.ts";
-import { deliveryOf } from "../host/fetch.ts";
+import { deliveryOf } from "../artifacts/delivery.ts";
 import { paths } from "../host/paths.ts";
 import {
   backupFiles,

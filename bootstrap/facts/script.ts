@@ -99,7 +99,7 @@ export function factsScript(request: FactsRequest): string {
     firewallPart,
     kernelPart(kernel),
     sysctlsPart,
-    `\nsection files; digests ${files.map(quote).join(" ")}`,
+    `\nsection files; digests ${files.map(quote).join(" ")}${settings ? ` ${paths.downloads}/*.tar` : ""}`,
     unitsPart(units),
     listedUnitsPart(timeServices),
     kubernetesPart(),

@@ -3,7 +3,7 @@ import type { HostFacts } from "../../clusters/facts.ts";
 import type { Identity } from "../../clusters/identity.ts";
 import type { DrainPolicy } from "../../kube/drain-blockers.ts";
 import type { Connection, RunnerPool } from "../../remote/runner.ts";
-import type { Bundle } from "../../toolchain/bundle.ts";
+import type { Bundle, BundleRequest } from "../../toolchain/bundle.ts";
 import type { MaintenanceWindow } from "../../clusters/waves/windows.ts";
 
 /** One change to one host, in words: what a preview lists and an update does. */
@@ -51,8 +51,17 @@ export interface Operation {
   readonly onWarning?: (warning: HostWarning) => void;
   /** A folder of this computer for the snapshot before an upgrade, where the cluster names no place beside its hosts. @default - it stays on its host */
   readonly snapshotFolder?: string | undefined;
-  /** The verified bundle of a version; in a preview it may be called too. */
-  readonly bundle: (kubernetes: string) => Promise<Bundle>;
+  /** The bundle of a version; in a preview it may be called too. Without a request it is complete, and for amd64. */
+  readonly bundle: (kubernetes: string, request?: BundleRequest) => Promise<Bundle>;
+  /** Keeps transfers of artifacts from counting against the deadline of `signal`. @default - there is no such deadline */
+  readonly clock?: Clock;
+}
+
+/** What a deadline is told of work that may take as long as it makes progress. */
+export interface Clock {
+  /** The deadline does not run during this work, unless nothing has made progress for minutes. */
+  readonly exempt: <T>(work: () => Promise<T>) => Promise<T>;
+  readonly progress: () => void;
 }
 
 /** A host and how to reach it. `connection` is undefined while its address is unknown: then it is judged as blank. */
@@ -165,6 +174,10 @@ export interface WorkerRequest {
   readonly caCertificate: string;
   readonly access: ClusterAccess;
   readonly host: ReachableHost;
+  /** The control-plane hosts that pass on what the host cannot download. @default - those of `access` */
+  readonly peers?: readonly ReachableHost[];
+  /** Whether keelson has other binaries or images than when the host was last read, which its Node cannot tell. @default false */
+  readonly mayBeOutdated?: boolean;
   /** What a removal may do to the pods. */
   readonly drain?: DrainPolicy;
   /** How many workers of the host's pool may be away at once. @default 1 */
@@ -177,7 +190,7 @@ export interface WorkerRequest {
   readonly afterReset?: boolean;
 }
 
-/** Brings one worker to Ready. Touches this host and one control-plane host's API only. */
+/** Brings one worker to Ready. Changes this host and its Node; a control-plane host may get files to pass on. */
 export type ApplyWorker = (operation: Operation, request: WorkerRequest) => Promise<void>;
 
 /**

@@ -28,13 +28,17 @@ export const paths = {
   joinConfig: "/run/keelson/kubeadm-join.yaml",
   discovery: "/run/keelson/discovery.conf",
   state: "/var/lib/keelson",
-  /** Checksums of large files with what `stat` says of them, so that looking need not read them again. */
+  /** The digests by which installed files are known, with what `stat` says of them: a file that has changed since is read again. */
   sums: "/var/lib/keelson/sums",
-  /** One file per image archive that was imported completely, named by its SHA-256. */
+  /** One file per image or archive that is completely in containerd, named by its digest. */
   importedArchives: "/var/lib/keelson/images",
   downloads: "/var/lib/keelson/downloads",
   /** The packages that are being installed, until they are on disk. */
   installing: "/var/lib/keelson/installing",
+  /** Compressed copies that were uploaded over SSH, named by the SHA-256 of their content. Other hosts may read them. */
+  uploads: "/var/lib/keelson/uploads",
+  /** Whether the binaries are upstream's or were built from source. */
+  origin: "/var/lib/keelson/origin",
   binaries: "/usr/local/bin",
   cniPlugins: "/opt/cni/bin",
   cniConfig: "/etc/cni/net.d",
@@ -101,3 +105,8 @@ export const paths = {
   kubeletInstanceConfig: "/var/lib/kubelet/instance-config.yaml",
   kubeletFlags: "/var/lib/kubelet/kubeadm-flags.env",
 } as const;
+
+/** Where files wait that belong into a folder: on its own file system, so that each takes its place whole. */
+export function draftFolder(folder: string): string {
+  return `${folder}/.keelson`;
+}

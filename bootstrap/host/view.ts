@@ -5,7 +5,7 @@ import type { Identity } from "../../clusters/identity.ts";
 import type { Runner } from "../../remote/runner.ts";
 import type { Bundle } from "../../toolchain/bundle.ts";
 import type { NodeFacts } from "./node-facts.ts";
-import type { StackName } from "./operation.ts";
+import type { Clock, StackName } from "./operation.ts";
 
 /** What a phase judges: a host as it is, and what it shall become. */
 export interface HostView {
@@ -16,9 +16,19 @@ export interface HostView {
   /** The stack that the run is of. @default - it is of none */
   readonly owner?: StackName | undefined;
   readonly caCertificate: string;
+  /** For the host's own architecture. */
   readonly bundle: Bundle;
+  /** How files reach the host if it cannot download them. @default - each is uploaded to it */
+  readonly supply?: { readonly peers: readonly Peer[]; readonly clock?: Clock };
   /** The host's Node; undefined if there is none, or no API to ask. */
   readonly node: NodeFacts | undefined;
+}
+
+/** A control-plane host that can pass uploaded files on. */
+export interface Peer {
+  readonly runner: Runner;
+  /** Its node address. */
+  readonly address: string;
 }
 
 /** A control-plane host's view: the only one with private keys in it. */

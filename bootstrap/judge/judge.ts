@@ -1,3 +1,4 @@
+import { architectures } from "../../toolchain/artifact.ts";
 import { addressBy, describePolicy, isAllowed } from "../../clusters/address-policy.ts";
 import { cidrAround, formatCidr, overlaps, parseCidr } from "../../clusters/cidr.ts";
 import type { Cidr } from "../../clusters/cidr.ts";
@@ -39,8 +40,11 @@ function judgeSystem(judged: Judged): HostProblem[] {
   const { facts } = judged;
   const problems: HostProblem[] = [];
   if (!facts.systemd) problems.push(["KEELSON_HOST_UNSUPPORTED", `${facts.os.name} does not run systemd`]);
-  if (facts.arch !== "amd64") {
-    problems.push(["KEELSON_HOST_UNSUPPORTED", `the architecture is "${facts.arch}", supported is amd64`]);
+  if (!architectures.some((arch) => arch === facts.arch)) {
+    problems.push([
+      "KEELSON_HOST_UNSUPPORTED",
+      `the architecture is "${facts.arch}", supported are ${architectures.join(" and ")}`,
+    ]);
   }
   if (isOlder(facts.kernel, leastKernel)) {
     const message = `kernel ${facts.kernel} is older than ${leastKernel.join(".")}, which kube-proxy needs`;

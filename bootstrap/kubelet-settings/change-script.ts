@@ -1,7 +1,6 @@
 import { command, quote } from "../../remote/quote.ts";
 import { scaled } from "../../remote/timeout-scale.ts";
-import { draftFolder } from "../host/fetch-script.ts";
-import { paths } from "../host/paths.ts";
+import { draftFolder, paths } from "../host/paths.ts";
 import { verdictMark } from "../host/verdict.ts";
 import { editFile, flush, replaceFile } from "../host/flush.ts";
 

@@ -1,29 +1,31 @@
 import { filesFor } from "../../toolchain/bundle.ts";
 import type { BundleFile } from "../../toolchain/bundle.ts";
-import { deliveryOf, fetchFiles, sizeOf } from "../host/fetch.ts";
+import { deliveryOf, sizeNote } from "../artifacts/delivery.ts";
+import { installFiles } from "../artifacts/install-files.ts";
+import { installFromImage, pulledFrom } from "../artifacts/install-images.ts";
 import type { HostView, Phase } from "../host/view.ts";
 
-/** Brings the programs and CNI plugins of the Kubernetes version. */
+/** Installs the binaries and CNI plugins of the Kubernetes version. */
 export const binaries: Phase = {
   title: "binaries",
   plan: (view) => {
-    const { bundle, host, facts } = view;
-    const deliveries = filesFor(bundle, host.role)
-      .filter((file) => file.kind !== "images" && !waitsForItsTurn(view, file))
-      .map(deliveryOf)
-      .filter(
-        ({ file, path }) => facts.files[path]?.sha256 !== file.sha256 || facts.files[path].mode !== "755",
-      );
-    if (deliveries.length === 0) return [];
-    const files = deliveries.map(({ file }) => file);
-    const names = files.map(({ name, version }) => `${name} ${version}`).join(", ");
-    return [
-      {
-        intent: `install ${names} (${sizeOf(files)})`,
-        work: (context) => fetchFiles(context, view, { name: "binaries", deliveries }),
-      },
-    ];
+    const files = outdated(view).filter((file) => pulledFrom(view, file) === undefined);
+    if (files.length === 0) return [];
+    const installation = { name: "binaries", deliveries: files.map(deliveryOf) };
+    return [{ intent: intentOf(files), work: (context) => installFiles(context, view, installation) }];
   },
+};
+
+/** Installs the binaries that the host takes out of an image, for which containerd must run. */
+export const binariesOfImages: Phase = {
+  title: "binaries of images",
+  plan: (view) =>
+    outdated(view)
+      .filter((file) => pulledFrom(view, file) !== undefined)
+      .map((file) => ({
+        intent: intentOf([file]),
+        work: (context) => installFromImage(context, view, file),
+      })),
 };
 
 /**
@@ -40,4 +42,16 @@ export function waitsForItsTurn({ facts }: HostView, file: BundleFile): boolean 
 export function willReplace({ bundle, facts }: HostView, name: string): boolean {
   const file = bundle.files.find((candidate) => candidate.name === name && candidate.kind === "binary");
   return file !== undefined && facts.files[deliveryOf(file).path]?.sha256 !== file.sha256;
+}
+
+function outdated(view: HostView): readonly BundleFile[] {
+  return filesFor(view.bundle, view.host.role).filter((file) => {
+    const installed = view.facts.files[deliveryOf(file).path];
+    const isRight = installed?.sha256 === file.sha256 && installed.mode === "755";
+    return file.kind !== "images" && !isRight && !waitsForItsTurn(view, file);
+  });
+}
+
+function intentOf(files: readonly BundleFile[]): string {
+  return `install ${files.map(({ name, version }) => `${name} ${version}`).join(", ")}${sizeNote(files)}`;
 }

@@ -1,4 +1,5 @@
 import { command } from "../../remote/quote.ts";
+import { flushes } from "../artifacts/transfer.ts";
 import { paths } from "../host/paths.ts";
 import { enableUnit } from "../host/unit.ts";
 import { differs, writeFiles } from "../host/view.ts";
@@ -50,11 +51,15 @@ function wantedFiles(view: HostView): readonly WantedFile[] {
 }
 
 function config({ facts, bundle }: HostView): string {
+  // Otherwise a power cut leaves images with empty files, which containerd takes for complete.
+  const flush = flushes({ facts })
+    ? "[plugins.'io.containerd.cri.v1.images']\n  image_pull_with_sync_fs = true\n\n"
+    : "";
   return `# Written by keelson. Add to it with files in ${paths.containerdDropIns}.
 version = 3
 imports = ["${paths.containerdDropIns}/*.toml"]
 
-[plugins.'io.containerd.cri.v1.images'.pinned_images]
+${flush}[plugins.'io.containerd.cri.v1.images'.pinned_images]
   sandbox = "${bundle.images.pause}"
 
 [plugins.'io.containerd.cri.v1.images'.registry]

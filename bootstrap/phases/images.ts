@@ -1,59 +1,43 @@
-import { parallel } from "../../remote/parallel.ts";
-import { command } from "../../remote/quote.ts";
 import { filesFor } from "../../toolchain/bundle.ts";
 import type { BundleFile } from "../../toolchain/bundle.ts";
-import { deliveryOf, fetchFiles, sizeOf } from "../host/fetch.ts";
-import { paths } from "../host/paths.ts";
-import { runUnit } from "../host/unit.ts";
-import type { ChangeContext, HostView, Phase } from "../host/view.ts";
+import { deliveryOf, sizeNote } from "../artifacts/delivery.ts";
+import { installFiles } from "../artifacts/install-files.ts";
+import { importImages, pulledFrom, pullImages } from "../artifacts/install-images.ts";
+import type { Change, HostView, Phase } from "../host/view.ts";
 
-/** Brings the image archives that are not imported yet; apart from the import, so that it runs beside other work. */
+/** Fetches the archives of missing images that the host does not pull; apart from the import, so that it runs beside other work. */
 export const imageArchives: Phase = {
   title: "image archives",
   plan: (view) => {
-    const deliveries = missingArchives(view)
-      .map(deliveryOf)
-      .filter(({ file, path }) => view.facts.files[path]?.sha256 !== file.sha256);
+    const deliveries = missingImages(view)
+      .filter((file) => !isPulled(view, file) && !hasArchive(view, file))
+      .map(deliveryOf);
     if (deliveries.length === 0) return [];
-    const size = sizeOf(deliveries.map(({ file }) => file));
     return [
       {
-        intent: `fetch container images (${size})`,
-        work: (context) => fetchFiles(context, view, { name: "image-archives", deliveries }),
+        intent: `fetch container images${sizeNote(deliveries.map(({ file }) => file))}`,
+        work: (context) => installFiles(context, view, { name: "image-archives", deliveries }),
       },
     ];
   },
 };
 
-/** Archives are imported at once: unpacking one keeps hardly more than one processor busy. */
-const widest = 2;
-
-/** Imports images into containerd and pins them, so that the kubelet never collects them as garbage. */
+/** Pulls or imports images into containerd and pins them, so that the kubelet never collects them as garbage. */
 export const images: Phase = {
   title: "images",
   plan: (view) => {
-    const archives = missingArchives(view);
-    if (archives.length === 0) return [];
-    const names = archives.flatMap((file) => file.images ?? []);
-    return [{ intent: `import images ${names.join(", ")}`, work: (context) => importAll(context, archives) }];
+    const missing = missingImages(view);
+    const pulled = missing.filter((file) => isPulled(view, file));
+    const imported = missing.filter((file) => !pulled.includes(file));
+    return [
+      ...change("pull", pulled, (context) => pullImages(context, view, pulled)),
+      ...change("import", imported, (context) => importImages(context, view, imported)),
+    ];
   },
 };
 
-/** All that have begun end before an error is raised, so that none runs on unseen. */
-async function importAll(context: ChangeContext, archives: readonly BundleFile[]): Promise<void> {
-  const { signal, runner } = context;
-  const what = `import images on ${runner.host}`;
-  await parallel(archives, { what, where: ({ name }) => name, limit: widest, signal }, (file) =>
-    runUnit(context, {
-      name: `images-${file.sha256.slice(0, 8)}`,
-      script: importScript(file),
-      deadlineSeconds: 600,
-    }),
-  );
-}
-
-/** While containerd is down the marks of earlier imports are all there is to go by. */
-function missingArchives({ bundle, host, facts }: HostView): readonly BundleFile[] {
+/** The images that the host lacks. While containerd is down the marks of earlier imports are all there is to go by. Pure. */
+export function missingImages({ bundle, host, facts }: HostView): readonly BundleFile[] {
   const isDown = facts.units["containerd.service"]?.active !== true;
   const names = new Set(facts.images.names);
   return filesFor(bundle, host.role).filter(
@@ -66,11 +50,16 @@ function missingArchives({ bundle, host, facts }: HostView): readonly BundleFile
   );
 }
 
-/** `--local` reads the archive in the client, which takes half the processor time of the transfer service. */
-function importScript(file: BundleFile): string {
-  const archive = deliveryOf(file).path;
-  const mark = `${paths.importedArchives}/${file.sha256}`;
-  return `set -e
-${command`ctr -n k8s.io images import --local --label io.cri-containerd.pinned=pinned ${archive}`}
-${command`mkdir -p ${paths.importedArchives} && touch ${mark} && rm -f ${archive}`}`;
+function change(verb: string, files: readonly BundleFile[], work: Change["work"]): readonly Change[] {
+  const names = files.flatMap((file) => file.images ?? []);
+  return files.length === 0 ? [] : [{ intent: `${verb} images ${names.join(", ")}`, work }];
+}
+
+/** An archive that an interrupted run has uploaded need not come again. */
+function isPulled(view: HostView, file: BundleFile): boolean {
+  return pulledFrom(view, file) !== undefined && !hasArchive(view, file);
+}
+
+function hasArchive({ facts }: HostView, file: BundleFile): boolean {
+  return facts.files[deliveryOf(file).path]?.sha256 === file.sha256;
 }

@@ -4,7 +4,7 @@ import { backup } from "../backup/phase.ts";
 import { balancer } from "../phases/balancer.ts";
 import { etcdMark } from "../etcd/mark.ts";
 import { etcdMember } from "../etcd/member.ts";
-import { binaries } from "../phases/binaries.ts";
+import { binaries, binariesOfImages } from "../phases/binaries.ts";
 import { certificates } from "../phases/certificates.ts";
 import { claim } from "../phases/claim.ts";
 import { containerd } from "../phases/containerd.ts";
@@ -70,7 +70,7 @@ function preparation<View extends HostView>(...last: Step<View>): Step<View> {
     ...base,
     ...after((view) => (containersNeedPackages(view) ? [systemPackages, ...base] : base), runtime),
     ...after(() => [systemPackages], [balancer]),
-    ...after(() => runtime, [images, ...last]),
+    ...after(() => runtime, [images, binariesOfImages, ...last]),
   ];
 }
 

@@ -1,6 +1,5 @@
 import { posix } from "node:path";
-import { draftFolder } from "../host/fetch-script.ts";
-import { paths } from "../host/paths.ts";
+import { draftFolder, paths } from "../host/paths.ts";
 import { ourMark } from "../facts/registries.ts";
 import { formerSuffix, giveFilesBack } from "../host-files/phases.ts";
 import { giveFormerBack } from "../host-files/put-aside.ts";

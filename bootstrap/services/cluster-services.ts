@@ -60,7 +60,7 @@ export async function beginClusterServices(
 }
 
 async function servicesOf(operation: Operation, cluster: Cluster): Promise<readonly Service[]> {
-  const bundle = await operation.bundle(cluster.kubernetes);
+  const bundle = await operation.bundle(cluster.kubernetes, { cluster });
   return clusterServicesOf(cluster, bundle).map((service) => ({
     ...service,
     objects: service.objects.map(marked),

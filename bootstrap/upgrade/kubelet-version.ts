@@ -1,17 +1,16 @@
-import { dirname } from "node:path/posix";
 import { minorOf } from "../../clusters/kubernetes-versions.ts";
 import { KeelsonError } from "../../errors.ts";
 import type { KubeClient } from "../../kube/client.ts";
 import { cordon, drain, drainAnnotation } from "../../kube/drain.ts";
-import { command } from "../../remote/quote.ts";
 import { waitFor } from "../../remote/wait.ts";
 import type { BundleFile } from "../../toolchain/bundle.ts";
 import { poolOf } from "../api/node-settings.ts";
 import { hasOtherHost, listNodes } from "../drain/nodes.ts";
 import { withDrainSlot } from "../drain/slots.ts";
 import { mindRefusals, turnOf } from "../drain/turns.ts";
-import { deliveryOf, fetchFiles } from "../host/fetch.ts";
-import { noteSums } from "../host/fetch-script.ts";
+import { deliveryOf } from "../artifacts/delivery.ts";
+import { installFiles } from "../artifacts/install-files.ts";
+import { noteSums } from "../artifacts/place-script.ts";
 import type { ChangeContext, Phase } from "../host/view.ts";
 import { changeScript, newKubelet } from "../kubelet-settings/change-script.ts";
 import { kubeletDifferences } from "../kubelet-settings/difference.ts";
@@ -85,9 +84,8 @@ async function exchangeInTurn(view: NodeView, context: ChangeContext, file: Bund
 
 /** It waits on the host for its turn, so that nobody is away for the sake of a download. */
 async function bring(view: NodeView, context: ChangeContext, file: BundleFile): Promise<void> {
-  await context.runner.run(command`mkdir -p ${dirname(newKubelet)}`, { signal: context.signal });
   const delivery = { ...deliveryOf(file), path: newKubelet };
-  await fetchFiles(context, view, { name: "kubelet", deliveries: [delivery] });
+  await installFiles(context, view, { name: "kubelet", deliveries: [delivery] });
 }
 
 async function exchangeDrained(view: NodeView, context: ChangeContext, file: BundleFile): Promise<void> {

@@ -2,7 +2,7 @@ import type { HostFacts } from "../../clusters/facts.ts";
 import { compareVersions } from "../../clusters/kubernetes-versions.ts";
 import { filesFor } from "../../toolchain/bundle.ts";
 import type { Bundle } from "../../toolchain/bundle.ts";
-import { deliveryOf } from "../host/fetch.ts";
+import { deliveryOf } from "../artifacts/delivery.ts";
 
 /** The versions of a host's API server and its companions, oldest first; none if they are not there. Pure. */
 export function componentVersions({ kubernetes }: Pick<HostFacts, "kubernetes">): readonly string[] {

@@ -1,6 +1,7 @@
 import type { KubeClient } from "../../kube/client.ts";
 import { clusterApi, openClient } from "../api/cluster-api.ts";
 import type { ClusterApi } from "../api/cluster-api.ts";
+import { supplyFor } from "../artifacts/supply.ts";
 import { afterReset as factsAfterReset } from "../facts/after-reset.ts";
 import { blankFacts } from "../facts/blank.ts";
 import { factsRequest, gatherFacts } from "../facts/gather.ts";
@@ -17,7 +18,7 @@ import type { NodeFacts } from "../host/node-facts.ts";
 import { versions } from "../../toolchain/versions.ts";
 
 /**
- * Brings one worker to Ready. Touches this host and the API alone.
+ * Brings one worker to Ready. Changes this host and its Node; a control-plane host may get files to pass on.
  *
  * @throws ProblemsError if the host must not be touched
  */
@@ -71,7 +72,7 @@ export async function leadWorker(
 export const pendingWorker = (operation: Operation, request: WorkerRequest): Promise<PendingWork> =>
   listPending(operation, request.host.name, (quiet) =>
     withApi(quiet, request, async (access) => {
-      if (await isAsWanted(request, access?.api)) return;
+      if (request.mayBeOutdated !== true && (await isAsWanted(request, access?.api))) return;
       await runPlan(quiet, await targetOf(quiet, request, access), workerPlan);
     }),
   );
@@ -162,13 +163,15 @@ async function targetOf(
     windows = [],
     maxUnavailable = 1,
     afterReset = false,
-  }: Omit<WorkerRequest, "access">,
+    access,
+    peers = access?.controlPlane ?? [],
+  }: Omit<WorkerRequest, "access"> & Partial<Pick<WorkerRequest, "access">>,
   { client, api }: Partial<Access> = {},
 ): Promise<PlanTarget<NodeView>> {
   const { connection, name } = host;
-  const bundle = await operation.bundle(cluster.kubernetes);
+  const outline = await operation.bundle(cluster.kubernetes, { cluster });
   const runner = connection && operation.pool.get(name, connection);
-  const request = { ...factsRequest("worker", bundle), hostFiles: Object.keys(host.files ?? {}) };
+  const request = { ...factsRequest("worker", outline), hostFiles: Object.keys(host.files ?? {}) };
   const { owner } = operation;
   const fixed = {
     host,
@@ -176,7 +179,6 @@ async function targetOf(
     clusterId,
     owner,
     caCertificate,
-    bundle,
     api,
     client,
     ...(drain && { drain }),
@@ -192,9 +194,13 @@ async function targetOf(
         runner ? gatherFacts(runner, request, operation.signal) : blankFacts(host),
         api?.node(host.nodeName),
       ]);
+      const supplied = {
+        ...fixed,
+        ...(await supplyFor(operation, { cluster, host, facts, controlPlane: peers })),
+      };
       if (afterReset && operation.preview)
-        return { ...fixed, facts: factsAfterReset(facts), node: undefined };
-      return { ...fixed, facts, node };
+        return { ...supplied, facts: factsAfterReset(facts), node: undefined };
+      return { ...supplied, facts, node };
     },
     lookAtNode: async (view) => ({ ...view, node: await api?.node(host.nodeName) }),
     judge: (view) => {

@@ -151,10 +151,15 @@ export function declareCluster(
   const [{ kubeconfig, certificates }, restored] = [plane, restore && { restored: restore.run }];
   const access = { cluster, clusterId, kubeconfig, controlPlane, ...restored };
   const services = new ClusterServices(name, access, { ...child, dependsOn: plane });
-  const workers = declareWorkers(name, { ...access, caCertificate }, hosts.workers, {
-    ...child,
-    dependsOn: services,
-  });
+  const workers = declareWorkers(
+    name,
+    { ...access, caCertificate, artifacts: plane.artifacts },
+    hosts.workers,
+    {
+      ...child,
+      dependsOn: services,
+    },
+  );
   const settled = [services, ...Object.values(workers)];
   new ClusterEndpoint(name, { ...access, hosts: all }, { ...child, dependsOn: settled });
   const apiPort = apiPortOf(cluster.endpoint);

@@ -4,6 +4,8 @@ import { KeelsonError } from "../../errors.ts";
 import type { Masker } from "../../remote/mask.ts";
 import type { RunnerPool } from "../../remote/runner.ts";
 import type { ExtraImage } from "../../toolchain/image-recipes.ts";
+import { recordedArtifacts } from "./artifacts.ts";
+import { type ArtifactProgress, Deadline } from "./deadline.ts";
 import { describeFailure } from "./failure.ts";
 import { type EngineLog, listIntents, Row } from "./progress.ts";
 import type { Call, Prior } from "./resource.ts";
@@ -39,6 +41,7 @@ export interface Shared {
   readonly silences: Set<string>;
   /** What was said of hosts in this run. */
   readonly warnings: Set<string>;
+  readonly artifactProgress: ArtifactProgress;
   /** The resources that this run found in state, by URN. */
   readonly standing: ReadonlyMap<string, Prior<unknown, Record<string, unknown>>>;
 }
@@ -66,15 +69,35 @@ export function openCall(
   values: readonly Value[],
 ): OpenCall {
   registerSecrets(shared.masker, values);
-  const seconds = subject.timeout > 0 ? subject.timeout : usualTimeout(subject.urn, mode);
-  const late = AbortSignal.timeout(seconds * 1000);
-  const signal = AbortSignal.any([shared.cancelled, late]);
+  const cluster = clusterOf(values[0]);
+  const seconds =
+    subject.timeout > 0 ? subject.timeout : usualTimeout(subject.urn, mode) * cluster.timeoutScale;
+  const deadline = new Deadline(seconds, shared.artifactProgress);
+  const signal = AbortSignal.any([shared.cancelled, deadline.signal]);
   setMaxListeners(0, signal);
-  const row = new Row(shared.engine, shared.masker, subject.urn, clusterNameOf(values[0]));
+  const row = new Row(shared.engine, shared.masker, subject.urn, cluster.name);
   const intents: Intent[] = [];
-  const onProgress = row.status.bind(row);
+  const warnOnce = (text: string): void => {
+    // A run gathers facts before it changes something, and then again.
+    if (!shared.warnings.has(text)) row.note("warning", text);
+    shared.warnings.add(text);
+  };
+  const onProgress = (line: string): void => {
+    deadline.progress();
+    row.status(line);
+  };
+  const { extraImages } = cluster;
+  const recorded = recordedArtifacts(values);
+  const bundles = shared.world.openBundles({
+    extraImages,
+    recorded,
+    signal,
+    onProgress,
+    onFallback: warnOnce,
+  });
   return {
     world: shared.world,
+    usedArtifacts: () => bundles.used,
     standing: shared.standing.get(subject.urn),
     operation: {
       ...ownerOf(subject.urn),
@@ -88,21 +111,23 @@ export function openCall(
       onIntent: (intent, phase) => {
         intents.push(intent);
         if (mode === "work") row.step(intent, phase);
+        if (mode === "work" && phase !== undefined) deadline.begin(intent);
       },
-      onDone: row.stepDone.bind(row),
+      onDone: (intent) => {
+        deadline.end(intent);
+        row.stepDone(intent);
+      },
       onSilence: (why) => {
         // One cause makes many resources silent: a person reads it once.
         if (!shared.silences.has(why)) row.note("warning", `${why}. The state is taken as it was`);
         shared.silences.add(why);
       },
       onWarning: ({ host, message }) => {
-        const text = `${host}: ${message}`;
-        // A run looks before it changes something, and then again.
-        if (!shared.warnings.has(text)) row.note("warning", text);
-        shared.warnings.add(text);
+        warnOnce(`${host}: ${message}`);
       },
-      bundle: (kubernetes) =>
-        shared.world.bundle(kubernetes, { extraImages: extraImagesOf(values[0]), onProgress }),
+      bundle: (kubernetes, request = { cluster: { name: cluster.name ?? "" } }) =>
+        deadline.exempt(() => bundles.get(kubernetes, request)),
+      clock: deadline,
     },
     warn: (message) => {
       row.note("warning", message);
@@ -113,31 +138,39 @@ export function openCall(
     get touched() {
       return mode === "work" && intents.length > 0;
     },
-    explain: (error) => shared.masker.mask(describeFailure(timedOut(error, late, seconds))),
+    explain: (error) => shared.masker.mask(describeFailure(timedOut(error, deadline))),
     close: () => {
+      deadline.close();
       if (mode === "preview" && intents.length > 0) row.note("info", listIntents(intents));
       return row.close();
     },
   };
 }
 
-function clusterNameOf(inputs: Value | undefined): string | undefined {
-  const { cluster } = (reveal(inputs ?? null) ?? {}) as { cluster?: string | { name?: string } };
-  return typeof cluster === "string" ? cluster : cluster?.name;
+/** What a call must know of its resource's cluster. */
+interface CallCluster {
+  readonly name?: string;
+  /** The images that its nodes hold besides Kubernetes' own. */
+  readonly extraImages: readonly ExtraImage[];
+  readonly timeoutScale: number;
 }
 
-/** The images that a cluster's nodes hold besides Kubernetes' own. */
-function extraImagesOf(inputs: Value | undefined): readonly ExtraImage[] {
-  const { cluster } = (reveal(inputs ?? null) ?? {}) as { cluster?: { extraImages?: readonly ExtraImage[] } };
-  return cluster?.extraImages ?? [];
+function clusterOf(inputs: Value | undefined): CallCluster {
+  const { cluster } = (reveal(inputs ?? null) ?? {}) as { cluster?: string | Partial<CallCluster> };
+  const {
+    name,
+    extraImages = [],
+    timeoutScale = 1,
+  } = typeof cluster === "string" ? { name: cluster } : { ...cluster };
+  return { ...(name !== undefined && { name }), extraImages, timeoutScale };
 }
 
-function timedOut(error: unknown, late: AbortSignal, seconds: number): unknown {
+function timedOut(error: unknown, deadline: Deadline): unknown {
   const aborted = KeelsonError.is(error) && error.code === "KEELSON_ABORTED";
-  if (!late.aborted || !aborted) return error;
-  const message = `${error.message}; its time limit of ${seconds} s is over`;
+  if (!deadline.signal.aborted || !aborted) return error;
+  const message = `${error.message}; ${deadline.describe()}`;
   return new KeelsonError("KEELSON_TIMEOUT", message, {
-    fix: "Run the same command again, or give the resource longer customTimeouts",
+    fix: "Run the same command again. For slow hosts raise the cluster's timeoutScale, or give the resource longer customTimeouts",
     cause: error,
   });
 }

@@ -6,6 +6,7 @@ import {
 } from "../../clusters/define-cluster.ts";
 import { defaultApiPort, endpointProblems } from "../../clusters/endpoint.ts";
 import type { Endpoint } from "../../clusters/endpoint.ts";
+import { defaultKubernetes } from "../../clusters/kubernetes-versions.ts";
 import { directPattern, proxyPattern } from "../../clusters/proxy.ts";
 import { artifactProblems, imageProblems } from "../../clusters/settings/artifacts.ts";
 import { connectionProblems } from "../../clusters/settings/connection.ts";
@@ -18,12 +19,11 @@ import { registryProblems } from "../../clusters/settings/registries.ts";
 import { timeoutScaleProblems } from "../../clusters/settings/timeout-scale.ts";
 import type { Problem } from "../../errors.ts";
 import { extraImageNames } from "../../toolchain/image-recipes.ts";
-import { kubernetesVersions } from "../../toolchain/versions.ts";
 import { type Checker, label } from "./checker.ts";
 
 const version = [
   /^\d+\.\d+\.\d+$/,
-  `a version with its patch and without v: ${kubernetesVersions.join(", ")}`,
+  `a version with its patch and without v, such as ${defaultKubernetes}`,
 ] as const;
 const nodeName = [
   /^[a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?$/,

@@ -35,6 +35,7 @@ export class Provider {
   readonly #silences = new Set<string>();
   readonly #warnings = new Set<string>();
   readonly #standing = new Map<string, Prior<unknown, Record<string, unknown>>>();
+  readonly #artifactProgress = { at: 0 };
   #pool: RunnerPool | undefined;
   readonly #inFlight = new InFlight();
   #givenBack = Promise.resolve();
@@ -218,6 +219,7 @@ export class Provider {
       silences: this.#silences,
       warnings: this.#warnings,
       standing: this.#standing,
+      artifactProgress: this.#artifactProgress,
     };
     return openCall(shared, subject, mode, values);
   }

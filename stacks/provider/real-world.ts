@@ -4,7 +4,7 @@ import { runLeases } from "../../bootstrap/lease/run-leases.ts";
 import * as delivery from "../../delivery/index.ts";
 import { localMachines } from "../../machines/index.ts";
 import { SshPool } from "../../remote/pool.ts";
-import { type Bundle, resolveBundle } from "../../toolchain/index.ts";
+import { bundleRevision, Bundles } from "../../toolchain/bundles.ts";
 import { openReleases } from "../engine/releases.ts";
 import { stateDirectory } from "../engine/state.ts";
 import { lingering } from "./lingering-clients.ts";
@@ -14,7 +14,6 @@ import type { World } from "./world.ts";
 
 /** The world as it is: real hosts, real machines, the real toolchain. */
 export function realWorld(): World {
-  const bundles = new Map<string, Promise<Bundle>>();
   return {
     bootstrap,
     createIdentity: bootstrap.createIdentity,
@@ -24,16 +23,8 @@ export function realWorld(): World {
     snapshotFolder: join(stateDirectory(), "snapshots"),
     // After an update of the package a run has two providers: the state's, which deletes, and the program's.
     leases: runLeases({}, process.ppid),
-    bundle(kubernetes, options) {
-      const key = JSON.stringify([kubernetes, options.extraImages]);
-      const known = bundles.get(key);
-      if (known !== undefined) return known;
-      const bundle = resolveBundle(kubernetes, options);
-      bundles.set(key, bundle);
-      // A failure is not remembered: the cause may be mended before the next call.
-      bundle.catch(() => bundles.delete(key));
-      return bundle;
-    },
+    openBundles: (options) => new Bundles(options),
+    bundleRevision,
     delivery: {
       ...delivery,
       openStore: openReleases,

@@ -1,4 +1,5 @@
 import type { Intent, Operation } from "../../bootstrap/host/operation.ts";
+import type { ArtifactRecord } from "../../toolchain/bundle.ts";
 import type { Change } from "./changes.ts";
 import type { Checker } from "./checker.ts";
 import type { Migration } from "./formats.ts";
@@ -11,6 +12,8 @@ export interface Call {
   readonly world: World;
   /** What the run found in state under this name. A resource that is created all the same replaces it. */
   readonly standing: Prior<unknown, Record<string, unknown>> | undefined;
+  /** The origin and digests of the bundles that the operation has asked for; undefined if it asked for none. */
+  readonly usedArtifacts: () => ArtifactRecord | undefined;
   /** A lasting warning on the resource's row. */
   readonly warn: (message: string) => void;
   /** Lasting lines on the resource's row, in a preview for example. */

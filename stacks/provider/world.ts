@@ -17,8 +17,7 @@ import type { Identity } from "../../clusters/identity.ts";
 import type { MachineDriver } from "../../machines/driver.ts";
 import type { Masker } from "../../remote/mask.ts";
 import type { RunnerPool } from "../../remote/runner.ts";
-import type { BundleOptions } from "../../toolchain/resolve-bundle.ts";
-import type { Bundle } from "../../toolchain/bundle.ts";
+import type { bundleRevision, Bundles, BundlesOptions } from "../../toolchain/bundles.ts";
 import type { foreseeDrains } from "../../bootstrap/upgrade/foresee-drains.ts";
 
 /** Everything outside Pulumi that the resources work with. Tests give one of their own. */
@@ -33,7 +32,8 @@ export interface World {
     cluster: Pick<Cluster, "name" | "endpoint">,
   ) => Promise<{ readonly kubeconfig: string }>;
   readonly machines: () => MachineDriver;
-  readonly bundle: (kubernetes: string, options: BundleOptions) => Promise<Bundle>;
+  readonly openBundles: (options: BundlesOptions) => Pick<Bundles, "get" | "used">;
+  readonly bundleRevision: typeof bundleRevision;
   /** Where this computer keeps the snapshots from before upgrades. @default - nowhere */
   readonly snapshotFolder?: string;
   /** What keeps two runs from changing one cluster. */

@@ -111,7 +111,7 @@ describe("the toolchain", function () {
       }
     });
 
-    /** Takes the program out of the image's one layer. */
+    /** Takes the program out of the image's last layer. */
     async function unpack(archive: string): Promise<void> {
       await run("tar", ["-xf", archive, "-C", directory]);
       const read = async <T>(path: string): Promise<T> =>
@@ -119,7 +119,7 @@ describe("the toolchain", function () {
       const blob = (digest: string): string => `blobs/sha256/${digest.replace("sha256:", "")}`;
       const { manifests } = await read<{ manifests: { digest: string }[] }>("index.json");
       const { layers } = await read<{ layers: { digest: string }[] }>(blob(manifests[0]!.digest));
-      const layer = zstdDecompressSync(await readFile(join(directory, blob(layers[0]!.digest))));
+      const layer = zstdDecompressSync(await readFile(join(directory, blob(layers.at(-1)!.digest))));
       await writeFile(join(directory, "layer.tar"), layer);
       await run("tar", ["-xf", join(directory, "layer.tar"), "-C", directory, "keelson-demo"]);
     }

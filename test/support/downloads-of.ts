@@ -1,4 +1,4 @@
-/** What a script of `downloadScript` would bring, by its place. */
+/** What a script of `placeScript` would bring, by its place. */
 export function downloadsOf(
   script: string,
 ): ReadonlyMap<string, { readonly sha256: string; readonly mode: string }> {

@@ -8,7 +8,7 @@ import { dirname, join } from "node:path";
 import { KeelsonError } from "../../errors.ts";
 import { withLock } from "../../toolchain/lock.ts";
 import { pruneCache } from "../../toolchain/prune.ts";
-import { bundleFolder } from "../../toolchain/resolve-bundle.ts";
+import { bundleFolder } from "../../toolchain/bundle-contents.ts";
 import { artifactFolder } from "../../toolchain/go-module.ts";
 import { staleArtifacts } from "../../toolchain/stale.ts";
 import { toolArtifact } from "../../toolchain/tools.ts";
@@ -58,11 +58,11 @@ describe("pruning the cache", () => {
     const bundle = await bundleFolder(releaseOf(defaultKubernetes));
     const engine = await artifactFolder(toolArtifact("pulumi"));
     await put(`bundles/${bundle}/bundle.json`);
-    await put(`bundles/${bundle}/images/extra/demo-0123456789ab.tar`);
+    await put(`bundles/${bundle}/images/demo-0123456789ab.tar`);
     await put(`artifacts/${engine}/pulumi`, "engine");
     await put("pulumi/0123456789ab/pulumi", "engine");
 
-    assert.deepEqual(await stale(), [`bundles/${bundle}/images/extra/demo-0123456789ab.tar`]);
+    assert.deepEqual(await stale(), [`bundles/${bundle}/images/demo-0123456789ab.tar`]);
   });
 
   it("leaves alone what is not keelson's, and needs no cache", async () => {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { mkdir, mkdtemp, readdir, readFile, rm, stat, truncate, writeFile } from "node:fs/promises";
+import { mkdtemp, readFile, rm, stat, truncate, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { KeelsonError } from "../../errors.ts";
@@ -8,7 +8,7 @@ import type { Bundle } from "../../toolchain/bundle.ts";
 import { composeImage, writeLayer } from "../../toolchain/oci.ts";
 import { resolveArtifact } from "../../toolchain/resolve.ts";
 import { resolveBundle } from "../../toolchain/resolve-bundle.ts";
-import type { BundleMakers } from "../../toolchain/resolve-bundle.ts";
+import type { BundleMakers } from "../../toolchain/bundle-entry.ts";
 import { sha256 } from "./support/file-server.ts";
 
 describe("resolveBundle", () => {
@@ -32,11 +32,11 @@ describe("resolveBundle", () => {
           for (const file of files) await writeFile(join(output, file), `program ${file}`);
         },
       }),
-    image: async ({ name, config }, blobs) => {
+    image: async ({ name, config }, { arch, blobs }) => {
       made.push(name);
       const entries = [{ kind: "bytes", path: "program", content: Buffer.from(name) }] as const;
       const layer = await writeLayer(entries, join(blobs, sha256(name)));
-      return { name, image: composeImage([layer], config, "amd64"), source: "build" };
+      return composeImage([layer], config, arch);
     },
   };
 
@@ -51,8 +51,6 @@ describe("resolveBundle", () => {
       assert.equal((await stat(path)).size, file.size);
       assert.equal((await stat(path)).mode & 0o444, 0o444, file.name);
     }
-    const record = JSON.parse(await readFile(join(bundle.directory, "bundle.json"), "utf8")) as Bundle;
-    assert.deepEqual({ ...record, directory: bundle.directory }, bundle);
   });
 
   it("gives workers no images and no clients of the control plane", async () => {
@@ -94,7 +92,7 @@ describe("resolveBundle", () => {
 
   it("does not trust an image archive that changed", async () => {
     const first = await resolve();
-    const archive = join(first.directory, "images/node-images.tar");
+    const archive = join(first.directory, first.files.find(({ name }) => name === "node-images")!.path);
     const content = await readFile(archive);
     content[1000] = (content[1000] ?? 0) ^ 1;
     await writeFile(archive, content);
@@ -103,12 +101,13 @@ describe("resolveBundle", () => {
     assert.equal(sha256(await readFile(archive)), record?.sha256);
   });
 
-  it("begins anew where a killed run left half a bundle", async () => {
+  it("finishes a bundle that a killed run left half written", async () => {
     const first = await resolve();
-    await rm(join(first.directory, "bundle.json"));
-    await mkdir(join(directory, "bundles/1.35.4-of-another-recipe.tmp"));
+    const archive = join(first.directory, first.files.at(-1)!.path);
+    await rm(`${archive}.json`);
+    await truncate(archive, 512);
     assert.deepEqual(await resolve(), first);
-    assert.deepEqual(await readdir(join(directory, "bundles")), [first.directory.split("/").at(-1)]);
+    assert.equal(sha256(await readFile(archive)), first.files.at(-1)!.sha256);
   });
 
   it("is made once for two that want it at the same time", async () => {

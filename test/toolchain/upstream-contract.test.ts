@@ -6,7 +6,7 @@ import type { Target } from "../../toolchain/artifact.ts";
 import { imageRecipes } from "../../toolchain/image-recipes.ts";
 import { downloadOfficial } from "../../toolchain/official.ts";
 import { publishedDigest } from "../../toolchain/registry.ts";
-import { programsOf } from "../../toolchain/resolve-bundle.ts";
+import { programsOf } from "../../toolchain/bundle-contents.ts";
 import { settings, type Toolchain } from "../../toolchain/settings.ts";
 import { toolArtifact, tools } from "../../toolchain/tools.ts";
 import { defaultKubernetes, kubernetesVersions, releaseOf } from "../../toolchain/versions.ts";

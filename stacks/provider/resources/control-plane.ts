@@ -2,7 +2,10 @@ import { isDeepStrictEqual } from "node:util";
 import type { ApplyControlPlane, ReachableHost } from "../../../bootstrap/host/operation.ts";
 import type { HeldCluster } from "../../../bootstrap/lease/run-leases.ts";
 import type { Cluster } from "../../../clusters/cluster.ts";
+import { pickDefined } from "../../../clusters/data/pick-defined.ts";
 import type { Identity } from "../../../clusters/identity.ts";
+import type { ArtifactRecord } from "../../../toolchain/bundle.ts";
+import { withArtifacts } from "../artifacts.ts";
 import type { Change } from "../changes.ts";
 import { type CertificateEnds, ExpiryWatch, warnOfEnds } from "../certificate-ends.ts";
 import { checkCluster, checkHost, checkHosts } from "../checks.ts";
@@ -42,6 +45,8 @@ export interface ControlPlaneOutputs extends Drifting {
   readonly expires: string;
   /** When the cluster's certificates end. */
   readonly certificates: CertificateEnds;
+  /** The origin and digests of what the hosts run. */
+  readonly artifacts: ArtifactRecord;
 }
 
 /** How the control plane comes up: no difference to what it is. */
@@ -51,7 +56,7 @@ const renewBeforeMs = 60 * 24 * 60 * 60 * 1000;
 /** All control-plane hosts of a cluster, as one. */
 export const controlPlane: Resource<ControlPlaneInputs, ControlPlaneOutputs> = {
   type: "keelson:index:ControlPlane",
-  outputs: ["kubeconfig", "caCertificate", "expires", "certificates", "pending"],
+  outputs: ["kubeconfig", "caCertificate", "expires", "certificates", "artifacts", "pending"],
   secretOutputs: ["kubeconfig"],
   refreshBeforeUpdate: true,
   diff: {
@@ -88,10 +93,10 @@ export const controlPlane: Resource<ControlPlaneInputs, ControlPlaneOutputs> = {
       removed: removedHosts(inputs, prior),
       keepsFormer: keepsFormer(inputs, prior),
     });
-    const { certificates, caCertificate = prior.outputs.caCertificate } = changed;
+    const { caCertificate = prior.outputs.caCertificate } = changed;
     const isKnown = caCertificate === prior.outputs.caCertificate;
     return isKnown && keepsAccess(inputs, prior)
-      ? { pending: [], ...(certificates && { certificates }) }
+      ? { pending: [], ...pickDefined(changed, ["certificates", "artifacts"]) }
       : changed;
   },
   async read(call, prior) {
@@ -104,7 +109,9 @@ export const controlPlane: Resource<ControlPlaneInputs, ControlPlaneOutputs> = {
     if (found === undefined) return "silent";
     const certificates = watch.ends(request.identity, Object.keys(inputs.hosts), outputs.certificates);
     warnOfEnds(call, certificates);
-    return { certificates, pending: [...found, ...renewal(inputs.cluster.name, outputs.expires)] };
+    const artifacts = withArtifacts(outputs.artifacts, call.usedArtifacts());
+    const pending = [...found, ...renewal(inputs.cluster.name, outputs.expires)];
+    return { certificates, pending, ...(artifacts && { artifacts }) };
   },
   // The hosts are reset by ClusterHosts, which is deleted after everything that stands on it.
   delete: () => Promise.resolve(),
@@ -172,7 +179,8 @@ async function apply(
   for (const line of state.left ?? []) call.warn(line);
   const { kubeconfig, caCertificate, expires } = state;
   const certificates = watch.ends(request.identity, Object.keys(inputs.hosts));
-  return { kubeconfig, caCertificate, expires, certificates, pending: [] };
+  const artifacts = call.usedArtifacts();
+  return { kubeconfig, caCertificate, expires, certificates, pending: [], ...(artifacts && { artifacts }) };
 }
 
 async function requestOf(

@@ -2,6 +2,9 @@ import type { WorkerRequest } from "../../../bootstrap/host/operation.ts";
 import type { HeldCluster } from "../../../bootstrap/lease/run-leases.ts";
 import type { Cluster } from "../../../clusters/cluster.ts";
 import type { DrainPolicy } from "../../../kube/drain-blockers.ts";
+import type { ArtifactRecord } from "../../../toolchain/bundle.ts";
+import type { Origin } from "../../../toolchain/settings.ts";
+import { withoutArtifacts } from "../artifacts.ts";
 import { checkCluster, checkHost, checkHosts } from "../checks.ts";
 import { holding } from "../holding.ts";
 import {
@@ -39,9 +42,16 @@ export interface WorkerNodeInputs extends OnRestored {
   readonly soak?: WorkerRequest["soak"];
   /** When it may begin with another version. */
   readonly windows?: WorkerRequest["windows"];
+  /** What the control plane has recorded. */
+  readonly artifacts?: ArtifactRecord;
 }
 
-export type WorkerNodeOutputs = Drifting;
+export interface WorkerNodeOutputs extends Drifting {
+  /** The digests of what the host runs, as far as the control plane has not recorded them. */
+  readonly artifacts: ArtifactRecord;
+  /** Which binaries and images keelson had for nodes when the host was last found to have them. */
+  readonly revision: string;
+}
 
 /** How the cluster is reached, and how the node is to leave one day: no difference to what it is. */
 const manner = new Set([
@@ -52,12 +62,13 @@ const manner = new Set([
   "maxUnavailable",
   "soak",
   "windows",
+  "artifacts",
 ]);
 
 /** One host of a pool as a node of the cluster. */
 export const workerNode: Resource<WorkerNodeInputs, WorkerNodeOutputs> = {
   type: "keelson:index:WorkerNode",
-  outputs: ["pending"],
+  outputs: ["pending", "artifacts", "revision"],
   secretOutputs: [],
   refreshBeforeUpdate: true,
   diff: {
@@ -94,9 +105,13 @@ export const workerNode: Resource<WorkerNodeInputs, WorkerNodeOutputs> = {
     const isLater = previewsStart(call, started) || previewsRestore(call, inputs.name, inputs, prior.inputs);
     return isLater ? Promise.resolve({}) : apply(call, inputs);
   },
-  async read(call, { inputs }) {
-    const pending = await call.world.bootstrap.pendingWorker(call.operation, await requestOf(call, inputs));
-    return pending === undefined ? "silent" : { pending };
+  async read(call, { inputs, outputs }) {
+    const origin = (outputs.artifacts ?? inputs.artifacts)?.origin;
+    const isCurrent = origin !== undefined && outputs.revision === (await revisionOf(call, inputs, origin));
+    const request = { ...(await requestOf(call, inputs)), ...(!isCurrent && { mayBeOutdated: true }) };
+    const pending = await call.world.bootstrap.pendingWorker(call.operation, request);
+    if (pending === undefined) return "silent";
+    return pending.length === 0 ? await upToDate(call, inputs) : { pending };
   },
   async delete(call, { inputs }) {
     const request = await requestOf(call, inputs);
@@ -110,7 +125,19 @@ async function apply(call: Call, inputs: WorkerNodeInputs): Promise<Partial<Work
   const request = await requestOf(call, inputs);
   const { operation, world } = await holding(call, heldBy(request));
   await world.bootstrap.applyWorker(operation, request);
-  return { pending: [] };
+  return operation.preview ? { pending: [] } : await upToDate(call, inputs);
+}
+
+/** The outputs of a worker that has nothing left to do. What was not read stays as it is recorded. */
+async function upToDate(call: Call, inputs: WorkerNodeInputs): Promise<Partial<WorkerNodeOutputs>> {
+  const used = call.usedArtifacts();
+  if (used === undefined) return { pending: [] };
+  const revision = await revisionOf(call, inputs, used.origin);
+  return { pending: [], artifacts: withoutArtifacts(used, inputs.artifacts), revision };
+}
+
+function revisionOf({ world }: Call, { cluster }: WorkerNodeInputs, origin: Origin): Promise<string> {
+  return world.bundleRevision(knownCluster(cluster).kubernetes, origin);
 }
 
 /** Lists how the former node leaves, then what brings up its host, which is reset by then. */

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { blankFacts } from "../../../bootstrap/facts/blank.ts";
 import { noteFormat } from "../../../bootstrap/facts/owner-note.ts";
-import { deliveryOf } from "../../../bootstrap/host/fetch.ts";
+import { deliveryOf } from "../../../bootstrap/artifacts/delivery.ts";
 import { judgeHost } from "../../../bootstrap/judge/judge.ts";
 import { binaries } from "../../../bootstrap/phases/binaries.ts";
 import { claim } from "../../../bootstrap/phases/claim.ts";

@@ -44,6 +44,7 @@ describe("the provider", () => {
     });
 
     it("keeps every output of an update, so that nothing downstream turns unknown", async () => {
+      harness.world.artifacts = { origin: "upstream", digests: {} };
       const state = await made("ControlPlane", controlPlane());
       const { outputs } = await harness.update("ControlPlane", state, controlPlane("1.36.3"), true);
       assert.deepEqual(outputs, state.outputs);
@@ -51,6 +52,7 @@ describe("the provider", () => {
     });
 
     it("dials no host whose machine the same run starts", async () => {
+      harness.world.artifacts = { origin: "upstream", digests: {} };
       const state = await made("WorkerNode", worker({ starts: 1 }));
       const { outputs } = await harness.update("WorkerNode", state, worker({ starts: 2 }), true);
       assert.deepEqual(outputs, state.outputs);
@@ -136,11 +138,11 @@ describe("the provider", () => {
 
   it("ends work at its time limit and says so", async () => {
     harness.world.bootstrap.applyWorker = ({ signal, onIntent }) => {
-      onIntent({ host: "w1", what: "join" });
+      onIntent({ host: "w1", what: "join" }, "join");
       return untilAborted(signal);
     };
     const failure = await failureOf(harness.create("WorkerNode", worker(), { timeout: 0.01 }));
-    assert.match(failure.message, /its time limit of 0.01 s is over \[KEELSON_TIMEOUT\]/);
+    assert.match(failure.message, /its time limit of 0.01 s is over\. Most of it went to: w1: join .*\[KEELSON_TIMEOUT\]/);
   });
 
   describe("for drift", () => {

@@ -4,7 +4,7 @@ import { KeelsonError } from "../../../errors.ts";
 import type { AnyArtifact } from "../../../toolchain/artifact.ts";
 import { baseLayer, baseLayerRecipe } from "../../../toolchain/base-layer.ts";
 import { extraImageNames, extraImageRecipe, imageRecipes } from "../../../toolchain/image-recipes.ts";
-import { programsOf } from "../../../toolchain/resolve-bundle.ts";
+import { programsOf } from "../../../toolchain/bundle-contents.ts";
 import { resolveArtifact } from "../../../toolchain/resolve.ts";
 import { settings, type Toolchain } from "../../../toolchain/settings.ts";
 import { toolArtifact, tools } from "../../../toolchain/tools.ts";

@@ -1,3 +1,5 @@
+import type { ArtifactRecord } from "../../../../toolchain/bundle.ts";
+import type { BundlesOptions } from "../../../../toolchain/bundles.ts";
 import type { Intent, Operation } from "../../../../bootstrap/host/operation.ts";
 import type { RunLeases } from "../../../../bootstrap/lease/run-leases.ts";
 import type { Identity } from "../../../../clusters/identity.ts";
@@ -126,8 +128,19 @@ export class FakeWorld implements World {
     return Promise.resolve({ kubeconfig });
   }
 
-  bundle(): Promise<never> {
-    return Promise.reject(new Error("Not used"));
+  /** What operations are taken to have installed, and which binaries keelson is taken to have. */
+  artifacts: ArtifactRecord | undefined;
+  revision = "1";
+  /** What each call was told that the stack has recorded. */
+  readonly recorded: (ArtifactRecord | undefined)[] = [];
+
+  openBundles({ recorded }: BundlesOptions): ReturnType<World["openBundles"]> {
+    this.recorded.push(recorded);
+    return { get: () => Promise.reject(new Error("Not used")), used: this.artifacts };
+  }
+
+  bundleRevision(): Promise<string> {
+    return Promise.resolve(this.revision);
   }
 
   openPool(_masker: unknown, onFirstContact: (line: string) => void): ReturnType<World["openPool"]> {

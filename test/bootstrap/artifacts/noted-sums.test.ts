@@ -3,12 +3,11 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { fetchFiles } from "../../../bootstrap/host/fetch.ts";
+import { noteSums } from "../../../bootstrap/artifacts/place-script.ts";
 import { parseDigests, digestsFunction } from "../../../bootstrap/facts/digests.ts";
 import { paths } from "../../../bootstrap/host/paths.ts";
 import { sha256 } from "../../../bootstrap/host/view.ts";
-import { bundle, clusterHost } from "../../support/bootstrap.ts";
-import { FakeRunner } from "../../support/fake-runner.ts";
+import { bundle } from "../../support/bootstrap.ts";
 
 describe("the noted checksums of delivered files", () => {
   const folder = mkdtempSync(join(tmpdir(), "keelson-sums-"));
@@ -21,28 +20,16 @@ describe("the noted checksums of delivered files", () => {
   });
 
   /** Delivers with another sum than the content has, to tell what is noted from what is read. */
-  const deliver = async (delivered: readonly string[], digit: string): Promise<void> => {
-    const runner = new FakeRunner("w1", [
-      [/keelson\/sums/, (script) => execFileSync("sh", ["-c", here(script)], { encoding: "utf8" })],
-    ]);
-    const { mirror: _, ...host } = clusterHost("worker");
-    const [file] = bundle.files;
-    assert.ok(file);
-    const deliveries = delivered.map((path) => ({
-      file: { ...file, sha256: digit.repeat(64) },
-      path,
-      mode: 0o755,
-    }));
-    const context = { runner, signal: new AbortController().signal, log: () => undefined };
+  const deliver = (delivered: readonly string[], digit: string): void => {
+    const file = { ...bundle.files[0]!, sha256: digit.repeat(64) };
     for (const path of delivered) writeFileSync(path, `${path} ${digit}`);
-    runner.upload = () => Promise.resolve();
-    await fetchFiles(context, { host, bundle }, { name: "binaries", deliveries });
+    execFileSync("sh", ["-c", here(noteSums(delivered.map((path) => ({ file, path, mode: 0o755 }))))]);
   };
 
-  it("are one line a file, which the next delivery replaces", async () => {
+  it("are one line a file, which the next delivery replaces", () => {
     mkdirSync(join(folder, "state"), { recursive: true });
-    await deliver(places, "a");
-    await deliver(places.slice(0, 2), "b");
+    deliver(places, "a");
+    deliver(places.slice(0, 2), "b");
 
     const [one = "", two = "", three = ""] = places;
     assert.deepEqual(
@@ -52,8 +39,8 @@ describe("the noted checksums of delivered files", () => {
     assert.ok(sums()[1]?.includes(` ${String(statSync(one).ino)}:`));
   });
 
-  it("are told by a look as long as the file is as it was delivered, and else what is in it", async () => {
-    await deliver(places, "c");
+  it("are told by a look as long as the file is as it was delivered, and else what is in it", () => {
+    deliver(places, "c");
     const [one = "", two = ""] = places;
     writeFileSync(two, "changed");
 

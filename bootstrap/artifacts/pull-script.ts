@@ -1,0 +1,80 @@
+import type { Cluster } from "../../clusters/cluster.ts";
+import { command } from "../../remote/quote.ts";
+import type { UpstreamImage } from "../../toolchain/bundle.ts";
+import { paths } from "../host/paths.ts";
+import { useProxy } from "../phases/proxy.ts";
+import { noRoute } from "./download-script.ts";
+import { notObtained } from "./place-script.ts";
+
+/** How a host pulls. */
+export interface PullSettings {
+  readonly registries: Cluster["registries"];
+  /** The base URL that serves the images of all registries. */
+  readonly mirror: string | undefined;
+  /** Whether unpacked layers are flushed to disk before containerd records them. */
+  readonly flushes: boolean;
+}
+
+const ctr = `${paths.binaries}/ctr -n k8s.io`;
+
+/** The label with which the kubelet never collects an image as garbage. */
+const pinned = "--label io.cri-containerd.pinned=pinned";
+
+/** Pulls an image by its digest, gives it its name, and marks it as present. */
+export function pullScript(upstream: UpstreamImage, mark: string, settings: PullSettings): string {
+  return `set -e
+${pull(upstream, pinned, settings)}
+${ctr} ${command`images tag --local --force ${byDigest(upstream)} ${upstream.image}`}
+${command`mkdir -p ${paths.importedArchives} && touch ${`${paths.importedArchives}/${mark}`}`}`;
+}
+
+/** Imports an archive and marks it as present. `--local` takes half the processor time of the transfer service. */
+export function importScript(
+  archive: string,
+  mark: string,
+  { flushes }: Pick<PullSettings, "flushes">,
+): string {
+  return `set -e
+${ctr} images import --local ${flushes ? "--sync-fs " : ""}${pinned} ${command`${archive}`}
+${command`mkdir -p ${paths.importedArchives} && touch ${`${paths.importedArchives}/${mark}`} && rm -f ${archive}`}`;
+}
+
+/** Stages one file of an image, and removes the image. A reset unmounts what an interrupted run leaves below that folder. */
+export function stageFromImage(upstream: UpstreamImage, draft: string, settings: PullSettings): string {
+  const root = "/run/containerd/keelson-extract";
+  return `${pull(upstream, "", settings)}
+${ctr} images unmount --rm ${root} >/dev/null 2>&1 || :
+mkdir -p ${root}
+${ctr} ${command`images mount ${byDigest(upstream)} ${root}`}
+failed=; ${command`cp ${`${root}/${upstream.member ?? ""}`} ${draft}`} || failed=1
+${ctr} images unmount --rm ${root} >/dev/null
+${ctr} ${command`images rm ${byDigest(upstream)}`} >/dev/null
+[ -z "$failed" ] || exit ${String(notObtained)}`;
+}
+
+/** With `--local`, ctr itself talks to the registry, through the proxy of its environment. It resumes layers. */
+function pull(upstream: UpstreamImage, label: string, settings: PullSettings): string {
+  const options = `--local --skip-metadata ${settings.flushes ? "--sync-fs " : ""}${label} --hosts-dir "$hosts"`;
+  return `${useProxy}
+${hostsFolder(upstream, settings)}
+for pause in 1 2 4 8 16 32 0; do
+  said=$(${ctr} images pull ${options} ${command`${byDigest(upstream)}`} 2>&1 >/dev/null) && break
+  if [ $pause = 0 ] || echo "$said" | grep '^ctr:' | grep -qiE '${noRoute}|not found|forbidden|x509'; then
+    echo "$said" | tail -n 1 >&2; exit ${String(notObtained)}
+  fi
+  sleep $pause
+done`;
+}
+
+/** A registry's own mirrors win over the mirror of everything. */
+function hostsFolder({ image, sha256 }: UpstreamImage, { registries = {}, mirror }: PullSettings): string {
+  const registry = registries[image.slice(0, image.indexOf("/"))] ?? registries["_default"];
+  if (mirror === undefined || (registry?.mirrors ?? []).length > 0)
+    return `hosts=${paths.containerdRegistries}`;
+  return command`hosts=${`${paths.run}/mirror-${sha256.slice(0, 8)}`}; mkdir -p "$hosts/_default"
+echo ${`server = ${JSON.stringify(mirror)}`} >"$hosts/_default/hosts.toml"`;
+}
+
+function byDigest({ image, sha256 }: UpstreamImage): string {
+  return `${image.replace(/:[^:/]*$/, "")}@sha256:${sha256}`;
+}

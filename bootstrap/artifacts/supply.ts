@@ -1,0 +1,75 @@
+import { architectures, type Arch } from "../../toolchain/artifact.ts";
+import type { Bundle } from "../../toolchain/bundle.ts";
+import type { Origin } from "../../toolchain/settings.ts";
+import type { Cluster } from "../../clusters/cluster.ts";
+import type { HostFacts } from "../../clusters/facts.ts";
+import { KeelsonError } from "../../errors.ts";
+import type { Operation, ReachableHost } from "../host/operation.ts";
+import { paths } from "../host/paths.ts";
+import type { HostView, Peer } from "../host/view.ts";
+
+/** A host that was read, and the control-plane hosts of its cluster. */
+export interface Supplied {
+  readonly cluster: Cluster;
+  readonly host: ReachableHost;
+  readonly facts: HostFacts;
+  readonly controlPlane: readonly ReachableHost[];
+}
+
+/**
+ * The bundle for a host's own architecture, and the ways by which it gets there.
+ *
+ * @throws KeelsonError KEELSON_HOST_UNSUPPORTED if the operation gives a bundle for another architecture
+ */
+export async function supplyFor(
+  operation: Operation,
+  { cluster, host, facts, controlPlane }: Supplied,
+): Promise<Pick<HostView, "bundle" | "supply">> {
+  const peers = peersOf(operation, controlPlane);
+  const arch = architectures.find((each) => each === facts.arch);
+  // The preflight check refuses other architectures.
+  if (arch === undefined) return { bundle: await operation.bundle(cluster.kubernetes, { cluster }) };
+  const installedOrigin = (): Promise<Origin | undefined> => originOn(peers, operation.signal);
+  const bundle = await operation.bundle(cluster.kubernetes, {
+    cluster,
+    host: { arch, role: host.role, installedOrigin },
+  });
+  requireArchitecture(bundle, arch, host.name);
+  return { bundle, supply: { peers, ...(operation.clock && { clock: operation.clock }) } };
+}
+
+function peersOf({ pool }: Operation, hosts: readonly ReachableHost[]): readonly Peer[] {
+  return hosts
+    .toSorted((a, b) => (a.name < b.name ? -1 : 1))
+    .flatMap(({ name, connection, nodeAddress }) =>
+      connection ? [{ runner: pool.get(name, connection), address: nodeAddress }] : [],
+    );
+}
+
+function requireArchitecture({ arch = "amd64" }: Bundle, wanted: Arch, host: string): void {
+  if (arch === wanted) return;
+  throw new KeelsonError(
+    "KEELSON_HOST_UNSUPPORTED",
+    `Cannot install Kubernetes on ${host}: its architecture is "${wanted}", and the bundle is for "${arch}"`,
+    {
+      fix: "Let the operation's bundle function pass on its second argument, which names the host's architecture",
+    },
+  );
+}
+
+/** Releases that noted no origin stamped their own builds of kubeadm. */
+const originScript = `cat ${paths.origin} 2>/dev/null | grep . || case $(${paths.binaries}/kubeadm version 2>/dev/null) in
+*'GitCommit:"keelson"'*) echo build ;; ?*) echo upstream ;; esac`;
+
+/** The origin of what the first of these hosts runs that is reachable and runs anything. */
+async function originOn(peers: readonly Peer[], signal: AbortSignal): Promise<Origin | undefined> {
+  for (const { runner } of peers) {
+    try {
+      const said = (await runner.run(originScript, { signal })).stdout.trim();
+      if (said === "build" || said === "upstream") return said;
+    } catch (error) {
+      if (!KeelsonError.is(error) || error.code !== "KEELSON_HOST_UNREACHABLE") throw error;
+    }
+  }
+  return undefined;
+}

@@ -1,0 +1,116 @@
+import { setTimeout as delay } from "node:timers/promises";
+import { CommandError, KeelsonError } from "../../errors.ts";
+import { command } from "../../remote/quote.ts";
+import { runUnit } from "../host/unit.ts";
+import type { ChangeContext, HostView } from "../host/view.ts";
+import { type Delivery, mebibytes } from "./delivery.ts";
+import { notObtained, notRunnable, placeScript } from "./place-script.ts";
+
+/** What a transfer needs to know of a host. */
+export type SupplyView = Pick<HostView, "host" | "bundle" | "cluster" | "facts" | "supply">;
+
+/** Files to install, and the name of the unit that does it. */
+export interface Installation {
+  readonly name: string;
+  readonly deliveries: readonly Delivery[];
+}
+
+/** Downloads notice by themselves when they stall; this only ends what nobody waits for any more. */
+export const transferDeadlineSeconds = 4 * 60 * 60;
+
+/** Whether what is written must be flushed. A systemd-nspawn machine shares its computer's page cache. */
+export function flushes({ facts }: Pick<HostView, "facts">): boolean {
+  return facts.virtualization !== "systemd-nspawn";
+}
+
+/**
+ * Stages files with a piece of script and moves them into place.
+ *
+ * @returns why the script could not obtain them; undefined if they are in place
+ * @throws KeelsonError KEELSON_HOST_UNSUPPORTED if a binary does not run on the host
+ */
+export async function stageAndPlace(
+  context: ChangeContext,
+  view: SupplyView,
+  { name, deliveries }: Installation,
+  stage: string,
+): Promise<string | undefined> {
+  const origin = deliveries.some(({ file }) => file.name === "kubeadm") ? view.bundle.origin : undefined;
+  const script = placeScript({ deliveries, stage, flushes: flushes(view), origin });
+  try {
+    return await unlessNotObtained(
+      runUnit(context, { name, script, deadlineSeconds: transferDeadlineSeconds }),
+    );
+  } catch (error) {
+    if (!(error instanceof CommandError) || error.exitCode !== notRunnable) throw error;
+    throw new KeelsonError(
+      "KEELSON_HOST_UNSUPPORTED",
+      `Cannot install binaries on ${error.host}: ${lastLine(error)}`,
+      {
+        fix: "No binary was replaced. Check that the host's kernel and userland have one architecture, and that /usr/local/bin and /opt are not mounted noexec",
+        cause: error,
+      },
+    );
+  }
+}
+
+/** Resolves with the reason if a script exits because it could not obtain a file. */
+export async function unlessNotObtained(run: Promise<void>): Promise<string | undefined> {
+  try {
+    await run;
+    return undefined;
+  } catch (error) {
+    if (error instanceof CommandError && error.exitCode === notObtained) return lastLine(error);
+    throw error;
+  }
+}
+
+/** Reports progress of a transfer, which also keeps its time from counting against the operation's deadline. */
+export function progressOf({ log }: ChangeContext, { supply }: SupplyView): (line: string) => void {
+  return (line) => {
+    supply?.clock?.progress();
+    log(line);
+  };
+}
+
+/** Runs a transfer outside the operation's deadline, for as long as it reports progress. */
+export function offTheClock<T>({ supply }: SupplyView, work: () => Promise<T>): Promise<T> {
+  return supply?.clock ? supply.clock.exempt(work) : work();
+}
+
+const watchIntervalMs = 5000;
+
+/** Reports how much the folders on the host grow while work runs there. */
+export async function whileWatching<T>(
+  context: ChangeContext,
+  view: SupplyView,
+  folders: readonly string[],
+  work: () => Promise<T>,
+): Promise<T> {
+  const ended = new AbortController();
+  const signal = AbortSignal.any([context.signal, ended.signal]);
+  const watch = async (): Promise<never> => {
+    for (let [last, received] = [0, 0]; ;) {
+      await delay(watchIntervalMs, undefined, { signal });
+      const { stdout } = await context.runner.run(command`du -sbc ${folders} 2>/dev/null | tail -n 1`, {
+        signal,
+      });
+      const size = Number.parseInt(stdout, 10) || 0;
+      received += Math.max(0, size - last);
+      if (size !== last) progressOf(context, view)(`downloaded ${mebibytes(received)}`);
+      last = size;
+    }
+  };
+  // The work itself reports a host that is gone.
+  const watching = watch().catch(() => undefined);
+  try {
+    return await work();
+  } finally {
+    ended.abort();
+    await watching;
+  }
+}
+
+function lastLine({ stderr }: CommandError): string {
+  return stderr.trim().split("\n").at(-1) ?? "";
+}

@@ -1,0 +1,43 @@
+import { mkdir, readFile, writeFile } from "node:fs/promises";
+import { basename, dirname, join } from "node:path";
+import { withLock } from "./lock.ts";
+import type { Toolchain } from "./settings.ts";
+import { describeFile, type Expected, findChanged } from "./verify.ts";
+
+type Place = Pick<Toolchain, "cache" | "progress" | "signal">;
+
+/**
+ * A file of the cache, created unless it is there as it was finished. A file that is missing, half written or changed is
+ * created again, never used. Its size and checksum are recorded beside it, in `<path>.json`.
+ */
+export async function cachedFile(
+  path: string,
+  { cache, progress, signal }: Place,
+  create: () => Promise<void>,
+): Promise<Expected> {
+  const work = async (): Promise<Expected> => {
+    const found = await findCached(path, cache);
+    if (found) return found;
+    await mkdir(dirname(path), { recursive: true });
+    await create();
+    const described = await describeFile(path);
+    await writeFile(`${path}.json`, JSON.stringify({ size: described.size, sha256: described.sha256 }));
+    return described;
+  };
+  const lock = join(cache, "locks", `${path.slice(cache.length + 1).replaceAll("/", "-")}.lock`);
+  const options = { onWait: progress, ...(signal && { signal }) };
+  return (
+    (await findCached(path, cache)) ?? (await withLock(lock, `prepare ${basename(path)}`, work, options))
+  );
+}
+
+/** The file, if it is there as it was finished. */
+export async function findCached(path: string, cache: string): Promise<Expected | undefined> {
+  try {
+    const { size, sha256 } = JSON.parse(await readFile(`${path}.json`, "utf8")) as Expected;
+    const changed = await findChanged([{ path, size, sha256 }], cache);
+    return changed.length === 0 ? { path, size, sha256 } : undefined;
+  } catch {
+    return undefined;
+  }
+}

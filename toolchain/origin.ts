@@ -1,0 +1,45 @@
+import { KeelsonError } from "../errors.ts";
+import { architectures, forHosts } from "./artifact.ts";
+import { isUnreachable } from "./download.ts";
+import { kubernetesNode } from "./kubernetes.ts";
+import { filesToFetch, publishedChecksum } from "./official.ts";
+import { resolveArtifact } from "./resolve.ts";
+import type { Origin, Toolchain } from "./settings.ts";
+
+/** An origin, and why it is not the usual one. */
+export interface ChosenOrigin {
+  readonly origin: Origin;
+  /** How upstream failed to answer. @default - it answered, or was not to be asked */
+  readonly unreachable?: KeelsonError;
+}
+
+/**
+ * The origin of a cluster that has none yet: upstream, unless the allowed sources exclude it or no server answers there.
+ *
+ * @throws KeelsonError KEELSON_DOWNLOAD_FAILED if upstream answers with an error, which never leads to a build
+ */
+export async function chooseOrigin(kubernetes: string, toolchain: Toolchain): Promise<ChosenOrigin> {
+  const { sources, places } = toolchain;
+  const [mayDownload, mayBuild] = [sources.includes("download"), sources.includes("build")];
+  if (mayDownload !== mayBuild) return { origin: mayDownload ? "upstream" : "build" };
+  if (await isDownloaded(kubernetes, toolchain)) return { origin: "upstream" };
+  if (!mayDownload) return { origin: "build" };
+  const { download, target } = kubernetesNode(kubernetes);
+  const [file] = download ? filesToFetch(download(places, target)) : [];
+  try {
+    if (file) await publishedChecksum(file, toolchain);
+    return { origin: "upstream" };
+  } catch (error) {
+    if (!KeelsonError.is(error) || !isUnreachable(error)) throw error;
+    return { origin: "build", unreachable: error };
+  }
+}
+
+/** Whether the cache has this version's official binaries, so that a laptop that is offline goes on using them. */
+async function isDownloaded(kubernetes: string, toolchain: Toolchain): Promise<boolean> {
+  const cacheOnly: Toolchain = { ...toolchain, origin: "upstream", sources: ["cache"] };
+  const tries = architectures.map((arch) =>
+    resolveArtifact(forHosts(kubernetesNode(kubernetes), arch), cacheOnly),
+  );
+  return (await Promise.allSettled(tries)).some(({ status }) => status === "fulfilled");
+}
