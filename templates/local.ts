@@ -3,7 +3,8 @@ import { LocalCluster, Workload } from "keelson/stacks";
 import { shop } from "./shop.ts";
 
 const workers = new Config().getNumber("workers") ?? 1;
-const lab = new LocalCluster("lab", { workers, extraImages: ["demo"] });
+// Local machines cannot reach a registry, so keelson preloads the app's image.
+const lab = new LocalCluster("lab", { workers, extraImages: ["podinfo"] });
 const app = new Workload("shop", { clusters: [lab], engine: "set", app: shop });
 
 export const kubeconfig = lab.kubeconfig;

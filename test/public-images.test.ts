@@ -6,28 +6,31 @@ import { extraImageNames, extraImageRecipe } from "../toolchain/image-recipes.ts
 const root = join(import.meta.dirname, "..");
 const unpublished = extraImageNames.filter((name) => !extraImageRecipe(name).isPublic).join("|");
 const needsGo = new RegExp(`keelson\\.dev/(${unpublished}):|extraImages: \\[[^\\]]*"(${unpublished})"`);
+const read = (file: string): string => readFileSync(join(root, file), "utf8");
 
-function filesThatNeedGo(...patterns: readonly string[]): readonly (readonly [string, string])[] {
-  const files = globSync([...patterns], { cwd: root });
+function filesWith(pattern: RegExp, ...globs: readonly string[]): readonly string[] {
+  const files = globSync([...globs], { cwd: root });
   assert.notEqual(files.length, 0);
-  return files
-    .map((file) => [file, readFileSync(join(root, file), "utf8")] as const)
-    .filter(([, text]) => needsGo.test(text));
+  return files.filter((file) => pattern.test(read(file)));
 }
 
-describe("Images that only Go can build", () => {
-  it("appear only in docs, templates and examples for local machines", () => {
-    const found = filesThatNeedGo("README.md", "docs/**/*.md", "templates/*", "examples/*/*.{ts,cjs}");
+describe("The images of guides, templates and examples", () => {
+  it("need no Go in any guide or template", () => {
+    assert.deepEqual(filesWith(needsGo, "README.md", "docs/guides/*.md", "templates/*"), []);
+  });
 
-    const remote = found.filter(
-      ([file, text]) =>
-        !(file.endsWith(".local.ts") || text.includes("LocalCluster")) ||
-        /new (BareMetal|Existing|Eks|Gke|Aks)Cluster/.test(text),
+  it("need Go only in examples for local machines", () => {
+    const remote = filesWith(needsGo, "examples/*/*.{ts,cjs}").filter(
+      (file) => !read(file).includes("LocalCluster") || /new (?!Local)\w+Cluster\(/.test(read(file)),
     );
 
-    assert.deepEqual(
-      remote.map(([file]) => file),
-      [],
-    );
+    assert.deepEqual(remote, []);
+  });
+
+  it("are the preloaded podinfo on local machines, which cannot pull another tag", () => {
+    const { name } = extraImageRecipe("podinfo");
+
+    for (const file of ["templates/shop.local.ts", "examples/platform/index.ts"])
+      assert.ok(read(file).includes(`"${name}"`), file);
   });
 });

@@ -2,7 +2,7 @@ import { Option, type Command } from "commander";
 
 /** What a project makes. */
 export const templates = {
-  local: "a cluster of machines of this computer (Linux, as root, with Go)",
+  local: "a cluster of machines of this computer (Linux, as root)",
   metal: "a cluster of your own hosts, over SSH",
   ha: "the same with three control planes and backups, so that any host may fail",
   cloud: "a cluster of machines of Hetzner Cloud",

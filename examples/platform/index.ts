@@ -2,7 +2,7 @@ import { canary, Route, WebService } from "keelson/constructs";
 import { LocalCluster, Workload } from "keelson/stacks";
 
 const lab = new LocalCluster("lab", {
-  extraImages: ["demo"],
+  extraImages: ["podinfo"],
   platform: {
     loadBalancer: true,
     gateway: true,
@@ -19,12 +19,13 @@ new Workload("shop", {
   clusters: [lab],
   app: (chart) => {
     const web = new WebService(chart, "web", {
-      image: "keelson.dev/demo:1",
-      port: 8080,
+      image: "ghcr.io/stefanprodan/podinfo:6.9.2",
+      user: 100,
+      port: 9898,
       health: { ready: "/readyz", live: "/healthz" },
       autoscale: { max: 4 },
       // Change the message: the new version gets 5, 25 and 50 % of the requests before it gets all.
-      env: { MESSAGE: "hello" },
+      env: { PODINFO_UI_MESSAGE: "hello" },
       rollout: canary({ stepSeconds: 15 }),
       access: { to: [] },
     });
