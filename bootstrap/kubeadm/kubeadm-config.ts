@@ -4,6 +4,7 @@ import { apiPortOf, authorityOf } from "../../clusters/endpoint.ts";
 import type { HostFacts } from "../../clusters/facts.ts";
 import { etcdImageTag } from "../../clusters/kubernetes-versions.ts";
 import { settingsFile } from "./kubelet-settings-file.ts";
+import { kubeadmTimeouts } from "../host/kubeadm-timeouts.ts";
 import { kubernetesYaml } from "../host/kubernetes-yaml.ts";
 import { etcdArgs } from "./etcd-quota.ts";
 import { paths } from "../host/paths.ts";
@@ -29,6 +30,7 @@ export function initConfig(view: ControlPlaneView): string {
       localAPIEndpoint: localEndpoint(view),
       nodeRegistration: nodeRegistration(view, initIgnores(view)),
       ...patches(view),
+      ...kubeadmTimeouts(),
       skipPhases: ["upload-certs", "addon", "show-join-command"],
     },
     clusterConfiguration(view),
@@ -87,6 +89,7 @@ function joinConfiguration(view: HostView, token: string): object {
     },
     nodeRegistration: nodeRegistration(view, joinIgnores(view)),
     ...patches(view),
+    ...kubeadmTimeouts(),
   };
 }
 

@@ -6,6 +6,7 @@ import { kubeletPatches } from "../../../bootstrap/phases/kubelet.ts";
 import { kubeletPatch } from "../../../bootstrap/kubeadm/kubelet-patch.ts";
 import { containerd } from "../../../bootstrap/phases/containerd.ts";
 import type { HostFacts } from "../../../clusters/facts.ts";
+import { withTimeoutScale } from "../../../remote/timeout-scale.ts";
 import { blankView, cluster } from "../../support/bootstrap.ts";
 import { FakeRunner } from "../../support/fake-runner.ts";
 
@@ -41,6 +42,18 @@ describe("kubeadm's configuration", () => {
 
     assert.match(config, /^ {4}imageTag: "?3\.6\.\d+-0"?$/m);
     assert.match(config, /^ {2}imagePullPolicy: "?Never"?$/m);
+  });
+
+  it("raises kubeadm's timeouts for init and join with the cluster's timeoutScale, and only then", () => {
+    const configs = (): string[] => [
+      initConfig(blankView("controlPlane")),
+      joinConfig(blankView("worker"), "t"),
+    ];
+
+    const scaled = withTimeoutScale({ timeoutScale: 3 }, configs);
+
+    for (const config of scaled) assert.match(config, /^timeouts:\n(  .*\n)*  kubeletHealthCheck: "?720s/m);
+    for (const config of configs()) assert.doesNotMatch(config, /timeouts/);
   });
 
   it("has the deviations that a container with cgroup v1 needs", () => {
