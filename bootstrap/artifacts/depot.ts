@@ -1,9 +1,10 @@
 import { Limiter } from "../../remote/limiter.ts";
-import type { Runner, Session } from "../../remote/runner.ts";
+import type { Runner } from "../../remote/runner.ts";
 import type { Expected } from "../../toolchain/verify.ts";
 import { paths } from "../host/paths.ts";
 import { mebibytes } from "./delivery.ts";
-import { listCopies, serveCopies } from "./peer-script.ts";
+import { admitPeer, listCopies, serveCopies } from "./peer-script.ts";
+import { SharedUse, type Stop } from "./shared-use.ts";
 
 /** A local file to upload, and its name on the host. */
 export interface Upload {
@@ -19,8 +20,7 @@ export class Depot {
   readonly #runner: Runner;
   readonly #turns = new Limiter(1);
   readonly #listeners = new Set<(line: string) => void>();
-  #server: { readonly session: Promise<Session>; users: number } | undefined;
-  #stopped: Promise<unknown> = Promise.resolve();
+  readonly #shared = new SharedUse();
 
   /** The one depot of that host. */
   static of(runner: Runner): Depot {
@@ -57,23 +57,17 @@ export class Depot {
     }
   }
 
-  /** Runs work while the host serves its copies to others. */
-  async serving<T>(address: string, work: () => Promise<T>): Promise<T> {
-    // The port is free again only when the former server has stopped.
-    this.#server ??= { session: this.#stopped.then(() => this.#runner.open(serveCopies(address))), users: 0 };
-    const server = this.#server;
-    server.users += 1;
-    try {
-      await server.session;
-      return await work();
-    } finally {
-      server.users -= 1;
-      if (server.users === 0) {
-        this.#server = undefined;
-        this.#stopped = server.session.then((session) => session.close()).catch(() => undefined);
-        await this.#stopped;
-      }
-    }
+  /** Runs work while the host serves its copies on its node address `to`, and its firewall admits the host at `from`. */
+  serving<T>(route: Readonly<Record<"from" | "to", string>>, work: () => Promise<T>): Promise<T> {
+    const serve = async (): Promise<Stop> => {
+      const session = await this.#runner.open(serveCopies(route.to));
+      return () => session.close();
+    };
+    const admit = async (): Promise<Stop> => {
+      await this.#runner.run(admitPeer("open", route));
+      return () => this.#runner.run(admitPeer("close", route));
+    };
+    return this.#shared.use("server", serve, () => this.#shared.use(route.from, admit, work));
   }
 
   async #upload(uploads: readonly Upload[], signal: AbortSignal): Promise<void> {

@@ -33,6 +33,26 @@ server=$!; trap 'kill $server' EXIT; trap 'exit 0' HUP INT TERM
 echo serving; cat >/dev/null`;
 }
 
+/**
+ * Opens or closes the port to one host, where ufw or firewalld is on. A new node is not yet among those that the permanent
+ * rules admit. The rule is not saved, so one that an interrupted run leaves ends with the next boot at the latest.
+ */
+export function admitPeer(
+  action: "open" | "close",
+  { from, to }: Readonly<Record<"from" | "to", string>>,
+): string {
+  const rich = `rule family="ipv4" source address="${from}" port port="${String(peerPort)}" protocol="tcp" accept`;
+  const firewalld =
+    action === "open" ? [`--add-rich-rule=${rich}`, "--timeout=6h"] : [`--remove-rich-rule=${rich}`];
+  const rule = ["INPUT", "-p", "tcp", "-s", from, "--dport", peerPort, "-j", "ACCEPT"];
+  return `if systemctl is-active --quiet firewalld.service; then
+${command`link=$(ip -o address show to ${to} | awk '{ print $2; exit }')`}
+zone=$(firewall-cmd --get-zone-of-interface="$link" 2>/dev/null) || zone=$(firewall-cmd --get-default-zone)
+${command`firewall-cmd --quiet --zone="$zone" ${firewalld}`}
+elif grep -qsx ENABLED=yes /etc/ufw/ufw.conf; then ${command`iptables -w ${action === "open" ? "-I" : "-D"} ${rule}`}
+fi || :`;
+}
+
 /** Stages files from the copies of another host. */
 export function stageFromPeer(copies: readonly Copy[], address: string, port = peerPort): string {
   const socket = `/dev/tcp/${address}/${String(port)}`;

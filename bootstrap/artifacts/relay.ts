@@ -56,8 +56,9 @@ async function fromPeers(relay: Relay): Promise<boolean> {
   for (const peer of view.supply?.peers ?? []) {
     if (peer.runner === context.runner || !hasRoute(context.runner, peer.address)) return false;
     if (!(await isFilled(peer, relay))) continue;
-    const failure = await Depot.of(peer.runner).serving(peer.address, () =>
-      stageAndPlace(context, view, relay.installation, stageFromPeer(relay.copies, peer.address)),
+    const failure = await Depot.of(peer.runner).serving(
+      { from: view.host.nodeAddress, to: peer.address },
+      () => stageAndPlace(context, view, relay.installation, stageFromPeer(relay.copies, peer.address)),
     );
     if (failure !== undefined) noteFailure(context, peer.address, failure);
     return failure === undefined;
