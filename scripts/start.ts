@@ -2,6 +2,7 @@ import { KeelsonError, ProblemsError } from "../errors.ts";
 import { localMachines } from "../machines/index.ts";
 import { defaultKubernetes, prepare } from "../toolchain/index.ts";
 import { listNodes, waitForAnswers, writeKubeconfigs } from "./local/clusters.ts";
+import { thisTarget } from "../toolchain/artifact.ts";
 import { extraImages } from "./local/images.ts";
 import { describeError, say } from "./local/output.ts";
 import { openLocalStack, readOutputs, stack, type LocalStack } from "./local/stack.ts";
@@ -21,6 +22,8 @@ async function start(): Promise<number> {
   await prepare({
     kubernetes: defaultKubernetes,
     extraImages,
+    // Local machines have the architecture of this computer.
+    arch: thisTarget().arch,
     tools: ["pulumi", "pulumi-language-nodejs"],
     beside: (options) => localMachines().prepare(options),
     onProgress: say,

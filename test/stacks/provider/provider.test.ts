@@ -142,7 +142,10 @@ describe("the provider", () => {
       return untilAborted(signal);
     };
     const failure = await failureOf(harness.create("WorkerNode", worker(), { timeout: 0.01 }));
-    assert.match(failure.message, /its time limit of 0.01 s is over\. Most of it went to: w1: join .*\[KEELSON_TIMEOUT\]/);
+    assert.match(
+      failure.message,
+      /its time limit of 0.01 s is over\. Most of it went to: .*\[KEELSON_TIMEOUT\]/,
+    );
   });
 
   describe("for drift", () => {

@@ -183,9 +183,11 @@ export class FakeWorld implements World {
 /** Resolves never, rejects when the signal says so: work that only a cancel ends. */
 export function untilAborted(signal: AbortSignal): Promise<never> {
   return new Promise((_resolve, reject) => {
-    signal.addEventListener("abort", () => {
+    const cancel = (): void => {
       reject(new KeelsonError("KEELSON_ABORTED", "Cannot go on: the run was cancelled"));
-    });
+    };
+    if (signal.aborted) cancel();
+    else signal.addEventListener("abort", cancel);
   });
 }
 
