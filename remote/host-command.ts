@@ -22,6 +22,7 @@ export interface HostCommandOptions {
   readonly transport: Transport;
   readonly method: RootMethod;
   readonly signal?: AbortSignal | undefined;
+  readonly onLogin?: (() => void) | undefined;
   readonly onStdout: (chunk: Buffer) => void;
   readonly onStderr: (chunk: Buffer) => void;
 }
@@ -61,7 +62,8 @@ export class HostCommand {
   /** Starts a command; it may still be waiting for sudo when this resolves. */
   static async start(command: string, options: HostCommandOptions): Promise<HostCommand> {
     const wrapped = wrap(command, options.method);
-    const process = await options.transport.start(wrapped.line, { signal: options.signal });
+    const { transport, signal, onLogin } = options;
+    const process = await transport.start(wrapped.line, { signal, onLogin });
     return new HostCommand(process, wrapped, options);
   }
 

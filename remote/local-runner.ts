@@ -7,13 +7,21 @@ import { Masker } from "./mask.ts";
 import type { Runner } from "./runner.ts";
 import { ShellRunner } from "./shell-runner.ts";
 import type { HostProcess, ProcessEnd, Transport } from "./transport.ts";
+import { Uplink } from "./uplink.ts";
 
 /** A runner for this machine: commands run in a shell of their own process group. */
 export function localRunner(options: { host?: string; masker?: Masker; sudoPassword?: string } = {}): Runner {
   const { host = "localhost", masker = new Masker(), sudoPassword } = options;
   masker.add(sudoPassword);
   const isRoot = process.getuid?.() === 0;
-  return new ShellRunner({ host, transport: new LocalTransport(), masker, isRoot, sudoPassword });
+  return new ShellRunner({
+    host,
+    transport: new LocalTransport(),
+    masker,
+    uplink: new Uplink(),
+    isRoot,
+    sudoPassword,
+  });
 }
 
 class LocalTransport implements Transport {

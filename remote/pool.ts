@@ -7,6 +7,7 @@ import { ShellRunner } from "./shell-runner.ts";
 import { SshTransport } from "./ssh-transport.ts";
 import type { SshSettings } from "./ssh-transport.ts";
 import type { StartOptions, TerminalProcess } from "./transport.ts";
+import { Uplink } from "./uplink.ts";
 
 export interface SshPoolOptions {
   /** File (0600) where keys of first contacts are pinned. @default - pinned in memory, for the life of the pool */
@@ -30,6 +31,7 @@ export class SshPool implements RunnerPool {
   readonly #settings: SshSettings;
   readonly #transports = new Map<string, SshTransport>();
   readonly #runners = new Map<string, Runner>();
+  readonly #uplink = new Uplink();
 
   constructor(options: SshPoolOptions = {}) {
     this.masker = options.masker ?? new Masker();
@@ -52,6 +54,7 @@ export class SshPool implements RunnerPool {
       host,
       transport: this.#transport(connection),
       masker: this.masker,
+      uplink: this.#uplink,
       isRoot: connection.user === undefined ? connection.sshConfig !== true : connection.user === "root",
       sudoPassword: connection.sudoPassword,
     });

@@ -57,6 +57,8 @@ export interface RunOptions {
   readonly okCodes?: readonly number[];
   /** Called with each line of output as it arrives, masked. */
   readonly onLine?: (line: string) => void;
+  /** Called once an SSH server has accepted the key: the host is running, however long it takes to start the command. */
+  readonly onLogin?: () => void;
 }
 
 export interface RunResult {
@@ -75,8 +77,8 @@ export interface UploadOptions extends WriteOptions {
   /** The local file's SHA-256, in hex. */
   readonly sha256: string;
   /**
-   * Called with the bytes that the host has and the file's size: as they arrive, and every few seconds with 0 while the
-   * upload waits for its turn.
+   * Called with the bytes that the host has and the file's size: every second while they arrive, and every few
+   * seconds while the upload waits for its turn, with 0 if it has not begun.
    */
   readonly onProgress?: (sent: number, total: number) => void;
 }
@@ -106,9 +108,12 @@ export interface Runner {
   run(command: string, options?: RunOptions): Promise<RunResult>;
   /** A file's content as root sees it; undefined if there is none. */
   read(path: string, options?: { signal?: AbortSignal }): Promise<Buffer | undefined>;
-  /** Writes a file at once: temporary file in the same folder, checksum, mode, rename. Makes missing folders. */
+  /** Writes a file at once: temporary file in the same folder, checksum, mode, rename, flush. Makes missing folders. */
   write(path: string, content: string | Uint8Array, options?: WriteOptions): Promise<void>;
-  /** Sends a local file, checks its SHA-256 on the host and renames it into place. */
+  /**
+   * Sends a local file, checks its SHA-256 on the host, renames it into place and flushes it to disk. An interrupted
+   * upload leaves the folder `.NAME.part` beside the file, from which the next upload of the same content resumes.
+   */
   upload(localPath: string, path: string, options: UploadOptions): Promise<void>;
   /** Opens a command that stays; resolves with its first line of output. */
   open(command: string, options?: { signal?: AbortSignal; stdin?: string }): Promise<Session>;

@@ -1,22 +1,25 @@
 import { createHash } from "node:crypto";
-import { open } from "node:fs/promises";
 import { type Duplex, Readable } from "node:stream";
 import { CommandError, KeelsonError, throwIfAborted } from "../errors.ts";
 import { rootMethod, rootProbe } from "./become-root.ts";
 import type { RootMethod } from "./become-root.ts";
-import { noSuchFile, readFileCommand, writeFileCommand, wrongSum } from "./file-commands.ts";
+import { noSuchFile, readFileCommand, writeFileCommand, wrongSum, wrongSumError } from "./file-commands.ts";
 import { HostCommand, killLate } from "./host-command.ts";
+import { Limiter } from "./limiter.ts";
 import type { Masker } from "./mask.ts";
 import { Output, outputLimit } from "./output.ts";
-import type { Runner, RunOptions, RunResult, Session, WriteOptions } from "./runner.ts";
+import type { Runner, RunOptions, RunResult, Session, UploadOptions, WriteOptions } from "./runner.ts";
 import { openSession } from "./session.ts";
 import { unlessAborted } from "./unless-aborted.ts";
 import type { Transport } from "./transport.ts";
+import type { Uplink } from "./uplink.ts";
+import { uploadFile } from "./upload.ts";
 
 export interface ShellRunnerOptions {
   readonly host: string;
   readonly transport: Transport;
   readonly masker: Masker;
+  readonly uplink: Uplink;
   /** Whether the login is root already, so that nothing needs to be probed. */
   readonly isRoot: boolean;
   readonly sudoPassword?: string | undefined;
@@ -26,6 +29,7 @@ export interface ShellRunnerOptions {
 export class ShellRunner implements Runner {
   readonly host: string;
   readonly #options: ShellRunnerOptions;
+  readonly #uploads = new Map<string, Limiter>();
   #method: Promise<RootMethod> | undefined;
 
   constructor(options: ShellRunnerOptions) {
@@ -47,27 +51,22 @@ export class ShellRunner implements Runner {
   }
 
   async write(path: string, content: string | Uint8Array, options: WriteOptions = {}): Promise<void> {
+    const { mode = 0o644, signal } = options;
     const sha256 = createHash("sha256").update(content).digest("hex");
-    await this.#receive(path, content, { ...options, sha256 });
+    const { exitCode } = await this.#execute(writeFileCommand(path, { mode }), {
+      stdin: Buffer.concat([Buffer.from(`${sha256}\n`), Buffer.from(content)]),
+      okCodes: [0, wrongSum],
+      ...(signal === undefined ? {} : { signal }),
+    });
+    if (exitCode !== 0) throw wrongSumError(this.host, path);
   }
 
-  async upload(localPath: string, path: string, options: WriteOptions & { sha256: string }): Promise<void> {
-    const file = await open(localPath);
-    const content = file.createReadStream({ highWaterMark: 1024 * 1024 });
-    const unreadable = new AbortController();
-    content.once("error", (error) => {
-      unreadable.abort(error);
-    });
-    const { signal } = options;
-    const stop = signal === undefined ? unreadable.signal : AbortSignal.any([signal, unreadable.signal]);
-    try {
-      await this.#receive(path, content, { ...options, signal: stop });
-    } catch (error) {
-      if (unreadable.signal.aborted) throw unreadable.signal.reason;
-      throw error;
-    } finally {
-      content.destroy();
-    }
+  async upload(localPath: string, path: string, options: UploadOptions): Promise<void> {
+    // Two uploads to one path would take the partial file from each other.
+    const samePath = this.#uploads.get(path) ?? new Limiter(1);
+    this.#uploads.set(path, samePath);
+    const target = { host: this.host, uplink: this.#options.uplink, execute: this.#execute.bind(this) };
+    await uploadFile({ ...target, samePath }, { localPath, path }, options);
   }
 
   async open(command: string, options: { signal?: AbortSignal; stdin?: string } = {}): Promise<Session> {
@@ -92,29 +91,14 @@ export class ShellRunner implements Runner {
     return this.#options.transport.close();
   }
 
-  async #receive(
-    path: string,
-    content: string | Uint8Array | Readable,
-    options: WriteOptions & { sha256: string },
-  ): Promise<void> {
-    const { sha256, mode = 0o644, signal } = options;
-    const result = await this.#execute(writeFileCommand(path, { mode }), {
-      stdin: withHead(`${sha256}\n`, content),
-      okCodes: [0, wrongSum],
-      ...(signal === undefined ? {} : { signal }),
-    });
-    if (result.exitCode === 0) return;
-    throw new KeelsonError(
-      "KEELSON_CHECKSUM_MISMATCH",
-      `Cannot write ${path} on ${this.host}: ${result.stderr.trim().split("\n").at(-1) ?? ""}`,
-    );
-  }
-
   async #execute(
     command: string,
-    options: Omit<RunOptions, "stdin"> & { readonly stdin?: string | Uint8Array | Readable },
+    options: Omit<RunOptions, "stdin"> & {
+      readonly stdin?: string | Uint8Array | Readable;
+      readonly onAnswer?: (line: string) => void;
+    },
   ): Promise<{ exitCode: number; stdout: Buffer; stderr: string }> {
-    const { signal, stdin, onLine, okCodes = [0] } = options;
+    const { signal, stdin, onLine, onLogin, okCodes = [0] } = options;
     throwIfAborted(signal, this.#doing(command));
     const method: RootMethod = options.sudo === false ? { how: "already" } : await this.#root();
     const tell =
@@ -122,8 +106,8 @@ export class ShellRunner implements Runner {
       ((line: string): void => {
         onLine(this.#options.masker.mask(line));
       });
-    const [stdout, stderr] = [new Output(tell), new Output(tell)];
-    const exitCode = await this.#follow(command, { method, signal, stdin, stdout, stderr });
+    const [stdout, stderr] = [new Output(options.onAnswer ?? tell), new Output(tell)];
+    const exitCode = await this.#follow(command, { method, signal, onLogin, stdin, stdout, stderr });
     stdout.end();
     stderr.end();
     const errors = stderr.bytes.toString();
@@ -143,6 +127,7 @@ export class ShellRunner implements Runner {
     how: {
       method: RootMethod;
       signal: AbortSignal | undefined;
+      onLogin: (() => void) | undefined;
       stdin: string | Uint8Array | Readable | undefined;
       stdout: Output;
       stderr: Output;
@@ -161,6 +146,7 @@ export class ShellRunner implements Runner {
       transport,
       method: how.method,
       signal: stop,
+      onLogin: how.onLogin,
       onStdout: keep(how.stdout),
       onStderr: keep(how.stderr),
     });
@@ -204,12 +190,6 @@ export class ShellRunner implements Runner {
     const masked = this.#options.masker.mask(command);
     return masked.length > 80 ? `${masked.slice(0, 77)}...` : masked;
   }
-}
-
-function withHead(head: string, content: string | Uint8Array | Readable): Uint8Array | Readable {
-  if (!(content instanceof Readable)) return Buffer.concat([Buffer.from(head), Buffer.from(content)]);
-  content.unshift(head);
-  return content;
 }
 
 async function feedAndWait(

@@ -12,6 +12,7 @@ import type {
 import { KeelsonError } from "../errors.ts";
 import { explainRefusal, Offers } from "./login-refusal.ts";
 import { explainKey, KeyProblem, usableKey } from "./private-key.ts";
+import { watchSilence } from "./silence.ts";
 import { allowCertificates, certifiedKey } from "./ssh-certificate.ts";
 import type { ProcessEnd, StartOptions, TerminalProcess } from "./transport.ts";
 
@@ -72,8 +73,8 @@ export async function connect(attempt: SshAttempt): Promise<SshLink> {
   const offers = new Offers(methodsOf(attempt));
   const stream = attempt.stream ?? connectTcp({ host: attempt.address, port: attempt.port });
   const client = new ssh2.Client();
+  let reason = "the host closed the connection";
   const gone = new Promise<string>((resolve) => {
-    let reason = "the host closed the connection";
     client.on("error", (error) => {
       reason = error.message;
     });
@@ -104,6 +105,11 @@ export async function connect(attempt: SshAttempt): Promise<SshLink> {
     throw authFailed(attempt, cause, fix);
   });
   client.setNoDelay(true);
+  const stopWatching = watchSilence(stream, (seconds) => {
+    reason = `the host has sent nothing for ${seconds} s`;
+    stream.destroy();
+  });
+  void gone.then(stopWatching);
   return linkOf(client, gone);
 }
 
@@ -207,7 +213,8 @@ function configOf(attempt: SshAttempt, offers: Offers<AuthMethod>, sock: Duplex)
     username: attempt.user,
     readyTimeout: attempt.timeoutMs,
     keepaliveInterval: 5000,
-    keepaliveCountMax: 3,
+    // The library counts only answers to its keepalives as life, so `watchSilence` decides instead.
+    keepaliveCountMax: Number.MAX_SAFE_INTEGER,
     authHandler: (left: readonly string[] | null, wantsMore, offer) => {
       // The library ends the login for false, which its types do not have.
       offer(offers.next(left, wantsMore) as AuthMethod);

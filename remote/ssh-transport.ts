@@ -57,7 +57,10 @@ export class SshTransport implements Transport {
     for (let refusals = 1; ; refusals += 1) {
       const leave = await this.#channels.enter(options.signal);
       try {
-        const process = await this.#send((link) => link.exec(line, terminal));
+        const process = await this.#send((link) => {
+          options.onLogin?.();
+          return link.exec(line, terminal);
+        });
         void process.ended.then(leave);
         return process;
       } catch (error) {

@@ -16,6 +16,8 @@ export interface StartOptions {
   /** Passes the queue: it is for ending another command. */
   readonly urgent?: boolean;
   readonly signal?: AbortSignal | undefined;
+  /** Called once the host has accepted the login, which may be long before it starts the process. */
+  readonly onLogin?: (() => void) | undefined;
   /** Runs the command in a terminal of its own, for a person; stderr comes with stdout then. */
   readonly terminal?: TerminalSize & { readonly term: string };
 }

@@ -14,12 +14,12 @@ describe("the command that writes a file", () => {
     rmSync(folder, { recursive: true });
   });
 
-  it("starts five programs, and one more for a folder that is missing", () => {
+  it("flushes the file before its rename and the folder after it, in six programs and one for a missing folder", () => {
     const write = (path: string): readonly string[] => {
       const sha256 = createHash("sha256").update("content").digest("hex");
       return shell.run(["-c", writeFileCommand(path, { mode: 0o640 })], `${sha256}\ncontent`).programs;
     };
-    const usual = ["cat", "sha256sum", "chmod", "sync", "mv"];
+    const usual = ["cat", "sha256sum", "chmod", "sync", "mv", "sync"];
     const path = join(folder, "a folder", "it's a file");
 
     assert.deepEqual(write(path), ["mkdir", ...usual]);
