@@ -1,12 +1,13 @@
 import { KeelsonError } from "../../errors.ts";
 import type { Runner } from "../../remote/runner.ts";
+import { scaled } from "../../remote/timeout-scale.ts";
 
-/** A host whose disk has failed may answer, and never come to an end of anything else. */
-const usual = { answerMs: 8000, lookMs: 60_000 };
+/** A host whose disk has failed may accept a login and never finish anything else, so both steps have a deadline. */
+const usual = { answerMs: 8000, lookMs: 180_000 };
 
 /**
- * Looks at a host that may be gone for good; undefined if it does not answer soon. A busy one that does gets more time for the look: it may
- * be the only one that has the cluster.
+ * Reads from a host that may be gone for good; undefined if it does not accept a login soon. A host that does is running, and
+ * gets the longer deadline to open its session and be read: it may be the only one that has the cluster.
  */
 export async function ifAnswers<Found>(
   runner: Runner,
@@ -14,18 +15,25 @@ export async function ifAnswers<Found>(
   look: (briefly: AbortSignal) => Promise<Found>,
   { answerMs, lookMs } = usual,
 ): Promise<Found | undefined> {
-  const answer = await within(answerMs, signal, (briefly) =>
-    runner.run("true", { sudo: false, signal: briefly }),
-  );
-  return answer && within(lookMs, signal, look);
+  const noLogin = new AbortController();
+  const timer = setTimeout(() => {
+    noLogin.abort();
+  }, scaled(answerMs));
+  const onLogin = (): void => {
+    clearTimeout(timer);
+  };
+  const late = AbortSignal.timeout(scaled(answerMs + lookMs));
+  const answer = await within(AbortSignal.any([noLogin.signal, late]), signal, (briefly) =>
+    runner.run("true", { sudo: false, signal: briefly, onLogin }),
+  ).finally(onLogin);
+  return answer && within(late, signal, look);
 }
 
 async function within<Found>(
-  milliseconds: number,
+  deadline: AbortSignal,
   signal: AbortSignal,
   work: (briefly: AbortSignal) => Promise<Found>,
 ): Promise<Found | undefined> {
-  const deadline = AbortSignal.timeout(milliseconds);
   try {
     return await work(AbortSignal.any([signal, deadline]));
   } catch (error) {
