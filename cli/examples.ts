@@ -20,6 +20,7 @@ export const examples: readonly string[] = [
   "keelson restore edge --preview",
   "keelson kubeconfig edge --merge --use",
   "keelson adopt 10.0.0.11 --program",
+  "keelson reset 10.0.0.21 --user root --cluster edge",
   "keelson ssh edge/w1 uptime",
   "keelson logs w1 --unit kubelet --follow",
   "keelson explain KEELSON_DRAIN_BLOCKED",

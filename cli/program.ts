@@ -8,6 +8,7 @@ import { addInit } from "./init/options.ts";
 import { addKubeconfig } from "./kubeconfig/options.ts";
 import { addNodes } from "./nodes/options.ts";
 import { addReport } from "./report/options.ts";
+import { addReset } from "./reset/options.ts";
 import { addUp } from "./up/options.ts";
 import { Words } from "./words.ts";
 
@@ -44,6 +45,9 @@ export function keelson(signal: AbortSignal, onExit: (code: number) => void): Wo
   });
   addAdopt(program, async (args) => {
     onExit(await (await import("./adopt/command.ts")).runAdopt(args, signal));
+  });
+  addReset(program, async (args) => {
+    await (await import("./reset/command.ts")).runReset(args, signal);
   });
   addNodes(program, {
     ssh: async (args) => {

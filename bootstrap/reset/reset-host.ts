@@ -1,5 +1,6 @@
-import type { HostFacts } from "../../clusters/facts.ts";
+import type { HostFacts, OwnerToken } from "../../clusters/facts.ts";
 import { KeelsonError } from "../../errors.ts";
+import type { Runner } from "../../remote/runner.ts";
 import { gatherFacts } from "../facts/gather.ts";
 import { isNewerNote } from "../facts/owner-note.ts";
 import { foreignPrograms } from "../facts/strangers.ts";
@@ -14,6 +15,11 @@ import { runUnit } from "../host/unit.ts";
 /** `foreign`: the host is not the cluster's, and was left alone. */
 export type ResetOutcome = "reset" | "silent" | "foreign";
 
+type Target = Pick<ReachableHost, "name" | "connection">;
+
+/** Deleting the images takes minutes on a slow disk or a busy processor. */
+const deadlineSeconds = 600;
+
 const request = { files: [], units: {}, traces: true };
 
 /**
@@ -24,7 +30,7 @@ const request = { files: [], units: {}, traces: true };
 export async function resetHost(
   operation: Operation,
   clusterId: string,
-  host: ReachableHost,
+  host: Target,
 ): Promise<ResetOutcome> {
   const { name, connection } = host;
   const { pool, signal, preview, onIntent } = operation;
@@ -41,10 +47,7 @@ export async function resetHost(
   };
   const work = async (): Promise<void> => {
     await settleUnits(runner, facts, operation);
-    await runUnit(
-      { runner, signal, log },
-      { name: "reset", script: resetScript(role), deadlineSeconds: 120 },
-    );
+    await runUnit({ runner, signal, log }, { name: "reset", script: resetScript(role), deadlineSeconds });
     const left = residue(await gatherFacts(runner, request, signal), facts);
     if (left.length > 0) {
       throw new KeelsonError(
@@ -55,6 +58,11 @@ export async function resetHost(
   };
   await withHostLock(runner, signal, work, { onWaiting: log });
   return "reset";
+}
+
+/** The cluster that a host belongs to; undefined if keelson has not claimed it. */
+export async function readOwner(runner: Runner, signal: AbortSignal): Promise<OwnerToken | undefined> {
+  return (await gatherFacts(runner, { files: [], units: {} }, signal)).owner;
 }
 
 /**
@@ -79,7 +87,7 @@ function isOthers({ log }: Operation, name: string, facts: HostFacts): boolean {
 /** What a host holds; undefined if it does not answer within the time that a removal waits for it. */
 export async function lookSoon(
   { pool, signal }: Operation,
-  { name, connection }: ReachableHost,
+  { name, connection }: Target,
 ): Promise<HostFacts | undefined> {
   if (connection === undefined) return undefined;
   const runner = pool.get(name, connection);

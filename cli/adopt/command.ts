@@ -1,12 +1,12 @@
-import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { join, resolve } from "node:path";
+import { join } from "node:path";
 import { adminKubectl, readIdentity } from "../../bootstrap/adoption/read-identity.ts";
 import type { HeldCluster } from "../../bootstrap/index.ts";
-import { KeelsonError } from "../../errors.ts";
 import type { Runner } from "../../remote/runner.ts";
 import { adoptVariable } from "../../stacks/components/adopt.ts";
 import type { AdoptionOrder } from "../../stacks/components/adopt.ts";
+import { connectionOf } from "../host-login.ts";
 import { openStack } from "../stack/open-stack.ts";
 import { withPool } from "../stack/with-pool.ts";
 import type { AdoptArguments } from "./options.ts";
@@ -15,15 +15,10 @@ import type { ListedNode } from "./program.ts";
 
 /** Finds a cluster by one of its hosts and has the program's own run take it over, and gives the exit code. */
 export async function runAdopt(args: AdoptArguments, signal: AbortSignal): Promise<number> {
-  const { address, user, port, key } = args;
-  const privateKey = key === undefined ? undefined : await readFile(resolve(key), "utf8");
+  const { address } = args;
+  const connection = await connectionOf(args);
   return withPool(async (pool) => {
-    const runner = pool.get(address, {
-      ...{ address, sshConfig: true },
-      ...(user !== undefined && { user }),
-      ...(port !== undefined && { port: portOf(port) }),
-      ...(privateKey !== undefined && { privateKey }),
-    });
+    const runner = pool.get(address, connection);
     const found = await readIdentity(address, runner, signal);
     if (!args.program) return await takeOver(args, found, signal);
     process.stdout.write(
@@ -36,12 +31,6 @@ export async function runAdopt(args: AdoptArguments, signal: AbortSignal): Promi
     );
     return 0;
   });
-}
-
-function portOf(text: string): number {
-  if (/^\d{1,5}$/.test(text)) return Number(text);
-  const fix = "Give the number on which the host's SSH server listens";
-  throw new KeelsonError("KEELSON_INVALID_INPUT", `Cannot reach the host: "${text}" is no port`, { fix });
 }
 
 /** Pulumi shows its preview and asks. The keys are in a file of its own for as long as that takes. */

@@ -1,14 +1,8 @@
 import type { Command } from "commander";
+import { type HostLogin, loginOptions } from "../host-login.ts";
 import { stackArguments, type StackArguments, stackOptions, type StackValues } from "../stack/options.ts";
 
-export interface AdoptArguments extends StackArguments {
-  /** Of a control-plane host. */
-  readonly address: string;
-  /** How it is reached. @default - as `ssh <address>` does */
-  readonly user?: string;
-  readonly port?: string;
-  /** The file of a private key. */
-  readonly key?: string;
+export interface AdoptArguments extends StackArguments, HostLogin {
   /** Whether a program for the cluster is printed, and nothing else done. */
   readonly program: boolean;
   readonly yes: boolean;
@@ -18,12 +12,9 @@ export interface AdoptArguments extends StackArguments {
 type Values = StackValues & Omit<AdoptArguments, "address" | keyof StackArguments>;
 
 export function addAdopt(parent: Command, run: (args: AdoptArguments) => Promise<void>): void {
-  stackOptions(parent.command("adopt"))
+  loginOptions(stackOptions(parent.command("adopt")))
     .description("take over a living cluster that kubeadm made, or whose stack has lost its state")
     .argument("<address>", "of a control-plane host")
-    .option("--user <name>", "who logs in there (as for ssh)")
-    .option("--port <number>", "of its SSH server (as for ssh)")
-    .option("--key <file>", "a private key (as for ssh)")
     .option("--program", "print a program for the cluster, and do nothing", false)
     .option("--preview", "show what the stack would do, and do nothing", false)
     .option("-y, --yes", "do not ask", false)

@@ -1,11 +1,11 @@
 import { isDeepStrictEqual } from "node:util";
+import { resetCommand } from "../../../bootstrap/reset/reset-command.ts";
 import type { Cluster } from "../../../clusters/cluster.ts";
 import type { Identity } from "../../../clusters/identity.ts";
 import type { HostFacts } from "../../../clusters/facts.ts";
 import {
   compareVersions,
   defaultKubernetes,
-  keptKubernetes,
   unrecordedKubernetes,
 } from "../../../clusters/kubernetes-versions.ts";
 import { type Problem, ProblemsError } from "../../../errors.ts";
@@ -103,11 +103,12 @@ export const clusterHosts: Resource<ClusterHostsInputs, ClusterHostsOutputs> = {
     const { clusterId, hosts, disposable } = inputs;
     if (disposable === true || clusterId === undefined) return;
     const { operation, world, warn } = await heldUntilItsEnd(call, inputs);
-    const { silent } = await world.bootstrap.resetHosts(operation, { clusterId, hosts: reachable(hosts) });
+    const all = reachable(hosts);
+    const { silent } = await world.bootstrap.resetHosts(operation, { clusterId, hosts: all });
     if (silent.length === 0) return;
-    const names = silent.join(", ");
+    const commands = all.filter(({ name }) => silent.includes(name)).map(resetCommand);
     warn(
-      `These hosts do not answer and were not reset: ${names}. They still hold the cluster's files: install them anew`,
+      `These hosts do not answer and were not reset: ${silent.join(", ")}. They still hold the cluster's credentials and may still run its pods. When they are reachable, run:\n${commands.join("\n")}`,
     );
   },
 };
@@ -127,14 +128,13 @@ function livingVersion(prior?: Prior<ClusterHostsInputs, ClusterHostsOutputs>): 
   if (prior === undefined) return undefined;
   const { outputs, inputs, settled = inputs } = prior;
   // The state of an older package has it among the inputs alone.
-  const living = outputs.kubernetes ?? settled.cluster.kubernetes ?? unrecordedKubernetes;
-  return keptKubernetes(living);
+  return outputs.kubernetes ?? settled.cluster.kubernetes ?? unrecordedKubernetes;
 }
 
 /** A stack that takes a living cluster over learns the version from its hosts. */
 function notedVersion(facts: ClusterHostsOutputs["facts"]): string | undefined {
   const noted = Object.values(facts).flatMap(({ owner }) => owner?.kubernetes ?? []);
-  return noted.map(keptKubernetes).sort(compareVersions).at(-1);
+  return noted.sort(compareVersions).at(-1);
 }
 
 /** What the hosts are known by now. A preview leaves it as it is. */

@@ -27,6 +27,15 @@ describe("ClusterHosts", () => {
     });
   }
 
+  it("names the command that resets a host which its deletion could not reach", async () => {
+    const created = await harness.create("ClusterHosts", clusterHosts());
+    harness.world.bootstrap.resetHosts = () => Promise.resolve({ reset: ["cp1"], silent: ["w1"] });
+
+    await harness.delete("ClusterHosts", { ...created, inputs: clusterHosts() });
+
+    assert.match(harness.notes.join(), /not reset: w1\..*run:\nkeelson reset 10\.0\.0\.21 --user root$/);
+  });
+
   it("takes another name for a worker", async () => {
     const created = await harness.create("ClusterHosts", clusterHosts());
     const { w1, ...others } = clusterHosts().hosts;

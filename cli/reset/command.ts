@@ -1,0 +1,33 @@
+import { confirm, isCancel, password } from "@clack/prompts";
+import { openOperation } from "../../bootstrap/index.ts";
+import { KeelsonError } from "../../errors.ts";
+import { connectionOf } from "../host-login.ts";
+import { withPool } from "../stack/with-pool.ts";
+import type { ResetArguments } from "./options.ts";
+import { type Questions, resetByAddress } from "./reset.ts";
+
+/** `keelson reset`. */
+export async function runReset(args: ResetArguments, signal: AbortSignal): Promise<void> {
+  const connection = await connectionOf(args);
+  const print = (line: string): void => void process.stdout.write(`${line}\n`);
+  const log = (host: string, line: string): void => {
+    print(`${host}: ${line}`);
+  };
+  const isTerminal = process.stdin.isTTY && process.stdout.isTTY;
+  await withPool((pool) =>
+    resetByAddress(
+      openOperation({ pool, signal, log }),
+      { ...args, connection },
+      { print, ask: isTerminal ? atTerminal : undefined },
+    ),
+  );
+}
+
+const atTerminal: Questions = {
+  confirm: async (message) => (await confirm({ message, initialValue: false })) === true,
+  password: async (message) => {
+    const answer = await password({ message });
+    if (isCancel(answer)) throw new KeelsonError("KEELSON_ABORTED", "Cannot go on: the run was cancelled");
+    return answer;
+  },
+};

@@ -1,0 +1,107 @@
+import type { Operation } from "../../bootstrap/index.ts";
+import { readOwner, resetHost } from "../../bootstrap/reset/reset-host.ts";
+import type { OwnerToken } from "../../clusters/facts.ts";
+import { KeelsonError } from "../../errors.ts";
+import { printable } from "../../remote/printable.ts";
+import type { Connection } from "../../remote/runner.ts";
+import type { ResetArguments } from "./options.ts";
+
+export interface Questions {
+  readonly confirm: (message: string) => Promise<boolean>;
+  readonly password: (message: string) => Promise<string>;
+}
+
+export interface Terminal {
+  readonly print: (line: string) => void;
+  /** Undefined where nobody can answer. */
+  readonly ask: Questions | undefined;
+}
+
+type Request = Pick<ResetArguments, "cluster" | "yes" | "preview"> & { readonly connection: Connection };
+
+/**
+ * Resets a host for the cluster that its own owner token names, after the user has agreed.
+ *
+ * @throws KeelsonError KEELSON_HOST_FOREIGN_CLUSTER if keelson does not own the host, KEELSON_HOST_OWNED if another cluster
+ * does than the one that is named, KEELSON_ABORTED or KEELSON_INVALID_INPUT without consent
+ */
+export async function resetByAddress(
+  operation: Operation,
+  request: Request,
+  terminal: Terminal,
+): Promise<void> {
+  const name = request.connection.address;
+  const { connection, owner } = await logIn(operation, request.connection, terminal);
+  checkOwner(name, owner, request.cluster);
+  const reset = async (preview: boolean): Promise<void> => {
+    const outcome = await resetHost({ ...operation, preview }, owner.clusterId, { name, connection });
+    if (outcome === "foreign") throw notOurs(name, "another cluster uses it");
+    if (outcome === "silent")
+      throw new KeelsonError("KEELSON_HOST_UNREACHABLE", `Cannot reset ${name}: it has stopped answering`);
+  };
+  await reset(true);
+  terminal.print(describe(name, owner));
+  if (request.preview) return;
+  if (!request.yes) await confirmReset(name, terminal);
+  await reset(false);
+  terminal.print(`${name} was reset and can join a cluster again`);
+}
+
+async function logIn(
+  { pool, signal }: Operation,
+  connection: Connection,
+  { ask }: Terminal,
+): Promise<{ readonly connection: Connection; readonly owner: OwnerToken | undefined }> {
+  const { address } = connection;
+  try {
+    return { connection, owner: await readOwner(pool.get(address, connection), signal) };
+  } catch (error) {
+    const wantsPassword =
+      KeelsonError.is(error) && error.code === "KEELSON_HOST_SUDO_FAILED" && /password/i.test(error.message);
+    if (!wantsPassword || ask === undefined) throw error;
+    const withPassword = { ...connection, sudoPassword: await ask.password(`sudo password on ${address}`) };
+    return { connection: withPassword, owner: await readOwner(pool.get(address, withPassword), signal) };
+  }
+}
+
+function checkOwner(name: string, owner: OwnerToken | undefined, cluster: string | undefined): asserts owner {
+  if (owner === undefined) throw notOurs(name, "it belongs to no cluster of keelson");
+  if (cluster === undefined || cluster === owner.clusterName) return;
+  throw new KeelsonError(
+    "KEELSON_HOST_OWNED",
+    `Cannot reset ${name}: it belongs to cluster "${printable(owner.clusterName)}", not to "${cluster}"`,
+    { fix: "Check the address and --cluster" },
+  );
+}
+
+function notOurs(name: string, why: string): KeelsonError {
+  return new KeelsonError("KEELSON_HOST_FOREIGN_CLUSTER", `Cannot reset ${name}: ${why}`, {
+    fix: "Check the address. A host that was reset needs nothing more; reset a host of another installer with that installer",
+  });
+}
+
+function describe(name: string, { role, nodeName, clusterName }: OwnerToken): string {
+  const kind = role === "worker" ? "worker" : "control-plane";
+  const data = role === "worker" ? "images and credentials" : "images, credentials and etcd data";
+  return [
+    printable(`${name} is ${kind} node "${nodeName}" of cluster "${clusterName}".`),
+    `A reset stops its pods without a drain, and deletes its ${data}.`,
+    "If a stack still declares this host, remove it from the program instead.",
+  ].join("\n");
+}
+
+async function confirmReset(name: string, { ask }: Terminal): Promise<void> {
+  if (ask === undefined) {
+    throw new KeelsonError(
+      "KEELSON_INVALID_INPUT",
+      `Cannot reset ${name}: there is no terminal to confirm it in`,
+      {
+        fix: "Run the command in a terminal, or pass --yes",
+      },
+    );
+  }
+  if (await ask.confirm(`Reset ${name}?`)) return;
+  throw new KeelsonError("KEELSON_ABORTED", `Cannot reset ${name}: you declined`, {
+    fix: "Nothing was changed",
+  });
+}
