@@ -3,10 +3,14 @@ import { execFile } from "node:child_process";
 import { copyFile, readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
+import { kubeClient } from "../../kube/client.ts";
 import { localMachines } from "../../machines/index.ts";
+import { waitFor } from "../../remote/wait.ts";
 import { fleetName } from "../../stacks/components/fleet-name.ts";
+import { resolveBundle } from "../../toolchain/index.ts";
+import { ask } from "../support/app-answers.ts";
 import { type CommandResult, runCommand, succeed } from "../support/command.ts";
-import { sourcesOf } from "../support/commit-sources.ts";
+import { type EarlierRelease, earlierRelease } from "../support/earlier-release.ts";
 import { describeLong } from "../support/long.ts";
 import { pulumiStack } from "../support/pulumi-cli.ts";
 import { skipBecause, skipWithoutLocalMachines } from "../support/skip.ts";
@@ -28,52 +32,75 @@ const commits = (await readdir(join(root, "test/promises"))).filter((name) => /^
 for (const commit of commits) {
   describeLong(`A stack with a cluster and apps that ${commit} made`, () => {
     const today = pulumiStack(project, "test");
-    let sources = "";
+    let earlier: EarlierRelease | undefined;
     let made: ReadonlyMap<string, string>;
     let worker: string;
+    let kubeconfig: string;
 
     before(async function () {
       skipWithoutLocalMachines(this);
       if (!(await has(commit))) skipBecause(this, `this clone does not reach back to ${commit}`);
-      sources = await sourcesOf(commit, [join(program, "Pulumi.yaml"), join(program, "index.ts")]);
-      succeed(await then("stack", "init"));
-      succeed(await then("up", "--yes", "--skip-preview"));
+      earlier = await earlierRelease(commit, [join(program, "Pulumi.yaml"), join(program, "index.ts")]);
+      // The cluster keeps its version, so this checkout needs these binaries anyway, and the commit can borrow them.
+      await resolveBundle(earlier.kubernetes, { extraImages: ["demo"] });
+      succeed(await pulumiOf(earlier, ["stack", "init"]));
+      succeed(await pulumiOf(earlier, ["up", "--yes", "--skip-preview"]));
       // The salt of the stack's secrets stands there.
-      await copyFile(join(sources, configuration), join(root, configuration));
+      await copyFile(join(earlier.folder, configuration), join(root, configuration));
       made = await resources();
-      const { stdout } = succeed(await today(["stack", "output", "addresses", "--json"]));
-      worker = (JSON.parse(stdout) as { readonly w1: string }).w1;
+      const { stdout } = succeed(await today(["stack", "output", "--json", "--show-secrets"]));
+      const outputs = JSON.parse(stdout) as { addresses: { w1: string }; kubeconfig: string };
+      [worker, kubeconfig] = [outputs.addresses.w1, outputs.kubeconfig];
+      for (const port of Object.values(ports)) await untilVersion(port, "1");
     });
 
     after(async () => {
       for (const machine of await localMachines().list(fleet)) await localMachines().destroy(machine);
       await rm(join(root, configuration), { force: true });
-      await rm(sources, { recursive: true, force: true });
+      if (earlier) await rm(earlier.folder, { recursive: true, force: true });
     });
 
-    /** Runs Pulumi with the sources of that commit. */
-    const then = (...args: readonly string[]): Promise<CommandResult> => {
-      const script = join(sources, "scripts/pulumi.ts");
-      const where = ["-C", join(sources, program), "--stack", "test", "--non-interactive"];
-      return runCommand(process.execPath, [script, ...args, ...where]);
-    };
     /** What there is, by its name, with what tells it from another one of that name. */
     const resources = async (): Promise<ReadonlyMap<string, string>> => {
       const { stdout } = succeed(await today(["stack", "export"]));
       const { deployment } = JSON.parse(stdout) as Exported;
       return new Map(deployment.resources.map(({ urn, id = "", created = "" }) => [urn, `${id} ${created}`]));
     };
-    const version = async (port: number): Promise<string> => {
-      const answer = await fetch(`http://${worker}:${port}/`, { signal: AbortSignal.timeout(2000) });
-      return ((await answer.json()) as { readonly version: string }).version;
+    /** Asks over a new connection: one that is kept alive stays with its pod. */
+    const version = async (port: number): Promise<string> =>
+      (JSON.parse(await ask({ address: worker, port })) as { readonly version: string }).version;
+    /** Both versions may answer for a while, so one answer shows nothing. */
+    const untilVersion = (port: number, wanted: string): Promise<unknown> =>
+      waitFor({
+        what: `port ${port} to answer with version ${wanted} alone`,
+        deadlineMs: 60_000,
+        probe: async () => {
+          const answers = await Promise.all(Array.from({ length: 20 }, () => version(port).catch(String)));
+          return answers.every((answer) => answer === wanted) || undefined;
+        },
+      });
+    const list = async <Item>(path: string): Promise<readonly Item[]> => {
+      const client = await kubeClient({ kubeconfig });
+      try {
+        return (await client.request<{ readonly items: readonly Item[] }>({ path })).items;
+      } finally {
+        client.close();
+      }
+    };
+    /** Runs `up` and resolves with its output, and with the requests to the apps that failed meanwhile. */
+    const watchedUp = async (env = {}): Promise<{ output: string; failures: readonly string[] }> => {
+      const watches = Object.values(ports).map((port) => watch(() => version(port)));
+      const result = await today(["up", "--yes", "--skip-preview"], { env });
+      const seen = await Promise.all(watches.map((each) => each.end()));
+      return { output: succeed(result).output, failures: seen.flatMap(({ failures }) => failures) };
     };
 
-    it("is updated, and nothing of it made anew, while its apps keep answering", async () => {
-      const watches = Object.values(ports).map((port) => watch(() => version(port)));
+    it("is updated, and nothing of it replaced, while its apps keep answering", async () => {
+      const { output, failures } = await watchedUp();
 
-      const { output } = succeed(await today(["up", "--yes", "--skip-preview"]));
-
-      for (const each of watches) assert.deepEqual((await each.end()).failures, []);
+      assert.deepEqual(failures, []);
+      for (const { status } of await list<Node>("/api/v1/nodes"))
+        assert.equal(status.nodeInfo.kubeletVersion, `v${earlier?.kubernetes ?? ""}`);
       assert.doesNotMatch(output, /\d+ (deleted|replaced)/);
       const kept = await resources();
       for (const [urn, identity] of made) assert.equal(kept.get(urn), identity, urn);
@@ -87,9 +114,19 @@ for (const commit of commits) {
     });
 
     it("takes a new release of its apps", async () => {
-      succeed(await today(["up", "--yes", "--skip-preview"], { env: { TEST_VERSION: "2" } }));
+      const { failures } = await watchedUp({ TEST_VERSION: "2" });
 
-      assert.equal(await version(ports.objects), "2");
+      // `up` ends as `kubectl rollout status` does: the new pods are ready and the old ones are terminating.
+      const versions = (await list<Pod>("/api/v1/pods"))
+        .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
+        .flatMap(({ spec }) => spec.containers[0]?.env?.filter(({ name }) => name === "VERSION") ?? []);
+      assert.deepEqual(
+        versions.map(({ value }) => value),
+        ["2", "2"],
+      );
+      assert.deepEqual(failures, []);
+      // kube-proxy writes its rules at most once a second, and an old pod serves until then, by its preStop delay.
+      for (const port of Object.values(ports)) await untilVersion(port, "2");
     });
 
     it("is destroyed", async () => {
@@ -100,10 +137,26 @@ for (const commit of commits) {
   });
 }
 
+interface Node {
+  readonly status: { readonly nodeInfo: { readonly kubeletVersion: string } };
+}
+
+interface Pod {
+  readonly metadata: { readonly deletionTimestamp?: string };
+  readonly spec: {
+    readonly containers: readonly { readonly env?: readonly { name: string; value?: string }[] }[];
+  };
+}
+
 interface Exported {
   readonly deployment: {
     readonly resources: readonly { readonly urn: string; readonly id?: string; readonly created?: string }[];
   };
+}
+
+function pulumiOf({ folder, env }: EarlierRelease, args: readonly string[]): Promise<CommandResult> {
+  const where = ["-C", join(folder, program), "--stack", "test", "--non-interactive"];
+  return runCommand(process.execPath, [join(folder, "scripts/pulumi.ts"), ...args, ...where], { env });
 }
 
 async function has(commit: string): Promise<boolean> {

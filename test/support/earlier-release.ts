@@ -1,0 +1,49 @@
+import { copyFile, rename, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { pathToFileURL } from "node:url";
+import { sourcesOf } from "./commit-sources.ts";
+
+/** An earlier commit of keelson, ready to run. */
+export interface EarlierRelease {
+  /** Its sources; the caller removes them. */
+  readonly folder: string;
+  /** Its default version of Kubernetes. */
+  readonly kubernetes: string;
+  readonly env: Readonly<Record<string, string>>;
+}
+
+/** Takes the place of the commit's `toolchain/go-build.ts`. */
+const borrowing = `import { borrowBuild } from "./borrow-build.ts";
+import { buildFromSource as build } from "./own-go-build.ts";
+export * from "./own-go-build.ts";
+export async function buildFromSource(artifact, output, toolchain) {
+  if (await borrowBuild(artifact, output, toolchain.cache)) return;
+  await build(artifact, output, { ...toolchain, planned: [] });
+}
+// Go's caches are shared with this checkout, whose builds an earlier commit does not know about.
+export async function clearBuildCache() {}
+`;
+
+/**
+ * Unpacks a commit that runs its own code with its own pinned versions. Two things are substituted: the npm packages are
+ * this checkout's, and a Go binary that the cache has in the same version is not compiled again, even if it was built with
+ * other flags or dependencies. The commit builds the other versions itself, and composes its own images and bundle.
+ *
+ * @param present paths that are taken from this checkout
+ */
+export async function earlierRelease(commit: string, present: readonly string[]): Promise<EarlierRelease> {
+  const folder = await sourcesOf(commit, present);
+  const inToolchain = (name: string): string => join(folder, "toolchain", name);
+  await rename(inToolchain("go-build.ts"), inToolchain("own-go-build.ts"));
+  await writeFile(inToolchain("go-build.ts"), borrowing);
+  await copyFile(join(import.meta.dirname, "borrow-build.ts"), inToolchain("borrow-build.ts"));
+
+  const load = (name: string): Promise<unknown> => import(pathToFileURL(inToolchain(name)).href);
+  const { defaultKubernetes } = (await load("versions.ts")) as { readonly defaultKubernetes: string };
+  const { allSources } = (await load("settings.ts")) as { readonly allSources: readonly string[] };
+  // A commit refuses the names of sources that came after it.
+  const sources = (process.env["KEELSON_SOURCES"] ?? "")
+    .split(",")
+    .filter((name) => allSources.includes(name.trim()));
+  return { folder, kubernetes: defaultKubernetes, env: { KEELSON_SOURCES: sources.join(",") } };
+}
