@@ -11,7 +11,7 @@ export interface KubernetesRelease {
 /** Kubernetes minors that this release supports. A cluster can have any published patch of them. */
 export const supportedMinors = ["1.34", "1.35", "1.36", "1.37"] as const;
 
-interface Minor extends Omit<KubernetesRelease, "kubernetes"> {
+interface Minor extends Pick<KubernetesRelease, "coredns" | "pause"> {
   /** The newest patch that this release knows of. */
   readonly newest: number;
   /** The patches that have a Go module in `toolchain/modules`. One stays as long as its minor does: clusters run it. */
@@ -20,25 +20,20 @@ interface Minor extends Omit<KubernetesRelease, "kubernetes"> {
 
 /** keelson applies CoreDNS itself, so minors may share one. */
 const minors: Readonly<Record<(typeof supportedMinors)[number], Minor>> = {
-  "1.34": { newest: 13, buildable: [4], etcd: "3.6.5", etcdSuffix: "-0", coredns: "1.13.1", pause: "3.10.1" },
-  "1.35": {
-    newest: 12,
-    buildable: [4, 12],
-    etcd: "3.6.6",
-    etcdSuffix: "-0",
-    coredns: "1.13.1",
-    pause: "3.10.1",
-  },
-  "1.36": {
-    newest: 8,
-    buildable: [3, 8],
-    etcd: "3.6.8",
-    etcdSuffix: "-0",
-    coredns: "1.14.2",
-    pause: "3.10.2",
-  },
-  "1.37": { newest: 3, buildable: [3], etcd: "3.6.8", etcdSuffix: "-0", coredns: "1.14.2", pause: "3.10.2" },
+  "1.34": { newest: 13, buildable: [4], coredns: "1.13.1", pause: "3.10.1" },
+  "1.35": { newest: 12, buildable: [4, 12], coredns: "1.13.1", pause: "3.10.1" },
+  "1.36": { newest: 8, buildable: [3, 8], coredns: "1.14.2", pause: "3.10.2" },
+  "1.37": { newest: 3, buildable: [3], coredns: "1.14.2", pause: "3.10.2" },
 };
+
+/**
+ * One etcd serves all minors. kubeadm 1.37 would install 3.7, to which members older than 3.6.11 cannot be upgraded one by one.
+ * registry.k8s.io has only the releases that kubernetes/k8s.io has promoted.
+ */
+const etcd = { etcd: "3.6.14", etcdSuffix: "-0" } as const;
+
+/** The tag of etcd's image. kubeadm is always told it, because its own default differs by minor and by patch. */
+export const etcdImageTag: string = `${etcd.etcd}${etcd.etcdSuffix}`;
 
 /** The newest known patch of each minor, oldest minor first. */
 export const newestKubernetes: readonly string[] = supportedMinors.map(
@@ -51,13 +46,13 @@ export const buildableKubernetes: readonly string[] = supportedMinors.flatMap((m
 );
 
 /** The Kubernetes version of a new cluster that does not name one. */
-export const defaultKubernetes: string = "1.35.4";
+export const defaultKubernetes: string = "1.35.12";
 
 /** What a cluster has of whose version its stack's state tells nothing: the default of the packages that recorded none. */
 export const unrecordedKubernetes = "1.35.4";
 
 /** The versions that constructs know the objects of, one of each minor, oldest first. */
-export const describedKubernetes: readonly string[] = ["1.34.4", "1.35.4", "1.36.3", "1.37.3"];
+export const describedKubernetes: readonly string[] = ["1.34.4", "1.35.12", "1.36.3", "1.37.3"];
 
 /** Whether a version can be built from source. */
 export function isBuildable(version: string): boolean {
@@ -68,19 +63,8 @@ export function isBuildable(version: string): boolean {
 export function findRelease(kubernetes: string): KubernetesRelease | undefined {
   const minor = supportedMinors.find((each) => each === minorOf(kubernetes));
   if (minor === undefined || !/^\d+\.\d+\.(0|[1-9]\d*)$/.test(kubernetes)) return undefined;
-  const { etcd, etcdSuffix, coredns, pause } = minors[minor];
-  return { kubernetes, etcd, etcdSuffix, coredns, pause };
-}
-
-/** The version that a running cluster keeps if its program names none. */
-export function keptKubernetes(running: string): string {
-  return running;
-}
-
-/** The tag of etcd's image. kubeadm is always told it, because its own default differs by minor and by patch. */
-export function etcdImageTag(kubernetes: string): string | undefined {
-  const release = findRelease(kubernetes);
-  return release && `${release.etcd}${release.etcdSuffix}`;
+  const { coredns, pause } = minors[minor];
+  return { kubernetes, ...etcd, coredns, pause };
 }
 
 /** How many minors a kubelet may be older than its API server. */

@@ -27,7 +27,7 @@ export function etcd(version: string): Artifact {
         etcdutl: "go.etcd.io/etcd/etcdutl/v3",
       },
       values: { "go.etcd.io/etcd/api/v3/version.GitSHA": "keelson" },
-      go: "1.24",
+      go: "1.25.0",
       minutes: 0.4,
     },
   };
@@ -44,7 +44,8 @@ export function containerd(): Artifact {
     target: hostTarget(),
     files,
     download: ({ github }, { arch }) => {
-      const url = `${github}/containerd/containerd/releases/download/v${version}/containerd-${version}-linux-${arch}.tar.gz`;
+      // The usual archive needs glibc 2.35, which Rocky Linux 9 lacks.
+      const url = `${github}/containerd/containerd/releases/download/v${version}/containerd-static-${version}-linux-${arch}.tar.gz`;
       const members = Object.fromEntries(files.map((file) => [file, `bin/${file}`]));
       return { kind: "archive", archive: { url, checksums: `${url}.sha256sum` }, members };
     },

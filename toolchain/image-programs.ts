@@ -39,7 +39,7 @@ export function flannel(): Artifact {
 
 /** The policy engine of the pod network. */
 export function calicoNode(): Artifact {
-  const version = versions.calico;
+  const version = versions.calicoBuilt;
   const module = "github.com/projectcalico/calico/node";
   return {
     name: "calico-node",
@@ -61,7 +61,7 @@ export function calicoNode(): Artifact {
 
 /** The CNI plugin of the pod network; its official form is a file of an image. */
 export function calicoCni(): Artifact {
-  const version = versions.calico;
+  const version = versions.calicoBuilt;
   return {
     name: "calico-cni",
     version,
@@ -69,7 +69,7 @@ export function calicoCni(): Artifact {
     files: ["calico"],
     download: () => ({
       kind: "image",
-      image: `quay.io/calico/cni:v${version}`,
+      image: `quay.io/calico/cni:v${versions.calico}`,
       members: { calico: "opt/cni/bin/calico" },
     }),
     build: {

@@ -67,8 +67,8 @@ export const officialImages = {
     tools: ["sh", "base64", "cat", "cp", "mv", "sleep", "tr", "iptables", "nft"],
   },
   "quay.io/calico/node": {
-    releases: ["3.29.5"],
-    source: "projectcalico/calico node/Dockerfile.amd64",
+    releases: ["3.32.1"],
+    source: "projectcalico/calico node/Dockerfile",
     binaries: { "calico-node": "usr/bin/calico-node" },
     cmd: ["start_runit"],
     hasLauncher: true,

@@ -17,10 +17,12 @@ export const versions = {
   pulumiLanguageNodejs: "3.60.0",
   pulumiKubernetes: "4.25.0",
   containerd: "2.3.7",
-  runc: "1.4.0",
+  runc: "1.4.5",
   cniPlugins: "1.9.1",
   flannel: "0.28.4",
-  calico: "3.29.5",
+  calico: "3.32.1",
+  /** The last Calico that the Go module proxy serves. Its build carries the image name of `calico`. */
+  calicoBuilt: "3.29.5",
   demo: "1",
   example: "1",
 } as const;

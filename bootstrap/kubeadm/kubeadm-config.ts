@@ -141,7 +141,7 @@ function clusterConfiguration(view: ControlPlaneView): object {
     apiServer: { certSANs: apiNames, ...kubeadmComponent(apiServer, kubeletAuthority(view)) },
     controllerManager: kubeadmComponent(controllerManager, controllerBurst(view)),
     scheduler: kubeadmComponent(scheduler),
-    etcd: { local: { imageTag: etcdImageTag(bundle.kubernetes), extraArgs: etcdArgs({ cluster }) } },
+    etcd: { local: { imageTag: etcdImageTag, extraArgs: etcdArgs({ cluster }) } },
   };
 }
 

@@ -36,17 +36,22 @@ const rules = [
   { apiGroups: [""], resources: ["pods/status"], verbs: ["patch"] },
   { apiGroups: ["discovery.k8s.io"], resources: ["endpointslices"], verbs: read },
   { apiGroups: ["networking.k8s.io"], resources: ["networkpolicies"], verbs: read },
+  // Felix skips an API that is not installed, but never becomes ready while one is forbidden. The built version watches the
+  // admin policies, and the downloaded one the other two.
   {
     apiGroups: ["policy.networking.k8s.io"],
-    resources: ["adminnetworkpolicies", "baselineadminnetworkpolicies"],
+    resources: ["adminnetworkpolicies", "baselineadminnetworkpolicies", "clusternetworkpolicies"],
     verbs: read,
   },
+  { apiGroups: ["kubevirt.io"], resources: ["virtualmachineinstancemigrations"], verbs: read },
   { apiGroups: ["crd.projectcalico.org"], resources: calicoResources, verbs: read },
   {
     apiGroups: ["crd.projectcalico.org"],
     resources: ["clusterinformations", "felixconfigurations", "ippools", "tiers"],
     verbs: ["create", "update"],
   },
+  // `calico-node -startup` creates the default one, even without BGP.
+  { apiGroups: ["crd.projectcalico.org"], resources: ["bgpconfigurations"], verbs: ["create"] },
   { apiGroups: ["crd.projectcalico.org"], resources: ["caliconodestatuses"], verbs: ["update"] },
 ];
 

@@ -134,6 +134,8 @@ const calicoEnvironment = [
   { name: "FELIX_HEALTHENABLED", value: "true" },
   { name: "FELIX_HEALTHHOST", value: "127.0.0.1" },
   { name: "FELIX_IPTABLESBACKEND", value: "NFT" },
+  // Since 3.31 felix follows kube-proxy into its native nftables data plane, which would replace the rules of running nodes.
+  { name: "FELIX_NFTABLESMODE", value: "Disabled" },
   { name: "FELIX_IPV6SUPPORT", value: "false" },
   { name: "FELIX_LOGFILEPATH", value: "none" },
   { name: "FELIX_LOGSEVERITYFILE", value: "none" },

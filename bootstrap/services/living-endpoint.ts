@@ -92,7 +92,7 @@ export function staleBeginnings(
   const changes = [
     [["apiServer", "certSANs"], names],
     [["kubernetesVersion"], `v${kubernetes}`],
-    [["etcd", "local", "imageTag"], etcdImageTag(kubernetes)],
+    [["etcd", "local", "imageTag"], etcdImageTag],
     ...removedKubeadmGates(kubernetes).map((name) => [["featureGates", name], undefined] as const),
   ] as const;
   return staleRecord(

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { etcdImageTag } from "../../clusters/kubernetes-versions.ts";
 import { HaFleet } from "../support/ha-fleet.ts";
 import { skipWithoutLocalMachines } from "../support/skip.ts";
 
@@ -29,7 +30,8 @@ describe("Kubernetes 1.37, whose kubeadm would take another etcd", function () {
     await fleet.apply(planes);
 
     assert.match(await ask("get nodes --no-headers"), /^(\w+ +Ready .*v1\.37\.3\n){4}$/);
-    assert.match(await fleet.run("cp3", "cat /etc/kubernetes/manifests/etcd.yaml"), /etcd:3\.6\.8-0/);
+    const manifest = await fleet.run("cp3", "cat /etc/kubernetes/manifests/etcd.yaml");
+    assert.ok(manifest.includes(`etcd:${etcdImageTag}`), manifest);
     assert.deepEqual((await fleet.apply(planes)).intents, []);
   });
 

@@ -15,7 +15,7 @@ import { settings } from "../../toolchain/settings.ts";
 import type { Toolchain } from "../../toolchain/settings.ts";
 
 describe("buildFromSource", () => {
-  const artifact = etcd("3.6.6");
+  const artifact = etcd("3.6.14");
   let directory: string;
 
   beforeEach(async () => {
@@ -59,7 +59,7 @@ done`;
     const calls = (await readFile(join(directory, "calls"), "utf8")).trim().split("\n");
     assert.equal(calls.length, 2);
     const [folder, c, chain, modules, flags, command] = calls[1]?.split("|") ?? [];
-    assert.match(folder ?? "", /toolchain\/modules\/etcd\/3\.6\.6$/);
+    assert.match(folder ?? "", /toolchain\/modules\/etcd\/3\.6\.14$/);
     assert.deepEqual([c, chain], ["0", "local"]);
     assert.equal(modules, join(directory, "cache/build/modules"));
     assert.equal(flags, "-buildvcs=false -modcacherw");
@@ -94,7 +94,7 @@ done`;
 
   it("says what is left, and how long it takes", async () => {
     const lines: string[] = [];
-    const toolchain = await withGo(":", {}, [containerd(), etcd("3.6.6"), runc()]);
+    const toolchain = await withGo(":", {}, [containerd(), etcd("3.6.14"), runc()]);
     const progress = (line: string): void => void lines.push(line);
     await buildFromSource(containerd(), join(directory, "out"), { ...toolchain, progress });
     assert.match(lines[0] ?? "", /^Building containerd 2\.\S+; about \d+ min left, with etcd, runc$/);
@@ -103,7 +103,7 @@ done`;
 
   it("compiles what comes later meanwhile, with the same flags", async () => {
     const script = '[ "$1" = list ] && exec sleep 60; [ "$1" = build ] && sleep 0.5';
-    const toolchain = await withGo(script, {}, [containerd(), etcd("3.6.6"), runc()]);
+    const toolchain = await withGo(script, {}, [containerd(), etcd("3.6.14"), runc()]);
 
     await buildFromSource(containerd(), join(directory, "out"), toolchain);
 
@@ -111,7 +111,7 @@ done`;
     const [ahead = "", ...more] = calls.filter((call) => call.includes("|list "));
     const built = calls.find((call) => call.includes("|build ")) ?? "";
     const flags = /-mod=\S+ -trimpath -p=\d+ -gcflags=\S+/;
-    assert.match(ahead, /modules\/etcd\/3\.6\.6\|.*\|list -export -deps .* go\.etcd\.io\/etcd\/server\/v3 /);
+    assert.match(ahead, /modules\/etcd\/3\.6\.14\|.*\|list -export -deps .* go\.etcd\.io\/etcd\/server\/v3 /);
     assert.equal(flags.exec(ahead)?.[0], flags.exec(built)?.[0]);
     // It ended with the build, and did not begin with what comes after.
     assert.deepEqual(more, []);
@@ -158,7 +158,7 @@ done`;
       buildFromSource(artifact, join(directory, "out"), toolchain),
       "KEELSON_BUILD_FAILED",
     );
-    assert.match(error.message, /^Cannot build etcd 3.6.6: go ended with exit code 2\n/);
+    assert.match(error.message, /^Cannot build etcd 3.6.14: go ended with exit code 2\n/);
     assert.match(error.message, /40\nundefined: widget$/);
     assert.ok(!error.message.includes("\n20\n"));
     const log = /"(.*)"/.exec(error.fix)?.[1] ?? "";
@@ -167,7 +167,7 @@ done`;
 
   it("says which Go is needed when there is an older one or none", async () => {
     const old = await withGo(":", { VERSION: "go1.20.1" });
-    const expected = /Cannot build from source: Go is "1.20.1", needed is "1.24"/;
+    const expected = /Cannot build from source: Go is "1.20.1", needed is "1.25.0"/;
     const attempt = buildFromSource(artifact, join(directory, "out"), old);
     assert.match((await failure(attempt, "KEELSON_TOOL_MISSING")).message, expected);
     const none = settings({ cache: join(directory, "cache"), env: { PATH: join(directory, "nothing") } });

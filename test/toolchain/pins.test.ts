@@ -80,11 +80,11 @@ describe("what official files must be", () => {
     };
     const pins = await collectPins(toolchain({ pins: new Map() }));
 
-    const archive = `${server.url}/etcd-io/etcd/releases/download/v3.6.6/etcd-v3.6.6-linux-arm64.tar.gz`;
-    assert.equal(pins.get(archive), sha256("etcd-v3.6.6-linux-arm64.tar.gz"));
+    const archive = `${server.url}/etcd-io/etcd/releases/download/v3.6.14/etcd-v3.6.14-linux-arm64.tar.gz`;
+    assert.equal(pins.get(archive), sha256("etcd-v3.6.14-linux-arm64.tar.gz"));
     assert.equal(
-      pins.get("registry.k8s.io/etcd:3.6.6-0"),
-      sha256(JSON.stringify({ manifests: [], url: "/v2/etcd/manifests/3.6.6-0" })),
+      pins.get("registry.k8s.io/etcd:3.6.14-0"),
+      sha256(JSON.stringify({ manifests: [], url: "/v2/etcd/manifests/3.6.14-0" })),
     );
     assert.ok([...pins.keys()].some((name) => name.includes("darwin")));
     assert.deepEqual(readPins(writePins(pins)), new Map([...pins].sort()));
@@ -96,7 +96,7 @@ describe("what official files must be", () => {
 const names = [
   ...["amd64", "arm64"].flatMap((arch) => [
     `runc.${arch}`,
-    ...["3.6.5", "3.6.6", "3.6.8"].map((version) => `etcd-v${version}-linux-${arch}.tar.gz`),
+    ...["3.6.14"].map((version) => `etcd-v${version}-linux-${arch}.tar.gz`),
     ...["linux", "darwin"].map((os) => `pulumi-resource-kubernetes-v4.25.0-${os}-${arch}.tar.gz`),
   ]),
   ...["x64", "arm64"].flatMap((arch) =>

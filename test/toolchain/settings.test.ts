@@ -99,7 +99,7 @@ describe("recipes", () => {
   });
 
   it("change their digest with what they are made from", async () => {
-    const artifact = etcd("3.6.6");
+    const artifact = etcd("3.6.14");
     const digest = await recipeDigest(artifact);
     assert.match(digest, /^[0-9a-f]{12}$/);
     assert.equal(await recipeDigest({ ...artifact, build: { ...artifact.build, minutes: 99 } }), digest);

@@ -65,7 +65,7 @@ describe("etcdMember", () => {
     );
     assert.deepEqual(config?.etcd, {
       local: {
-        imageTag: etcdImageTag(cluster.kubernetes),
+        imageTag: etcdImageTag,
         extraArgs: [
           { name: "initial-cluster-state", value: "existing" },
           { name: "quota-backend-bytes", value: "1073741824" },

@@ -76,6 +76,27 @@ describe("clusterServicesOf", () => {
     );
   });
 
+  // From felixsyncerv1.go and startup.go of Calico 3.29 and 3.32, where they differ.
+  for (const [verb, group, resource] of [
+    ["watch", "policy.networking.k8s.io", "adminnetworkpolicies"],
+    ["watch", "policy.networking.k8s.io", "clusternetworkpolicies"],
+    ["watch", "kubevirt.io", "virtualmachineinstancemigrations"],
+    ["watch", "crd.projectcalico.org", "stagedkubernetesnetworkpolicies"],
+    ["create", "crd.projectcalico.org", "bgpconfigurations"],
+  ] as const) {
+    it(`lets Calico ${verb} ${resource}, without which a version of it does not start`, () => {
+      const objects = clusterServicesOf(cluster, bundle).flatMap((service) => service.objects);
+      const role = objects.find(({ kind, metadata }) => kind === "ClusterRole" && metadata.name === "canal");
+      const { rules } = role as unknown as { rules: Record<"apiGroups" | "resources" | "verbs", string[]>[] };
+
+      const granting = rules.filter(
+        ({ apiGroups, resources }) => apiGroups.includes(group) && resources.includes(resource),
+      );
+
+      assert.ok(granting.some(({ verbs }) => verbs.includes(verb)));
+    });
+  }
+
   it("hands the endpoint to the pod network's script as a value", () => {
     const strange = { ...cluster, endpoint: { ...cluster.endpoint, host: "$(touch it)'" } };
     const objects = clusterServicesOf(strange, bundle).flatMap((service) => service.objects);

@@ -45,7 +45,7 @@ describe("the records of an endpoint", () => {
   }
 
   const extraArgs = [{ name: "initial-cluster-state", value: "existing" }];
-  const etcd = { local: { imageTag: etcdImageTag("1.35.4"), extraArgs } };
+  const etcd = { local: { imageTag: etcdImageTag, extraArgs } };
   const kubeadm = (controlPlaneEndpoint: string, certSANs: readonly string[]): object => ({
     ClusterConfiguration: stringify({
       ...{ clusterName: "edge", kubernetesVersion: "v1.35.4", controlPlaneEndpoint },
@@ -145,7 +145,7 @@ describe("the records of an endpoint", () => {
     assert.deepEqual(parse(record?.data["ClusterConfiguration"] ?? ""), {
       apiServer: { certSANs: [] },
       kubernetesVersion: "v1.37.3",
-      etcd: { local: { imageTag: etcdImageTag("1.37.3") } },
+      etcd: { local: { imageTag: etcdImageTag } },
       featureGates: { RootlessControlPlane: false },
     });
   });

@@ -199,7 +199,7 @@ describe("ClusterHosts", () => {
     it("and gives a new one the default", async () => {
       assert.deepEqual(await harness.check("ClusterHosts", without()), []);
       for (const preview of [true, false])
-        assert.equal(versionIn(await harness.create("ClusterHosts", without(), { preview })), "1.35.4");
+        assert.equal(versionIn(await harness.create("ClusterHosts", without(), { preview })), "1.35.12");
     });
 
     it("also if an older package made the state, and after an update that failed", async () => {
