@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { runInThisContext } from "node:vm";
 import { phaseTimes } from "../../bench/phase-times.ts";
 import { backupKey, sealing } from "../../bootstrap/backup/seal.ts";
+import { defaultKubernetes } from "../../clusters/kubernetes-versions.ts";
 import { stateDirectory } from "../../stacks/engine/state.ts";
 import type { Settings } from "../e2e/programs/ha/index.ts";
 import { runCommand, succeed } from "../support/command.ts";
@@ -95,7 +96,7 @@ describe("a cluster that kubeadm made", function () {
       join(snapshots, name),
     ]);
 
-    assert.match(name, /-1\.35\.4\.backup$/);
+    assert.ok(name.endsWith(`-${defaultKubernetes}.backup`), name);
     assert.match(stdout, /^pki\/encryption\.yaml$/m);
   });
 });

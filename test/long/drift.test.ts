@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { connect } from "node:tls";
 import { stringify } from "yaml";
+import { defaultKubernetes } from "../../clusters/kubernetes-versions.ts";
 import type { Settings } from "../e2e/programs/ha/index.ts";
 import { pendingIn, previewOf, upAsPreviewed } from "../support/believed-preview.ts";
 import { succeed } from "../support/command.ts";
@@ -247,7 +248,7 @@ describe("a cluster that drifts", function () {
         ...common,
         kind: "ClusterConfiguration",
         certificateValidityPeriod: validity,
-        kubernetesVersion: "v1.35.4",
+        kubernetesVersion: `v${defaultKubernetes}`,
         apiServer: { certSANs: [] },
       },
     ];
