@@ -1,7 +1,8 @@
-import { KeelsonError, throwIfAborted } from "../errors.ts";
+import { KeelsonError, type Problem, ProblemsError, throwIfAborted } from "../errors.ts";
 import type { AnyArtifact, Target } from "./artifact.ts";
+import { isUnreachable } from "./download.ts";
 import { extraImageNames, extraImageRecipe, imageRecipes } from "./image-recipes.ts";
-import { filesToFetch, publishedChecksum } from "./official.ts";
+import { filesToFetch, pinNames, publishedChecksum } from "./official.ts";
 import type { Pins } from "./pins.ts";
 import { publishedDigest } from "./registry.ts";
 import type { Toolchain } from "./settings.ts";
@@ -9,46 +10,57 @@ import { presentArtifacts } from "./stale.ts";
 import { tools } from "./tools.ts";
 import { kubernetesVersions, releaseOf } from "./versions.ts";
 
-const processors = ["amd64", "arm64"] as const;
+const architectures = ["amd64", "arm64"] as const;
 
 /**
- * Asks the official places for the SHA-256 of every file and image that this version can download, for every system that
- * it runs on. A file that has another one than it was pinned with ends this: an official release does not change.
+ * Asks upstream for the SHA-256 of every file and image of the listed versions, for every supported system. Pins are named
+ * by their official URL, also when a mirror answers. A digest that differs from its pin is a problem: releases do not change.
  *
- * @throws KeelsonError KEELSON_DOWNLOAD_FAILED, KEELSON_CHECKSUM_MISMATCH
+ * @throws ProblemsError with every file and image that is missing or has changed
  */
 export async function collectPins(toolchain: Toolchain): Promise<Pins> {
   const found = new Map<string, string>();
-  const add = async (name: string, ask: () => Promise<string>): Promise<void> => {
-    if (found.has(name)) return;
+  const problems: Problem[] = [];
+  for (const [name, ask] of questions(toolchain)) {
     throwIfAborted(toolchain.signal, "pin the toolchain");
     toolchain.progress(`Asking for ${name}`);
-    const sha256 = await ask();
-    const before = toolchain.pins.get(name);
-    if (before !== undefined && before !== sha256) {
-      const state = `its SHA-256 was ${before} and is ${sha256}`;
-      throw new KeelsonError("KEELSON_CHECKSUM_MISMATCH", `Cannot pin "${name}": ${state}`);
+    try {
+      const [sha256, before] = [await ask(), toolchain.pins.get(name)];
+      found.set(name, sha256);
+      if (before === undefined || before === sha256) continue;
+      const message = `its SHA-256 was ${before} and is ${sha256}`;
+      problems.push({ code: "KEELSON_CHECKSUM_MISMATCH", where: name, message });
+    } catch (error) {
+      if (!KeelsonError.is(error) || error.code === "KEELSON_ABORTED" || isUnreachable(error)) throw error;
+      problems.push({ code: error.code, where: name, message: error.message });
     }
-    found.set(name, sha256);
-  };
+  }
+  if (problems.length > 0) throw new ProblemsError("pin the toolchain", problems);
+  return found;
+}
+
+/** How to get each digest, by the name of its pin. */
+function questions(toolchain: Toolchain): ReadonlyMap<string, () => Promise<string>> {
+  const asked = new Map<string, () => Promise<string>>();
+  const images = [...publicImages()];
   for (const artifact of presentArtifacts()) {
     for (const target of targetsOf(artifact)) {
       const download = artifact.download?.(toolchain.places, target);
       if (download === undefined) continue;
-      if (download.kind === "image")
-        await add(download.image, () => publishedDigest(download.image, toolchain));
-      for (const file of filesToFetch(download))
-        await add(file.url, () => publishedChecksum(file, toolchain));
+      if (download.kind === "image") images.push(download.image);
+      const names = pinNames({ ...artifact, target });
+      for (const [index, file] of filesToFetch(download).entries())
+        asked.set(names[index] ?? file.url, () => publishedChecksum(file, toolchain));
     }
   }
-  for (const image of publicImages()) await add(image, () => publishedDigest(image, toolchain));
-  return found;
+  for (const image of images) asked.set(image, () => publishedDigest(image, toolchain));
+  return asked;
 }
 
 function targetsOf({ name }: AnyArtifact): readonly Target[] {
   const isTool = tools.some((tool) => tool === name);
   const systems = isTool ? (["linux", "darwin"] as const) : (["linux"] as const);
-  return systems.flatMap((os) => processors.map((arch) => ({ os, arch })));
+  return systems.flatMap((os) => architectures.map((arch) => ({ os, arch })));
 }
 
 function publicImages(): readonly string[] {
