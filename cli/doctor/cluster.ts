@@ -11,6 +11,7 @@ import { KeelsonError, type Problem, ProblemsError } from "../../errors.ts";
 import type { KubeClient } from "../../kube/client.ts";
 import { diagnoseNode } from "../../kube/node-diagnosis.ts";
 import type { StackCluster } from "../stack/clusters.ts";
+import { recordedBundles } from "./recorded-bundles.ts";
 
 /** What is wrong with a cluster, and what an `up` would do about it. Touches nothing. */
 export async function examineCluster(given: Operation, known: StackCluster): Promise<readonly Problem[]> {
@@ -19,6 +20,7 @@ export async function examineCluster(given: Operation, known: StackCluster): Pro
   const operation: Operation = {
     ...given,
     preview: true,
+    bundle: recordedBundles(known, { signal: given.signal }),
     onWarning: ({ host: where, message }) => {
       const fix = "See to it before it is urgent";
       warnings.push({ code: "KEELSON_NODE_NOT_READY", where, message, fix });

@@ -11,12 +11,8 @@ import type {
   ControlPlaneOutputs,
 } from "../../stacks/provider/resources/control-plane.ts";
 import type { WorkerNodeInputs } from "../../stacks/provider/resources/worker-node.ts";
-import type { Origin } from "../../toolchain/settings.ts";
-
-interface RecordedArtifacts {
-  readonly origin: Origin;
-  readonly digests: Readonly<Record<string, string>>;
-}
+import type { ArtifactRecord } from "../../toolchain/bundle.ts";
+import type { ExtraImage } from "../../toolchain/image-recipes.ts";
 
 /** A cluster as the state of its stack has it. Holds its keys. */
 export interface StackCluster {
@@ -27,7 +23,9 @@ export interface StackCluster {
   /** Undefined if its creation was cut off. */
   readonly certificates: CertificateEnds | undefined;
   /** Where its binaries and images come from; undefined in the state of an earlier version. */
-  readonly artifacts?: RecordedArtifacts | undefined;
+  readonly artifacts?: ArtifactRecord | undefined;
+  /** The images that its nodes hold besides Kubernetes' own. @default [] */
+  readonly extraImages?: readonly ExtraImage[];
   /** Of its control plane. */
   readonly hosts: readonly ReachableHost[];
   readonly workers: readonly ReachableHost[];
@@ -45,12 +43,13 @@ export function clustersIn(exported: string): readonly StackCluster[] {
     const { cluster, identity, hosts } = inputs as ControlPlaneInputs;
     if (!identity) return [];
     const own = workers.filter((worker) => worker.cluster.name === cluster.name);
-    const { kubeconfig, certificates } = (outputs ?? {}) as Partial<ControlPlaneOutputs>;
-    const { artifacts } = (outputs ?? {}) as { artifacts?: RecordedArtifacts };
+    const { kubeconfig, certificates, artifacts } = (outputs ?? {}) as Partial<ControlPlaneOutputs>;
+    const { extraImages } = cluster as Pick<StackCluster, "extraImages">;
     return [
       {
         ...{ cluster: knownCluster(cluster), identity, kubeconfig, certificates, hosts: reachable(hosts) },
         ...(artifacts && { artifacts }),
+        ...(extraImages && { extraImages }),
         workers: own.map(({ name, host }) => toReachable(name, host)),
       },
     ];

@@ -3,10 +3,13 @@ import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { cacheOrigins, clusterOrigin } from "../../cli/doctor/origins.ts";
+import { recordedBundles } from "../../cli/doctor/recorded-bundles.ts";
 import type { StackCluster } from "../../cli/stack/clusters.ts";
 import { cachedOrMade } from "../../toolchain/artifact-cache.ts";
+import { builtEntries } from "../../toolchain/built-entries.ts";
 import { settings } from "../../toolchain/settings.ts";
 import { kubectl } from "../../toolchain/tools.ts";
+import { defaultKubernetes, releaseOf } from "../../toolchain/versions.ts";
 
 describe("the origins that keelson doctor shows", () => {
   const cluster = { name: "east" } as StackCluster["cluster"];
@@ -54,5 +57,40 @@ describe("the origins that keelson doctor shows", () => {
     } finally {
       await rm(cache, { recursive: true });
     }
+  });
+});
+
+describe("keelson doctor for a built cluster, on a computer without Go and with an empty cache", () => {
+  const cluster = { name: "east" } as StackCluster["cluster"];
+  const host = {
+    arch: "amd64",
+    role: "worker",
+    installedOrigin: () => Promise.resolve("build" as const),
+  } as const;
+  let cache: string;
+  beforeEach(async () => {
+    cache = await mkdtemp(join(tmpdir(), "keelson-doctor-"));
+  });
+  afterEach(() => rm(cache, { recursive: true }));
+
+  it("takes the digests from the stack", async () => {
+    const wanted = { ...host, release: releaseOf(defaultKubernetes), extraImages: [], makers: undefined };
+    const digests = Object.fromEntries((await builtEntries(wanted)).map(({ pin }) => [pin, "1".repeat(64)]));
+    const known = { cluster, artifacts: { origin: "build", digests } } as const;
+
+    const { files } = await recordedBundles(known, { cache, env: { PATH: cache } })(defaultKubernetes, {
+      cluster,
+      host,
+    });
+
+    assert.deepEqual([...new Set(files.map(({ sha256 }) => sha256))], ["1".repeat(64)]);
+  });
+
+  it("says so if the stack records none, and does not ask for Go", async () => {
+    const bundle = recordedBundles({ cluster }, { cache, env: { PATH: cache } });
+    await assert.rejects(
+      bundle(defaultKubernetes, { cluster, host }),
+      /the stack does not record their digests/,
+    );
   });
 });
