@@ -4,15 +4,11 @@ import type { Answer } from "./http.ts";
 
 interface Details {
   readonly fix?: string | undefined;
-  /** The HTTP status, if a server answered. */
-  readonly status?: number | undefined;
   /** Whether another attempt may succeed. */
   readonly isTransient?: boolean;
   /** What the server's `Retry-After` asks for, in milliseconds. */
   readonly retryAfter?: number | undefined;
   readonly isUnreachable?: boolean;
-  /** Whether an earlier request of this run found the host unreachable already. */
-  readonly isRepeated?: boolean;
 }
 
 /** KEELSON_DOWNLOAD_FAILED, with what decides about a retry or a fallback. */
@@ -56,7 +52,6 @@ export async function statusError(
     status === 404 ? "; this version may not be published" : "",
   ];
   return new DownloadError(`download "${shownUrl(url)}"`, state.join(""), {
-    status,
     fix: fixFor(status),
     isTransient: status === 408 || status === 429 || (status >= 500 && status !== 501),
     retryAfter: retryAfter(headers["retry-after"], headers.date),

@@ -112,16 +112,6 @@ export class Downloader {
     await rename(part, target);
   }
 
-  /** The response to a request whatever its status, with its body unread. Only connection failures are retried. */
-  async probe(url: string, options: DownloadOptions = {}): Promise<Answer> {
-    return await this.#retry(url, options, (send) => send());
-  }
-
-  /** True for an error that only repeats that a host is unreachable, which the user has been told by then. */
-  isRepeated(error: KeelsonError): boolean {
-    return error instanceof DownloadError && error.details.isRepeated === true;
-  }
-
   async #complete(url: string, part: string, options: DownloadOptions): Promise<void> {
     let furthest = await sizeOf(part);
     await this.#retry(url, options, async (send, advanced) => {

@@ -41,9 +41,7 @@ export function openRepository(
     const answered = failures.findLast(({ error }) => !isUnreachable(error));
     throw new DownloadError(`pull image "${name}"`, states.join("; "), {
       fix: answered?.error.fix,
-      status: answered?.error.details.status,
       isUnreachable: answered === undefined,
-      isRepeated: failures.every(({ error }) => error.details.isRepeated),
     });
   };
 }

@@ -1,5 +1,3 @@
-import { mkdir, readdir, rm } from "node:fs/promises";
-import { join } from "node:path";
 import { KeelsonError } from "../errors.ts";
 import { cachedOrMade, readCached } from "./artifact-cache.ts";
 import type { AnyArtifact, Artifact, ResolvedArtifact } from "./artifact.ts";
@@ -122,13 +120,4 @@ function requireBuildable(artifact: Artifact, { sources, origin }: Toolchain): v
 function unavailable({ name, version }: AnyArtifact, state: string, fix: string): KeelsonError {
   const message = `Cannot prepare ${name} ${version}: ${state}`;
   return new KeelsonError("KEELSON_ARTIFACT_UNAVAILABLE", message, { fix });
-}
-
-/** Removes what a killed run left half made of the names that the caller has locked. */
-export async function removeDrafts(parent: string, prefix: string): Promise<void> {
-  await mkdir(parent, { recursive: true });
-  for (const name of await readdir(parent)) {
-    if (name.startsWith(prefix) && name.endsWith(".tmp"))
-      await rm(join(parent, name), { recursive: true, force: true });
-  }
 }

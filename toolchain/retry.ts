@@ -67,7 +67,7 @@ export class Retrier {
   #throwIfUnreachable(host: string, action: string): void {
     const state = this.#unreachable.get(host);
     if (state === undefined || this.#answered.has(host)) return;
-    throw new DownloadError(action, state, { isUnreachable: true, isRepeated: true });
+    throw new DownloadError(action, state, { isUnreachable: true });
   }
 
   /** A rate limit applies to all requests to the host, not only to the one that hit it. */

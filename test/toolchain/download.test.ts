@@ -249,9 +249,8 @@ describe("Downloader", () => {
   it("asks a host that is out of reach only once in a run", async () => {
     const url = await closedUrl();
     await rejectsWith(downloader.text(`${url}/a`), "KEELSON_DOWNLOAD_FAILED", /ECONNREFUSED/);
-    await rejectsWith(downloader.text(`${url}/b`), "KEELSON_DOWNLOAD_FAILED", /ECONNREFUSED/);
-    const isRepeated = (error: unknown): boolean => KeelsonError.is(error) && downloader.isRepeated(error);
-    await assert.rejects(downloader.text(`${url}/c`), isRepeated);
+    const progress = (line: string): void => assert.fail(line);
+    await rejectsWith(downloader.text(`${url}/b`, { progress }), "KEELSON_DOWNLOAD_FAILED", /ECONNREFUSED/);
   });
 
   it("stops when the run is cancelled", async () => {
