@@ -102,7 +102,7 @@ describe("keelson reset", () => {
     [{ address: "alias", sshConfig: true }, {}],
   ] as const) {
     it(`reaches ${given.address} with the command that a warning shows`, async () => {
-      const [, ...words] = resetCommand({ address, connection: given }).split(" ");
+      const [, ...words] = resetCommand({ nodeAddress: address, connection: given }).split(" ");
       const program = new Words("keelson");
       const connections: Connection[] = [];
       addReset(program, async (args) => void connections.push(await connectionOf(args)));
