@@ -3,7 +3,7 @@ import { KeelsonError } from "../errors.ts";
 import { builtEntries } from "./built-entries.ts";
 import { digestOf, programsOf } from "./bundle-contents.ts";
 import { type BundleEntry, neededBy, type WantedBundle } from "./bundle-entry.ts";
-import type { Bundle, BundleFile } from "./bundle.ts";
+import { type Bundle, type BundleFile, withoutUpstream } from "./bundle.ts";
 import { cachedFile } from "./cached-file.ts";
 import { clearBuildCache } from "./go-build.ts";
 import { imageNames, imageRecipes } from "./image-recipes.ts";
@@ -43,10 +43,6 @@ export async function assembleBundle(
 /** Credentials in the URL of a mirror are for this computer alone. */
 function mayHostsDownload({ sources, places }: Toolchain): boolean {
   return sources.includes("download") && !/^\w+:\/\/[^/]*@/.test(places.kubernetes);
-}
-
-function withoutUpstream({ upstream: _, ...file }: BundleFile): BundleFile {
-  return file;
 }
 
 /** Downloads come one by one, as they are asked for. Built files come all at once, since they share Go's build cache. */

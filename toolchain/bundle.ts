@@ -105,3 +105,10 @@ export interface BundleImages {
 export function filesFor(bundle: Bundle, role: "controlPlane" | "worker"): readonly BundleFile[] {
   return bundle.files.filter((file) => role === "controlPlane" || file.role === "node");
 }
+
+/** The file as one that hosts do not download for themselves. */
+export function withoutUpstream(file: BundleFile): BundleFile {
+  const copy = { ...file };
+  delete copy.upstream;
+  return copy;
+}

@@ -86,11 +86,9 @@ export class Bundles {
     };
     const usual = settings({ ...this.#options, ...given });
     const known = cluster.artifacts?.origin ?? this.#options.origin ?? recorded?.origin;
-    this.#chosen ??= choose(known, release.kubernetes, host, usual);
-    const { origin, unreachable } = await this.#chosen.catch((error: unknown) => {
-      this.#chosen = undefined;
-      throw error;
-    });
+    const { origin, unreachable } = await this.#chooseOnce(() =>
+      choose(known, release.kubernetes, host, usual),
+    );
     const pins = new Map([...usual.pins, ...Object.entries(recorded?.digests ?? {})]);
     const wanted = { release, arch: host.arch, role: host.role, extraImages, makers: this.#makers };
     const directory = join(usual.cache, "bundles", await bundleFolder(release, host.arch, origin));
@@ -104,6 +102,14 @@ export class Bundles {
     this.#origin = origin;
     for (const [name, digest] of digests) this.#used.set(name, digest);
     return bundle;
+  }
+
+  #chooseOnce(choice: () => Promise<ChosenOrigin>): Promise<ChosenOrigin> {
+    this.#chosen ??= choice().catch((error: unknown) => {
+      this.#chosen = undefined;
+      throw error;
+    });
+    return this.#chosen;
   }
 }
 

@@ -1,7 +1,7 @@
 import type { Arch } from "./artifact.ts";
 import { digestOf } from "./bundle-contents.ts";
 import type { BundleMakers } from "./bundle-entry.ts";
-import type { Bundle } from "./bundle.ts";
+import { type Bundle, withoutUpstream } from "./bundle.ts";
 import { Bundles, type BundlesOptions } from "./bundles.ts";
 
 export interface BundleOptions extends BundlesOptions {
@@ -26,6 +26,6 @@ export async function resolveBundle(
     host,
   });
   const prepared = (await prepare?.(bundle.files)) ?? bundle.files;
-  const files = prepared.map(({ upstream: _, ...file }) => file);
+  const files = prepared.map(withoutUpstream);
   return { ...bundle, files, digest: digestOf(files) };
 }

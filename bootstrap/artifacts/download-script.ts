@@ -1,7 +1,7 @@
 import { command } from "../../remote/quote.ts";
 import type { UpstreamFile } from "../../toolchain/bundle.ts";
 import { paths } from "../host/paths.ts";
-import { useProxy } from "../phases/proxy.ts";
+import { useProxy } from "../host/use-proxy.ts";
 import { notObtained } from "./place-script.ts";
 
 /** A download, and where it or its member is staged. */

@@ -2,7 +2,7 @@ import type { Cluster } from "../../clusters/cluster.ts";
 import { command } from "../../remote/quote.ts";
 import type { UpstreamImage } from "../../toolchain/bundle.ts";
 import { paths } from "../host/paths.ts";
-import { useProxy } from "../phases/proxy.ts";
+import { useProxy } from "../host/use-proxy.ts";
 import { noRoute } from "./download-script.ts";
 import { notObtained } from "./place-script.ts";
 

@@ -30,9 +30,6 @@ export function proxyFile(view: Pick<HostView, "cluster" | "host" | "facts">): W
   return { path: paths.proxy, content: lines.join(""), mode: 0o600 };
 }
 
-/** For the scripts of units: what the file says, if there is one. */
-export const useProxy = `[ ! -s ${paths.proxy} ] || { set -a; . ${paths.proxy}; set +a; }`;
-
 /** What is reached without a proxy: the program's list, and everything of the cluster. */
 function direct({ cluster, host }: Pick<HostView, "cluster" | "host">): readonly string[] {
   const { podCidr, serviceCidr, dnsDomain, nodeAddresses } = cluster.network;

@@ -46,7 +46,7 @@ import { withSealedBackup } from "./sealed-backup.ts";
 
 /** What every cluster of hosts has, wherever its hosts come from. */
 export interface SshClusterArgs extends Pick<ClusterArgs, "artifacts" | "images" | "timeoutScale"> {
-  /** Version without `v`. @default - a living cluster keeps the one it has, a new one gets "1.35.4" */
+  /** Version without `v`. @default - a running cluster keeps its version, a new one gets "1.35.12" */
   readonly kubernetes?: string;
   /** @default - canal with 10.244.0.0/16 for pods and 10.96.0.0/12 for services */
   readonly network?: Partial<Network>;
@@ -151,15 +151,8 @@ export function declareCluster(
   const [{ kubeconfig, certificates }, restored] = [plane, restore && { restored: restore.run }];
   const access = { cluster, clusterId, kubeconfig, controlPlane, ...restored };
   const services = new ClusterServices(name, access, { ...child, dependsOn: plane });
-  const workers = declareWorkers(
-    name,
-    { ...access, caCertificate, artifacts: plane.artifacts },
-    hosts.workers,
-    {
-      ...child,
-      dependsOn: services,
-    },
-  );
+  const joining = { ...access, caCertificate, artifacts: plane.artifacts };
+  const workers = declareWorkers(name, joining, hosts.workers, { ...child, dependsOn: services });
   const settled = [services, ...Object.values(workers)];
   new ClusterEndpoint(name, { ...access, hosts: all }, { ...child, dependsOn: settled });
   const apiPort = apiPortOf(cluster.endpoint);

@@ -1,5 +1,5 @@
 import { setMaxListeners } from "node:events";
-import type { Intent } from "../../bootstrap/host/operation.ts";
+import type { Intent, Operation } from "../../bootstrap/host/operation.ts";
 import { KeelsonError } from "../../errors.ts";
 import type { Masker } from "../../remote/mask.ts";
 import type { RunnerPool } from "../../remote/runner.ts";
@@ -77,23 +77,18 @@ export function openCall(
   setMaxListeners(0, signal);
   const row = new Row(shared.engine, shared.masker, subject.urn, cluster.name);
   const intents: Intent[] = [];
-  const warnOnce = (text: string): void => {
-    // A run gathers facts before it changes something, and then again.
-    if (!shared.warnings.has(text)) row.note("warning", text);
-    shared.warnings.add(text);
-  };
   const onProgress = (line: string): void => {
     deadline.progress();
     row.status(line);
   };
-  const { extraImages } = cluster;
-  const recorded = recordedArtifacts(values);
   const bundles = shared.world.openBundles({
-    extraImages,
-    recorded,
+    extraImages: cluster.extraImages,
+    recorded: recordedArtifacts(values),
     signal,
     onProgress,
-    onFallback: warnOnce,
+    onFallback: (text) => {
+      warnOnce(shared, row, text);
+    },
   });
   return {
     world: shared.world,
@@ -105,26 +100,7 @@ export function openCall(
       snapshotFolder: shared.world.snapshotFolder,
       signal,
       preview: mode !== "work",
-      log: (host, line) => {
-        row.status(line, host);
-      },
-      onIntent: (intent, phase) => {
-        intents.push(intent);
-        if (mode === "work") row.step(intent, phase);
-        if (mode === "work" && phase !== undefined) deadline.begin(intent);
-      },
-      onDone: (intent) => {
-        deadline.end(intent);
-        row.stepDone(intent);
-      },
-      onSilence: (why) => {
-        // One cause makes many resources silent: a person reads it once.
-        if (!shared.silences.has(why)) row.note("warning", `${why}. The state is taken as it was`);
-        shared.silences.add(why);
-      },
-      onWarning: ({ host, message }) => {
-        warnOnce(`${host}: ${message}`);
-      },
+      ...reportsOf(shared, { row, deadline, mode, intents }),
       bundle: (kubernetes, request = { cluster: { name: cluster.name ?? "" } }) =>
         deadline.exempt(() => bundles.get(kubernetes, request)),
       clock: deadline,
@@ -145,6 +121,49 @@ export function openCall(
       return row.close();
     },
   };
+}
+
+interface Reporting {
+  readonly row: Row;
+  readonly deadline: Deadline;
+  readonly mode: CallMode;
+  /** Every step is added to it. */
+  readonly intents: Intent[];
+}
+
+/** Shows what an operation reports on its resource's row. */
+function reportsOf(
+  shared: Shared,
+  { row, deadline, mode, intents }: Reporting,
+): Pick<Operation, "log" | "onIntent" | "onDone" | "onSilence" | "onWarning"> {
+  return {
+    log: (host, line) => {
+      row.status(line, host);
+    },
+    onIntent: (intent, phase) => {
+      intents.push(intent);
+      if (mode === "work") row.step(intent, phase);
+      if (mode === "work" && phase !== undefined) deadline.begin(intent);
+    },
+    onDone: (intent) => {
+      deadline.end(intent);
+      row.stepDone(intent);
+    },
+    onSilence: (why) => {
+      // One cause makes many resources silent: a person reads it once.
+      if (!shared.silences.has(why)) row.note("warning", `${why}. The state is taken as it was`);
+      shared.silences.add(why);
+    },
+    onWarning: ({ host, message }) => {
+      warnOnce(shared, row, `${host}: ${message}`);
+    },
+  };
+}
+
+/** A run gathers facts before it changes something, and then again. */
+function warnOnce({ warnings }: Shared, row: Row, text: string): void {
+  if (!warnings.has(text)) row.note("warning", text);
+  warnings.add(text);
 }
 
 /** What a call must know of its resource's cluster. */

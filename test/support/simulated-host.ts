@@ -2,7 +2,6 @@ import type { ClusterApi } from "../../bootstrap/api/cluster-api.ts";
 import { kubeletLeaf, type Leaf, planeLeaves } from "../../bootstrap/identity/leaves.ts";
 import { blankFacts } from "../../bootstrap/facts/blank.ts";
 import type { NodeFacts } from "../../bootstrap/host/node-facts.ts";
-import { ruleText } from "../../bootstrap/facts/firewall.ts";
 import { paths } from "../../bootstrap/host/paths.ts";
 import { sha256 } from "../../bootstrap/host/view.ts";
 import { setImmediate as turn } from "node:timers/promises";
@@ -15,6 +14,7 @@ import { FakeRunner, type Reply } from "./fake-runner.ts";
 import type { SimulatedEtcd } from "./simulated-etcd.ts";
 import { certificateIn, servingIn, signFor } from "./signed-kubelets.ts";
 import { factsText } from "./simulated-facts.ts";
+import { kernelRules, openPorts } from "./simulated-kernel.ts";
 import { restoreRules } from "./simulated-restore.ts";
 import { withoutNulls } from "./merge-patch.ts";
 import {
@@ -55,9 +55,7 @@ export class SimulatedHost extends FakeRunner {
         /--unit=keelson-run-/,
         (command, stdin) => this.#unit(/--unit=keelson-run-(\S+)/.exec(command)?.[1] ?? "", stdin),
       ],
-      [/^modprobe -a /, (command) => this.#load(command.split(" ").slice(2))],
-      [/\/proc\/sys\//, (command) => this.#setSysctls(command)],
-      [/^set -eu\nswapoff/, () => this.#swapOff()],
+      ...kernelRules(this.#facts),
       [/^\(draft=.* sed -i 's#\^/, (command) => this.#lead(command)],
       [/systemctl restart containerd/, () => this.#start("containerd.service")],
       [/systemctl enable --quiet --no-reload kubelet/, () => this.#enable("kubelet.service")],
@@ -272,7 +270,7 @@ export class SimulatedHost extends FakeRunner {
   #shell(stdin: string): string {
     if (stdin.includes("is_whole")) return "";
     if (stdin.includes("etcdctl")) return this.etcdctl(stdin);
-    return stdin.includes("section()") ? factsText(this.#facts) : this.#open(stdin);
+    return stdin.includes("section()") ? factsText(this.#facts) : openPorts(this.#facts, stdin);
   }
 
   #deliver(script: string): string {
@@ -304,34 +302,6 @@ export class SimulatedHost extends FakeRunner {
 
   #certify(leaves: readonly Leaf[]): void {
     this.expire("2099-01-01T00:00:00.000Z", leaves);
-  }
-
-  #load(names: readonly string[]): string {
-    for (const name of names) this.#facts.kernelFeatures[name] = "loaded";
-    return "";
-  }
-
-  #setSysctls(command: string): string {
-    for (const [, value = "", path = ""] of command.matchAll(/echo (\S+) > \/proc\/sys\/(\S+)/g)) {
-      this.#facts.sysctls[path.replaceAll("/", ".")] = { value, writable: true };
-    }
-    return "";
-  }
-
-  #swapOff(): string {
-    this.#facts.swap = { active: [], configured: [] };
-    return "";
-  }
-
-  #open(script: string): string {
-    const rules = this.#facts.firewall.open[""] ?? [];
-    for (const [, protocol = "any", from = "", ports = ""] of script.matchAll(
-      /^ufw allow (?:proto (\S+) )?from (\S+)(?: to any port (\S+))?/gm,
-    )) {
-      rules.push(ruleText(protocol, ports, from === "any" ? "" : from));
-    }
-    this.#facts.firewall.open[""] = rules;
-    return "";
   }
 
   #start(unit: string): string {

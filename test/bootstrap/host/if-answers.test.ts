@@ -24,7 +24,8 @@ describe("a look at a host that may be gone", () => {
 
   it("passes one over that has accepted the key and never starts a command", async () => {
     const runner = new FakeRunner("cp1");
-    runner.run = async (_, { signal: briefly = signal, onLogin } = {}) => {
+    runner.run = async (_, options) => {
+      const { signal: briefly = signal, onLogin } = { ...options };
       onLogin?.();
       await once(briefly, "abort");
       throw new KeelsonError("KEELSON_ABORTED", "Cannot go on: the run was cancelled");

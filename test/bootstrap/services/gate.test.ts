@@ -87,10 +87,9 @@ describe("the gate of a cluster's services", () => {
     }));
     const client = await kubeClient({ kubeconfig: server.kubeconfig });
 
-    const diagnosis = await diagnoseGates(client, [gate], new AbortController().signal).finally(() => {
-      client.close();
-      return server.stop();
-    });
+    const diagnosis = await diagnoseGates(client, [gate], new AbortController().signal);
+    client.close();
+    await server.stop();
 
     assert.deepEqual(diagnosis.split("; "), [
       "not running: DaemonSet kube-system/canal",

@@ -2,6 +2,9 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { setTimeout as pause } from "node:timers/promises";
 import { Deadline } from "../../../stacks/provider/deadline.ts";
+import { untilAborted } from "./support/fake-world.ts";
+import { failureOf, Harness } from "./support/harness.ts";
+import { worker } from "./support/inputs.ts";
 
 describe("the deadline of a call", () => {
   let deadline: Deadline;
@@ -42,5 +45,29 @@ describe("the deadline of a call", () => {
     await deadline.exempt(() => once(deadline.signal, "abort"));
 
     assert.match(deadline.describe(), /went to: preparing artifacts without progress/);
+  });
+});
+
+describe("the deadline of a resource", () => {
+  let harness: Harness;
+
+  beforeEach(async () => {
+    harness = await Harness.start();
+  });
+
+  afterEach(() => {
+    harness.stop();
+  });
+
+  it("ends work at its time limit and says so", async () => {
+    harness.world.bootstrap.applyWorker = ({ signal, onIntent }) => {
+      onIntent({ host: "w1", what: "join" }, "join");
+      return untilAborted(signal);
+    };
+    const failure = await failureOf(harness.create("WorkerNode", worker(), { timeout: 0.01 }));
+    assert.match(
+      failure.message,
+      /its time limit of 0.01 s is over\. Most of it went to: .*\[KEELSON_TIMEOUT\]/,
+    );
   });
 });

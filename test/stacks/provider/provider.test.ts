@@ -136,18 +136,6 @@ describe("the provider", () => {
     });
   });
 
-  it("ends work at its time limit and says so", async () => {
-    harness.world.bootstrap.applyWorker = ({ signal, onIntent }) => {
-      onIntent({ host: "w1", what: "join" }, "join");
-      return untilAborted(signal);
-    };
-    const failure = await failureOf(harness.create("WorkerNode", worker(), { timeout: 0.01 }));
-    assert.match(
-      failure.message,
-      /its time limit of 0.01 s is over\. Most of it went to: .*\[KEELSON_TIMEOUT\]/,
-    );
-  });
-
   describe("for drift", () => {
     it("turns pending work that Read found into an update", async () => {
       const state = await made("WorkerNode", worker());

@@ -125,7 +125,7 @@ describe("the resources of a cluster", () => {
     const seconds: number[] = [];
     harness.world.onChange = () => void seconds.push(scaled(10));
     const usual = worker();
-    const inputs = { ...usual, cluster: { ...(usual.cluster as object), timeoutScale: 3 } };
+    const inputs = { ...usual, cluster: { ...(usual["cluster"] as object), timeoutScale: 3 } };
 
     const { id, outputs } = await harness.create("WorkerNode", inputs);
     await harness.delete("WorkerNode", { id, inputs, outputs });
