@@ -2,6 +2,7 @@ import { writeFile } from "node:fs/promises";
 import { parseArgs } from "node:util";
 import { KeelsonError } from "../errors.ts";
 import { staleImages } from "../machines/nspawn/stale-images.ts";
+import { thisTarget } from "../toolchain/artifact.ts";
 import { cacheDirectory, defaultKubernetes, prepare, resolve } from "../toolchain/index.ts";
 import { collectPins } from "../toolchain/pin.ts";
 import { writePins } from "../toolchain/pins.ts";
@@ -51,7 +52,13 @@ try {
 async function prepareAll(): Promise<void> {
   const options = { signal: controller.signal, onProgress: report };
   const rows: Row[] = [];
-  const bundle = await prepare({ kubernetes: values.kubernetes, extraImages, tools, ...options });
+  const bundle = await prepare({
+    kubernetes: values.kubernetes,
+    arch: thisTarget().arch,
+    extraImages,
+    tools,
+    ...options,
+  });
   for (const name of tools) {
     const { version, source, files } = await resolve(name, options);
     for (const { path, size } of Object.values(files)) rows.push({ name, version, source, size, path });
