@@ -25,14 +25,14 @@ export function stageFromUpstream(downloads: readonly Download[]): string {
     return [
       command`download ${sha256} ${archive} ${url}`,
       command`rm -rf ${folder}; mkdir ${folder}`,
-      command`tar -xzf ${archive} --no-same-owner -C ${folder} ${members.map((each) => each.member ?? "")} || exit ${notObtained}`,
+      command`extract ${archive} ${folder} ${members.map((each) => each.member ?? "")} || exit ${notObtained}`,
       ...members.map((each) => command`mv -f ${`${folder}/${each.member ?? ""}`} ${each.draft}`),
     ];
   });
   // Archives stay until all is staged, so that a failure does not cost the earlier downloads.
   const cleanUp = `rm -rf ${paths.downloads}/*.archive ${paths.downloads}/*.members`;
-  const needsTar = downloads.some(({ member }) => member !== undefined) ? [requireTar] : [];
-  return [...needsTar, useProxy, `mkdir -p ${paths.downloads}`, downloadFunction, ...lines, cleanUp].join(
+  const extracting = downloads.some(({ member }) => member !== undefined) ? [extractFunction] : [];
+  return [...extracting, useProxy, `mkdir -p ${paths.downloads}`, downloadFunction, ...lines, cleanUp].join(
     "\n",
   );
 }
@@ -43,7 +43,13 @@ export function stageFromMirror(downloads: readonly Download[]): string {
   return [getFunction, copyFunction, ...lines].join("\n");
 }
 
-const requireTar = `command -v tar >/dev/null || { echo "tar is not installed" >&2; exit ${String(notObtained)}; }`;
+/** A minimal Rocky Linux has no tar, but the Python that dnf needs. */
+const extractFunction = `command -v tar >/dev/null || command -v python3 >/dev/null ||
+  { echo "tar is not installed" >&2; exit ${String(notObtained)}; }
+extract() {
+  if command -v tar >/dev/null; then tar -xzf "$1" --no-same-owner -C "$2" "\${@:3}"
+  else python3 -m tarfile -e "$1" "$2" && chown -R "$(id -u):$(id -g)" "$2"; fi
+}`;
 
 const aptHelper = "/usr/lib/apt/apt-helper -o APT::Sandbox::User=root";
 

@@ -1,10 +1,11 @@
 import { parallel } from "../../remote/parallel.ts";
+import { scaled } from "../../remote/timeout-scale.ts";
 import type { BundleFile, UpstreamImage } from "../../toolchain/bundle.ts";
 import { runUnit } from "../host/unit.ts";
 import type { ChangeContext } from "../host/view.ts";
 import { deliveryOf, draftOf } from "./delivery.ts";
 import { installPrepared } from "./install-files.ts";
-import { importScript, pullScript, type PullSettings, stageFromImage } from "./pull-script.ts";
+import { importScript, ingestFolder, pullScript, type PullSettings, stageFromImage } from "./pull-script.ts";
 import { hasRoute, mayDownload, noteFailure } from "./routes.ts";
 import {
   flushes,
@@ -18,9 +19,6 @@ import {
 
 /** Images are unpacked side by side: one keeps hardly more than one processor busy. */
 const widest = 2;
-
-/** Where containerd keeps what it downloads. */
-const contentStore = "/var/lib/containerd/io.containerd.content.v1.content/ingest";
 
 /** The image from which the host is to pull a file of the bundle; undefined if it gets the file another way. Pure. */
 export function pulledFrom(view: SupplyView, { upstream }: BundleFile): UpstreamImage | undefined {
@@ -46,7 +44,7 @@ export async function pullImages(
   files: readonly BundleFile[],
 ): Promise<void> {
   const left = await offTheClock(view, async () => {
-    const pulled = await whileWatching(context, view, [contentStore], () =>
+    const pulled = await whileWatching(context, view, [ingestFolder], () =>
       inParallel(context, "pull", files, (file) =>
         tryPull(context, view, file, (upstream) => {
           const script = pullScript(upstream, file.sha256, settingsOf(view));
@@ -69,7 +67,7 @@ export function installFromImage(context: ChangeContext, view: SupplyView, file:
   const delivery = deliveryOf(file);
   const installation = { name: `binary-${file.name}`, deliveries: [delivery] };
   return offTheClock(view, async () => {
-    const isPulled = await whileWatching(context, view, [contentStore], () =>
+    const isPulled = await whileWatching(context, view, [ingestFolder], () =>
       tryPull(context, view, file, (upstream) =>
         stageAndPlace(
           context,
@@ -109,7 +107,12 @@ function inParallel<T>(
 }
 
 function settingsOf(view: SupplyView): PullSettings {
-  return { registries: view.cluster.registries, mirror: view.bundle.registryMirror, flushes: flushes(view) };
+  return {
+    registries: view.cluster.registries,
+    mirror: view.bundle.registryMirror,
+    flushes: flushes(view),
+    stallSeconds: scaled(60),
+  };
 }
 
 function unitOf({ sha256 }: BundleFile): string {

@@ -13,7 +13,15 @@ export interface PullSettings {
   readonly mirror: string | undefined;
   /** Whether unpacked layers are flushed to disk before containerd records them. */
   readonly flushes: boolean;
+  /** After how long without a received byte a pull is stopped. */
+  readonly stallSeconds: number;
 }
+
+/** Where containerd keeps the layers that are being downloaded. */
+export const ingestFolder = "/var/lib/containerd/io.containerd.content.v1.content/ingest";
+
+/** What a registry says when a quota is used up. */
+export const rateLimited = "429 Too Many Requests|toomanyrequests";
 
 const ctr = `${paths.binaries}/ctr -n k8s.io`;
 
@@ -57,13 +65,34 @@ function pull(upstream: UpstreamImage, label: string, settings: PullSettings): s
   const options = `--local --skip-metadata ${settings.flushes ? "--sync-fs " : ""}${label} --hosts-dir "$hosts"`;
   return `${useProxy}
 ${hostsFolder(upstream, settings)}
+${watchedFunction(`${paths.run}/pull-${upstream.sha256.slice(0, 8)}`, settings)}
+stalls=
 for pause in 1 2 4 8 16 32 0; do
-  said=$(${ctr} images pull ${options} ${command`${byDigest(upstream)}`} 2>&1 >/dev/null) && break
-  if [ $pause = 0 ] || echo "$said" | grep '^ctr:' | grep -qiE '${noRoute}|not found|forbidden|x509'; then
+  said=$(watched ${ctr} images pull ${options} ${command`${byDigest(upstream)}`} 2>&1) && break
+  case $said in *"${stalled}") stalls=$stalls. ;; esac
+  if [ $pause = 0 ] || [ "$stalls" = .. ] || echo "$said" | grep '^ctr:' | grep -qiE '${noRoute}|not found|forbidden|x509'; then
     echo "$said" | tail -n 1 >&2; exit ${String(notObtained)}
   fi
   sleep $pause
 done`;
+}
+
+const stalled = "the download timed out";
+
+/** ctr waits for ever on a connection that stays open and sends nothing. It says when it unpacks, which may take long. */
+function watchedFunction(state: string, { stallSeconds }: PullSettings): string {
+  return `watched() {
+  : >${state}.out; rm -f ${state}.stalled
+  "$@" >>${state}.out & pull=$!
+  while touch ${state}.since && sleep ${String(stallSeconds)} && ! grep -q ^unpacking ${state}.out; do
+    : >${state}.out
+    find ${ingestFolder} -newer ${state}.since | grep -q . || { touch ${state}.stalled; kill $pull; break; }
+  done >/dev/null 2>&1 & watch=$!
+  code=0; wait $pull || code=$?
+  kill $watch 2>/dev/null || :
+  [ ! -e ${state}.stalled ] || echo "${stalled}"
+  rm -f ${state}.*; return $code
+}`;
 }
 
 /** A registry's own mirrors win over the mirror of everything. */

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
+import { execFileSync, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { createServer, type ServerResponse } from "node:http";
@@ -155,26 +155,33 @@ describe("the scripts with which a host downloads files", () => {
     }
   }
 
-  it("downloads an archive once for all its members, and removes it", async () => {
-    for (const name of ["kubelet", "kubeadm", "unused"]) put(`release/bin/${name}`, binary(name));
-    const archive = execFileSync("tar", ["-cz", "-C", host.path("release"), "."]);
-    served.set("/release.tgz", archive);
-    const deliveries = [host.delivery("kubelet", "1".repeat(64)), host.delivery("kubeadm", "2".repeat(64))];
-    const from = { url: `${origin}/release.tgz`, sha256: sha256(archive) };
-    const members = deliveries.map((each) => ({
-      ...from,
-      member: `./bin/${each.file.name}`,
-      draft: draftOf(each),
-    }));
+  for (const hasTar of [true, false])
+    it(`downloads an archive once for all its members and removes it, ${hasTar ? "with" : "without"} tar`, async function () {
+      if (!hasTar && spawnSync("python3", ["--version"]).status !== 0) skipBecause(this, "needs python3");
+      for (const name of ["kubelet", "kubeadm", "unused"]) put(`release/bin/${name}`, binary(name));
+      const archive = execFileSync("tar", ["-cz", "-C", host.path("release"), "."]);
+      served.set("/release.tgz", archive);
+      const deliveries = [host.delivery("kubelet", "1".repeat(64)), host.delivery("kubeadm", "2".repeat(64))];
+      const from = { url: `${origin}/release.tgz`, sha256: sha256(archive) };
+      const members = deliveries.map((each) => ({
+        ...from,
+        member: `./bin/${each.file.name}`,
+        draft: draftOf(each),
+      }));
 
-    const { code, tail } = await host.install(deliveries, stageFromUpstream(members));
+      const stage = stageFromUpstream(members);
 
-    assert.equal(code, 0, tail);
-    assert.deepEqual(asked, ["/release.tgz"]);
-    assert.deepEqual(readdirSync(host.path("bin")).sort(), ["kubeadm", "kubelet"]);
-    assert.deepEqual(readdirSync(host.path("state/downloads")), []);
-    assert.match(readFileSync(host.path("state/sums"), "utf8"), /^2{64} .*\/kubeadm$/m);
-  });
+      const { code, tail } = await host.install(
+        deliveries,
+        hasTar ? stage : stage.replaceAll("command -v tar", "false"),
+      );
+
+      assert.equal(code, 0, tail);
+      assert.deepEqual(asked, ["/release.tgz"]);
+      assert.deepEqual(readdirSync(host.path("bin")).sort(), ["kubeadm", "kubelet"]);
+      assert.deepEqual(readdirSync(host.path("state/downloads")), []);
+      assert.match(readFileSync(host.path("state/sums"), "utf8"), /^2{64} .*\/kubeadm$/m);
+    });
 
   it("replaces no binary if one of the new ones does not run on the host", async () => {
     // An ELF header of a processor that does not exist.
