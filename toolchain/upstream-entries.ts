@@ -40,8 +40,10 @@ async function programEntry(
   const { member } = upstream;
   const sha256 = member === undefined ? upstream.sha256 : derive(upstream.sha256, wanted.arch, member);
   const create = createProgram(program, wanted);
+  // The image may be of a later release than the one that can be built.
+  const version = "image" in upstream && { version: versionOf(upstream.image) };
   return {
-    file: { ...outlineOf(program), source: "download", sha256, upstream },
+    file: { ...outlineOf(program), ...version, source: "download", sha256, upstream },
     pin,
     create:
       "image" in upstream
@@ -79,7 +81,7 @@ async function imageEntry(
     name,
     kind: "images",
     path: `images/${name}-${sha256.slice(0, 12)}.tar`,
-    version: parseName(image).reference.replace(/^v/, ""),
+    version: versionOf(image),
     source: "download",
     size: 0,
     sha256,
@@ -96,6 +98,10 @@ async function imageEntry(
 /** `calico-node` of `quay.io/calico/node:v3`; `coredns` of `registry.k8s.io/coredns/coredns:v1`. */
 function shortName(image: string): string {
   return [...new Set(parseName(image).repository.split("/"))].join("-");
+}
+
+function versionOf(image: string): string {
+  return parseName(image).reference.replace(/^v/, "");
 }
 
 function derive(...parts: readonly string[]): string {

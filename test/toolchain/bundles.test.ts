@@ -9,7 +9,7 @@ import { Downloader } from "../../toolchain/download.ts";
 import { composeImage } from "../../toolchain/oci.ts";
 import { resolveArtifact } from "../../toolchain/resolve.ts";
 import type { Origin } from "../../toolchain/settings.ts";
-import { defaultKubernetes } from "../../toolchain/versions.ts";
+import { defaultKubernetes, versions } from "../../toolchain/versions.ts";
 import { placeholders } from "../support/upstream/content.ts";
 import { Upstream } from "../support/upstream/upstream.ts";
 import { sha256 } from "./support/file-server.ts";
@@ -99,6 +99,12 @@ describe("the bundles of a cluster", () => {
 
     assert.equal(again.digest, digest);
     assert.deepEqual(upstream.requests, []);
+  });
+
+  it("name the downloaded release of a program that is taken from an image", async () => {
+    const bundle = await computer(upstream.url).get(defaultKubernetes, request("amd64"));
+
+    assert.equal(bundle.files.find(({ name }) => name === "calico")?.version, versions.calico);
   });
 
   it("download only the files that are prepared, and tell their content's digest", async () => {
