@@ -53,7 +53,7 @@ function questions(toolchain: Toolchain): ReadonlyMap<string, () => Promise<stri
         asked.set(names[index] ?? file.url, () => publishedChecksum(file, toolchain));
     }
   }
-  for (const image of images) asked.set(image, () => publishedDigest(image, toolchain));
+  for (const image of images) asked.set(image, () => publishedDigest(image, toolchain, architectures));
   return asked;
 }
 

@@ -44,7 +44,8 @@ describe("Pinning the digests of official artifacts", () => {
       assert.ok(pins.has(`registry.k8s.io/kube-proxy:v${kubernetes}`));
     }
     const text = writePins(pins);
-    for (const name of [/pulumi-v.*-darwin-arm64/, /calico\/cni:/, /metallb\/speaker:/]) assert.match(text, name);
+    for (const name of [/pulumi-v.*-darwin-arm64/, /calico\/cni:/, /metallb\/speaker:/])
+      assert.match(text, name);
     assert.ok(!text.includes(upstream.url));
     assert.deepEqual(readPins(text), new Map([...pins].sort()));
     assert.ok(upstream.requests.every(({ kind }) => kind !== "file" && kind !== "blob"));

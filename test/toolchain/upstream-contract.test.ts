@@ -58,6 +58,6 @@ describe("keelson's downloads, against a server laid out from upstream's release
     const recipes = kubernetesVersions.flatMap((version) => imageRecipes(releaseOf(version)));
 
     for (const name of new Set(recipes.map((recipe) => recipe.name)))
-      assert.match(await publishedDigest(name, toolchain), /^[0-9a-f]{64}$/, name);
+      assert.match(await publishedDigest(name, toolchain, ["amd64", "arm64"]), /^[0-9a-f]{64}$/, name);
   });
 });
