@@ -128,7 +128,7 @@ function elapsed(): string {
   const seconds = (performance.now() - started) / 1000;
   return seconds < 60
     ? `${seconds.toFixed(1)} s`
-    : `${Math.floor(seconds / 60)} min ${Math.round(seconds % 60)} s`;
+    : `${Math.floor(seconds / 60)} min ${Math.floor(seconds % 60)} s`;
 }
 
 function megabytes(bytes: number): string {

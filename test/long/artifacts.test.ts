@@ -110,7 +110,7 @@ describe("How binaries and images reach hosts", () => {
   /** Lets a host reach nothing of this computer's stand-in, as behind a firewall that rejects. */
   async function cutOff(name: Name): Promise<void> {
     const { hostname, port } = new URL(upstream.url);
-    await runnerOf(name).run(`ip rule add to ${hostname} ipproto tcp dport ${port} unreachable`);
+    await runnerOf(name).run(`ip rule add to ${hostname} ipproto 6 dport ${port} unreachable`);
   }
 
   const downloadsOf = (client: string): number =>
@@ -153,7 +153,7 @@ describe("How binaries and images reach hosts", () => {
 
   it("uploads to the host itself if it cannot reach the control plane's port either, and keeps no copy there", async () => {
     await cutOff("w3");
-    await runnerOf("w3").run(`ip rule add to ${hosts.cp1.nodeAddress} ipproto tcp dport 10299 unreachable`);
+    await runnerOf("w3").run(`ip rule add to ${hosts.cp1.nodeAddress} ipproto 6 dport 10299 unreachable`);
 
     await apply(names);
 

@@ -1,78 +1,127 @@
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
-import { pathToFileURL } from "node:url";
-import { localMachines, type Machine } from "../../machines/index.ts";
-import { resolve } from "../../toolchain/index.ts";
 import { problemOf, upEventSchema } from "../support/event-schema.ts";
-import { NewUser } from "../support/new-user.ts";
+import { FirstCluster } from "../support/first-cluster.ts";
+import { oldestNode } from "../support/laptop.ts";
+import { onMachine } from "../support/on-machine.ts";
 import { skipWithoutLocalMachines } from "../support/skip.ts";
+import { gatewayOf } from "../support/upstream/upstream.ts";
 
-const guide = readFileSync("docs/guides/first-cluster.md", "utf8");
-const blocks = [...guide.matchAll(/^```(\w+)\n([\s\S]*?)^```/gm)].map(([, kind = "", text = ""]) => ({
-  kind,
-  text,
-}));
-const fleet = "guide";
+/** `npm run test:official` sets it. */
+const artifacts = process.env["TEST_ARTIFACTS"] === "official" ? "official" : "stand-in";
 
-describe("The guide to a first cluster, on what is committed", function () {
+/** What keelson installs on a host, with the times of the files, and when its services started. */
+const installed = `export LC_ALL=C
+find /usr/local/bin /opt/cni/bin /etc/containerd /etc/keelson /etc/kubernetes -type f -printf '%p %i %s %T@\\n' | sort
+ctr --namespace k8s.io images list | sort
+systemctl show --property MainPID --property ActiveEnterTimestampMonotonic containerd kubelet`;
+
+/** Stands before Node on the PATH, since the provider's launcher drops NODE_OPTIONS. */
+const arm64Node = `#!/bin/sh
+exec "$HOME/bin/node" --require "$HOME/arm64/claim.cjs" "$@"
+`;
+const arm64Claim = `Object.defineProperty(process, "arch", { value: "arm64" });
+require("node:fs").appendFileSync(__dirname + "/processes", process.argv[1] + "\\n");
+`;
+
+describe(`The guide to a first cluster, from the packed library, with ${artifacts} artifacts`, function () {
   this.timeout(1_200_000);
-  let user: NewUser;
-  let machines: readonly Machine[];
+  const guide = new FirstCluster();
 
   before(async function () {
     skipWithoutLocalMachines(this);
-    user = await NewUser.arrive();
-    machines = await Promise.all(
-      [1, 2, 3, 4, 5].map((n) => localMachines().create({ name: `${fleet}-${n}`, fleet })),
-    );
-    await user.write(".ssh/id_ed25519", machines[0]!.privateKey);
-    await user.type(
-      `export KEELSON='${pathToFileURL(process.cwd()).href}' PATH="$PATH:${(await resolve("kubectl")).directory}"`,
-    );
+    await guide.open(artifacts);
   });
 
-  after(async () => {
-    for (const name of await localMachines().list(fleet)) await localMachines().destroy(name);
-    await user.leave();
+  after(() => guide.close());
+
+  /** Checksums and manifests take some kilobytes; the smallest binary takes megabytes. */
+  async function assertNoBundleInCache(): Promise<void> {
+    const files = await guide.user.type(
+      "mkdir -p ~/.cache/keelson; find ~/.cache/keelson -type f -size +500k",
+    );
+    assert.equal(files, "");
+  }
+
+  it("is read by a user without root, Go or a cache, on the oldest supported Node", async () => {
+    const said = await guide.user.type(
+      "id -un; node --version; command -v go || echo no Go; ls -A ~/.cache || true",
+    );
+
+    assert.equal(said, `nobody\nv${oldestNode}\nno Go\n`);
   });
 
-  /** The reader's addresses, and an image that machines without a way to a registry have. */
-  const program = (): string =>
-    blocks
-      .find(({ kind }) => kind === "ts")!
-      .text.replace("10.0.0.11", machines[0]!.address)
-      .replace("10.0.0.21", machines[1]!.address)
-      .replace(/nginxinc[^"]+/, "keelson.dev/demo:1")
-      .replace("  pools:", '  extraImages: ["demo"],\n  pools:');
-
-  it("leads to an app that answers, with every command as it is written", async () => {
-    let said = "";
-
-    for (const { kind, text } of blocks) {
-      if (kind === "sh") said = await user.type(text);
-      else if (kind === "yaml") await user.write("platform/Pulumi.yaml", text);
-      else await user.write("platform/index.ts", program());
-    }
+  it("leads to an app that answers, and the client downloads no bundle", async () => {
+    const said = await guide.follow();
 
     assert.equal(said.match(/ Ready /g)?.length, 2, said);
-    const url = `http://${machines[1]!.address}:30080`;
+    const url = `http://${guide.machines[1]!.address}:30080`;
     assert.ok(said.includes(url), said);
     assert.equal((await fetch(url)).status, 200);
+    await assertNoBundleInCache();
   });
 
+  if (artifacts === "stand-in") {
+    it("has had each host download for itself, through rate limits and expired tokens", () => {
+      const upstream = guide.upstream!;
+      const hosts = guide.machines.map(({ address }) => address);
+      const client = gatewayOf(guide.machines[0]!);
+
+      for (const address of [client, ...hosts]) {
+        const own = upstream.requests.filter((request) => request.client === address);
+        assert.ok(
+          own.some(({ status }) => status === 429),
+          `${address} met no rate limit`,
+        );
+        if (address === client) continue;
+        assert.ok(
+          own.some(({ status, hasToken }) => status === 401 && hasToken),
+          `no token of ${address} expired`,
+        );
+        for (const wanted of [/\/kubelet$/, /^\/v2\/kube-proxy\/blobs\//])
+          assert.ok(
+            own.some(({ path, status }) => wanted.test(path) && status < 400),
+            `${address}: ${wanted.source}`,
+          );
+      }
+      assert.ok(upstream.bytesTo(client) < 2 ** 20, `the client got ${upstream.bytesTo(client)} bytes`);
+    });
+  }
+
+  for (const command of ["preview", "up --yes", "up --yes --refresh --skip-preview"]) {
+    it(`changes no host and downloads nothing in "${command}" from an arm64 client with an empty cache`, async () => {
+      await guide.user.write("arm64/node", arm64Node);
+      await guide.user.write("arm64/claim.cjs", arm64Claim);
+      const hosts = (): Promise<string[]> =>
+        Promise.all(guide.machines.map(({ name }) => onMachine(name, installed)));
+      const [before, requests] = [await hosts(), guide.upstream?.requests.length];
+
+      const processes = await guide.user.type(`rm -rf ~/.cache ~/arm64/processes
+        PATH=~/arm64:$PATH pulumi ${command} --expect-no-changes >&2; cat ~/arm64/processes`);
+
+      assert.match(processes, /keelson\/dist\/stacks\/provider\/main\.js$/m);
+      assert.deepEqual(await hosts(), before);
+      assert.deepEqual(guide.upstream?.requests.slice(requests) ?? [], []);
+      await assertNoBundleInCache();
+    });
+  }
+
+  // The rest does not depend on where artifacts come from.
+  if (artifacts === "official") return;
+
   it("goes on with a report of the cluster and its app", async () => {
-    const page = await user.type("npx keelson report >/dev/null; cat report.html");
+    const page = await guide.user.type("npx keelson report >/dev/null; cat report.html");
 
     assert.match(page, /What is due.*Nodes of edge.*Components of shop.*any address.*Findings in shop/s);
   });
 
   it("shows a worker that joins on a terminal, without colours", async () => {
-    await user.write(
+    await guide.boot(1);
+    await guide.user.write(
       "platform/index.ts",
-      program().replace("w1:", `w2: { address: "${machines[2]!.address}" }, w1:`),
+      guide.program().replace("w1:", `w2: { address: "${guide.machines[2]!.address}" }, w1:`),
     );
 
-    const screen = await user.type(
+    const screen = await guide.user.type(
       "CI= TERM=xterm NO_COLOR=1 script -qfec 'stty cols 120 rows 30; node_modules/.bin/keelson up --yes' /dev/null",
     );
 
@@ -81,9 +130,9 @@ describe("The guide to a first cluster, on what is committed", function () {
   });
 
   it("tells programs of a worker that leaves", async () => {
-    await user.write("platform/index.ts", program());
+    await guide.user.write("platform/index.ts", guide.program());
 
-    const lines = (await user.type("npx keelson up --yes --json")).trim().split("\n");
+    const lines = (await guide.user.type("npx keelson up --yes --json")).trim().split("\n");
 
     const events = lines.map((line) => JSON.parse(line) as Record<string, unknown>);
     for (const event of events) assert.equal(problemOf(upEventSchema, event), undefined);
@@ -91,11 +140,12 @@ describe("The guide to a first cluster, on what is committed", function () {
   });
 
   it("ends with hosts that are free for the highly available template", async () => {
-    const addresses = machines.map(({ address }) => address);
-    await user.type("pulumi destroy --yes --skip-preview");
+    await guide.boot(2);
+    const addresses = guide.machines.map(({ address }) => address);
+    await guide.user.type("pulumi destroy --yes --skip-preview");
 
-    const said =
-      await user.type(`npx keelson init ../ha -t ha --control-plane ${addresses.slice(0, 3).join()} --workers ${addresses.slice(3).join()}
+    const said = await guide.user
+      .type(`npx keelson init ../ha -t ha --control-plane ${addresses.slice(0, 3).join()} --workers ${addresses.slice(3).join()}
       cd ../ha; ln -s ../platform/node_modules .
       pulumi stack init dev; pulumi config set --secret sshKey <~/.ssh/id_ed25519; npm run preview`);
 

@@ -1,25 +1,32 @@
-import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
+import { chown, mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { homedir, tmpdir } from "node:os";
 import { dirname, join } from "node:path";
+import { quote } from "../../remote/quote.ts";
 import { linkPlugins, pulumiEnvironment, resolvePulumi } from "../../toolchain/index.ts";
 import { settings } from "../../toolchain/settings.ts";
 import { type CommandResult, runCommand, succeed } from "./command.ts";
+import { installLaptop, type LaptopOptions } from "./laptop.ts";
+
+/** The user and group ID of "nobody". */
+const nobody = 65_534;
 
 /** Somebody with an empty home folder, Node and Pulumi, whose shell keeps its folder and its variables between commands. */
 export class NewUser {
   readonly home: string;
   readonly #env: Readonly<Record<string, string>>;
+  readonly #id: number | undefined;
 
-  private constructor(home: string, env: Readonly<Record<string, string>>) {
+  private constructor(home: string, env: Readonly<Record<string, string>>, id?: number) {
     this.home = home;
     this.#env = env;
+    this.#id = id;
   }
 
+  /** A user who shares this process' account, Node and caches. */
   static async arrive(): Promise<NewUser> {
-    const home = await mkdtemp(join(tmpdir(), "keelson-user-"));
+    const home = await newHome();
     const pulumi = await resolvePulumi();
     await linkPlugins(join(home, ".pulumi"), pulumi);
-    await writeFile(join(home, ".session"), "cd\n", { mode: 0o600 });
     return new NewUser(home, {
       // Registries and caches are this computer's.
       npm_config_userconfig: join(homedir(), ".npmrc"),
@@ -38,24 +45,46 @@ export class NewUser {
     });
   }
 
+  /** A user who is not root, has no Go and no cache, runs the oldest supported Node, and inherits no variable. Needs root. */
+  static async arriveWithLaptop(options: LaptopOptions): Promise<NewUser> {
+    const home = await newHome();
+    const env = await installLaptop(home, options);
+    const exports = Object.entries(env).map(([name, value]) => `export ${name}=${quote(value)}\n`);
+    await writeFile(join(home, ".session"), exports.join(""));
+    succeed(await runCommand("chown", ["-R", `${nobody}:${nobody}`, home]));
+    return new NewUser(home, {}, nobody);
+  }
+
   leave(): Promise<void> {
     return rm(this.home, { recursive: true, force: true });
   }
 
   /** Writes a file below the home folder; those in `bin` are on the PATH. */
-  async write(path: string, text: string): Promise<void> {
+  async write(path: string, content: string | Buffer): Promise<void> {
     await mkdir(dirname(join(this.home, path)), { recursive: true });
-    await writeFile(join(this.home, path), text, { mode: 0o700 });
+    await writeFile(join(this.home, path), content, { mode: 0o700 });
+    if (this.#id === undefined) return;
+    for (let at = path; at !== "."; at = dirname(at)) await chown(join(this.home, at), this.#id, this.#id);
   }
 
   /** Runs commands, up to the first that fails. */
   try(commands: string): Promise<CommandResult> {
     const script = `set -e\n. ~/.session\n${commands}\n{ export -p; printf 'cd %q\\n' "$PWD"; } >~/.session`;
-    return runCommand("bash", ["-c", script], { env: this.#env });
+    if (this.#id === undefined) return runCommand("bash", ["-c", script], { env: this.#env });
+    const account = [`--reuid=${this.#id}`, `--regid=${this.#id}`, "--clear-groups", "--no-new-privs"];
+    // The variables are in the session's file: a proxy's address may hold a password.
+    const shell = ["env", "-i", "-C", this.home, `HOME=${this.home}`, "bash", "-c", script];
+    return runCommand("setpriv", [...account, ...shell]);
   }
 
   /** Runs commands that must succeed, for their standard output. */
   async type(commands: string): Promise<string> {
     return succeed(await this.try(commands)).stdout;
   }
+}
+
+async function newHome(): Promise<string> {
+  const home = await mkdtemp(join(tmpdir(), "keelson-user-"));
+  await writeFile(join(home, ".session"), "cd\n", { mode: 0o600 });
+  return home;
 }

@@ -6,7 +6,7 @@ import { describeKnown } from "../../../toolchain/verify.ts";
 import { runCommand, succeed } from "../command.ts";
 import type { Content } from "./content.ts";
 
-/** A patch that keelson neither lists nor builds. Only its kubelet is linked dynamically, and that runs in no image. */
+/** A patch that keelson neither lists nor builds. Its binaries need glibc's loader, which official images lack. */
 export const condaForgeKubernetes = "1.34.3";
 
 /** One of its binaries for linux/amd64. The first call installs them with micromamba. */

@@ -1,5 +1,6 @@
 import { dirname } from "node:path";
 import type { Target } from "../../../toolchain/artifact.ts";
+import { condaForgeKubernetes } from "./conda-forge.ts";
 import { type Binaries, type Content, inMemory } from "./content.ts";
 import type { Packed, Packer } from "./packer.ts";
 import type { Repository } from "./repositories.ts";
@@ -79,7 +80,8 @@ async function layersOf(
   target: Target,
   { binaries, packer }: Tools,
 ): Promise<readonly Packed[]> {
-  const base = hasBase === true ? await binaries.base(target.arch) : undefined;
+  const needsLoader = isKubernetes === true && tag === `v${condaForgeKubernetes}`;
+  const base = hasBase === true || needsLoader ? await binaries.base(target.arch) : undefined;
   const version = isKubernetes === true ? { kubernetes: tag.slice(1) } : {};
   const folders = new Set(["tmp/", ...Object.keys(files).flatMap(parentsOf)]);
   const members = [...folders].map((folder): [string, Content?] => [folder]);

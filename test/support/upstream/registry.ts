@@ -32,8 +32,8 @@ export class Registry {
   /** By `<repository>@<digest>`. */
   readonly #parts = new Map<string, Typed>();
   readonly #tokens = new Map<string, Token>();
-  /** Which client has had a token for which scopes. */
-  readonly #served = new Set<string>();
+  /** How many tokens each client has had, by its address and their scopes. */
+  readonly #served = new Map<string, number>();
 
   constructor(options: Options) {
     this.#options = options;
@@ -44,8 +44,10 @@ export class Registry {
     if (url.searchParams.get("service") !== service) return failure(400, "UNSUPPORTED", "unknown service");
     const scopes = url.searchParams.getAll("scope").flatMap((scope) => scope.split(" "));
     const key = `${client} ${scopes.join()}`;
-    const expires = this.#options.expiringTokens && !this.#served.has(key);
-    this.#served.add(key);
+    const served = this.#served.get(key) ?? 0;
+    this.#served.set(key, served + 1);
+    // containerd uses its first token for one request only, and asks for another to fetch layers.
+    const expires = this.#options.expiringTokens && served < 2;
     const token = randomUUID();
     this.#tokens.set(token, { scopes, uses: expires ? 1 : Infinity });
     return json(200, { token });

@@ -64,10 +64,11 @@ describe("The stand-in for upstream", () => {
 
   it("refuses a missing token, one for another repository, and an expired one", async () => {
     await start({ expiringTokens: true });
-    const [other, first, second] = [await login("etcd"), await login("pause"), await login("pause")];
+    const other = await login("etcd");
+    const [first, , third] = [await login("pause"), await login("pause"), await login("pause")];
 
     const statuses = [];
-    for (const init of [{}, other, first, first, second, second])
+    for (const init of [{}, other, first, first, third, third])
       statuses.push((await get(pause, init)).status);
 
     assert.deepEqual(statuses, [401, 401, 200, 401, 200, 200]);

@@ -23,7 +23,7 @@ export interface UpstreamOptions {
   readonly folder?: string;
   /** A client's first request of each kind gets 429, and so do its next ones until `Retry-After` has passed. @default false */
   readonly rateLimits?: boolean;
-  /** A client's first token for each repository expires after one request. @default false */
+  /** A client's first two tokens for each repository expire after one request. @default false */
   readonly expiringTokens?: boolean;
   /** What all answers together may use, in Mbit/s. @default - no limit */
   readonly megabits?: number;
@@ -87,6 +87,11 @@ export class Upstream {
   get url(): string {
     const { address, port } = this.#server.address() as AddressInfo;
     return `http://${address}:${port}`;
+  }
+
+  /** The variables of a client. The package's pins are those of the official bytes, which the stand-in does not have. */
+  get env(): Readonly<Record<string, string>> {
+    return { KEELSON_MIRROR: this.url, KEELSON_DIGESTS: "/dev/null" };
   }
 
   /** The bytes of all bodies that a client has received. */
