@@ -41,7 +41,7 @@ try {
   if (values.official) upstream = await Upstream.start({ megabits: 100 });
   await upstream?.prepare();
   await upstream?.prepareTools();
-  const env = environment(upstream?.url);
+  const env = environment(upstream?.env);
   await run("git", ["clone", "--quiet", root, clone], { cwd: directory, env });
   await (values.test ? measure("npm", ["test"], env) : measureStart(env));
   print();
@@ -53,7 +53,7 @@ try {
 }
 
 /** Nothing that another run has left is found: caches of npm, keelson, its state and the compiled sources. */
-function environment(mirror: string | undefined): NodeJS.ProcessEnv {
+function environment(mirror: NodeJS.ProcessEnv | undefined): NodeJS.ProcessEnv {
   const { NODE_COMPILE_CACHE: _, ...env } = process.env;
   return {
     ...env,
@@ -62,7 +62,7 @@ function environment(mirror: string | undefined): NodeJS.ProcessEnv {
     npm_config_cache: join(directory, "npm"),
     ...(mirror === undefined
       ? { KEELSON_SOURCES: "cache,build" }
-      : { KEELSON_SOURCES: "cache,download,build", KEELSON_MIRROR: mirror }),
+      : { KEELSON_SOURCES: "cache,download,build", ...mirror }),
   };
 }
 
