@@ -53,7 +53,7 @@ export async function debianSources(
   release: DebianRelease,
   environment: NodeJS.ProcessEnv = process.env,
 ): Promise<readonly DebianSource[]> {
-  const mirror = environment["KEELSON_DEBIAN_MIRROR"];
+  const mirror = environment["KEELSON_DEBIAN_MIRROR"] || undefined;
   if (mirror !== undefined) return [{ uri: mirror, release }];
   const sources = parseIndexTargets(await runLocal("apt-get", ["indextargets", "--format", format]), release);
   if (sources.length > 0) return sources;

@@ -1,0 +1,47 @@
+# All other tests use binaries built from source, or a stand-in for upstream. This one uses the real download sites and registries.
+name: Official artifacts
+
+on:
+  schedule:
+    - cron: "17 4 * * 1"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+concurrency: official-artifacts
+
+jobs:
+  first-cluster:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 24
+          cache: npm
+      - run: npm ci && cp package-lock.json node_modules/.keelson-lock
+      # The hosts are Debian containers, which need root and the kernel modules of the pod network.
+      - name: Prepare the kernel
+        run: |
+          sudo swapoff --all
+          sudo modprobe --all overlay br_netfilter vxlan nf_tables nf_conntrack ip_set xt_set
+      - name: Pin digests and follow the first-cluster guide
+        env:
+          # The runner is Ubuntu, so its apt configuration names no Debian mirror.
+          KEELSON_DEBIAN_MIRROR: ${{ vars.KEELSON_DEBIAN_MIRROR }}
+        run: sudo --preserve-env=CI,KEELSON_DEBIAN_MIRROR env "PATH=$PATH" npm run test:official
+      - name: Show digests that are not committed yet
+        if: ${{ !cancelled() }}
+        run: |
+          if ! git diff --exit-code -- toolchain/digests.ts; then
+            echo "::warning file=toolchain/digests.ts::The pins are out of date. Commit digests.ts from this run's artifact."
+          fi
+      - uses: actions/upload-artifact@v4
+        if: ${{ !cancelled() }}
+        with:
+          name: digests
+          path: toolchain/digests.ts
