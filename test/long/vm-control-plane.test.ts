@@ -1,0 +1,53 @@
+import assert from "node:assert/strict";
+import { paths } from "../../bootstrap/host/paths.ts";
+import type { Settings } from "../e2e/programs/ha/index.ts";
+import { MetalStack } from "../support/metal-stack.ts";
+import { skipWithoutLocalMachines } from "../support/skip.ts";
+import { VirtualMachine } from "../support/vm/virtual-machine.ts";
+import { appAnswer, kubectl, timeoutScale, upWithPowerCut } from "../support/vm/vm-stack.ts";
+
+describe("a control plane with its own kernel", function () {
+  this.timeout(1_800_000);
+  this.bail(true);
+  let stack: MetalStack;
+  let vm: VirtualMachine;
+  let settings: Settings;
+
+  before(async function () {
+    skipWithoutLocalMachines(this);
+    stack = await MetalStack.open("vmplane");
+    await stack.boot("w1");
+    vm = await VirtualMachine.create({
+      name: "cp1",
+      arch: "amd64",
+      beside: stack.machine("w1"),
+      number: 200,
+      cpus: 2,
+    });
+    await vm.start();
+    await vm.finishSetup();
+    settings = {
+      timeoutScale,
+      controlPlane: { hosts: { cp1: vm.host } },
+      pools: { general: { hosts: stack.hosts("w1") } },
+    };
+  });
+
+  after(async () => {
+    await (vm as VirtualMachine | undefined)?.destroy();
+    await (stack as MetalStack | undefined)?.close();
+  });
+
+  it("is left with empty certificates by a power cut during kubeadm init", async () => {
+    await upWithPowerCut(stack, settings, { vm, when: `[ -e ${paths.manifests}/kube-scheduler.yaml ]` });
+
+    assert.equal(await vm.run(`stat -c %s ${paths.apiCertificate}`), "0");
+  });
+
+  it("is completed by the next up, and the app answers on its node port", async () => {
+    await stack.up({ ...settings, release: "1" });
+
+    assert.match(await appAnswer(vm), /demo/);
+    assert.match(await vm.run(`${kubectl} get nodes -o wide`), /^cp1 +Ready .* Debian GNU\/Linux 13 /m);
+  });
+});
