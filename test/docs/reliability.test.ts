@@ -14,7 +14,7 @@ describe("The page about reliability", () => {
     assert.ok(named.size > 20);
   });
 
-  const [, incidents = ""] = /\n## Incidents of others\n([\s\S]*?)(?:\n## |$)/.exec(page) ?? [];
+  const incidents = readFileSync("docs/guides/incidents.md", "utf8");
   const rows = [...incidents.matchAll(/^\| (.+?) \| .+? \| (`.+) \|$/gm)];
 
   it("lists incidents of others", () => {
