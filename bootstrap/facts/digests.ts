@@ -31,7 +31,9 @@ unset IFS; set +f
 export function parseDigests(lines: readonly string[]): Record<string, FileFacts> {
   const files: Record<string, FileFacts> = {};
   for (const line of lines) {
-    const [, sum, summed = ""] = /^([0-9a-f]{64}) [ *](.*)$/.exec(line) ?? [];
+    const [, isEscaped, sum, name = ""] = /^(\\)?([0-9a-f]{64}) [ *](.*)$/s.exec(line) ?? [];
+    // sha256sum doubles the backslashes of a name, and then starts the line with one.
+    const summed = isEscaped === undefined ? name : name.replaceAll("\\\\", "\\");
     const known = files[summed];
     if (sum !== undefined) {
       if (known) files[summed] = { ...known, sha256: sum };

@@ -20,6 +20,6 @@ section hostFiles; ${asked}{ IFS='
 
 export const hostFileLists: readonly WholeFile[] = [["ownedFiles", paths.ownedFiles]];
 
-export function parseHostFiles({ lines }: Sections): OwnedFilesFacts {
-  return { found: parseDigests(lines("hostFiles")), owned: lines("ownedFiles") };
+export function parseHostFiles({ exactLines }: Sections): OwnedFilesFacts {
+  return { found: parseDigests(exactLines("hostFiles")), owned: exactLines("ownedFiles") };
 }

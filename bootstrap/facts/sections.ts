@@ -7,6 +7,8 @@ export interface Sections {
   readonly text: (name: string) => string;
   /** A section's lines, without empty ones. */
   readonly lines: (name: string) => string[];
+  /** The same, with the spaces at the start and end of the section: a path may end in one. */
+  readonly exactLines: (name: string) => string[];
 }
 
 /**
@@ -28,6 +30,11 @@ export function readSections(output: string): Sections {
     throw new KeelsonError("KEELSON_COMMAND_FAILED", "Cannot read the host's facts: the output was cut off");
   }
   const files = splitWholeFiles(sections.get("fileNames") ?? "", sections.get("fileTexts") ?? "");
-  const text = (name: string): string => (sections.get(name) ?? files.get(name) ?? "").trim();
-  return { text, lines: (name) => text(name).split("\n").filter(Boolean) };
+  const exact = (name: string): string => sections.get(name) ?? files.get(name) ?? "";
+  const linesOf = (text: string): string[] => text.split("\n").filter(Boolean);
+  return {
+    text: (name) => exact(name).trim(),
+    lines: (name) => linesOf(exact(name).trim()),
+    exactLines: (name) => linesOf(exact(name)),
+  };
 }

@@ -66,7 +66,7 @@ async function own({ runner, signal }: ChangeContext, files: readonly string[]):
   const lines = files.map((path) => {
     const former = `${path}${formerSuffix}`;
     const keep = `${command`cp -p ${path} ${`${former}.part`}`} && ${replaceFile(`${former}.part`, former)}`;
-    return `${command`[ ! -e ${path} ] || [ -e ${former} ]`} || { ${keep}; }; ${command`echo ${path} >> ${paths.ownedFiles}`}`;
+    return `${command`[ ! -e ${path} ] || [ -e ${former} ]`} || { ${keep}; }; ${command`printf '%s\\n' ${path} >> ${paths.ownedFiles}`}`;
   });
   await runner.run([`mkdir -p /etc/keelson`, ...lines, flush(paths.ownedFiles)].join("\n"), { signal });
 }

@@ -18,7 +18,7 @@ export function putAside(former: readonly string[], hasNetwork: boolean): string
     `aside() { [ -e "$2${formerSuffix}" ] || $1 "$2" "$2${formerSuffix}"; }`,
     `inside() { for f in "$1"/*; do case $f in */lost+found|*${formerSuffix}) ;; *) [ ! -e "$f" ] || aside mv "$f";; esac; done; }`,
     ...former.flatMap((path) => [
-      command`echo ${path} >>${paths.former}`,
+      command`printf '%s\\n' ${path} >>${paths.former}`,
       flush(paths.former),
       isCopied(path)
         ? command`aside copy ${path}`

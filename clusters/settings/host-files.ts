@@ -23,12 +23,20 @@ const shape = record(
 const taken =
   /^\/(etc\/(kubernetes|keelson|containerd\/certs\.d|cni)|var\/lib\/(kubelet|etcd|containerd|keelson)|run|proc|sys|dev)\//;
 
+const backupName = /\.keelson-former(\.part)?$/;
+
 /** What is wrong with the files of a host; no message shows their content. Pure. */
 export function fileProblems(files: HostFiles = {}, where = "files"): readonly Problem[] {
   return [
     ...shape.problems(files, where),
     ...Object.entries(files).flatMap(([path, { mode = 0o644 }]) => [
       ...(isPlainPath(path) ? [] : [invalid(`${where}.${path}`, "it is not an absolute path")]),
+      ...(/\p{Cc}/u.test(path.replaceAll("\t", ""))
+        ? [invalid(`${where}.${JSON.stringify(path)}`, "it has a control character")]
+        : []),
+      ...(backupName.test(path)
+        ? [invalid(`${where}.${path}`, "keelson keeps replaced files under this name")]
+        : []),
       ...(taken.test(path) ? [invalid(`${where}.${path}`, "files there are the cluster's own")] : []),
       ...(mode <= 0o777 ? [] : [invalid(`${where}.${path}.mode`, `${String(mode)} is more than 0o777`)]),
     ]),
