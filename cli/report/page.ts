@@ -82,6 +82,7 @@ function nodeTable({ name, nodes }: ClusterRow): Markup | string {
 
 function appTable({ apps }: Report): Markup {
   const clusters = [...new Set(apps.flatMap(({ releases }) => Object.keys(releases)))].sort();
+  if (clusters.length > mostColumns) return releaseTable(apps);
   const rows = apps.map(({ name, releases }) => [
     name,
     ...clusters.map((cluster) => {
@@ -92,6 +93,24 @@ function appTable({ apps }: Report): Markup {
     }),
   ]);
   return table("Apps", ["App", ...clusters], rows);
+}
+
+/** With more clusters than this, a column for each would be unreadable, and mostly empty. */
+const mostColumns = 12;
+
+/** A row for each release of an app, with the clusters that run it. */
+function releaseTable(apps: readonly AppRow[]): Markup {
+  const rows = apps.flatMap(({ name, releases }) => {
+    const byRelease = Map.groupBy(Object.entries(releases), ([, { release }]) => release);
+    return [...byRelease].map(([release, found]) => {
+      const clusters = found.map(([cluster, { isPending }], index) => {
+        const pending = isPending ? html` <span class="bad">waits</span>` : "";
+        return html`${index === 0 ? "" : ", "}${cluster}${pending}`;
+      });
+      return [name, html`<code>${release}</code>`, html`${clusters}`];
+    });
+  });
+  return table("Apps", ["App", "Release", "Clusters"], rows);
 }
 
 function appDetails({ name, details }: AppRow): Markup | string {

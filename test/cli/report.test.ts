@@ -57,6 +57,21 @@ describe("keelson report", () => {
     assert.doesNotMatch(page, /(src|href)=|@import|url\(/);
   });
 
+  it("lists only an app's own clusters in a large fleet", () => {
+    const apps = Array.from({ length: 20 }, (_, index) => ({
+      name: `app${String(index)}`,
+      releases: {
+        [`a${String(index)}`]: { release: "0123456789ab", isPending: false },
+        [`b${String(index)}`]: { release: "0123456789ab", isPending: true },
+      },
+    }));
+
+    const page = reportPage({ ...report, apps });
+
+    assert.match(page, /<td>a7, b7 <span class="bad">waits<\/span><\/td>/);
+    assert.doesNotMatch(page, /not there/);
+  });
+
   it("says what is due, the most urgent first", async () => {
     const { clusters, made } = await sampleReport();
 
