@@ -130,15 +130,21 @@ export class ProblemsError extends KeelsonError {
   readonly problems: readonly Problem[];
 
   constructor(what: string, problems: readonly Problem[]) {
-    const lines = problems.map(
-      ({ code, where, message, fix }) => `- ${where}: ${message} [${code}]\n  ${fix ?? errorCodes[code]}`,
-    );
+    const lines = problems
+      .slice(0, shownProblems)
+      .map(
+        ({ code, where, message, fix }) => `- ${where}: ${message} [${code}]\n  ${fix ?? errorCodes[code]}`,
+      );
+    if (problems.length > shownProblems) lines.push(`- and ${String(problems.length - shownProblems)} more`);
     const noun = problems.length === 1 ? "problem" : "problems";
     super("KEELSON_PROBLEMS", `Cannot ${what}: ${String(problems.length)} ${noun}\n${lines.join("\n")}`);
     this.name = "ProblemsError";
     this.problems = problems;
   }
 }
+
+/** The message stays readable; `problems` has all of them. */
+const shownProblems = 100;
 
 /** Throws a KEELSON_ABORTED error if the signal has been aborted. */
 export function throwIfAborted(signal: AbortSignal | undefined, what: string): void {

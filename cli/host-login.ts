@@ -1,7 +1,8 @@
-import { readFile } from "node:fs/promises";
 import type { Command } from "commander";
+import { sizeLimits } from "../clusters/data/input-limits.ts";
 import { KeelsonError } from "../errors.ts";
 import type { Connection } from "../remote/runner.ts";
+import { readInput } from "../toolchain/read-input.ts";
 
 /** How a command reaches a host that no stack describes. What is not set is as for `ssh <address>`. */
 export interface HostLogin {
@@ -20,12 +21,12 @@ export function loginOptions(command: Command): Command {
 }
 
 /** @throws KeelsonError KEELSON_INVALID_INPUT for a port that is no number or a key that cannot be read */
-export async function connectionOf({ address, user, port, key }: HostLogin): Promise<Connection> {
+export function connectionOf({ address, user, port, key }: HostLogin): Connection {
   return {
     ...{ address, sshConfig: true },
     ...(user !== undefined && { user }),
     ...(port !== undefined && { port: portOf(port) }),
-    ...(key !== undefined && { privateKey: await readKey(key) }),
+    ...(key !== undefined && { privateKey: readKey(key) }),
   };
 }
 
@@ -35,12 +36,15 @@ function portOf(text: string): number {
   throw new KeelsonError("KEELSON_INVALID_INPUT", `Cannot reach the host: "${text}" is no port`, { fix });
 }
 
-function readKey(file: string): Promise<string> {
-  return readFile(file, "utf8").catch((error: unknown) => {
+function readKey(file: string): string {
+  try {
+    return readInput(file, sizeLimits.credential, "the file that --key names").toString();
+  } catch (error) {
+    if (KeelsonError.is(error)) throw error;
     // Not the value itself: somebody may have passed the key's text.
     const { code = "unknown error" } = error as NodeJS.ErrnoException;
     throw new KeelsonError("KEELSON_INVALID_INPUT", `Cannot read the file that --key names: ${code}`, {
       fix: "Give the path of a private key",
     });
-  });
+  }
 }

@@ -1,9 +1,11 @@
-import { readFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { dirname, join, resolve } from "node:path";
-import { isAlias, isMap, parseAllDocuments, visit } from "yaml";
+import { isAlias, isMap, visit } from "yaml";
+import { checkSize, sizeLimits } from "../clusters/data/input-limits.ts";
 import { isRecord } from "../clusters/data/is-record.ts";
 import { KeelsonError } from "../errors.ts";
+import { readInput } from "../toolchain/read-input.ts";
+import { parseKubeconfigYaml, toData } from "./kubeconfig-yaml.ts";
 
 /** A value of a kubeconfig that nobody has looked at yet. */
 export type Fields = Readonly<Record<string, unknown>>;
@@ -31,6 +33,7 @@ export function readKubeconfigData(given: unknown): KubeconfigData {
       given === undefined ? "it is not set" : `it is no text, but ${typeName(given)}`,
       fixes.give,
     );
+  checkSize(given, sizeLimits.kubeconfig, what);
   const text = repaired(given);
   if (text.trim() === "")
     throw invalid("it is empty", "Check that the variable, the secret or the file is set");
@@ -55,7 +58,7 @@ export function decodeText(bytes: Uint8Array): string {
 
 /** Makes the error for a kubeconfig that cannot be used. */
 export function invalid(reason: string, fix?: string): KeelsonError {
-  return new KeelsonError("KEELSON_INVALID_INPUT", `Cannot read the kubeconfig: ${reason}`, {
+  return new KeelsonError("KEELSON_INVALID_INPUT", `Cannot read ${what}: ${reason}`, {
     ...(fix !== undefined && { fix }),
   });
 }
@@ -64,11 +67,12 @@ function typeName(value: unknown): string {
   return Array.isArray(value) ? "a list" : typeof value;
 }
 
+const what = "the kubeconfig";
+
 const longestPath = 1024;
 
 const fixes = {
   give: "Give the text of a kubeconfig, the path of its file, or the object that it is",
-  raw: "Make it anew, with `kubectl config view --raw --minify --flatten` for example",
 };
 
 /** Text that was read with another encoding than it has, as far as nothing of it was lost. */
@@ -99,8 +103,9 @@ function readFile(path: string): KubeconfigData {
   const file = resolve(path.replace(/^~(?=[/\\]|$)/u, homedir()));
   let bytes: Buffer;
   try {
-    bytes = readFileSync(file);
+    bytes = readInput(file, sizeLimits.kubeconfig, what);
   } catch (error) {
+    if (KeelsonError.is(error)) throw error;
     const { code = "unknown error" } = error as NodeJS.ErrnoException;
     if (!/[/\\.]/u.test(path) || path.length > longestPath)
       throw invalid("it is neither a kubeconfig nor a path", fixes.give);
@@ -119,19 +124,13 @@ function readFile(path: string): KubeconfigData {
 /** The text that base64 stands for; undefined if it is no base64 of a kubeconfig. */
 function fromBase64(text: string): string | undefined {
   const packed = text.replace(/\s+/gu, "");
-  if (!/^[\w+/-]{16,}={0,2}$/u.test(packed)) return undefined;
+  if (packed.length < 16 || /[^\w+/=-]|=[^=]/u.test(packed)) return undefined;
   const decoded = decodeText(Buffer.from(packed, "base64"));
   return /clusters|apiVersion/u.test(decoded) ? decoded : undefined;
 }
 
 function parse(text: string): readonly Fields[] {
-  const documents = parseAllDocuments(unwrapped(text), { logLevel: "silent" });
-  const found = [...documents].flatMap((document): readonly Fields[] => {
-    const [problem] = document.errors;
-    if (problem !== undefined) {
-      const line = problem.linePos?.[0].line ?? 1;
-      throw invalid(`line ${String(line)} is no YAML: ${syntaxOf(problem.code)}`, fixes.raw);
-    }
+  const found = parseKubeconfigYaml(unwrapped(text), what).flatMap((document): readonly Fields[] => {
     if (document.contents === null) return [];
     // A name or a token may look like a number: it is what stands there.
     visit(document, {
@@ -141,7 +140,7 @@ function parse(text: string): readonly Fields[] {
     });
     if (!isMap(document.contents) && !isAlias(document.contents))
       throw invalid("it is neither a kubeconfig nor a path", fixes.give);
-    return [checked(document.toJS() as Fields)];
+    return [checked(toData(document, what) as Fields)];
   });
   if (found.length === 0) throw invalid("it is empty");
   return found;
@@ -149,19 +148,13 @@ function parse(text: string): readonly Fields[] {
 
 /** Text without what editors, chats and web pages add to it: none of that means anything in a kubeconfig. */
 function unwrapped(text: string): string {
-  return text
+  const plain = text
     .replace(/^\uFEFF/u, "")
     .replaceAll(/\r\n?/gu, "\n")
-    .replaceAll("\u00A0", " ")
-    .replace(/^\s*```\w*\n([\s\S]*?)\n\s*```\s*$/u, "$1");
-}
-
-/** The reasons that occur, in words; the parser's own may quote the text. */
-function syntaxOf(code: string): string {
-  if (code === "TAB_AS_INDENT") return "it is indented with a tab, where YAML wants spaces";
-  if (code === "DUPLICATE_KEY") return "it gives a field for the second time";
-  if (code === "BAD_INDENT") return "its indentation does not fit";
-  return `its form is broken (${code.toLowerCase().replaceAll("_", " ")})`;
+    .replaceAll("\u00A0", " ");
+  const trimmed = plain.trim();
+  const [fence] = /^```\w*\n/u.exec(trimmed) ?? [];
+  return fence !== undefined && trimmed.endsWith("```") ? trimmed.slice(fence.length, -3) : plain;
 }
 
 function checked(document: Fields): Fields {

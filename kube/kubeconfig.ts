@@ -1,5 +1,7 @@
-import { readFileSync } from "node:fs";
+import { sizeLimits } from "../clusters/data/input-limits.ts";
 import { isRecord } from "../clusters/data/is-record.ts";
+import { KeelsonError } from "../errors.ts";
+import { readInput } from "../toolchain/read-input.ts";
 import { type Fields, invalid, readKubeconfigData, referredFile } from "./kubeconfig-text.ts";
 
 /** What a context of a kubeconfig leads to. Holds secrets. */
@@ -153,8 +155,9 @@ export function dataOf(fields: Fields, name: string): Buffer | undefined {
 /** Reads a file that a kubeconfig names. Throws KEELSON_INVALID_INPUT if that fails. */
 export function readReferred(name: string, path: string): Buffer {
   try {
-    return readFileSync(path);
+    return readInput(path, sizeLimits.credential, `the kubeconfig's ${name} "${path}"`);
   } catch (error) {
+    if (KeelsonError.is(error)) throw error;
     const { code = "unknown error" } = error as NodeJS.ErrnoException;
     throw invalid(
       `its ${name} is in "${path}", and that cannot be read: ${code === "ENOENT" ? "there is no such file" : code}`,

@@ -1,4 +1,5 @@
 import { createHash } from "node:crypto";
+import { checkSize, sizeLimits } from "../clusters/data/input-limits.ts";
 import { KeelsonError } from "../errors.ts";
 import { plainText } from "./plain-text.ts";
 
@@ -36,6 +37,7 @@ export function formatHostKey(key: Buffer): string {
  * @throws KeelsonError KEELSON_INVALID_INPUT if a line is not a public key in OpenSSH form, or if there is none
  */
 export function parseHostKeys(text: string, what = "a host key"): readonly Buffer[] {
+  checkSize(text, sizeLimits.credential, what);
   const lines = plainText(text)
     .split("\n")
     .map((line) => line.trim().replace(/^(["'])(.*)\1$/, "$2"));

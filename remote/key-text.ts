@@ -20,7 +20,7 @@ export function readKeyText(given: string): KeyText {
   if (putty !== undefined) return { kind: "putty", text: putty.replace(/^[ \t]+/gm, "") };
   const found = armored(text);
   if (found !== undefined) return found;
-  if (/BEGIN [A-Z0-9 ]*PRIVATE KEY/.test(text)) return { kind: "cut" };
+  if (/BEGIN [A-Z0-9 ]{0,20}PRIVATE KEY/.test(text)) return { kind: "cut" };
   if (/^(ssh-|ecdsa-|sk-)\S+ +AAAA/.test(text) || text.includes("BEGIN PUBLIC KEY"))
     return { kind: "public" };
   const inner = decoded(text);
@@ -37,9 +37,12 @@ function unquoted(text: string): string {
 /** The first private key in the text, with its lines as they were written at first. */
 function armored(text: string): KeyText | undefined {
   const lines = text.replace(/\\r|\\n/g, "\n");
-  const found = /-----BEGIN ([A-Z0-9 ]*PRIVATE KEY)-----([\s\S]*?)-----END \1-----/.exec(lines);
+  const found = /-----BEGIN ([A-Z0-9 ]{0,20}PRIVATE KEY)-----/.exec(lines);
   if (found === null) return undefined;
-  const [, label = "", body = ""] = found;
+  const [begin, label = ""] = found;
+  const end = lines.indexOf(`-----END ${label}-----`, found.index);
+  if (end === -1) return undefined;
+  const body = lines.slice(found.index + begin.length, end);
   const head = headers.exec(body)?.[0] ?? "";
   const fields = head.match(/[A-Za-z-]+: *\S+/g) ?? [];
   return block(label, body.slice(head.length).replace(/\s+/g, ""), fields);

@@ -1,5 +1,7 @@
-import { appendFile, mkdir, readFile, rename, writeFile } from "node:fs/promises";
+import { appendFile, mkdir, rename, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
+import { sizeLimits } from "../clusters/data/input-limits.ts";
+import { readInputIfPresent } from "../toolchain/read-input.ts";
 import { formatHostKey, parseHostKeys } from "./host-keys.ts";
 import { plainText } from "./plain-text.ts";
 
@@ -39,7 +41,7 @@ export class KnownHosts {
   }
 
   /** The keys pinned for this name; none before the first contact. */
-  async find(name: string): Promise<Pins> {
+  find(name: string): Pins {
     const seen = this.#seen.get(name);
     const kept = this.#kept.get(name);
     if (kept !== undefined) {
@@ -51,7 +53,7 @@ export class KnownHosts {
       return { keys: seen === undefined ? [] : [seen], place: "the memory of this run", file: undefined };
     }
     // The file is the truth where there is one, so that deleting a line forgets a key at once.
-    return { keys: keysOf(linesOf(await readOrEmpty(path)), name, path), place: path, file: path };
+    return { keys: keysOf(linesOf(readOrEmpty(path)), name, path), place: path, file: path };
   }
 
   /** Pins a key after the first contact. */
@@ -59,7 +61,7 @@ export class KnownHosts {
     this.#seen.set(name, key);
     if (this.#path === undefined) return;
     await mkdir(dirname(this.#path), { recursive: true, mode: 0o700 });
-    const before = await readOrEmpty(this.#path);
+    const before = readOrEmpty(this.#path);
     const gap = before === "" || before.endsWith("\n") ? "" : "\n";
     await appendFile(this.#path, `${gap}${name} ${formatHostKey(key)}\n`, { mode: 0o600 });
   }
@@ -69,7 +71,7 @@ export class KnownHosts {
     this.#kept.delete(name);
     this.#seen.delete(name);
     if (this.#path === undefined) return;
-    const lines = linesOf(await readOrEmpty(this.#path));
+    const lines = linesOf(readOrEmpty(this.#path));
     const others = lines.filter((line) => nameIn(line) !== name);
     if (others.length === lines.length) return;
     const draft = `${this.#path}.${process.pid}`;
@@ -95,11 +97,6 @@ function keysOf(lines: readonly string[], name: string, place: string): readonly
   return own.flatMap((line) => parseHostKeys(line.slice(name.length), `the key of ${name} in ${place}`));
 }
 
-async function readOrEmpty(path: string): Promise<string> {
-  try {
-    return await readFile(path, "utf8");
-  } catch (error) {
-    if (error instanceof Error && "code" in error && error.code === "ENOENT") return "";
-    throw error;
-  }
+function readOrEmpty(path: string): string {
+  return readInputIfPresent(path, sizeLimits.knownHosts, `the known hosts "${path}"`)?.toString() ?? "";
 }

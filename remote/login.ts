@@ -1,5 +1,6 @@
-import { readFile } from "node:fs/promises";
+import { sizeLimits } from "../clusters/data/input-limits.ts";
 import { KeelsonError } from "../errors.ts";
+import { readInputIfReadable } from "../toolchain/read-input.ts";
 import { readOpenSshConfig } from "./openssh-config.ts";
 import type { OpenSshConfig } from "./openssh-config.ts";
 import type { Connection } from "./runner.ts";
@@ -63,7 +64,7 @@ async function resolveWithConfig(
   const here = { address: config.hostName, port: port ?? config.port, user: user ?? config.user };
   const way = { bastion: bastion ?? bastionOf(config), openSsh: config };
   if (given.length > 0) return { ...here, ...way, keys: given, agent: undefined, agentKeys: undefined };
-  const { keys, publicKeys } = await readIdentities(config, passphrase);
+  const { keys, publicKeys } = readIdentities(config, passphrase);
   const agentKeys = config.identitiesOnly ? publicKeys : undefined;
   return { ...here, ...way, keys, agent: agentOf(config, agent), agentKeys };
 }
@@ -91,16 +92,16 @@ function bastionOf({ proxyJump }: OpenSshConfig): Connection | undefined {
 }
 
 /** The identity files that are there and open; the public halves tell an agent which of its keys are meant. */
-async function readIdentities(
+function readIdentities(
   { identityFiles, certificateFiles }: OpenSshConfig,
   passphrase: string | undefined,
-): Promise<{ keys: LoginKey[]; publicKeys: Buffer[] }> {
+): { keys: LoginKey[]; publicKeys: Buffer[] } {
   const keys: LoginKey[] = [];
   const publicKeys: Buffer[] = [];
-  const certificates = await readAll(certificateFiles);
+  const certificates = certificateFiles.flatMap((path) => readIfThere(path) ?? []);
   for (const path of identityFiles) {
-    const [privateKey, publicHalf, ownCertificate] = await Promise.all(
-      [path, `${path}.pub`, `${path}-cert.pub`].map(readIfThere),
+    const [privateKey, publicHalf, ownCertificate] = [path, `${path}.pub`, `${path}-cert.pub`].map(
+      readIfThere,
     );
     const key = { privateKey: privateKey ?? "", ...(passphrase === undefined ? {} : { passphrase }) };
     const opened = privateKey === undefined ? undefined : publicKeyOf(key);
@@ -118,14 +119,8 @@ function publicPart(line: string | undefined): Buffer | undefined {
   return body === undefined ? undefined : Buffer.from(body, "base64");
 }
 
-async function readAll(paths: readonly string[]): Promise<string[]> {
-  const texts = await Promise.all(paths.map(readIfThere));
-  return texts.filter((text) => text !== undefined);
-}
-
-/** A file that is missing or not ours to read is passed over, as `ssh` does. */
-async function readIfThere(path: string): Promise<string | undefined> {
-  return readFile(path, "utf8").catch(() => undefined);
+function readIfThere(path: string): string | undefined {
+  return readInputIfReadable(path, sizeLimits.credential, `the SSH key or certificate "${path}"`)?.toString();
 }
 
 function proxyCommandRefused(address: string): KeelsonError {

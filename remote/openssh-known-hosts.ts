@@ -16,7 +16,7 @@ export function knownHostName(host: string, port: number): string {
 
 /** Finds a host's keys: plain names, patterns, hashed names and the markers are understood, other lines passed over. */
 export function findKnownKeys(text: string, name: string): KnownKeys {
-  const lines = plainText(text).split("\n").flatMap(parseLine);
+  const lines = plainText(text).split(/\n+/).flatMap(parseLine);
   const own = lines.filter(({ hosts }) => names(hosts, name.toLowerCase()));
   const marked = (marker: string): Line[] => own.filter((line) => line.marker === marker);
   const revoked = marked("@revoked").map(({ key }) => key);

@@ -1,5 +1,6 @@
 import { createPrivateKey } from "node:crypto";
 import type { KeyObject } from "node:crypto";
+import { sizeLimits } from "../clusters/data/input-limits.ts";
 import { readKeyText } from "./key-text.ts";
 import type { KeyText } from "./key-text.ts";
 
@@ -30,6 +31,7 @@ const others: Readonly<Record<Exclude<KeyText["kind"], "block" | "putty">, KeyPr
  * library does not know it.
  */
 export function usableKey(given: string, passphrase: string | undefined): string | KeyProblem {
+  if (given.length > sizeLimits.credential) return tooLarge;
   const key = readKeyText(given);
   if (key.kind === "putty") return puttyKey(key.text);
   if (key.kind !== "block") return others[key.kind];
@@ -53,6 +55,7 @@ export function explainKey({ message }: Error): KeyProblem {
   return damaged;
 }
 
+const tooLarge = new KeyProblem("it is larger than 1 MiB", "Check that it is the right file");
 const noPassphrase = new KeyProblem("it is encrypted, and no passphrase is given", "Set its passphrase");
 const wrongPassphrase = new KeyProblem(
   "its passphrase is wrong, or it is damaged",

@@ -89,7 +89,7 @@ export class SshTransport implements Transport {
     const { knownHosts, bastion } = this.#settings;
     const login = await this.#resolved();
     const before = login.bastion === undefined ? [] : await bastion(login.bastion).pins();
-    const { isOurs, keys, pinName } = await findTrust(this.#connection, login, knownHosts);
+    const { isOurs, keys, pinName } = findTrust(this.#connection, login, knownHosts);
     return [...before, ...(isOurs ? keys : []).map((key) => `${pinName} ${formatHostKey(key)}`)];
   }
 
@@ -150,7 +150,7 @@ export class SshTransport implements Transport {
     const { dials, knownHosts, bastion, onFirstContact } = this.#settings;
     const login = await this.#resolved();
     const { address, port } = login;
-    const trust = await findTrust(this.#connection, login, knownHosts);
+    const trust = findTrust(this.#connection, login, knownHosts);
     // Before the place among the dials is taken: a bastion's own connection needs one, too.
     const stream = login.bastion && (await bastion(login.bastion).dial(address, port));
     const leave = await dials.enter(trust.pinName);

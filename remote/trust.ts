@@ -1,5 +1,6 @@
-import { readFile } from "node:fs/promises";
+import { sizeLimits } from "../clusters/data/input-limits.ts";
 import { KeelsonError } from "../errors.ts";
+import { readInputIfReadable } from "../toolchain/read-input.ts";
 import { describeKey, formatHostKey, kindOf, parseHostKeys } from "./host-keys.ts";
 import type { KnownHosts } from "./known-hosts.ts";
 import type { Login } from "./login.ts";
@@ -31,15 +32,15 @@ export interface Trust {
  * @throws KeelsonError KEELSON_INVALID_INPUT if `hostKey` is no key; KEELSON_NOT_SUPPORTED if only a certificate
  * authority vouches for the host
  */
-export async function findTrust(connection: Connection, login: Login, pins: KnownHosts): Promise<Trust> {
+export function findTrust(connection: Connection, login: Login, pins: KnownHosts): Trust {
   const { hostKey, strictHostKeyChecking } = connection;
   const isStrict =
     strictHostKeyChecking === undefined ? login.openSsh?.isStrict === true : strictHostKeyChecking === "yes";
   const common = { pinName: pinNameOf(login), revoked: [], isStrict, isOurs: true };
   if (hostKey !== undefined) return { ...common, keys: parseHostKeys(hostKey), source: "its hostKey" };
-  const known = login.openSsh === undefined ? undefined : await knownToOpenSsh(login, login.openSsh);
+  const known = login.openSsh === undefined ? undefined : knownToOpenSsh(login, login.openSsh);
   if (known !== undefined && known.keys.length > 0) return { ...common, ...known };
-  const { keys, place, file } = await pins.find(common.pinName);
+  const { keys, place, file } = pins.find(common.pinName);
   return {
     ...common,
     keys,
@@ -76,12 +77,14 @@ export function keyRefused(host: string, trust: Trust, presented: Buffer): Keels
   );
 }
 
-async function knownToOpenSsh(
+function knownToOpenSsh(
   { address, port }: Login,
   { knownHostsFiles, hostKeyAlias }: NonNullable<Login["openSsh"]>,
-): Promise<Pick<Trust, "keys" | "revoked" | "isOurs" | "source" | "renewal">> {
+): Pick<Trust, "keys" | "revoked" | "isOurs" | "source" | "renewal"> {
   const name = hostKeyAlias ?? knownHostName(address, port);
-  const texts = await Promise.all(knownHostsFiles.map((path) => readFile(path, "utf8").catch(() => "")));
+  const texts = knownHostsFiles.map(
+    (path) => readInputIfReadable(path, sizeLimits.knownHosts, `the known hosts "${path}"`)?.toString() ?? "",
+  );
   const known = findKnownKeys(texts.join("\n"), name);
   if (known.keys.length === 0 && known.hasAuthority) throw authorityRefused(name);
   return {

@@ -1,12 +1,13 @@
-import { readFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
+import { sizeLimits } from "../clusters/data/input-limits.ts";
 import type { Registries } from "../clusters/settings/registries.ts";
 import { KeelsonError } from "../errors.ts";
 import type { Artifact } from "./artifact.ts";
 import { digests } from "./digests.ts";
 import { Downloader } from "./download.ts";
 import { type Pins, readPins } from "./pins.ts";
+import { readInput } from "./read-input.ts";
 
 /** Where an artifact may come from, in the order that is tried. */
 export const allSources = ["path", "cache", "download", "conda-forge", "pypi", "build"] as const;
@@ -115,8 +116,9 @@ export function requireDownloads(action: string, { sources }: Pick<Toolchain, "s
 
 function defaultPins({ KEELSON_DIGESTS: path }: NodeJS.ProcessEnv): Pins {
   try {
-    return readPins(path ? readFileSync(path, "utf8") : digests);
+    return readPins(path ? readInput(path, sizeLimits.digests, "KEELSON_DIGESTS").toString() : digests);
   } catch (cause) {
+    if (KeelsonError.is(cause)) throw cause;
     const message = `Cannot read KEELSON_DIGESTS: ${(cause as Error).message}`;
     throw new KeelsonError("KEELSON_INVALID_INPUT", message, { cause });
   }

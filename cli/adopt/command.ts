@@ -16,7 +16,7 @@ import type { ListedNode } from "./program.ts";
 /** Finds a cluster by one of its hosts and has the program's own run take it over, and gives the exit code. */
 export async function runAdopt(args: AdoptArguments, signal: AbortSignal): Promise<number> {
   const { address } = args;
-  const connection = await connectionOf(args);
+  const connection = connectionOf(args);
   return withPool(async (pool) => {
     const runner = pool.get(address, connection);
     const found = await readIdentity(address, runner, signal);

@@ -1,16 +1,15 @@
 import { readFile, rename, writeFile } from "node:fs/promises";
+import { sizeLimits } from "../../clusters/data/input-limits.ts";
 import { emptyLock, type FleetLock, parseLock, serializeLock } from "../../clusters/lock/lock.ts";
+import { readInputIfPresent } from "../../toolchain/read-input.ts";
 
 /**
  * The lock of a file; an empty one if there is no file.
  *
  * @throws KEELSON_INVALID_INPUT, ProblemsError if it is no lock
  */
-export async function readLockFile(path: string): Promise<FleetLock> {
-  const content = await readFile(path).catch((error: unknown) => {
-    if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined;
-    throw error;
-  });
+export function readLockFile(path: string): FleetLock {
+  const content = readInputIfPresent(path, sizeLimits.fleet, `the fleet's lock file "${path}"`);
   return content === undefined ? emptyLock : parseLock(content);
 }
 

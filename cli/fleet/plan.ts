@@ -35,7 +35,7 @@ export async function planFleet(args: FleetArguments, print: (text: string) => v
   const { planning } = args;
   const path = resolve(args.directory, args.lock);
   const module = await loadFleetModule(resolve(args.directory, planning.module));
-  const replanned = planAgain(module, await readLockFile(path), planning);
+  const replanned = planAgain(module, readLockFile(path), planning);
   if (planning.write) await writeLockFile(path, replanned.lock);
   if (args.json) print(JSON.stringify(describe(replanned, planning.write)));
   else

@@ -53,7 +53,7 @@ export class RealFleet implements FleetWorld {
 
   readonly clock = (): number => Date.now();
 
-  readonly readLock = (): Promise<FleetLock> => readLockFile(this.#options.lock);
+  readonly readLock = (): Promise<FleetLock> => Promise.resolve(this.#options.lock).then(readLockFile);
 
   readonly writeLock = (lock: FleetLock): Promise<void> => writeLockFile(this.#options.lock, lock);
 

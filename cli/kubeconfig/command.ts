@@ -1,7 +1,10 @@
-import { mkdir, readFile, realpath, rename, writeFile } from "node:fs/promises";
+import { mkdir, realpath, rename, writeFile } from "node:fs/promises";
 import { homedir } from "node:os";
 import { delimiter, dirname, join } from "node:path";
+import { sizeLimits } from "../../clusters/data/input-limits.ts";
 import { KeelsonError } from "../../errors.ts";
+import { decodeText } from "../../kube/kubeconfig-text.ts";
+import { readInputIfPresent } from "../../toolchain/read-input.ts";
 import { chooseCluster } from "../stack/clusters.ts";
 import { openStack } from "../stack/open-stack.ts";
 import { mergeKubeconfig } from "./merge.ts";
@@ -25,7 +28,7 @@ export async function runKubeconfig(args: KubeconfigArguments, signal: AbortSign
     return;
   }
   const path = await usersFile();
-  const before = await readFile(path, "utf8").catch(() => "");
+  const before = readExisting(path);
   const options = { name: args.name ?? cluster.name, path, use: args.use };
   const { text, context } = mergeKubeconfig(before, kubeconfig, options);
   await replace(path, text);
@@ -37,6 +40,20 @@ async function usersFile(): Promise<string> {
   const [first] = (process.env["KUBECONFIG"] ?? "").split(delimiter).filter((path) => path !== "");
   const path = first ?? join(homedir(), ".kube/config");
   return realpath(path).catch(() => path);
+}
+
+/** Only a missing file counts as empty: one that cannot be read would be replaced and lost. */
+function readExisting(path: string): string {
+  try {
+    const bytes = readInputIfPresent(path, sizeLimits.kubeconfig, `the kubeconfig "${path}"`);
+    return bytes === undefined ? "" : decodeText(bytes);
+  } catch (error) {
+    if (KeelsonError.is(error)) throw error;
+    const { code = "unknown error" } = error as NodeJS.ErrnoException;
+    throw new KeelsonError("KEELSON_INVALID_INPUT", `Cannot read the kubeconfig "${path}": ${code}`, {
+      fix: "Make the file readable, or name another one in KUBECONFIG",
+    });
+  }
 }
 
 async function replace(path: string, text: string): Promise<void> {

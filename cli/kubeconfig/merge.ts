@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 import { isMap, isSeq, parseDocument, type Document } from "yaml";
 import { isRecord } from "../../clusters/data/is-record.ts";
 import { KeelsonError } from "../../errors.ts";
+import { parseKubeconfigYaml, toData } from "../../kube/kubeconfig-yaml.ts";
 
 /** The lists of a kubeconfig whose entries have names. */
 const lists = ["clusters", "users", "contexts"] as const;
@@ -26,9 +27,7 @@ export function mergeKubeconfig(
   kubeconfig: string,
   { name, path, use }: { readonly name: string; readonly path: string; readonly use: boolean },
 ): Merged {
-  const document = parseDocument(file.trim() === "" ? "apiVersion: v1\nkind: Config\n" : file);
-  const problem = document.errors[0]?.message ?? (isMap(document.contents) ? undefined : "it is no map");
-  if (problem !== undefined) throw refused(path, problem, "Mend the file, or name another one in KUBECONFIG");
+  const document = documentOf(file.trim() === "" ? "apiVersion: v1\nkind: Config\n" : file, path);
   const added = renamed(parseDocument(kubeconfig).toJS() as Config, name);
   for (const list of lists) for (const entry of added[list]) put(document, { list, entry, path });
   if (use || document.get("current-context") === undefined) document.set("current-context", name);
@@ -37,6 +36,18 @@ export function mergeKubeconfig(
 
 interface Config extends Readonly<Record<(typeof lists)[number], readonly Entry[]>> {
   readonly "current-context": string;
+}
+
+function documentOf(text: string, path: string): Document {
+  const what = `the kubeconfig "${path}"`;
+  const fix = "Fix the file, or name another one in KUBECONFIG";
+  const [document, ...more] = parseKubeconfigYaml(text, what);
+  if (more.length > 0) throw refused(path, "it has several YAML documents", fix);
+  if (document === undefined || !isMap(document.contents)) throw refused(path, "it is no map", fix);
+  toData(document, what);
+  const other = lists.find((list) => !isSeq(document.get(list)) && document.get(list) !== undefined);
+  if (other !== undefined) throw refused(path, `its "${other}" is not a list`, fix);
+  return document;
 }
 
 /** The same access with names that fit beside those of other clusters: users of all clusters have one name. */

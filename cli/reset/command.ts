@@ -8,7 +8,7 @@ import { type Questions, resetByAddress } from "./reset.ts";
 
 /** `keelson reset`. */
 export async function runReset(args: ResetArguments, signal: AbortSignal): Promise<void> {
-  const connection = await connectionOf(args);
+  const connection = connectionOf(args);
   const print = (line: string): void => void process.stdout.write(`${line}\n`);
   const log = (host: string, line: string): void => {
     print(`${host}: ${line}`);

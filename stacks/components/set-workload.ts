@@ -1,10 +1,11 @@
-import { readFileSync } from "node:fs";
 import * as pulumi from "@pulumi/pulumi";
+import { sizeLimits } from "../../clusters/data/input-limits.ts";
 import type { FleetCluster } from "../../clusters/fleet/fleet.ts";
 import { type FleetLock, parseLock } from "../../clusters/lock/lock.ts";
 import { resolveWaves } from "../../clusters/waves/resolve.ts";
 import { safeWaves } from "../../clusters/waves/waves.ts";
 import { KeelsonError } from "../../errors.ts";
+import { readInput } from "../../toolchain/read-input.ts";
 import { openReleases, storeReference } from "../engine/releases.ts";
 import { recordOf } from "../engine/stack-records.ts";
 import type { AppOffer } from "./app-offer.ts";
@@ -129,8 +130,9 @@ function lockOf(lock: string | FleetLock): FleetLock {
 function readLock(path: string): FleetLock {
   let content: Uint8Array;
   try {
-    content = readFileSync(path);
+    content = readInput(path, sizeLimits.fleet, `the fleet's lock file "${path}"`);
   } catch (cause) {
+    if (KeelsonError.is(cause)) throw cause;
     throw new KeelsonError(
       "KEELSON_INVALID_INPUT",
       `Cannot read the fleet's lock file "${path}": ${String(cause)}`,

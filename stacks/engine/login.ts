@@ -4,6 +4,7 @@ import { homedir } from "node:os";
 import { join } from "node:path";
 import { parse } from "yaml";
 import { isRecord } from "../../clusters/data/is-record.ts";
+import { KeelsonError } from "../../errors.ts";
 import type { StateFolder } from "./state.ts";
 
 /**
@@ -36,6 +37,14 @@ function pulumiCloud(env: NodeJS.ProcessEnv): string | undefined {
 
 /** A map in YAML or JSON; an empty one if there is no such file. */
 async function readRecord(path: string): Promise<Readonly<Record<string, unknown>>> {
-  const content: unknown = parse(await readFile(path, "utf8").catch(() => "{}"));
-  return isRecord(content) ? content : {};
+  const text = await readFile(path, "utf8").catch(() => "{}");
+  try {
+    const content: unknown = parse(text, { logLevel: "error" });
+    return isRecord(content) ? content : {};
+  } catch {
+    // The parser's message quotes the text, and Pulumi's credentials file holds access tokens.
+    throw new KeelsonError("KEELSON_INVALID_INPUT", `Cannot read "${path}": it is not valid YAML or JSON`, {
+      fix: "Fix the file. Running pulumi in this folder names the line",
+    });
+  }
 }

@@ -90,7 +90,7 @@ describe("keelson kubeconfig --merge", () => {
       access("https://other:6443", "T1RIRVI="),
       /has another cluster of that name/,
     ],
-    ["a file that is no YAML", "clusters: [", /Cannot put the cluster into "\/home\/me/],
+    ["a file that is no YAML", "clusters: [", /Cannot read the kubeconfig "\/home\/me/],
     ["a file that is a list", "- a\n", /it is no map/],
   ] as const) {
     it(`leaves ${what} alone`, () => {

@@ -22,15 +22,15 @@ describe("KnownHosts", () => {
   it("remembers a key across runs, for its owner only", async () => {
     const path = join(folder, "deep", "known_hosts");
     await new KnownHosts(path).add("[10.0.0.1]:22", only(sample));
-    assert.deepEqual((await new KnownHosts(path).find("[10.0.0.1]:22")).keys, [only(sample)]);
+    assert.deepEqual(new KnownHosts(path).find("[10.0.0.1]:22").keys, [only(sample)]);
     assert.equal((await stat(path)).mode & 0o777, 0o600);
   });
 
   it("does not take one host for another", async () => {
     const hosts = new KnownHosts(join(folder, "known_hosts"));
     await hosts.add("[10.0.0.1]:22", only(sample));
-    assert.deepEqual((await hosts.find("[10.0.0.1]:2")).keys, []);
-    assert.deepEqual((await hosts.find("[10.0.0.1]:22%[bastion]:22")).keys, []);
+    assert.deepEqual(hosts.find("[10.0.0.1]:2").keys, []);
+    assert.deepEqual(hosts.find("[10.0.0.1]:22%[bastion]:22").keys, []);
   });
 
   for (const [how, save] of [
@@ -44,10 +44,10 @@ describe("KnownHosts", () => {
       const path = join(folder, "known_hosts");
       await writeFile(path, save(`[10.0.0.1]:22 ${sample}\n[10.0.0.2]:22 ${sample}\n`));
       const hosts = new KnownHosts(path);
-      assert.deepEqual((await hosts.find("[10.0.0.1]:22")).keys, [only(sample)]);
+      assert.deepEqual(hosts.find("[10.0.0.1]:22").keys, [only(sample)]);
       await hosts.forget("[10.0.0.1]:22");
-      assert.deepEqual((await hosts.find("[10.0.0.1]:22")).keys, []);
-      assert.deepEqual((await hosts.find("[10.0.0.2]:22")).keys, [only(sample)]);
+      assert.deepEqual(hosts.find("[10.0.0.1]:22").keys, []);
+      assert.deepEqual(hosts.find("[10.0.0.2]:22").keys, [only(sample)]);
     });
   }
 
@@ -56,15 +56,16 @@ describe("KnownHosts", () => {
     await writeFile(path, `[10.0.0.1]:22 ${sample}`);
     const hosts = new KnownHosts(path);
     await hosts.add("[10.0.0.2]:22", only(sample));
-    assert.deepEqual((await hosts.find("[10.0.0.1]:22")).keys, [only(sample)]);
-    assert.deepEqual((await hosts.find("[10.0.0.2]:22")).keys, [only(sample)]);
+    assert.deepEqual(hosts.find("[10.0.0.1]:22").keys, [only(sample)]);
+    assert.deepEqual(hosts.find("[10.0.0.2]:22").keys, [only(sample)]);
   });
 
   it("names the file of a line that was cut off", async () => {
     const path = join(folder, "known_hosts");
     await writeFile(path, `[10.0.0.1]:22 ${sample.slice(0, -9)}\n`);
-    await assert.rejects(new KnownHosts(path).find("[10.0.0.1]:22"), (error: Error) =>
-      error.message.includes(`the key of [10.0.0.1]:22 in ${path}: "ssh-ed25519 `),
+    assert.throws(
+      () => new KnownHosts(path).find("[10.0.0.1]:22"),
+      (error: Error) => error.message.includes(`the key of [10.0.0.1]:22 in ${path}: "ssh-ed25519 `),
     );
   });
 
@@ -73,7 +74,7 @@ describe("KnownHosts", () => {
     const hosts = new KnownHosts(path);
     await hosts.add("[10.0.0.1]:22", only(sample));
     await writeFile(path, "");
-    assert.deepEqual((await hosts.find("[10.0.0.1]:22")).keys, []);
+    assert.deepEqual(hosts.find("[10.0.0.1]:22").keys, []);
   });
 
   it("takes what earlier runs pinned before what this computer did", async () => {
@@ -84,7 +85,7 @@ describe("KnownHosts", () => {
     const later = new KnownHosts(path);
     later.keep(`[10.0.0.2]:22 ${sample}\n[10.0.0.1]:22 ${kept}`);
     later.keep(`[10.0.0.1]:22 ${kept}`);
-    assert.deepEqual((await later.find("[10.0.0.1]:22")).keys, [only(kept)]);
+    assert.deepEqual(later.find("[10.0.0.1]:22").keys, [only(kept)]);
   });
 
   it("forgets a host that was installed anew, and no other", async () => {
@@ -93,15 +94,15 @@ describe("KnownHosts", () => {
     for (const name of ["[10.0.0.1]:22", "[10.0.0.1]:2222"]) await hosts.add(name, only(sample));
     hosts.keep(`[10.0.0.1]:22 ${makeKey().publicKey}`);
     await hosts.forget("[10.0.0.1]:22");
-    assert.deepEqual((await hosts.find("[10.0.0.1]:22")).keys, []);
-    assert.deepEqual((await new KnownHosts(path).find("[10.0.0.1]:2222")).keys, [only(sample)]);
+    assert.deepEqual(hosts.find("[10.0.0.1]:22").keys, []);
+    assert.deepEqual(new KnownHosts(path).find("[10.0.0.1]:2222").keys, [only(sample)]);
     assert.equal((await stat(path)).mode & 0o777, 0o600);
   });
 
   it("remembers in memory when it has no file", async () => {
     const hosts = new KnownHosts();
     await hosts.add("[10.0.0.1]:22", only(sample));
-    assert.deepEqual((await hosts.find("[10.0.0.1]:22")).keys, [only(sample)]);
+    assert.deepEqual(hosts.find("[10.0.0.1]:22").keys, [only(sample)]);
   });
 });
 

@@ -33,6 +33,15 @@ describe("Where keelson's commands look for stacks", () => {
     assert.equal((await find())["PULUMI_BACKEND_URL"], "https://api.pulumi.com");
   });
 
+  it("is an error that does not quote the credentials if their file is damaged", async () => {
+    await writeFile(join(folder, ".pulumi/credentials.json"), '{"accessTokens": {"a": "pul-secret" "b"');
+
+    await assert.rejects(
+      find(),
+      ({ message }: Error) => /not valid YAML/.test(message) && !message.includes("pul-"),
+    );
+  });
+
   it("is what the project says", async () => {
     await login("file://~");
     await writeFile(join(folder, "Pulumi.yaml"), "name: shop\nbackend: { url: s3://states }\n");
