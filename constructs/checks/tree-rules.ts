@@ -14,6 +14,7 @@ import { findStrays } from "../rules/namespace-rules.ts";
 import { findInPods } from "../rules/pod-rules.ts";
 import { findInQuotas } from "../rules/quota-rules.ts";
 import { findInScale } from "../rules/scale-rules.ts";
+import { findInSizes } from "../rules/size-rules.ts";
 import { findInVolumes } from "../rules/volume-rules.ts";
 import { workloadsIn } from "../demand/workloads.ts";
 
@@ -40,6 +41,7 @@ export function findInTree(scope: IConstruct): readonly Finding[] {
 /** What objects say of each other, whoever wrote them. */
 const betweenRules = [
   findInMetadata,
+  findInSizes,
   findInPods,
   findInVolumes,
   findInScale,

@@ -60,9 +60,10 @@ export class Config extends Construct implements ConfigSource {
     this.revision = isFixed
       ? lateDigest({ ...data, ...(patch && { "": JSON.stringify(patch) }) })
       : undefined;
-    this.objectName = isFixed
-      ? identity.name
-      : `${identity.name}-${digestOf(Object.entries(data).sort(), patch)}`;
+    this.objectName =
+      isFixed || draft.hasErrors
+        ? identity.name
+        : `${identity.name}-${digestOf(Object.entries(data).sort(), patch)}`;
     if (draft.hasErrors) return;
     const object = configMapOf(identity, this.objectName, data);
     objects.add(this, "configMap", () => object);

@@ -2,6 +2,7 @@ import type { IConstruct } from "constructs";
 import { checkRecord, show } from "../core/check.ts";
 import { Draft } from "../core/draft.ts";
 import type { Finding } from "../core/finding.ts";
+import { dataLimit, sizeFlaw } from "../core/size-limits.ts";
 import { canResolveLate, isLate, type Late } from "../values/late.ts";
 
 /** Text by key, of a ConfigMap or a Secret. */
@@ -14,7 +15,16 @@ export function checkData(
   checkValue: (fieldPath: string, key: string, value: string) => void = () => undefined,
 ): void {
   if (!checkRecord(draft, "data", data, '{ "app.yaml": "text" }')) return;
-  for (const [key, value] of Object.entries(data as Readonly<Record<string, unknown>>)) {
+  const entries = Object.entries(data as Readonly<Record<string, unknown>>);
+  const bytes = entries.reduce(
+    (sum, [, text]) => sum + (typeof text === "string" ? Buffer.byteLength(text) : 0),
+    0,
+  );
+  if (bytes > dataLimit.bytes) {
+    draft.find("too-large", "data", sizeFlaw(bytes, dataLimit));
+    return;
+  }
+  for (const [key, value] of entries) {
     const path = `data.${key}`;
     if (!/^[-.\w]{1,253}$/.test(key)) {
       draft.find("invalid-name", path, {

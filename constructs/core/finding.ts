@@ -54,6 +54,7 @@ export const findingCodes = {
   "disruption-blocked": "error",
   "replicas-contended": "error",
   "service-not-headless": "error",
+  "too-large": "error",
   unrenderable: "error",
   "exception-without-reason": "error",
   "image-unpinned": "error",
@@ -70,6 +71,8 @@ export const findingCodes = {
   "variable-unset": "warning",
   "file-as-directory": "warning",
   "root-refused": "warning",
+  "large-object": "warning",
+  "dollar-escape": "warning",
 } as const;
 
 export type FindingCode = keyof typeof findingCodes;
@@ -143,6 +146,8 @@ const excusable = [
   "variable-unset",
   "file-as-directory",
   "root-refused",
+  "large-object",
+  "dollar-escape",
 ] as const satisfies readonly FindingCode[];
 
 /** True for a code that an exception may name. */

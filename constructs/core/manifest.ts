@@ -11,6 +11,7 @@ import type { Patched } from "../patch/json-patch.ts";
 import type { PlacedPatch } from "../patch/merge-patch.ts";
 import { keepMounted } from "./mounted-volumes.ts";
 import { profileOf } from "./profile.ts";
+import { checkDepth } from "./size-limits.ts";
 import { PlainObject } from "./plain-object.ts";
 import { applyAny, findHidden, isMerge, targetsOf } from "../patch/user-patch.ts";
 
@@ -104,6 +105,7 @@ type Step =
 /** Checks patches before they are applied, and leaves the defaults out that they override. */
 export function checkPatches(draft: Draft, kind: string, patches: readonly UserPatch[]): void {
   for (const { fieldPath, at, value } of patches) {
+    if (!checkDepth(draft, fieldPath, value)) continue;
     const targets = targetsOf(value);
     const broken = findBroken(targets, fieldPath);
     if (broken !== undefined) {

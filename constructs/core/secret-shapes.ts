@@ -1,8 +1,14 @@
+import { requestLimit } from "./size-limits.ts";
+
 /** True for what is a secret by its name or its looks. */
 export function isSecret(name: string, value: string): boolean {
+  if (isOversized(value)) return false;
   if (/-----BEGIN [A-Z ]*PRIVATE KEY-----/.test(value)) return true;
-  if (/^[a-z][a-z0-9+.-]*:\/\/[^\s/:@]+:[^\s/@]+@/i.test(value)) return true;
-  return value !== "" && /(^|_|-)(PASSWORD|PASSWD|SECRET|TOKEN|API_?KEY|PRIVATE_?KEY)$/i.test(name);
+  if (/^[a-z][a-z0-9+.-]*:\/\/[^\s/:@]+:(?!\$\([\w.-]+\)@)[^\s/@]+@/i.test(value)) return true;
+  const isReference = /^\$\([\w.-]+\)$/.test(value);
+  return (
+    value !== "" && !isReference && /(^|_|-)(PASSWORD|PASSWD|SECRET|TOKEN|API_?KEY|PRIVATE_?KEY)$/i.test(name)
+  );
 }
 
 /** The places of words that seem to be secrets, among those that a program is started with: `--password=…` for example. */
@@ -28,10 +34,10 @@ export const secretWordFlaw = {
 const names =
   /(^|[_.-])(PASS|PWD|PASSPHRASE|PASSWORD|PASSWD|REQUIREPASS|SECRET|TOKEN|CREDENTIALS?|API_?KEY|(SECRET|PRIVATE|ACCOUNT|ENCRYPTION|SIGNING|MASTER)([_-]?ACCESS)?[_-]?KEY|SECRET_KEY_BASE)$/i;
 
-/** Tokens that say by their beginning what they are, with the length that makers give them. */
+/** Tokens that say by their beginning what they are. No shape may start again within its own run, which takes quadratic time. */
 const shapes: readonly RegExp[] = [
   /-----BEGIN [A-Z ]*PRIVATE KEY-----/,
-  /\b[a-z][a-z0-9+.-]*:\/\/[^\s/:@]+:(?!\$)[^\s/@]+@/i,
+  /[a-z0-9]:\/\/[^\s/:@]+:(?!\$)[^\s/@]+@/i,
   /\bgh[pousr]_[A-Za-z0-9]{36,}\b/,
   /\bgithub_pat_[A-Za-z0-9_]{40,}/,
   /\bglpat-[\w-]{20,}/,
@@ -39,12 +45,18 @@ const shapes: readonly RegExp[] = [
   /\b[rs]k_live_[A-Za-z0-9]{16,}/,
   /\bnpm_[A-Za-z0-9]{36}\b/,
   /\bAIza[\w-]{35}/,
-  /\beyJ[\w-]{10,}\.eyJ[\w-]{10,}\.[\w-]{20,}/,
+  /(?<![\w-])eyJ[\w-]{10,}\.eyJ[\w-]{10,}\.[\w-]{20,}/,
 ];
 
 /** True for what is probably one. */
 export function looksSecret(name: string, value: string): boolean {
+  if (isOversized(value)) return false;
   return shapes.some((shape) => shape.test(value)) || isNamedSecret(name, value);
+}
+
+/** Such a value is an error already, and is not worth the time of a search. */
+function isOversized(value: string): boolean {
+  return value.length > requestLimit.bytes;
 }
 
 function isNamedSecret(name: string, value: string): boolean {

@@ -17,6 +17,7 @@ import { isLate } from "../values/late.ts";
 import { type ConfigSource, isConfigSource, isConfigValue } from "../config/source.ts";
 import { checkLiteralSecret, checkSecretWords } from "../config/literal-secret.ts";
 import { checkVolumes } from "../volume/check.ts";
+import { checkEscapes } from "./check-escapes.ts";
 import { checkHealth } from "./check-health.ts";
 import { checkUses } from "../uses/check.ts";
 import type { Ports } from "./probes.ts";
@@ -120,7 +121,9 @@ function checkContainer(draft: Draft, property: string, container: ContainerProp
     });
   }
   for (const key of ["command", "args"] as const) {
-    if (Array.isArray(container[key])) checkSecretWords(draft, at(key), container[key].map(String));
+    if (!Array.isArray(container[key])) continue;
+    checkSecretWords(draft, at(key), container[key].map(String));
+    for (const [index, word] of container[key].entries()) checkEscapes(draft, `${at(key)}.${index}`, word);
   }
   checkUser(draft, at("user"), container.user);
   if (container.size !== undefined) checkSize(draft, at("size"), container.size);
@@ -129,6 +132,7 @@ function checkContainer(draft: Draft, property: string, container: ContainerProp
   checkEnv(draft, at("env"), container.env, isEnvValue);
   for (const [name, value] of Object.entries(container.env)) {
     checkLiteralSecret(draft, `${at("env")}.${name}`, name, value);
+    checkEscapes(draft, `${at("env")}.${name}`, value);
   }
 }
 

@@ -6,6 +6,7 @@ import type { Exception } from "../core/finding.ts";
 import { reportDraft } from "../checks/findings.ts";
 import { nameFromPath } from "../core/identity.ts";
 import { checkPatches, type Manifest, PatchedObject } from "../core/manifest.ts";
+import { checkDepth } from "../core/size-limits.ts";
 import type { Patch } from "../patch/user-patch.ts";
 import type { Kinds } from "../kubernetes/types.ts";
 
@@ -35,6 +36,7 @@ export class RawObject<T extends Manifest = KnownObject> extends Construct {
     const draft = new Draft(this, allow);
     checkExceptions(draft, allow);
     const named = patches.map((value, index) => ({ fieldPath: `patches.${index}`, at: [], value }));
+    checkDepth(draft, "", manifest);
     checkPatches(draft, "", named);
     const made = draft.hasErrors
       ? undefined

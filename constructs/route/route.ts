@@ -2,6 +2,7 @@ import type { Construct } from "constructs";
 import { BaseRoute, checkWay } from "./base-route.ts";
 import { checkReleased, releasedIn } from "./canary.ts";
 import { checkGrpcRule, checkHttpRule, checkIngress, checkRoute } from "./check.ts";
+import { checkPaths } from "./check-path.ts";
 import { checkProxy, needsProxy } from "./contour.ts";
 import { httpObjects } from "./http-objects.ts";
 import type { GrpcRouteProps, GrpcRouteRule, RouteProps, RouteRule } from "./props.ts";
@@ -37,6 +38,7 @@ export class Route extends BaseRoute<RouteRule> {
         const { resilience, patch } = props;
         if (resilience !== undefined) checkResilience(draft, plan, resilience, profile);
         if (needsProxy(plan, profile.gateway, resilience)) checkProxy(draft, plan, props);
+        else checkPaths(draft, plan.rules, profile.gateway === undefined ? "Ingress" : "HTTPRoute");
         const route = { namespace: plan.namespace, resilience, patch: patch?.route };
         for (const released of releasedIn(plan.rules)) checkReleased(draft, released, route);
       },
