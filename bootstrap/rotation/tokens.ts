@@ -52,16 +52,18 @@ export async function awaitReaders({ name, runner, signal }: TokenHost): Promise
 }
 
 /** Kubernetes names the key in a token's head: by the SHA-256 of its public part. */
-export function keyIdOf({ serviceAccount }: Identity): string {
+export function keyIdOf({ serviceAccount }: Pick<Identity, "serviceAccount">): string {
   const der = createPublicKey(serviceAccount.publicKey).export({ type: "spki", format: "der" });
   return createHash("sha256").update(der).digest("base64url");
 }
 
 function staleTokens(identity: Identity): string {
-  return `key=${quote(keyIdOf(identity))}; plugin=/etc/cni/net.d/calico-token
+  // A projected volume may also hold tokens of other issuers, which no rotation changes.
+  const former = (identity.accepted ?? []).map(keyIdOf);
+  return `former=${quote(former.join(" "))}; plugin=/etc/cni/net.d/calico-token
 part() { cut -d . -f "$1" <"$2" | tr '_-' '/+' | { read -r text; printf '%s===' "$text"; } | base64 -d 2>/dev/null; }
 tokens() { grep -ls '^eyJ' ${paths.kubelet}/pods/*/volumes/kubernetes.io~projected/*/*; }
-is_stale() { case "$(part 1 "$1")" in *'"kid":"'"$key"'"'*) return 1;; *'"kid":'*) return 0;; *) return 1;; esac; }
+is_stale() { head=$(part 1 "$1"); for key in $former; do case $head in *'"kid":"'"$key"'"'*) return 0;; esac; done; return 1; }
 stale() { { tokens; ls $plugin 2>/dev/null; } | while read -r t; do if is_stale "$t"; then echo "$t"; fi; done; }
 copy() { [ -e $plugin ] && is_stale $plugin && tokens | while read -r t; do
 is_stale "$t" && continue

@@ -15,6 +15,7 @@ describe("the tokens of a host's pods", () => {
   before(async () => {
     root = await mkdtemp(join(tmpdir(), "keelson-tokens-"));
     [former, present] = await Promise.all([createIdentity("a"), createIdentity("b")]);
+    present = { ...present, accepted: [former] };
   });
 
   after(() => rm(root, { recursive: true }));
@@ -78,6 +79,7 @@ describe("the tokens of a host's pods", () => {
   it("of the present key are left alone, and so are those of others", async () => {
     assert.ok(present);
     await put(volume("vault"), token(undefined, "vault:agent"));
+    await put(volume("foreign"), token(await createIdentity("another issuer"), "shop:web"));
     const { runner, ran } = hostWith(() => Promise.resolve());
     await renewTokens({ name: "w1", runner, signal }, present);
     assert.deepEqual(
