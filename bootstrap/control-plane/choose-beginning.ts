@@ -1,6 +1,6 @@
 import type { HostFacts } from "../../clusters/facts.ts";
 import { type Problem, ProblemsError } from "../../errors.ts";
-import { hasData, type HeldState, heldState } from "../etcd/held-state.ts";
+import { hasControlPlaneManifest, hasData, type HeldState, heldState } from "../etcd/held-state.ts";
 import type { ApplyControlPlane } from "../host/operation.ts";
 import { paths } from "../host/paths.ts";
 import type { Plane } from "./plane.ts";
@@ -71,7 +71,7 @@ export function mustBeCleared(
 ): boolean {
   if (kubernetes.initialized === lineage.clusterId) return true;
   const isBegun = snapshot === undefined && files[paths.initConfig] !== undefined;
-  return !isBegun && (kubernetes.etcdData || kubernetes.kubeletConf || kubernetes.manifests.length > 0);
+  return !isBegun && (kubernetes.etcdData || kubernetes.kubeletConf || hasControlPlaneManifest(kubernetes));
 }
 
 interface Found {

@@ -1,7 +1,7 @@
 import type { HostFacts } from "../../clusters/facts.ts";
 import { KeelsonError } from "../../errors.ts";
 import type { Runner } from "../../remote/runner.ts";
-import { hasData, hasFormerData } from "../etcd/held-state.ts";
+import { controlPlaneManifests, hasData, hasFormerData } from "../etcd/held-state.ts";
 import { seedDraft } from "../kubeadm/etcd-seed.ts";
 import { withHostLock } from "../lease/host-lock.ts";
 import { ownerAnnotation } from "../api/node-settings.ts";
@@ -70,6 +70,17 @@ const leaves = [
   "etcd/healthcheck-client",
 ].flatMap((name) => [`${paths.pki}/${name}.crt`, `${paths.pki}/${name}.key`]);
 
+/** kubeadm's own files. Others in the same folders are the operator's: kube-vip's manifest or an encryption configuration. */
+const manifests = controlPlaneManifests.map((name) => `${paths.manifests}/${name}`);
+const kubeconfigs = [
+  paths.adminConf,
+  paths.superAdminConf,
+  paths.controllerManagerConf,
+  paths.schedulerConf,
+  paths.kubeletConf,
+  paths.bootstrapKubeletConf,
+];
+
 const formerData = `${paths.etcdData}/keelson-former`;
 
 /**
@@ -86,10 +97,17 @@ ${flush(paths.initialized)}
 systemctl kill --signal=KILL kubepods.slice
 systemctl stop kubepods.slice
 cut -d ' ' -f 2 /proc/self/mounts | grep '^${paths.kubelet}/' | sort -r | while read -r m; do umount "$m" || umount -l "$m"; done
-rm -f ${paths.manifests}/*.yaml ${paths.kubernetes}/*.conf ${leaves.join(" ")}
+rm -f ${[...manifests, ...kubeconfigs, ...leaves].join(" ")}
 [ ! -d ${paths.kubelet} ] || find ${paths.kubelet} -xdev -mindepth 1 -delete
-${isKept ? `rm -rf ${formerData}; mv ${data} ${formerData}` : `rm -rf --one-file-system ${data} ${seedDraft}`}
+${isKept ? keepData(data) : `rm -rf --one-file-system ${data} ${seedDraft}`}
 ${flush(data)}
 [ ! -e ${paths.kubeletUnit} ] || systemctl enable --quiet kubelet.service
 `;
+}
+
+/** Moves the data to the first free name. What a repeated restore finds is only the snapshot's copy, and must not replace the original. */
+function keepData(data: string): string {
+  return `kept=${formerData} n=1
+while [ -e "$kept" ]; do n=$((n + 1)); kept=${formerData}-$n; done
+mv ${data} "$kept"`;
 }

@@ -12,15 +12,28 @@ export interface Lineage {
 /** Of data that are older than marks. */
 export const firstGeneration = 1;
 
+/** The static pod manifests that kubeadm writes. */
+export const controlPlaneManifests: readonly string[] = [
+  "etcd.yaml",
+  "kube-apiserver.yaml",
+  "kube-controller-manager.yaml",
+  "kube-scheduler.yaml",
+];
+
+/** Whether a host has one of kubeadm's manifests. The operator's own static pods are no part of a control plane. Pure. */
+export function hasControlPlaneManifest({ manifests }: HostFacts["kubernetes"]): boolean {
+  return manifests.some((name) => controlPlaneManifests.includes(name));
+}
+
 /**
  * Judges what a host holds of the cluster's control plane. Who holds the data is asked here alone, of hosts that stay and of hosts that
  * leave, by whoever begins, replaces, upgrades or restores. Pure.
  */
 export function heldState({ kubernetes }: HostFacts, { clusterId, generation }: Lineage): HeldState {
-  const { initialized, etcdData, kubeletConf, manifests } = kubernetes;
+  const { initialized, etcdData, kubeletConf } = kubernetes;
   const isNewest = generationOf(kubernetes, clusterId) >= generation;
   if (initialized === clusterId && hasData(kubernetes) && isNewest) return "whole";
-  const found = initialized !== undefined || etcdData || kubeletConf || manifests.length > 0;
+  const found = initialized !== undefined || etcdData || kubeletConf || hasControlPlaneManifest(kubernetes);
   return found ? "partial" : "blank";
 }
 

@@ -59,4 +59,23 @@ describe("a cluster that lost its control planes", function () {
     const again = await fleet.apply(["cp2"]);
     assert.deepEqual(again.intents, []);
   });
+
+  it("keeps its former data and the operator's static pod when it is restored twice", async () => {
+    const sealed = await snapshot("cp2");
+    const pod = `${kubectl} run own --image=keelson.dev/demo:1 --dry-run=client -o yaml`;
+    await fleet.run(
+      "cp2",
+      `${pod} >/etc/kubernetes/manifests/own.yaml; ${kubectl} create configmap after-the-snapshot`,
+    );
+
+    await fleet.apply(["cp2"], {}, { snapshot: sealed });
+    await fleet.apply(["cp2"], {}, { snapshot: sealed });
+
+    const holders = await fleet.run(
+      "cp2",
+      "cd /var/lib/etcd; grep -rl configmaps/default/after-the-snapshot . | cut -d / -f 2 | sort -u",
+    );
+    assert.equal(holders, "keelson-former\n");
+    await fleet.run("cp2", `${kubectl} wait --for=create pod/own-cp2 --timeout=90s`);
+  });
 });

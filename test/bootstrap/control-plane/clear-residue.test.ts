@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { clearScript } from "../../../bootstrap/control-plane/clear-residue.ts";
+import { heldState } from "../../../bootstrap/etcd/held-state.ts";
 import { HostTree } from "../../support/host-tree.ts";
 
 const data = "/var/lib/etcd/member/snap/db";
@@ -15,6 +16,8 @@ describe("the clearing of a host that joins again", () => {
 
   const others = [
     "/etc/kubernetes/pki/ca.crt",
+    "/etc/kubernetes/manifests/kube-vip.yaml",
+    "/etc/kubernetes/encryption.conf",
     "/var/lib/etcd/lost+found/a",
     "/var/lib/etcd/keelson-former/snap/db",
   ];
@@ -32,11 +35,23 @@ describe("the clearing of a host that joins again", () => {
     host.run(clearScript(false));
 
     assert.deepEqual(host.files, [...others].sort());
-    assert.equal(host.look().kubernetes.etcdData, false);
+    assert.equal(heldState(host.look(), { clusterId: "edge", generation: 1 }), "blank");
+  });
+
+  it("never overwrites data that it kept before", () => {
+    const earlier = ["/var/lib/etcd/keelson-former-2/wal/0.wal", "/var/lib/etcd/keelson-former/wal/0.wal"];
+    host.write([...earlier, data]);
+
+    host.run(clearScript(true));
+
+    assert.deepEqual(
+      host.files,
+      [...earlier, `/var/lib/etcd/keelson-former-3/snap/db: content of ${data}`].sort(),
+    );
   });
 
   it("keeps the data that nobody else may have under another name", () => {
-    host.write(["/var/lib/etcd/keelson-former/wal/0.wal", data]);
+    host.write([data]);
 
     host.run(clearScript(true));
 
