@@ -11,6 +11,7 @@ export { applyControlPlane, defragmentEtcd, pendingControlPlane } from "./contro
 export { fetchSnapshot } from "./backup/carry.ts";
 export { listSnapshots } from "./backup/list-snapshots.ts";
 export { takeSnapshot } from "./backup/take-snapshot.ts";
+export { verifySnapshot } from "./backup/verify-snapshot.ts";
 export { findNodeAddresses } from "./judge/find-node-addresses.ts";
 export { authorityEnds } from "./identity/ends.ts";
 export type { AuthorityEnds } from "./identity/ends.ts";

@@ -1,3 +1,4 @@
+import { randomUUID } from "node:crypto";
 import type { CompleteBackup } from "../../clusters/settings/backup.ts";
 import { command } from "../../remote/quote.ts";
 import type { Runner } from "../../remote/runner.ts";
@@ -6,8 +7,6 @@ import { nameOf, placesFile } from "./places.ts";
 import { hmac } from "./seal.ts";
 import { takenAt } from "./snapshots.ts";
 import type { Snapshot } from "./snapshots.ts";
-
-const folder = `${paths.run}/places`;
 
 /** A snapshot in a place elsewhere. */
 export interface Copy extends Snapshot {
@@ -29,7 +28,8 @@ export async function copiesOf(
 ): Promise<readonly Copy[]> {
   if (copies.length === 0) return [];
   const lists = copies.map(
-    (_, index) => `echo "place ${String(index + 1)}"; place_${String(index + 1)} list 2>&1 || echo silent`,
+    (_, index) =>
+      `echo "place ${String(index + 1)}"; place_${String(index + 1)} list ${clusterId}- 2>&1 || echo silent`,
   );
   const answers = (await onPlaces(runner, copies, signal, lists.join("\n"))).split(/^place \d+\n/m).slice(1);
   return answers.flatMap((answer, index): readonly Copy[] => {
@@ -60,6 +60,8 @@ async function onPlaces(
   signal: AbortSignal,
   script: string,
 ): Promise<string> {
+  // A folder for each call: a listing may run beside a restore.
+  const folder = `${paths.run}/places-${randomUUID()}`;
   const { path, content, mode = 0o600 } = placesFile(copies, folder);
   await runner.write(path, content, { mode, signal });
   try {

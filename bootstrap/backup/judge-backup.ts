@@ -6,6 +6,8 @@ export interface BackupRecord {
   readonly taken?: string;
   /** Which host failed since, and why; empty if none did. */
   readonly failure?: string;
+  /** Where old snapshots could not be listed or deleted, and why; empty if all could. */
+  readonly retentionFailure?: string;
 }
 
 /**
@@ -23,12 +25,17 @@ export function backupComplaint(
   const why = failure === "" ? "" : `: ${failure}`;
   const age = now - Number(taken ?? since);
   const isLate = age > everySeconds + Math.max(everySeconds / 2, patienceSeconds);
-  if (!isLate) return failure === "" ? undefined : `a snapshot of the cluster's data failed${why}`;
+  if (!isLate)
+    return failure === "" ? retentionComplaint(record) : `a snapshot of the cluster's data failed${why}`;
   const last =
     taken === undefined
       ? "no snapshot of the cluster's data was taken yet"
       : `the last snapshot of the cluster's data is ${duration(age)} old`;
   return `${last}, and one is due every ${duration(everySeconds)}${why}`;
+}
+
+function retentionComplaint({ retentionFailure = "" }: BackupRecord = {}): string | undefined {
+  return retentionFailure === "" ? undefined : `old snapshots could not be deleted from ${retentionFailure}`;
 }
 
 /** Each host that fails gives the next one its turn some minutes later. */

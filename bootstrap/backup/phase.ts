@@ -12,12 +12,12 @@ import { backupKey, keyFile } from "./seal.ts";
 export const backup: Phase<ControlPlaneView> = {
   title: "backup",
   plan: (view) => {
-    const { cluster, clusterId, facts, host, identity } = view;
+    const { cluster, clusterId, facts, generation, host, identity } = view;
     const settings = cluster.controlPlane?.backup;
     if (settings === undefined) return drop(view);
     const { kubernetes } = cluster;
     const complete = completeBackup(settings);
-    const script = { clusterId, nodeName: host.nodeName, kubernetes, ...complete };
+    const script = { clusterId, nodeName: host.nodeName, kubernetes, generation, ...complete };
     const writes = writeFiles(facts, "configure snapshots of the cluster's data", [
       keyFile(backupKey(identity), paths.backup),
       placesFile(complete.copies, paths.backup),

@@ -4,6 +4,7 @@ import { etcdctl } from "../etcd/etcdctl.ts";
 import { identityPaths } from "../host/managed.ts";
 import { paths } from "../host/paths.ts";
 import { nameOf } from "./places.ts";
+import { pruneFunction, type Retention } from "./retention.ts";
 import { sealing } from "./seal.ts";
 
 /** The ConfigMap in kube-system that tells when the cluster's last snapshot was taken. */
@@ -19,13 +20,10 @@ export const suffix = ".backup";
 export const memberFile = `${paths.etcdData}/member/snap/db`;
 
 /** What the script on a host is made for. */
-export interface BackupScript {
-  readonly clusterId: string;
+export interface BackupScript extends Retention {
   readonly nodeName: string;
   readonly kubernetes: string;
   readonly everySeconds: number;
-  readonly keep: number;
-  readonly maxAgeSeconds?: number;
   readonly folder: string;
   /** Where copies go. */
   readonly copies: CompleteBackup["copies"];
@@ -75,6 +73,8 @@ place=$(turn)
 [ -n "$place" ] || return 1
 last=$(kube get configmap ${recordName} --ignore-not-found -o 'jsonpath={.data.taken}') || return 1
 [ -n "$last" ] || last=$(($(stat -c %Y "$0") - ${every}))
+# A record from a host whose clock ran ahead would stop all snapshots until then.
+[ "$last" -le $((now + ${every})) ] || last=0
 [ $((now - last)) -ge $((${every} + place * ${String(lookSeconds)})) ]
 }`;
 }
@@ -112,7 +112,6 @@ sync sealed
 mv sealed "../$name"
 sync ..
 cd ..
-[ "$1" = rescue ] || ls | own | while read -r old; do rm -f "$old"; done
 echo "$name"
 }`;
 }
@@ -122,21 +121,33 @@ const encryptionPart = `keys=$(sed -n 's/^ *- --encryption-provider-config=//p' 
 [ -z "$keys" ] || for root in $(grep -lsx kube-apiserver /proc/[0-9]*/comm | sed 's/comm$/root/') ""; do
 if cp "$root$keys" pki/encryption.yaml 2>/dev/null; then break; fi; done`;
 
-/** Brings a snapshot to all places; each keeps its newest ones, and one that fails is no obstacle for the others. */
-function copyPart({ clusterId, keep, maxAgeSeconds, folder, copies }: BackupScript): string {
-  const oldest =
-    maxAgeSeconds === undefined
-      ? ""
-      : `${clusterId}-$(date -u -d "@$((now - ${String(maxAgeSeconds)}))" +%Y%m%dT%H%M%SZ)`;
-  const calls = copies.map((place, index) => `copy place_${String(index + 1)} ${quote(nameOf(place))} "$1"`);
-  return `own() { grep -x '${clusterId}-[0-9TZ]*\\${suffix}' | sort -r | awk -v oldest="${oldest}" 'NR > ${String(keep)} || $0 < oldest'; }
+/**
+ * `copies NAME` stores a snapshot in every place and reads it back; `prunings NAME` then prunes each place that has it. Both print what
+ * failed, and a place that fails is no obstacle for the others. The host's own folder is `place_0`.
+ */
+function copyPart(wanted: BackupScript): string {
+  const { folder, copies } = wanted;
+  const places = copies.map((place, index) => `place_${String(index + 1)} ${quote(nameOf(place))} "$1"`);
+  return `place_0() { case $1 in list) ls ${folder} ;; put) cp "$2" "${folder}/$3" ;; drop) rm -f "${folder}/$2" ;; esac; }
+${pruneFunction(wanted)}
+store() {
+"$1" put "${folder}/$2" "$2" && "$1" get "$2" ${folder}/.copy || return
+[ "$(digest <${folder}/.copy | hex)" != "$(digest <"${folder}/$2" | hex)" ] || return 0
+"$1" drop "$2"
+fail "what was read back differs from what was sent"
+}
 copy() {
-why=$({ "$1" put "${folder}/$3" "$3"; } 2>&1) || { echo "the copy to $2 failed: $(echo "$why" | tail -n 1)"; return; }
-"$1" list | own | while read -r old; do "$1" drop "$old"; done
+if why=$(store "$1" "$3" 2>&1); then touch ${paths.run}/stored-$1; else echo "the copy to $2 failed: $(echo "$why" | tail -n 1)"; fi
+rm -f ${folder}/.copy
 }
 copies() {
-:
-${calls.join("\n")}
+rm -f ${paths.run}/stored-place_*
+touch ${paths.run}/stored-place_0
+${places.map((place) => `copy ${place}`).join("\n")}
+}
+pruning() { [ ! -e ${paths.run}/stored-$1 ] || why=$(prune "$1" "$3" 2>&1) || echo "$2: $(echo "$why" | tail -n 1)"; }
+prunings() {
+${[`place_0 ${folder} "$1"`, ...places].map((place) => `pruning ${place}`).join("\n")}
 }`;
 }
 
@@ -157,7 +168,8 @@ flock -n 9 || { [ "$1" = due ] && exit 0; fail "another snapshot is being taken"
 if said=$("$0" take 2>&1); then
 name=$(echo "$said" | tail -n 1)
 why=$(copies "$name" 2>/dev/null | plain)
-note keelson-backup '"taken":"'$now'","name":"'$name'","host":"${nodeName}","failure":"'"\${why:+${nodeName}: $why}"'"'
+unpruned=$(prunings "$name" 2>/dev/null | plain)
+note keelson-backup '"taken":"'$now'","name":"'$name'","host":"${nodeName}","failure":"'"\${why:+${nodeName}: $why}"'","retentionFailure":"'"$unpruned"'"'
 echo "$name"
 [ -z "$why" ] || fail "$why"
 else

@@ -9,6 +9,7 @@ import { chooseCluster } from "../stack/clusters.ts";
 import { openStack, type OpenStack } from "../stack/open-stack.ts";
 import { withPool } from "../stack/with-pool.ts";
 import type { BackupArguments } from "./options.ts";
+import { verifyClusters } from "./verify.ts";
 
 interface Session extends OpenStack {
   readonly args: BackupArguments;
@@ -42,6 +43,7 @@ async function snapshot({ args, clusters, signal }: Session): Promise<number> {
 
 async function snapshots({ args, clusters, signal }: Session): Promise<number> {
   const chosen = args.cluster === undefined ? clusters : [chooseCluster(clusters, args.cluster)];
+  if (args.verify) return withHosts(signal, (operation) => verifyClusters(operation, chosen, args));
   return withHosts(signal, async (operation) => {
     const lists = await Promise.all(
       chosen.map(async ({ cluster, identity: { clusterId }, hosts }) => {

@@ -10,13 +10,15 @@ export interface BackupArguments extends StackArguments {
   /** The folder of this computer that gets a copy. @default - the snapshot stays on its host */
   readonly to?: string;
   readonly json: boolean;
+  /** Whether a list is replaced by a rehearsal of the restore. */
+  readonly verify: boolean;
   /** Whether nobody is asked before a restore. */
   readonly yes: boolean;
   /** Whether a restore is only shown. */
   readonly preview: boolean;
 }
 
-type Values = StackValues & Partial<Pick<BackupArguments, "to" | "json" | "yes" | "preview">>;
+type Values = StackValues & Partial<Pick<BackupArguments, "to" | "json" | "verify" | "yes" | "preview">>;
 
 /** Adds the commands about the data of clusters. */
 export function addBackup(parent: Command, run: (args: BackupArguments) => Promise<void>): void {
@@ -25,9 +27,16 @@ export function addBackup(parent: Command, run: (args: BackupArguments) => Promi
       this: Command,
     ) {
       const [cluster, snapshot] = this.args;
-      const { to, json = false, yes = false, preview = false, ...stack } = this.opts<Values>();
+      const {
+        to,
+        json = false,
+        verify = false,
+        yes = false,
+        preview = false,
+        ...stack
+      } = this.opts<Values>();
       return run({
-        ...{ command, json, yes, preview },
+        ...{ command, json, verify, yes, preview },
         ...stackArguments(stack),
         ...(cluster !== undefined && { cluster }),
         ...(snapshot !== undefined && { snapshot }),
@@ -38,7 +47,13 @@ export function addBackup(parent: Command, run: (args: BackupArguments) => Promi
   add("snapshot", "[cluster]", "take a snapshot of a cluster's data at once")
     .option("--to <folder>", "bring a copy of it here")
     .option(...json);
-  add("snapshots", "[cluster]", "which snapshots the control-plane hosts have").option(...json);
+  add(
+    "snapshots",
+    "[cluster]",
+    "list the etcd snapshots on the control-plane hosts and in the backup destinations",
+  )
+    .option("--verify", "rehearse a restore of the latest snapshot in each location")
+    .option(...json);
   add(
     "restore",
     "<cluster> [snapshot]",

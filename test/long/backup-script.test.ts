@@ -118,6 +118,7 @@ describe("the script that takes snapshots, on a real etcd of three members", fun
     assert.deepEqual([leader, first, second].sort(), [0, 1, 2]);
     assert.deepEqual(await takers(3000), []);
     assert.deepEqual(await takers(5000), [0, 1, 2]);
+    assert.deepEqual(await takers(-365 * 86_400), [0, 1, 2]);
   });
 
   it("keeps the newest ones and nothing else of its own, and leaves what others have there", async () => {

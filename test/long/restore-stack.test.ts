@@ -41,6 +41,8 @@ describe("a stack whose cluster lost its control planes", function () {
     const taken = succeed(await stack.keelson(["snapshot", "--to", local], one)).stdout.trim();
     const listed = succeed(await stack.keelson(["snapshots", "ha"], one)).stdout;
     assert.match(listed, new RegExp(`^ha .* cp1 +${basename(taken)}$`, "m"));
+    const verified = succeed(await stack.keelson(["snapshots", "--verify"], one)).stdout;
+    assert.match(verified, new RegExp(`^ok +ha +cp1 +${basename(taken)}$`, "m"));
     await stack.reinstall("cp1");
     const lost = cluster("cp1");
 

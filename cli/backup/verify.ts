@@ -1,0 +1,58 @@
+import { nameOf } from "../../bootstrap/backup/places.ts";
+import { listSnapshots, type Operation, verifySnapshot } from "../../bootstrap/index.ts";
+import { completeBackup } from "../../clusters/settings/backup.ts";
+import { printable } from "../../remote/printable.ts";
+import type { StackCluster } from "../stack/clusters.ts";
+
+/** The outcome for one host or destination. */
+export interface Verdict {
+  readonly cluster: string;
+  /** Empty for a problem that names its location itself. */
+  readonly host: string;
+  readonly name?: string;
+  /** Absent if the snapshot can be restored. */
+  readonly problem?: string;
+}
+
+/** `keelson snapshots --verify`: prints each verdict as it comes, and gives the exit code. */
+export async function verifyClusters(
+  operation: Operation,
+  clusters: readonly StackCluster[],
+  { json }: { readonly json: boolean },
+): Promise<number> {
+  let exitCode = 0;
+  for (const cluster of clusters) {
+    for await (const verdict of verifyCluster(operation, cluster)) {
+      if (verdict.problem !== undefined) exitCode = 1;
+      process.stdout.write(`${json ? JSON.stringify(verdict) : printable(describe(verdict))}\n`);
+    }
+  }
+  return exitCode;
+}
+
+/** Verifies the latest snapshot of each location, one at a time, to spare the hosts' disks. */
+export async function* verifyCluster(
+  operation: Operation,
+  { cluster, identity, hosts }: Pick<StackCluster, "cluster" | "identity" | "hosts">,
+): AsyncGenerator<Verdict> {
+  const unreadable: string[] = [];
+  const listing = { ...operation, onSilence: (why: string) => void unreadable.push(why) };
+  const found = await listSnapshots(listing, { cluster, clusterId: identity.clusterId, hosts });
+  for (const problem of unreadable) yield { cluster: cluster.name, host: "", problem };
+  const latest = [...Map.groupBy(found, ({ host }) => host).values()].flatMap((list) => list.slice(0, 1));
+  for (const snapshot of latest) {
+    const problem = await verifySnapshot(operation, { cluster, identity }, snapshot);
+    const { host, name } = snapshot;
+    yield { cluster: cluster.name, host, name, ...(problem !== undefined && { problem }) };
+  }
+  // Hosts take turns, so one of them may well have none. A destination gets every snapshot.
+  const destinations = completeBackup(cluster.controlPlane?.backup ?? {}).copies.map(nameOf);
+  const expected = found.length === 0 && destinations.length === 0 ? [""] : destinations;
+  for (const host of expected.filter((each) => !latest.some((snapshot) => snapshot.host === each)))
+    yield { cluster: cluster.name, host, problem: "no snapshot was found. Take one with keelson snapshot" };
+}
+
+function describe({ cluster, host, name = "", problem }: Verdict): string {
+  const what = [cluster, host, name].filter((part) => part !== "").join("  ");
+  return problem === undefined ? `ok      ${what}` : `FAILED  ${what}: ${problem}`;
+}
