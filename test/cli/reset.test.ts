@@ -105,7 +105,7 @@ describe("keelson reset", () => {
       const [, ...words] = resetCommand({ nodeAddress: address, connection: given }).split(" ");
       const program = new Words("keelson");
       const connections: Connection[] = [];
-      addReset(program, async (args) => void connections.push(await connectionOf(args)));
+      addReset(program, (args) => Promise.resolve(void connections.push(connectionOf(args))));
 
       await program.parseAsync(words, { from: "user" });
 

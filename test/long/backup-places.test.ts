@@ -30,7 +30,7 @@ describe("the places where copies of snapshots go", function () {
     skipWithoutLocalMachines(this);
     folder = await mkdtemp(join(tmpdir(), "keelson-places-"));
     server = await startS3Server();
-    const { accessKeyId = "", secretAccessKey = "" } = await server.makeBucket("bucket");
+    const { accessKeyId, secretAccessKey } = await server.makeBucket("bucket");
     const { region, endpoint } = server;
     sshd = await startRealSshd({
       root: await ensureRootImage(cacheDirectory(process.env)),

@@ -138,7 +138,8 @@ describe("a backup", () => {
   describe("that is verified", () => {
     async function verify(backup?: BackupSettings): Promise<readonly string[]> {
       const { operation } = operationOn([], { pool: fakePool(host) });
-      const verdicts: Verdict[] = await Array.fromAsync(verifyCluster(operation, request(backup)));
+      const verdicts: Verdict[] = [];
+      for await (const verdict of verifyCluster(operation, request(backup))) verdicts.push(verdict);
       return verdicts.map(({ host: where, problem = "ok" }) => `${where}: ${problem}`);
     }
 
