@@ -1,6 +1,8 @@
 import { spawn } from "node:child_process";
 import { closeSync, openSync } from "node:fs";
+import { readdir, readFile } from "node:fs/promises";
 import { KeelsonError } from "../../errors.ts";
+import { bootId, startTime } from "../../toolchain/processes.ts";
 import { isRunning, lastingEnvironment, parseProcessId, signalProcess } from "./processes.ts";
 import { readOptional } from "./records.ts";
 import { retryUntil } from "./retry.ts";
@@ -40,9 +42,25 @@ export async function mirrorPort(paths: FleetPaths): Promise<number> {
 
 /** Ends the mirror and returns when it is gone. */
 export async function endMirror(paths: FleetPaths): Promise<void> {
-  const process = parseProcessId(await readOptional(paths.mirrorRecord));
-  await signalProcess(process, "SIGKILL");
-  await retryUntil(10_000, async () => ((await isRunning(process)) ? undefined : true));
+  const boot = await bootId();
+  for (const pid of await findMirrors(paths)) {
+    const mirror = { pid, boot, started: (await startTime(pid)) ?? "" };
+    await signalProcess(mirror, "SIGKILL");
+    await retryUntil(10_000, async () => ((await isRunning(mirror)) ? undefined : true));
+  }
+}
+
+/** Finds them by their program text, because a mirror that is still starting has not written its record yet. */
+async function findMirrors({ mirrorRecord }: FleetPaths): Promise<readonly number[]> {
+  const own = `"record":${JSON.stringify(mirrorRecord)}`;
+  const found: number[] = [];
+  for (const pid of (await readdir("/proc")).filter((name) => /^\d+$/.test(name))) {
+    const [, , option, program] = (await readFile(`/proc/${pid}/cmdline`, "utf8").catch(() => "")).split(
+      "\0",
+    );
+    if (option === "--eval" && program?.includes(own) === true) found.push(Number(pid));
+  }
+  return found;
 }
 
 function parsePort(record: string | undefined): number {
