@@ -58,6 +58,8 @@ const idle = new Set([
   "proxy",
   "files",
   "needrestart",
+  "NetworkManager",
+  "binaries of images",
   "firewall",
   "registries",
   "balancer",

@@ -48,10 +48,13 @@ describe("the toolchain", function () {
         "--kubernetes-version",
         `v${defaultKubernetes}`,
       );
+      const { etcd, etcdSuffix } = releaseOf(defaultKubernetes);
       const held = bundle.files.flatMap(({ images }) => images ?? []);
       const missing = expected
         .trim()
         .split("\n")
+        // keelson names its own release of etcd in kubeadm's configuration.
+        .map((name) => name.replace(/(?<=\/etcd:).*/, `${etcd}${etcdSuffix}`))
         .filter((name) => !held.includes(name));
       assert.deepEqual(missing, []);
     });
