@@ -62,8 +62,17 @@ describe("a worker with its own kernel", function () {
   it("keeps its images through a power cut right after the import", async () => {
     await cutWhen(`[ -e ${paths.servingCertificate} ]`);
 
-    assert.notEqual(await vm.run(`find ${snapshots} -type f -name pause -size +0`), "");
-    assert.equal(await vm.run(`find ${snapshots} -type f -perm /111 -empty`), "");
+    // The first cut left a layer half unpacked. containerd never committed it, so only what images consist of counts.
+    const executables = await vm.run(`set -e; ctr="${paths.binaries}/ctr -n k8s.io"
+      until $ctr version >/dev/null 2>&1; do sleep 2; done
+      for image in $($ctr images list --quiet | grep -v sha256:); do
+        $ctr images mount $image /mnt >/dev/null
+        find /mnt -type f -perm /111 -printf '%s %P\\n'
+        $ctr images unmount --rm /mnt >/dev/null
+      done`);
+    for (const name of ["pause", "keelson-demo"])
+      assert.match(executables, new RegExp(`^\\d+ (.*/)?${name}$`, "m"));
+    assert.doesNotMatch(executables, /^0 /m);
   });
 
   it("is left with empty files by a power cut during the join", async () => {
