@@ -19,6 +19,10 @@ export const suffix = ".backup";
 /** All that a member of etcd has applied. */
 export const memberFile = `${paths.etcdData}/member/snap/db`;
 
+/** Shell that flushes the current folder's large files for as long as the script runs. etcd's writes would wait behind one large flush. */
+export const flushGradually =
+  "{ while sleep 0.2 && kill -0 $$; do find . -type f -size +8M -exec sync -d {} + || true; done; } >/dev/null 2>&1 9>&- &";
+
 /** What the script on a host is made for. */
 export interface BackupScript extends Retention {
   readonly nodeName: string;
@@ -80,8 +84,7 @@ last=$(kube get configmap ${recordName} --ignore-not-found -o 'jsonpath={.data.t
 }
 
 /**
- * What ends the archive is there only if all before it is. What is written goes to the disk bit by bit: etcd's own writes would wait
- * behind a gigabyte that is synced at once. A snapshot is a member's file with its digest at the end.
+ * What ends the archive is there only if all before it is. A snapshot is a member's file with its digest at the end.
  */
 function takePart({ clusterId, nodeName, kubernetes, folder }: BackupScript): string {
   const about = { version: 1, clusterId, kubernetes, host: nodeName };
@@ -94,7 +97,7 @@ rm -rf .new
 trap 'rm -rf ${folder}/.new' EXIT
 mkdir .new .new/pki
 cd .new
-{ while sleep 0.2 && kill -0 $$; do find . -type f -size +8M -exec sync -d {} + || true; done; } >/dev/null 2>&1 9>&- &
+${flushGradually}
 if [ "$1" = rescue ]; then size=$(stat -c %s ${memberFile}); else size=$(etcd endpoint status --write-out=fields | sed -n 's/^"DBSize" : //p'); fi
 free=$(df -Pk . | awk 'END { print $4 }')
 [ $((free * 1024)) -ge $((size * 3 + 268435456)) ] || fail "${folder} has $((free / 1024)) MiB left, which is too little for a snapshot of $((size / 1048576)) MiB"

@@ -7,6 +7,7 @@ import type { Operation } from "../host/operation.ts";
 import { paths } from "../host/paths.ts";
 import { getCopy } from "./copies.ts";
 import type { HeldSnapshot } from "./list-snapshots.ts";
+import { flushGradually, memberFile } from "./script.ts";
 import { backupKey, keyFile, sealing } from "./seal.ts";
 
 /**
@@ -25,7 +26,11 @@ export async function verifySnapshot(
   try {
     const sealed = place === undefined ? path : `${folder}/sealed`;
     const settings = completeBackup(cluster.controlPlane?.backup ?? {});
-    if (place !== undefined) await getCopy({ runner, path: sealed }, { name, place }, settings, signal);
+    if (place !== undefined) {
+      // A copy's size is unknown until it is here, but it is compressed data of about the present size.
+      await runner.run(requireRoom(`$(stat -c %s ${memberFile} 2>/dev/null || echo 0)`), { signal });
+      await getCopy({ runner, path: sealed }, { name, place }, settings, signal);
+    }
     const key = keyFile(backupKey(identity), folder);
     await runner.write(key.path, key.content, { mode: 0o600, signal });
     await runner.run("nice -n 19 sh -s", { stdin: rehearsal(folder, sealed), signal });
@@ -50,11 +55,16 @@ cd "$folder"
 ${sealing(folder)}
 fail() { echo "$*" >&2; exit 1; }
 is_whole "$sealed" || fail "it is damaged, or was encrypted with another cluster's key"
-size=$(unseal "$sealed" | gzip -d | wc -c)
-free=$(df -Pk . | awk 'END { print $4 }')
-[ $((free * 1024)) -ge $((size * 2 + 268435456)) ] || fail "${paths.state} has $((free / 1024)) MiB free, too little to unpack $((size / 1048576)) MiB twice"
+${requireRoom('$(unseal "$sealed" | gzip -d | wc -c) * 2')}
+${flushGradually}
 unseal "$sealed" | tar -xz
 [ -s about.json ] && [ -s pki/ca.key ] || fail "it is incomplete"
 etcdutl snapshot restore snapshot.db --data-dir rehearsal </dev/null
 `;
+}
+
+/** Shell that fails unless 256 MiB stay free after so many bytes, an arithmetic expression. */
+function requireRoom(bytes: string): string {
+  return `needed=$((${bytes} / 1048576 + 256)) free=$(df -Pm ${paths.state} | awk 'END { print $4 }')
+[ "$free" -ge "$needed" ] || { echo "${paths.state} has $free MiB free, and the rehearsal needs $needed" >&2; exit 1; }`;
 }

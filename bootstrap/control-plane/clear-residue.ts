@@ -5,6 +5,7 @@ import { controlPlaneManifests, hasData, hasFormerData } from "../etcd/held-stat
 import { seedDraft } from "../kubeadm/etcd-seed.ts";
 import { withHostLock } from "../lease/host-lock.ts";
 import { ownerAnnotation } from "../api/node-settings.ts";
+import { backupTimer } from "../host/managed.ts";
 import { paths } from "../host/paths.ts";
 import { flush } from "../host/flush.ts";
 import { stateOf } from "./plane.ts";
@@ -91,7 +92,9 @@ const formerData = `${paths.etcdData}/keelson-former`;
  */
 export function clearScript(isKept: boolean): string {
   const data = `${paths.etcdData}/member`;
+  // Until the backup phase has rewritten the script, it would prune by the former generation. That phase starts the timer again.
   return `
+[ ! -e ${paths.backupTimer} ] || systemctl disable --quiet --now ${backupTimer}
 rm -f ${paths.initialized} ${paths.initConfig}
 ${flush(paths.initialized)}
 systemctl kill --signal=KILL kubepods.slice

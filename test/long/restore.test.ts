@@ -76,6 +76,7 @@ describe("a cluster that lost its control planes", function () {
       "cd /var/lib/etcd; grep -rl configmaps/default/after-the-snapshot . | cut -d / -f 2 | sort -u",
     );
     assert.equal(holders, "keelson-former\n");
+    await fleet.run("cp2", "systemctl is-active keelson-backup.timer");
     await fleet.run("cp2", `${kubectl} wait --for=create pod/own-cp2 --timeout=90s`);
   });
 });

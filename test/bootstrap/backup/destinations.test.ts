@@ -165,6 +165,19 @@ describe("a backup", () => {
       assert.deepEqual(await verify({}), ["cp1: Error: expected sha256"]);
     });
 
+    it("fails before it fills the disk", async () => {
+      await host.snapshot({ to });
+      host.standIn("df", "echo /dev/sda 900 800 100");
+      bucket.faults.set("GET", denied);
+
+      const verdicts = await verify();
+
+      assert.equal(
+        verdicts.filter((line) => line.endsWith("has 100 MiB free, and the rehearsal needs 256")).length,
+        2,
+      );
+    });
+
     it("fails where there is none", async () => {
       assert.match((await verify({})).join("\n"), /^: no snapshot was found/);
       await host.snapshot({});

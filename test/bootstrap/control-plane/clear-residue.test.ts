@@ -38,6 +38,12 @@ describe("the clearing of a host that joins again", () => {
     assert.equal(heldState(host.look(), { clusterId: "edge", generation: 1 }), "blank");
   });
 
+  it("stops the backup timer, whose script would prune by the former generation", () => {
+    host.write(["/etc/systemd/system/keelson-backup.timer", data]).standIn("systemctl", 'echo "$*"');
+
+    assert.match(host.run(clearScript(true)), /^disable .*--now keelson-backup\.timer$/m);
+  });
+
   it("never overwrites data that it kept before", () => {
     const earlier = ["/var/lib/etcd/keelson-former-2/wal/0.wal", "/var/lib/etcd/keelson-former/wal/0.wal"];
     host.write([...earlier, data]);
