@@ -38,7 +38,9 @@ export class Route extends BaseRoute<RouteRule> {
         const { resilience, patch } = props;
         if (resilience !== undefined) checkResilience(draft, plan, resilience, profile);
         if (needsProxy(plan, profile.gateway, resilience)) checkProxy(draft, plan, props);
-        else checkPaths(draft, plan.rules, profile.gateway === undefined ? "Ingress" : "HTTPRoute");
+        // A patch may turn a path into a regular expression.
+        else if (!patch?.route && !patch?.ingress)
+          checkPaths(draft, plan.rules, profile.gateway === undefined ? "Ingress" : "HTTPRoute");
         const route = { namespace: plan.namespace, resilience, patch: patch?.route };
         for (const released of releasedIn(plan.rules)) checkReleased(draft, released, route);
       },

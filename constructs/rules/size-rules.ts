@@ -43,8 +43,9 @@ function findInWhole({ object, json }: Rendered): readonly Finding[] {
 }
 
 function sizesOf(data: Part, encoding: BufferEncoding): Readonly<Record<string, number>> {
+  // Buffer.byteLength would count the line breaks of base64, which Kubernetes ignores.
   return Object.fromEntries(
-    Object.entries(data).map(([key, value]) => [key, Buffer.byteLength(textOf(value), encoding)]),
+    Object.entries(data).map(([key, value]) => [key, Buffer.from(textOf(value), encoding).length]),
   );
 }
 

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { Config, RawObject, Route, Secret, WebService } from "../../constructs/index.ts";
+import { Config, jsonPatch, RawObject, Route, Secret, WebService } from "../../constructs/index.ts";
 import { render } from "../../constructs/testing/index.ts";
 
 const mebibyte = 1024 * 1024;
@@ -41,6 +41,9 @@ describe("the size of an object", () => {
       "too-large data",
     ],
     "1 MiB of binary data, which is longer in base64": [raw({ binaryData: { a: base64(mebibyte) } })],
+    "1 MiB of binary data in lines": [
+      raw({ binaryData: { a: base64(mebibyte).replaceAll(/.{76}/g, "$&\n") } }),
+    ],
     "binary data and text together": [
       raw({ binaryData: { a: base64(mebibyte) }, data: { b: "b" } }),
       "too-large data",
@@ -118,6 +121,27 @@ describe("the path of a Route", () => {
       },
       { profile: profiles[kind] },
     ).findings.find(({ fieldPath }) => fieldPath === "rules.0.path")?.fix ?? "accepted";
+
+  it("is left to the API server if a patch changes the route", () => {
+    const build: Build = (chart) => {
+      const to = new WebService(chart, "web", { image, port: 8080 });
+      const route = jsonPatch({
+        op: "replace",
+        path: "/spec/rules/0/matches/0/path/type",
+        value: "RegularExpression",
+      });
+      new Route(chart, "shop", {
+        host: "shop.example.com",
+        rules: [{ path: "/users/[0-9]+", to }],
+        patch: { route },
+      });
+    };
+
+    assert.deepEqual(
+      render(build, { profile: profiles.HTTPRoute }).findings.filter(({ severity }) => severity === "error"),
+      [],
+    );
+  });
 
   const rows = [
     ["/caf%C3%A9", /accepted/, /accepted/],
