@@ -167,7 +167,7 @@ due | now)
 [ "$1" = now ] || is_due || exit 0
 mkdir -p -m 700 ${paths.run}
 exec 9>${paths.run}/backup.lock
-flock -n 9 || { [ "$1" = due ] && exit 0; fail "another snapshot is being taken"; }
+if [ "$1" = due ]; then flock -n 9 || exit 0; else flock -w 1800 9 || fail "another snapshot has been running for 30 minutes"; fi
 if said=$("$0" take 2>&1); then
 name=$(echo "$said" | tail -n 1)
 why=$(copies "$name" 2>/dev/null | plain)
