@@ -47,15 +47,20 @@ ${ctr} images import --local ${flushes ? "--sync-fs " : ""}${pinned} ${command`$
 ${command`mkdir -p ${paths.importedArchives} && touch ${`${paths.importedArchives}/${mark}`} && rm -f ${archive}`}`;
 }
 
-/** Stages one file of an image, and removes the image. A reset unmounts what an interrupted run leaves below that folder. */
+/**
+ * Stages one file of an image, and removes the image. Each attempt mounts at a new path, because containerd refuses a path that was
+ * unmounted until its garbage collection has run. A reset unmounts what an interrupted run leaves below that folder.
+ */
 export function stageFromImage(upstream: UpstreamImage, draft: string, settings: PullSettings): string {
-  const root = "/run/containerd/keelson-extract";
+  const folder = "/run/containerd/keelson-extract";
+  const unmount = `${ctr} images unmount --rm "$root" >/dev/null && rmdir "$root"`;
   return `${pull(upstream, "", settings)}
-${ctr} images unmount --rm ${root} >/dev/null 2>&1 || :
-mkdir -p ${root}
-${ctr} ${command`images mount ${byDigest(upstream)} ${root}`}
-failed=; ${command`cp ${`${root}/${upstream.member ?? ""}`} ${draft}`} || failed=1
-${ctr} images unmount --rm ${root} >/dev/null
+mkdir -p ${folder}
+for root in ${folder}/*; do [ ! -d "$root" ] || { ${unmount}; } 2>/dev/null || :; done
+root=$(mktemp -d ${folder}/XXXXXX)
+${ctr} ${command`images mount ${byDigest(upstream)}`} "$root"
+failed=; ${command`cp "$root"/${upstream.member ?? ""} ${draft}`} || failed=1
+${unmount}
 ${ctr} ${command`images rm ${byDigest(upstream)}`} >/dev/null
 [ -z "$failed" ] || exit ${String(notObtained)}`;
 }

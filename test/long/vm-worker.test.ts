@@ -66,9 +66,10 @@ describe("a worker with its own kernel", function () {
     const executables = await vm.run(`set -e; ctr="${paths.binaries}/ctr -n k8s.io"
       until $ctr version >/dev/null 2>&1; do sleep 2; done
       for image in $($ctr images list --quiet | grep -v sha256:); do
-        $ctr images mount $image /mnt >/dev/null
-        find /mnt -type f -perm /111 -printf '%s %P\\n'
-        $ctr images unmount --rm /mnt >/dev/null
+        root=$(mktemp -d)
+        $ctr images mount $image $root >/dev/null
+        find $root -type f -perm /111 -printf '%s %P\\n'
+        $ctr images unmount --rm $root >/dev/null
       done`);
     for (const name of ["pause", "keelson-demo"])
       assert.match(executables, new RegExp(`^\\d+ (.*/)?${name}$`, "m"));
