@@ -76,11 +76,11 @@ describe("a worker with its own kernel", function () {
     assert.doesNotMatch(executables, /^0 /m);
   });
 
-  it("is left with empty files by a power cut during the join", async () => {
-    // The kubelet writes its kubeconfig some seconds before it has a certificate and kubeadm is done.
-    await cutWhen(`[ -e ${paths.kubeletConf} ]`);
+  it("loses power during the join", async () => {
+    // kubeadm writes this file before it starts the kubelet, and removes it when the kubelet has a certificate.
+    await cutWhen(`[ -e ${paths.bootstrapKubeletConf} ]`);
 
-    assert.notEqual(await emptyKubeadmFiles(), "");
+    assert.doesNotMatch(await stack.run("cp1", `${kubectl} get nodes -o yaml`), /keelson\.dev\/host: w1/);
   });
 
   it("joins again, and stays joined through a power cut right after the join", async () => {
