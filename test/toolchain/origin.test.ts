@@ -6,7 +6,12 @@ import { KeelsonError } from "../../errors.ts";
 import type { ErrorCode } from "../../errors.ts";
 import { Downloader } from "../../toolchain/download.ts";
 import { artifactFolder } from "../../toolchain/go-module.ts";
-import { downloadOfficial, filesToFetch, pinnedChecksum } from "../../toolchain/official.ts";
+import {
+  downloadOfficial,
+  filesToFetch,
+  pinnedChecksum,
+  publishedChecksum,
+} from "../../toolchain/official.ts";
 import { resolveArtifact } from "../../toolchain/resolve.ts";
 import type { Makers } from "../../toolchain/resolve.ts";
 import { settings } from "../../toolchain/settings.ts";
@@ -152,7 +157,17 @@ describe("the origin of an artifact", () => {
     const ask = (): Promise<unknown> => pinnedChecksum(checked!, artifact, shared);
     const expected = { name: `https://dl.k8s.io${official}`, sha256: sha256("official kubectl") };
 
-    assert.deepEqual([...(await Promise.all([ask(), ask()])), await ask()], [expected, expected, expected]);
+    assert.deepEqual([await ask(), await ask()], [expected, expected]);
+    assert.deepEqual(server.requests, [`GET ${official}.sha256`]);
+  });
+
+  it("shares one request among concurrent lookups of a checksum", async () => {
+    publish("official kubectl");
+    const shared = toolchain();
+    const [checked] = filesToFetch(artifact.download!(shared.places, artifact.target));
+
+    await Promise.all([publishedChecksum(checked!, shared), publishedChecksum(checked!, shared)]);
+
     assert.deepEqual(server.requests, [`GET ${official}.sha256`]);
   });
 
