@@ -56,12 +56,6 @@ describe("a cluster that lost its control planes", function () {
     );
     assert.match(found, /configmap\/precious/);
     assert.doesNotMatch(found, /configmap\/late/);
-    // The worker's pods may still be reporting to the new API server, and a run waits for them.
-    const settling = await fleet.apply(["cp2"]);
-    assert.deepEqual(
-      settling.intents.filter((intent) => !intent.includes(": wait until ")),
-      [],
-    );
     const again = await fleet.apply(["cp2"]);
     assert.deepEqual(again.intents, []);
   });
