@@ -1,7 +1,13 @@
-import { compareVersions, findRelease, minorOf } from "../../clusters/kubernetes-versions.ts";
+import {
+  compareVersions,
+  findRelease,
+  minorOf,
+  supportedMinors,
+} from "../../clusters/kubernetes-versions.ts";
 import type { ClusterHost } from "../../clusters/cluster.ts";
 import type { Problem } from "../../errors.ts";
 import type { NodeFacts } from "../host/node-facts.ts";
+import type { Obstacle } from "./etcd-obstacles.ts";
 
 /** Where a program and the Nodes of the cluster that it adopts disagree. Pure. */
 export function nodeProblems(
@@ -25,9 +31,8 @@ export function nodeProblems(
       return [{ ...problem(name, "does not run containerd"), fix: "Move the node to containerd first" }];
     const fits =
       minorOf(kubeletVersion) === minorOf(kubernetes) && compareVersions(kubeletVersion, kubernetes) <= 0;
-    return fits
-      ? []
-      : [problem(name, `runs Kubernetes ${kubeletVersion}, and the program wants ${kubernetes}`)];
+    const message = `runs Kubernetes ${kubeletVersion}, and the program wants ${kubernetes}`;
+    return fits ? [] : [{ ...problem(name, message), fix: versionFix(nodes) }];
   });
   return [
     ...ofNodes,
@@ -35,12 +40,29 @@ export function nodeProblems(
   ];
 }
 
-/** Why keelson's etcd could not read the data of one with that image; undefined if it can. Pure. */
-export function etcdObstacle(image: string | undefined, kubernetes: string): string | undefined {
-  const has = /:v?(\d+\.\d+)\./.exec(image ?? "")?.[1];
-  const own = findRelease(kubernetes)?.etcd;
-  if (has === undefined || own === undefined || compareVersions(has, minorOf(own)) <= 0) return undefined;
-  return `it runs etcd ${has}, whose data keelson's etcd ${own} cannot read`;
+/** Why keelson cannot take over a cluster of that Kubernetes version; undefined if it can. Pure. */
+export function versionObstacle(kubernetes: string): Obstacle | undefined {
+  if (findRelease(kubernetes) !== undefined) return undefined;
+  const [oldest] = supportedMinors;
+  return {
+    state: `it runs Kubernetes ${kubernetes}, and keelson supports the releases of ${supportedMinors.join(", ")}`,
+    fix:
+      compareVersions(minorOf(kubernetes), oldest) < 0
+        ? `Upgrade the cluster to ${oldest} with kubeadm first`
+        : "Use a release of keelson that supports this version",
+  };
+}
+
+/** An adoption changes no minor, and downgrades no node. */
+function versionFix(nodes: ReadonlyMap<string, NodeFacts>): string {
+  const versions = [...nodes.values()].map(({ kubeletVersion }) => kubeletVersion).sort(compareVersions);
+  const newest = versions.at(-1) ?? "";
+  if (versions.some((version) => minorOf(version) !== minorOf(newest)))
+    return `Upgrade every node to ${minorOf(newest)} with kubeadm first`;
+  return (
+    versionObstacle(newest)?.fix ??
+    `Adopt the cluster with kubernetes: "${newest}", and upgrade it in a later run`
+  );
 }
 
 /** Why keelson's containerd would not find the containers of one with that configuration. Pure. */

@@ -9,7 +9,8 @@ import { certificatesIn } from "../identity/bundle.ts";
 import { factsRequest, gatherFacts } from "../facts/gather.ts";
 import { adoptedId } from "../facts/unclaimed.ts";
 import { describeKubeadm, type KubeadmCluster } from "./describe-kubeadm.ts";
-import { etcdObstacle } from "./judge-adoption.ts";
+import { etcdObstacles } from "./etcd-obstacles.ts";
+import { versionObstacle } from "./judge-adoption.ts";
 
 /** A cluster as one of its control-plane hosts knows it. Holds its keys. */
 export interface HeldCluster {
@@ -78,8 +79,8 @@ async function readKubeadm(
   if (kubeadm.controlPlane.apiServer?.extraArgs?.["secure-port"] !== undefined)
     throw refusal(host, "its API servers listen behind a load balancer on another port than 6443");
   const { name: clusterName, kubernetes, network } = kubeadm;
-  const obstacle = etcdObstacle(staticPods["etcd"].image, kubernetes);
-  if (obstacle !== undefined) throw refusal(host, obstacle, "Downgrade etcd by its own procedure first");
+  const obstacle = versionObstacle(kubernetes) ?? etcdObstacles(staticPods["etcd"])[0];
+  if (obstacle !== undefined) throw refusal(host, obstacle.state, obstacle.fix);
   if (network.podCidr === "")
     throw refusal(
       host,

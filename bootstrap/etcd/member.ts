@@ -8,6 +8,7 @@ import { quotaFlag, quotaOf, stateFlag } from "../kubeadm/etcd-quota.ts";
 import { runTrial } from "../static-pods/run-trial.ts";
 import type { ChangeContext, ControlPlaneView, Phase } from "../host/view.ts";
 import { etcdctl } from "./etcdctl.ts";
+import { etcdVersionOf } from "./image-version.ts";
 import { moveLeadershipAway } from "./leadership.ts";
 import { usualQuota } from "./condition.ts";
 
@@ -81,7 +82,7 @@ function describe(differences: readonly string[]): string {
 /** The bundle's image, unless the member runs a later etcd: one of an adopted cluster, or of a later keelson. */
 function memberImage({ bundle, facts }: Pick<ControlPlaneView, "bundle" | "facts">): string {
   const running = facts.kubernetes.staticPods?.["etcd"]?.image ?? "";
-  const versionOf = (image: string): string => /:v?(\d+\.\d+\.\d+)[^/]*$/.exec(image)?.[1] ?? "0.0.0";
+  const versionOf = (image: string): string => etcdVersionOf(image) ?? "0.0.0";
   const isLater = compareVersions(versionOf(running), versionOf(bundle.images.etcd)) > 0;
   return isLater ? running : bundle.images.etcd;
 }

@@ -20,6 +20,8 @@ export const paths = {
   dueHooks: "/etc/keelson/due-hooks",
   /** Paths of the program's own files, one a line. */
   ownedFiles: "/etc/keelson/owned-files",
+  /** Paths of the files that were copied from another control-plane host, one a line. */
+  copiedFiles: "/etc/keelson/copied-files",
   /** The former configuration of what was changed and is not known to work yet: `kubelet.yaml`, a component's manifest. */
   kept: "/etc/keelson/kept",
   /** Lives in memory: files that hold a token are written here. */

@@ -1,3 +1,4 @@
+import { compareVersions } from "../../clusters/kubernetes-versions.ts";
 import { paths } from "../host/paths.ts";
 import type { HostView } from "../host/view.ts";
 
@@ -53,20 +54,20 @@ export interface DueLeaf {
   readonly isOver: boolean;
 }
 
-const renewBeforeMs = 60 * 24 * 60 * 60 * 1000;
+const dayMs = 24 * 60 * 60 * 1000;
+const renewBeforeMs = 60 * dayMs;
+/** kubeadm issues certificates for 365 days: one with more than this left was renewed by this upgrade, or is as good. */
+const renewOnUpgradeMs = 364 * dayMs;
 
 /**
- * Those certificates of a host that have ended, cannot be read, or end within 60 days. A kubelet renews its own while it
- * runs, so that its certificate is due only when it is too late for that. Nothing of a host that was not asked. Pure but
- * for the time.
+ * Those certificates of a host that have ended, cannot be read, or end within 60 days; during an upgrade all that are older than a day, as
+ * `kubeadm upgrade` renews them. A kubelet renews its own while it runs, so that its certificate is due only when it is too late for
+ * that. Nothing of a host that was not asked. Pure but for the time.
  */
-export function dueLeaves(
-  { facts: { kubernetes } }: HostView,
-  leaves: readonly Leaf[],
-  now = Date.now(),
-): readonly DueLeaf[] {
-  const { certificates, foreign = [] } = kubernetes;
+export function dueLeaves(view: HostView, leaves: readonly Leaf[], now = Date.now()): readonly DueLeaf[] {
+  const { certificates, foreign = [] } = view.facts.kubernetes;
   if (certificates === undefined) return [];
+  const dueMs = isUpgraded(view) ? renewOnUpgradeMs : renewBeforeMs;
   return leaves.flatMap((leaf): readonly DueLeaf[] => {
     const end = certificates[leaf.path];
     if (end === undefined && (leaf.isOptional || leaf.kind === "kubelet")) return [];
@@ -76,7 +77,7 @@ export function dueLeaves(
     const leftMs = Date.parse(end) - now;
     if (leftMs > 0 && foreign.includes(leaf.path))
       return [{ leaf, why: "signed by a former authority", isOver: leaf.kind === "kubelet" }];
-    if (leftMs > (leaf.kind === "kubelet" ? 0 : renewBeforeMs)) return [];
+    if (leftMs > (leaf.kind === "kubelet" ? 0 : dueMs)) return [];
     const day = end.slice(0, 10);
     return [{ leaf, why: leftMs > 0 ? `ends ${day}` : `ended ${day}`, isOver: leftMs <= 0 }];
   });
@@ -90,6 +91,12 @@ export function endsSoon(end: string, now = Date.now()): boolean {
 /** `apiserver (ends 2026-12-24), admin (missing)`. */
 export function describeDue(due: readonly DueLeaf[]): string {
   return due.map(({ leaf, why }) => `${leaf.name} (${why})`).join(", ");
+}
+
+/** The owner token gets the new version last, so an interrupted upgrade counts. A host that is being adopted has no token yet. */
+function isUpgraded({ facts, node, cluster }: HostView): boolean {
+  const version = facts.owner?.kubernetes ?? node?.kubeletVersion;
+  return version !== undefined && compareVersions(version, cluster.kubernetes) < 0;
 }
 
 function certificate(name: string, file: string): Leaf {

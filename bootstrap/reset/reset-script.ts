@@ -68,6 +68,7 @@ for folder in /etc/cni /opt/cni /opt/containerd /etc/systemd/system/kubelet.serv
 done
 ${giveFormerBack}
 ${giveFilesBack}
+[ ! -f ${paths.copiedFiles} ] || while IFS= read -r f; do rm -f "$f"; done <${paths.copiedFiles}
 [ ! -f ${paths.nodeDoor} ] || sh ${paths.nodeDoor} close
 [ ! -f ${paths.firewallUndo} ] || sh ${paths.firewallUndo}
 ${unmaskUnits}

@@ -1,6 +1,10 @@
 import assert from "node:assert/strict";
 import { describeKubeadm } from "../../../bootstrap/adoption/describe-kubeadm.ts";
-import { etcdObstacle, nodeProblems, runtimeProblems } from "../../../bootstrap/adoption/judge-adoption.ts";
+import {
+  nodeProblems,
+  runtimeProblems,
+  versionObstacle,
+} from "../../../bootstrap/adoption/judge-adoption.ts";
 import { blankFacts } from "../../../bootstrap/facts/blank.ts";
 import { adoptedId } from "../../../bootstrap/facts/unclaimed.ts";
 import { parseNode } from "../../../bootstrap/host/node-facts.ts";
@@ -9,11 +13,34 @@ import { claim } from "../../../bootstrap/phases/claim.ts";
 import { blankView, cluster, identity } from "../../support/bootstrap.ts";
 import { isAsWanted } from "../../../bootstrap/services/drift.ts";
 
-describe("the etcd of a cluster that is adopted", () => {
-  it("may be a later patch than keelson's, and no later minor", () => {
-    assert.equal(etcdObstacle("mirror.example:5000/etcd:3.6.17-0", "1.37.3"), undefined);
-    assert.match(etcdObstacle("registry.k8s.io/etcd:3.7.0-0", "1.37.1") ?? "", /runs etcd 3\.7,/);
+describe("the Kubernetes version of a cluster that is adopted", () => {
+  it("may be any patch of a supported minor; of another one the way there is named", () => {
+    assert.equal(versionObstacle("1.34.9"), undefined);
+    assert.match(versionObstacle("1.33.7")?.fix ?? "", /Upgrade the cluster to 1\.34 with kubeadm/);
+    assert.match(versionObstacle("1.99.0")?.fix ?? "", /release of keelson/);
   });
+
+  const cases = [
+    ["an earlier patch", ["1.34.9", "1.34.2"], "1.34.4", /with kubernetes: "1\.34\.9"/],
+    ["a later minor", ["1.34.9"], "1.35.4", /with kubernetes: "1\.34\.9"/],
+    ["one of two minors", ["1.34.9", "1.35.4"], "1.35.4", /Upgrade every node to 1\.35 with kubeadm/],
+  ] as const;
+  for (const [title, running, wanted, fix] of cases) {
+    it(`is named when the program wants ${title}`, () => {
+      const nodes = running.map((version) => {
+        const nodeInfo = { kubeletVersion: `v${version}`, containerRuntimeVersion: "containerd://2.1.0" };
+        return [version, parseNode({ metadata: {}, status: { nodeInfo } })] as const;
+      });
+
+      const [problem] = nodeProblems(
+        new Map(nodes),
+        running.map((nodeName) => ({ nodeName })),
+        wanted,
+      );
+
+      assert.match(problem?.fix ?? "", fix);
+    });
+  }
 });
 
 describe("a node that kubeadm has joined", () => {

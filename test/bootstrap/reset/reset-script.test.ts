@@ -50,6 +50,15 @@ describe("the reset of a host", () => {
     assert.deepEqual(residue(host.look()), []);
   });
 
+  it("removes the files that were copied from another control plane, and no others beside them", () => {
+    host.write([...ofCluster, "/etc/secrets/encryption.yaml", "/etc/secrets/own.yaml"]);
+    host.run("echo /etc/secrets/encryption.yaml >/etc/keelson/copied-files");
+
+    host.run(resetScript("controlPlane"));
+
+    assert.deepEqual(host.files, ["/etc/secrets/own.yaml"]);
+  });
+
   it("ends the containers of its own containerd, and no others", () => {
     host.write(ofCluster).run(resetScript("worker"));
 
