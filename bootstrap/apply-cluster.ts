@@ -43,11 +43,15 @@ async function apply(operation: Operation, request: Request): Promise<ControlPla
     identity: { clusterId, caCertificate },
     hosts,
     known: {},
+    isRestore: restore !== undefined,
   });
   const controlPlane = hosts.filter(({ role }) => role === "controlPlane");
   const workers = hosts.filter(({ role }) => role === "worker");
   const apiPort = apiPortOf(cluster.endpoint);
-  if (Object.values(facts).some(({ owner }) => owner && owner.kubernetes !== cluster.kubernetes)) {
+  const isUpgrade = Object.values(facts).some(
+    ({ owner }) => owner && owner.kubernetes !== cluster.kubernetes,
+  );
+  if (isUpgrade && restore === undefined) {
     const { kubeconfig } = await mintKubeconfig(identity, cluster);
     const policies = Object.fromEntries(hosts.map(({ nodeName }) => [nodeName, {}]));
     await foreseeDrains(operation, { cluster, policies, access: { kubeconfig, controlPlane, apiPort } });

@@ -6,6 +6,17 @@ export interface Identity extends Authorities {
   readonly accepted?: readonly Authorities[];
   /** What other secrets of the cluster follow from, for as long as it lives. @default - the private key of `ca` */
   readonly seed?: string;
+  /** What restores the cluster when the identity itself is lost. @default - its snapshots open only with the identity */
+  readonly recovery?: Recovery;
+}
+
+export interface Recovery {
+  /** An age identity, `AGE-SECRET-KEY-1…`. It stays the same when CAs are rotated, and never reaches a host. */
+  readonly key: string;
+  /** Encrypts snapshots. It follows from the newest CA, so during a rotation hosts get it before they get that CA's private key. */
+  readonly snapshotKey: string;
+  /** The rest of the identity and `snapshotKey`, encrypted for `key` with age, in base64. Every snapshot carries it. */
+  readonly envelope: string;
 }
 
 export interface Authorities {

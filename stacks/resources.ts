@@ -122,6 +122,11 @@ export interface ClusterIdentityArgs {
   readonly generation?: number;
   /** That of a cluster which lives already. @default - a new one */
   readonly adopted?: pulumi.Input<Identity>;
+  /** Whether the identity has a recovery key. It keeps one that it has. @default false */
+  readonly recoverable?: boolean;
+  /** Where to find the identity in the cluster's snapshots. @default - it is not looked for */
+  readonly recover?: Pick<ClusterHostsArgs, "cluster" | "hosts"> &
+    Pick<RestoreArgs, "snapshot" | "recoveryKey">;
 }
 
 /** A cluster's certificate authorities and keys. */
@@ -151,6 +156,8 @@ export interface ClusterHostsArgs {
   readonly leaving: Readonly<Record<string, LeavingArgs>>;
   /** Another value says that a host was installed anew, and may have another SSH key. */
   readonly generations?: Readonly<Record<string, Generation>>;
+  /** The run in which the cluster is restored. */
+  readonly restored?: string;
 }
 
 /** The preflight of a cluster: all problems of all its hosts in one error; and its end: it resets them all. */
@@ -172,7 +179,12 @@ export class ClusterHosts extends pulumi.CustomResource {
 }
 
 /** That a cluster begins anew from a snapshot; in this run alone, which has an id of its own. */
-export type RestoreArgs = Restore & { readonly run: string };
+export interface RestoreArgs extends Pick<Restore, "snapshot"> {
+  readonly run: string;
+  readonly recoveryKey?: pulumi.Input<string>;
+  /** Whether the stack does not have the cluster, so that its identity comes from a snapshot. @default false */
+  readonly recoversIdentity?: boolean;
+}
 
 export interface ControlPlaneArgs {
   readonly cluster: ClusterArgs;

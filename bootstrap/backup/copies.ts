@@ -3,6 +3,7 @@ import type { CompleteBackup } from "../../clusters/settings/backup.ts";
 import { command } from "../../remote/quote.ts";
 import type { Runner } from "../../remote/runner.ts";
 import { paths } from "../host/paths.ts";
+import { type Header, parseHeader, printHeader } from "./header.ts";
 import { nameOf, placesFile } from "./places.ts";
 import { hmac } from "./seal.ts";
 import { takenAt } from "./snapshots.ts";
@@ -54,6 +55,18 @@ export async function getCopy(
   await onPlaces(to.runner, copies, signal, command`${`place_${String(place)}`} get ${name} ${to.path}`);
 }
 
+/** The header of a copy, without downloading the rest. */
+export async function headerOfCopy(
+  runner: Runner,
+  { name, place }: Pick<Copy, "name" | "place">,
+  { copies }: Pick<CompleteBackup, "copies">,
+  signal: AbortSignal,
+): Promise<Header | undefined> {
+  const script = `${command`${`place_${String(place)}`} head ${name}`} "$PWD/start"\n${printHeader("start")}`;
+  return parseHeader(await onPlaces(runner, copies, signal, script));
+}
+
+/** Runs a script that can call the places, in a scratch folder. */
 async function onPlaces(
   runner: Runner,
   copies: CompleteBackup["copies"],
@@ -66,7 +79,7 @@ async function onPlaces(
   await runner.write(path, content, { mode, signal });
   try {
     const { stdout } = await runner.run("sh -s", {
-      stdin: `set -e\n${hmac}\n. ${path}\n${script}\n`,
+      stdin: `set -e\n${hmac}\n. ${path}\ncd ${folder}\n${script}\n`,
       signal,
     });
     return stdout;

@@ -1,10 +1,9 @@
 import { command } from "../../remote/quote.ts";
 import { KeelsonError } from "../../errors.ts";
-import type { Identity } from "../../clusters/identity.ts";
 import { paths } from "../host/paths.ts";
 import { runUnit } from "../host/unit.ts";
 import type { ChangeContext } from "../host/view.ts";
-import { backupKey, keyFile, sealing } from "./seal.ts";
+import { keyFile, sealing } from "./seal.ts";
 
 /** Where a sealed snapshot is put on the host that begins with it. */
 export const sealedPath = `${paths.restore}/sealed`;
@@ -24,11 +23,10 @@ export interface AboutSnapshot {
  */
 export async function openSnapshot(
   context: ChangeContext,
-  name: string,
-  identity: Pick<Identity, "ca" | "seed">,
+  { name, key }: { readonly name: string; readonly key: string },
 ): Promise<AboutSnapshot> {
   const { runner, signal } = context;
-  const { path, content } = keyFile(backupKey(identity), keys);
+  const { path, content } = keyFile(key, keys);
   await runner.write(path, content, { mode: 0o600, signal });
   try {
     const { exitCode } = await runner.run("sh -s", {
@@ -37,7 +35,7 @@ export async function openSnapshot(
       signal,
     });
     if (exitCode !== 0) {
-      const state = "it was sealed by another cluster's key, or is damaged";
+      const state = "it is damaged, or was encrypted with another cluster's key";
       throw new KeelsonError("KEELSON_SNAPSHOT_UNUSABLE", `Cannot open snapshot "${name}": ${state}`);
     }
     const script = `set -e\n${sealing(keys)}\ncd ${paths.restore}\nunseal sealed | tar -xz\n[ -s about.json ]\nrm sealed`;

@@ -6,7 +6,7 @@ import type { Change, ControlPlaneView, Phase, WantedFile } from "../host/view.t
 import { backupFiles, backupTimer } from "../host/managed.ts";
 import { backupScript, lookSeconds } from "./script.ts";
 import { placesFile } from "./places.ts";
-import { backupKey, keyFile } from "./seal.ts";
+import { sealingKeyFile } from "./seal.ts";
 
 /** Lets the host take snapshots of the cluster's data when it is its turn, whoever runs what program and when. */
 export const backup: Phase<ControlPlaneView> = {
@@ -19,7 +19,7 @@ export const backup: Phase<ControlPlaneView> = {
     const complete = completeBackup(settings);
     const script = { clusterId, nodeName: host.nodeName, kubernetes, generation, ...complete };
     const writes = writeFiles(facts, "configure snapshots of the cluster's data", [
-      keyFile(backupKey(identity), paths.backup),
+      sealingKeyFile(identity, paths.backup),
       placesFile(complete.copies, paths.backup),
       { path: `${paths.backup}/run`, content: backupScript(script), mode: 0o700 },
       ...units,

@@ -3,6 +3,7 @@ import type { CompleteBackup, S3Place, SshPlace } from "../../clusters/settings/
 import { command, quote } from "../../remote/quote.ts";
 import { paths } from "../host/paths.ts";
 import type { WantedFile } from "../host/view.ts";
+import { headerBytes } from "./header.ts";
 import { s3Client } from "./s3-client.ts";
 
 type Place = CompleteBackup["copies"][number];
@@ -16,7 +17,7 @@ export function nameOf(place: Place): string {
 
 /**
  * The file with which a host reaches the places where copies of snapshots go: a shell function for each, `place_1` and so on, which is told
- * `put FILE NAME`, `get NAME FILE`, `list PREFIX` or `drop NAME`. It stands on the functions of `hmac`. Pure.
+ * `put FILE NAME`, `get NAME FILE`, `head NAME FILE` (only the start), `list PREFIX` or `drop NAME`. It stands on the functions of `hmac`. Pure.
  */
 export function placesFile(places: readonly Place[], folder: string): WantedFile {
   const functions = places.map((place, index) => {
@@ -49,6 +50,7 @@ to() { ${ssh} -i "$scratch/id" -o UserKnownHostsFile="$scratch/known" ${quote(`$
 case $1 in
 put) to "umask 077; mkdir -p ${folder} && cat >${folder}/.$3 && wc -c <${folder}/.$3 | grep -qx ' *$(wc -c <"$2")' && { sync ${folder}/.$3 2>/dev/null || true; } && mv ${folder}/.$3 ${folder}/$3 || { rm -f ${folder}/.$3; exit 1; }" <"$2" ;;
 get) to "cat ${folder}/$2" </dev/null >"$3" ;;
+head) to "head -c ${String(headerBytes)} ${folder}/$2" </dev/null >"$3" ;;
 list) to "[ ! -e ${folder} ] || ls ${folder}" </dev/null ;;
 drop) to "rm -f ${folder}/$2" </dev/null ;;
 esac`;
@@ -71,6 +73,7 @@ function s3Function({ bucket, prefix = "", region = "us-east-1", endpoint, ...ac
 case $1 in
 put) s3 PUT "${start}$3" "" "$2" "$scratch/answer" ;;
 get) s3 GET "${start}$2" "" "" "$3" ;;
+head) s3 GET "${start}$2" "" "" "$3" 0-${String(headerBytes - 1)} ;;
 list) s3_list "${encodeURIComponent(start)}$2" ;;
 drop) s3 DELETE "${start}$2" "" "" "$scratch/answer" ;;
 esac`;

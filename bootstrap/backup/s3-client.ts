@@ -1,13 +1,14 @@
 /**
  * Shell functions for the bucket that the variables `s3_*` name. They need the functions of `hmac`.
  *
- * `s3 METHOD KEY QUERY UPLOAD OUTPUT` sends one request, signed with AWS Signature Version 4. curl can sign since 7.75, but an upload
+ * `s3 METHOD KEY QUERY UPLOAD OUTPUT [RANGE]` sends one request, signed with AWS Signature Version 4. curl can sign since 7.75, but an upload
  * only since 7.87, which supported distributions lack. Only a 2xx status is success: `curl --fail` would accept the redirect with which
  * S3 answers for a bucket in another region.
  *
  * `s3_list PREFIX` prints the last path segment of each key. PREFIX is percent-encoded.
  */
 export const s3Client = String.raw`s3() {
+command -v curl >/dev/null || { echo "curl is not installed on $(uname -n): install it" >&2; return 1; }
 time=$(date -u +%Y%m%dT%H%M%SZ)
 day=$(echo "$time" | cut -d T -f 1)
 scope=$day/$s3_region/s3/aws4_request
@@ -22,6 +23,7 @@ url=$s3_scheme//$s3_host$s3_base/$2
 status=$({
 printf 'header = "%s"\n' "x-amz-date: $time" "x-amz-content-sha256: $sum" "Authorization: AWS4-HMAC-SHA256 Credential=$s3_id/$scope, SignedHeaders=host;x-amz-content-sha256;x-amz-date, Signature=$signature"
 [ -z "$4" ] || printf 'upload-file = "%s"\n' "$4"
+[ $# -lt 6 ] || printf 'range = "%s"\n' "$6"
 } | curl --silent --show-error --globoff --connect-timeout 20 --speed-limit 1 --speed-time 120 --retry 3 --request "$1" --config - --output "$5" --write-out '%{http_code}' "$url") || return
 case $status in 2??) return ;; esac
 code=$(xml_value Code "$5" | tr -cd A-Za-z0-9)

@@ -5,7 +5,7 @@ import { identityPaths } from "../host/managed.ts";
 import { paths } from "../host/paths.ts";
 import { nameOf } from "./places.ts";
 import { pruneFunction, type Retention } from "./retention.ts";
-import { sealing } from "./seal.ts";
+import { format, sealing } from "./seal.ts";
 
 /** The ConfigMap in kube-system that tells when the cluster's last snapshot was taken. */
 export const recordName = "keelson-backup";
@@ -51,7 +51,7 @@ export LC_ALL=C HOME=/root PATH=${paths.binaries}:/usr/local/sbin:/usr/sbin:/usr
 now=$(date +%s)
 ${etcdctl}
 kube() { kubectl --kubeconfig ${paths.adminConf} --request-timeout=10s -n kube-system "$@"; }
-${sealing(home)}
+${sealing(".")}
 . ${home}/places
 fail() { echo "$*" >&2; exit 1; }
 ${turnPart(wanted)}
@@ -84,10 +84,10 @@ last=$(kube get configmap ${recordName} --ignore-not-found -o 'jsonpath={.data.t
 }
 
 /**
- * What ends the archive is there only if all before it is. A snapshot is a member's file with its digest at the end.
+ * The key is copied, because a rotation may replace it meanwhile. What ends the archive is there only if all before it is. A snapshot is a member's file with its digest at the end.
  */
-function takePart({ clusterId, nodeName, kubernetes, folder }: BackupScript): string {
-  const about = { version: 1, clusterId, kubernetes, host: nodeName };
+function takePart({ clusterId, nodeName, kubernetes, folder, home = paths.backup }: BackupScript): string {
+  const about = { version: format, clusterId, host: nodeName };
   return `take() {
 set -e
 name=${clusterId}-$(date -u -d "@$now" +%Y%m%dT%H%M%SZ)${suffix}
@@ -97,6 +97,7 @@ rm -rf .new
 trap 'rm -rf ${folder}/.new' EXIT
 mkdir .new .new/pki
 cd .new
+cp ${home}/key key
 ${flushGradually}
 if [ "$1" = rescue ]; then size=$(stat -c %s ${memberFile}); else size=$(etcd endpoint status --write-out=fields | sed -n 's/^"DBSize" : //p'); fi
 free=$(df -Pk . | awk 'END { print $4 }')
@@ -108,8 +109,10 @@ etcdutl snapshot restore snapshot.db --data-dir rehearsal
 rm -rf rehearsal
 for f in ${identityPaths.join(" ")}; do cp "$f" "pki/$(echo "\${f#${paths.pki}/}" | tr / -)"; done
 ${encryptionPart}
-echo '${JSON.stringify(about).slice(0, -1)},"taken":'$now',"etcd":'"$status"'}' >about.json
-tar -c snapshot.db pki about.json | gzip -1 | seal sealed
+version=$(${runningVersion})
+version=\${version:-${kubernetes}}
+echo '${JSON.stringify(about).slice(0, -1)},"kubernetes":"'$version'","taken":'$now',"etcd":'"$status"'}' >about.json
+tar -c snapshot.db pki about.json | gzip -1 | seal sealed "$version"
 is_whole sealed && unseal sealed | tar -tz | grep -qx about.json || fail "the sealed snapshot cannot be opened again"
 sync sealed
 mv sealed "../$name"
@@ -118,6 +121,9 @@ cd ..
 echo "$name"
 }`;
 }
+
+/** In an upgrade the API server changes before this script does. */
+const runningVersion = String.raw`sed -n 's/^ *image: .*:v\([0-9]*\.[0-9]*\.[0-9]*\).*/\1/p' ${paths.manifests}/kube-apiserver.yaml 2>/dev/null | head -n 1`;
 
 /** Secrets that the API server encrypts are lost without its keys. Their path is one of its container; of the host where none runs. */
 const encryptionPart = `keys=$(sed -n 's/^ *- --encryption-provider-config=//p' ${paths.manifests}/kube-apiserver.yaml 2>/dev/null || true)

@@ -10,7 +10,7 @@ import type { Operation, ReachableHost } from "../host/operation.ts";
 import { paths } from "../host/paths.ts";
 import { backupScript } from "./script.ts";
 import { placesFile } from "./places.ts";
-import { backupKey, keyFile } from "./seal.ts";
+import { sealingKeyFile } from "./seal.ts";
 import type { HeldSnapshot } from "./list-snapshots.ts";
 import { snapshotsOn } from "./snapshots.ts";
 import { ifAnswers } from "../host/if-answers.ts";
@@ -40,7 +40,7 @@ export async function takeSnapshot(
   const settings = completeBackup(cluster.controlPlane?.backup ?? {});
   const { kubernetes } = cluster;
   const script = backupScript({ clusterId, nodeName: host.nodeName, kubernetes, ...settings, home });
-  const secrets = [keyFile(backupKey(identity), home), placesFile(settings.copies, home)];
+  const secrets = [sealingKeyFile(identity, home), placesFile(settings.copies, home)];
   try {
     for (const { path, content } of secrets) await runner.write(path, content, { mode: 0o600, signal });
     await runner.write(`${home}/run`, script, { mode: 0o700, signal });

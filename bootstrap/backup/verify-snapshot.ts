@@ -6,9 +6,10 @@ import { command } from "../../remote/quote.ts";
 import type { Operation } from "../host/operation.ts";
 import { paths } from "../host/paths.ts";
 import { getCopy } from "./copies.ts";
+import { keyFor, readHeader } from "./header.ts";
 import type { HeldSnapshot } from "./list-snapshots.ts";
 import { flushGradually, memberFile } from "./script.ts";
-import { backupKey, keyFile, sealing } from "./seal.ts";
+import { keyFile, sealing } from "./seal.ts";
 
 /**
  * Rehearses the restore of a snapshot in a scratch folder of the host that has or reaches it: downloads it, authenticates and decrypts
@@ -31,7 +32,9 @@ export async function verifySnapshot(
       await runner.run(requireRoom(`$(stat -c %s ${memberFile} 2>/dev/null || echo 0)`), { signal });
       await getCopy({ runner, path: sealed }, { name, place }, settings, signal);
     }
-    const key = keyFile(backupKey(identity), folder);
+    const known = await keyFor(await readHeader({ runner, path: sealed }, signal), identity);
+    if (known === undefined) return "it is damaged, or was encrypted with a key that the stack lacks";
+    const key = keyFile(known, folder);
     await runner.write(key.path, key.content, { mode: 0o600, signal });
     await runner.run("nice -n 19 sh -s", { stdin: rehearsal(folder, sealed), signal });
     return undefined;

@@ -1,4 +1,6 @@
 import { hasStatus } from "../../kube/errors.ts";
+import { ownerAnnotation } from "../api/node-settings.ts";
+import { listNodes } from "../drain/nodes.ts";
 import type { Plane } from "./plane.ts";
 
 /** The leaders that a snapshot names are gone; the only candidates would wait for their leases to end. */
@@ -8,14 +10,46 @@ export async function dropFormerLeaders(plane: Plane): Promise<void> {
 }
 
 /**
- * Makes the pods of the nodes' own services anew, all at once, after a restore without some hosts. They may ask an API that is gone, so
+ * Removes the Nodes that came back with the snapshot although the program no longer has their hosts: they would never be Ready, and would
+ * stop their pool's next upgrade. Nodes that keelson did not join are left alone.
+ *
+ * @returns their names
+ */
+export async function removeStaleNodes({
+  request,
+  client,
+  api,
+  operation,
+}: Plane): Promise<readonly string[]> {
+  const { identity, hosts, ahead, leavingNodes = [] } = request;
+  // A caller that names no workers may still have some.
+  if (ahead === undefined) return [];
+  const known = new Set([...hosts, ...ahead].map(({ nodeName }) => nodeName).concat(leavingNodes));
+  const stale = [...(await listNodes(client, operation.signal))]
+    .filter(
+      ([name, { annotations }]) => annotations[ownerAnnotation] === identity.clusterId && !known.has(name),
+    )
+    .map(([name]) => name);
+  for (const name of stale) {
+    operation.onIntent({
+      host: name,
+      what: "remove the Node, which is in the snapshot but not in the program",
+    });
+    await api.deleteNode(name);
+  }
+  return stale;
+}
+
+/**
+ * Restarts kube-proxy and the pod network on all nodes at once, after a restore without some hosts. They may ask an API that is gone, so
  * that rolling them protects nothing, and it would stop for a minute at a lost host's. Their routes and rules stay meanwhile.
  */
-export async function renewNodeServices(plane: Plane): Promise<void> {
+export async function renewNodeServices(plane: Plane, staleNodes: readonly string[]): Promise<void> {
   const { removed = [], hosts, cluster } = plane.request;
-  if (removed.length === 0) return;
+  const gone = [...removed.map(({ nodeName }) => nodeName), ...staleNodes];
+  if (gone.length === 0) return;
   const pods = "/api/v1/namespaces/kube-system/pods";
-  for (const { nodeName } of removed) {
+  for (const nodeName of gone) {
     if (hosts.some((host) => host.nodeName === nodeName)) continue;
     await remove(plane, pods, { fieldSelector: `spec.nodeName=${nodeName}`, gracePeriodSeconds: "0" });
   }

@@ -111,7 +111,7 @@ function hasLostData({ kubernetes }: HostFacts, clusterId: string): boolean {
 }
 
 const find =
-  "Mount the disk that has the data, or bring them back; set allowNewCluster if they are lost for certain";
+  "Mount the disk that has the data, or restore a snapshot with `keelson restore`. If neither exists, allowNewCluster creates an empty cluster";
 
 /** One that is gone for good is no obstacle, unless nobody else has what it held; who does not know of a cluster gives none up. */
 function judgeLeaving({ request, wasUp }: Found, { facts }: Held): Reason {

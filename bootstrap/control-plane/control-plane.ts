@@ -42,7 +42,7 @@ const applyPlane: ApplyControlPlane = async (operation, request) => {
     const api = clusterApi(client, operation.signal);
     const found = await openPlane(operation, request, { client, api });
     await adoptPlane(found);
-    await beforeUpgrade(found);
+    if (found.snapshot === undefined) await beforeUpgrade(found);
     const left = await reconcilePlane(await passMinors(found));
     const state: ControlPlaneState = { ...minted, caCertificate: request.identity.ca.certificate, left };
     return state;

@@ -8,8 +8,9 @@ import type { Plane } from "./plane.ts";
  */
 export async function leadWorkers(plane: Plane): Promise<void> {
   const { request, begin, snapshot } = plane;
-  const isEmpty = begin !== undefined && snapshot === undefined;
-  if (isEmpty || (request.removed ?? []).length === 0) return;
+  const hasMoved = begin === undefined && (request.removed ?? []).length > 0;
+  // A restore into an empty stack does not know which hosts have left.
+  if (!hasMoved && snapshot === undefined) return;
   await onWorkers(plane, "lead the workers to the control plane", (operation, worker) =>
     leadWorker(operation, worker, plane),
   );

@@ -7,10 +7,10 @@ import type { Runner } from "../../remote/runner.ts";
 import { apiServerNames } from "../api/api-names.ts";
 import type { ClusterApi } from "../api/cluster-api.ts";
 import { supplyFor } from "../artifacts/supply.ts";
+import { findSnapshot, type FoundSnapshot } from "../backup/find-snapshot.ts";
 import { chooseBeginning } from "./choose-beginning.ts";
 import type { Candidate } from "./choose-beginning.ts";
-import { chooseRestored, findSnapshot } from "./restore.ts";
-import type { FoundSnapshot } from "./restore.ts";
+import { chooseRestored } from "./restore.ts";
 import { comingGeneration, entranceOf, lineageOf } from "./lineage.ts";
 import { lookAtLeaving } from "./leaving-hosts.ts";
 import type { LeavingHost } from "./leaving-hosts.ts";
@@ -81,7 +81,7 @@ export async function openPlane(
   request: ControlPlaneRequest,
   { client, api, look: read = lookAtHost }: PlaneAccess,
 ): Promise<Plane> {
-  const { cluster, identity, removed = [] } = request;
+  const { cluster, identity, removed = [], restore } = request;
   const look: typeof read = async (...asked) => asAdopted(await read(...asked), identity.clusterId);
   const [seen, leaving] = await Promise.all([
     lookAtAll(operation, request, look),
@@ -90,7 +90,8 @@ export async function openPlane(
   if (seen.every(({ facts }) => facts === undefined)) throw seen[0]?.silence;
   const all = [...seen, ...leaving].map(({ facts }) => facts);
   const ownCa = caHashes(identity.ca.certificate);
-  const snapshot = request.restore && (await findSnapshot(operation, request, [...seen, ...leaving]));
+  const holders = [...seen, ...leaving].flatMap(({ host, facts }) => (facts === undefined ? [] : [host]));
+  const snapshot = restore && (await findSnapshot(operation, { cluster, identity, restore, hosts: holders }));
   // An API server that answers may be another cluster's; the judge says so, in better words than TLS would.
   const isServing = all.some(
     (facts) => facts?.kubernetes.apiReady === true && ownCa.includes(facts.kubernetes.caSha256 ?? ""),
@@ -273,7 +274,7 @@ async function toPlaneHost(looking: Looking, { host, facts, silence }: Found): P
     look: async () => withNode(await looking.look(operation, host, cluster)),
     lookAtNode: ({ facts: seen }) => withNode(seen),
     judge: (view) => {
-      judgeTarget(view, ownCa);
+      judgeTarget(view, ownCa, request.restore !== undefined);
     },
   };
   return { host, runner, target, view: facts && (await withNode(facts)), silence };

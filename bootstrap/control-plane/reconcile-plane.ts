@@ -17,7 +17,7 @@ import { plannedChanges, runPlan } from "../plan/run-plan.ts";
 import type { PlanTarget, Step } from "../plan/run-plan.ts";
 import { warnOfBackup } from "./warn-of-backup.ts";
 import { WorkAhead } from "./work-ahead.ts";
-import { dropFormerLeaders, renewNodeServices } from "./after-restore.ts";
+import { dropFormerLeaders, removeStaleNodes, renewNodeServices } from "./after-restore.ts";
 
 /** Hosts that hold nothing yet, or no living API, are worked on at once: as many as a control plane may have. */
 const widest = 5;
@@ -51,7 +51,7 @@ async function changeAll(plane: Plane): Promise<readonly string[]> {
   try {
     const left = await change(plane, ahead);
     await ahead.end();
-    if (plane.snapshot) await renewNodeServices(plane);
+    if (plane.snapshot) await renewNodeServices(plane, await removeStaleNodes(plane));
     return left;
   } catch (error) {
     await ahead.giveUp();

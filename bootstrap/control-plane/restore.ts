@@ -1,19 +1,15 @@
 import { createHash } from "node:crypto";
 import { createReadStream } from "node:fs";
-import { stat } from "node:fs/promises";
-import { basename } from "node:path";
 import { pipeline } from "node:stream/promises";
 import type { HostFacts } from "../../clusters/facts.ts";
-import { KeelsonError, type Problem, ProblemsError } from "../../errors.ts";
+import { type Problem, ProblemsError } from "../../errors.ts";
 import { command } from "../../remote/quote.ts";
 import type { Runner } from "../../remote/runner.ts";
 import { completeBackup } from "../../clusters/settings/backup.ts";
 import { getCopy } from "../backup/copies.ts";
 import { carry } from "../backup/carry.ts";
+import { canRun, type FoundSnapshot, wrongVersion } from "../backup/find-snapshot.ts";
 import { openSnapshot, sealedPath } from "../backup/open-snapshot.ts";
-import type { AboutSnapshot } from "../backup/open-snapshot.ts";
-import { listSnapshots } from "../backup/list-snapshots.ts";
-import type { HeldSnapshot } from "../backup/list-snapshots.ts";
 import type { ApplyControlPlane, Operation, ReachableHost } from "../host/operation.ts";
 import { paths } from "../host/paths.ts";
 import { withHostLock } from "../lease/host-lock.ts";
@@ -22,37 +18,10 @@ import type { Plane, PlaneHost } from "./plane.ts";
 
 type Request = Parameters<ApplyControlPlane>[1];
 
-/** A snapshot with which the cluster is to begin, and where it is. */
-export interface FoundSnapshot extends Pick<HeldSnapshot, "name" | "path"> {
-  /** Who has it. @default - this computer */
-  readonly on?: Pick<HeldSnapshot, "host" | "runner" | "place">;
-}
-
 interface Seen {
   readonly host: ReachableHost;
   /** Undefined if the host is silent. */
   readonly facts: HostFacts | undefined;
-}
-
-/**
- * Looks for the snapshot that is to be restored.
- *
- * @throws KeelsonError KEELSON_SNAPSHOT_UNUSABLE if there is none
- */
-export async function findSnapshot(
-  operation: Operation,
-  { cluster, identity, restore }: Request,
-  seen: readonly Seen[],
-): Promise<FoundSnapshot> {
-  const wanted = restore?.snapshot;
-  if (wanted?.includes("/") === true) return onThisComputer(wanted);
-  const hosts = seen.flatMap(({ host, facts }) => (facts === undefined ? [] : [host]));
-  const { clusterId } = identity;
-  const found = await listSnapshots(operation, { cluster, clusterId, hosts });
-  const newest = found.find(({ name }) => wanted === undefined || name === wanted);
-  if (newest) return { name: newest.name, path: newest.path, on: newest };
-  const state = `no control-plane host that answers, and no place where copies go, has ${wanted === undefined ? "one" : `"${wanted}"`}`;
-  throw unusable(`restore a snapshot of cluster "${cluster.name}"`, state);
 }
 
 /**
@@ -107,11 +76,11 @@ async function bring(
   await withHostLock(runner, signal, async () => {
     await runner.run(command`rm -rf ${paths.restore} && mkdir -p -m 700 ${paths.restore}`, { signal });
     await put(request, snapshot, { host: host.name, runner }, signal);
-    judgeSnapshot(
-      request,
-      snapshot,
-      await openSnapshot({ runner, signal, log }, snapshot.name, request.identity),
-    );
+    // Format 1 has no header, so its version is first known here.
+    const { kubernetes } = await openSnapshot({ runner, signal, log }, snapshot);
+    if (canRun(request.cluster, kubernetes)) return;
+    await runner.run(command`rm -rf ${paths.restore}`, { signal });
+    throw wrongVersion(request.cluster, snapshot.name, kubernetes);
   });
 }
 
@@ -135,16 +104,6 @@ async function send(runner: Runner, path: string, signal: AbortSignal): Promise<
   const hash = createHash("sha256");
   await pipeline(createReadStream(path), hash, { signal });
   await runner.upload(path, sealedPath, { sha256: hash.digest("hex"), mode: 0o600, signal });
-}
-
-/** An API server reads what one of the minor before wrote. */
-function judgeSnapshot({ cluster }: Request, { name }: FoundSnapshot, about: AboutSnapshot): void {
-  const [had, wanted] = [about.kubernetes, cluster.kubernetes].map((version) =>
-    Number(version.split(".")[1]),
-  );
-  if (had !== undefined && wanted !== undefined && (wanted === had || wanted === had + 1)) return;
-  const state = `it is of Kubernetes ${about.kubernetes}, and the program wants ${cluster.kubernetes}`;
-  throw unusable(`restore snapshot "${name}"`, state);
 }
 
 const endIntent = "end its control plane, which has the data of before";
@@ -171,17 +130,4 @@ async function endPlane(
     "systemctl disable --quiet --now kubelet.service; systemctl kill --signal=KILL kubepods.slice; systemctl stop kubepods.slice";
   const disabled = flush("/etc/systemd/system/multi-user.target.wants/kubelet.service");
   await withHostLock(runner, signal, () => runner.run(`${end}; ${disabled}`, { signal }));
-}
-
-async function onThisComputer(path: string): Promise<FoundSnapshot> {
-  const isFile = await stat(path).then(
-    (found) => found.isFile(),
-    () => false,
-  );
-  if (!isFile) throw unusable(`restore snapshot "${path}"`, "there is no such file");
-  return { name: basename(path), path };
-}
-
-function unusable(what: string, state: string): KeelsonError {
-  return new KeelsonError("KEELSON_SNAPSHOT_UNUSABLE", `Cannot ${what}: ${state}`);
 }

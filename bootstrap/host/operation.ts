@@ -86,6 +86,8 @@ export type InspectHosts = (
     readonly known: Readonly<Record<string, HostFacts>>;
     /** Names of hosts that may be silent because this run starts or removes them. */
     readonly maySilent?: readonly string[];
+    /** Whether the run restores a snapshot, which may be of an earlier version than the hosts run. @default false */
+    readonly isRestore?: boolean;
   },
 ) => Promise<Readonly<Record<string, HostFacts>>>;
 
@@ -93,6 +95,8 @@ export type InspectHosts = (
 export interface Restore {
   /** The name of a snapshot that a control-plane host has, or the path of one on this computer. @default - the newest that a host has */
   readonly snapshot?: string;
+  /** Opens a snapshot whose key the identity lacks. A secret. @default - the identity's own recovery key */
+  readonly recoveryKey?: string;
 }
 
 export interface ControlPlaneState {
@@ -127,6 +131,8 @@ export type ApplyControlPlane = (
      * they join as soon as they can. @default - nothing follows
      */
     readonly ahead?: readonly ReachableHost[];
+    /** Nodes that are no longer declared, and that the same run drains and removes later: a restore keeps them. @default [] */
+    readonly leavingNodes?: readonly string[];
     /** Admin access that the identity's present authority has signed. @default - it signs one */
     readonly admin?: Pick<ControlPlaneState, "kubeconfig" | "expires"> | undefined;
   },

@@ -4,6 +4,7 @@ import type { Cluster } from "../../clusters/cluster.ts";
 import { clientServers } from "../../clusters/endpoint.ts";
 import type { Authorities, Identity } from "../../clusters/identity.ts";
 import { kubernetesYaml } from "../host/kubernetes-yaml.ts";
+import { withRecoveryKey } from "./recovery.ts";
 
 const DAY_MS = 24 * 60 * 60 * 1000;
 
@@ -21,11 +22,14 @@ export async function createIdentity(name: string): Promise<Identity> {
  * `applyControlPlane`: the first run brings the new ones, the next one drops the former.
  */
 export async function rotateIdentity(identity: Identity): Promise<Identity> {
-  const { clusterId, accepted = [], seed = identity.ca.privateKey, ...former } = identity;
+  const { clusterId, accepted = [], seed = identity.ca.privateKey, recovery, ...former } = identity;
   const [next, { bridgeAuthority }] = await Promise.all([createAuthorities(), certificates()]);
   // A pod may have run since before an earlier exchange: it needs each step of the way.
   const bridge = (await bridgeAuthority(next.ca, former.ca)) + (former.bridge ?? "");
-  return { clusterId, ...next, bridge, accepted: [former, ...accepted], seed };
+  return withRecoveryKey(
+    { clusterId, ...next, bridge, accepted: [former, ...accepted], seed },
+    recovery?.key,
+  );
 }
 
 async function createAuthorities(): Promise<Authorities> {

@@ -20,8 +20,9 @@ import { asAdopted } from "../facts/unclaimed.ts";
  * @throws ProblemsError with every problem of every host; nothing was touched
  */
 export const inspectHosts: InspectHosts = async (operation, request) => {
-  const { cluster, identity, hosts, declared = hosts, known, maySilent = [] } = request;
+  const { cluster, identity, hosts, declared = hosts, known, maySilent = [], isRestore = false } = request;
   const { owner } = operation;
+  const { clusterId } = identity;
   const caSha256 = identity.caCertificate === "" ? undefined : caHashes(identity.caCertificate);
   const outcomes = await Promise.all(
     hosts.map(async (host): Promise<HostFacts | readonly Problem[]> => {
@@ -47,8 +48,8 @@ export const inspectHosts: InspectHosts = async (operation, request) => {
       problems.push(...facts);
       continue;
     }
-    read[host.name] = asAdopted(facts, identity.clusterId);
-    problems.push(...judgeHost({ cluster, clusterId: identity.clusterId, owner, caSha256, host, facts }));
+    read[host.name] = asAdopted(facts, clusterId);
+    problems.push(...judgeHost({ cluster, clusterId, owner, caSha256, host, facts, isRestore }));
   }
   problems.push(...judgeTogether({ ...known, ...existing(hosts, read) }));
   if (problems.length > 0) throw new ProblemsError(`use the hosts of cluster "${cluster.name}"`, problems);

@@ -3,7 +3,6 @@ import { compareVersions, upgradePath } from "../../clusters/kubernetes-versions
 import { errorCodes } from "../../errors.ts";
 import { isNewerNote } from "../facts/owner-note.ts";
 import { foreignPrograms, isEtcdData } from "../facts/strangers.ts";
-import type { StackName } from "../host/operation.ts";
 import { componentVersions } from "../upgrade/versions.ts";
 import type { HostProblem, Judged } from "./judged.ts";
 import { isUnclaimed } from "../facts/unclaimed.ts";
@@ -17,7 +16,7 @@ export function judgeOwner(judged: Judged): HostProblem[] {
 function judgeNote(judged: Judged): HostProblem[] {
   const { facts, clusterId, host } = judged;
   const { owner } = facts;
-  if (owner !== undefined && owner.clusterId !== clusterId) return [ownedBy(owner, judged.owner)];
+  if (owner !== undefined && owner.clusterId !== clusterId) return [ownedBy(owner, judged)];
   if (owner !== undefined && isNewerNote(owner)) {
     const message = "was changed by a newer release of keelson, whose notes this one may misread";
     return [["KEELSON_NOT_SUPPORTED", message, "Use the release that changed the host last, or a newer one"]];
@@ -30,13 +29,18 @@ function judgeNote(judged: Judged): HostProblem[] {
   return version === undefined ? judgeContent(judged, owner !== undefined) : [version];
 }
 
-/** A cluster goes forward alone, and no further than its kubelets can follow. */
-function judgeVersion({ facts, cluster: { kubernetes: wanted } }: Judged): HostProblem | undefined {
+/**
+ * A control plane is downgraded only together with its data, and upgraded no further than its kubelets can follow. A worker has no such
+ * data, and must be able to follow a rollback in any later run.
+ */
+function judgeVersion({ facts, cluster, host, isRestore = false }: Judged): HostProblem | undefined {
+  const wanted = cluster.kubernetes;
   const newest = livingVersion(facts);
   if (facts.owner === undefined || newest === undefined) return undefined;
-  if (compareVersions(newest, wanted) > 0) {
+  if (compareVersions(newest, wanted) > 0 && host.role === "controlPlane" && !isRestore) {
     const message = `runs Kubernetes ${newest} and cannot go back to ${wanted}: what newer API servers have stored, older ones may not read`;
-    return ["KEELSON_NOT_SUPPORTED", message];
+    const fix = `Set kubernetes to ${newest}, or roll back to the snapshot from before the upgrade with \`keelson restore ${cluster.name} SNAPSHOT\``;
+    return ["KEELSON_NOT_SUPPORTED", message, fix];
   }
   // The host's note says how far its kubelet is.
   const { kubernetes: oldest } = facts.owner;
@@ -50,7 +54,7 @@ function judgeVersion({ facts, cluster: { kubernetes: wanted } }: Judged): HostP
 }
 
 /** Most who read this have selected the wrong stack: to take the other one's cluster apart would be the worst advice. */
-function ownedBy(owner: OwnerToken, ours: StackName | undefined): HostProblem {
+function ownedBy(owner: OwnerToken, { owner: ours, cluster: { name } }: Judged): HostProblem {
   const { clusterName, clusterId, project, stack } = owner;
   const cluster = `cluster "${clusterName}" (${clusterId})`;
   if (project === undefined || stack === undefined) {
@@ -60,7 +64,10 @@ function ownedBy(owner: OwnerToken, ours: StackName | undefined): HostProblem {
   }
   const where = `stack "${stack}" of project "${project}"`;
   if (ours?.project === project && ours.stack === stack) {
-    const fix = `Remove the host from "${clusterName}" first. If this stack does not know that cluster, its state is not the newest: import that from its backup`;
+    const fix =
+      name === clusterName
+        ? "The stack's state is lost or outdated. Import it from a backup, run `keelson adopt`, or run `keelson restore --recovery-key` if the control plane is lost too"
+        : `If you renamed the cluster to "${name}", change the name back to "${clusterName}": a cluster cannot be renamed. To move the host, remove it from "${clusterName}" first`;
     return ["KEELSON_HOST_OWNED", `belongs to ${cluster} of this very stack`, fix];
   }
   const fix = `This may be the wrong stack: that cluster is changed with ${where}. If the host shall change hands, remove it there first`;

@@ -10,7 +10,8 @@ import type { HostView } from "../host/view.ts";
 export function judgeTarget(
   { cluster, clusterId, owner, host, facts }: HostView,
   caSha256: readonly string[],
+  isRestore = false,
 ): void {
-  const problems = judgeHost({ cluster, clusterId, owner, caSha256, host, facts });
+  const problems = judgeHost({ cluster, clusterId, owner, caSha256, host, facts, isRestore });
   if (problems.length > 0) throw new ProblemsError(`change ${host.name}`, problems);
 }

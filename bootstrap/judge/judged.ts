@@ -13,6 +13,8 @@ export interface Judged {
   readonly caSha256: string | readonly string[] | undefined;
   readonly host: Pick<ClusterHost, "name" | "role" | "nodeName" | "nodeAddress" | "kubelet">;
   readonly facts: HostFacts;
+  /** Whether the run replaces the cluster's data with a snapshot, which allows an earlier version. @default false */
+  readonly isRestore?: boolean;
 }
 
 /** What is wrong with a host: a code, a message that begins after the host's name, and what to do if not the usual. */

@@ -1,5 +1,6 @@
 import type { Cluster, ClusterHost } from "../../clusters/cluster.ts";
 import type { HostFacts, PackageFacts } from "../../clusters/facts.ts";
+import { completeBackup } from "../../clusters/settings/backup.ts";
 import { isContainer } from "../host/view.ts";
 import { apt } from "./apt.ts";
 import { dnf } from "./dnf.ts";
@@ -8,7 +9,7 @@ import { zypper } from "./zypper.ts";
 /** Commands that Kubernetes, or a later reset, calls on every host and that a package brings. */
 export const packagedCommands = ["ipset", "iptables", "losetup", "modprobe", "nft"] as const;
 
-/** Commands that keep an endpoint; every family's package is named like its command. */
+/** Commands that keep an endpoint or reach a bucket; every family's package is named like its command. */
 export type EndpointCommand = "curl" | "haproxy" | "keepalived";
 
 export type PackagedCommand = (typeof packagedCommands)[number];
@@ -41,22 +42,24 @@ export function packageManager({ manager }: PackageFacts): PackageManager | unde
 
 interface Subject {
   readonly facts: HostFacts;
-  readonly cluster: Pick<Cluster, "endpoint">;
+  readonly cluster: Pick<Cluster, "endpoint" | "controlPlane">;
   readonly host: Pick<ClusterHost, "role">;
 }
 
-/** The commands that are missing on a host: how the cluster's endpoint is kept decides what else there must be. Pure. */
+/** The commands that are missing on a host: the cluster's endpoint and backups decide what else there must be. Pure. */
 export function missingCommands({
   facts,
-  cluster: { endpoint },
+  cluster: { endpoint, controlPlane },
   host: { role },
 }: Subject): readonly (PackagedCommand | EndpointCommand)[] {
+  const hasBucket = completeBackup(controlPlane?.backup ?? {}).copies.some((place) => "s3" in place);
   const needed: readonly (PackagedCommand | EndpointCommand)[] = [
     ...packagedCommands,
     ...(endpoint.mode === "nodeLocal" ? (["haproxy"] as const) : []),
     ...(endpoint.mode === "vip" && role === "controlPlane" ? (["keepalived", "curl"] as const) : []),
+    ...(hasBucket && role === "controlPlane" ? (["curl"] as const) : []),
   ];
-  return needed.filter((name) => !facts.commands.includes(name));
+  return [...new Set(needed)].filter((name) => !facts.commands.includes(name));
 }
 
 /** The packages that a host lacks, sorted; none where keelson knows no package manager. Pure. */

@@ -1,4 +1,5 @@
-import type { Authorities, Identity } from "../../clusters/identity.ts";
+import { pickDefined } from "../../clusters/data/pick-defined.ts";
+import { type Authorities, type Identity, seedOf } from "../../clusters/identity.ts";
 import { sha256 } from "../host/view.ts";
 
 /**
@@ -12,12 +13,16 @@ export type Pass = 0 | 1 | 2 | 3;
  * etcd read their files. Pure.
  */
 export function identityAt(identity: Identity, pass: Pass): Identity {
-  const { accepted: [former] = [], clusterId, ...present } = identity;
-  const seed = identity.seed ?? identity.ca.privateKey;
-  if (former === undefined || pass === 3) return { clusterId, ...present };
-  if (pass === 0) return { clusterId, seed, ...former };
+  const { accepted: [former] = [], ...present } = identity;
+  if (former === undefined || pass === 3) return present;
+  const lasting = {
+    ...pickDefined(identity, ["recovery"]),
+    clusterId: identity.clusterId,
+    seed: seedOf(identity),
+  };
+  if (pass === 0) return { ...lasting, ...former };
   const [first, other] = pass === 1 ? [former, present] : [present, former];
-  return { clusterId, seed, ...together(first, other) };
+  return { ...lasting, ...together(first, other) };
 }
 
 /** What a control-plane host holds: the digests of the authority's key and of its certificates. */
@@ -31,14 +36,15 @@ export interface HeldAuthority {
  * one's. Pure.
  */
 export function currentExchange(identity: Identity, held: readonly HeldAuthority[]): Identity {
-  const { accepted = [], clusterId, seed, ...present } = identity;
+  const { accepted = [], clusterId, seed, recovery, ...present } = identity;
   const all = [present, ...accepted];
   const oldest = Math.max(
     0,
     ...held.map(({ key }) => all.findIndex(({ ca }) => sha256(ca.privateKey) === key)),
   );
   const [next = present, former] = all.slice(Math.max(0, oldest - 1));
-  return { clusterId, ...(seed !== undefined && { seed }), ...next, ...(former && { accepted: [former] }) };
+  const lasting = { clusterId, ...(seed !== undefined && { seed }), ...(recovery && { recovery }) };
+  return { ...lasting, ...next, ...(former && { accepted: [former] }) };
 }
 
 /** How far a control-plane host is. One that is cut off while its files are written is in the pass that it began. Pure. */

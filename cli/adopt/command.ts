@@ -1,14 +1,14 @@
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { adminKubectl, readIdentity } from "../../bootstrap/adoption/read-identity.ts";
-import type { HeldCluster } from "../../bootstrap/index.ts";
+import { type HeldCluster, withRecoveryKey } from "../../bootstrap/index.ts";
 import type { Runner } from "../../remote/runner.ts";
 import { adoptVariable } from "../../stacks/components/adopt.ts";
 import type { AdoptionOrder } from "../../stacks/components/adopt.ts";
+import { readRecoveryKey } from "../backup/recovery-key.ts";
 import { connectionOf } from "../host-login.ts";
+import { refuseOtherCluster } from "../stack/clusters.ts";
 import { openStack } from "../stack/open-stack.ts";
 import { withPool } from "../stack/with-pool.ts";
+import { withSecretFile } from "../stack/with-secret-file.ts";
 import type { AdoptArguments } from "./options.ts";
 import { programFor } from "./program.ts";
 import type { ListedNode } from "./program.ts";
@@ -39,19 +39,17 @@ async function takeOver(
   { owner, identity }: HeldCluster,
   signal: AbortSignal,
 ): Promise<number> {
-  const folder = await mkdtemp(join(tmpdir(), "keelson-adopt-"));
-  try {
-    const file = join(folder, "identity.json");
-    await writeFile(file, JSON.stringify(identity), { mode: 0o600 });
-    const order: AdoptionOrder = { cluster: owner.clusterName, file };
-    process.env[adoptVariable] = JSON.stringify(order);
-    const { openPulumi, words } = await openStack(args, signal);
+  const cluster = owner.clusterName;
+  const { openPulumi, words, clusters } = await openStack(args, signal);
+  refuseOtherCluster(clusters, cluster, identity.clusterId);
+  const key = args.recoveryKey === undefined ? undefined : await readRecoveryKey(args.recoveryKey, cluster);
+  const adopted = key === undefined ? identity : await withRecoveryKey(identity, key);
+  return withSecretFile(JSON.stringify(adopted), (file) => {
+    process.env[adoptVariable] = JSON.stringify({ cluster, file } satisfies AdoptionOrder);
     const approved = args.yes ? ["--yes"] : [];
     const quiet = args.yes || args.preview ? ["--non-interactive"] : [];
-    return await openPulumi().run([args.preview ? "preview" : "up", ...words, ...approved, ...quiet]);
-  } finally {
-    await rm(folder, { recursive: true, force: true });
-  }
+    return openPulumi().run([args.preview ? "preview" : "up", ...words, ...approved, ...quiet]);
+  });
 }
 
 async function nodesOf(runner: Runner, signal: AbortSignal): Promise<readonly ListedNode[]> {

@@ -5,6 +5,8 @@ import { stackArguments, type StackArguments, stackOptions, type StackValues } f
 export interface AdoptArguments extends StackArguments, HostLogin {
   /** Whether a program for the cluster is printed, and nothing else done. */
   readonly program: boolean;
+  /** The file with the recovery key that the cluster keeps. @default - a cluster with backups gets a new one */
+  readonly recoveryKey?: string;
   readonly yes: boolean;
   readonly preview: boolean;
 }
@@ -16,6 +18,7 @@ export function addAdopt(parent: Command, run: (args: AdoptArguments) => Promise
     .description("take over a living cluster that kubeadm made, or whose stack has lost its state")
     .argument("<address>", "of a control-plane host")
     .option("--program", "print a program for the cluster, and do nothing", false)
+    .option("--recovery-key <file>", "keep this recovery key for new snapshots")
     .option("--preview", "show what the stack would do, and do nothing", false)
     .option("-y, --yes", "do not ask", false)
     .action((address: string, { cwd, stack, ...others }: Values) =>

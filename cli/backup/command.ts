@@ -1,14 +1,14 @@
-import { randomUUID } from "node:crypto";
 import { mkdir } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { fetchSnapshot, listSnapshots, openOperation, takeSnapshot } from "../../bootstrap/index.ts";
 import type { Operation } from "../../bootstrap/index.ts";
-import { restoreVariable } from "../../stacks/components/restore.ts";
 import { alignColumns } from "../fleet/status.ts";
 import { chooseCluster } from "../stack/clusters.ts";
 import { openStack, type OpenStack } from "../stack/open-stack.ts";
 import { withPool } from "../stack/with-pool.ts";
 import type { BackupArguments } from "./options.ts";
+import { exportRecoveryKey } from "./recovery-key.ts";
+import { restore } from "./restore.ts";
 import { verifyClusters } from "./verify.ts";
 
 interface Session extends OpenStack {
@@ -24,7 +24,11 @@ export async function runBackup(args: BackupArguments, signal: AbortSignal): Pro
 const commands: Readonly<Record<BackupArguments["command"], (session: Session) => Promise<number>>> = {
   snapshot,
   snapshots,
-  restore,
+  restore: (session) => restore(session, session.args),
+  "recovery-key": async ({ args, clusters }) => {
+    await exportRecoveryKey(chooseCluster(clusters, args.cluster), args.to);
+    return 0;
+  },
 };
 
 async function snapshot({ args, clusters, signal }: Session): Promise<number> {
@@ -77,27 +81,6 @@ function tableOf(found: readonly Shown[]): string {
     name,
   ]);
   return alignColumns([["CLUSTER", "TAKEN", "SIZE", "WHERE", "SNAPSHOT"], ...rows]).join("\n");
-}
-
-/** The program's own run does it, with its newest hosts: Pulumi shows its preview and asks. */
-async function restore({ args, openPulumi, words, clusters }: Session): Promise<number> {
-  const { cluster } = chooseCluster(clusters, args.cluster);
-  const named = args.snapshot;
-  // The program runs in a folder of its own.
-  const wanted = named?.includes("/") === true ? resolve(named) : named;
-  process.env[restoreVariable] = JSON.stringify({
-    ...{ cluster: cluster.name, run: randomUUID() },
-    ...(wanted !== undefined && { snapshot: wanted }),
-  });
-  const isAsked = !args.yes && !args.preview;
-  // A preview that nobody reads would wait for the lost hosts once more.
-  const approved = args.yes && !args.preview ? ["--yes", "--skip-preview"] : [];
-  return openPulumi().run([
-    args.preview ? "preview" : "up",
-    ...words,
-    ...approved,
-    ...(isAsked ? [] : ["--non-interactive"]),
-  ]);
 }
 
 async function withHosts(

@@ -2,13 +2,15 @@ import type { Command } from "commander";
 import { stackArguments, type StackArguments, stackOptions, type StackValues } from "../stack/options.ts";
 
 export interface BackupArguments extends StackArguments {
-  readonly command: "snapshot" | "snapshots" | "restore";
+  readonly command: "snapshot" | "snapshots" | "restore" | "recovery-key";
   /** Its name in the program. @default - the stack's only one, or, for a list, all of them */
   readonly cluster?: string;
   /** To restore: the name of a snapshot, or the path of one on this computer. @default - the newest one that a host has */
   readonly snapshot?: string;
-  /** The folder of this computer that gets a copy. @default - the snapshot stays on its host */
+  /** The folder that gets a copy of a snapshot, or the file for the recovery key. @default - none is written */
   readonly to?: string;
+  /** The file with the recovery key, for a restore. @default - the stack's keys open the snapshot */
+  readonly recoveryKey?: string;
   readonly json: boolean;
   /** Whether a list is replaced by a rehearsal of the restore. */
   readonly verify: boolean;
@@ -18,7 +20,8 @@ export interface BackupArguments extends StackArguments {
   readonly preview: boolean;
 }
 
-type Values = StackValues & Partial<Pick<BackupArguments, "to" | "json" | "verify" | "yes" | "preview">>;
+type Values = StackValues &
+  Partial<Pick<BackupArguments, "to" | "recoveryKey" | "json" | "verify" | "yes" | "preview">>;
 
 /** Adds the commands about the data of clusters. */
 export function addBackup(parent: Command, run: (args: BackupArguments) => Promise<void>): void {
@@ -29,6 +32,7 @@ export function addBackup(parent: Command, run: (args: BackupArguments) => Promi
       const [cluster, snapshot] = this.args;
       const {
         to,
+        recoveryKey,
         json = false,
         verify = false,
         yes = false,
@@ -41,6 +45,7 @@ export function addBackup(parent: Command, run: (args: BackupArguments) => Promi
         ...(cluster !== undefined && { cluster }),
         ...(snapshot !== undefined && { snapshot }),
         ...(to !== undefined && { to }),
+        ...(recoveryKey !== undefined && { recoveryKey }),
       });
     });
   const json = ["--json", "a JSON object a line"] as const;
@@ -57,8 +62,13 @@ export function addBackup(parent: Command, run: (args: BackupArguments) => Promi
   add(
     "restore",
     "<cluster> [snapshot]",
-    "begin a cluster anew with the newest snapshot, that name, or that file",
+    "restore a cluster from an etcd snapshot, by name or file (default: the latest)",
   )
+    .option("--recovery-key <file>", "open snapshots with this key, also if the stack's state is lost")
     .option("--preview", "show what it would do, and do nothing")
     .option("-y, --yes", "restore without asking");
+  add("recovery-key", "[cluster]", "print the key that restores a cluster without the stack's state").option(
+    "--to <file>",
+    "write it to a new file instead",
+  );
 }

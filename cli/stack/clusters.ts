@@ -83,6 +83,18 @@ export function chooseCluster(clusters: readonly StackCluster[], name: string | 
 }
 
 /**
+ * Guards an adoption: with another id, the stack would reset the hosts of the cluster that it has now.
+ *
+ * @throws KeelsonError KEELSON_INVALID_INPUT if the stack has another cluster of that name
+ */
+export function refuseOtherCluster(clusters: readonly StackCluster[], name: string, clusterId: string): void {
+  const own = clusters.find(({ cluster }) => cluster.name === name)?.identity.clusterId ?? clusterId;
+  if (own === clusterId) return;
+  const message = `Cannot adopt cluster "${name}" (${clusterId}): the stack has another cluster of that name (${own})`;
+  throw new KeelsonError("KEELSON_INVALID_INPUT", message, { fix: "Adopt into an empty stack" });
+}
+
+/**
  * The host with that name in the program, or whose node has it; `cluster/host` where several clusters have such a name.
  *
  * @throws KeelsonError KEELSON_INVALID_INPUT with the names that there are

@@ -1,7 +1,8 @@
 import { readFileSync } from "node:fs";
 import * as pulumi from "@pulumi/pulumi";
+import { pickDefined } from "../../clusters/data/pick-defined.ts";
 import type { Identity } from "../../clusters/identity.ts";
-import { ClusterIdentity } from "../resources.ts";
+import { type ClusterHostsArgs, ClusterIdentity, type RestoreArgs } from "../resources.ts";
 
 /** Tells the program of a run which living cluster its stack takes over, as JSON. */
 export const adoptVariable = "KEELSON_ADOPT";
@@ -25,13 +26,25 @@ function adoptedIdentity(
   return pulumi.secret(JSON.parse(readFileSync(order.file, "utf8")) as Identity);
 }
 
-/** The cluster's identity: its own, or the one that this run takes over. */
+/** The cluster's identity: its own, or the one that this run adopts or recovers. */
 export function declareIdentity(
   parent: pulumi.ComponentResource,
-  name: string,
+  place: Pick<ClusterHostsArgs, "cluster" | "hosts">,
   keyGeneration: number | undefined,
+  restore: RestoreArgs | undefined,
 ): ClusterIdentity {
+  const { name, controlPlane } = place.cluster;
   const adopted = adoptedIdentity(name);
-  const generation = keyGeneration !== undefined && { generation: keyGeneration };
-  return new ClusterIdentity(name, { name, ...generation, ...(adopted && { adopted }) }, { parent });
+  const recover = restore?.recoversIdentity === true && {
+    ...place,
+    ...pickDefined(restore, ["snapshot", "recoveryKey"]),
+  };
+  const args = {
+    name,
+    ...(keyGeneration !== undefined && { generation: keyGeneration }),
+    ...(controlPlane?.backup !== undefined && { recoverable: true }),
+    ...(adopted && { adopted }),
+    ...(recover && { recover }),
+  };
+  return new ClusterIdentity(name, args, { parent });
 }

@@ -1,12 +1,16 @@
+import { readFileSync } from "node:fs";
+import * as pulumi from "@pulumi/pulumi";
 import type { RestoreArgs } from "../resources.ts";
 
-/** Tells the program of a run which cluster is to begin anew from a snapshot, as JSON. */
+/** Tells the program of a run which cluster is restored from a snapshot, as JSON. */
 export const restoreVariable = "KEELSON_RESTORE";
 
 /** What `keelson restore` asks the program's run for. */
-export interface RestoreOrder extends RestoreArgs {
+export interface RestoreOrder extends Omit<RestoreArgs, "recoveryKey"> {
   /** By its name in the program. */
   readonly cluster: string;
+  /** A file with nothing but the recovery key, which is removed when the run ends. */
+  readonly keyFile?: string;
 }
 
 /** What this run is to restore of a cluster. It is no property of the program: the next run knows nothing of it. */
@@ -15,6 +19,10 @@ export function restoreOf(
   text = process.env[restoreVariable] ?? "",
 ): RestoreArgs | undefined {
   if (text === "") return undefined;
-  const { cluster: wanted, ...restore } = JSON.parse(text) as RestoreOrder;
-  return wanted === cluster ? restore : undefined;
+  const { cluster: wanted, keyFile, ...restore } = JSON.parse(text) as RestoreOrder;
+  if (wanted !== cluster) return undefined;
+  return {
+    ...restore,
+    ...(keyFile !== undefined && { recoveryKey: pulumi.secret(readFileSync(keyFile, "utf8")) }),
+  };
 }

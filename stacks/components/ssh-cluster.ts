@@ -132,15 +132,17 @@ export function declareCluster(
   const around = { taken: takenBy(args, given), free: given.freeAddresses, alone: true, hosts: given };
   const parts = planParts(name, args.platform ?? {}, around);
   const described = describeCluster(name, withImages(args, parts), declared);
-  const { clusterId, caCertificate, identity } = declareIdentity(parent, name, args.keyGeneration);
-  const preflight = { cluster: described, clusterId, caCertificate, identity };
+  const restore = restoreOf(name);
+  const restored = restore && { restored: restore.run };
+  const place = { cluster: described, hosts: declared.controlPlane };
+  const { clusterId, caCertificate, identity } = declareIdentity(parent, place, args.keyGeneration, restore);
+  const preflight = { cluster: described, clusterId, caCertificate, identity, ...restored };
   const checked = declarePreflight(parent, name, preflight, declared);
   const cluster = { ...described, kubernetes: args.kubernetes ?? versionOf(checked) };
   const hosts = withHosts(declared, (host, key) => pinnedHost(key, host, checked));
   const workerHosts = mapValues(hosts.workers, ({ host }) => host);
   const all = { ...hosts.controlPlane, ...workerHosts };
   const child = { parent, deletedWith: checked };
-  const restore = restoreOf(name);
   const { controlPlane } = hosts;
   const own = { cluster, clusterId, identity, hosts: controlPlane, ahead: workerHosts };
   const plane = new ControlPlane(
@@ -148,7 +150,7 @@ export function declareCluster(
     { ...own, ...beginningOf(args, restore) },
     { ...child, dependsOn: checked },
   );
-  const [{ kubeconfig, certificates }, restored] = [plane, restore && { restored: restore.run }];
+  const { kubeconfig, certificates } = plane;
   const access = { cluster, clusterId, kubeconfig, controlPlane, ...restored };
   const services = new ClusterServices(name, access, { ...child, dependsOn: plane });
   const joining = { ...access, caCertificate, artifacts: plane.artifacts };
@@ -243,7 +245,7 @@ function beginningOf(
 function declarePreflight(
   parent: pulumi.ComponentResource,
   name: string,
-  cluster: Pick<ClusterHostsArgs, "cluster" | "clusterId" | "caCertificate" | "identity">,
+  cluster: Pick<ClusterHostsArgs, "cluster" | "clusterId" | "caCertificate" | "identity" | "restored">,
   { controlPlane, workers, disposable = false }: SshClusterHosts,
 ): ClusterHosts {
   const hosts = { ...controlPlane, ...mapValues(workers, ({ host }) => host) };

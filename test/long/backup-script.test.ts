@@ -5,7 +5,7 @@ import { dirname, join } from "node:path";
 import { backupScript } from "../../bootstrap/backup/script.ts";
 import type { BackupScript } from "../../bootstrap/backup/script.ts";
 import { placesFile } from "../../bootstrap/backup/places.ts";
-import { backupKey, keyFile, sealing } from "../../bootstrap/backup/seal.ts";
+import { sealing, sealingKeyFile } from "../../bootstrap/backup/seal.ts";
 import { identityPaths } from "../../bootstrap/host/managed.ts";
 import { paths } from "../../bootstrap/host/paths.ts";
 import { identity } from "../support/bootstrap.ts";
@@ -65,7 +65,7 @@ describe("the script that takes snapshots, on a real etcd of three members", fun
       `${join(root, "kubectl")} `,
     );
     await put("kubectl", kubectl, 0o755);
-    const secrets = [keyFile(backupKey(identity), paths.backup), placesFile(wanted.copies, paths.backup)];
+    const secrets = [sealingKeyFile(identity, paths.backup), placesFile(wanted.copies, paths.backup)];
     for (const { path, content } of secrets) await put(path, inside(content));
     for (const path of identityPaths) await put(path, `content of ${path}`);
     await put(`${paths.backup}/run`, script, 0o755);

@@ -2,8 +2,10 @@ import assert from "node:assert/strict";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { killAt } from "../support/doomed-run.ts";
 import { HaFleet } from "../support/ha-fleet.ts";
 import { skipWithoutLocalMachines } from "../support/skip.ts";
+import { startPlane } from "../support/start-plane.ts";
 
 const kubectl = "/usr/local/bin/kubectl --kubeconfig /etc/kubernetes/admin.conf";
 const folder = "/var/lib/keelson/backups";
@@ -57,6 +59,15 @@ describe("a cluster that lost its control planes", function () {
     assert.match(found, /configmap\/precious/);
     assert.doesNotMatch(found, /configmap\/late/);
     const again = await fleet.apply(["cp2"]);
+    if (again.intents.length > 0)
+      console.log(
+        await fleet.run(
+          "cp2",
+          `${kubectl} get ds,pods,nodes -A -o wide; ${kubectl} get events -A --sort-by=.lastTimestamp | tail -50`,
+        ),
+        again.intents,
+        (await fleet.apply(["cp2"])).intents,
+      ); // DEBUG
     assert.deepEqual(again.intents, []);
   });
 
@@ -78,5 +89,23 @@ describe("a cluster that lost its control planes", function () {
     assert.equal(holders, "keelson-former\n");
     await fleet.run("cp2", "systemctl is-active keelson-backup.timer");
     await fleet.run("cp2", `${kubectl} wait --for=create pod/own-cp2 --timeout=90s`);
+  });
+
+  it("is restored by a rerun after the restore was killed in each of its phases", async () => {
+    await fleet.run("cp2", `${kubectl} create configmap before-the-kills`);
+    const restore = { snapshot: await snapshot("cp2") };
+    const phases = new Set<string>();
+    await fleet.apply(["cp2"], { onPhase: (_, title) => phases.add(title) }, restore);
+    for (const title of ["snapshot", "clear", "initialize", "backup"]) assert.ok(phases.has(title), title);
+
+    // Each run is the rerun of the one that was killed before it.
+    for (const title of phases)
+      await killAt(`Plane:${title}`, "run", await startPlane(fleet, local, ["cp2"], restore));
+    const { state } = await fleet.apply(["cp2"], {}, restore);
+
+    assert.deepEqual(await fleet.nodes(state), ["cp2", "w1"]);
+    await fleet.run("cp2", `${kubectl} get configmap before-the-kills`);
+    await fleet.run("cp2", "grep -rq configmaps/default/after-the-snapshot /var/lib/etcd/keelson-former");
+    assert.deepEqual((await fleet.apply(["cp2"])).intents, []);
   });
 });

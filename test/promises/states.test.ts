@@ -56,7 +56,11 @@ for (const commit of commits) {
         await harness.update(type, { ...state, outputs }, inputs);
         await harness.delete(type, state);
 
-        assert.deepEqual(harness.notes, []);
+        // Only a cluster with off-site backups has something to say when it is deleted.
+        assert.deepEqual(
+          harness.notes.filter((note) => !note.includes("s3://backups are kept")),
+          [],
+        );
       });
     }
 
@@ -80,8 +84,8 @@ for (const commit of commits) {
       for (const { type, name, inputs } of wanted.filter(isServed)) {
         const before = known.get(labelOf({ type, name })) as Recorded;
         const { properties, replaces } = await harness.diff(type, before, inputs);
-        // What an app is made of may become better; what a cluster is made of stays.
-        const changed = properties.filter((path) => path !== "release");
+        // What an app is made of may become better; what a cluster is made of stays, but for a new recovery key.
+        const changed = properties.filter((path) => path !== "release" && path !== "recoverable");
         assert.deepEqual([labelOf({ type, name }), changed, replaces], [labelOf({ type, name }), [], []]);
       }
     });

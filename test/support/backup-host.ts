@@ -7,6 +7,7 @@ import { text } from "node:stream/consumers";
 import { backup } from "../../bootstrap/backup/phase.ts";
 import { paths } from "../../bootstrap/host/paths.ts";
 import { identityFiles } from "../../bootstrap/phases/identity-files.ts";
+import type { Identity } from "../../clusters/identity.ts";
 import type { BackupSettings } from "../../clusters/settings/backup.ts";
 import { blankView, cluster, identity } from "./bootstrap.ts";
 import { FakeRunner } from "./fake-runner.ts";
@@ -38,6 +39,11 @@ export class BackupHost extends FakeRunner {
     writeFileSync(this.#root + path, content, { mode });
   }
 
+  /** The path on this computer of a path of the host. */
+  local(path: string): string {
+    return this.#root + path;
+  }
+
   list(folder: string): readonly string[] {
     return readdirSync(this.#root + folder).sort();
   }
@@ -53,9 +59,13 @@ export class BackupHost extends FakeRunner {
   }
 
   /** Sets backups up as `pulumi up` does, takes a snapshot, and returns what the script recorded in its ConfigMap. */
-  async snapshot(settings: BackupSettings, generation = 1): Promise<{ exitCode: number } & Recorded> {
+  async snapshot(
+    settings: BackupSettings,
+    generation = 1,
+    held: Identity = identity,
+  ): Promise<{ exitCode: number } & Recorded> {
     const wanted = { ...cluster, controlPlane: { backup: settings } };
-    const view = blankView("controlPlane", { cluster: wanted, identity, generation });
+    const view = blankView("controlPlane", { cluster: wanted, identity: held, generation });
     const context = { runner: this, signal: new AbortController().signal, log: () => undefined };
     for (const { work } of [...identityFiles.plan(view), ...backup.plan(view)]) await work(context);
     const { exitCode } = await this.#shell(`${paths.backup}/run now`);

@@ -11,7 +11,7 @@ import type { Bucket } from "../../delivery/store/s3-blobs.ts";
 import { waitFor } from "../../remote/wait.ts";
 import { resolveChecker } from "../../toolchain/checkers.ts";
 
-/** A real S3 server (Versity's gateway) on the loopback interface. It verifies signatures, as Amazon's does. */
+/** A real S3 server (Versity's gateway) on an address of this computer. It verifies signatures, as Amazon's does. */
 export interface S3Server {
   readonly endpoint: string;
   readonly region: string;
@@ -22,7 +22,7 @@ export interface S3Server {
 
 const [accessKeyId, secretAccessKey, region] = ["keelson-test", "a-secret-of-a-test", "eu-central-1"];
 
-export async function startS3Server(): Promise<S3Server> {
+export async function startS3Server(address = "127.0.0.1"): Promise<S3Server> {
   const { files } = await resolveChecker("versitygw");
   const folder = await mkdtemp(join(tmpdir(), "keelson-s3-"));
   const [data, sidecar] = [join(folder, "data"), join(folder, "sidecar")];
@@ -31,7 +31,7 @@ export async function startS3Server(): Promise<S3Server> {
   const log = createWriteStream(join(folder, "log"));
   const server = spawn(
     files["versitygw"]?.path ?? "versitygw",
-    ["--region", region, "--port", `127.0.0.1:${port}`, "posix", "--sidecar", sidecar, data],
+    ["--region", region, "--port", `${address}:${port}`, "posix", "--sidecar", sidecar, data],
     {
       env: { ...process.env, ROOT_ACCESS_KEY: accessKeyId, ROOT_SECRET_KEY: secretAccessKey },
       stdio: ["ignore", "pipe", "pipe"],
@@ -43,7 +43,7 @@ export async function startS3Server(): Promise<S3Server> {
     await end(server);
     await rm(folder, { recursive: true, force: true });
   };
-  const endpoint = `http://127.0.0.1:${port}`;
+  const endpoint = `http://${address}:${port}`;
   const client = new AwsClient({ accessKeyId, secretAccessKey, service: "s3", region, retries: 0 });
   try {
     await waitFor({

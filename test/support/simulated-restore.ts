@@ -28,6 +28,7 @@ export function restoreRules(facts: Changeable<HostFacts>, files: Map<string, Bu
   return [
     ["systemctl stop kubelet.service", ""],
     [/^find \S+\/ .*\.backup/, list],
+    [/^head -c \d+ \S+\.backup /, (command) => files.get(command.split(" ")[3] ?? "")?.toString() ?? ""],
     [/^cp \S+\.backup |^rm -rf /, ""],
     [/--unit=keelson-run-open-snapshot/, open],
     [/^systemctl disable --quiet --now kubelet/, endPlane],

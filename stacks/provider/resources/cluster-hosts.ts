@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
+import { nameOf } from "../../../bootstrap/backup/places.ts";
 import { resetCommand } from "../../../bootstrap/reset/reset-command.ts";
 import type { Cluster } from "../../../clusters/cluster.ts";
 import type { Identity } from "../../../clusters/identity.ts";
@@ -8,15 +9,23 @@ import {
   defaultKubernetes,
   unrecordedKubernetes,
 } from "../../../clusters/kubernetes-versions.ts";
+import { completeBackup } from "../../../clusters/settings/backup.ts";
 import { type Problem, ProblemsError } from "../../../errors.ts";
 import type { Change } from "../changes.ts";
 import { checkCluster, checkHosts } from "../checks.ts";
-import { type HostRecord, knownCluster, reachable, startedHosts, type UnversionedCluster } from "../hosts.ts";
+import {
+  type HostRecord,
+  knownCluster,
+  type OnRestored,
+  reachable,
+  startedHosts,
+  type UnversionedCluster,
+} from "../hosts.ts";
 import { heldUntilItsEnd, type Leaving, previewLeavers, refuseBlockedUpgrade } from "../leavers.ts";
 import { type Pins, pinsOf, withPins } from "../pins.ts";
 import type { Call, Prior, Resource } from "../resource.ts";
 
-export interface ClusterHostsInputs {
+export interface ClusterHostsInputs extends OnRestored {
   /** Without a version if the program names none. */
   readonly cluster: UnversionedCluster;
   /** Unknown in the preview of a new cluster. */
@@ -63,6 +72,7 @@ export const clusterHosts: Resource<ClusterHostsInputs, ClusterHostsOutputs> = {
       (parts.length === 1 && parts[0] === "generations" && kind === "add") ||
       isControlPlaneSetting(parts) ||
       isHook(parts) ||
+      isRestored(parts, kind) ||
       ownOfNodes.has(hostField(parts)) ||
       manner.has(parts[0]),
     replaces: (parts) => parts[0] === "clusterId",
@@ -87,7 +97,8 @@ export const clusterHosts: Resource<ClusterHostsInputs, ClusterHostsOutputs> = {
     const recorded = prior.outputs.facts ?? {};
     const inputs = versioned(await pinned(call, given, prior), prior);
     const facts = await inspect(call, inputs, hostsToRead(call, inputs, prior), recorded);
-    if (inputs.cluster.kubernetes !== livingVersion(prior)) await refuseBlockedUpgrade(call, inputs);
+    const isUpgrade = inputs.cluster.kubernetes !== livingVersion(prior) && inputs.restored === undefined;
+    if (isUpgrade) await refuseBlockedUpgrade(call, inputs);
     if (call.operation.preview) await previewLeavers(call, inputs, prior.inputs);
     const known = Object.entries({ ...recorded, ...facts }).filter(([name]) => name in inputs.hosts);
     const { kubernetes } = inputs.cluster;
@@ -101,6 +112,7 @@ export const clusterHosts: Resource<ClusterHostsInputs, ClusterHostsOutputs> = {
   async delete(call, { inputs: given, outputs }) {
     const inputs = { ...given, hosts: withPins(given.hosts, outputs.pins) };
     const { clusterId, hosts, disposable } = inputs;
+    warnOfSnapshots(call, inputs);
     if (disposable === true || clusterId === undefined) return;
     const { operation, world, warn } = await heldUntilItsEnd(call, inputs);
     const all = reachable(hosts);
@@ -112,6 +124,15 @@ export const clusterHosts: Resource<ClusterHostsInputs, ClusterHostsOutputs> = {
     );
   },
 };
+
+/** The keys leave the state with the cluster, and its snapshots stay. */
+function warnOfSnapshots({ warn }: Call, { cluster }: ClusterHostsInputs): void {
+  const places = completeBackup(cluster.controlPlane?.backup ?? {}).copies.map(nameOf);
+  if (places.length === 0) return;
+  warn(
+    `The snapshots in ${places.join(", ")} are kept. From now on they open only with the exported recovery key, or with an earlier state of this stack`,
+  );
+}
 
 type Versioned = ClusterHostsInputs & { readonly cluster: Pick<Cluster, "kubernetes"> };
 
@@ -256,5 +277,6 @@ async function inspect(
     hosts: declared.filter(({ name }) => names.includes(name)),
     declared,
     known: Object.fromEntries(known),
+    ...(inputs.restored !== undefined && { isRestore: true }),
   });
 }

@@ -1,8 +1,11 @@
+import { recoverIdentity } from "../../../bootstrap/backup/find-snapshot.ts";
 import { authorityEnds } from "../../../bootstrap/identity/ends.ts";
 import { knownAuthorities } from "../../../bootstrap/identity/identity.ts";
+import { withRecoveryKey } from "../../../bootstrap/identity/recovery.ts";
 import type { Identity } from "../../../clusters/identity.ts";
 import { label } from "../checker.ts";
-import type { Resource } from "../resource.ts";
+import { type HostRecord, knownCluster, reachable, type UnversionedCluster } from "../hosts.ts";
+import type { Call, Resource } from "../resource.ts";
 
 export interface ClusterIdentityInputs {
   readonly name: string;
@@ -10,6 +13,15 @@ export interface ClusterIdentityInputs {
   readonly generation?: number;
   /** That of a cluster which lives already. */
   readonly adopted?: Identity;
+  /** Whether the identity has a recovery key. It keeps one that it has. */
+  readonly recoverable?: boolean;
+  /** Where to find the identity in the cluster's snapshots. */
+  readonly recover?: {
+    readonly cluster: UnversionedCluster;
+    readonly hosts: HostRecord;
+    readonly recoveryKey: string;
+    readonly snapshot?: string;
+  };
 }
 
 export interface ClusterIdentityOutputs {
@@ -21,6 +33,7 @@ export interface ClusterIdentityOutputs {
   readonly needsRenewal: boolean;
 }
 
+const changing = new Set<unknown>(["generation", "adopted", "recoverable", "recover"]);
 const renewBeforeMs = 180 * 24 * 60 * 60 * 1000;
 
 /** A cluster's certificate authorities and keys. Only another `generation` makes them anew; those of before stay known. */
@@ -29,23 +42,34 @@ export const clusterIdentity: Resource<ClusterIdentityInputs, ClusterIdentityOut
   outputs: ["clusterId", "caCertificate", "identity", "expires", "needsRenewal"],
   secretOutputs: ["identity"],
   refreshBeforeUpdate: true,
-  diff: { ignores: ([head], kind) => head !== "generation" || kind === "delete" },
+  diff: { ignores: ([head], kind) => !changing.has(head) || kind === "delete" },
   check(inputs) {
     inputs.text("name", { matches: label });
     inputs.wholeNumber("generation", { min: 0, max: Number.MAX_SAFE_INTEGER }, true);
     inputs.record("adopted", () => undefined, true);
+    inputs.record("recover", () => undefined, true);
   },
   id: ({ name }) => name,
-  async create({ operation, world }, { name, adopted }) {
-    if (operation.preview && adopted === undefined) return { outputs: {} };
-    const identity = adopted ?? (await world.createIdentity(name));
-    return { id: identity.clusterId, outputs: outputsOf(identity) };
+  async create(call, inputs) {
+    const brought = await broughtIdentity(call, inputs);
+    if (call.operation.preview && brought === undefined) return { outputs: {} };
+    const identity = brought ?? (await call.world.createIdentity(inputs.name));
+    return { id: identity.clusterId, outputs: outputsOf(await madeRecoverable(call, inputs, identity)) };
   },
-  async update({ operation, world }, { name, generation }, { inputs, outputs }) {
-    if (outputs.identity === undefined || generation === inputs.generation) return {};
-    operation.onIntent({ host: name, what: "make other certificate authorities and another key for tokens" });
-    // A preview goes on with some that are thrown away: so it shows what hosts will do.
-    return outputsOf(await world.rotateIdentity(outputs.identity));
+  async update(call, inputs, prior) {
+    const { identity: own } = prior.outputs;
+    if (own === undefined) return {};
+    // A refused `up` leaves an identity that no host has. The commands that bring another one have checked that no cluster uses it.
+    const brought = await broughtIdentity(call, inputs);
+    if (brought !== undefined && brought.clusterId !== own.clusterId)
+      return outputsOf(await madeRecoverable(call, inputs, brought));
+    const isRotated = inputs.generation !== undefined && inputs.generation !== prior.inputs.generation;
+    if (isRotated)
+      call.operation.onIntent({ host: inputs.name, what: "create new CAs and a new service account key" });
+    const recoverable = await madeRecoverable(call, inputs, own);
+    // A preview goes on with keys that are thrown away: so it shows what hosts will do.
+    const identity = isRotated ? await call.world.rotateIdentity(recoverable) : recoverable;
+    return identity === own ? {} : outputsOf(identity);
   },
   read(call, { outputs }) {
     if (outputs.identity === undefined) return Promise.resolve("silent");
@@ -58,6 +82,30 @@ export const clusterIdentity: Resource<ClusterIdentityInputs, ClusterIdentityOut
   },
   delete: () => Promise.resolve(),
 };
+
+/** The identity of an existing cluster, if the run brings one. A preview cannot read snapshots through hosts that do not exist yet. */
+async function broughtIdentity(
+  { operation }: Call,
+  { adopted, recover }: ClusterIdentityInputs,
+): Promise<Identity | undefined> {
+  if (recover === undefined) return adopted;
+  const hosts = reachable(recover.hosts);
+  if (operation.preview && hosts.every(({ connection }) => connection === undefined)) return undefined;
+  return recoverIdentity(operation, { ...recover, cluster: knownCluster(recover.cluster), hosts });
+}
+
+async function madeRecoverable(
+  { warn, operation }: Call,
+  { name, recoverable = false, adopted }: ClusterIdentityInputs,
+  identity: Identity,
+): Promise<Identity> {
+  if (!recoverable || identity.recovery !== undefined) return identity;
+  const former = adopted === undefined ? "" : " A key that you exported earlier does not open new snapshots.";
+  warn(
+    `Cluster "${name}" ${operation.preview ? "gets" : "has"} a new recovery key, which restores it if this stack's state is lost.${former} Export it once: keelson recovery-key ${name} --to ${name}.key`,
+  );
+  return withRecoveryKey(identity);
+}
 
 function outputsOf(identity: Identity): ClusterIdentityOutputs {
   const { clusterId } = identity;

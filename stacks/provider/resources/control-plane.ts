@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import type { ApplyControlPlane, ReachableHost } from "../../../bootstrap/host/operation.ts";
+import type { ApplyControlPlane, ReachableHost, Restore } from "../../../bootstrap/host/operation.ts";
 import type { HeldCluster } from "../../../bootstrap/lease/run-leases.ts";
 import type { Cluster } from "../../../clusters/cluster.ts";
 import { pickDefined } from "../../../clusters/data/pick-defined.ts";
@@ -33,7 +33,7 @@ export interface ControlPlaneInputs {
   /** Lets the cluster begin anew although it was up before. */
   readonly allowNewCluster?: boolean;
   /** Lets the cluster begin anew from a snapshot; without it the cluster goes on with its data. */
-  readonly restore?: { readonly run: string; readonly snapshot?: string };
+  readonly restore?: Restore & { readonly run: string };
   /** Tells another `identity`, which by itself is no difference. */
   readonly keyGeneration?: number;
 }
@@ -63,7 +63,7 @@ export const controlPlane: Resource<ControlPlaneInputs, ControlPlaneOutputs> = {
     ignores: (parts, kind) =>
       isConnection(parts) ||
       isHook(parts) ||
-      manner.has(String(parts[0])) ||
+      (manner.has(String(parts[0])) && !getsRecoveryKey(parts, kind)) ||
       isRestored(parts, kind) ||
       isForgotten(parts, kind),
     replaces: (parts) => parts[0] === "clusterId",
@@ -92,6 +92,7 @@ export const controlPlane: Resource<ControlPlaneInputs, ControlPlaneOutputs> = {
       exists: kubeconfig !== undefined,
       removed: removedHosts(inputs, prior),
       keepsFormer: keepsFormer(inputs, prior),
+      ...(inputs.restore && { leavingNodes: formerWorkers(prior) }),
     });
     const { caCertificate = prior.outputs.caCertificate } = changed;
     const isKnown = caCertificate === prior.outputs.caCertificate;
@@ -154,6 +155,19 @@ function isForgotten([head]: Change["parts"], kind: Change["kind"]): boolean {
   return head === "keyGeneration" && kind === "delete";
 }
 
+/** The hosts put the key's envelope into their snapshots. */
+function getsRecoveryKey(parts: Change["parts"], kind: Change["kind"]): boolean {
+  return parts.join() === "identity,recovery" && kind === "add";
+}
+
+/** The Nodes that have resources of their own, which drain them and check their volumes before they go. */
+function formerWorkers({
+  inputs,
+  settled = inputs,
+}: Prior<ControlPlaneInputs, ControlPlaneOutputs>): string[] {
+  return Object.values({ ...settled.ahead, ...inputs.ahead }).map(({ nodeName }) => nodeName);
+}
+
 /** Hosts that an earlier run declared, finished or not, and that are not declared now: a new address is a new host. */
 function removedHosts(
   { hosts }: ControlPlaneInputs,
@@ -168,7 +182,7 @@ function removedHosts(
 async function apply(
   call: Call,
   inputs: ControlPlaneInputs,
-  before: Pick<Parameters<ApplyControlPlane>[1], "exists" | "removed" | "keepsFormer">,
+  before: Pick<Parameters<ApplyControlPlane>[1], "exists" | "removed" | "keepsFormer" | "leavingNodes">,
 ): Promise<Partial<ControlPlaneOutputs>> {
   const { operation, world } = call;
   const { restore } = inputs;

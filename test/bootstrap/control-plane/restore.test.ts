@@ -1,5 +1,8 @@
 import assert from "node:assert/strict";
+import { backupKey, keyId } from "../../../bootstrap/backup/seal.ts";
+import { paths } from "../../../bootstrap/host/paths.ts";
 import { backupFolder } from "../../../clusters/settings/backup.ts";
+import { identity } from "../../support/bootstrap.ts";
 import { assertConverges, attempt } from "../../support/killed-plane.ts";
 import { SimulatedPlane } from "../../support/simulated-plane.ts";
 
@@ -85,7 +88,7 @@ describe("a control plane that is restored", function () {
 
     await assert.rejects(
       plane.run(three, { restore: unknown }),
-      /no control-plane host that answers, and no place where copies go, has "edge-/,
+      /no reachable control-plane host and no backup destination has "edge-/,
     );
     plane.dead.add("cp3");
     await assert.rejects(
@@ -95,6 +98,35 @@ describe("a control plane that is restored", function () {
 
     plane.dead.clear();
     assert.deepEqual(await plane.run(three), []);
+  });
+
+  it("goes back to the snapshot's version, which nothing but a restore may", async () => {
+    const plane = await living();
+    for (const host of plane.hosts.values())
+      await host.write(paths.owner, JSON.stringify({ ...host.facts.owner, kubernetes: "1.37.3" }));
+
+    await assert.rejects(plane.run(three), /cannot go back[^]*keelson restore edge SNAPSHOT/);
+    await plane.run(three, { restore: {} });
+
+    assert.deepEqual(plane.members(), three);
+    assert.deepEqual(await plane.run(three), []);
+  });
+
+  it("refuses a snapshot of a later version in the preview, and names one that fits", async () => {
+    const plane = await living();
+    const id = keyId(backupKey(identity));
+    for (const [name, version] of [
+      [snapshot, "1.36.3"],
+      [older, "1.35.4"],
+    ])
+      plane
+        .host("cp2")
+        .files.set(`${backupFolder}/${name}`, Buffer.from(`keelson-snapshot 2 ${version} ${id} -\n`));
+
+    await assert.rejects(plane.run(three, { restore: {}, preview: true }), {
+      message: /it is of Kubernetes 1\.36\.3, and the program wants 1\.35\.4/,
+      fix: `Set kubernetes to a version of 1.36, or restore "${older}", the latest snapshot that fits`,
+    });
   });
 
   it("is whole after the next run, wherever the restore died", async () => {

@@ -58,4 +58,38 @@ describe("the generation of a cluster's keys", () => {
     assert.equal(id, "east-fedcba9876543210");
     assert.deepEqual(identityIn(outputs), adopted);
   });
+
+  it("gives way to an adopted identity after a refused up has left a new one", async () => {
+    const state = await made("ClusterIdentity", { name: "east" });
+    const adopted = {
+      ...identityIn(state.outputs),
+      clusterId: "east-fedcba9876543210",
+    } as unknown as ValueRecord;
+    const inputs = { name: "east", adopted };
+
+    const { properties } = await harness.diff("ClusterIdentity", state, inputs);
+    const { outputs } = await harness.update("ClusterIdentity", state, inputs, false);
+
+    assert.deepEqual(properties, ["adopted"]);
+    assert.deepEqual(identityIn(outputs), adopted);
+  });
+
+  it("adds a recovery key to an existing cluster with backups, once, and updates its control plane", async () => {
+    const state = await made("ClusterIdentity", { name: "east" });
+    const inputs = { name: "east", recoverable: true };
+    const plane = await made("ControlPlane", {
+      ...controlPlane(),
+      identity: (state.outputs as ValueRecord)["identity"] ?? null,
+    });
+
+    const { outputs } = await harness.update("ClusterIdentity", state, inputs, false);
+    const again = await harness.update("ClusterIdentity", { ...state, outputs }, inputs, false);
+
+    const { recovery, ...rest } = identityIn(outputs);
+    assert.deepEqual(rest, identityIn(state.outputs));
+    assert.match(recovery?.key ?? "", /^AGE-SECRET-KEY-1/);
+    assert.deepEqual(identityIn(again.outputs).recovery, recovery);
+    const wanted = { ...controlPlane(), identity: (outputs as ValueRecord)["identity"] ?? null };
+    assert.deepEqual((await harness.diff("ControlPlane", plane, wanted)).properties, ["identity.recovery"]);
+  });
 });

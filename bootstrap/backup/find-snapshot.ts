@@ -1,0 +1,174 @@
+import { stat } from "node:fs/promises";
+import { basename } from "node:path";
+import type { Cluster } from "../../clusters/cluster.ts";
+import type { Identity } from "../../clusters/identity.ts";
+import { minorOf } from "../../clusters/kubernetes-versions.ts";
+import { completeBackup } from "../../clusters/settings/backup.ts";
+import { KeelsonError } from "../../errors.ts";
+import type { Operation, ReachableHost, Restore } from "../host/operation.ts";
+import { openEnvelope, withRecoveryKey } from "../identity/recovery.ts";
+import { headerOfCopy } from "./copies.ts";
+import { type Header, keyFor, readHeader } from "./header.ts";
+import { type HeldSnapshot, listSnapshots, type SnapshotsRequest } from "./list-snapshots.ts";
+import { takenAt } from "./snapshots.ts";
+
+/** A snapshot, and where it is. */
+interface Located extends Pick<HeldSnapshot, "name" | "path"> {
+  /** Who has it. @default - this computer */
+  readonly on?: Pick<HeldSnapshot, "host" | "runner" | "place">;
+}
+
+/** The snapshot that a cluster is restored from. */
+export interface FoundSnapshot extends Located {
+  /** Decrypts it. A secret. */
+  readonly key: string;
+}
+
+interface FindRequest {
+  readonly cluster: Cluster;
+  readonly identity: Identity;
+  readonly hosts: readonly ReachableHost[];
+  readonly restore: Restore;
+}
+
+/**
+ * Finds the snapshot to restore, and checks by its header that the cluster has its key and can run its data. Changes nothing.
+ *
+ * @throws KeelsonError KEELSON_SNAPSHOT_UNUSABLE
+ */
+export async function findSnapshot(operation: Operation, request: FindRequest): Promise<FoundSnapshot> {
+  const { cluster, identity, hosts, restore } = request;
+  const wanted = restore.snapshot;
+  // The identity of a recovered cluster is not known either before its machines exist.
+  if (operation.preview && hosts.every(({ connection }) => connection === undefined))
+    return { name: basename(wanted ?? "latest"), path: "", key: "" };
+  const { found, failures } = isPath(wanted)
+    ? { found: [await onThisComputer(wanted)], failures: [] }
+    : await locate(operation, { cluster, clusterId: identity.clusterId, hosts });
+  const chosen = found.find(({ name }) => wanted === undefined || isPath(wanted) || name === wanted);
+  if (chosen === undefined) throw notFound(cluster, wanted, failures);
+  const header = await headerOf(operation, cluster, chosen);
+  const key = await keyFor(header, identity, restore.recoveryKey);
+  if (key === undefined) {
+    const fix = "Check that it is a snapshot of this cluster. If so, pass its key with --recovery-key";
+    throw unusable(`open snapshot "${chosen.name}"`, "it was encrypted with a key that the stack lacks", fix);
+  }
+  if (header && !canRun(cluster, header.kubernetes))
+    throw wrongVersion(
+      cluster,
+      chosen.name,
+      header.kubernetes,
+      await latestFitting(operation, cluster, found),
+    );
+  return { ...chosen, key };
+}
+
+/** Where to look for the identity of a cluster whose state is lost. */
+export interface RecoveryRequest extends Omit<SnapshotsRequest, "clusterId">, Pick<Restore, "snapshot"> {
+  readonly recoveryKey: string;
+}
+
+/**
+ * Reads a cluster's CAs and keys from the latest snapshot that the recovery key opens, whichever one is restored afterwards: the workers
+ * trust the latest CAs. Changes nothing.
+ *
+ * @throws KeelsonError KEELSON_SNAPSHOT_UNUSABLE if the key opens none
+ */
+export async function recoverIdentity(operation: Operation, request: RecoveryRequest): Promise<Identity> {
+  const { cluster, snapshot, recoveryKey } = request;
+  // The id is not known yet, but it starts with the name. The key tells this cluster's snapshots from those of others.
+  const { found, failures } = await locate(operation, { ...request, clusterId: cluster.name });
+  const all = [...found, ...(isPath(snapshot) ? [await onThisComputer(snapshot)] : [])];
+  if (all.length === 0) throw notFound(cluster, undefined, failures);
+  const timeOf = ({ name }: Located): number => takenAt(name)?.getTime() ?? 0;
+  for (const each of all.toSorted((one, other) => timeOf(other) - timeOf(one))) {
+    const { envelope = "" } = (await headerOf(operation, cluster, each)) ?? {};
+    const opened = await openEnvelope(envelope, recoveryKey);
+    if (opened) return withRecoveryKey(opened.identity, recoveryKey);
+  }
+  throw unusable(
+    `recover cluster "${cluster.name}"`,
+    `the recovery key opens none of the ${String(all.length)} snapshots that were found`,
+    "Use the key that was exported last. A snapshot that is older than the key needs the stack's state",
+  );
+}
+
+/** Whether the cluster's API servers can read the data: that of their own minor version, and of the one before. Pure. */
+export function canRun(cluster: Pick<Cluster, "kubernetes">, data: string): boolean {
+  const ahead = Number(cluster.kubernetes.split(".")[1]) - Number(data.split(".")[1]);
+  return ahead === 0 || ahead === 1;
+}
+
+/** The error for a snapshot that `canRun` refuses. */
+export function wrongVersion(
+  cluster: Cluster,
+  name: string,
+  version: string,
+  fitting?: string,
+): KeelsonError {
+  const other = fitting === undefined ? "" : `, or restore "${fitting}", the latest snapshot that fits`;
+  return unusable(
+    `restore snapshot "${name}"`,
+    `it is of Kubernetes ${version}, and the program wants ${cluster.kubernetes}`,
+    `Set kubernetes to a version of ${minorOf(version)}${other}`,
+  );
+}
+
+async function latestFitting(
+  operation: Operation,
+  cluster: Cluster,
+  found: readonly Located[],
+): Promise<string | undefined> {
+  for (const each of found) {
+    const header = await headerOf(operation, cluster, each);
+    if (header && canRun(cluster, header.kubernetes)) return each.name;
+  }
+  return undefined;
+}
+
+async function locate(
+  operation: Operation,
+  request: SnapshotsRequest,
+): Promise<{ readonly found: readonly Located[]; readonly failures: readonly string[] }> {
+  const failures: string[] = [];
+  const onSilence = (why: string): void => {
+    failures.push(why);
+    operation.onWarning?.({ host: request.cluster.name, message: `may have a later snapshot. ${why}` });
+  };
+  const held = await listSnapshots({ ...operation, onSilence }, request);
+  return { found: held.map((each) => ({ name: each.name, path: each.path, on: each })), failures };
+}
+
+function headerOf(
+  { signal }: Operation,
+  cluster: Cluster,
+  { name, path, on }: Located,
+): Promise<Header | undefined> {
+  if (on?.place === undefined) return readHeader({ path, runner: on?.runner }, signal);
+  const settings = completeBackup(cluster.controlPlane?.backup ?? {});
+  return headerOfCopy(on.runner, { name, place: on.place }, settings, signal);
+}
+
+function isPath(snapshot: string | undefined): snapshot is `${string}/${string}` {
+  return snapshot?.includes("/") === true;
+}
+
+async function onThisComputer(path: string): Promise<Located> {
+  const isFile = await stat(path).then(
+    (found) => found.isFile(),
+    () => false,
+  );
+  if (!isFile) throw unusable(`restore snapshot "${path}"`, "there is no such file");
+  return { name: basename(path), path };
+}
+
+function notFound({ name }: Cluster, wanted: string | undefined, failures: readonly string[]): KeelsonError {
+  const what = wanted === undefined ? "one" : `"${wanted}"`;
+  const state = `no reachable control-plane host and no backup destination has ${what}`;
+  return unusable(`restore a snapshot of cluster "${name}"`, [state, ...failures].join(". "));
+}
+
+function unusable(what: string, state: string, fix?: string): KeelsonError {
+  const options = fix === undefined ? {} : { fix };
+  return new KeelsonError("KEELSON_SNAPSHOT_UNUSABLE", `Cannot ${what}: ${state}`, options);
+}

@@ -1,0 +1,61 @@
+import { writeFile } from "node:fs/promises";
+import { isRecoveryKey } from "../../bootstrap/identity/recovery.ts";
+import { sizeLimits } from "../../clusters/data/input-limits.ts";
+import { KeelsonError } from "../../errors.ts";
+import { printable } from "../../remote/printable.ts";
+import { readInputIfReadable } from "../../toolchain/read-input.ts";
+import type { StackCluster } from "../stack/clusters.ts";
+
+const title = "# Recovery key of the keelson cluster ";
+
+/**
+ * Prints a cluster's recovery key as an identity file of age, or writes it to a new file that only its owner reads.
+ *
+ * @throws KeelsonError KEELSON_INVALID_INPUT if the cluster has none yet, or the file cannot be created
+ */
+export async function exportRecoveryKey(
+  { cluster, identity }: Pick<StackCluster, "cluster" | "identity">,
+  path: string | undefined,
+): Promise<void> {
+  const what = `export the recovery key of cluster "${cluster.name}"`;
+  if (identity.recovery === undefined)
+    throw invalid(what, "it has none yet", "Set controlPlane.backup in the program, and run pulumi up");
+  const text = `${title}${cluster.name}\n# id: ${identity.clusterId}\n${identity.recovery.key}\n`;
+  if (path === undefined) return void process.stdout.write(text);
+  try {
+    await writeFile(path, text, { flag: "wx", mode: 0o600 });
+  } catch (error) {
+    const { code, message } = error as NodeJS.ErrnoException;
+    throw invalid(what, code === "EEXIST" ? `"${path}" exists` : message, "Name another file");
+  }
+  process.stderr.write(
+    `Wrote "${path}". Keep it apart from the stack's state and from the backups: with a snapshot, it gives full access to the cluster.\n`,
+  );
+}
+
+/**
+ * The key in an identity file of age.
+ *
+ * @throws KeelsonError KEELSON_INVALID_INPUT unless it holds exactly one, or if its comment names another cluster
+ */
+export async function readRecoveryKey(path: string, cluster: string): Promise<string> {
+  const what = `the recovery key "${path}"`;
+  const fix = "Name the file that `keelson recovery-key` wrote";
+  const content = readInputIfReadable(path, sizeLimits.credential, what);
+  if (content === undefined) throw invalid(`read ${what}`, "it does not exist or is not readable", fix);
+  // Windows PowerShell redirects output as UTF-16.
+  const text = content.toString(content[0] === 0xff ? "utf16le" : "utf8");
+  const lines = text.split(/[\r\n]+/).map((line) => line.trim());
+  const named = lines.find((line) => line.startsWith(title))?.slice(title.length) ?? cluster;
+  if (named !== cluster)
+    throw invalid(`use ${what}`, `it is of cluster "${printable(named)}", not "${cluster}"`, fix);
+  const [key, ...more] = new Set(lines.filter((line) => line.startsWith("AGE-SECRET-KEY-")));
+  if (key === undefined) throw invalid(`read ${what}`, 'no line starts with "AGE-SECRET-KEY-"', fix);
+  if (more.length > 0) throw invalid(`read ${what}`, "it holds several keys", fix);
+  if (!(await isRecoveryKey(key))) throw invalid(`read ${what}`, "the key is incomplete or mistyped", fix);
+  return key;
+}
+
+function invalid(what: string, state: string, fix: string): KeelsonError {
+  return new KeelsonError("KEELSON_INVALID_INPUT", `Cannot ${what}: ${state}`, { fix });
+}

@@ -1,0 +1,35 @@
+import assert from "node:assert/strict";
+import { ownerAnnotation } from "../../../bootstrap/api/node-settings.ts";
+import { removeStaleNodes } from "../../../bootstrap/control-plane/after-restore.ts";
+import type { Plane } from "../../../bootstrap/control-plane/plane.ts";
+import { identity, operationOn } from "../../support/bootstrap.ts";
+
+/** The Nodes that are deleted from a snapshot with cp0, cp1, w1, w2 and a Node that somebody else joined. */
+async function deleted(request: object): Promise<readonly string[]> {
+  const annotations = { [ownerAnnotation]: identity.clusterId };
+  const own = ["cp0", "cp1", "w1", "w2"].map((name) => ({ metadata: { name, annotations } }));
+  const names: string[] = [];
+  await removeStaleNodes({
+    ...operationOn([]),
+    request: { identity, hosts: [{ nodeName: "cp1" }], ...request },
+    client: { request: () => Promise.resolve({ items: [...own, { metadata: { name: "foreign" } }] }) },
+    api: { deleteNode: (name: string) => Promise.resolve(names.push(name)) },
+  } as unknown as Plane);
+  return names;
+}
+
+describe("the Nodes of a restored snapshot", () => {
+  const ahead = [{ nodeName: "w1" }];
+
+  it("are removed if keelson joined them and the program no longer has them", async () => {
+    assert.deepEqual(await deleted({ ahead }), ["cp0", "w2"]);
+  });
+
+  it("stay if the same run drains them later", async () => {
+    assert.deepEqual(await deleted({ ahead, leavingNodes: ["w2"] }), ["cp0"]);
+  });
+
+  it("all stay if the caller does not say which workers there are", async () => {
+    assert.deepEqual(await deleted({}), []);
+  });
+});

@@ -1,0 +1,80 @@
+import assert from "node:assert/strict";
+import { defaultKubernetes } from "../../clusters/kubernetes-versions.ts";
+import { waitForAnswers } from "../../scripts/local/clusters.ts";
+import { resolveBundle } from "../../toolchain/index.ts";
+import type { Settings } from "../e2e/programs/ha/index.ts";
+import { succeed } from "../support/command.ts";
+import { MetalStack } from "../support/metal-stack.ts";
+import { skipWithoutLocalMachines } from "../support/skip.ts";
+
+const kubectl = "/usr/local/bin/kubectl --kubeconfig /etc/kubernetes/admin.conf";
+const [former, later] = [defaultKubernetes, "1.36.3"];
+
+describe("an upgrade that is rolled back", function () {
+  this.timeout(1_800_000);
+  this.bail(true);
+  let stack: MetalStack;
+  let snapshot: string;
+
+  before(async function () {
+    skipWithoutLocalMachines(this);
+    await resolveBundle(later, { extraImages: ["demo"] });
+    stack = await MetalStack.open("rollback");
+    await stack.boot("cp1", "w1");
+  });
+
+  after(() => stack.close());
+
+  function cluster(kubernetes: string): Settings {
+    return {
+      kubernetes,
+      controlPlane: { hosts: stack.hosts("cp1"), backup: {} },
+      pools: { general: { hosts: stack.hosts("w1") } },
+      release: "1",
+    };
+  }
+
+  async function assertRuns(version: string): Promise<void> {
+    const fields = String.raw`{range .items[*]}{.status.nodeInfo.kubeletVersion}{.spec.containers[*].image}{"\n"}{end}`;
+    const listed = await stack.run("cp1", `${kubectl} get nodes,pods -A -o jsonpath='${fields}'`);
+    const found = listed.split("\n").filter((line) => /^v1|kube-(api|proxy|sch|con)/.test(line));
+    assert.deepEqual(
+      found.map((line) => line.split(":").at(-1)),
+      Array.from({ length: 7 }, () => `v${version}`),
+    );
+    await waitForAnswers([`http://${stack.machine("w1").address}:30080`]);
+  }
+
+  it("reaches the next minor version", async () => {
+    await stack.up(cluster(former));
+    await stack.run("cp1", `${kubectl} create configmap before-the-upgrade`);
+
+    await stack.up(cluster(later));
+
+    await assertRuns(later);
+    await stack.run("cp1", `${kubectl} create configmap after-the-upgrade`);
+    succeed(await stack.keelson(["snapshot"], cluster(later)));
+  });
+
+  it("is refused without a restore, and with a snapshot of the later version", async () => {
+    const plain = await stack.pulumi(["preview"], cluster(former));
+    const latest = await stack.keelson(["restore", "ha", "--preview"], cluster(former));
+
+    assert.match(plain.output, /cannot go back[^]*keelson restore ha SNAPSHOT/);
+    assert.notEqual(latest.exitCode, 0);
+    snapshot =
+      /restore "(\S+)", the latest snapshot that fits/.exec(latest.output)?.[1] ?? assert.fail(latest.output);
+  });
+
+  it("has the former version and its data again on all nodes", async () => {
+    succeed(await stack.keelson(["restore", "ha", snapshot, "--preview"], cluster(former)));
+
+    succeed(await stack.keelson(["restore", "ha", snapshot, "--yes"], cluster(former)));
+
+    await assertRuns(former);
+    const names = await stack.run("cp1", `${kubectl} get configmaps -o name`);
+    assert.match(names, /before-the-upgrade/);
+    assert.doesNotMatch(names, /after-the-upgrade/);
+    succeed(await stack.pulumi(["preview", "--expect-no-changes"], cluster(former)));
+  });
+});
