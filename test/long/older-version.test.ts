@@ -36,6 +36,9 @@ for (const commit of commits) {
     let made: ReadonlyMap<string, string>;
     let worker: string;
     let kubeconfig: string;
+    let snapshot: string;
+    // The first release had no snapshots.
+    const hasSnapshots = commit !== "4b63715";
 
     before(async function () {
       skipWithoutLocalMachines(this);
@@ -52,9 +55,13 @@ for (const commit of commits) {
       const outputs = JSON.parse(stdout) as { addresses: { w1: string }; kubeconfig: string };
       [worker, kubeconfig] = [outputs.addresses.w1, outputs.kubeconfig];
       for (const port of Object.values(ports)) await untilVersion(port, "1");
+      if (hasSnapshots)
+        snapshot = succeed(await keelson(earlier, ["snapshot", "--to", earlier.folder])).stdout.trim();
     });
 
     after(async () => {
+      // The next commit creates a stack of the same name.
+      await today(["stack", "rm", "--yes", "--force"]);
       for (const machine of await localMachines().list(fleet)) await localMachines().destroy(machine);
       await rm(join(root, configuration), { force: true });
       if (earlier) await rm(earlier.folder, { recursive: true, force: true });
@@ -129,6 +136,15 @@ for (const commit of commits) {
       for (const port of Object.values(ports)) await untilVersion(port, "2");
     });
 
+    if (hasSnapshots) {
+      it("is restored from the snapshot that the commit took", async () => {
+        succeed(await keelson({ folder: root, env: {} }, ["restore", "lab", snapshot, "--yes"]));
+
+        for (const port of Object.values(ports)) await untilVersion(port, "1");
+        succeed(await today(["preview", "--expect-no-changes"]));
+      });
+    }
+
     it("is destroyed", async () => {
       succeed(await today(["destroy", "--yes", "--skip-preview"]));
 
@@ -157,6 +173,14 @@ interface Exported {
 function pulumiOf({ folder, env }: EarlierRelease, args: readonly string[]): Promise<CommandResult> {
   const where = ["-C", join(folder, program), "--stack", "test", "--non-interactive"];
   return runCommand(process.execPath, [join(folder, "scripts/pulumi.ts"), ...args, ...where], { env });
+}
+
+function keelson(
+  { folder, env }: Omit<EarlierRelease, "kubernetes">,
+  args: readonly string[],
+): Promise<CommandResult> {
+  const where = ["-C", join(folder, program), "--stack", "test"];
+  return runCommand(process.execPath, [join(folder, "cli/main.ts"), ...args, ...where], { env });
 }
 
 async function has(commit: string): Promise<boolean> {
