@@ -5,6 +5,7 @@ import { keepData } from "../upgrade/keep-data.ts";
 import { componentVersions } from "../static-pods/phase.ts";
 import { findRemovedApis } from "../upgrade/removed-apis.ts";
 import { componentVersions as livingVersions } from "../upgrade/versions.ts";
+import { beforeEtcdUpgrade } from "./before-etcd-upgrade.ts";
 import { type Plane, seatsOf } from "./plane.ts";
 import { supplyNodes } from "./supply-nodes.ts";
 import { askMembers } from "./wait-for-quorum.ts";
@@ -19,6 +20,7 @@ export async function beforeUpgrade(plane: Plane): Promise<void> {
   );
   const [living] = due.flatMap(({ facts }) => livingVersions(facts)).sort(compareVersions);
   if (living === undefined || living === plane.request.cluster.kubernetes) {
+    await beforeEtcdUpgrade(plane);
     if (!plane.operation.preview && getsOtherImages(plane)) await supplyNodes(plane);
     return;
   }

@@ -1,40 +1,11 @@
-import type { Cluster } from "../../clusters/cluster.ts";
-import { type ComponentKey, flagValues } from "../../clusters/settings/control-plane.ts";
 import { KeelsonError } from "../../errors.ts";
-import { command } from "../../remote/quote.ts";
-import type { Runner } from "../../remote/runner.ts";
-import { flush } from "../host/flush.ts";
-import { paths } from "../host/paths.ts";
-import { hostPathOf } from "../static-pods/host-path.ts";
+import {
+  type ComponentFile,
+  componentFiles,
+  encryptionFlag,
+  writeCopy,
+} from "../static-pods/component-files.ts";
 import { type Plane, type PlaneHost, stateOf } from "./plane.ts";
-
-const encryptionFlag = "encryption-provider-config";
-
-/** Flags that name a file which the component reads at startup, and which is the same on every host. */
-const fileFlags: Readonly<Record<ComponentKey, readonly string[]>> = {
-  apiServer: [
-    encryptionFlag,
-    "admission-control-config-file",
-    "audit-policy-file",
-    "audit-webhook-config-file",
-    "authentication-config",
-    "authentication-token-webhook-config-file",
-    "authorization-config",
-    "authorization-webhook-config-file",
-    "egress-selector-config-file",
-    "oidc-ca-file",
-    "token-auth-file",
-    "tracing-config-file",
-  ],
-  controllerManager: [],
-  scheduler: ["config"],
-};
-
-interface ComponentFile {
-  readonly flag: string;
-  /** On the host. */
-  readonly path: string;
-}
 
 /**
  * Gives hosts that are about to join the configuration files that the components' flags name and the program does not write, from a host
@@ -61,18 +32,6 @@ export async function copyComponentFiles(plane: Plane): Promise<void> {
   }
 }
 
-function componentFiles({ controlPlane }: Cluster): readonly ComponentFile[] {
-  return (Object.keys(fileFlags) as ComponentKey[]).flatMap((key) => {
-    const { extraArgs = {}, extraVolumes = [] } = controlPlane?.[key] ?? {};
-    // kubeadm mounts this directory by itself, so people put their files there.
-    const mounts = [{ hostPath: paths.pki, mountPath: paths.pki }, ...extraVolumes];
-    return fileFlags[key].flatMap((flag) => {
-      const path = hostPathOf(flagValues(extraArgs[flag] ?? []).at(-1) ?? "", mounts);
-      return path === undefined ? [] : [{ flag, path }];
-    });
-  });
-}
-
 async function copyTo(
   { operation }: Plane,
   { host, runner }: PlaneHost,
@@ -91,13 +50,6 @@ async function copyTo(
   }
   operation.onIntent({ host: host.name, what: `copy ${path} (--${flag}) from the control plane` });
   if (!operation.preview && runner !== undefined) await writeCopy(runner, path, original, signal);
-}
-
-/** The path is recorded first: a copy that no reset knows of would leave the cluster's keys on the host. */
-async function writeCopy(runner: Runner, path: string, content: Buffer, signal: AbortSignal): Promise<void> {
-  const record = command`printf '%s\\n' ${path} >>${paths.copiedFiles}`;
-  await runner.run(`${record} && ${flush(paths.copiedFiles)}`, { signal });
-  await runner.write(path, content, { mode: 0o600, signal });
 }
 
 /** Without comments and white space. */

@@ -5,6 +5,7 @@ import type { Operation } from "../host/operation.ts";
 import { mustBeCleared } from "./choose-beginning.ts";
 import { beginRestore } from "./restore.ts";
 import { clearResidue } from "./clear-residue.ts";
+import { copyComponentFiles } from "./copy-component-files.ts";
 import { stateOf } from "./plane.ts";
 import type { Plane, PlaneHost, PlaneView } from "./plane.ts";
 import { images } from "../phases/images.ts";
@@ -43,6 +44,7 @@ async function preview(plane: Plane): Promise<readonly string[]> {
   await warnOfBackup(plane);
   await beginRestore(plane);
   if (plane.answers) await recordNames(plane);
+  await copyComponentFiles(plane);
   return previewMembers(plane, await membership);
 }
 
@@ -72,6 +74,7 @@ async function change(plane: Plane, ahead: WorkAhead): Promise<readonly string[]
   await beginRestore(plane);
   await clearPlace(plane);
   await prepareAll(plane, fresh, ahead);
+  await copyComponentFiles(plane);
   if (plane.snapshot) await dropFormerLeaders(plane);
   await careForEtcd(plane);
   const left = await changeMembers(plane);

@@ -5,6 +5,7 @@ import { initConfig } from "../kubeadm/kubeadm-config.ts";
 import { paths } from "../host/paths.ts";
 import { runUnit } from "../host/unit.ts";
 import type { ControlPlaneView, Phase } from "../host/view.ts";
+import { restoreEncryptionConfig } from "../static-pods/component-files.ts";
 import { markInitialized, removeEmptyFiles } from "./kubeadm-files.ts";
 
 /**
@@ -25,6 +26,7 @@ export const initialize: Phase<ControlPlaneView> = {
           const { runner, signal } = context;
           if (view.snapshot === undefined)
             await runner.write(seedPath, emptySnapshot(), { mode: 0o600, signal });
+          else await restoreEncryptionConfig(view, context);
           await runner.write(paths.initConfig, initConfig(view), { mode: 0o600, signal });
           await runUnit(context, { name: "kubeadm-init", script: script(view), deadlineSeconds: 360 });
         },

@@ -12,6 +12,22 @@ import { type S3Server, startS3Server } from "../support/s3-server.ts";
 import { skipWithoutLocalMachines } from "../support/skip.ts";
 
 const kubectl = "/usr/local/bin/kubectl --kubeconfig /etc/kubernetes/admin.conf";
+const encryptionPath = "/etc/encryption/config.yaml";
+const encryption = JSON.stringify({
+  apiVersion: "apiserver.config.k8s.io/v1",
+  kind: "EncryptionConfiguration",
+  resources: [
+    {
+      resources: ["secrets"],
+      providers: [{ secretbox: { keys: [{ name: "one", secret: btoa("k".repeat(32)) }] } }],
+    },
+  ],
+});
+/** The operator wrote the file by hand, so only the snapshot has it afterwards. */
+const apiServer = {
+  extraArgs: { "encryption-provider-config": encryptionPath },
+  extraVolumes: [{ name: "encryption", hostPath: "/etc/encryption", mountPath: "/etc/encryption" }],
+};
 
 describe("a cluster that lost its control plane, a worker and its stack's state", function () {
   this.timeout(900_000);
@@ -43,7 +59,7 @@ describe("a cluster that lost its control plane, a worker and its stack's state"
 
   function cluster(plane: string, ...workers: readonly string[]): Settings {
     return {
-      controlPlane: { hosts: stack.hosts(plane), backup },
+      controlPlane: { hosts: stack.hosts(plane), backup, apiServer },
       pools: { general: { hosts: stack.hosts(...workers) } },
       release: "1",
     };
@@ -51,8 +67,9 @@ describe("a cluster that lost its control plane, a worker and its stack's state"
 
   it("had a snapshot in the bucket, and its recovery key was exported", async () => {
     const first = cluster("cp1", "w1", "w2");
+    await stack.runner("cp1").write(encryptionPath, encryption, { mode: 0o600 });
     assert.match((await stack.up(first)).output, /keelson recovery-key ha --to ha\.key/);
-    await stack.run("cp1", `${kubectl} create configmap precious --from-literal=data=kept`);
+    await stack.run("cp1", `${kubectl} create secret generic precious --from-literal=data=kept`);
 
     succeed(await stack.keelson(["recovery-key", "--to", keyFile], first));
     succeed(await stack.keelson(["snapshot"], first));
@@ -88,7 +105,10 @@ describe("a cluster that lost its control plane, a worker and its stack's state"
     await waitForAnswers([`http://${stack.machine("w1").address}:30080`]);
 
     assert.equal(await stack.run("cp2", `${kubectl} get nodes -o name`), "node/cp2\nnode/w1\n");
-    await stack.run("cp2", `${kubectl} get configmap precious`);
+    assert.equal(
+      await stack.run("cp2", `${kubectl} get secret precious -o jsonpath={.data.data}`),
+      btoa("kept"),
+    );
     const key = await readRecoveryKey(keyFile, "ha");
     const state = succeed(await stack.pulumi(["stack", "export"], remaining)).stdout;
     assert.ok(![preview, output, state].join("").includes(key));

@@ -1,0 +1,72 @@
+import type { Cluster } from "../../clusters/cluster.ts";
+import { type ComponentKey, flagValues } from "../../clusters/settings/control-plane.ts";
+import { command } from "../../remote/quote.ts";
+import type { Runner } from "../../remote/runner.ts";
+import { flush } from "../host/flush.ts";
+import { paths } from "../host/paths.ts";
+import type { ChangeContext, HostView } from "../host/view.ts";
+import { hostPathOf } from "./host-path.ts";
+
+export const encryptionFlag = "encryption-provider-config";
+
+/** Flags that name a file which the component reads at startup, and which is the same on every host. */
+const fileFlags: Readonly<Record<ComponentKey, readonly string[]>> = {
+  apiServer: [
+    encryptionFlag,
+    "admission-control-config-file",
+    "audit-policy-file",
+    "audit-webhook-config-file",
+    "authentication-config",
+    "authentication-token-webhook-config-file",
+    "authorization-config",
+    "authorization-webhook-config-file",
+    "egress-selector-config-file",
+    "oidc-ca-file",
+    "token-auth-file",
+    "tracing-config-file",
+  ],
+  controllerManager: [],
+  scheduler: ["config"],
+};
+
+export interface ComponentFile {
+  readonly flag: string;
+  /** On the host. */
+  readonly path: string;
+}
+
+/** The files on a control-plane host that the components' flags name. Pure. */
+export function componentFiles({ controlPlane }: Cluster): readonly ComponentFile[] {
+  return (Object.keys(fileFlags) as ComponentKey[]).flatMap((key) => {
+    const { extraArgs = {}, extraVolumes = [] } = controlPlane?.[key] ?? {};
+    // kubeadm mounts this directory by itself, so people put their files there.
+    const mounts = [{ hostPath: paths.pki, mountPath: paths.pki }, ...extraVolumes];
+    return fileFlags[key].flatMap((flag) => {
+      const path = hostPathOf(flagValues(extraArgs[flag] ?? []).at(-1) ?? "", mounts);
+      return path === undefined ? [] : [{ flag, path }];
+    });
+  });
+}
+
+/** Gives the host that a cluster is restored on the encryption configuration from the opened snapshot, unless it has one. */
+export async function restoreEncryptionConfig(
+  { cluster }: Pick<HostView, "cluster">,
+  { runner, signal }: ChangeContext,
+): Promise<void> {
+  const file = componentFiles(cluster).find(({ flag }) => flag === encryptionFlag);
+  if (file === undefined || (await runner.read(file.path, { signal }))?.length) return;
+  const saved = await runner.read(`${paths.restore}/pki/encryption.yaml`, { signal });
+  if (saved !== undefined) await writeCopy(runner, file.path, saved, signal);
+}
+
+/** The path is recorded first: a copy that no reset knows of would leave the cluster's keys on the host. */
+export async function writeCopy(
+  runner: Runner,
+  path: string,
+  content: Buffer,
+  signal: AbortSignal,
+): Promise<void> {
+  const record = command`printf '%s\\n' ${path} >>${paths.copiedFiles}`;
+  await runner.run(`${record} && ${flush(paths.copiedFiles)}`, { signal });
+  await runner.write(path, content, { mode: 0o600, signal });
+}
