@@ -6,8 +6,17 @@ import { skipWithoutLocalMachines } from "../support/skip.ts";
 import { VirtualMachine } from "../support/vm/virtual-machine.ts";
 import { appAnswer, kubectl, timeoutScale, upWithPowerCut } from "../support/vm/vm-stack.ts";
 
+/** An emulated API server needs longer than the default ten seconds to renew a lease, and both components then exit. */
+const patient = {
+  extraArgs: {
+    "leader-elect-lease-duration": "120s",
+    "leader-elect-renew-deadline": "100s",
+    "leader-elect-retry-period": "20s",
+  },
+};
+
 describe("a control plane with its own kernel", function () {
-  this.timeout(1_800_000);
+  this.timeout(2_700_000);
   this.bail(true);
   let stack: MetalStack;
   let vm: VirtualMachine;
@@ -28,7 +37,7 @@ describe("a control plane with its own kernel", function () {
     await vm.finishSetup();
     settings = {
       timeoutScale,
-      controlPlane: { hosts: { cp1: vm.host } },
+      controlPlane: { hosts: { cp1: vm.host }, controllerManager: patient, scheduler: patient },
       pools: { general: { hosts: stack.hosts("w1") } },
     };
   });
