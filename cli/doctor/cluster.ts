@@ -11,6 +11,7 @@ import { KeelsonError, type Problem, ProblemsError } from "../../errors.ts";
 import type { KubeClient } from "../../kube/client.ts";
 import { diagnoseNode } from "../../kube/node-diagnosis.ts";
 import type { StackCluster } from "../stack/clusters.ts";
+import { examineComponents } from "./components.ts";
 import { recordedBundles } from "./recorded-bundles.ts";
 
 /** What is wrong with a cluster, and what an `up` would do about it. Touches nothing. */
@@ -26,7 +27,11 @@ export async function examineCluster(given: Operation, known: StackCluster): Pro
       warnings.push({ code: "KEELSON_NODE_NOT_READY", where, message, fix });
     },
   };
-  const found = await problemsOf(cluster.name, () => examineHosts(operation, known));
+  const [found, failing] = await Promise.all([
+    problemsOf(cluster.name, () => examineHosts(operation, known)),
+    problemsOf(cluster.name, () => examineComponents(operation, hosts)),
+  ]);
+  found.push(...failing);
   if (kubeconfig === undefined) {
     const message = "it is not made yet";
     return [
@@ -36,8 +41,8 @@ export async function examineCluster(given: Operation, known: StackCluster): Pro
   }
   const access = { kubeconfig, controlPlane: hosts, apiPort: apiPortOf(cluster.endpoint) };
   found.push(...(await problemsOf(cluster.name, () => examineNodes(operation, known, access))));
-  // Where a host or the API is away, that is what is wrong.
-  const isAway = found.some(({ code }) => away.has(code));
+  // Where a host, a component or the API is away, that is what is wrong.
+  const isAway = failing.length > 0 || found.some(({ code }) => away.has(code));
   if (!isAway) found.push(...(await problemsOf(cluster.name, () => examineDrift(operation, known, access))));
   return [...found, ...warnings];
 }

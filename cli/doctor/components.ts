@@ -1,0 +1,47 @@
+import type { Operation, ReachableHost } from "../../bootstrap/index.ts";
+import { type ComponentState, readComponents } from "../../bootstrap/static-pods/component-states.ts";
+import { KeelsonError, type Problem } from "../../errors.ts";
+import { printable } from "../../remote/printable.ts";
+
+/** The failing components of the control-plane hosts, each with its restarts and last log lines. Needs no API. */
+export async function examineComponents(
+  { pool, signal }: Pick<Operation, "pool" | "signal">,
+  hosts: readonly ReachableHost[],
+): Promise<readonly Problem[]> {
+  const found = hosts.map(async ({ name, connection }) => {
+    if (connection === undefined) return [];
+    try {
+      const states = await readComponents(pool.get(name, connection), signal);
+      return states.flatMap((state) => problemOf(name, state) ?? []);
+    } catch (error) {
+      // The examination of the hosts reports one that cannot be asked.
+      if (!KeelsonError.is(error) || !error.code.startsWith("KEELSON_HOST_")) throw error;
+      return [];
+    }
+  });
+  return (await Promise.all(found)).flat();
+}
+
+function problemOf(host: string, state: ComponentState): Problem | undefined {
+  const failure = failureOf(state);
+  if (failure === undefined) return undefined;
+  const { name, restarts, logFile, lines } = state;
+  const count = `${String(restarts)} ${restarts === 1 ? "restart" : "restarts"}`;
+  const log =
+    lines.length === 0 ? "It has no log" : ["Last log lines:", ...lines.map(printable)].join("\n      ");
+  const read =
+    logFile === undefined ? `keelson logs ${host}` : `keelson ssh ${host} sudo cat ${printable(logFile)}`;
+  return {
+    code: "KEELSON_NODE_NOT_READY",
+    where: host,
+    message: `${name} ${failure} (${count}). ${log}`,
+    fix: `Fix the cause, then run pulumi up. For more of the log, run: ${read}`,
+  };
+}
+
+function failureOf({ isRunning, isCrashLooping, failingChecks }: ComponentState): string | undefined {
+  if (isCrashLooping) return "is crash-looping";
+  if (!isRunning) return "is not running";
+  if (failingChecks === undefined) return undefined;
+  return `is not ready: /readyz ${failingChecks.length === 0 ? "does not answer" : `fails for ${failingChecks.join(", ")}`}`;
+}

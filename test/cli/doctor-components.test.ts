@@ -1,0 +1,142 @@
+import assert from "node:assert/strict";
+import { examineComponents } from "../../cli/doctor/components.ts";
+import { KeelsonError } from "../../errors.ts";
+import { clusterHost } from "../support/bootstrap.ts";
+import { FakeRunner, fakePool } from "../support/fake-runner.ts";
+import { HostTree } from "../support/host-tree.ts";
+
+const pods = ["etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler"];
+const signal = new AbortController().signal;
+const hosts = [{ ...clusterHost("controlPlane"), connection: { address: "127.0.0.1" } }];
+
+describe("keelson doctor on a control-plane host", () => {
+  let tree: HostTree;
+
+  /** A container's run as the runtime logs it; times are seconds ago. */
+  function logged(
+    pod: string,
+    restart: number,
+    [start, end]: readonly [number, number],
+    lines: readonly string[],
+  ): void {
+    const path = `/var/log/pods/kube-system_${pod}-cp1_0a1b/${pod}/${String(restart)}.log`;
+    const time = new Date(Date.now() - start * 1000).toISOString().replace("Z", "123456Z");
+    const text = lines.map((line) => `${time} stderr F ${line}`).join("\n");
+    tree
+      .write([path])
+      .run(`cat >${path} <<'END'\n${text}\nEND\ntouch -d '${String(end)} seconds ago' ${path}`);
+  }
+
+  const end = (pod: string): string => tree.run(`rm /proc/${String(pods.indexOf(pod) + 1)}/comm`);
+
+  async function examine(): Promise<readonly string[]> {
+    const runner = new FakeRunner("cp1", [["sh -s", (_, stdin) => tree.run(stdin)]]);
+    const problems = await examineComponents({ pool: fakePool(runner), signal }, hosts);
+    return problems.map(({ where, message, fix = "" }) => `${where}: ${message}\n${fix}`);
+  }
+
+  beforeEach(() => {
+    tree = new HostTree().write(pods.map((pod) => `/etc/kubernetes/manifests/${pod}.yaml`));
+    tree.standIn("systemctl", '[ "$1" != show ] || echo 0').standIn("journalctl", "");
+    tree.standIn("kubectl", "echo ok");
+    tree.run("mkdir -p /usr/local/bin; ln -s $(command -v kubectl) /usr/local/bin/kubectl");
+    for (const [index, pod] of pods.entries()) {
+      const comm = `/proc/${String(index + 1)}/comm`;
+      tree.write([comm]).run(`echo ${pod.slice(0, 15)} >${comm}`);
+      logged(pod, 0, [9000, 1], ["serving"]);
+    }
+  });
+
+  afterEach(() => {
+    tree.close();
+  });
+
+  it("finds nothing on a healthy one, or on one without a control plane yet", async () => {
+    assert.deepEqual(await examine(), []);
+
+    tree.standIn("systemctl", "exit 3").run("rm /etc/kubernetes/manifests/*");
+
+    assert.deepEqual(await examine(), []);
+  });
+
+  it("names a component that crashes, its restarts and its last lines without the stack of a panic", async () => {
+    end("kube-apiserver");
+    logged("kube-apiserver", 9, [200, 190], ["an earlier run"]);
+    const stack = ["goroutine 1 [running]:", "main.main()", "\tcmd/apiserver.go:34 +0x1d"];
+    logged("kube-apiserver", 10, [30, 29], ["starting", "panic: unknown \u001B[2Jflag", "", ...stack]);
+
+    const [found = "", ...more] = await examine();
+
+    assert.match(
+      found,
+      /^cp1: kube-apiserver is crash-looping \(10 restarts\)\. Last log lines:\n +starting\n +panic: unknown .*flag\n/,
+    );
+    assert.match(found, /flag\nFix the cause.*keelson ssh cp1 sudo cat .*kube-apiserver\/10\.log$/);
+    assert.ok(!found.includes("\u001B"));
+    assert.deepEqual(more, []);
+  });
+
+  it("shows why the run before ended if a crash-looping component happens to run", async () => {
+    logged("kube-controller-manager", 4, [100, 20], ["leaderelection lost"]);
+    logged("kube-controller-manager", 5, [5, 1], ["starting"]);
+
+    assert.match(
+      (await examine()).join(),
+      /kube-controller-manager is crash-looping \(5 restarts\).*\n +leaderelection lost\n/,
+    );
+  });
+
+  for (const [title, run] of [
+    ["after a long run", [9000, 20]],
+    ["long ago", [9000, 8990]],
+  ] as const) {
+    it(`accepts a restart ${title}`, async () => {
+      logged("kube-scheduler", 4, run, ["stopping"]);
+      logged("kube-scheduler", 5, [5, 1], ["starting"]);
+
+      assert.deepEqual(await examine(), []);
+    });
+  }
+
+  it("names etcd before the API server that it keeps from being ready", async () => {
+    end("etcd");
+    logged("etcd", 1, [5, 1], ["no space left on device"]);
+    tree.standIn(
+      "kubectl",
+      String.raw`printf '%s\n' 'Error: ("[+]ping ok\n[-]etcd failed: reason withheld\n[-]etcd-readiness failed: x")' >&2; exit 1`,
+    );
+
+    const [etcd = "", api = ""] = await examine();
+
+    assert.match(etcd, /etcd is not running \(1 restart\).*\n +no space left on device/);
+    assert.match(api, /kube-apiserver is not ready: \/readyz fails for etcd, etcd-readiness \(0 restarts\)/);
+  });
+
+  it("reads the journal for a kubelet that fails, and for a container that never started", async () => {
+    end("kube-scheduler");
+    tree.run("rm -r /var/log/pods/kube-system_kube-scheduler*");
+    tree.standIn("systemctl", 'case "$*" in show*kubelet) echo 7 ;; is-active*kubelet) exit 3 ;; esac');
+    tree.standIn(
+      "journalctl",
+      "echo 'E0102 cannot mount a volume of kube-scheduler-cp1'; echo 'E0102 invalid configuration'",
+    );
+
+    const [kubelet = "", scheduler = ""] = await examine();
+
+    assert.match(
+      kubelet,
+      /kubelet is not running \(7 restarts\)[^]*invalid configuration\n.*keelson logs cp1$/,
+    );
+    assert.match(
+      scheduler,
+      /kube-scheduler is not running \(0 restarts\).*\n +E0102 cannot mount a volume.*\nFix/,
+    );
+  });
+
+  it("leaves an unreachable host to the examination of the hosts", async () => {
+    const away = new KeelsonError("KEELSON_HOST_UNREACHABLE", "Cannot reach cp1");
+    const runner = new FakeRunner("cp1", [["sh -s", () => Promise.reject(away)]]);
+
+    assert.deepEqual(await examineComponents({ pool: fakePool(runner), signal }, hosts), []);
+  });
+});
