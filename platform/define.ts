@@ -10,8 +10,6 @@ export type Annotations = Readonly<Record<string, string>>;
 export type LookAtDefinition = <T>(name: string, decide: (found: Annotations | undefined) => T) => Late<T>;
 
 interface Sharing {
-  /** Whether programs of others may use them: they stay when the part goes, since all resources of a kind go with its definition. */
-  readonly shared?: boolean;
   /** @default - nobody else has defined them */
   readonly look?: LookAtDefinition | undefined;
 }
@@ -28,16 +26,34 @@ export function readDefinitions(text: string): readonly CustomResourceDefinition
     .map((line) => JSON.parse(line) as CustomResourceDefinition);
 }
 
-/** Adds such definitions to a chart. */
-export function addDefinitions(
-  chart: Chart,
-  definitions: string,
-  { shared = false, look }: Sharing = {},
-): void {
+/** Adds such definitions to a chart. They stay when the part goes: others may use them, and all resources of a kind go with its definition. */
+export function addDefinitions(chart: Chart, definitions: string, { look }: Sharing): void {
   for (const definition of readDefinitions(definitions)) {
     if (look !== undefined) registerCrds(chart, definition);
-    new RawObject(chart, definition.metadata?.name ?? "", shared ? share(definition, look) : definition);
+    new RawObject(chart, definition.metadata?.name ?? "", share(definition, look));
   }
+}
+
+/** A definition that a cluster has, as far as it is read here. */
+export interface FoundDefinition {
+  readonly metadata: { readonly annotations?: Annotations };
+  readonly spec?: {
+    readonly group?: string;
+    readonly versions?: readonly {
+      readonly schema?: { readonly openAPIV3Schema?: { readonly description?: string } };
+    }[];
+  };
+}
+
+/**
+ * The annotations that tell whose a definition is. Earlier releases did not mark MetalLB's: they are known by their schemas, from which
+ * keelson strips the descriptions. Pure.
+ */
+export function annotationsOf({ metadata: { annotations = {} }, spec = {} }: FoundDefinition): Annotations {
+  const isStripped = spec.versions?.every(({ schema }) => schema?.openAPIV3Schema?.description === undefined);
+  return spec.group === "metallb.io" && isStripped === true
+    ? { ...annotations, [ours]: "true" }
+    : annotations;
 }
 
 /**
@@ -55,11 +71,13 @@ export function mustStay(found: Annotations | undefined, own: Annotations): bool
 export function warningOf(name: string, found: Annotations | undefined): string | undefined {
   const [program = "", part] = controllers[name] ?? [];
   if (part === undefined || !mustStay(found, {})) return undefined;
-  return `The cluster seems to have ${program} already, and two would work on the same objects. Leave platform.${part} out, and describe yours in profile.${part}`;
+  const instead = part === "loadBalancer" ? "set profile.lacks to []" : `describe yours in profile.${part}`;
+  return `The cluster seems to have ${program} already, and two would work on the same objects. Leave platform.${part} out, and ${instead}`;
 }
 
 const controllers: Readonly<Record<string, readonly [program: string, part: string]>> = {
   "certificates.cert-manager.io": ["cert-manager", "certificates"],
+  "ipaddresspools.metallb.io": ["MetalLB", "loadBalancer"],
   "canaries.flagger.app": ["Flagger", "rollouts"],
 };
 

@@ -1,5 +1,6 @@
 import type { Chart } from "cdk8s";
 import type { GatewayImplementation, PodSecurityLevel, Profile } from "../clusters/profile.ts";
+import type { Late } from "../constructs/index.ts";
 import type { ExtraImage } from "../toolchain/image-recipes.ts";
 import type { LookAtDefinition } from "./define.ts";
 import type { ImageName } from "./images.ts";
@@ -20,6 +21,8 @@ export interface Site {
   readonly backupSeconds?: number | undefined;
   /** @default - nobody else defines custom resources */
   readonly look?: LookAtDefinition | undefined;
+  /** Whether a StorageClass of that name may be the default of a bare cluster, as `"true"` or `"false"`. @default - it may */
+  readonly mayBeDefault?: ((name: string) => Late<string>) | undefined;
 }
 
 /** Something that a cluster offers to applications: a recipe that is delivered as an application is. */

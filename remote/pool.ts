@@ -22,6 +22,8 @@ export interface SshPoolOptions {
   readonly onFirstContact?: (line: string) => void;
   /** Path of the SSH agent's socket; empty for none. @default - the environment's SSH_AUTH_SOCK */
   readonly agent?: string;
+  /** Called before each attempt to connect. Throws if the host must not be dialled, which ends the attempts. @default - any may be */
+  readonly beforeDial?: (connection: Connection) => Promise<void>;
 }
 
 /** SSH runners, one connection per host however many ask for it. Two hosts behind one bastion share its connection. */
@@ -41,6 +43,7 @@ export class SshPool implements RunnerPool {
       dialDeadlineMs: options.dialDeadlineMs ?? 15_000,
       agent: nonEmpty(options.agent ?? process.env["SSH_AUTH_SOCK"]),
       bastion: (connection) => this.#transport(connection),
+      beforeDial: options.beforeDial,
       onFirstContact: options.onFirstContact ?? ((): void => undefined),
     };
   }

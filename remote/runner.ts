@@ -36,6 +36,8 @@ export interface Connection {
   readonly strictHostKeyChecking?: "yes" | "accept-new";
   /** What earlier runs pinned for the host and its bastions: the text that `pinsOf` of the pool returned. */
   readonly pins?: string;
+  /** The name of the local machine that has this address. @default - the host is no machine of a `LocalCluster` */
+  readonly machine?: string;
   /** The host through which this one is dialled, with its own user, port and key. */
   readonly bastion?: Connection;
   /**

@@ -24,6 +24,8 @@ export interface SshSettings {
   readonly agent: string | undefined;
   /** The connection to a bastion, shared by all hosts behind it. */
   readonly bastion: (connection: Connection) => SshTransport;
+  /** Throws if the host must not be dialled. */
+  readonly beforeDial: ((connection: Connection) => Promise<void>) | undefined;
   /** Hears of each host that is reached for the first time, and by which key it is known from then on. */
   readonly onFirstContact: (line: string) => void;
 }
@@ -130,6 +132,7 @@ export class SshTransport implements Transport {
     let deadline = performance.now() + dialDeadlineMs;
     let isTurnedAway = false;
     for (let retryMs = firstRetryMs; ; retryMs = Math.min(retryMs * 2, mostRetryMs)) {
+      await this.#settings.beforeDial?.(this.#connection);
       const left = deadline - performance.now();
       try {
         return await this.#dialOnce(Math.max(1, Math.min(attemptMs, left)));

@@ -1,6 +1,9 @@
 import { rm } from "node:fs/promises";
 import { localMachines } from "../machines/index.ts";
 import { fleetName } from "../stacks/components/fleet-name.ts";
+import { importState } from "../stacks/engine/import-state.ts";
+import type { PulumiRunner } from "../stacks/engine/pulumi-run.ts";
+import { type StateResource, withoutLocalContents } from "./local/forget-contents.ts";
 import { describeError, say } from "./local/output.ts";
 import { findLocalStack, openLocalStack, project, stack } from "./local/stack.ts";
 
@@ -16,12 +19,29 @@ async function stop(): Promise<number> {
   const { folder, exists } = await findLocalStack();
   if (exists) {
     const { pulumi } = await openLocalStack(say);
+    await forgetLocalContents(pulumi);
     const exitCode = await pulumi.run(["destroy", "--yes", "--skip-preview", "--remove", "--stack", stack]);
     if (exitCode !== 0) return exitCode;
   }
   await removeLeftovers();
   await rm(folder, { recursive: true, force: true });
   return 0;
+}
+
+/** The machines take everything on them along, so the destroy needs no cluster to work, or to exist. */
+async function forgetLocalContents(pulumi: PulumiRunner): Promise<void> {
+  const exported = JSON.parse(await pulumi.read(["stack", "export", "--stack", stack])) as {
+    readonly deployment?: { readonly resources?: readonly StateResource[] };
+  };
+  const all = exported.deployment?.resources ?? [];
+  const resources = withoutLocalContents(all);
+  if (resources.length === all.length) return;
+  say(`${String(all.length - resources.length)} resources on local clusters are deleted with their machines`);
+  await importState(
+    pulumi,
+    stack,
+    JSON.stringify({ ...exported, deployment: { ...exported.deployment, resources } }),
+  );
 }
 
 /** Machines whose state was lost belong to nobody any more. */

@@ -8,6 +8,12 @@ export function adoptedId(name: string, caSha256: string): string {
   return `${name}-kubeadm-${caSha256.slice(0, 16)}`;
 }
 
+/** Whether that is the id of a cluster that kubeadm made, and not of a new one whose name ends in `-kubeadm`. Pure. */
+export function isAdoptedId(name: string, clusterId: string): boolean {
+  const [, prefix] = /^(.+-kubeadm)-[\da-f]{16}$/.exec(clusterId) ?? [];
+  return prefix !== undefined && prefix !== name;
+}
+
 /** Whether a host is a node of that cluster which kubeadm has joined, and keelson is yet to take over. Pure. */
 export function isUnclaimed({ owner, kubernetes }: HostFacts, clusterId: string): boolean {
   const { caSha256, kubeletConf } = kubernetes;

@@ -15,7 +15,8 @@ export async function examineComponents(
       return states.flatMap((state) => problemOf(name, state) ?? []);
     } catch (error) {
       // The examination of the hosts reports one that cannot be asked.
-      if (!KeelsonError.is(error) || !error.code.startsWith("KEELSON_HOST_")) throw error;
+      if (!KeelsonError.is(error) || ["KEELSON_ABORTED", "KEELSON_COMMAND_FAILED"].includes(error.code))
+        throw error;
       return [];
     }
   });

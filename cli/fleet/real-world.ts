@@ -4,6 +4,7 @@ import { connectCluster, type ReleaseStore, type TargetCluster } from "../../del
 import { KeelsonError } from "../../errors.ts";
 import { type AppOffer, readOffer } from "../../stacks/components/app-offer.ts";
 import { lockVariable, runVariable } from "../../stacks/components/set-workload.ts";
+import { refuseAbsentApi } from "../../stacks/engine/absent-machines.ts";
 import { readAccess, recordOf } from "../../stacks/engine/stack-records.ts";
 import type { AppliedSetInputs } from "../../stacks/provider/resources/applied-set.ts";
 import { isReserved } from "../../stacks/provider/resources/reserved-set.ts";
@@ -110,6 +111,7 @@ export class RealFleet implements FleetWorld {
         `Cannot reach cluster "${inputs.clusterId ?? ""}": the release store "${this.#options.store.place}" does not know how`,
       );
     }
+    await refuseAbsentApi(access);
     const client = await connectCluster(access.kubeconfig);
     try {
       return await work({ name: access.name, client });

@@ -22,7 +22,7 @@ export function certificates(options: CertificatesOptions<Late<string>>, site: S
     after: isAcme ? ["gateway"] : [],
     profile: { certificates: { issuer: issuerName(options), httpChallenge: isAcme } },
     render: (chart) => {
-      addDefinitions(chart, definitions, { shared: true, look: site.look });
+      addDefinitions(chart, definitions, site);
       addController(chart, isAcme, site);
       addIssuer(chart, options, site);
     },

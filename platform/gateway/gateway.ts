@@ -35,10 +35,9 @@ export function gateway({ definitions: defines = true, next }: GatewayOptions, s
     profile: { gateway: { ...profileOf(site.gateway), ...(next && { next: profileOf(next) }) } },
     door,
     render: (chart) => {
-      const sharing = { shared: true, look: site.look };
-      if (defines) addDefinitions(chart, definitions, sharing);
+      if (defines) addDefinitions(chart, definitions, site);
       else registerCrds(chart, ...readDefinitions(definitions));
-      for (const proxy of running) addDefinitions(chart, proxy.definitions, sharing);
+      for (const proxy of running) addDefinitions(chart, proxy.definitions, site);
       const defined = [...chart.node.children];
       // A chart puts custom resources into its namespace, and classes are in none.
       const classes = new Chart(chart.node.root, "classes");

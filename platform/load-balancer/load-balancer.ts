@@ -19,7 +19,7 @@ export function loadBalancer({ addresses }: LoadBalancerOptions, site: Site): Pa
     groups: ["metallb.io"],
     profile: {},
     render: (chart) => {
-      addDefinitions(chart, definitions);
+      addDefinitions(chart, definitions, site);
       addController(chart, site);
       addSpeaker(chart, site);
       const name = "platform";

@@ -21,7 +21,7 @@ export function rollouts(site: Site): Part {
     groups: ["flagger.app"],
     profile: { rollouts: { namespace: namespaceOf({ name }) } },
     render: (chart) => {
-      addDefinitions(chart, definitions, { shared: true, look });
+      addDefinitions(chart, definitions, { look });
       const defined = [...chart.node.children];
       // It ends at once unless its kinds are defined.
       addFlagger(chart, site).node.addDependency(...defined);

@@ -3,6 +3,7 @@ import { Config, RawObject, Worker } from "../../constructs/index.ts";
 import type { Part, Site } from "../part.ts";
 import { events, manage, neverTwice, program, read, single } from "../program.ts";
 import type { StorageOptions } from "../spec.ts";
+import { defaultClassAnnotation } from "./default-class.ts";
 
 const storageClass = "keelson-local";
 /** Not the program's usual name, which another installation of it may have. */
@@ -28,7 +29,9 @@ export function storage({ path = "/var/lib/keelson-storage", classes }: StorageO
       const annotations = {
         // Unlike those of hostPath, the kubelet gives such volumes to the pod's group and tells how full they are.
         defaultVolumeType: "local",
-        "storageclass.kubernetes.io/is-default-class": String(isDefault),
+        [defaultClassAnnotation]: isDefault
+          ? ((site.mayBeDefault?.(storageClass) ?? "true") as string)
+          : "false",
       };
       new RawObject(chart, "class", {
         apiVersion: "storage.k8s.io/v1",

@@ -57,7 +57,13 @@ export class LocalCluster extends pulumi.ComponentResource implements SshCluster
       controlPlane,
       workers: Object.fromEntries(hosts("worker", "w", workers).map(([key, host]) => [key, { host }])),
       disposable: true,
-      ...(first && { freeAddresses: () => pulumi.output(first.nodeAddress).apply(lentAddresses) }),
+      ...(first && {
+        freeAddresses: () => pulumi.output(first.nodeAddress).apply(lentAddresses),
+        machine: pulumi.output({
+          name: machineName(fleet, name, first.nodeName),
+          address: first.nodeAddress,
+        }),
+      }),
       ...(args.controlPlane && { settings: args.controlPlane }),
     });
     this.name = name;
@@ -80,12 +86,10 @@ export class LocalCluster extends pulumi.ComponentResource implements SshCluster
   }
 
   #machine(cluster: string, host: string, fleet: string): Omit<HostArgs, "role"> {
-    const machine = new LocalMachine(
-      `${cluster}-${host}`,
-      { name: `${fleet}-${cluster}-${host}`, fleet },
-      { parent: this },
-    );
+    const name = machineName(fleet, cluster, host);
+    const machine = new LocalMachine(`${cluster}-${host}`, { name, fleet }, { parent: this });
     const { address, port, user, privateKey, hostKey, mirror, starts } = machine;
+    const connection = { address, port, user, privateKey, hostKey, machine: name };
     return {
       nodeName: host,
       nodeAddress: address,
@@ -93,7 +97,11 @@ export class LocalCluster extends pulumi.ComponentResource implements SshCluster
       starts,
       labels: {},
       taints: [],
-      connection: { address, port, user, privateKey, hostKey },
+      connection,
     };
   }
+}
+
+function machineName(fleet: string, cluster: string, host: string): string {
+  return `${fleet}-${cluster}-${host}`;
 }

@@ -2,13 +2,13 @@ import * as pulumi from "@pulumi/pulumi";
 import type { Profile } from "../../clusters/profile.ts";
 import { completeBackup } from "../../clusters/settings/backup.ts";
 import { type Problem, ProblemsError } from "../../errors.ts";
-import type { LookAtDefinition } from "../../platform/define.ts";
 import { judgeParts } from "../../platform/judge.ts";
 import { judgeAddresses } from "../../platform/load-balancer/judge-addresses.ts";
-import { namespaceOf, type Part } from "../../platform/part.ts";
+import { namespaceOf, type Part, type Site } from "../../platform/part.ts";
 import { partsOf, type PlatformSpec } from "../../platform/platform.ts";
 import { late, lateSecret } from "../late.ts";
 import type { Cluster } from "./cluster.ts";
+import { noteTraits } from "./cluster-traits.ts";
 import type { PlatformArgs } from "./platform.ts";
 import { Workload, type WorkloadArgs } from "./workload.ts";
 
@@ -16,14 +16,12 @@ import { Workload, type WorkloadArgs } from "./workload.ts";
 export type TakenAddresses = Readonly<Record<string, pulumi.Input<string>>>;
 
 /** What is known around a cluster. */
-export interface Surroundings {
+export interface Surroundings extends Pick<Site, "look" | "mayBeDefault"> {
   readonly taken: TakenAddresses;
   /** Addresses of the nodes' network that nothing else will have. @default - nobody knows of any */
   readonly free?: (() => pulumi.Output<string>) | undefined;
   /** Whether services get addresses from nobody but the platform. @default false */
   readonly alone?: boolean;
-  /** @default - nobody else defines custom resources */
-  readonly look?: LookAtDefinition | undefined;
   /** The hosts, if the program has them. */
   readonly hosts?: {
     readonly workers: object;
@@ -37,7 +35,7 @@ export interface Surroundings {
  * @throws ProblemsError if a part is malformed or lacks another, or addresses cannot be given to services
  */
 export function planParts(cluster: string, args: PlatformArgs, surroundings: Surroundings): readonly Part[] {
-  const { alone = false, hosts, look } = surroundings;
+  const { alone = false, hosts, look, mayBeDefault } = surroundings;
   const problems = [problemOf(args, surroundings) ?? [], judgeParts(args, alone)].flat();
   if (problems.length > 0) throw notToBeMade(cluster, problems);
   const backup = hosts?.settings?.backup;
@@ -47,6 +45,7 @@ export function planParts(cluster: string, args: PlatformArgs, surroundings: Sur
     hasFewWorkers: hosts !== undefined && Object.keys(hosts.workers).length < 2,
     backupSeconds: backup && completeBackup(backup).everySeconds,
     look,
+    mayBeDefault,
   });
   // Of a cluster without a platform nothing is said: its owner fits it out by other means.
   const lacks = (["loadBalancer", "metrics", "storage"] as const).filter(
@@ -132,6 +131,7 @@ export function deliverParts(
   const definitions = new Map<string, pulumi.Resource>();
   const made = new Map<string, pulumi.Resource>();
   let gatewayAddress = pulumi.output<string | undefined>(undefined);
+  if (parts.some(({ groups }) => groups.includes("metallb.io"))) noteTraits(cluster, { hasMetalLb: true });
   for (const part of parts) {
     const { name, podSecurity, groups, door, render, after = [] } = part;
     const args: WorkloadArgs = {

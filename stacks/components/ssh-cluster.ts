@@ -1,4 +1,3 @@
-import type { Provider } from "@pulumi/kubernetes/provider.js";
 import * as pulumi from "@pulumi/pulumi";
 import type { Network } from "../../clusters/cluster.ts";
 import { pickDefined } from "../../clusters/data/pick-defined.ts";
@@ -33,10 +32,11 @@ import { defaultKubernetes, unrecordedKubernetes } from "../../clusters/kubernet
 import type { ExtraImage } from "../../toolchain/image-recipes.ts";
 import type { CertificateEnds } from "../provider/certificate-ends.ts";
 import { declareIdentity } from "./adopt.ts";
-import { apiProvider } from "./api-provider.ts";
-import { type ApiProxyArgs, proxiedKubeconfig } from "./api-proxy.ts";
+import { apiRoute } from "./api-route.ts";
 import type { Cluster } from "./cluster.ts";
+import { type ClusterTraits, noteTraits } from "./cluster-traits.ts";
 import { digestKeyOf } from "./digest-key.ts";
+import { lookIfAdopted } from "./found-definitions.ts";
 import { deliverParts, offersOf, planParts, type TakenAddresses } from "./parts.ts";
 import { pinnedHost } from "./pinned-hosts.ts";
 import type { PlatformArgs } from "./platform.ts";
@@ -91,7 +91,7 @@ export interface SshClusterArgs extends Pick<ClusterArgs, "artifacts" | "images"
 }
 
 /** The hosts of a cluster, ready to be written into resources. */
-export interface SshClusterHosts {
+export interface SshClusterHosts extends Pick<ClusterTraits, "machine"> {
   readonly controlPlane: HostRecordArgs;
   /** How the control plane differs from kubeadm's. @default - not at all */
   readonly settings?: ControlPlaneSettings<pulumi.Input<string>>;
@@ -129,8 +129,13 @@ export function declareCluster(
   given: SshClusterHosts,
 ): SshCluster & { readonly workers: Readonly<Record<string, WorkerNode>> } {
   const declared = args.hooks === undefined ? given : withHooks(args.hooks, given);
+  const found = lookIfAdopted({
+    name,
+    clusterId: () => clusterId,
+    kubeconfig: () => (args.platform?.engine === "set" ? made.kubeconfig : api.kubeconfig()),
+  });
   const around = { taken: takenBy(args, given), free: given.freeAddresses, alone: true, hosts: given };
-  const parts = planParts(name, args.platform ?? {}, around);
+  const parts = planParts(name, args.platform ?? {}, { ...around, ...found });
   const described = describeCluster(name, withImages(args, parts), declared);
   const restore = restoreOf(name);
   const restored = restore && { restored: restore.run };
@@ -159,18 +164,13 @@ export function declareCluster(
   new ClusterEndpoint(name, { ...access, hosts: all }, { ...child, dependsOn: settled });
   const apiPort = apiPortOf(cluster.endpoint);
   const proxy = { ...child, name, identity, kubeconfig: plane.kubeconfig, apiPort, controlPlane };
-  let provider: Provider | undefined;
-  const openProvider = (): Provider => {
-    const kubeconfig = reachableKubeconfig(args, cluster.endpoint, proxy);
-    return apiProvider(name, kubeconfig, clusterId, { parent, dependsOn: settled });
-  };
+  const api = apiRoute(args, cluster.endpoint, proxy, { clusterId, dependsOn: settled });
   const made: SshCluster = {
     name,
     labels: args.labels ?? {},
     ...{ kubeconfig: given.publish?.(kubeconfig) ?? kubeconfig, certificates },
-    // Each is a process of its own, so there is one only if somebody wants it.
     get provider() {
-      return (provider ??= openProvider());
+      return api.provider();
     },
     profile: offeredBy(args, cluster.network, parts),
     clusterId,
@@ -178,6 +178,7 @@ export function declareCluster(
     deletedWith: checked,
     digestKey: pulumi.secret(identity.apply(digestKeyOf)),
   };
+  noteTraits(made, { look: found.look, ...pickDefined(given, ["machine"]) });
   const delivered = deliverParts(parent, made, parts, { ...args.platform, nodes: settled });
   return Object.assign(made, { workers }, delivered);
 }
@@ -279,20 +280,6 @@ function generationsOf(workers: SshClusterHosts["workers"]): Record<string, Gene
 function leavingOf(workers: SshClusterHosts["workers"]): Record<string, LeavingArgs> {
   const entries = Object.entries(workers).flatMap(([name, { drain }]) => (drain ? [[name, { drain }]] : []));
   return Object.fromEntries(entries) as Record<string, LeavingArgs>;
-}
-
-/** The kubeconfig with which Pulumi's Kubernetes provider gets there. */
-function reachableKubeconfig(
-  args: SshClusterArgs,
-  { mode }: ClusterArgs["endpoint"],
-  proxy: Omit<ApiProxyArgs, "port">,
-): pulumi.Output<string> {
-  const hosts = Object.values(proxy.controlPlane);
-  const isBehind = hosts.some(({ connection }) => connection.bastion !== undefined);
-  // A kubeconfig names one server, which may be the one that is dead.
-  const isApart = mode === "nodeLocal" && hosts.length > 1;
-  const { apiAccess = isBehind || isApart ? "ssh" : "direct", apiProxyPort } = args;
-  return apiAccess === "ssh" ? proxiedKubeconfig({ ...proxy, port: apiProxyPort }) : proxy.kubeconfig;
 }
 
 /** What a cluster of that version offers. */

@@ -1,6 +1,6 @@
-import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { readFile } from "node:fs/promises";
 import { join } from "node:path";
+import { importState } from "./import-state.ts";
 import type { PulumiRunner } from "./pulumi-run.ts";
 import type { StateFolder } from "./state.ts";
 
@@ -30,15 +30,7 @@ export async function forgetPendingCreations(
   const exported = await pulumi.read(["stack", "export", "--stack", name]);
   const pending = (JSON.parse(exported) as Exported).deployment?.pending_operations ?? [];
   if (pending.length === 0 || !pending.every(isRepeatable)) return;
-  const folder = await mkdtemp(join(tmpdir(), "keelson-state-"));
-  try {
-    const path = join(folder, "stack.json");
-    await writeFile(path, exported, { mode: 0o600 });
-    // An import takes everything but what is pending.
-    await pulumi.read(["stack", "import", "--stack", name, "--file", path]);
-  } finally {
-    await rm(folder, { recursive: true, force: true });
-  }
+  await importState(pulumi, name, exported);
 }
 
 /** Creating ours again takes over what the killed run made: hosts and objects have fixed names. */

@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
 import { newestVersion, type StoredFormat, toNewest } from "../../clusters/data/stored-format.ts";
 import type { ReleaseStore } from "../../delivery/store/release-store.ts";
+import type { KnownMachine } from "../../machines/absence.ts";
 
 /** A stack by its project and its name, `shop/prod`. */
 export type StackId = `${string}/${string}`;
@@ -12,6 +13,8 @@ export type RecordKind = "clusters" | "apps" | "rollouts";
 export interface RecordedAccess {
   readonly name: string;
   readonly kubeconfig: string;
+  /** The local machine whose API server the kubeconfig names. */
+  readonly machine?: KnownMachine | undefined;
 }
 
 const accessFormat: StoredFormat = { what: "how to reach a cluster" };

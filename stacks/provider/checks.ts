@@ -127,13 +127,22 @@ export function checkConnection(owner: Checker, name: string): void {
   const connection = owner.at(name);
   connection.text("address");
   connection.wholeNumber("port", port, true);
-  for (const key of ["user", "privateKey", "passphrase", "certificate", "sudoPassword", "hostKey", "pins"]) {
+  for (const key of [
+    "user",
+    "privateKey",
+    "passphrase",
+    "certificate",
+    "sudoPassword",
+    "hostKey",
+    "pins",
+    "machine",
+  ]) {
     connection.text(key, { optional: true });
   }
   connection.trueOrFalse("sshConfig", true);
   connection.oneOf("strictHostKeyChecking", ["yes", "accept-new"], true);
-  // The keys of earlier contacts come from the state, and from nobody's program.
-  owner.rule(name, ({ pins: _pins, ...settings }: Readonly<Record<string, unknown>>) =>
+  // The keys of earlier contacts and the name of a local machine come from keelson, and from nobody's program.
+  owner.rule(name, ({ pins: _pins, machine: _machine, ...settings }: Readonly<Record<string, unknown>>) =>
     connectionProblems(settings, name),
   );
   if (connection.at("bastion").isKnown) checkConnection(connection, "bastion");

@@ -5,6 +5,7 @@ import * as delivery from "../../delivery/index.ts";
 import { localMachines } from "../../machines/index.ts";
 import { SshPool } from "../../remote/pool.ts";
 import { bundleRevision, Bundles } from "../../toolchain/bundles.ts";
+import { refuseAbsentHost } from "../engine/absent-machines.ts";
 import { openReleases } from "../engine/releases.ts";
 import { stateDirectory } from "../engine/state.ts";
 import { lingering } from "./lingering-clients.ts";
@@ -33,6 +34,13 @@ export function realWorld(): World {
       silences: new Map(),
     },
     openPool: (masker, onFirstContact) =>
-      waitingOnce(new SshPool({ masker, onFirstContact, knownHosts: join(stateDirectory(), "known_hosts") })),
+      waitingOnce(
+        new SshPool({
+          masker,
+          onFirstContact,
+          knownHosts: join(stateDirectory(), "known_hosts"),
+          beforeDial: refuseAbsentHost,
+        }),
+      ),
   };
 }

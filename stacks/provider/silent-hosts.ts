@@ -81,12 +81,15 @@ class KnockingRunner implements Runner {
   }
 }
 
-/** Whether anybody listens where SSH would dial. OpenSSH's own configuration may lead anywhere: there it counts as yes. */
+/**
+ * Whether anybody listens where SSH would dial. OpenSSH's own configuration may lead anywhere: there it counts as yes. So does a local
+ * machine, which the pool refuses at once, and without dialling, if it is gone or powered off.
+ */
 async function knock(
   pool: RunnerPool,
-  { address, port = 22, bastion, sshConfig }: Connection,
+  { address, port = 22, bastion, sshConfig, machine }: Connection,
 ): Promise<boolean> {
-  if (sshConfig === true) return true;
+  if (sshConfig === true || machine !== undefined) return true;
   const found = bastion ? pool.get(bastion.address, bastion).dial(address, port) : dial(address, port);
   let answers = false;
   const met = found.then(

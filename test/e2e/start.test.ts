@@ -164,8 +164,9 @@ describe("npm start and npm run stop", function () {
     await previewNoChanges();
   });
 
-  it("stops with one cluster switched off, and leaves nothing", async () => {
-    for (const host of ["cp1", "w1"]) await localMachines().powerOff(`${fleet}-west-${host}`);
+  it("stops with one cluster and the other's control plane switched off, and leaves nothing", async () => {
+    for (const host of ["west-cp1", "west-w1", "east-cp1"])
+      await localMachines().powerOff(`${fleet}-${host}`);
 
     succeed(await timed("npm run stop", ["run", "stop"]));
 

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { X509Certificate } from "node:crypto";
 import { mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -84,6 +85,21 @@ describe("a cluster that kubeadm made", function () {
     assert.equal(atob(await ask("get secret precious -o jsonpath={.data.data}")), "kept");
   });
 
+  it("has certificates for a year after the upgrade", async () => {
+    const files = ["apiserver", "apiserver-etcd-client", "etcd/peer", "front-proxy-client"];
+
+    for (const file of files) {
+      const { validToDate } = new X509Certificate(
+        await stack.run("cp1", `cat /etc/kubernetes/pki/${file}.crt`),
+      );
+
+      assert.ok(
+        validToDate.getTime() > Date.now() + 360 * 86_400_000,
+        `${file} expires ${validToDate.toISOString()}`,
+      );
+    }
+  });
+
   it("has a snapshot of before on this computer, with the keys of its Secrets", async () => {
     const snapshots = join(stateDirectory(), "snapshots");
     const [name = ""] = await readdir(snapshots);
@@ -98,5 +114,40 @@ describe("a cluster that kubeadm made", function () {
 
     assert.ok(name.endsWith(`-${defaultKubernetes}.backup`), name);
     assert.match(stdout, /^pki\/encryption\.yaml$/m);
+  });
+
+  it("keeps its default StorageClass when it gets a platform", async () => {
+    const annotations = { "storageclass.kubernetes.io/is-default-class": "true" };
+    const metadata = { name: "ceph", annotations };
+    const ceph = {
+      apiVersion: "storage.k8s.io/v1",
+      kind: "StorageClass",
+      metadata,
+      provisioner: "example.com/ceph",
+    };
+    await stack.runner("cp1").write("/root/ceph.json", JSON.stringify(ceph));
+    await ask("create -f /root/ceph.json");
+    settings = { ...settings, kubernetes: "1.36.3", apiAccess: "ssh", platform: { storage: true } };
+
+    await stack.up(settings);
+
+    assert.match(
+      await ask("get storageclasses --no-headers"),
+      /^ceph \(default\) .*\nkeelson-local +keelson/,
+    );
+    succeed(await stack.pulumi(["preview", "--expect-no-changes"], settings));
+  });
+
+  it("gets more control planes, each of which reads its encrypted Secrets", async () => {
+    await stack.boot("cp2", "cp3");
+    const hosts = stack.hosts("cp1", "cp2", "cp3");
+
+    await stack.up({ ...settings, controlPlane: { ...settings.controlPlane, hosts, endpoint: "nodeLocal" } });
+
+    for (const host of ["cp2", "cp3"]) {
+      const server = `--server https://${stack.machine(host).address}:6443`;
+      assert.equal(atob(await ask(`${server} get secret precious -o jsonpath={.data.data}`)), "kept");
+      assert.equal(await stack.run(host, "stat -c %a /etc/secrets/encryption.yaml"), "600\n");
+    }
   });
 });

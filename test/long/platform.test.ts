@@ -92,7 +92,7 @@ describeLong("The platform of a cluster with one control plane and one worker", 
     const env = { TEST_WITHOUT: "gateway,loadBalancer" };
     succeed(await pulumi(["up", "--yes", "--skip-preview"], { env }));
     assert.equal(await find("/api/v1/namespaces/keelson-load-balancer"), undefined);
-    assert.equal(await find(`${definitions}/ipaddresspools.metallb.io`), undefined);
+    assert.ok(await find(`${definitions}/ipaddresspools.metallb.io`), "others may have pools");
     assert.ok(await find("/apis/apps/v1/namespaces/shop/deployments/web"));
 
     succeed(await pulumi(["up", "--yes", "--skip-preview"]));

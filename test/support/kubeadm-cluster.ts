@@ -5,7 +5,7 @@ import type { MetalStack } from "./metal-stack.ts";
 
 /**
  * Makes the cluster "ha" of cp1 and w1 as people do without keelson: programs and units where packages put them, kubeadm's defaults
- * and add-ons, a pod network of bridges and routes, and Secrets that are encrypted.
+ * and add-ons, a pod network of bridges and routes, Secrets that are encrypted, and certificates with 70 days left.
  */
 export async function makeWithKubeadm(stack: MetalStack): Promise<void> {
   await Promise.all([install(stack, "cp1"), install(stack, "w1")]);
@@ -84,6 +84,7 @@ nodeRegistration: { imagePullPolicy: Never }
 apiVersion: kubeadm.k8s.io/v1beta4
 kind: ClusterConfiguration
 clusterName: ha
+certificateValidityPeriod: ${70 * 24}h
 kubernetesVersion: v${defaultKubernetes}
 networking: { podSubnet: 10.200.0.0/16 }
 apiServer:

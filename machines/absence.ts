@@ -1,0 +1,20 @@
+import type { MachineDriver } from "./driver.ts";
+
+/** A local machine as a stack's state knows it. */
+export interface KnownMachine {
+  readonly name: string;
+  readonly address: string;
+}
+
+/**
+ * Why a machine must not be dialled; undefined if it runs at that address. Once its bridge is gone, packets for the address would leave
+ * by the default route and reach whoever has it there.
+ */
+export async function absenceOf(
+  machines: Pick<MachineDriver, "inspect">,
+  { name, address }: KnownMachine,
+): Promise<string | undefined> {
+  const found = await machines.inspect(name);
+  if (found?.machine.address !== address) return `local machine "${name}" no longer exists`;
+  return found.status === "running" ? undefined : `local machine "${name}" is powered off`;
+}
