@@ -2,7 +2,6 @@ import { writeFile } from "node:fs/promises";
 import { isRecoveryKey } from "../../bootstrap/identity/recovery.ts";
 import { sizeLimits } from "../../clusters/data/input-limits.ts";
 import { KeelsonError } from "../../errors.ts";
-import { printable } from "../../remote/printable.ts";
 import { readInputIfReadable } from "../../toolchain/read-input.ts";
 import type { StackCluster } from "../stack/clusters.ts";
 
@@ -46,9 +45,12 @@ export async function readRecoveryKey(path: string, cluster: string): Promise<st
   // Windows PowerShell redirects output as UTF-16.
   const text = content.toString(content[0] === 0xff ? "utf16le" : "utf8");
   const lines = text.split(/[\r\n]+/).map((line) => line.trim());
-  const named = lines.find((line) => line.startsWith(title))?.slice(title.length) ?? cluster;
-  if (named !== cluster)
-    throw invalid(`use ${what}`, `it is of cluster "${printable(named)}", not "${cluster}"`, fix);
+  const named =
+    lines
+      .find((line) => line.startsWith(title))
+      ?.slice(title.length)
+      .match(/^[\w-]+/)?.[0] ?? cluster;
+  if (named !== cluster) throw invalid(`use ${what}`, `it is of cluster "${named}", not "${cluster}"`, fix);
   const [key, ...more] = new Set(lines.filter((line) => line.startsWith("AGE-SECRET-KEY-")));
   if (key === undefined) throw invalid(`read ${what}`, 'no line starts with "AGE-SECRET-KEY-"', fix);
   if (more.length > 0) throw invalid(`read ${what}`, "it holds several keys", fix);
