@@ -2,6 +2,7 @@ import type { HostFacts } from "../../clusters/facts.ts";
 import { KeelsonError } from "../../errors.ts";
 import type { Runner } from "../../remote/runner.ts";
 import { controlPlaneManifests, hasData, hasFormerData } from "../etcd/held-state.ts";
+import { planeLeaves } from "../identity/leaves.ts";
 import { seedDraft } from "../kubeadm/etcd-seed.ts";
 import { withHostLock } from "../lease/host-lock.ts";
 import { ownerAnnotation } from "../api/node-settings.ts";
@@ -61,23 +62,12 @@ export async function clearResidue(
   });
 }
 
-const leaves = [
-  "apiserver",
-  "apiserver-kubelet-client",
-  "apiserver-etcd-client",
-  "front-proxy-client",
-  "etcd/server",
-  "etcd/peer",
-  "etcd/healthcheck-client",
-].flatMap((name) => [`${paths.pki}/${name}.crt`, `${paths.pki}/${name}.key`]);
-
 /** kubeadm's own files. Others in the same folders are the operator's: kube-vip's manifest or an encryption configuration. */
 const manifests = controlPlaneManifests.map((name) => `${paths.manifests}/${name}`);
-const kubeconfigs = [
-  paths.adminConf,
-  paths.superAdminConf,
-  paths.controllerManagerConf,
-  paths.schedulerConf,
+const credentials = [
+  ...planeLeaves.flatMap(({ kind, path }) =>
+    kind === "certificate" ? [path, path.replace(/crt$/, "key")] : path,
+  ),
   paths.kubeletConf,
   paths.bootstrapKubeletConf,
 ];
@@ -100,7 +90,7 @@ ${flush(paths.initialized)}
 systemctl kill --signal=KILL kubepods.slice
 systemctl stop kubepods.slice
 cut -d ' ' -f 2 /proc/self/mounts | grep '^${paths.kubelet}/' | sort -r | while read -r m; do umount "$m" || umount -l "$m"; done
-rm -f ${[...manifests, ...kubeconfigs, ...leaves].join(" ")}
+rm -f ${[...manifests, ...credentials].join(" ")}
 [ ! -d ${paths.kubelet} ] || find ${paths.kubelet} -xdev -mindepth 1 -delete
 ${isKept ? keepData(data) : `rm -rf --one-file-system ${data} ${seedDraft}`}
 ${flush(data)}
