@@ -75,10 +75,11 @@ const dns: NetworkPolicyEgressRule = {
     { port: 53, protocol: "TCP" },
   ],
   to: [
-    {
+    // With GKE's Dataplane V2, the pods of NodeLocal DNSCache answer in place of kube-dns.
+    ...["kube-dns", "node-local-dns"].map((app) => ({
       namespaceSelector: { matchLabels: { "kubernetes.io/metadata.name": "kube-system" } },
-      podSelector: { matchLabels: { "k8s-app": "kube-dns" } },
-    },
+      podSelector: { matchLabels: { "k8s-app": app } },
+    })),
     // A DNS cache on the node answers at this address, where a cluster has one.
     { ipBlock: { cidr: "169.254.20.10/32" } },
   ],
