@@ -1,6 +1,7 @@
 import { type LabelSelector, selects } from "../clusters/data/label-selector.ts";
 import { type Problem, ProblemsError } from "../errors.ts";
 import type { KubeClient } from "./client.ts";
+import { isPath, type Volume } from "./local-volumes.ts";
 import { controllerOf, podName } from "./pods-to-move.ts";
 import type { Pod } from "./pods-to-move.ts";
 
@@ -8,7 +9,11 @@ import type { Pod } from "./pods-to-move.ts";
 export interface DrainPolicy {
   /** How long pods may take to leave, in seconds. @default 300 */
   readonly timeoutSeconds?: number;
-  /** Whether pods go that come back nowhere else, and those that no budget will ever let go. @default false */
+  /**
+   * Whether to delete pods without a controller and pods that a PodDisruptionBudget never lets go, and to remove a node
+   * although its local volumes are lost with it.
+   * @default false
+   */
   readonly force?: boolean;
   /** Whether pods may lose what they keep in `emptyDir` volumes. @default true */
   readonly deleteEmptyDir?: boolean;
@@ -24,7 +29,12 @@ export interface DrainTerms extends DrainPolicy {
 
 /** A disruption budget as the API returns it, as far as it is read here. */
 export interface Budget {
-  readonly metadata: { readonly name: string; readonly namespace: string; readonly generation?: number };
+  readonly metadata: {
+    readonly name: string;
+    readonly namespace: string;
+    readonly generation?: number;
+    readonly ownerReferences?: readonly Owner[];
+  };
   readonly spec?: {
     readonly selector?: LabelSelector | null;
     readonly unhealthyPodEvictionPolicy?: string;
@@ -38,14 +48,10 @@ export interface Budget {
   };
 }
 
-/** A volume as the API returns it, as far as it is read here. */
-export interface Volume {
-  readonly metadata: { readonly name: string };
-  readonly spec?: {
-    readonly local?: object;
-    readonly hostPath?: object;
-    readonly claimRef?: { readonly namespace?: string; readonly name?: string };
-  };
+interface Owner {
+  readonly apiVersion: string;
+  readonly kind: string;
+  readonly name: string;
 }
 
 /** What the judgement of a drain needs to know. */
@@ -106,6 +112,17 @@ export function drainBlockers(
   });
 }
 
+/** Warns of each pod that cannot be evicted until an operator acts: it may or may not do so once the node is cordoned. Pure. */
+export function operatorWaits({ pods, budgets }: DrainFacts): readonly string[] {
+  return pods.flatMap((pod) =>
+    budgets.flatMap((budget) => {
+      const owner = operatorOf(budget);
+      if (owner === undefined || !covers(budget, pod) || !isForEver(budget, pod)) return [];
+      return `PodDisruptionBudget "${budget.metadata.name}" of ${owner.kind} "${owner.name}" allows no eviction of pod ${podName(pod)}. keelson cordons the node and waits up to drain.timeoutSeconds for the operator to release the pod; a database needs a second instance to switch over to`;
+    }),
+  );
+}
+
 /** Whether no eviction of the pod can succeed, now or later. */
 export function isLocked(pod: Pod, budgets: readonly Budget[]): boolean {
   return locked(pod, budgets).length > 0;
@@ -131,10 +148,9 @@ function scratch({ spec }: Pod): readonly Reason[] {
 
 function local(pod: Pod, volumes: readonly Volume[]): readonly Reason[] {
   const claims = claimsOf(pod);
-  return volumes.flatMap(({ metadata, spec = {} }): readonly Reason[] => {
-    const isLocal = spec.local !== undefined || spec.hostPath !== undefined;
+  return volumes.filter(isPath).flatMap(({ metadata, spec = {} }): readonly Reason[] => {
     const { namespace, name = "" } = spec.claimRef ?? {};
-    if (!isLocal || namespace !== pod.metadata.namespace || !claims.includes(name)) return [];
+    if (namespace !== pod.metadata.namespace || !claims.includes(name)) return [];
     const message = `keeps its data on this host, in volume "${metadata.name}", and could start nowhere else`;
     return [[message, `Move the data and delete the claim "${name}", ${forceFix}`]];
   });
@@ -152,12 +168,17 @@ function locked(pod: Pod, budgets: readonly Budget[]): readonly Reason[] {
     ];
   }
   return own
-    .filter((budget) => isForEver(budget, pod))
+    .filter((budget) => isForEver(budget, pod) && operatorOf(budget) === undefined)
     .map(({ status = {} }) => {
       const [wanted, all] = [String(status.desiredHealthy ?? 0), String(status.expectedPods ?? 0)];
       const message = `is kept by budget ${names}, which wants ${wanted} healthy of ${all} pods and so never lets one go`;
       return [message, `Give the app one replica more, or loosen the budget, ${forceFix}`];
     });
+}
+
+/** The custom resource that owns a budget. Groups of custom resources have a dot; `apps` and `batch` have none. */
+function operatorOf({ metadata }: Budget): Owner | undefined {
+  return metadata.ownerReferences?.find(({ apiVersion }) => /\..*\//.test(apiVersion));
 }
 
 function covers({ metadata, spec }: Budget, pod: Pod): boolean {

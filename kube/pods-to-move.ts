@@ -17,6 +17,7 @@ export interface Pod {
       readonly name: string;
       readonly emptyDir?: { readonly medium?: string } | null;
       readonly persistentVolumeClaim?: { readonly claimName: string };
+      readonly ephemeral?: object;
     }[];
   };
   readonly status?: {
@@ -31,12 +32,21 @@ export async function podsToMove(
   node: string,
   signal?: AbortSignal,
 ): Promise<readonly Pod[]> {
+  return (await podsOn(client, node, signal)).filter((pod) => !staysOnNode(pod));
+}
+
+/** Lists all pods of a node. */
+export async function podsOn(
+  client: Pick<KubeClient, "request">,
+  node: string,
+  signal?: AbortSignal,
+): Promise<readonly Pod[]> {
   const { items } = await client.request<{ readonly items: readonly Pod[] }>({
     path: "/api/v1/pods",
     query: { fieldSelector: `spec.nodeName=${node}` },
     ...(signal && { signal }),
   });
-  return items.filter((pod) => !staysOnNode(pod));
+  return items;
 }
 
 /** `shop/web-0`, for messages. */

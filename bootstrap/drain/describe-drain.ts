@@ -1,9 +1,16 @@
 import type { KubeClient } from "../../kube/client.ts";
-import { readDrainFacts, refuseBlockedDrain } from "../../kube/drain-blockers.ts";
+import { operatorWaits, readDrainFacts, refuseBlockedDrain } from "../../kube/drain-blockers.ts";
 import type { DrainOptions } from "../../kube/drain.ts";
 import { podName, podsToMove } from "../../kube/pods-to-move.ts";
 
 const mostNames = 5;
+
+interface Terms {
+  readonly policy: DrainOptions;
+  readonly signal: AbortSignal;
+  /** Hears of each pod whose eviction waits for an operator. */
+  readonly onWarning?: (message: string) => void;
+}
 
 /**
  * What a drain would do now, in words: how many pods have to move, and the first of them.
@@ -13,11 +20,13 @@ const mostNames = 5;
 export async function describeDrain(
   client: Pick<KubeClient, "request">,
   node: string,
-  { policy, signal }: { readonly policy: DrainOptions; readonly signal: AbortSignal },
+  { policy, signal, onWarning }: Terms,
 ): Promise<string> {
   const pods = await podsToMove(client, node, signal);
   if (policy.bestEffort !== true) {
-    refuseBlockedDrain(node, await readDrainFacts(client, pods, signal), policy);
+    const facts = await readDrainFacts(client, pods, signal);
+    refuseBlockedDrain(node, facts, policy);
+    for (const message of operatorWaits(facts)) onWarning?.(message);
   }
   if (pods.length === 0) return "drain the Node: no pod has to move";
   const names = pods.slice(0, mostNames).map(podName);

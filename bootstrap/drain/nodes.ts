@@ -21,6 +21,14 @@ export function canHost({ ready, schedulable, taints }: NodeFacts): boolean {
   return ready && schedulable && !taints.some(({ effect }) => effect !== "PreferNoSchedule");
 }
 
+/** Whether the pods of a Node can move to another one: they tolerate the taints of their own. Pure. */
+export function canTakeOver(other: NodeFacts, { taints: own }: Pick<NodeFacts, "taints">): boolean {
+  const taints = other.taints.filter(
+    ({ key, value }) => !own.some((each) => each.key === key && each.value === value),
+  );
+  return canHost({ ...other, taints });
+}
+
 /** Whether the pods of that node have somewhere to go. Pure. */
 export function hasOtherHost(nodes: ReadonlyMap<string, NodeFacts>, nodeName: string): boolean {
   return [...nodes].some(([name, node]) => name !== nodeName && canHost(node));

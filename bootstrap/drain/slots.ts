@@ -2,6 +2,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import { KeelsonError, throwIfAborted } from "../../errors.ts";
 import { poolLabel } from "../api/node-settings.ts";
 import type { NodeFacts } from "../host/node-facts.ts";
+import type { Joins } from "./joins.ts";
 
 /** A node that will be away for a while, or for good. */
 export interface Leaving {
@@ -20,6 +21,8 @@ export interface Leaving {
   readonly patienceMs?: number;
   /** How often to look again, in milliseconds. @default 500 */
   readonly pauseMs?: number;
+  /** The workers that this run brings to Ready. @default - none */
+  readonly joins?: Joins | undefined;
   readonly nodes: () => Promise<ReadonlyMap<string, NodeFacts>>;
   readonly onWaiting: (why: string) => void;
 }
@@ -42,6 +45,8 @@ export function slotsOf(clusterId: string, pool: string | undefined): Set<string
  */
 export async function withDrainSlot<Result>(leaving: Leaving, work: () => Promise<Result>): Promise<Result> {
   const slots = slotsOf(leaving.clusterId, leaving.pool);
+  // Two nodes that wait here must not wait for each other.
+  leaving.joins?.forget(leaving.nodeName);
   await waitForSlot(leaving, slots);
   try {
     return await work();
@@ -53,18 +58,20 @@ export async function withDrainSlot<Result>(leaving: Leaving, work: () => Promis
 async function waitForSlot(leaving: Leaving, slots: Set<string>): Promise<void> {
   const { nodeName, signal, deadlineMs, maxUnavailable, patienceMs, pauseMs = 500 } = leaving;
   const deadline = Date.now() + deadlineMs;
-  const least = patienceMs === undefined ? 1 : 0;
   for (let lastWork = Date.now(); ;) {
     throwIfAborted(signal, `drain node "${nodeName}"`);
-    const away = awayOf(leaving, await leaving.nodes(), slots);
+    const nodes = await leaving.nodes();
     // From here to the reservation nothing else of this process runs.
-    if (slots.size < Math.max(least, maxUnavailable - away.length)) {
+    const { busy, failed, away } = unavailable(leaving, nodes, slots);
+    const least = patienceMs === undefined && failed.length === 0 ? 1 : 0;
+    if (busy.length < Math.max(least, maxUnavailable - away.length)) {
       slots.add(nodeName);
       return;
     }
-    if (slots.size > 0) lastWork = Date.now();
+    if (busy.length > 0) lastWork = Date.now();
+    else if (failed.length > 0) throw notJoined(leaving, failed);
     if (patienceMs !== undefined && Date.now() - lastWork > patienceMs) throw halted(leaving, away);
-    const names = [...slots, ...away].join(", ");
+    const names = [...busy, ...away].join(", ");
     const why = `waits for ${names}: at most ${String(maxUnavailable)} of its pool may be away`;
     if (Date.now() > deadline) {
       throw new KeelsonError("KEELSON_TIMEOUT", `Cannot drain node "${nodeName}": it ${why}`);
@@ -83,14 +90,35 @@ function halted({ nodeName }: Leaving, away: readonly string[]): KeelsonError {
   );
 }
 
-/** The other nodes of the pool that cannot run pods now, without those that this process works on. */
-function awayOf(
-  { nodeName, pool }: Leaving,
+function notJoined({ nodeName }: Leaving, failed: readonly string[]): KeelsonError {
+  const names = failed.join(", ");
+  return new KeelsonError(
+    "KEELSON_NODE_NOT_READY",
+    `Cannot drain node "${nodeName}": ${names} of the same pool did not become Ready, and maxUnavailable allows no more; this node was not changed`,
+    { fix: `Fix the error reported for ${names}, then run the same command again` },
+  );
+}
+
+/**
+ * The other nodes of the pool that cannot run pods. `busy`: this process works on them. `away`: it does not; among those,
+ * `failed` are the ones that it could not bring to Ready.
+ */
+function unavailable(
+  { nodeName, pool, joins }: Leaving,
   nodes: ReadonlyMap<string, NodeFacts>,
   slots: ReadonlySet<string>,
-): readonly string[] {
-  return [...nodes].flatMap(([name, { ready, schedulable, labels }]) => {
-    const isPeer = labels[poolLabel] === pool && !("node-role.kubernetes.io/control-plane" in labels);
-    return isPeer && name !== nodeName && !slots.has(name) && !(ready && schedulable) ? [name] : [];
-  });
+): Record<"busy" | "away" | "failed", readonly string[]> {
+  const isDown = (name: string): boolean => {
+    const node = nodes.get(name);
+    return name !== nodeName && !slots.has(name) && !(node?.ready === true && node.schedulable);
+  };
+  const { running = [], failed = [] } = joins?.of(pool) ?? {};
+  const peers = [...nodes].flatMap(([name, { labels }]) =>
+    labels[poolLabel] === pool && !("node-role.kubernetes.io/control-plane" in labels) ? name : [],
+  );
+  return {
+    busy: [...slots, ...running.filter(isDown)],
+    away: [...new Set([...peers, ...failed])].filter((name) => isDown(name) && !running.includes(name)),
+    failed: failed.filter(isDown),
+  };
 }

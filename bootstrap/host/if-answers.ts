@@ -1,13 +1,15 @@
-import { KeelsonError } from "../../errors.ts";
+import { type ErrorCode, KeelsonError } from "../../errors.ts";
 import type { Runner } from "../../remote/runner.ts";
 import { scaled } from "../../remote/timeout-scale.ts";
 
 /** A host whose disk has failed may accept a login and never finish anything else, so both steps have a deadline. */
 const usual = { answerMs: 8000, lookMs: 180_000 };
+const goneCodes: readonly ErrorCode[] = ["KEELSON_HOST_UNREACHABLE", "KEELSON_HOST_KEY_CHANGED"];
 
 /**
  * Reads from a host that may be gone for good; undefined if it does not accept a login soon. A host that does is running, and
- * gets the longer deadline to open its session and be read: it may be the only one that has the cluster.
+ * gets the longer deadline to open its session and be read: it may be the only one that has the cluster. Another SSH host key
+ * at its address means that it is gone too: clouds give the address of a deleted machine to the next one.
  */
 export async function ifAnswers<Found>(
   runner: Runner,
@@ -37,8 +39,8 @@ async function within<Found>(
   try {
     return await work(AbortSignal.any([signal, deadline]));
   } catch (error) {
-    const isUnreachable = KeelsonError.is(error) && error.code === "KEELSON_HOST_UNREACHABLE";
-    if (isUnreachable || (deadline.aborted && !signal.aborted)) return undefined;
+    const isGone = KeelsonError.is(error) && goneCodes.includes(error.code);
+    if (isGone || (deadline.aborted && !signal.aborted)) return undefined;
     throw error;
   }
 }

@@ -4,6 +4,7 @@ import type { DrainPolicy } from "../../kube/drain-blockers.ts";
 import { quote } from "../../remote/quote.ts";
 import { waitFor } from "../../remote/wait.ts";
 import type { ClusterApi } from "../api/cluster-api.ts";
+import type { Joins } from "../drain/joins.ts";
 import type { NodeFacts } from "../host/node-facts.ts";
 import { reaches } from "../host/reaches.ts";
 import { nodePatch, servingNote } from "../api/node-settings.ts";
@@ -22,6 +23,8 @@ export interface NodeView extends HostView {
   readonly drain?: DrainPolicy;
   /** How many nodes of the host's pool may be away at once. @default 1 */
   readonly maxUnavailable?: number;
+  /** The workers that this run brings to Ready. @default - none */
+  readonly joins?: Joins;
   /** What the node waits for before it gets another version. @default - nothing */
   readonly soak?: Soak;
   /** When it may begin with another version. @default - at any time */

@@ -1,7 +1,7 @@
 import { minorOf } from "../../clusters/kubernetes-versions.ts";
 import { KeelsonError, type Problem, ProblemsError } from "../../errors.ts";
 import type { KubeClient } from "../../kube/client.ts";
-import { drainBlockers, type DrainPolicy, readDrainFacts } from "../../kube/drain-blockers.ts";
+import { drainBlockers, type DrainPolicy, operatorWaits, readDrainFacts } from "../../kube/drain-blockers.ts";
 import { podsToMove } from "../../kube/pods-to-move.ts";
 import { openClient } from "../api/cluster-api.ts";
 import { hasOtherHost, listNodes } from "../drain/nodes.ts";
@@ -26,7 +26,9 @@ export async function foreseeDrains(
 ): Promise<void> {
   const client = await openClient(operation, request.access);
   try {
-    const problems = await comingBlockers(client, request, operation.signal).catch(ignoreSilence);
+    const problems = await comingBlockers(client, request, operation.signal, operation.onWarning).catch(
+      ignoreSilence,
+    );
     if (problems.length > 0) throw new ProblemsError(`upgrade cluster "${request.cluster.name}"`, problems);
   } finally {
     client.close();
@@ -38,6 +40,7 @@ export async function comingBlockers(
   client: KubeClient,
   { cluster, policies }: ComingDrains,
   signal: AbortSignal,
+  onWarning?: Operation["onWarning"],
 ): Promise<readonly Problem[]> {
   const nodes = await listNodes(client, signal);
   const problems: Problem[] = [];
@@ -45,6 +48,7 @@ export async function comingBlockers(
     const isDrained = minorOf(kubeletVersion) !== minorOf(cluster.kubernetes) && hasOtherHost(nodes, name);
     if (!isDrained || !(name in policies)) continue;
     const facts = await readDrainFacts(client, await podsToMove(client, name, signal), signal);
+    for (const message of operatorWaits(facts)) onWarning?.({ host: name, message });
     const blockers = drainBlockers(facts, { ...policies[name], comesBack: true });
     problems.push(...blockers.map((each) => ({ ...each, where: `${each.where} on ${name}` })));
   }

@@ -65,6 +65,7 @@ async function exchangeInTurn(view: NodeView, context: ChangeContext, file: Bund
   const turn = {
     ...{ clusterId, nodeName: host.nodeName, maxUnavailable, signal, patienceMs },
     pool: poolOf(host),
+    joins: view.joins,
     deadlineMs: turnDeadlineMs,
     nodes: () => listNodes(client, signal),
     onWaiting: log,

@@ -5,42 +5,91 @@ import { drain } from "../../kube/drain.ts";
 import { nodePath } from "../../kube/node-path.ts";
 import { clusterApi, openClient } from "../api/cluster-api.ts";
 import { describeDrain } from "../drain/describe-drain.ts";
-import { canHost, listNodes } from "../drain/nodes.ts";
+import { joinsOf } from "../drain/joins.ts";
+import { canTakeOver, listNodes } from "../drain/nodes.ts";
 import { withDrainSlot } from "../drain/slots.ts";
-import { hostAnnotation, ownerAnnotation, poolLabel } from "../api/node-settings.ts";
+import { guardLocalVolumes } from "../drain/volume-guard.ts";
+import { hostAnnotation, ownerAnnotation, poolLabel, poolOf } from "../api/node-settings.ts";
 import { removalDrainPolicy } from "../drain/removal-drain-policy.ts";
-import type { NodeFacts, RawNode } from "../host/node-facts.ts";
-import type { Operation, ReachableHost, RemoveWorker, WorkerRequest } from "../host/operation.ts";
+import { type NodeFacts, parseNode, type RawNode } from "../host/node-facts.ts";
+import type { Operation, ReachableHost, WorkerRequest } from "../host/operation.ts";
 import { lookSoon, resetHost } from "../reset/reset-host.ts";
 
-/** How long a worker waits for others of its pool that leave first. Each of them has a deadline of its own. */
-const slotDeadlineMs = 30 * 60 * 1000;
+/** How long a worker waits for others of its pool that leave first, and for their successors. Each has a deadline of its own. */
+const slotDeadlineMs = 24 * 60 * 60 * 1000;
+
+/** A worker that leaves, and what becomes of it. */
+export interface RemovalRequest extends WorkerRequest {
+  /** Whether its machine is deleted afterwards, with its disk. @default false */
+  readonly deletesMachine?: boolean;
+  /** Whether `applyWorker` follows for the same node name: the worker counts against `maxUnavailable` until then. @default false */
+  readonly hasSuccessor?: boolean;
+}
 
 /**
- * Takes a worker out of its cluster: drains it if its pods can go elsewhere, resets the host if it is the cluster's,
- * removes the Node. A dead host or a dead API is no obstacle; whatever answers is tidied. A host that is declared under
- * another name by now is that one's, and is left alone.
+ * Takes a worker out of its cluster: checks its local volumes, drains it if its pods can go elsewhere, resets the host if it is
+ * the cluster's, removes the Node. An unreachable host is no obstacle, nor is an unreachable API unless the machine is deleted.
+ * A host that is declared under another name by now is that one's, and is left alone.
  *
- * @throws ProblemsError with every pod that will not leave; nothing was touched
+ * @returns warnings: what was given up, and what could not be cleaned up
+ * @throws ProblemsError with every local volume, or every pod that will not leave; nothing was changed
  */
-export const removeWorker: RemoveWorker = async (operation, request) => {
+export async function removeWorker(
+  operation: Operation,
+  request: RemovalRequest,
+): Promise<readonly string[]> {
   const { clusterId, host } = request;
   const client = await openLiving(operation, request);
   try {
     const facts = await lookSoon(operation, host);
-    const node = await client?.find<RawNode>(nodePath(host.nodeName), { signal: operation.signal });
-    if (isTakenOver(request, node, facts)) {
+    const raw = await client?.find<RawNode>(nodePath(host.nodeName), { signal: operation.signal });
+    if (isTakenOver(request, raw, facts)) {
       operation.log(host.name, "the node is declared under another name now, and stays");
       return [];
     }
-    if (client) await drainNode(operation, request, { client, facts });
-    if (facts) await resetHost(operation, clusterId, host);
-    const isGone = client ? await deleteNode(operation, request, { client, facts }) : undefined;
-    return [...(facts ? [] : [hostLeft(host)]), ...(isGone === true ? [] : [nodeLeft(host, isGone)])];
+    const node = raw && parseNode(raw);
+    const isForeign = node !== undefined && !isOwn(request, node, facts);
+    const lost =
+      isForeign && request.deletesMachine !== true ? [] : await checkVolumes(operation, request, client);
+    const leave = async (): Promise<readonly string[]> => {
+      if (facts) await resetHost(operation, clusterId, host);
+      const isGone = client ? await deleteNode(operation, request, { client, facts }) : undefined;
+      if (request.hasSuccessor === true && !operation.preview)
+        joinsOf(operation, clusterId).expect(host.nodeName, poolOf(host));
+      return [
+        ...lost,
+        ...(facts ? [] : [hostLeft(host)]),
+        ...(isGone === true ? [] : [nodeLeft(host, isGone)]),
+      ];
+    };
+    const runsPods = isOwn(request, node, facts) && (node.ready || hasKubelet(facts));
+    return await (client && runsPods ? drainThen(operation, request, { client, facts }, leave) : leave());
   } finally {
     client?.close();
   }
-};
+}
+
+async function checkVolumes(
+  { signal }: Operation,
+  { host, access, drain: policy, deletesMachine, hasSuccessor }: RemovalRequest,
+  client: KubeClient | undefined,
+): Promise<readonly string[]> {
+  const force = policy?.force === true;
+  const when = hasSuccessor === true ? "" : " and run the program once before you remove the worker";
+  const consent = `set drain.force on its pool${when}`;
+  if (client) {
+    const isRenameable = deletesMachine === true && hasSuccessor !== true && poolLabel in host.labels;
+    const rename = `. If you renamed pool "${poolOf(host) ?? ""}", restore that name: its machines are named after it`;
+    const alternatives = `. To accept the loss, ${consent}${isRenameable ? rename : ""}`;
+    return guardLocalVolumes(client, { nodeNames: [host.nodeName], force, alternatives, signal });
+  }
+  if (deletesMachine !== true || force || access.kubeconfig === "") return [];
+  throw new KeelsonError(
+    "KEELSON_API_UNAVAILABLE",
+    `Cannot delete the machine of node "${host.nodeName}": the API does not answer, so its local volumes cannot be checked`,
+    { fix: `Repair the control plane first. To accept the loss of any volumes, ${consent}` },
+  );
+}
 
 function isTakenOver(
   { clusterId, host }: WorkerRequest,
@@ -56,7 +105,7 @@ function isTakenOver(
 }
 
 function hostLeft({ name }: ReachableHost): string {
-  return `Host ${name} does not answer and was not reset: it still holds the cluster's credentials, and its kubelet would register the Node again. Install it anew before it comes back`;
+  return `Host ${name} does not answer and was not reset: it is unreachable, or its address shows another SSH key. If it still exists, it holds the cluster's credentials, and its kubelet would register the Node again. Install it anew before it comes back`;
 }
 
 function nodeLeft({ nodeName }: ReachableHost, isGone: false | undefined): string {
@@ -86,33 +135,51 @@ async function openLiving(operation: Operation, { access }: WorkerRequest): Prom
   }
 }
 
-async function drainNode(operation: Operation, request: WorkerRequest, removal: Removal): Promise<void> {
+/** Drains the Node and lets it leave, while it is one of the `maxUnavailable` of its pool. */
+async function drainThen(
+  operation: Operation,
+  request: RemovalRequest,
+  { client, facts }: Removal,
+  leave: () => Promise<readonly string[]>,
+): Promise<readonly string[]> {
   const { host, clusterId, maxUnavailable = 1 } = request;
-  const { client, facts } = removal;
-  const { signal, onIntent } = operation;
-  const nodes = await listNodes(client, signal);
-  const own = nodes.get(host.nodeName);
-  const lives = facts?.kubernetes.kubeletHealthy === true;
-  if (!isOwn(request, own, facts) || (!lives && !own.ready)) return;
-  const others = [...nodes].filter(([name, node]) => name !== host.nodeName && canHost(node));
-  if (others.length === 0) return;
-  const policy = removalDrainPolicy(lives, request.drain);
-  onIntent({ host: host.name, what: await describeDrain(client, host.nodeName, { policy, signal }) });
-  if (operation.preview) return;
-  operation.onPhase?.(host.name, "drain");
+  const { name, nodeName } = host;
+  const { signal } = operation;
+  const policy = removalDrainPolicy(hasKubelet(facts), request.drain);
   const tell = (line: string): void => {
-    operation.log(host.name, line);
+    operation.log(name, line);
   };
-  const { nodeName, labels } = host;
-  await withDrainSlot(
-    {
-      ...{ clusterId, nodeName, maxUnavailable, signal, onWaiting: tell },
-      pool: labels[poolLabel],
-      deadlineMs: slotDeadlineMs,
-      nodes: () => listNodes(client, signal),
-    },
-    () => drain(client, nodeName, { ...policy, signal, onProgress: tell }),
+  const onWarning = (message: string): void => operation.onWarning?.({ host: name, message });
+  const nodes = (): Promise<ReadonlyMap<string, NodeFacts>> => listNodes(client, signal);
+  const work = async (): Promise<readonly string[]> => {
+    // Decided only now: a successor that was waited for can take the pods.
+    if (hasRefuge(await nodes(), nodeName)) {
+      operation.onIntent({
+        host: name,
+        what: await describeDrain(client, nodeName, { policy, signal, onWarning }),
+      });
+      if (!operation.preview) {
+        operation.onPhase?.(name, "drain");
+        await drain(client, nodeName, { ...policy, signal, onProgress: tell });
+      }
+    }
+    return leave();
+  };
+  if (operation.preview) return work();
+  const slot = { clusterId, nodeName, maxUnavailable, signal, nodes, deadlineMs: slotDeadlineMs };
+  return withDrainSlot(
+    { ...slot, pool: poolOf(host), joins: joinsOf(operation, clusterId), onWaiting: tell },
+    work,
   );
+}
+
+function hasRefuge(nodes: ReadonlyMap<string, NodeFacts>, nodeName: string): boolean {
+  const own = nodes.get(nodeName);
+  return own !== undefined && [...nodes].some(([name, node]) => name !== nodeName && canTakeOver(node, own));
+}
+
+function hasKubelet(facts: HostFacts | undefined): boolean {
+  return facts?.kubernetes.kubeletHealthy === true;
 }
 
 /** A Node is the worker's if it says so, or if it says nothing yet and the host was cut off while it joined. */

@@ -2,12 +2,13 @@ import type { KubeClient } from "../../kube/client.ts";
 import { clusterApi, openClient } from "../api/cluster-api.ts";
 import type { ClusterApi } from "../api/cluster-api.ts";
 import { supplyFor } from "../artifacts/supply.ts";
+import { joinsOf } from "../drain/joins.ts";
 import { afterReset as factsAfterReset } from "../facts/after-reset.ts";
 import { blankFacts } from "../facts/blank.ts";
 import { factsRequest, gatherFacts } from "../facts/gather.ts";
 import { caHashes } from "../identity/bundle.ts";
 import { judgeTarget } from "../judge/judge-target.ts";
-import { nodePatch, wantsCertificate } from "../api/node-settings.ts";
+import { nodePatch, poolOf, wantsCertificate } from "../api/node-settings.ts";
 import type { ApplyWorker, Operation, PendingWork, WorkerRequest } from "../host/operation.ts";
 import { listPending } from "../plan/pending.ts";
 import type { NodeView } from "../phases/node.ts";
@@ -22,10 +23,16 @@ import { versions } from "../../toolchain/versions.ts";
  *
  * @throws ProblemsError if the host must not be touched
  */
-export const applyWorker: ApplyWorker = (operation, request) =>
-  withApi(operation, request, async (access) => {
-    await runPlan(operation, await targetOf(operation, request, access), workerPlan);
-  });
+export const applyWorker: ApplyWorker = (operation, request) => {
+  const { clusterId, host } = request;
+  const apply = (): Promise<void> =>
+    withApi(operation, request, async (access) => {
+      await runPlan(operation, await targetOf(operation, request, access), workerPlan);
+    });
+  return operation.preview
+    ? apply()
+    : joinsOf(operation, clusterId).track(host.nodeName, poolOf(host), apply);
+};
 
 /**
  * Takes a worker's host as far as it gets without a cluster, so that it can join at once when there is one.
@@ -185,6 +192,7 @@ async function targetOf(
     ...(soak && { soak }),
     windows,
     maxUnavailable,
+    joins: joinsOf(operation, clusterId),
   };
   return {
     host: name,

@@ -6,6 +6,8 @@ export const cloudLabel = "keelson.dev/cloud";
 export const priceLabel = "keelson.dev/hourly-price";
 /** The label of a node that its cloud may take back. */
 export const spotLabel = "keelson.dev/spot";
+/** The label of a node that names its machine type. */
+export const instanceTypeLabel = "node.kubernetes.io/instance-type";
 
 /** Clouds price whole machines. One ratio for all clusters keeps them comparable. */
 const gibPerCore = 8;

@@ -44,6 +44,8 @@ export interface Shared {
   readonly artifactProgress: ArtifactProgress;
   /** The resources that this run found in state, by URN. */
   readonly standing: ReadonlyMap<string, Prior<unknown, Record<string, unknown>>>;
+  /** The inputs that the program has declared so far, by URN. */
+  readonly declared: ReadonlyMap<string, Value>;
 }
 
 /** A call of the engine that is being served. */
@@ -93,7 +95,7 @@ export function openCall(
   return {
     world: shared.world,
     usedArtifacts: () => bundles.used,
-    standing: shared.standing.get(subject.urn),
+    ...stackOf(shared, subject.urn),
     operation: {
       ...ownerOf(subject.urn),
       pool: shared.pool,
@@ -120,6 +122,24 @@ export function openCall(
       if (mode === "preview" && intents.length > 0) row.note("info", listIntents(intents));
       return row.close();
     },
+  };
+}
+
+/** What the engine has told of the stack in this run. */
+function stackOf(
+  { standing, declared }: Shared,
+  own: string,
+): Pick<Call, "standing" | "declared" | "recorded"> {
+  const inputs = declared.get(own);
+  return {
+    standing: standing.get(own),
+    declared: inputs === undefined ? undefined : reveal(inputs),
+    recorded: <Inputs, Outputs>({ type }: { readonly type: string }) =>
+      [...standing].flatMap(([urn, prior]) =>
+        typeOf(urn) === type
+          ? { ...(prior as Prior<Inputs, Outputs>), isDeclared: () => declared.has(urn) }
+          : [],
+      ),
   };
 }
 

@@ -1,7 +1,10 @@
 import type { ClusterAccess } from "../../bootstrap/host/operation.ts";
+import type { RemovalRequest } from "../../bootstrap/workers/remove-worker.ts";
+import { type Problem, ProblemsError } from "../../errors.ts";
 import type { DrainPolicy } from "../../kube/drain-blockers.ts";
 import { holding } from "./holding.ts";
 import { accessOf, type HostRecord, knownCluster, toReachable } from "./hosts.ts";
+import { ownsMachine } from "./machine-owner.ts";
 import type { Call } from "./resource.ts";
 import type { ClusterHostsInputs } from "./resources/cluster-hosts.ts";
 
@@ -13,6 +16,8 @@ export interface Leaving {
 /**
  * Lists what happens to the workers that this run takes away. The engine asks nobody about a resource that it would
  * delete: the record of hosts is the one place that sees them go.
+ *
+ * @throws ProblemsError with the local volumes and blocked pods of all of them
  */
 export async function previewLeavers(
   call: Call,
@@ -26,15 +31,20 @@ export async function previewLeavers(
     gone.length === 0 ? undefined : await mintAccess(call, { ...before, ...(identity && { identity }) });
   if (access === undefined) return;
   const { clusterId = "", caCertificate = "", leaving = {} } = before;
+  const problems: Problem[] = [];
   for (const [name, host] of gone) {
     const { drain } = leaving[name] ?? {};
-    const left = await call.world.bootstrap.removeWorker(call.operation, {
+    const request = {
       ...{ cluster: knownCluster(before.cluster), clusterId, caCertificate, access },
       host: toReachable(name, host),
+      deletesMachine: ownsMachine(host),
       ...(drain && { drain }),
-    });
-    for (const line of left) call.warn(line);
+    };
+    problems.push(...(await previewLeaver(call, request)));
   }
+  const names = gone.map(([name]) => `"${name}"`).join(", ");
+  if (problems.length > 0)
+    throw new ProblemsError(`remove ${names} from cluster "${before.cluster.name}"`, problems);
 }
 
 /** Names the pods that would stop an upgrade: the record of hosts alone knows how all of them are drained, and comes first. */
@@ -59,6 +69,19 @@ export async function heldUntilItsEnd(call: Call, inputs: ClusterHostsInputs): P
   const access = await mintAccess(call, inputs);
   const { cluster, clusterId = "" } = inputs;
   return access === undefined ? call : holding(call, { name: cluster.name, clusterId, access });
+}
+
+async function previewLeaver(
+  { world, operation, warn }: Call,
+  request: RemovalRequest,
+): Promise<readonly Problem[]> {
+  try {
+    for (const line of await world.bootstrap.removeWorker(operation, request)) warn(line);
+    return [];
+  } catch (error) {
+    if (error instanceof ProblemsError) return error.problems;
+    throw error;
+  }
 }
 
 /** A worker that is declared under another name goes on. */

@@ -35,6 +35,7 @@ export class Provider {
   readonly #silences = new Set<string>();
   readonly #warnings = new Set<string>();
   readonly #standing = new Map<string, Prior<unknown, Record<string, unknown>>>();
+  readonly #declared = new Map<string, Value>();
   readonly #artifactProgress = { at: 0 };
   #pool: RunnerPool | undefined;
   readonly #inFlight = new InFlight();
@@ -64,6 +65,7 @@ export class Provider {
 
   /** Names what is wrong with the inputs. Does no I/O. */
   check(urn: string, inputs: Value): readonly CheckProblem[] {
+    this.#declared.set(urn, inputs);
     const checker = new Checker(inputs);
     this.#resource(urn).check(checker);
     return checker.problems;
@@ -219,6 +221,7 @@ export class Provider {
       silences: this.#silences,
       warnings: this.#warnings,
       standing: this.#standing,
+      declared: this.#declared,
       artifactProgress: this.#artifactProgress,
     };
     return openCall(shared, subject, mode, values);

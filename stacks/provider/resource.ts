@@ -12,6 +12,12 @@ export interface Call {
   readonly world: World;
   /** What the run found in state under this name. A resource that is created all the same replaces it. */
   readonly standing: Prior<unknown, Record<string, unknown>> | undefined;
+  /** The inputs that this run's program declares under this name. A resource that is deleted all the same is being replaced. */
+  readonly declared: unknown;
+  /** The resources of a kind that this run has found in state. It reads those with `refreshBeforeUpdate` before anything else. */
+  readonly recorded: <Inputs, Outputs>(
+    kind: Pick<Resource<Inputs, Outputs>, "type"> & Partial<Resource<Inputs, Outputs>>,
+  ) => readonly Recorded<Inputs, Outputs>[];
   /** The origin and digests of the bundles that the operation has asked for; undefined if it asked for none. */
   readonly usedArtifacts: () => ArtifactRecord | undefined;
   /** A lasting warning on the resource's row. */
@@ -27,6 +33,12 @@ export interface Prior<Inputs, Outputs> {
   /** The inputs of the last run that finished. @default - `inputs` */
   readonly settled?: Inputs;
   readonly outputs: Partial<Outputs>;
+}
+
+/** Another resource of the stack. */
+export interface Recorded<Inputs, Outputs> extends Prior<Inputs, Outputs> {
+  /** Whether this run's program has declared it so far. */
+  readonly isDeclared: () => boolean;
 }
 
 /** Says what a changed property means. */

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { drainBlockers } from "../../kube/drain-blockers.ts";
-import type { Budget, DrainPolicy, Volume } from "../../kube/drain-blockers.ts";
+import type { Budget, DrainPolicy } from "../../kube/drain-blockers.ts";
+import type { Volume } from "../../kube/local-volumes.ts";
 import type { Pod } from "../../kube/pods-to-move.ts";
 
 const replicaSet = { ownerReferences: [{ kind: "ReplicaSet", controller: true }] };
@@ -21,6 +22,10 @@ function budget(status: Budget["status"], changes: { name?: string; spec?: objec
 }
 
 const never = budget({ disruptionsAllowed: 0, currentHealthy: 1, desiredHealthy: 1, expectedPods: 1 });
+const ownedBy = (apiVersion: string): Budget => ({
+  ...never,
+  metadata: { ...never.metadata, ownerReferences: [{ apiVersion, kind: "Owner", name: "db" }] },
+});
 const local: Volume = {
   metadata: { name: "pv-1" },
   spec: { local: {}, claimRef: { namespace: "shop", name: "data" } },
@@ -53,6 +58,16 @@ const cases: readonly Case[] = [
     title: "names a budget that wants as many pods as there are",
     budgets: [never],
     says: /kept by budget "web", which wants 1 healthy of 1 pods and so never lets one go/,
+  },
+  {
+    title: "waits for a budget that a custom resource owns",
+    budgets: [ownedBy("postgresql.cnpg.io/v1")],
+    says: undefined,
+  },
+  {
+    title: "names a budget that a Deployment owns",
+    budgets: [ownedBy("apps/v1")],
+    says: /never lets one go/,
   },
   {
     title: "waits for a budget whose other pods may become healthy",

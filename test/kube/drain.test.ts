@@ -135,6 +135,33 @@ describe("drain", () => {
     ]);
   });
 
+  for (const force of [false, true]) {
+    it(`cordons and waits for an operator to release its pod, with force ${String(force)}`, async () => {
+      const labels = { role: "primary" };
+      const ownerReferences = [{ apiVersion: "postgresql.cnpg.io/v1", kind: "Cluster", name: "db" }];
+      const budget = {
+        metadata: { name: "db-primary", namespace: "shop", generation: 1, ownerReferences },
+        spec: { selector: { matchLabels: labels } },
+        status: { observedGeneration: 1, disruptionsAllowed: 0, desiredHealthy: 1, expectedPods: 1 },
+      };
+      const pods = [
+        { ...pod("db-1", { labels }), status: { conditions: [{ type: "Ready", status: "True" }] } },
+      ];
+      let refusals = 2;
+      const evict = (): Answer => {
+        if (cordons().length === 0 || refusals-- > 0) return kept;
+        pods.pop();
+        return {};
+      };
+      const { client, server, cordons } = await node(pods, evict, { budgets: [budget] });
+
+      await drain(client, "w1", { force, retryMs: 1, timeoutSeconds: 5 });
+
+      assert.deepEqual([pods, cordons()], [[], [true]]);
+      assert.ok(server.seen.every(({ method }) => method !== "DELETE"));
+    });
+  }
+
   it("says which pod is waited for and why, once", async () => {
     const lines: string[] = [];
     const pods = [pod("web", { deletionTimestamp: "2026-01-01T00:00:00Z", deletionGracePeriodSeconds: 30 })];

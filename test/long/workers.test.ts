@@ -77,6 +77,7 @@ describe("workers that come, go and are made anew", function () {
     await stack.up(both({ w2: { ...stack.host("w2"), generation: 2 } }), "--replace", urn);
 
     const after = await uids();
+    assert.deepEqual(await readyNodes(), ["cp1", "w1", "w2"]);
     assert.notEqual(after["w1"], before["w1"]);
     assert.equal(after["w2"], before["w2"]);
   });

@@ -53,6 +53,10 @@ export function bootMachines({ world }: Harness): void {
   const openPool = world.openPool.bind(world);
   world.openPool = (...args) => ({
     ...openPool(...args),
-    get: (name) => new FakeRunner(name, [["true", ""]]),
+    get: (name) =>
+      new FakeRunner(name, [
+        ["true", ""],
+        [/^ip -brief/, "eth1 UP 10.0.0.11/32 10.0.0.21/32"],
+      ]),
   });
 }

@@ -23,6 +23,20 @@ export function fakePod(name: string, node: string, metadata: object = {}): Fake
   return { metadata: { ...own, ...metadata }, spec: { nodeName: node } };
 }
 
+/** A PersistentVolume of claim `shop/NAME`, as local-path-provisioner creates it on a node. */
+export function fakeVolume(name: string, node: string, spec: object = {}, phase = "Bound"): object {
+  const matchExpressions = [{ key: "kubernetes.io/hostname", operator: "In", values: [node] }];
+  const own = {
+    ...{
+      local: { path: "/data" },
+      claimRef: { namespace: "shop", name },
+      persistentVolumeReclaimPolicy: "Delete",
+    },
+    nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions }] } },
+  };
+  return { metadata: { name: `pv-${name}` }, spec: { ...own, ...spec }, status: { phase } };
+}
+
 interface FakePod {
   readonly metadata: { readonly name: string; readonly namespace: string };
   readonly spec: { readonly nodeName: string };
@@ -32,6 +46,8 @@ interface FakePod {
 export class FakeCluster {
   readonly nodes = new Map<string, FakeNode>();
   readonly pods = new Map<string, FakePod>();
+  /** PersistentVolumes, their claims and PodDisruptionBudgets, by the last part of their path. */
+  readonly lists: Record<string, readonly object[]> = {};
   /** Every change that was asked for, as `METHOD path`. */
   readonly changes: string[] = [];
   /** A test may answer a request itself. */
@@ -73,7 +89,7 @@ export class FakeCluster {
     if (evicted !== undefined) this.pods.delete(evicted);
     if (path === "/api/v1/nodes") return { body: { items: [...this.nodes.values()] } };
     if (path === "/api/v1/pods") return { body: { items: this.#podsOf(request.query["fieldSelector"]) } };
-    return { body: { items: [] } };
+    return { body: { items: this.lists[path.slice(path.lastIndexOf("/") + 1)] ?? [] } };
   }
 
   #node({ method, body }: Seen, name: string): Answer {

@@ -1,3 +1,4 @@
+import { waitForAddress } from "../../../bootstrap/host/wait-for-address.ts";
 import { KeelsonError } from "../../../errors.ts";
 import type { Connection } from "../../../remote/runner.ts";
 import { waitFor } from "../../../remote/wait.ts";
@@ -8,6 +9,10 @@ export interface FirstBootInputs {
   /** What the cloud calls the machine. Unknown, like its address, in the preview of a new one. */
   readonly machine?: string;
   readonly connection: Partial<Connection>;
+  /** Its address in the private network, which a cloud may attach after the boot. Missing in older states. */
+  readonly privateAddress?: string;
+  /** Of a control plane, which boots again with another one. Missing in older states. */
+  readonly size?: string;
 }
 
 export interface FirstBootOutputs {
@@ -18,18 +23,22 @@ export interface FirstBootOutputs {
 /** Clouds take seconds, some images minutes. */
 const patienceMs = 600_000;
 
-/** The first boot of a cloud's machine: over when it lets in who knows its key. */
+/** The first boot of a cloud's machine: over when it lets in who knows its key, and has its private address. */
 export const firstBoot: Resource<FirstBootInputs, FirstBootOutputs> = {
   type: "keelson:index:FirstBoot",
   outputs: ["address"],
   secretOutputs: [],
   refreshBeforeUpdate: false,
   diff: {
-    ignores: ([head, next]) => head === "connection" && next !== "address",
+    ignores: ([head, next], kind) =>
+      (head === "connection" && next !== "address") ||
+      head === "privateAddress" ||
+      (head === "size" && kind === "add"),
     replaces: ([head]) => head === "machine",
   },
   check(inputs) {
     inputs.text("machine");
+    for (const key of ["privateAddress", "size"]) inputs.text(key, { optional: true });
     checkConnection(inputs, "connection");
   },
   id: ({ machine = "" }) => machine,
@@ -41,7 +50,7 @@ export const firstBoot: Resource<FirstBootInputs, FirstBootOutputs> = {
 
 async function bootOf(
   { operation }: Call,
-  { machine = "", connection }: FirstBootInputs,
+  { machine = "", connection, privateAddress }: FirstBootInputs,
 ): Promise<Partial<FirstBootOutputs>> {
   const { address } = connection;
   if (operation.preview || address === undefined) return {};
@@ -64,6 +73,17 @@ async function bootOf(
     if (!KeelsonError.is(error) || error.code !== "KEELSON_TIMEOUT") throw error;
     throw new KeelsonError(error.code, error.message, { fix: bootFix, cause: error });
   }
+  if (privateAddress)
+    await waitForAddress(
+      {
+        runner,
+        signal,
+        log: (line) => {
+          log(machine, line);
+        },
+      },
+      privateAddress,
+    );
   return { address };
 }
 

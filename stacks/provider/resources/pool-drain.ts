@@ -1,17 +1,24 @@
+import { poolLabel } from "../../../bootstrap/api/node-settings.ts";
 import { canHost, listNodes } from "../../../bootstrap/drain/nodes.ts";
+import { guardLocalVolumes } from "../../../bootstrap/drain/volume-guard.ts";
 import type { NodeFacts } from "../../../bootstrap/host/node-facts.ts";
-import { KeelsonError } from "../../../errors.ts";
-import { kubeClient } from "../../../kube/client.ts";
+import { KeelsonError, ProblemsError } from "../../../errors.ts";
+import { type KubeClient, kubeClient } from "../../../kube/client.ts";
 import { cordon, drain } from "../../../kube/drain.ts";
 import { waitFor } from "../../../remote/wait.ts";
 import type { Call, Resource } from "../resource.ts";
 
 export interface PoolDrainInputs {
-  readonly kubeconfig: string;
+  /** Unknown in the preview of a new cluster. */
+  readonly kubeconfig?: string;
   /** The label in which the cloud names a node's pool. */
   readonly label: string;
   /** What the cloud calls the pool. Unknown in the preview of a new one. */
   readonly pool?: string;
+  /** What the nodes of all declared pools have as `keelson.dev/pool`, by which a preview sees that one is removed. Missing in older states. */
+  readonly pools?: readonly string[];
+  /** `force` accepts the loss of the pool's local volumes. */
+  readonly drain?: { readonly force?: boolean };
 }
 
 /** Drains a pool of a managed cluster when it goes or has a successor, before the cloud ends its machines. */
@@ -19,58 +26,122 @@ export const poolDrain: Resource<PoolDrainInputs, object> = {
   type: "keelson:index:PoolDrain",
   outputs: [],
   secretOutputs: [],
-  refreshBeforeUpdate: false,
-  diff: { replaces: ([head]) => head === "pool" },
+  refreshBeforeUpdate: true,
+  diff: {
+    ignores: (parts, kind) => parts.join() === "pools" && kind === "add",
+    replaces: ([head]) => head === "pool",
+  },
   check(inputs) {
     for (const key of ["kubeconfig", "label", "pool"]) inputs.text(key);
   },
   id: ({ pool = "" }) => pool,
-  create: () => Promise.resolve({ outputs: {} }),
-  update: () => Promise.resolve({}),
+  async create(call, inputs) {
+    if (call.operation.preview) await previewRemovals(call, inputs, call.standing?.id);
+    return { outputs: {} };
+  },
+  async update(call, inputs) {
+    if (call.operation.preview) await previewRemovals(call, inputs);
+    return {};
+  },
   read: () => Promise.resolve({}),
   async delete(call, { id, inputs }) {
-    try {
-      await drainPool(call, id, inputs);
-    } catch (error) {
-      if (!KeelsonError.is(error) || error.code === "KEELSON_ABORTED") throw error;
-      // Runs that cannot reach the API must be able to change pools.
-      call.warn(`Pool "${id}" goes without a full drain. ${error.message}`);
-    }
+    const { drain: policy } = (call.declared as PoolDrainInputs | undefined) ?? inputs;
+    await withApi(
+      call,
+      inputs,
+      `Pool "${id}" goes without a full drain or a check of its local volumes`,
+      async (client) => {
+        await checkVolumes(call, client, { label: inputs.label, pool: id, force: policy?.force === true });
+        await drainPool(call, client, id, inputs.label);
+      },
+    );
   },
 };
 
+/** The engine asks nobody about a resource that it would delete: the pools that stay or come see the others go. */
+async function previewRemovals(call: Call, inputs: PoolDrainInputs, replaced?: string): Promise<void> {
+  const { label, pools, drain: policy } = inputs;
+  await withApi(
+    call,
+    inputs,
+    "The local volumes of pools that are removed were not checked",
+    async (client) => {
+      if (replaced !== undefined)
+        await checkVolumes(call, client, { label, pool: replaced, force: policy?.force === true });
+      const nodes = [...(await listNodes(client, call.operation.signal)).values()];
+      const removed = nodes.flatMap(({ labels: { [poolLabel]: name, [label]: pool } }) =>
+        name === undefined || pool === undefined || pools?.includes(name) !== false ? [] : pool,
+      );
+      for (const pool of new Set(removed)) {
+        const recorded = call.recorded(poolDrain).find(({ id }) => id === pool);
+        await checkVolumes(call, client, { label, pool, force: recorded?.inputs.drain?.force === true });
+      }
+    },
+  );
+}
+
+/** Runs that cannot reach the API must be able to change pools: they warn. */
+async function withApi(
+  call: Call,
+  { kubeconfig }: PoolDrainInputs,
+  warning: string,
+  work: (client: KubeClient) => Promise<void>,
+): Promise<void> {
+  if (kubeconfig === undefined) return;
+  let client: KubeClient | undefined;
+  try {
+    client = await kubeClient({ kubeconfig });
+    await work(client);
+  } catch (error) {
+    if (!KeelsonError.is(error) || error.code === "KEELSON_ABORTED" || error instanceof ProblemsError)
+      throw error;
+    call.warn(`${warning}. ${error.message}`);
+  } finally {
+    client?.close();
+  }
+}
+
+async function checkVolumes(
+  { operation: { signal }, warn }: Call,
+  client: KubeClient,
+  { label, pool, force }: { readonly label: string; readonly pool: string; readonly force: boolean },
+): Promise<void> {
+  const nodeNames = [...(await listNodes(client, signal))].flatMap(([name, { labels }]) =>
+    labels[label] === pool ? name : [],
+  );
+  const alternatives =
+    ". To accept the loss, set drain.force on the pool, and run the program once before you remove it. If you renamed the pool, restore its name";
+  for (const line of await guardLocalVolumes(client, { nodeNames, force, alternatives, signal })) warn(line);
+}
+
 async function drainPool(
   { operation: { signal, log } }: Call,
+  client: KubeClient,
   pool: string,
-  { kubeconfig, label }: PoolDrainInputs,
+  label: string,
 ): Promise<void> {
-  const client = await kubeClient({ kubeconfig });
-  try {
-    const nodes = [...(await listNodes(client, signal))];
-    const own = nodes.filter(([, { labels }]) => labels[label] === pool);
-    // The pool's pods tolerate its own taints, and hardly those of AKS's system pool.
-    const tolerated = new Set(own.flatMap(([, { taints }]) => taints.map(({ key }) => key)));
-    const isRefuge = (node: NodeFacts): boolean =>
-      node.labels[label] !== pool &&
-      canHost({ ...node, taints: node.taints.filter(({ key }) => !tolerated.has(key)) });
-    if (!nodes.some(([, node]) => isRefuge(onceReady(node)))) return;
-    // A cloud may call the successor done a moment before its nodes take pods.
-    await waitFor({
-      what: `a node outside pool "${pool}" to be Ready`,
-      deadlineMs: 120_000,
-      signal,
-      probe: async () => [...(await listNodes(client, signal)).values()].some(isRefuge) || undefined,
-    });
-    // All first, or pods would move to the node that is next.
-    for (const [name] of own) await cordon(client, name, true, signal);
-    for (const [name, { ready }] of own) {
-      const onProgress = (line: string): void => {
-        log(name, line);
-      };
-      if (ready) await drain(client, name, { bestEffort: true, signal, onProgress });
-    }
-  } finally {
-    client.close();
+  const nodes = [...(await listNodes(client, signal))];
+  const own = nodes.filter(([, { labels }]) => labels[label] === pool);
+  // The pool's pods tolerate its own taints, and hardly those of AKS's system pool.
+  const tolerated = new Set(own.flatMap(([, { taints }]) => taints.map(({ key }) => key)));
+  const isRefuge = (node: NodeFacts): boolean =>
+    node.labels[label] !== pool &&
+    canHost({ ...node, taints: node.taints.filter(({ key }) => !tolerated.has(key)) });
+  if (!nodes.some(([, node]) => isRefuge(onceReady(node)))) return;
+  // A cloud may call the successor done a moment before its nodes take pods.
+  await waitFor({
+    what: `a node outside pool "${pool}" to be Ready`,
+    deadlineMs: 120_000,
+    signal,
+    probe: async () => [...(await listNodes(client, signal)).values()].some(isRefuge) || undefined,
+  });
+  // All first, or pods would move to the node that is next.
+  for (const [name] of own) await cordon(client, name, true, signal);
+  for (const [name, { ready }] of own) {
+    const onProgress = (line: string): void => {
+      log(name, line);
+    };
+    if (ready) await drain(client, name, { bestEffort: true, signal, onProgress });
   }
 }
 

@@ -1,6 +1,8 @@
 import type { WorkerRequest } from "../../../bootstrap/host/operation.ts";
 import type { HeldCluster } from "../../../bootstrap/lease/run-leases.ts";
+import type { RemovalRequest } from "../../../bootstrap/workers/remove-worker.ts";
 import type { Cluster } from "../../../clusters/cluster.ts";
+import { pickDefined } from "../../../clusters/data/pick-defined.ts";
 import type { DrainPolicy } from "../../../kube/drain-blockers.ts";
 import type { ArtifactRecord } from "../../../toolchain/bundle.ts";
 import type { Origin } from "../../../toolchain/settings.ts";
@@ -19,6 +21,7 @@ import {
   startedHosts,
   toReachable,
 } from "../hosts.ts";
+import { ownsMachine } from "../machine-owner.ts";
 import type { Call, Drifting, Resource } from "../resource.ts";
 import { isConnection, isControlPlaneSetting, isHook, isRestored } from "./cluster-hosts.ts";
 
@@ -34,7 +37,7 @@ export interface WorkerNodeInputs extends OnRestored {
   readonly host: HostInputs;
   /** Another value makes the node anew. */
   readonly generation?: number | string;
-  /** What a removal may do to the pods. Taken from the last run in which the worker was declared. */
+  /** What a removal may do to the pods. Taken from the last run in which the worker was declared, a replacement included. */
   readonly drain?: DrainPolicy;
   /** How many workers of the pool may be away at once. */
   readonly maxUnavailable?: number;
@@ -114,7 +117,7 @@ export const workerNode: Resource<WorkerNodeInputs, WorkerNodeOutputs> = {
     return pending.length === 0 ? await upToDate(call, inputs) : { pending };
   },
   async delete(call, { inputs }) {
-    const request = await requestOf(call, inputs);
+    const request = await removalOf(call, inputs, call.declared as WorkerNodeInputs | undefined);
     const { operation, world } = await holding(call, heldBy(request));
     const left = await world.bootstrap.removeWorker(operation, request);
     for (const line of left) call.warn(line);
@@ -147,11 +150,27 @@ async function previewReplacement(
   before: WorkerNodeInputs,
 ): Promise<Partial<WorkerNodeOutputs>> {
   const { bootstrap } = call.world;
-  for (const line of await bootstrap.removeWorker(call.operation, await requestOf(call, before)))
+  for (const line of await bootstrap.removeWorker(call.operation, await removalOf(call, before, inputs)))
     call.warn(line);
   const afterReset = before.host.nodeAddress === inputs.host.nodeAddress;
   await bootstrap.applyWorker(call.operation, { ...(await requestOf(call, inputs)), afterReset });
   return { pending: [] };
+}
+
+/** A worker that is replaced leaves as the program says now: its old machine may be lost, and then no run can record that first. */
+async function removalOf(
+  call: Call,
+  inputs: WorkerNodeInputs,
+  successor: WorkerNodeInputs | undefined,
+): Promise<RemovalRequest> {
+  const { drain: _drain, maxUnavailable: _most, ...node } = inputs;
+  const leaving = pickDefined(successor ?? inputs, ["drain", "maxUnavailable"]);
+  const request = await requestOf(call, { ...node, ...leaving });
+  return {
+    ...request,
+    deletesMachine: ownsMachine(inputs.host),
+    hasSuccessor: successor?.host.nodeName === inputs.host.nodeName,
+  };
 }
 
 function heldBy({ cluster: { name }, clusterId, access }: WorkerRequest): HeldCluster {

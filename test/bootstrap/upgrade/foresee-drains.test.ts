@@ -58,6 +58,25 @@ describe("the drains of an upgrade", () => {
     });
   }
 
+  it("warn of a budget that an operator owns, and go ahead", async () => {
+    const ownerReferences = [{ apiVersion: "postgresql.cnpg.io/v1", kind: "Cluster", name: "db" }];
+    const metadata = { name: "db-primary", namespace: "shop", ownerReferences };
+    const status = { disruptionsAllowed: 0, desiredHealthy: 1, expectedPods: 1 };
+    cluster.lists["poddisruptionbudgets"] = [{ metadata, spec: { selector: {} }, status }];
+    const warnings: string[] = [];
+    const coming = { cluster: { name: "edge", kubernetes: "1.36.3" }, policies: { w1: {} } };
+
+    const found = await comingBlockers(client, coming, new AbortController().signal, ({ host, message }) =>
+      warnings.push(`${host}: ${message}`),
+    );
+
+    assert.deepEqual(found, []);
+    assert.match(
+      warnings.join(),
+      /^w1: PodDisruptionBudget "db-primary" of Cluster "db" .* pod shop\/db\. keelson cordons/,
+    );
+  });
+
   it("leave a node cordoned after a failure if its pool says so", async () => {
     cluster.answer = ({ path }) => (path.endsWith("/eviction") ? { status: 403, body: {} } : undefined);
 

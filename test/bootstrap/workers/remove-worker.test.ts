@@ -1,13 +1,14 @@
 import assert from "node:assert/strict";
 import { drainAnnotation } from "../../../kube/drain.ts";
-import { hostAnnotation, ownerAnnotation } from "../../../bootstrap/api/node-settings.ts";
-import type { WorkerRequest } from "../../../bootstrap/host/operation.ts";
-import { removeWorker } from "../../../bootstrap/workers/remove-worker.ts";
+import { hostAnnotation, ownerAnnotation, poolLabel } from "../../../bootstrap/api/node-settings.ts";
+import { type RemovalRequest, removeWorker } from "../../../bootstrap/workers/remove-worker.ts";
 import { KeelsonError } from "../../../errors.ts";
+import { SshPool } from "../../../remote/pool.ts";
 import { cluster, clusterHost, identity, operationOn } from "../../support/bootstrap.ts";
-import { FakeCluster, fakeNode, fakePod } from "../../support/fake-cluster.ts";
+import { FakeCluster, fakeNode, fakePod, fakeVolume } from "../../support/fake-cluster.ts";
 import type { FakeNode } from "../../support/fake-cluster.ts";
 import { FakeRunner, fakePool } from "../../support/fake-runner.ts";
+import { makeKey, startSshServer } from "../../support/ssh-server.ts";
 
 const { clusterId } = identity;
 const owned = { annotations: { [ownerAnnotation]: clusterId, [hostAnnotation]: "w1" } };
@@ -44,7 +45,7 @@ describe("removeWorker", () => {
   afterEach(() => api.stop());
 
   async function remove(
-    changes: Partial<WorkerRequest> = {},
+    changes: Partial<RemovalRequest> = {},
     preview = false,
   ): Promise<{ left: readonly string[]; intents: readonly string[] }> {
     const pool = fakePool(host, controlPlane);
@@ -102,6 +103,78 @@ describe("removeWorker", () => {
     await begin([node(), fakeNode("w2", { spec: { taints } }), fakeNode("w3", { ready: false })]);
     await remove();
     assert.deepEqual(api.changes, ["DELETE /api/v1/nodes/w1"]);
+  });
+
+  it("drains a tainted node to another one with the same taint", async () => {
+    const spec = { taints: [{ key: "dedicated", effect: "NoSchedule" as const }] };
+    await begin([node({ spec }), fakeNode("w2", { spec })]);
+    await remove();
+    assert.deepEqual(api.changes, [...drainW1, "DELETE /api/v1/nodes/w1"]);
+  });
+
+  const tainted = fakeNode("w2", { spec: { taints: [{ key: "dedicated", effect: "NoSchedule" }] } });
+  for (const [what, nodes, prepare] of [
+    ["another node takes pods", [node(), fakeNode("w2")]],
+    ["it is the only worker", [node()]],
+    ["the other workers have taints", [node(), tainted]],
+    ["its kubelet is stopped", [node(), fakeNode("w2")], () => (facts["kubelet"] = "")],
+    ["its host is unreachable", [node({ ready: false })], () => host.when([/./, silence])],
+    ["its Node was deleted", [fakeNode("w2")]],
+  ] as const) {
+    it(`needs drain.force for a local volume that no pod mounts when ${what}`, async () => {
+      await begin(nodes);
+      prepare?.();
+      api.lists["persistentvolumes"] = [fakeVolume("data", "w1"), fakeVolume("other", "w2")];
+
+      for (const preview of [true, false])
+        await assert.rejects(
+          remove({}, preview),
+          /1 problem\n- PersistentVolume "pv-data": .* claim shop\/data .*drain.force/s,
+        );
+      assert.deepEqual([api.changes, wasReset()], [[], false]);
+
+      for (const preview of [true, false]) {
+        const { left } = await remove({ drain: { force: true } }, preview);
+        assert.match(left[0] ?? "", /^drain.force gives up PersistentVolume "pv-data"/);
+      }
+      assert.ok(!api.nodes.has("w1"));
+    });
+  }
+
+  it("says how to keep the volumes of a cloud's pool that was renamed", async () => {
+    await begin([node()]);
+    api.lists["persistentvolumes"] = [fakeVolume("data", "w1")];
+    const labels = { [poolLabel]: "general" };
+    const worker = { ...clusterHost("worker", { labels }), connection: { address: "10.0.0.21" } };
+
+    await assert.rejects(
+      remove({ host: worker, deletesMachine: true }, true),
+      /renamed pool "general", restore that name/,
+    );
+  });
+
+  it("needs drain.force to delete a machine whose volumes cannot be listed", async () => {
+    await begin([node()]);
+    controlPlane.dialer = () => Promise.reject(new Error("connection refused"));
+
+    await assert.rejects(remove({ deletesMachine: true }), /local volumes cannot be checked/);
+    assert.ok(!wasReset());
+    await remove({ deletesMachine: true, drain: { force: true } });
+    assert.ok(wasReset());
+  });
+
+  it("removes the Node of a machine whose address now belongs to another one, and runs nothing there", async () => {
+    await begin([node({ ready: false }), fakeNode("w2")]);
+    const other = await startSshServer({ authorized: [] });
+    const ssh = new SshPool({ agent: "" });
+    const keys = { privateKey: makeKey().privateKey, hostKey: makeKey().publicKey };
+    const stranger = ssh.get("w1", { address: "127.0.0.1", port: other.port, ...keys });
+    host.when([/./, (command) => stranger.run(command)]);
+
+    const { left } = await remove().finally(() => void Promise.all([ssh.close(), other.stop()]));
+
+    assert.deepEqual([api.changes, other.offered], [["DELETE /api/v1/nodes/w1"], []]);
+    assert.match(left.join(), /another SSH key/);
   });
 
   it("removes the Node of a dead host and says what the host still holds", async () => {

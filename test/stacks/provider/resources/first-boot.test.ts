@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { waitForAddress } from "../../../../bootstrap/host/wait-for-address.ts";
 import { KeelsonError } from "../../../../errors.ts";
 import { Secret, type ValueRecord } from "../../../../stacks/provider/values.ts";
 import { FakeRunner } from "../../../support/fake-runner.ts";
@@ -12,12 +13,13 @@ const inputs = (machine = "4711"): ValueRecord => ({
 
 describe("The first boot of a cloud's machine", () => {
   let harness: Harness;
+  let runner: FakeRunner;
   let tries: number;
 
   beforeEach(async () => {
     harness = await Harness.start();
     tries = 0;
-    const runner = new FakeRunner("4711", [
+    runner = new FakeRunner("4711", [
       [
         "true",
         () => {
@@ -44,6 +46,36 @@ describe("The first boot of a cloud's machine", () => {
     const { id, outputs } = await harness.create("FirstBoot", inputs());
 
     assert.deepEqual([id, outputs, tries], ["4711", { address }, 3]);
+  });
+
+  it("is over only when the private address is there, which Hetzner attaches after the boot", async () => {
+    const answers = ["eth0 UP 203.0.113.10/32", "eth1 UP 10.0.0.110/32", "eth1 UP 10.0.0.11/32 fe80::1/64"];
+    runner.when([/^ip -brief address/, () => answers.shift() ?? ""]);
+
+    await harness.create("FirstBoot", { ...inputs(), privateAddress: "10.0.0.11" });
+
+    assert.deepEqual(answers, []);
+  });
+
+  it("names the interfaces if the private address never comes", async () => {
+    runner.when([/^ip -brief address/, "eth0   UP   203.0.113.10/32\nenp7s0   DOWN\n"]);
+    const context = { runner, signal: new AbortController().signal, log: () => undefined };
+
+    await assert.rejects(waitForAddress(context, "10.0.0.11", 50), {
+      message: /private address 10.0.0.11.*eth0 UP 203.0.113.10\/32; enp7s0 DOWN/s,
+      fix: /attached to the cluster's network/,
+    });
+  });
+
+  it("is waited for again when a control plane is resized, and not when an older state learns the size", async () => {
+    const sized = { ...inputs(), size: "cx23", privateAddress: "10.0.0.11" };
+    const state = { id: "4711", outputs: { address }, inputs: sized };
+
+    assert.deepEqual(await harness.diff("FirstBoot", state, { ...sized, size: "cx33" }), {
+      properties: ["size"],
+      replaces: [],
+    });
+    assert.deepEqual((await harness.diff("FirstBoot", { ...state, inputs: inputs() }, sized)).properties, []);
   });
 
   it("is not waited for in a preview", async () => {

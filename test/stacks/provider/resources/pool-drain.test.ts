@@ -1,7 +1,10 @@
 import assert from "node:assert/strict";
 import type { Call } from "../../../../stacks/provider/resource.ts";
 import { poolDrain } from "../../../../stacks/provider/resources/pool-drain.ts";
+import type { ValueRecord } from "../../../../stacks/provider/values.ts";
 import { startApiServer } from "../../../support/api-server.ts";
+import { FakeCluster, fakeNode, fakeVolume } from "../../../support/fake-cluster.ts";
+import { Harness, type State } from "../support/harness.ts";
 
 describe("the end of a PoolDrain", () => {
   /** What is asked of a cluster with these nodes, whose pools are their first letters, and what is warned of. */
@@ -47,5 +50,61 @@ describe("the end of a PoolDrain", () => {
 
   it("warns and lets the pool go if the API refuses", async () => {
     assert.match((await end(["a1", "b1"], 400)).join(), /^Pool "a" goes without a full drain/);
+  });
+});
+
+describe("a managed pool with a local volume", () => {
+  let api: FakeCluster;
+  let harness: Harness;
+  const refusal =
+    /PersistentVolume "pv-data": holds the data of claim shop\/data on the disk of node "a1".*drain.force/s;
+  const inputs = (more: object = {}): ValueRecord => ({
+    kubeconfig: api.kubeconfig,
+    label: "pool",
+    pool: "a",
+    pools: ["db"],
+    ...more,
+  });
+  const state = (more: object = {}): State => ({ id: "a", inputs: inputs(more), outputs: {} });
+  const force = { drain: { force: true } };
+
+  beforeEach(async () => {
+    api = await FakeCluster.start([
+      fakeNode("a1", { metadata: { labels: { pool: "a", "keelson.dev/pool": "db" } } }),
+    ]);
+    api.lists["persistentvolumes"] = [fakeVolume("data", "a1")];
+    harness = await Harness.start();
+  });
+
+  afterEach(async () => {
+    harness.stop();
+    await api.stop();
+  });
+
+  it("is removed only with drain.force", async () => {
+    await assert.rejects(harness.delete("PoolDrain", state()), refusal);
+
+    await harness.delete("PoolDrain", state(force));
+    assert.match(harness.notes.join(), /drain.force gives up PersistentVolume "pv-data"/);
+  });
+
+  it("is named in the preview of its replacement", async () => {
+    await harness.read("PoolDrain", state());
+
+    await assert.rejects(harness.create("PoolDrain", inputs({ pool: "b" }), { preview: true }), refusal);
+    await harness.create("PoolDrain", inputs({ pool: "b", ...force }), { preview: true });
+  });
+
+  it("is named in the preview of its rename, and of its removal", async () => {
+    const other = inputs({ pool: "b", pools: ["web"] });
+    const before = { ...state({ pool: "b", pools: ["db", "web"] }), id: "b" };
+
+    await assert.rejects(harness.create("PoolDrain", other, { preview: true }), refusal);
+    assert.notDeepEqual((await harness.diff("PoolDrain", before, other)).properties, []);
+    await assert.rejects(harness.update("PoolDrain", before, other, true), refusal);
+  });
+
+  it("is no obstacle to another pool that is added", async () => {
+    await harness.create("PoolDrain", inputs({ pool: "b", pools: ["db", "web"] }), { preview: true });
   });
 });

@@ -1,0 +1,54 @@
+import { type Problem, ProblemsError } from "../../errors.ts";
+import type { KubeClient } from "../../kube/client.ts";
+import { type LocalVolume, localVolumes } from "../../kube/local-volumes.ts";
+import { listNodes } from "./nodes.ts";
+
+/** Nodes that are about to be removed. */
+export interface NodeRemoval {
+  readonly nodeNames: readonly string[];
+  /** Whether the user has accepted the loss of their local volumes. */
+  readonly force: boolean;
+  /** What else the user can do, appended to the fix of each volume. */
+  readonly alternatives: string;
+  readonly signal: AbortSignal;
+}
+
+/**
+ * Checks the local volumes of nodes before they are removed, whether or not they are drained.
+ *
+ * @returns a warning for each volume that `force` gives up
+ * @throws ProblemsError with every volume, unless the removal is forced
+ */
+export async function guardLocalVolumes(
+  client: KubeClient,
+  { nodeNames, force, alternatives, signal }: NodeRemoval,
+): Promise<readonly string[]> {
+  const nodes = await listNodes(client, signal);
+  const staying = [...nodes].flatMap(([name, { labels }]) =>
+    nodeNames.includes(name) ? [] : { name, labels },
+  );
+  const problems: Problem[] = [];
+  for (const name of nodeNames) {
+    const volumes = await localVolumes(
+      client,
+      { name, labels: nodes.get(name)?.labels ?? {} },
+      staying,
+      signal,
+    );
+    problems.push(...volumes.map((volume) => problemOf(volume, name, alternatives)));
+  }
+  if (force) return problems.map(({ where, message }) => `drain.force gives up ${where}, which ${message}`);
+  if (problems.length === 0) return [];
+  const noun = nodeNames.length === 1 ? "node" : "nodes";
+  throw new ProblemsError(`remove ${noun} "${nodeNames.join('", "')}"`, problems);
+}
+
+function problemOf({ name, claim, isRetained }: LocalVolume, node: string, alternatives: string): Problem {
+  const owner = isRetained ? "PersistentVolume" : "claim";
+  return {
+    code: "KEELSON_DRAIN_BLOCKED",
+    where: `PersistentVolume "${name}"`,
+    message: `holds the data of ${isRetained ? "the deleted claim" : "claim"} ${claim} on the disk of node "${node}"`,
+    fix: `Move the data and delete the ${owner}${alternatives}`,
+  };
+}

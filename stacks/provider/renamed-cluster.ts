@@ -1,0 +1,77 @@
+import { setTimeout as pause } from "node:timers/promises";
+import { openClient } from "../../bootstrap/api/cluster-api.ts";
+import { KeelsonError, throwIfAborted } from "../../errors.ts";
+import { claimedVolumes, claimOf } from "../../kube/local-volumes.ts";
+import { accessOf, knownCluster } from "./hosts.ts";
+import { ownsMachine } from "./machine-owner.ts";
+import type { Call, Recorded } from "./resource.ts";
+import type { ClusterIdentityInputs, ClusterIdentityOutputs } from "./resources/cluster-identity.ts";
+import type { ControlPlaneInputs, ControlPlaneOutputs } from "./resources/control-plane.ts";
+
+type Plane = Recorded<ControlPlaneInputs, ControlPlaneOutputs>;
+
+/** A program may declare a cluster after it has awaited something. */
+const usualGraceMs = 10_000;
+const mostClaims = 5;
+
+/**
+ * Refuses a new cluster in a run that deletes the machines of a cluster with volumes: to Pulumi, that is what a rename is.
+ * Removing a cluster in a run that adds none is consent.
+ *
+ * @throws KeelsonError KEELSON_REMOVAL_REFUSED
+ */
+export async function refuseRenamedCluster(call: Call, name: string, graceMs = usualGraceMs): Promise<void> {
+  const identities = call.recorded<ClusterIdentityInputs, ClusterIdentityOutputs>({
+    type: "keelson:index:ClusterIdentity",
+  });
+  for (const plane of call.recorded<ControlPlaneInputs, ControlPlaneOutputs>({
+    type: "keelson:index:ControlPlane",
+  })) {
+    // Unlike the control plane, the identity waits for nothing: it is declared as soon as its cluster is.
+    const identity = identities.find(({ outputs }) => outputs.clusterId === plane.inputs.clusterId);
+    const { hosts, ahead } = plane.inputs;
+    if (identity === undefined || identity.isDeclared()) continue;
+    if (!Object.values({ ...hosts, ...ahead }).some(ownsMachine)) continue;
+    const loss = await describeLoss(call, plane);
+    if (loss === undefined || (await becomesDeclared(identity, graceMs, call.operation.signal))) continue;
+    const former = plane.inputs.cluster.name;
+    throw new KeelsonError(
+      "KEELSON_REMOVAL_REFUSED",
+      `Cannot create cluster "${name}": the same run would delete cluster "${former}" with its machines and ${loss}`,
+      {
+        fix: `A cluster cannot be renamed or moved: restore the name "${former}" and its parent. To replace it, declare both clusters, move the data, and remove "${former}" in a later run`,
+      },
+    );
+  }
+}
+
+/** Undefined if the cluster has no volumes. */
+async function describeLoss({ operation }: Call, { inputs, outputs }: Plane): Promise<string | undefined> {
+  if (outputs.kubeconfig === undefined) return undefined;
+  const client = await openClient(
+    operation,
+    accessOf(knownCluster(inputs.cluster), outputs.kubeconfig, inputs.hosts),
+  );
+  try {
+    const claims = (await claimedVolumes(client, operation.signal)).map(claimOf);
+    if (claims.length === 0) return undefined;
+    return `the volumes of ${claims.slice(0, mostClaims).join(", ")}${claims.length > mostClaims ? ", …" : ""}`;
+  } catch (error) {
+    if (!KeelsonError.is(error) || error.code === "KEELSON_ABORTED") throw error;
+    return "any volumes, which cannot be listed because its API does not answer";
+  } finally {
+    client.close();
+  }
+}
+
+async function becomesDeclared(
+  { isDeclared }: Pick<Plane, "isDeclared">,
+  graceMs: number,
+  signal: AbortSignal,
+): Promise<boolean> {
+  for (const end = performance.now() + graceMs; !isDeclared() && performance.now() < end;) {
+    throwIfAborted(signal, "wait for the program to declare its clusters");
+    await pause(100);
+  }
+  return isDeclared();
+}

@@ -1,0 +1,204 @@
+import assert from "node:assert/strict";
+import { waitForPeers } from "../../../bootstrap/control-plane/wait-for-peers.ts";
+import type { RemovalRequest } from "../../../bootstrap/workers/remove-worker.ts";
+import { KeelsonError } from "../../../errors.ts";
+import { Provider } from "../../../stacks/provider/provider.ts";
+import { refuseRenamedCluster } from "../../../stacks/provider/renamed-cluster.ts";
+import { anyResource } from "../../../stacks/provider/resource.ts";
+import { resources } from "../../../stacks/provider/resources/index.ts";
+import { resizeGate } from "../../../stacks/provider/resources/resize-gate.ts";
+import { sshKey } from "../../../stacks/provider/resources/ssh-key.ts";
+import type { ValueRecord } from "../../../stacks/provider/values.ts";
+import { clusterHost, operationOn } from "../../support/bootstrap.ts";
+import { FakeCluster, fakeVolume } from "../../support/fake-cluster.ts";
+import { FakeRunner, fakePool } from "../../support/fake-runner.ts";
+import { FakeWorld } from "./support/fake-world.ts";
+import { urnOf } from "./support/harness.ts";
+import { controlPlane, identity, worker } from "./support/inputs.ts";
+
+const subject = (type: string): { urn: string; timeout: number } => ({ urn: urnOf(type), timeout: 0 });
+const cloud = { "keelson.dev/cloud": "hetzner", "node.kubernetes.io/instance-type": "cx23" };
+
+/** Stands for a new cluster's preflight, without its wait for clusters that are declared late. */
+const newCluster = anyResource({
+  ...sshKey,
+  type: "keelson:index:NewCluster",
+  create: (call, { name }) => refuseRenamedCluster(call, name, 200).then(() => ({ outputs: {} })),
+} satisfies typeof sshKey);
+
+describe("what a resource knows of the rest of its run", () => {
+  let api: FakeCluster;
+  let world: FakeWorld;
+  let provider: Provider;
+  let planes: FakeRunner[];
+  let notes: string[];
+
+  beforeEach(async () => {
+    api = await FakeCluster.start([]);
+    planes = ["cp1", "cp2", "cp3"].map((name) =>
+      Object.assign(new FakeRunner(name, [[/readyz/, "ok"]]), { dialer: api.dial }),
+    );
+    world = Object.assign(new FakeWorld(), { openPool: () => fakePool(...planes) });
+    notes = [];
+    const engine = { log: ({ message }: { message: string }) => Promise.resolve(void notes.push(message)) };
+    provider = new Provider({
+      resources: [...resources, anyResource(resizeGate), newCluster],
+      world,
+      engine,
+    });
+  });
+
+  afterEach(async () => {
+    await provider.close();
+    await api.stop();
+  });
+
+  /** What the engine reads before a run, of a cluster with three control planes. */
+  async function refresh(labels: ValueRecord = cloud): Promise<void> {
+    const inputs = controlPlane();
+    const hosts = Object.fromEntries(
+      planes.map(({ host }) => [host, { ...(inputs.hosts["cp1"] as ValueRecord), nodeName: host, labels }]),
+    );
+    await provider.read(subject("ControlPlane"), {
+      id: "east",
+      inputs: { ...inputs, hosts },
+      outputs: { kubeconfig: api.kubeconfig },
+    });
+    await provider.read(subject("ClusterIdentity"), {
+      id: "east",
+      inputs: identity(),
+      outputs: { clusterId: inputs["clusterId"] ?? "" },
+    });
+    notes.length = 0;
+  }
+
+  describe("the gate before a control plane is resized", () => {
+    const gate = (size: string): ValueRecord => ({ cluster: "east", host: "cp2", size });
+    const resize = (preview = false): Promise<unknown> =>
+      provider.update(
+        subject("ResizeGate"),
+        { id: "east/cp2", inputs: gate("cx23"), outputs: {} },
+        gate("cx33"),
+        preview,
+      );
+    const asked = (): number[] => planes.map(({ commands }) => commands.length);
+
+    it("opens when the machine before it has booted and all others are ready at once", async () => {
+      await refresh();
+      let tries = 0;
+      planes[0]?.when([
+        /readyz/,
+        () => {
+          if (++tries === 1) throw new KeelsonError("KEELSON_HOST_UNREACHABLE", "Cannot reach cp1");
+          return { exitCode: tries === 2 ? 1 : 0 };
+        },
+      ]);
+
+      await resize();
+
+      assert.deepEqual(asked(), [3, 0, 3]);
+    });
+
+    it("stays shut while another one is down, and names it", async () => {
+      planes[2]?.when([/readyz/, { exitCode: 1 }]);
+      const peers = ["cp1", "cp3"].map((name) => ({
+        ...clusterHost("controlPlane", { name }),
+        connection: { address: name },
+      }));
+      const { operation } = operationOn([], { pool: fakePool(...planes) });
+
+      await assert.rejects(
+        waitForPeers(operation, "cp2", peers, 300),
+        /"cp2": the API server of cp3 is not ready/,
+      );
+    });
+
+    it("is listed by a preview, which waits for nothing", async () => {
+      await refresh();
+
+      await resize(true);
+
+      assert.deepEqual(asked(), [0, 0, 0]);
+      assert.match(
+        notes.join(),
+        /cp2: wait until the other control planes are healthy, then restart as cx33/,
+      );
+    });
+
+    it("waits in the run that adds it to an older stack only if the size changes, too", async () => {
+      await refresh();
+
+      await provider.create(subject("ResizeGate"), gate("cx23"), false);
+      assert.deepEqual(asked(), [0, 0, 0]);
+      await provider.create(subject("ResizeGate"), gate("cx33"), false);
+      assert.deepEqual(asked(), [1, 0, 1]);
+    });
+  });
+
+  describe("a new cluster", () => {
+    const create = (): Promise<unknown> => provider.create(subject("NewCluster"), { name: "west" }, true);
+
+    beforeEach(() => {
+      api.lists["persistentvolumes"] = [fakeVolume("data", "w1")];
+    });
+
+    it("is refused if the run deletes the machines of one with volumes", async () => {
+      await refresh();
+
+      await assert.rejects(
+        create(),
+        /delete cluster "east" with its machines and the volumes of shop\/data.*restore the name "east"/s,
+      );
+    });
+
+    it("is refused if the volumes of the other one cannot be listed", async () => {
+      await refresh();
+      api.answer = () => ({ status: 400, body: {} });
+
+      await assert.rejects(create(), /cannot be listed/);
+    });
+
+    it("is created beside one that the program declares later", async () => {
+      await refresh();
+      api.answer = () => void provider.check(urnOf("ClusterIdentity"), identity());
+
+      await create();
+    });
+
+    it("replaces one without volumes, or one whose hosts stay", async () => {
+      await refresh({});
+      await create();
+
+      await refresh();
+      api.lists["persistentvolumes"] = [];
+      await create();
+    });
+  });
+
+  describe("a worker that is deleted", () => {
+    async function removal(): Promise<Partial<RemovalRequest>> {
+      let seen: Partial<RemovalRequest> = {};
+      world.bootstrap.removeWorker = (_operation, request) => {
+        seen = request;
+        return Promise.resolve([]);
+      };
+      await provider.delete(subject("WorkerNode"), {
+        id: "w1",
+        inputs: worker({ labels: cloud }),
+        outputs: {},
+      });
+      return seen;
+    }
+
+    it("has no successor unless the program declares it", async () => {
+      assert.partialDeepStrictEqual(await removal(), { hasSuccessor: false, deletesMachine: true });
+    });
+
+    it("leaves as its successor says, if the program declares one", async () => {
+      const policy = { drain: { force: true }, maxUnavailable: 2 };
+      provider.check(urnOf("WorkerNode"), { ...worker(), generation: 2, ...policy });
+
+      assert.partialDeepStrictEqual(await removal(), { hasSuccessor: true, ...policy });
+    });
+  });
+});
