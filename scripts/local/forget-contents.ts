@@ -47,7 +47,7 @@ function contentsOf(hosts: StateResource, resources: readonly StateResource[]): 
   const applied = resources.filter(
     ({ type, inputs, provider = "" }) =>
       providers.has(provider.slice(0, provider.lastIndexOf("::"))) ||
-      (type === "keelson:index:AppliedSet" && inputs?.clusterId === hosts.inputs?.clusterId),
+      (type.startsWith("keelson:") && !lasting.has(type) && inputs?.clusterId === hosts.inputs?.clusterId),
   );
   return [...own, ...applied];
 }

@@ -21,6 +21,7 @@ function clusterOf(name: string, kind: string): readonly StateResource[] {
     { urn: `${name}/provider`, type: "pulumi:providers:kubernetes", parent: name },
     { urn: `${name}/platform`, type: "keelson:index:Workload", parent: name },
     { urn: `${name}/service`, type: "kubernetes:core/v1:Service", provider: `${name}/provider::1` },
+    { urn: `${name}/guard`, type: "keelson:index:DeletionGuard", inputs, ...own },
     { urn: `${name}/set`, type: "keelson:index:AppliedSet", inputs, ...own },
   ];
 }
