@@ -104,7 +104,7 @@ describe("the clusters of npm start, when they are broken", function () {
     });
 
     const commands = [
-      ["keelson doctor", script("keelson", "doctor"), 2],
+      ["keelson doctor", script("keelson", "doctor", "--stack", stack), 2],
       ["pulumi refresh", script("pulumi", "refresh", "--yes", "--stack", stack), 0],
       ["pulumi destroy", script("pulumi", "destroy", "--yes", "--stack", stack), 0],
       ["npm run stop", script("stop"), 0],
