@@ -17,6 +17,8 @@ export interface Recovery {
   readonly snapshotKey: string;
   /** The rest of the identity and `snapshotKey`, encrypted for `key` with age, in base64. Every snapshot carries it. */
   readonly envelope: string;
+  /** Whether the identity was read from a snapshot, which proves that the cluster was up before. @default false */
+  readonly isRecovered?: boolean;
 }
 
 export interface Authorities {

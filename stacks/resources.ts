@@ -124,6 +124,8 @@ export interface ClusterIdentityArgs {
   readonly adopted?: pulumi.Input<Identity>;
   /** Whether the identity has a recovery key. It keeps one that it has. @default false */
   readonly recoverable?: boolean;
+  /** The other cluster that this run recovers. No cluster is created in such a run. */
+  readonly besideRecovery?: string;
   /** Where to find the identity in the cluster's snapshots. @default - it is not looked for */
   readonly recover?: Pick<ClusterHostsArgs, "cluster" | "hosts"> &
     Pick<RestoreArgs, "snapshot" | "recoveryKey">;

@@ -4,7 +4,7 @@ import type { Cluster } from "../../clusters/cluster.ts";
 import type { Identity } from "../../clusters/identity.ts";
 import { minorOf } from "../../clusters/kubernetes-versions.ts";
 import { completeBackup } from "../../clusters/settings/backup.ts";
-import { KeelsonError } from "../../errors.ts";
+import { CommandError, KeelsonError } from "../../errors.ts";
 import type { Operation, ReachableHost, Restore } from "../host/operation.ts";
 import { openEnvelope, withRecoveryKey } from "../identity/recovery.ts";
 import { headerOfCopy } from "./copies.ts";
@@ -82,9 +82,11 @@ export async function recoverIdentity(operation: Operation, request: RecoveryReq
   if (all.length === 0) throw notFound(cluster, undefined, failures);
   const timeOf = ({ name }: Located): number => takenAt(name)?.getTime() ?? 0;
   for (const each of all.toSorted((one, other) => timeOf(other) - timeOf(one))) {
-    const { envelope = "" } = (await headerOf(operation, cluster, each)) ?? {};
+    const { envelope = "" } = (await headerIfReadable(operation, cluster, each)) ?? {};
     const opened = await openEnvelope(envelope, recoveryKey);
-    if (opened) return withRecoveryKey(opened.identity, recoveryKey);
+    if (opened === undefined) continue;
+    const identity = await withRecoveryKey(opened.identity, recoveryKey);
+    return { ...identity, recovery: { ...identity.recovery, isRecovered: true } };
   }
   throw unusable(
     `recover cluster "${cluster.name}"`,
@@ -120,7 +122,7 @@ async function latestFitting(
   found: readonly Located[],
 ): Promise<string | undefined> {
   for (const each of found) {
-    const header = await headerOf(operation, cluster, each);
+    const header = await headerIfReadable(operation, cluster, each);
     if (header && canRun(cluster, header.kubernetes)) return each.name;
   }
   return undefined;
@@ -147,6 +149,26 @@ function headerOf(
   if (on?.place === undefined) return readHeader({ path, runner: on?.runner }, signal);
   const settings = completeBackup(cluster.controlPlane?.backup ?? {});
   return headerOfCopy(on.runner, { name, place: on.place }, settings, signal);
+}
+
+/** For a search among snapshots, which one empty object or one of a later format must not end. */
+async function headerIfReadable(
+  operation: Operation,
+  cluster: Cluster,
+  snapshot: Located,
+): Promise<Header | undefined> {
+  try {
+    return await headerOf(operation, cluster, snapshot);
+  } catch (error) {
+    const isOfSnapshot =
+      error instanceof CommandError || (KeelsonError.is(error) && error.code === "KEELSON_SNAPSHOT_UNUSABLE");
+    if (!isOfSnapshot) throw error;
+    operation.onWarning?.({
+      host: cluster.name,
+      message: `snapshot "${snapshot.name}" is skipped. ${error.message}`,
+    });
+    return undefined;
+  }
 }
 
 function isPath(snapshot: string | undefined): snapshot is `${string}/${string}` {

@@ -61,7 +61,7 @@ ${mainPart(wanted)}`;
 }
 
 /** The host's place among those who take snapshots, from 0; nothing where etcd does not answer or the host does not vote. */
-function turnPart({ everySeconds }: BackupScript): string {
+function turnPart({ everySeconds, home = paths.backup }: BackupScript): string {
   const every = String(everySeconds);
   return `turn() {
 own=$(etcd endpoint status --write-out=fields 2>/dev/null | sed -n 's/^"MemberID" : //p')
@@ -72,13 +72,17 @@ $1 == "\\"IsLearner\\"" && $3 == "false" { print (id == leader ? "leader" : "fol
 { kind[NR] = $1; if ($2 "" == own "") place = NR }
 END { if (place) print (kind[place] == "leader" ? NR - 1 : (place - 1 + round) % (NR - 1)) }'
 }
+key_digest() { digest <${home}/key | hex | cut -c 1-16; }
 is_due() {
 place=$(turn)
 [ -n "$place" ] || return 1
 last=$(kube get configmap ${recordName} --ignore-not-found -o 'jsonpath={.data.taken}') || return 1
+has_record=$last
 [ -n "$last" ] || last=$(($(stat -c %Y "$0") - ${every}))
 # A record from a host whose clock ran ahead would stop all snapshots until then.
 [ "$last" -le $((now + ${every})) ] || last=0
+# Only a snapshot carries new CAs and a new recovery key out of the cluster.
+[ "$(kube get configmap ${recordName} --ignore-not-found -o 'jsonpath={.data.keys}')" = "$(key_digest)" ] || [ -z "$has_record" ] || return 0
 [ $((now - last)) -ge $((${every} + place * ${String(lookSeconds)})) ]
 }`;
 }
@@ -174,11 +178,12 @@ due | now)
 mkdir -p -m 700 ${paths.run}
 exec 9>${paths.run}/backup.lock
 if [ "$1" = due ]; then flock -n 9 || exit 0; else flock -w 1800 9 || fail "another snapshot has been running for 30 minutes"; fi
+keys=$(key_digest)
 if said=$("$0" take 2>&1); then
 name=$(echo "$said" | tail -n 1)
 why=$(copies "$name" 2>/dev/null | plain)
 unpruned=$(prunings "$name" 2>/dev/null | plain)
-note keelson-backup '"taken":"'$now'","name":"'$name'","host":"${nodeName}","failure":"'"\${why:+${nodeName}: $why}"'","retentionFailure":"'"$unpruned"'"'
+note keelson-backup '"taken":"'$now'","name":"'$name'","keys":"'$keys'","host":"${nodeName}","failure":"'"\${why:+${nodeName}: $why}"'","retentionFailure":"'"$unpruned"'"'
 echo "$name"
 [ -z "$why" ] || fail "$why"
 else

@@ -24,6 +24,11 @@ export async function removeStaleNodes({
   const { identity, hosts, ahead, leavingNodes = [] } = request;
   // A caller that names no workers may still have some.
   if (ahead === undefined) return [];
+  operation.onIntent({
+    host: request.cluster.name,
+    what: "remove the snapshot's Nodes that the program does not declare",
+  });
+  if (operation.preview) return [];
   const known = new Set([...hosts, ...ahead].map(({ nodeName }) => nodeName).concat(leavingNodes));
   const stale = [...(await listNodes(client, operation.signal))]
     .filter(
@@ -31,11 +36,10 @@ export async function removeStaleNodes({
     )
     .map(([name]) => name);
   for (const name of stale) {
-    operation.onIntent({
-      host: name,
-      what: "remove the Node, which is in the snapshot but not in the program",
-    });
     await api.deleteNode(name);
+    const message =
+      "its Node was in the snapshot but not in the program, and was removed. If the host still exists, declare it again or clean it with keelson reset";
+    operation.onWarning?.({ host: name, message });
   }
   return stale;
 }

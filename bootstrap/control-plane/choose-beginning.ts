@@ -49,7 +49,9 @@ export function chooseBeginning(
   const begun = staying.filter(({ isBegun }) => isBegun);
   if (begun.length === 0 && held.some(({ votes, isBegun }) => votes === true && !isBegun)) return undefined;
   const wasUp =
-    exists === true || held.some(({ facts }) => facts?.kubernetes.initialized === lineage.clusterId);
+    exists === true ||
+    identity.recovery?.isRecovered === true ||
+    held.some(({ facts }) => facts?.kubernetes.initialized === lineage.clusterId);
   const found = { request, wasUp, begun: begun.length };
   const problems = held.flatMap((each): readonly Problem[] => {
     const problem = each.leaves === true ? judgeLeaving(found, each) : judgeStaying(found, each);

@@ -91,7 +91,14 @@ export async function openPlane(
   const all = [...seen, ...leaving].map(({ facts }) => facts);
   const ownCa = caHashes(identity.ca.certificate);
   const holders = [...seen, ...leaving].flatMap(({ host, facts }) => (facts === undefined ? [] : [host]));
-  const snapshot = restore && (await findSnapshot(operation, { cluster, identity, restore, hosts: holders }));
+  const snapshot =
+    restore &&
+    (await findSnapshot(operation, {
+      cluster,
+      identity: request.fullIdentity ?? identity,
+      restore,
+      hosts: holders,
+    }));
   // An API server that answers may be another cluster's; the judge says so, in better words than TLS would.
   const isServing = all.some(
     (facts) => facts?.kubernetes.apiReady === true && ownCa.includes(facts.kubernetes.caSha256 ?? ""),

@@ -45,6 +45,7 @@ async function preview(plane: Plane): Promise<readonly string[]> {
   await beginRestore(plane);
   if (plane.answers) await recordNames(plane);
   await copyComponentFiles(plane);
+  if (plane.snapshot) await removeStaleNodes(plane);
   return previewMembers(plane, await membership);
 }
 

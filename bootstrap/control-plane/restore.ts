@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { createReadStream } from "node:fs";
 import { pipeline } from "node:stream/promises";
 import type { HostFacts } from "../../clusters/facts.ts";
-import { type Problem, ProblemsError } from "../../errors.ts";
+import { KeelsonError, type Problem, ProblemsError } from "../../errors.ts";
 import { command } from "../../remote/quote.ts";
 import type { Runner } from "../../remote/runner.ts";
 import { completeBackup } from "../../clusters/settings/backup.ts";
@@ -14,6 +14,7 @@ import type { ApplyControlPlane, Operation, ReachableHost } from "../host/operat
 import { paths } from "../host/paths.ts";
 import { withHostLock } from "../lease/host-lock.ts";
 import { flush } from "../host/flush.ts";
+import { lacksEncryptionKey } from "../static-pods/component-files.ts";
 import type { Plane, PlaneHost } from "./plane.ts";
 
 type Request = Parameters<ApplyControlPlane>[1];
@@ -78,10 +79,24 @@ async function bring(
     await put(request, snapshot, { host: host.name, runner }, signal);
     // Format 1 has no header, so its version is first known here.
     const { kubernetes } = await openSnapshot({ runner, signal, log }, snapshot);
-    if (canRun(request.cluster, kubernetes)) return;
+    const { cluster } = request;
+    const fits = canRun(cluster, kubernetes);
+    if (fits && !(await lacksEncryptionKey({ cluster, host }, { runner, signal }))) return;
     await runner.run(command`rm -rf ${paths.restore}`, { signal });
-    throw wrongVersion(request.cluster, snapshot.name, kubernetes);
+    throw fits
+      ? unreadableSecrets(snapshot.name, host.name)
+      : wrongVersion(cluster, snapshot.name, kubernetes);
   });
+}
+
+function unreadableSecrets(snapshot: string, host: string): KeelsonError {
+  return new KeelsonError(
+    "KEELSON_SNAPSHOT_UNUSABLE",
+    `Cannot restore snapshot "${snapshot}": its Secrets are encrypted with a key that the API server on ${host} would not have`,
+    {
+      fix: "Set encryption-provider-config, and add the keys of pki/encryption.yaml in the snapshot to that file. docs/backup.md shows how to open a snapshot",
+    },
+  );
 }
 
 async function put(

@@ -131,6 +131,8 @@ export type ApplyControlPlane = (
      * they join as soon as they can. @default - nothing follows
      */
     readonly ahead?: readonly ReachableHost[];
+    /** The identity with its retired CAs, which open older snapshots, while `identity` is only what hosts hold. @default - `identity` */
+    readonly fullIdentity?: Identity;
     /** Nodes that are no longer declared, and that the same run drains and removes later: a restore keeps them. @default [] */
     readonly leavingNodes?: readonly string[];
     /** Admin access that the identity's present authority has signed. @default - it signs one */

@@ -1,5 +1,5 @@
 import { createHmac } from "node:crypto";
-import type { Identity } from "../../clusters/identity.ts";
+import type { Identity, Recovery } from "../../clusters/identity.ts";
 
 /** Loaded on demand: most runs encrypt nothing. */
 const age = () => import("age-encryption");
@@ -22,7 +22,10 @@ export function snapshotKeyOf(caPrivateKey: string): string {
  *
  * @param key - An age identity. @default - the identity's own, or a new one
  */
-export async function withRecoveryKey({ recovery, ...identity }: Identity, key?: string): Promise<Identity> {
+export async function withRecoveryKey(
+  { recovery, ...identity }: Identity,
+  key?: string,
+): Promise<Identity & { readonly recovery: Recovery }> {
   const { Encrypter, generateX25519Identity, identityToRecipient } = await age();
   const chosen = key ?? recovery?.key ?? (await generateX25519Identity());
   const snapshotKey = snapshotKeyOf(identity.ca.privateKey);

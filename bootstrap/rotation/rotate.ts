@@ -43,7 +43,12 @@ export async function rotate(
   };
   const run = async (pass: Pass): Promise<ControlPlaneState> => {
     const present = identityAt(identity, pass);
-    const staged = { ...request, cluster: withKeys(request.cluster, present), identity: present };
+    const staged = {
+      ...request,
+      cluster: withKeys(request.cluster, present),
+      identity: present,
+      fullIdentity: request.identity,
+    };
     if (!isMoving) return apply(told, staged);
     if (pass === 3) await awaitPods(told, staged);
     // At the end the workers come first: a control plane that knows the present authorities alone says that all others do.

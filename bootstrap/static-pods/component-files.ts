@@ -48,6 +48,28 @@ export function componentFiles({ controlPlane }: Cluster): readonly ComponentFil
   });
 }
 
+const savedEncryption = `${paths.restore}/pki/encryption.yaml`;
+
+/**
+ * Whether the API server would start without the key that the opened snapshot's Secrets were last written with. A host that has no
+ * encryption configuration gets the snapshot's.
+ */
+export async function lacksEncryptionKey(
+  { cluster, host }: Pick<HostView, "cluster" | "host">,
+  { runner, signal }: Pick<ChangeContext, "runner" | "signal">,
+): Promise<boolean> {
+  const saved = (await runner.read(savedEncryption, { signal }))?.toString() ?? "";
+  const [, key] = /\bsecret["']?\s*:\s*["']?([\w+/=]+)/.exec(saved) ?? [];
+  if (key === undefined) return false;
+  if (cluster.controlPlane?.apiServer?.extraArgs?.[encryptionFlag] === undefined) return true;
+  const file = componentFiles(cluster).find(({ flag }) => flag === encryptionFlag);
+  if (file === undefined) return false;
+  const declared = host.files?.[file.path];
+  const present =
+    declared === undefined ? await runner.read(file.path, { signal }) : JSON.stringify(declared);
+  return present !== undefined && present.length > 0 && !present.includes(key);
+}
+
 /** Gives the host that a cluster is restored on the encryption configuration from the opened snapshot, unless it has one. */
 export async function restoreEncryptionConfig(
   { cluster }: Pick<HostView, "cluster">,
@@ -55,7 +77,7 @@ export async function restoreEncryptionConfig(
 ): Promise<void> {
   const file = componentFiles(cluster).find(({ flag }) => flag === encryptionFlag);
   if (file === undefined || (await runner.read(file.path, { signal }))?.length) return;
-  const saved = await runner.read(`${paths.restore}/pki/encryption.yaml`, { signal });
+  const saved = await runner.read(savedEncryption, { signal });
   if (saved !== undefined) await writeCopy(runner, file.path, saved, signal);
 }
 

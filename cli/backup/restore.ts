@@ -63,7 +63,7 @@ async function run(
   const isAsked = !args.yes && !args.preview;
   // A preview that nobody reads would wait for the lost hosts once more.
   const approved = args.yes && !args.preview ? ["--yes", "--skip-preview"] : [];
-  // The program's other clusters are not in the stack either, and their hosts are refused until they are adopted or restored.
+  // The program's other clusters are not in the stack either, and are refused until they are adopted or restored.
   if (approved.length > 0 && order.recoversIdentity === true) approved.push("--continue-on-error");
   return openPulumi().run([
     args.preview ? "preview" : "up",

@@ -3,6 +3,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { pickDefined } from "../../clusters/data/pick-defined.ts";
 import type { Identity } from "../../clusters/identity.ts";
 import { type ClusterHostsArgs, ClusterIdentity, type RestoreArgs } from "../resources.ts";
+import { recoveredCluster } from "./restore.ts";
 
 /** Tells the program of a run which living cluster its stack takes over, as JSON. */
 export const adoptVariable = "KEELSON_ADOPT";
@@ -39,12 +40,14 @@ export function declareIdentity(
     ...place,
     ...pickDefined(restore, ["snapshot", "recoveryKey"]),
   };
+  const besideRecovery = recover ? undefined : recoveredCluster();
   const args = {
     name,
     ...(keyGeneration !== undefined && { generation: keyGeneration }),
     ...(controlPlane?.backup !== undefined && { recoverable: true }),
     ...(adopted && { adopted }),
     ...(recover && { recover }),
+    ...(besideRecovery !== undefined && { besideRecovery }),
   };
   return new ClusterIdentity(name, args, { parent });
 }

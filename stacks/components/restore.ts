@@ -13,6 +13,12 @@ export interface RestoreOrder extends Omit<RestoreArgs, "recoveryKey"> {
   readonly keyFile?: string;
 }
 
+/** The cluster that this run recovers into a stack that lacks it; undefined in any other run. */
+export function recoveredCluster(text = process.env[restoreVariable] ?? ""): string | undefined {
+  const order = text === "" ? undefined : (JSON.parse(text) as RestoreOrder);
+  return order?.recoversIdentity === true ? order.cluster : undefined;
+}
+
 /** What this run is to restore of a cluster. It is no property of the program: the next run knows nothing of it. */
 export function restoreOf(
   cluster: string,

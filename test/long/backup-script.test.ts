@@ -8,6 +8,7 @@ import { placesFile } from "../../bootstrap/backup/places.ts";
 import { sealing, sealingKeyFile } from "../../bootstrap/backup/seal.ts";
 import { identityPaths } from "../../bootstrap/host/managed.ts";
 import { paths } from "../../bootstrap/host/paths.ts";
+import { sha256 } from "../../bootstrap/host/view.ts";
 import { identity } from "../support/bootstrap.ts";
 import { type CommandResult, runCommand } from "../support/command.ts";
 import { RealEtcd } from "../support/real-etcd.ts";
@@ -16,11 +17,14 @@ import { RealEtcd } from "../support/real-etcd.ts";
 const kubectl = `#!/bin/sh
 record=\${0%/*}/record; touch "$record"
 case "$*" in
+*data.keys*) sed -n 's/^keys=//p' "$record" ;;
 *"get configmap"*) sed -n 's/^taken=//p' "$record" ;;
-*apply*) tr ',{}' '\\n' | sed -n 's/^"\\(taken\\|name\\|host\\|failure\\)":"\\(.*\\)"$/\\1=\\2/p' >"$record.new"
+*apply*) tr ',{}' '\\n' | sed -n 's/^"\\(taken\\|keys\\|name\\|host\\|failure\\)":"\\(.*\\)"$/\\1=\\2/p' >"$record.new"
 cut -d = -f 1 "$record.new" | while read -r key; do sed -i "/^$key=/d" "$record"; done; cat "$record.new" >>"$record" ;;
 esac
 `;
+
+const ownKeys = sha256(sealingKeyFile(identity, "").content).slice(0, 16);
 
 describe("the script that takes snapshots, on a real etcd of three members", function () {
   this.timeout(120_000);
@@ -91,10 +95,10 @@ describe("the script that takes snapshots, on a real etcd of three members", fun
   });
 
   /** The members that take a snapshot when the last one was taken so many seconds ago. */
-  async function takers(age: number, everySeconds = 3600): Promise<readonly number[]> {
+  async function takers(age: number, everySeconds = 3600, keys = ownKeys): Promise<readonly number[]> {
     const found: number[] = [];
     for (const member of [0, 1, 2]) {
-      await put("record", `taken=${String(Math.floor(Date.now() / 1000) - age)}\n`);
+      await put("record", `taken=${String(Math.floor(Date.now() / 1000) - age)}\nkeys=${keys}\n`);
       const { exitCode, output } = await run(member, "due", { everySeconds });
       assert.equal(exitCode, 0, output);
       if ((await record()).includes("name=")) found.push(member);
@@ -117,6 +121,7 @@ describe("the script that takes snapshots, on a real etcd of three members", fun
     assert.deepEqual(more, []);
     assert.deepEqual([leader, first, second].sort(), [0, 1, 2]);
     assert.deepEqual(await takers(3000), []);
+    assert.deepEqual(await takers(3000, 3600, "of before a rotation"), [0, 1, 2]);
     assert.deepEqual(await takers(5000), [0, 1, 2]);
     assert.deepEqual(await takers(-365 * 86_400), [0, 1, 2]);
   });

@@ -18,6 +18,9 @@ export class FaultyBucket {
         new URL(request.url ?? "", "http://s3"),
         body,
       );
+      // No range of an empty object can be satisfied.
+      if (request.headers.range !== undefined && status === 200 && answer.length === 0)
+        return response.writeHead(416).end("<Error><Code>InvalidRange</Code></Error>");
       return response.writeHead(status).end(answer);
     });
   });

@@ -3,6 +3,7 @@ import { authorityEnds } from "../../../bootstrap/identity/ends.ts";
 import { knownAuthorities } from "../../../bootstrap/identity/identity.ts";
 import { withRecoveryKey } from "../../../bootstrap/identity/recovery.ts";
 import type { Identity } from "../../../clusters/identity.ts";
+import { KeelsonError } from "../../../errors.ts";
 import { label } from "../checker.ts";
 import { type HostRecord, knownCluster, reachable, type UnversionedCluster } from "../hosts.ts";
 import type { Call, Resource } from "../resource.ts";
@@ -15,6 +16,8 @@ export interface ClusterIdentityInputs {
   readonly adopted?: Identity;
   /** Whether the identity has a recovery key. It keeps one that it has. */
   readonly recoverable?: boolean;
+  /** The other cluster that this run recovers. No cluster is created in such a run. */
+  readonly besideRecovery?: string;
   /** Where to find the identity in the cluster's snapshots. */
   readonly recover?: {
     readonly cluster: UnversionedCluster;
@@ -51,6 +54,7 @@ export const clusterIdentity: Resource<ClusterIdentityInputs, ClusterIdentityOut
   },
   id: ({ name }) => name,
   async create(call, inputs) {
+    refuseBesideRecovery(inputs);
     const brought = await broughtIdentity(call, inputs);
     if (call.operation.preview && brought === undefined) return { outputs: {} };
     const identity = brought ?? (await call.world.createIdentity(inputs.name));
@@ -66,7 +70,7 @@ export const clusterIdentity: Resource<ClusterIdentityInputs, ClusterIdentityOut
     const isRotated = inputs.generation !== undefined && inputs.generation !== prior.inputs.generation;
     if (isRotated)
       call.operation.onIntent({ host: inputs.name, what: "create new CAs and a new service account key" });
-    const recoverable = await madeRecoverable(call, inputs, own);
+    const recoverable = await madeRecoverable(call, inputs, await withBroughtKey(own, brought));
     // A preview goes on with keys that are thrown away: so it shows what hosts will do.
     const identity = isRotated ? await call.world.rotateIdentity(recoverable) : recoverable;
     return identity === own ? {} : outputsOf(identity);
@@ -92,6 +96,22 @@ async function broughtIdentity(
   const hosts = reachable(recover.hosts);
   if (operation.preview && hosts.every(({ connection }) => connection === undefined)) return undefined;
   return recoverIdentity(operation, { ...recover, cluster: knownCluster(recover.cluster), hosts });
+}
+
+/** The name may be mistyped, or this cluster may be lost with the same state: an empty one must not take its place. */
+function refuseBesideRecovery({ name, besideRecovery }: ClusterIdentityInputs): void {
+  if (besideRecovery === undefined) return;
+  throw new KeelsonError(
+    "KEELSON_INVALID_INPUT",
+    `Cannot create cluster "${name}": this run only recovers cluster "${besideRecovery}"`,
+    { fix: `Check the name. Afterwards restore or adopt "${name}" too, or create it with pulumi up` },
+  );
+}
+
+/** A repeated adoption may name the recovery key that the first one lacked. */
+function withBroughtKey(own: Identity, brought: Identity | undefined): Promise<Identity> {
+  const key = brought?.recovery?.key;
+  return key === undefined || key === own.recovery?.key ? Promise.resolve(own) : withRecoveryKey(own, key);
 }
 
 async function madeRecoverable(

@@ -157,7 +157,7 @@ function isForgotten([head]: Change["parts"], kind: Change["kind"]): boolean {
 
 /** The hosts put the key's envelope into their snapshots. */
 function getsRecoveryKey(parts: Change["parts"], kind: Change["kind"]): boolean {
-  return parts.join() === "identity,recovery" && kind === "add";
+  return parts.join() === (kind === "add" ? "identity,recovery" : "identity,recovery,key");
 }
 
 /** The Nodes that have resources of their own, which drain them and check their volumes before they go. */

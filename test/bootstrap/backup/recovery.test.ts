@@ -4,6 +4,7 @@ import { createHmac } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { identityToRecipient } from "age-encryption";
 import { keyFor, parseHeader } from "../../../bootstrap/backup/header.ts";
+import { chooseBeginning } from "../../../bootstrap/control-plane/choose-beginning.ts";
 import {
   createIdentity,
   recoverIdentity,
@@ -15,7 +16,7 @@ import { verifyCluster } from "../../../cli/backup/verify.ts";
 import type { Identity } from "../../../clusters/identity.ts";
 import { backupFolder } from "../../../clusters/settings/backup.ts";
 import { BackupHost } from "../../support/backup-host.ts";
-import { cluster, clusterHost, operationOn } from "../../support/bootstrap.ts";
+import { blankView, cluster, clusterHost, operationOn } from "../../support/bootstrap.ts";
 import { fakePool } from "../../support/fake-runner.ts";
 import { FaultyBucket } from "../../support/faulty-bucket.ts";
 
@@ -140,11 +141,26 @@ describe("the keys of snapshots", function () {
       3,
     );
     bucket.objects.set(`${first.clusterId}-20260104T000000Z.backup`, Buffer.from("damaged"));
+    bucket.objects.set(`${first.clusterId}-20260105T000000Z.backup`, Buffer.alloc(0));
+    bucket.objects.set(
+      "edge-3-0123456789abcdef-20260106T000000Z.backup",
+      Buffer.from("keelson-snapshot 3\n"),
+    );
 
     const { recovery, ...recovered } = await recover();
 
     assert.deepEqual({ ...recovered, recovery: third.recovery }, third);
     assert.equal(recovery?.key, first.recovery?.key);
+  });
+
+  it("recover an identity with which no empty cluster is created", async () => {
+    await take(first);
+    const blank = [{ name: "cp1", facts: blankView("controlPlane").facts }];
+
+    const identity = await recover();
+
+    assert.equal(chooseBeginning({ cluster, identity: first, exists: false }, blank, 0), "cp1");
+    assert.throws(() => chooseBeginning({ cluster, identity, exists: false }, blank, 0), /was up before/);
   });
 
   it("recover nothing with another key, and say why a bucket cannot be read", async () => {

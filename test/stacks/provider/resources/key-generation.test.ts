@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { withRecoveryKey } from "../../../../bootstrap/index.ts";
 import type { Identity } from "../../../../clusters/identity.ts";
 import { reveal, type ValueRecord } from "../../../../stacks/provider/values.ts";
 import { Harness, type State } from "../support/harness.ts";
@@ -72,6 +73,24 @@ describe("the generation of a cluster's keys", () => {
 
     assert.deepEqual(properties, ["adopted"]);
     assert.deepEqual(identityIn(outputs), adopted);
+  });
+
+  it("is not created in a run that recovers another cluster", async () => {
+    await assert.rejects(
+      harness.create("ClusterIdentity", { name: "east", besideRecovery: "eats" }),
+      /only recovers cluster "eats"/,
+    );
+  });
+
+  it("takes the recovery key that a repeated adoption brings", async () => {
+    const state = await made("ClusterIdentity", { name: "east", recoverable: true });
+    const { recovery: _, ...bare } = identityIn(state.outputs);
+    const adopted = await withRecoveryKey(bare);
+    const inputs = { name: "east", recoverable: true, adopted: adopted as unknown as ValueRecord };
+
+    const { outputs } = await harness.update("ClusterIdentity", state, inputs, false);
+
+    assert.equal(identityIn(outputs).recovery?.key, adopted.recovery.key);
   });
 
   it("adds a recovery key to an existing cluster with backups, once, and updates its control plane", async () => {
