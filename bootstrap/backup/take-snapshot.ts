@@ -74,7 +74,7 @@ async function chooseHost(
         condition: await readCondition(runner, briefly),
       }));
     } catch (error) {
-      // One that was installed anew has another key; the others may do.
+      // One that refuses the login is no obstacle: the others may do.
       if (!KeelsonError.is(error) || error.code === "KEELSON_ABORTED") throw error;
       onSilence?.(error.message);
       return undefined;

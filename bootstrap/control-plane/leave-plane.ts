@@ -2,6 +2,7 @@ import type { HostFacts } from "../../clusters/facts.ts";
 import { drain } from "../../kube/drain.ts";
 import type { Runner } from "../../remote/runner.ts";
 import { describeDrain } from "../drain/describe-drain.ts";
+import { guardLocalVolumes } from "../drain/volume-guard.ts";
 import { hasFormerData } from "../etcd/held-state.ts";
 import { dismissMember } from "../etcd/leadership.ts";
 import type { Leaver } from "../etcd/membership.ts";
@@ -25,6 +26,7 @@ type Leave = Extract<EtcdStep, { kind: "leave" }>;
 export async function leavePlane(plane: Plane, step: Leave, survivor: Runner): Promise<readonly string[]> {
   const { operation, request, api } = plane;
   const found = await lookAt(plane, step);
+  await refuseVolumeLoss(plane, step, found);
   const { name, nodeName } = step.leaver;
   const tell = (what: string): void => {
     operation.onIntent({ host: name, what });
@@ -50,6 +52,7 @@ export async function leavePlane(plane: Plane, step: Leave, survivor: Runner): P
 /** Lists what `leavePlane` would do. */
 export async function leaveIntents(plane: Plane, step: Leave): Promise<void> {
   const found = await lookAt(plane, step);
+  await refuseVolumeLoss(plane, step, found);
   const intents = [
     ...(needsDrain(found) ? [await drainIntent(plane, step, found)] : []),
     ...(step.member ? [memberIntent] : []),
@@ -92,6 +95,21 @@ async function lookAt(plane: Plane, { leaver, member }: Leave): Promise<Found> {
   const isOwnNode = node !== undefined && (node.annotations[ownerAnnotation] ?? unmarked) === clusterId;
   const isFormer = isOwnHost && facts !== undefined && hasFormerData(facts, plane.lineage);
   return { host, facts, node, isOwnHost, isOwnNode, isLost, hasFormerData: isFormer };
+}
+
+/** A restore removes hosts that are lost already. */
+async function refuseVolumeLoss(
+  { client, operation, snapshot }: Plane,
+  { leaver }: Leave,
+  found: Found,
+): Promise<void> {
+  if (!found.isOwnNode || snapshot !== undefined) return;
+  await guardLocalVolumes(client, {
+    nodeNames: [leaver.nodeName],
+    force: false,
+    alternatives: "",
+    signal: operation.signal,
+  });
 }
 
 function isToReset({ facts, isOwnHost, hasFormerData: isFormer }: Found): boolean {

@@ -23,6 +23,7 @@ import {
 } from "../hosts.ts";
 import { heldUntilItsEnd, type Leaving, previewLeavers, refuseBlockedUpgrade } from "../leavers.ts";
 import { type Pins, pinsOf, withPins } from "../pins.ts";
+import { refuseRenamedCluster } from "../renamed-cluster.ts";
 import type { Call, Prior, Resource } from "../resource.ts";
 
 export interface ClusterHostsInputs extends OnRestored {
@@ -87,6 +88,7 @@ export const clusterHosts: Resource<ClusterHostsInputs, ClusterHostsOutputs> = {
   },
   id: ({ clusterId = "" }) => clusterId,
   async create(call, given) {
+    await refuseRenamedCluster(call, given.cluster.name);
     const inputs = versioned(given);
     const facts = await inspect(call, inputs, Object.keys(inputs.hosts), {});
     const kubernetes = given.cluster.kubernetes ?? notedVersion(facts) ?? defaultKubernetes;
