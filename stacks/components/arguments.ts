@@ -72,7 +72,7 @@ const known = {
   } satisfies KeysOf<BareMetalClusterArgs>,
   LocalCluster: {
     ...sshCluster,
-    ...{ controlPlanes: true, controlPlane: plane, kubelet: true, workers: true, fleet: true },
+    ...{ controlPlanes: true, controlPlane: plane, kubelet: true, workers: true, drain, fleet: true },
     [instead]: { pools: '"workers", a number', nodes: '"workers"', version: '"kubernetes"' },
   } satisfies KeysOf<LocalClusterArgs>,
   ExistingCluster: {

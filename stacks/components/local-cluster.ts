@@ -1,10 +1,11 @@
 import type * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
+import { pickDefined } from "../../clusters/data/pick-defined.ts";
 import type { Profile } from "../../clusters/profile.ts";
 import type { ControlPlaneSettings } from "../../clusters/settings/control-plane.ts";
 import type { KubeletSettings } from "../../clusters/settings/kubelet.ts";
 import { lentAddresses } from "../../machines/free-subnet.ts";
-import { type HostArgs, LocalMachine } from "../resources.ts";
+import { type HostArgs, type LeavingArgs, LocalMachine } from "../resources.ts";
 import { refuseUnknown } from "./arguments.ts";
 import type { Cluster } from "./cluster.ts";
 import { fleetName } from "./fleet-name.ts";
@@ -19,6 +20,8 @@ export interface LocalClusterArgs extends SshClusterArgs {
   readonly kubelet?: KubeletSettings;
   /** How many workers. @default 1 */
   readonly workers?: number;
+  /** How workers are drained and removed; `force` accepts the loss of their local volumes. @default - five minutes to leave; nothing is forced */
+  readonly drain?: NonNullable<LeavingArgs["drain"]>;
   /** Machines of one fleet share a network, so their clusters reach each other. @default - from project and stack */
   readonly fleet?: string;
 }
@@ -55,7 +58,9 @@ export class LocalCluster extends pulumi.ComponentResource implements SshCluster
     const [first] = Object.values(controlPlane);
     const cluster = declareCluster(this, name, args, {
       controlPlane,
-      workers: Object.fromEntries(hosts("worker", "w", workers).map(([key, host]) => [key, { host }])),
+      workers: Object.fromEntries(
+        hosts("worker", "w", workers).map(([key, host]) => [key, { host, ...pickDefined(args, ["drain"]) }]),
+      ),
       disposable: true,
       ...(first && {
         freeAddresses: () => pulumi.output(first.nodeAddress).apply(lentAddresses),
