@@ -40,7 +40,7 @@ export interface DeliveryRules {
   readonly force?: boolean;
   /** Fields that somebody else decides on. @default - the replicas of what an autoscaler scales, which are always so */
   readonly ignore?: readonly IgnoredField[];
-  /** Whether Namespaces, definitions and volumes may be deleted that are not wanted any more. @default false */
+  /** Whether Namespaces, CRDs and objects that hold data may be deleted when they are no longer wanted. @default false */
   readonly allowRemoval?: boolean;
 }
 

@@ -1,3 +1,4 @@
+import { describeDeleted, describeSpared } from "./describe-losses.ts";
 import { formatChanges } from "./diff.ts";
 import type { Preview } from "./preview.ts";
 
@@ -31,7 +32,8 @@ export function formatPreviews(
   previews: readonly Preview[],
   { lines: most = 100 }: FormatOptions = {},
 ): string {
-  const lines = [counts(previews), ...previews.flatMap(describe)];
+  // Data comes first, so that the limit never hides it.
+  const lines = [counts(previews), ...previews.flatMap(describeData), ...previews.flatMap(describe)];
   if (lines.length <= most) return lines.join("\n");
   return [...lines.slice(0, most), `… and ${lines.length - most} lines more`].join("\n");
 }
@@ -42,6 +44,10 @@ function counts(previews: readonly Preview[]): string {
     return count === 0 ? [] : [`${count} ${word}`];
   });
   return parts.length === 0 ? "no objects" : parts.join(", ");
+}
+
+function describeData({ action, losses = [] }: Preview): readonly string[] {
+  return (action === "kept" ? describeSpared : describeDeleted)(losses).map((line) => `! ${line}`);
 }
 
 function describe({ object, action, changes, conflicts, isVerified }: Preview): readonly string[] {

@@ -7,6 +7,7 @@ export { apply } from "./apply.ts";
 export type { Applied, ApplyOptions, ApplyResult, DeliveryRules } from "./apply.ts";
 export type { Inventory } from "./apply-set.ts";
 export { connectCluster } from "./connect.ts";
+export type { Loss } from "./data-loss.ts";
 export { formatChanges } from "./diff.ts";
 export type { FieldChange } from "./diff.ts";
 export { objectDigest, releaseDigest } from "./digest.ts";

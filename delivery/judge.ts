@@ -4,8 +4,9 @@ import { parallel } from "../remote/parallel.ts";
 import { type Inventory, partOfLabel, setId } from "./apply-set.ts";
 import { diffObjects, type FieldChange } from "./diff.ts";
 import { appliedDigest, digestAnnotation } from "./digest.ts";
+import { guardLeftovers, removalProblems } from "./guard-leftovers.ts";
 import { type IgnoredField, ignoredIn, yieldFields } from "./ignored-fields.ts";
-import { type Leftover, leftoversOf, removalProblems } from "./leftovers.ts";
+import { type Leftover, leftoversOf } from "./leftovers.ts";
 import type { Seen } from "./look.ts";
 import { sendObject } from "./send.ts";
 import { type Session, signalOf } from "./session.ts";
@@ -65,7 +66,8 @@ export const ownMarks: readonly (readonly string[])[] = [
 export async function judge(session: Session, circumstances: Circumstances): Promise<Plan> {
   const { release, seen, rules } = circumstances;
   const wantedObjects = release.objects.map(({ object }) => object);
-  const leftovers = leftoversOf([...seen.members.values()], wantedObjects, rules.inventory);
+  const unwanted = leftoversOf([...seen.members.values()], wantedObjects, rules.inventory);
+  const leftovers = await guardLeftovers(session, unwanted);
   const judged = await parallel(
     release.objects,
     {
@@ -139,13 +141,22 @@ function judgeDrift(step: Step, { drift }: Rules, changes: readonly FieldChange[
 async function judgeAdoption(session: Session, step: Step, rules: Rules): Promise<Judged> {
   const { wanted, live } = step;
   const other = live?.metadata.labels?.[partOfLabel];
-  const foreign = (message: string): Judged => ({
+  const foreign = (message: string, fix?: string): Judged => ({
     step,
-    problem: { code: "KEELSON_OBJECT_FOREIGN", where: wanted.key, message },
+    problem: {
+      code: "KEELSON_OBJECT_FOREIGN",
+      where: wanted.key,
+      message,
+      ...(fix !== undefined && { fix }),
+    },
   });
   if (rules.adopt === "always") return { step };
   if (other === setId(rules.inventory)) return foreign("a controller has made it, and cares for it");
-  if (other !== undefined) return foreign(`it is a member of another set, "${other}"`);
+  if (other !== undefined) {
+    const fix =
+      'If you renamed the app or moved the object, set adopt: "always" for one run. Otherwise give the object another name';
+    return foreign(`it is a member of another set, "${other}"`, fix);
+  }
   if (rules.adopt === "never") return foreign("it is there already, and was not applied from here");
   const fields = (await wouldChange(session, step, rules)).map(({ path }) => path);
   return fields.length === 0

@@ -1,15 +1,18 @@
-import type { Problem } from "../errors.ts";
 import type { KubeObject } from "../kube/object.ts";
 import type { Inventory } from "./apply-set.ts";
+import type { Loss } from "./data-loss.ts";
 import { text } from "./fields.ts";
 import { hasController } from "./membership.ts";
 import { groupOf, keyOf } from "./object-id.ts";
+import { isKept } from "./retention.ts";
 
 /** A member that its set does not want any more. */
 export interface Leftover {
   readonly object: KubeObject;
   /** Whether it leaves the set and stays in the cluster. */
   readonly stays: boolean;
+  /** The data that is deleted with it, or for whose sake it stays. @default - none */
+  readonly losses?: readonly Loss[];
 }
 
 /**
@@ -37,25 +40,6 @@ export function leftoversOf(
     }));
 }
 
-/** Why these objects must not be deleted unless somebody says so: more than the app itself would go with them. Pure. */
-export function removalProblems(leftovers: readonly Leftover[]): readonly Problem[] {
-  return leftovers.filter(isHolder).map(({ object }) => ({
-    code: "KEELSON_REMOVAL_REFUSED",
-    where: keyOf(object),
-    message: "it would be deleted, with everything that it holds",
-    fix: "Allow the removal if it is meant, or keep the object with an annotation",
-  }));
-}
-
-/** Whether an object asks to be left in the cluster when its set does not want it any more. */
-function isKept({ metadata: { annotations = {} } }: KubeObject): boolean {
-  return (
-    annotations["client.lifecycle.config.k8s.io/deletion"] === "detach" ||
-    annotations["cli-utils.sigs.k8s.io/on-remove"] === "keep" ||
-    annotations["helm.sh/resource-policy"] === "keep"
-  );
-}
-
 /** What others may need of an object: a place, or their kind. */
 function offerOf(object: KubeObject): string {
   const key = keyOf(object);
@@ -71,16 +55,4 @@ function namespaceText(name: string): string {
 
 function kindText(group: string, kind: string): string {
   return `kind ${group}/${kind}`;
-}
-
-const holders = new Set([
-  "Namespace",
-  "PersistentVolume",
-  "PersistentVolumeClaim",
-  "apiextensions.k8s.io/CustomResourceDefinition",
-]);
-
-function isHolder({ object, stays }: Leftover): boolean {
-  const group = groupOf(object.apiVersion);
-  return holders.has(group === "" ? object.kind : `${group}/${object.kind}`) && !stays;
 }

@@ -66,6 +66,21 @@ export async function findLive(session: Session, object: KubeObject): Promise<Ku
   return findObject(session, objectPath(resource, object.metadata));
 }
 
+/** Reads those of these objects that exist. */
+export async function findAllLive(
+  session: Session,
+  objects: readonly KubeObject[],
+): Promise<readonly KubeObject[]> {
+  const options = {
+    what: `read from "${session.cluster}"`,
+    where: keyOf,
+    limit: session.limit,
+    ...signalOf(session),
+  };
+  const found = await parallel(objects, options, (object) => findLive(session, object));
+  return found.filter((live) => live !== undefined);
+}
+
 async function findObject(
   session: Session,
   path: string,

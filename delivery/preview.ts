@@ -1,6 +1,7 @@
 import type { KubeObject } from "../kube/object.ts";
 import { parallel } from "../remote/parallel.ts";
 import type { ApplyOptions } from "./apply.ts";
+import type { Loss } from "./data-loss.ts";
 import { decide, rulesOf } from "./decide.ts";
 import { diffObjects, type FieldChange } from "./diff.ts";
 import { yieldFields } from "./ignored-fields.ts";
@@ -21,6 +22,8 @@ export interface Preview {
   readonly conflicts: readonly FieldConflict[];
   /** False if the server could not be asked, since the object's kind or namespace is only made by the same set. */
   readonly isVerified: boolean;
+  /** The data that is deleted with a pruned object, or for whose sake one is kept. @default - none */
+  readonly losses?: readonly Loss[];
 }
 
 /**
@@ -89,12 +92,13 @@ function isMissing(error: unknown): boolean {
   return error instanceof RefusedError && (error.status === 404 || error.status === undefined);
 }
 
-function previewLeftover({ object, stays }: Leftover): Preview {
+function previewLeftover({ object, stays, losses = [] }: Leftover): Preview {
   return {
     object: keyOf(object),
     action: stays ? "kept" : "pruned",
     changes: stays ? [] : diffObjects(object, undefined, { ignore: ownMarks }),
     conflicts: [],
     isVerified: true,
+    ...(losses.length > 0 && { losses }),
   };
 }

@@ -3,7 +3,9 @@ import { hasStatus } from "../kube/errors.ts";
 import { type KubeObject, nameOf } from "../kube/object.ts";
 import { defaultManager, type Inventory, parentPath } from "./apply-set.ts";
 import type { Applied } from "./apply.ts";
-import { type Leftover, leftoversOf, removalProblems } from "./leftovers.ts";
+import type { Loss } from "./data-loss.ts";
+import { type GuardOptions, guardLeftovers, removalProblems } from "./guard-leftovers.ts";
+import { type Leftover, leftoversOf } from "./leftovers.ts";
 import { lookAtSet, type Seen } from "./look.ts";
 import { listMembers } from "./members.ts";
 import { keyOf } from "./object-id.ts";
@@ -15,8 +17,15 @@ export interface RemoveOptions extends DeliveryOptions {
   readonly inventory: Inventory;
   /** @default "keelson/<namespace>/<name>" of the inventory */
   readonly fieldManager?: string;
-  /** Whether Namespaces, definitions and volumes may be deleted. @default false */
+  /** Whether Namespaces, CRDs and objects that hold data may be deleted. @default false */
   readonly allowRemoval?: boolean;
+  /**
+   * Without `allowRemoval`, leaves objects that hold data in the cluster and deletes the rest, instead of refusing.
+   * @default false
+   */
+  readonly keepData?: boolean;
+  /** Is told why objects stay that hold data, before anything is deleted. */
+  readonly onSpared?: (losses: readonly Loss[]) => void;
   /** How long to wait for each group of objects to be gone, in milliseconds. @default 60000 */
   readonly patienceMs?: number;
 }
@@ -32,11 +41,8 @@ export async function remove(cluster: TargetCluster, options: RemoveOptions): Pr
   const { inventory, patienceMs = 60_000 } = options;
   const manager = options.fieldManager ?? defaultManager(inventory);
   const session = openSession(cluster, [], options);
-  const { parent, members } = await lookAtRemains(session, inventory);
-  const all = leftoversOf([...members.values()], []);
+  const { parent, leftovers: all } = await planAllowed(session, options);
   if (parent === undefined && all.length === 0) return [];
-  const problems = options.allowRemoval === true ? [] : removalProblems(all);
-  if (problems.length > 0) throw new ProblemsError(`remove from "${cluster.name}"`, problems);
   session.emit({ type: "begins" });
   const home = all.filter(({ object }) => keyOf(object) === `Namespace ${inventory.namespace}`);
   const objects: Applied[] = [];
@@ -55,6 +61,34 @@ export async function remove(cluster: TargetCluster, options: RemoveOptions): Pr
     });
   }
   return objects;
+}
+
+/** What removing a set would do with each member, except those that another set takes over first. Changes nothing. */
+export async function planRemoval(
+  session: Session,
+  inventory: Inventory,
+  options: GuardOptions & { readonly isTakenOver?: (member: KubeObject) => boolean },
+): Promise<{ readonly parent: KubeObject | undefined; readonly leftovers: readonly Leftover[] }> {
+  const { parent, members } = await lookAtRemains(session, inventory);
+  const remaining = [...members.values()].filter((member) => options.isTakenOver?.(member) !== true);
+  return { parent, leftovers: await guardLeftovers(session, leftoversOf(remaining, []), options) };
+}
+
+/** Takes the members that hold data without consent out of a set, so that no removal deletes them. Returns that data. */
+export async function detachData(session: Session, inventory: Inventory): Promise<readonly Loss[]> {
+  const { leftovers } = await planRemoval(session, inventory, { keepData: true });
+  const spared = leftovers.filter(({ stays, losses = [] }) => stays && losses.length > 0);
+  await prune(session, spared, { inventory, manager: defaultManager(inventory), patienceMs: 0 });
+  return spared.flatMap(({ losses = [] }) => losses);
+}
+
+async function planAllowed(session: Session, options: RemoveOptions): ReturnType<typeof planRemoval> {
+  const { inventory, allowRemoval = false, keepData = false, onSpared } = options;
+  const plan = await planRemoval(session, inventory, { keepData: keepData && !allowRemoval });
+  const problems = allowRemoval || keepData ? [] : removalProblems(plan.leftovers);
+  if (problems.length > 0) throw new ProblemsError(`remove from "${session.cluster}"`, problems);
+  onSpared?.(plan.leftovers.flatMap(({ stays, losses = [] }) => (stays ? losses : [])));
+  return plan;
 }
 
 /** What may be left of a set whose inventory went with its Namespace, when the removal was cut off. */

@@ -297,7 +297,8 @@ export class WorkerNode extends pulumi.CustomResource {
       "keelson:index:WorkerNode",
       name,
       { ...args, ...secrets, host: sealedHost(host) },
-      versioned(options),
+      // With --replace the engine asks for no diff, and would remove the node after its successor has joined.
+      versioned({ deleteBeforeReplace: true, ...options }),
     );
   }
 }

@@ -23,13 +23,18 @@ export function claimOf(
 }
 
 /**
- * What makes deployment tools leave an object alone when it is no longer wanted: Helm's annotation, which Argo CD and
- * stacks of keelson take as well.
+ * Says what happens to a claim that is no longer wanted. Helm's annotation keeps it, in Argo CD and keelson's stacks as well;
+ * keelson's own is consent to delete it.
  */
-export function retention(
-  whenDeleted: WhenDeleted | undefined,
-): { readonly annotations: Readonly<Record<string, string>> } | undefined {
-  return whenDeleted === "Delete" ? undefined : { annotations: { "helm.sh/resource-policy": "keep" } };
+export function retention(whenDeleted: WhenDeleted | undefined): {
+  readonly annotations: Readonly<Record<string, string>>;
+} {
+  return {
+    annotations:
+      whenDeleted === "Delete"
+        ? { "keelson.dev/when-deleted": "Delete" }
+        : { "helm.sh/resource-policy": "keep" },
+  };
 }
 
 /** The name of the claim for a volume that a workload has for itself. */

@@ -1,8 +1,11 @@
 import { Provider } from "@pulumi/kubernetes/provider.js";
-import type * as pulumi from "@pulumi/pulumi";
+import * as pulumi from "@pulumi/pulumi";
+import type { Cluster } from "./cluster.ts";
 
 /** A pod network, or connection, that hangs must not hang the run. In seconds. */
 const apiTimeoutSeconds = 30;
+
+const kubeconfigs = new WeakMap<Provider, pulumi.Input<string>>();
 
 /** The Kubernetes provider of one cluster. */
 export function apiProvider(
@@ -23,5 +26,12 @@ export function apiProvider(
     enableSecretMutable: true,
     kubeClientSettings: { timeout: apiTimeoutSeconds },
   };
-  return new Provider(name, args, options);
+  const provider = new Provider(name, args, options);
+  kubeconfigs.set(provider, kubeconfig);
+  return provider;
+}
+
+/** How a cluster's provider reaches the API: behind a bastion, only its kubeconfig works from this computer. */
+export function providerKubeconfig(cluster: Cluster): pulumi.Output<string> {
+  return pulumi.output(kubeconfigs.get(cluster.provider) ?? cluster.kubeconfig);
 }

@@ -81,7 +81,7 @@ const known = {
   ClusterSet: { clusters: true, addresses: true } satisfies KeysOf<ClusterSetArgs>,
   Platform: platform,
   Workload: {
-    ...{ clusters: true, app: true, engine: true, clusterSet: true },
+    ...{ clusters: true, app: true, engine: true, clusterSet: true, allowRemoval: true },
     namespace: { name: true, create: true, podSecurity: true },
     set: {
       ...{ store: true, lock: true, rollout: true, adopt: true, drift: true, force: true },

@@ -39,6 +39,11 @@ export interface Cluster {
   /** When it is deleted, so is everything on the cluster: objects need not be taken away one by one. */
   readonly deletedWith: pulumi.Resource | undefined;
   /**
+   * For a cluster whose objects are deleted one by one before it: deleting this resource is consent to delete their data.
+   * @default - `deletedWith`
+   */
+  readonly destroyedWith?: pulumi.Resource | undefined;
+  /**
    * Keys the digests of secret values that pods carry, so that nobody who reads pods can try out passwords. A secret that
    * stays the same as long as the cluster lives: another one replaces the pods that use secrets.
    */

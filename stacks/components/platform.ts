@@ -5,6 +5,7 @@ import type { PartsSpec } from "../../platform/spec.ts";
 import { refuseUnknown } from "./arguments.ts";
 import { refuseOwnAddresses } from "./cloud-network.ts";
 import type { Cluster } from "./cluster.ts";
+import { traitsOf } from "./cluster-traits.ts";
 import { lookAtDefinitions } from "./found-definitions.ts";
 import { deliverParts, offersOf, planParts, type TakenAddresses } from "./parts.ts";
 import type { WorkloadArgs } from "./workload.ts";
@@ -30,6 +31,7 @@ export class Platform extends pulumi.ComponentResource implements Cluster {
   readonly clusterId: pulumi.Output<string>;
   readonly nodeAddresses: Readonly<Record<string, pulumi.Output<string>>>;
   readonly deletedWith: pulumi.Resource | undefined;
+  readonly destroyedWith: pulumi.Resource | undefined;
   readonly digestKey: pulumi.Output<string>;
   readonly definitions: ReadonlyMap<string, pulumi.Resource>;
   readonly gatewayAddress: pulumi.Output<string | undefined>;
@@ -41,8 +43,9 @@ export class Platform extends pulumi.ComponentResource implements Cluster {
     refuseOwnAddresses(cluster, args);
     super("keelson:index:Platform", cluster.name, {}, options);
     const nodes = Object.entries(cluster.nodeAddresses).map(([name, address]) => [`node ${name}`, address]);
-    // A cluster whose hosts the program has may answer through SSH alone, and began with no definitions.
-    const look = nodes.length === 0 ? lookAtDefinitions(cluster.kubeconfig) : undefined;
+    // A cluster whose hosts the program has may answer through SSH alone, so it brings its own way to ask.
+    const look =
+      traitsOf(cluster).look ?? (nodes.length === 0 ? lookAtDefinitions(cluster.kubeconfig) : undefined);
     const parts = planParts(cluster.name, args, { taken: Object.fromEntries(nodes) as TakenAddresses, look });
     const lacks = cluster.profile.lacks?.filter((part) => (args[part] ?? false) === false);
     this.name = cluster.name;
@@ -52,6 +55,7 @@ export class Platform extends pulumi.ComponentResource implements Cluster {
     this.clusterId = cluster.clusterId;
     this.nodeAddresses = cluster.nodeAddresses;
     this.deletedWith = cluster.deletedWith;
+    this.destroyedWith = cluster.destroyedWith;
     this.digestKey = cluster.digestKey;
     this.#cluster = cluster;
     const { definitions, gatewayAddress } = deliverParts(this, this, parts, args);

@@ -5,14 +5,18 @@ import { dependsOnAnnotation } from "../../delivery/order.ts";
 import type { Adoption, DriftRule, IgnoredField, Inventory, KubeObject } from "../../delivery/index.ts";
 import { openReleases } from "../engine/releases.ts";
 import { type StackId, writeAccess } from "../engine/stack-records.ts";
+import { checkApp } from "../guard/check-app.ts";
+import { aliasOf, registerGuard } from "../guard/deletion-guard.ts";
 import { serviceAddress, type Services, type ServiceSpec } from "../objects/addresses.ts";
 import { isBalanced } from "../objects/balancer.ts";
-import { keptOf } from "../objects/keep.ts";
+import { markKept } from "../objects/keep.ts";
 import type { LateValues } from "../objects/late-values.ts";
 import type { OrderedObject, Plan } from "../objects/order.ts";
 import { withoutSourcePositions } from "../source-positions.ts";
 import { AppliedSet, type AppliedSetArgs } from "./applied-set.ts";
 import { type Cluster, definersOf } from "./cluster.ts";
+import { outlivesCluster, traitsOf } from "./cluster-traits.ts";
+import { thisStack } from "./this-stack.ts";
 
 /** What the "set" engine can do beside applying. */
 export interface SetOptions {
@@ -37,7 +41,7 @@ export interface SetOptions {
   readonly force?: boolean;
   /** Fields that somebody else decides on. @default - the replicas of what an autoscaler scales */
   readonly ignore?: readonly IgnoredField[];
-  /** Whether a new release may delete Namespaces, definitions and volumes that it does not have any more. @default false */
+  /** The same as the Workload's own `allowRemoval`. @default false */
   readonly allowRemoval?: boolean;
 }
 
@@ -86,30 +90,13 @@ export function registerSet(
   }));
   const wanted = releases === undefined ? release : releases[cluster.name];
   if (wanted === undefined) return { services: {}, offer };
-  const isDeletedWith = cluster.deletedWith !== undefined && !objects.some(outlivesCluster);
   // Where no platform is known to give addresses, none may ever come.
   const awaitsAddresses =
     cluster.profile.lacks?.includes("loadBalancer") === false && objects.some(isBalanced);
   const rules = { ...rulesOf(options), ...(awaitsAddresses && { awaitsAddresses }) };
-  const set = withoutSourcePositions(
-    () =>
-      new AppliedSet(
-        `${cluster.name}/${workload}`,
-        { cluster: cluster.name, clusterId, store, stack, release: wanted, inventory, ...rules },
-        {
-          parent,
-          dependsOn: [...definersOf(cluster, objects)],
-          ...patience,
-          ...(isDeletedWith && { deletedWith: cluster.deletedWith }),
-        },
-      ),
-  );
+  const args = { cluster: cluster.name, clusterId, store, stack, release: wanted, inventory, ...rules };
+  const set = registerGuarded({ ...rendered, objects }, args, { parent, ...patience });
   return { services: servicesOf(objects, set, cluster), offer };
-}
-
-/** The stack whose program runs. */
-export function thisStack(): StackId {
-  return `${pulumi.getProject()}/${pulumi.getStack()}`;
 }
 
 /** What is the same for all clusters of a workload. */
@@ -123,9 +110,59 @@ export interface SetRegistration {
   readonly patience: Pick<pulumi.CustomResourceOptions, "customTimeouts">;
 }
 
-/** What costs money outside of the cluster is taken away by the cluster, so it must go while the cluster lives. */
-export function outlivesCluster(object: OrderedObject): boolean {
-  return object.kind === "PersistentVolumeClaim" || isBalanced(object);
+function registerGuarded(
+  {
+    workload,
+    namespace,
+    cluster,
+    late,
+    objects,
+  }: RenderedSet & { readonly objects: readonly OrderedObject[] },
+  args: AppliedSetArgs,
+  options: pulumi.CustomResourceOptions & { readonly parent: pulumi.Resource },
+): AppliedSet {
+  const { parent } = options;
+  const { inventory, allowRemoval = false } = args;
+  const formerly = checkApp({
+    parent,
+    workload,
+    namespace,
+    cluster,
+    objects,
+    late,
+    allowRemoval,
+    set: inventory,
+  });
+  const isDeletedWith =
+    cluster.deletedWith !== undefined && !objects.some((object) => outlivesCluster(object, cluster));
+  // A set that is deleted before its cluster cannot tell whether the cluster follows. Its guard can.
+  const guarded = !isDeletedWith && (cluster.deletedWith ?? cluster.destroyedWith) !== undefined;
+  const set = withoutSourcePositions(
+    () =>
+      new AppliedSet(
+        `${cluster.name}/${workload}`,
+        { ...args, ...(guarded && { guarded }) },
+        {
+          ...options,
+          dependsOn: [...definersOf(cluster, objects)],
+          ...aliasOf(formerly.then((former) => former.set)),
+          ...(isDeletedWith && { deletedWith: cluster.deletedWith }),
+        },
+      ),
+  );
+  const guard = (): void => {
+    registerGuard(
+      { workload, cluster, kubeconfig: cluster.kubeconfig, allowRemoval, inventory, set: set.id },
+      { parent, ...aliasOf(formerly.then((former) => former.guard)) },
+    );
+  };
+  if (guarded) guard();
+  // Deleting a guard takes the data out of its set, so one that exists stays.
+  else
+    void formerly.then((former) => {
+      if (former.guard !== undefined) guard();
+    });
+  return set;
 }
 
 function rulesOf({ adopt, drift, force, ignore, allowRemoval }: SetOptions): Partial<AppliedSetArgs> {
@@ -140,14 +177,10 @@ function rulesOf({ adopt, drift, force, ignore, allowRemoval }: SetOptions): Par
 
 /** The order that the program asks for, and what is to stay, as delivery reads it: in annotations. */
 function markObjects({ objects, asked }: Plan<OrderedObject>): readonly OrderedObject[] {
-  const isKept = keptOf(objects);
-  return objects.map((object, index) => {
+  return markKept(objects).map((object, index) => {
     const before = (asked[index] ?? []).flatMap((other) => objects[other] ?? []).map(referenceOf);
-    const marks = {
-      ...(before.length > 0 && { [dependsOnAnnotation]: before.join(",") }),
-      ...(isKept(object) && { "client.lifecycle.config.k8s.io/deletion": "detach" }),
-    };
-    if (Object.keys(marks).length === 0) return object;
+    if (before.length === 0) return object;
+    const marks = { [dependsOnAnnotation]: before.join(",") };
     const { annotations } = object.metadata as { readonly annotations?: object };
     return { ...object, metadata: { ...object.metadata, annotations: { ...marks, ...annotations } } };
   });
@@ -169,11 +202,13 @@ function knownCluster(cluster: Cluster, store: string, stack: StackId): pulumi.O
   const written =
     stores.get(store) ??
     pulumi.unsecret(
-      pulumi.all([cluster.clusterId, cluster.kubeconfig]).apply(async ([id, kubeconfig]) => {
-        const access = { name: cluster.name, kubeconfig };
-        await writeAccess(await openReleases(store), { stack, clusterId: id }, access);
-        return id;
-      }),
+      pulumi
+        .all([cluster.clusterId, cluster.kubeconfig, traitsOf(cluster).machine])
+        .apply(async ([id, kubeconfig, machine]) => {
+          const access = { name: cluster.name, kubeconfig, ...(machine && { machine }) };
+          await writeAccess(await openReleases(store), { stack, clusterId: id }, access);
+          return id;
+        }),
     );
   stores.set(store, written);
   return written;

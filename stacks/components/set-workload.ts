@@ -17,8 +17,8 @@ import {
   type RenderedSet,
   type SetOptions,
   type SetRegistration,
-  thisStack,
 } from "./set-engine.ts";
+import { thisStack } from "./this-stack.ts";
 
 /** Names the run of `keelson fleet` that runs a program. */
 export const runVariable = "KEELSON_FLEET_RUN";

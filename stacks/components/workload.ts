@@ -9,23 +9,27 @@ import {
   useProfile,
 } from "../../constructs/index.ts";
 import { KeelsonError } from "../../errors.ts";
+import { checkAtExit } from "../guard/check-removed.ts";
 import { mapValues } from "../map-values.ts";
 import { givenTo, type ServiceAddress, serviceAddress, type Services } from "../objects/addresses.ts";
 import { backendsOf } from "../objects/backends.ts";
 import { digestOf, type Intent } from "../objects/doubtful.ts";
-import { KubernetesObject, type ObjectInputs } from "../objects/kubernetes-object.ts";
-import { keptOf } from "../objects/keep.ts";
+import type { KubernetesObject, ObjectInputs } from "../objects/kubernetes-object.ts";
 import { LateValues } from "../objects/late-values.ts";
 import type { OrderedObject } from "../objects/order.ts";
 import { describeAll, describeWarnings, type Rendered, renderApp } from "../objects/render.ts";
 import { refuseUnknown } from "./arguments.ts";
-import { type Cluster, definersOf } from "./cluster.ts";
+import type { Cluster } from "./cluster.ts";
 import type { ClusterSet } from "./cluster-set.ts";
 import { type Export, exportsIn } from "./exports.ts";
+import { logicalName, registerObjects } from "./objects-engine.ts";
 import { type PlacedCluster, placeOn } from "./placed-clusters.ts";
-import { outlivesCluster, type SetOptions } from "./set-engine.ts";
+import type { SetOptions } from "./set-engine.ts";
 import { SetEngine } from "./set-workload.ts";
 import { StartedRun } from "./started-run.ts";
+
+// Not in the constructor: a program that has removed its last Workload is checked too.
+checkAtExit();
 
 /** What an app may know of the cluster that it is rendered for. Plain data: the same context renders the same bytes. */
 export interface AppContext {
@@ -61,6 +65,12 @@ export interface WorkloadArgs {
   readonly engine?: "objects" | "set";
   /** What exports its services, and where it finds those of others. @default - none; needed to export by node ports */
   readonly clusterSet?: ClusterSet;
+  /**
+   * Consent to delete data that is not retained: claims, objects that own claims, and CRDs with other apps' custom resources.
+   * To remove the whole Workload, run `pulumi up` with it first.
+   * @default false
+   */
+  readonly allowRemoval?: boolean;
   /** For the engine "set". */
   readonly set?: SetOptions;
 }
@@ -89,7 +99,8 @@ export class Workload extends pulumi.ComponentResource {
     this.#args = args;
     this.#patience = options?.customTimeouts === undefined ? {} : { customTimeouts: options.customTimeouts };
     if (args.engine !== "set" && args.set !== undefined) throw notOfObjects(name);
-    const sets = args.engine === "set" ? new SetEngine(name, args.set ?? {}, this) : undefined;
+    const setOptions = { ...args.set, ...(args.allowRemoval === true && { allowRemoval: true }) };
+    const sets = args.engine === "set" ? new SetEngine(name, setOptions, this) : undefined;
     const placed = sets?.place(args.clusters) ?? placeOn(name, args.clusters, undefined);
     const rendered = placed.map((each) => this.#render(each));
     this.#report(rendered.flatMap(({ result }) => result.findings));
@@ -165,35 +176,18 @@ export class Workload extends pulumi.ComponentResource {
   #intentOf(rendered: readonly OnCluster[]): Intent["objects"] {
     return Object.fromEntries(
       rendered.flatMap(({ cluster, result }) =>
-        result.plan.objects.map((object) => [this.#logicalName(cluster, object), digestOf(object)]),
+        result.plan.objects.map((object) => [logicalName(cluster, this.#name, object), digestOf(object)]),
       ),
     );
   }
 
   #register({ cluster, isWanted, late, result }: OnCluster, engine: SetEngine | StartedRun): Services {
-    if (engine instanceof SetEngine) {
-      const namespace = this.#args.namespace?.name ?? this.#name;
-      const set = { workload: this.#name, namespace, cluster, plan: result.plan, late };
-      return engine.register(set, { isWanted, patience: this.#patience });
-    }
-    const made: KubernetesObject[] = [];
-    const isKept = keptOf(result.plan.objects);
-    for (const [index, object] of result.plan.objects.entries()) {
-      const dependsOn = (result.plan.before[index] ?? []).flatMap((earlier) => made[earlier] ?? []);
-      const name = this.#logicalName(cluster, object);
-      const filled = engine.again(name, late.fill(object) as ObjectInputs);
-      const inputs = backendsOf(result.plan, index).length > 0 ? engine.unawaited(filled) : filled;
-      const resource = new KubernetesObject(name, inputs, {
-        parent: this,
-        provider: cluster.provider,
-        dependsOn: [...dependsOn, ...definersOf(cluster, [object])],
-        retainOnDelete: isKept(object),
-        ...this.#patience,
-        ...(cluster.deletedWith !== undefined &&
-          !outlivesCluster(object) && { deletedWith: cluster.deletedWith }),
-      });
-      made.push(resource);
-    }
+    const namespace = this.#args.namespace?.name ?? this.#name;
+    const rendered = { workload: this.#name, namespace, cluster, plan: result.plan, late };
+    const patience = this.#patience;
+    if (engine instanceof SetEngine) return engine.register(rendered, { isWanted, patience });
+    const { allowRemoval = false } = this.#args;
+    const made = registerObjects(rendered, { run: engine, allowRemoval, parent: this, patience });
     this.#objects.push(...made);
     return this.#servicesOf({ cluster, result }, made, engine);
   }
@@ -209,7 +203,7 @@ export class Workload extends pulumi.ComponentResource {
       if (resource === undefined || object.apiVersion !== "v1" || object.kind !== "Service") return [];
       const spec = givenTo(object, resource);
       const backends = backendsOf(plan, index).flatMap((backend) => made[backend] ?? []);
-      const served = run.untilServed(this.#logicalName(cluster, object), backends);
+      const served = run.untilServed(logicalName(cluster, this.#name, object), backends);
       const address = serviceAddress(
         object,
         spec.apply((given) => served.then(() => given)),
@@ -218,11 +212,6 @@ export class Workload extends pulumi.ComponentResource {
       return [[object.metadata.name, { spec, address }] as const];
     });
     return Object.fromEntries(entries);
-  }
-
-  #logicalName(cluster: Cluster, { kind, metadata }: OrderedObject): string {
-    const namespace = metadata.namespace === undefined ? [] : [metadata.namespace];
-    return [cluster.name, this.#name, kind, ...namespace, metadata.name].join("/");
   }
 }
 

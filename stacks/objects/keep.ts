@@ -1,29 +1,36 @@
+import { text, valueAt } from "../../delivery/fields.ts";
+import { groupOf } from "../../delivery/object-id.ts";
+import { allowsDeletion, detachMark, isKept } from "../../delivery/retention.ts";
 import type { OrderedObject } from "./order.ts";
 
 /**
- * Which objects stay on the cluster when the app goes: what says so by Helm's annotation, as claims whose data is kept
- * do, and the namespaces of data that is kept, since nothing outlives its namespace.
+ * Which objects stay in the cluster when the app no longer has them: those that ask for it by an annotation, as retained
+ * claims do, and the Namespaces and CRDs without which retained data cannot exist.
  */
 export function keptOf(objects: readonly OrderedObject[]): (object: OrderedObject) => boolean {
-  const namespaces = new Set(objects.filter(holdsData).map(({ metadata }) => metadata.namespace));
-  return (object) => isKept(object) || (object.kind === "Namespace" && namespaces.has(object.metadata.name));
+  const holders = objects.filter((object) => isKept(object) || retainsClaims(object));
+  const namespaces = new Set(holders.map(({ metadata }) => metadata.namespace));
+  const kinds = new Set(holders.map(({ apiVersion, kind }) => `${groupOf(apiVersion)}/${kind}`));
+  return (object) =>
+    isKept(object) ||
+    (object.kind === "Namespace" && namespaces.has(object.metadata.name)) ||
+    (object.kind === "CustomResourceDefinition" &&
+      kinds.has(`${text(object, "spec.group")}/${text(object, "spec.names.kind")}`));
 }
 
-function holdsData(object: OrderedObject): boolean {
-  if (object.kind !== "StatefulSet") return isKept(object);
-  const { spec } = object as Stateful;
-  const { whenDeleted = "Retain" } = spec?.persistentVolumeClaimRetentionPolicy ?? {};
-  return (spec?.volumeClaimTemplates?.length ?? 0) > 0 && whenDeleted === "Retain";
+/** The objects with an annotation on each that stays, so that the cluster and the stack's state both tell that it does. */
+export function markKept(objects: readonly OrderedObject[]): readonly OrderedObject[] {
+  const stays = keptOf(objects);
+  return objects.map((object) => {
+    if (isKept(object) || !stays(object)) return object;
+    const { annotations } = object.metadata as { readonly annotations?: object };
+    return { ...object, metadata: { ...object.metadata, annotations: { ...annotations, ...detachMark } } };
+  });
 }
 
-function isKept({ metadata }: OrderedObject): boolean {
-  const { annotations } = metadata as { readonly annotations?: Readonly<Record<string, string>> };
-  return annotations?.["helm.sh/resource-policy"] === "keep";
-}
-
-interface Stateful {
-  readonly spec?: {
-    readonly volumeClaimTemplates?: readonly unknown[];
-    readonly persistentVolumeClaimRetentionPolicy?: { readonly whenDeleted?: string };
-  };
+/** Whether an object is a StatefulSet whose claims outlive it. */
+export function retainsClaims(object: OrderedObject): boolean {
+  const templates = valueAt(object, "spec.volumeClaimTemplates");
+  const hasClaims = Array.isArray(templates) && templates.length > 0;
+  return object.kind === "StatefulSet" && hasClaims && !allowsDeletion(object);
 }

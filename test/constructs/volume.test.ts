@@ -92,7 +92,7 @@ describe("A volume", () => {
     const annotations = (whenDeleted?: "Delete"): unknown =>
       claimOf({ path: "/data", size: "1Gi", ...(whenDeleted && { whenDeleted }) }).metadata?.annotations;
     assert.deepEqual(annotations(), { "helm.sh/resource-policy": "keep" });
-    assert.equal(annotations("Delete"), undefined);
+    assert.deepEqual(annotations("Delete"), { "keelson.dev/when-deleted": "Delete" });
   });
 
   it("can be written to by any user of the program", () => {

@@ -67,7 +67,10 @@ describe("What belongs to a set", () => {
       ["unchanged", "unchanged"],
     );
     await remove(cluster, { inventory });
-    assert.deepEqual(server.names("services"), ["gateway"]);
+    assert.deepEqual(
+      server.writes.filter(({ path }) => path.endsWith("/gateway")),
+      [],
+    );
   });
 
   it("is not taken from a controller that made an object of the same name", async () => {

@@ -9,6 +9,7 @@ import {
 import { keptOf } from "../../stacks/objects/keep.ts";
 import type { OrderedObject } from "../../stacks/objects/order.ts";
 import { soundProps } from "../support/constructs.ts";
+import { namespace, widget, widgetDefinition } from "../support/objects.ts";
 
 const volumes = { data: { path: "/data", size: "1Gi" } } as const;
 
@@ -24,6 +25,19 @@ describe("keptOf()", () => {
     ],
     ["nothing of pods without volumes", addService({ volumes: {} }), []],
   ];
+
+  it("keeps the CRD and the namespace of a custom resource that any of the annotations keeps", () => {
+    const { metadata, ...rest } = widget("db");
+    const annotations = { "cli-utils.sigs.k8s.io/on-remove": "keep" };
+    const objects = [
+      namespace("shop"),
+      widgetDefinition(),
+      { ...rest, metadata: { ...metadata, annotations } },
+    ];
+
+    assert.deepEqual(objects.filter(keptOf(objects)), objects);
+  });
+
   for (const [title, build, kept] of cases) {
     it(`keeps ${title}`, () => {
       const chart = new Chart(new App(), "shop", { namespace: "shop" });

@@ -1,3 +1,5 @@
+import { randomUUID } from "node:crypto";
+import { text } from "../../delivery/fields.ts";
 import type { TargetCluster } from "../../delivery/index.ts";
 import type { KubeRequest } from "../../kube/client.ts";
 import { hasStatus, KubeError } from "../../kube/errors.ts";
@@ -10,24 +12,32 @@ interface Served {
   readonly namespaced: boolean;
 }
 
+type Groups = Readonly<Record<string, Readonly<Record<string, Served>>>>;
+
 /** Kinds that such a cluster has, by their plurals, by the path of their group. */
-const groups: Readonly<Record<string, Readonly<Record<string, Served>>>> = {
+const builtIn: Groups = {
   "/api/v1": {
     configmaps: { kind: "ConfigMap", namespaced: true },
     secrets: { kind: "Secret", namespaced: true },
     services: { kind: "Service", namespaced: true },
+    serviceaccounts: { kind: "ServiceAccount", namespaced: true },
+    persistentvolumeclaims: { kind: "PersistentVolumeClaim", namespaced: true },
     namespaces: { kind: "Namespace", namespaced: false },
   },
-  "/apis/apps/v1": { deployments: { kind: "Deployment", namespaced: true } },
+  "/apis/apps/v1": {
+    deployments: { kind: "Deployment", namespaced: true },
+    statefulsets: { kind: "StatefulSet", namespaced: true },
+  },
+  "/apis/networking.k8s.io/v1": { networkpolicies: { kind: "NetworkPolicy", namespaced: true } },
+  "/apis/policy/v1": { poddisruptionbudgets: { kind: "PodDisruptionBudget", namespaced: true } },
   "/apis/apiextensions.k8s.io/v1": {
     customresourcedefinitions: { kind: "CustomResourceDefinition", namespaced: false },
   },
 };
-const kinds = new Map(Object.values(groups).flatMap((group) => Object.entries(group)));
 
 /**
  * An API server in this process that keeps what is applied to it, and whose the fields are. No defaults, no admission; what
- * is in a Namespace goes with it.
+ * is in a Namespace goes with it, custom resources with their CRD, and objects with their owner.
  */
 export class MemoryCluster {
   /** By path. */
@@ -93,9 +103,11 @@ export class MemoryCluster {
 
   #answer(request: Seen): Answer {
     const { method, path, query, body } = request;
-    const discovered = discover(path);
+    const groups = this.#groups();
+    const discovered = discover(groups, path);
     if (discovered !== undefined) return { body: discovered };
-    const served = kinds.get(path.slice(path.lastIndexOf("/") + 1));
+    const served =
+      groups[/^\/(api|apis\/[^/]+)\/v1/u.exec(path)?.[0] ?? ""]?.[path.slice(path.lastIndexOf("/") + 1)];
     const found = this.objects.get(path);
     if (served !== undefined && found === undefined) {
       if (method === "POST") return this.#create(path, body as KubeObject, query);
@@ -106,15 +118,32 @@ export class MemoryCluster {
     return found === undefined ? refusal(404, "NotFound") : { body: found };
   }
 
+  /** The built-in kinds, and those of its CRDs. */
+  #groups(): Groups {
+    const groups = { ...builtIn };
+    for (const crd of this.objects.values()) {
+      if (crd.kind !== "CustomResourceDefinition") continue;
+      const path = `/apis/${text(crd, "spec.group")}/v1`;
+      const kind = {
+        kind: text(crd, "spec.names.kind"),
+        namespaced: text(crd, "spec.scope") === "Namespaced",
+      };
+      groups[path] = { ...groups[path], [text(crd, "spec.names.plural")]: kind };
+    }
+    return groups;
+  }
+
   #delete(path: string): void {
-    for (const each of this.objects.keys())
-      if (each === path || each.startsWith(`${path}/`)) this.objects.delete(each);
+    const deleted = this.objects.get(path);
+    if (deleted === undefined) return;
+    this.objects.delete(path);
+    for (const [each, object] of this.objects) if (goesWith(object, deleted)) this.#delete(each);
   }
 
   #list(path: string, selector = ""): readonly KubeObject[] {
     const [key = "", value] = selector.split("=");
     return [...this.objects]
-      .filter(([each]) => each.slice(0, each.lastIndexOf("/")) === path)
+      .filter(([each]) => collectionsOf(each).includes(path))
       .filter(([, { metadata }]) => selector === "" || metadata.labels?.[key] === value)
       .map(([, object]) => object);
   }
@@ -152,7 +181,7 @@ export class MemoryCluster {
 
   #keep(path: string, wanted: KubeObject, isDry: boolean): KubeObject {
     const before = this.objects.get(path);
-    const { uid = `uid of ${path}`, resourceVersion } = before?.metadata ?? {};
+    const { uid = randomUUID(), resourceVersion } = before?.metadata ?? {};
     const metadata = { ...wanted.metadata, uid, ...(resourceVersion !== undefined && { resourceVersion }) };
     const same = { ...wanted, ...(wanted.kind === "CustomResourceDefinition" && served), metadata };
     if (before !== undefined && sorted(before) === sorted(same)) return before;
@@ -167,8 +196,21 @@ export class MemoryCluster {
 /** What the controller of definitions says at once. */
 const served = { status: { conditions: [{ type: "Established", status: "True" }] } };
 
+/** The lists that have an object: that of its namespace, and that of all namespaces. */
+function collectionsOf(path: string): readonly string[] {
+  const own = path.slice(0, path.lastIndexOf("/"));
+  return [own, own.replace(/\/namespaces\/[^/]+\//u, "/")];
+}
+
+function goesWith({ apiVersion, kind, metadata }: KubeObject, deleted: KubeObject): boolean {
+  if (deleted.kind === "Namespace") return metadata.namespace === deleted.metadata.name;
+  const isDefined =
+    apiVersion === `${text(deleted, "spec.group")}/v1` && kind === text(deleted, "spec.names.kind");
+  return isDefined || (metadata.ownerReferences ?? []).some(({ uid }) => uid === deleted.metadata.uid);
+}
+
 /** What the server says of its kinds. */
-function discover(path: string): object | undefined {
+function discover(groups: Groups, path: string): object | undefined {
   const group = groups[path];
   if (group !== undefined) {
     const resources = Object.entries(group).map(([name, each]) => ({ name, ...each }));

@@ -1,4 +1,6 @@
-import { KeelsonError, ProblemsError } from "../../../errors.ts";
+import { pickDefined } from "../../../clusters/data/pick-defined.ts";
+import { KeelsonError } from "../../../errors.ts";
+import { describeSpared } from "../../../delivery/describe-losses.ts";
 import { formatPreviews } from "../../../delivery/format-previews.ts";
 import type {
   Adoption,
@@ -14,6 +16,8 @@ import type {
 import { readParentOf } from "../../../delivery/look.ts";
 import { openSession } from "../../../delivery/session.ts";
 import { referenceProblem } from "../../../delivery/store/open-store.ts";
+import { isUnreachable } from "../../../delivery/unreachable.ts";
+import { refuseAbsentApi } from "../../engine/absent-machines.ts";
 import { readAccess } from "../../engine/stack-records.ts";
 import { label } from "../checker.ts";
 import { unfinishedKey } from "../state.ts";
@@ -38,13 +42,19 @@ export interface AppliedSetInputs {
   readonly drift?: DriftRule;
   readonly force?: boolean;
   readonly ignore?: readonly IgnoredField[];
-  /** Whether Namespaces, definitions and volumes may be deleted that a new release does not have any more. */
+  /** Whether Namespaces, CRDs and objects that hold data may be deleted, by a new release or with the set. */
   readonly allowRemoval?: boolean;
+  /** Whether a DeletionGuard is deleted first, which takes the data out of the set unless the cluster is destroyed. */
+  readonly guarded?: boolean;
   /** Whether to wait until its Services have the addresses of their load balancers. */
   readonly awaitsAddresses?: boolean;
 }
 
+/** The inputs that a program needs to check a set that it no longer declares: it can read outputs only. */
+export type SetTarget = Pick<AppliedSetInputs, "clusterId" | "store" | "inventory" | "allowRemoval">;
+
 export interface AppliedSetOutputs extends Drifting {
+  readonly target: SetTarget;
   /** Digest of the last release that was applied as a whole. */
   readonly applied: string;
   /** What its objects say that they are: health is judged against it. */
@@ -61,7 +71,7 @@ const manner = new Set([
   "adopt",
   "drift",
   "force",
-  "allowRemoval",
+  "guarded",
   "awaitsAddresses",
 ]);
 
@@ -71,7 +81,7 @@ const changing = new Set(["created", "changed", "corrected", "pruned", "kept", "
 /** One app on one cluster. Its objects are in the release store; the cluster itself holds the inventory. */
 export const appliedSet: Resource<AppliedSetInputs, AppliedSetOutputs> = {
   type: "keelson:index:AppliedSet",
-  outputs: ["applied", "version", "objects", "services", "pending"],
+  outputs: ["applied", "version", "objects", "services", "pending", "target"],
   secretOutputs: [],
   refreshBeforeUpdate: true,
   diff: {
@@ -90,18 +100,22 @@ export const appliedSet: Resource<AppliedSetInputs, AppliedSetOutputs> = {
     inputs.at("inventory").text("namespace", { matches: label });
     inputs.oneOf("adopt", ["always", "ifNoDiff", "never"], true);
     inputs.oneOf("drift", ["correct", "report", "halt"], true);
-    for (const key of ["force", "allowRemoval", "awaitsAddresses"]) inputs.trueOrFalse(key, true);
+    for (const key of ["force", "allowRemoval", "guarded", "awaitsAddresses"]) inputs.trueOrFalse(key, true);
   },
   id: ({ clusterId = "", inventory }) => `${clusterId}/${inventory.namespace}/${inventory.name}`,
   async create(call, inputs) {
-    return { outputs: await deliver(call, inputs, { isUnrecorded: process.env[bulkVariable] === "true" }) };
+    const outputs = await deliver(call, inputs, { isUnrecorded: process.env[bulkVariable] === "true" });
+    return { outputs: { ...outputs, target: targetOf(inputs) } };
   },
   async update(call, inputs, { outputs }) {
     // Who was silent is waited for once: by its own wave, or by a run that is about all clusters.
     const goesOnWaiting = !call.world.delivery.isWatched(inputs.cluster) && waitsFor(inputs, outputs);
-    return goesOnWaiting ? {} : deliver(call, inputs);
+    return { ...(!goesOnWaiting && (await deliver(call, inputs))), target: targetOf(inputs) };
   },
-  read: (call, prior) => readLive(call, prior),
+  async read(call, prior) {
+    const found = await readLive(call, prior);
+    return typeof found === "string" ? found : { ...found, target: targetOf(prior.inputs) };
+  },
   async delete(call, prior) {
     const { inputs } = prior;
     await onCluster(call, inputs, async (target, store) => {
@@ -110,12 +124,27 @@ export const appliedSet: Resource<AppliedSetInputs, AppliedSetOutputs> = {
       const readHealth = (): Promise<SetHealth> =>
         call.world.delivery.readHealth(target, { inventory, signal });
       await requireOwnCluster(prior, { target, store, readHealth });
-      // Who deletes the resource means the app with all that it brought.
-      const options = { inventory, allowRemoval: true, signal, onEvent: teller(call, inputs) };
-      await call.world.delivery.remove(target, options);
+      await call.world.delivery.remove(target, {
+        inventory,
+        allowRemoval: inputs.allowRemoval === true || inputs.guarded === true,
+        keepData: true,
+        onSpared: (losses) => {
+          describeSpared(losses).forEach(call.warn);
+        },
+        signal,
+        onEvent: teller(call, inputs),
+      });
     });
   },
 };
+
+function targetOf(inputs: AppliedSetInputs): SetTarget {
+  return {
+    ...pickDefined(inputs, ["clusterId", "allowRemoval"]),
+    store: inputs.store,
+    inventory: inputs.inventory,
+  };
+}
 
 /** Applies the wanted release, or says what that would do. A cluster that does not answer fails nobody. */
 async function deliver(
@@ -207,6 +236,7 @@ async function onCluster<Result>(
       `Cannot reach cluster "${cluster}": the release store "${reference}" does not know how`,
     );
   }
+  await refuseAbsentApi(access);
   const client: KubeClient = await delivery.connect(access.kubeconfig);
   try {
     return await work({ name: cluster, client }, store);
@@ -256,12 +286,4 @@ function waitsFor(inputs: AppliedSetInputs, outputs: Partial<AppliedSetOutputs>)
   const { what } = waiting(inputs);
   const isWhole = !Object.hasOwn(outputs, unfinishedKey);
   return isWhole && pending.length > 0 && pending.every((each) => each.what === what);
-}
-
-/** Whether nothing but silence stood in the way. */
-function isUnreachable(error: unknown): error is KeelsonError {
-  if (error instanceof ProblemsError) {
-    return error.problems.every(({ code }) => code === "KEELSON_API_UNAVAILABLE");
-  }
-  return KeelsonError.is(error) && error.code === "KEELSON_API_UNAVAILABLE";
 }

@@ -7,9 +7,11 @@ import { clusterHosts } from "./cluster-hosts.ts";
 import { clusterIdentity } from "./cluster-identity.ts";
 import { clusterServices } from "./cluster-services.ts";
 import { controlPlane } from "./control-plane.ts";
+import { deletionGuard } from "./deletion-guard.ts";
 import { firstBoot } from "./first-boot.ts";
 import { localMachine } from "./local-machine.ts";
 import { poolDrain } from "./pool-drain.ts";
+import { resizeGate } from "./resize-gate.ts";
 import { sshKey } from "./ssh-key.ts";
 import { workerNode } from "./worker-node.ts";
 
@@ -24,8 +26,10 @@ export const resources: readonly AnyResource[] = [
   anyResource(clusterEndpoint),
   anyResource(apiProxy),
   anyResource(appliedSet),
+  anyResource(deletionGuard),
   anyResource(sshKey),
   anyResource(firstBoot),
   anyResource(adminAccess),
   anyResource(poolDrain),
+  anyResource(resizeGate),
 ];

@@ -192,6 +192,8 @@ spec:
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
+  annotations:
+    keelson.dev/when-deleted: Delete
   labels:
     app.kubernetes.io/instance: index
     app.kubernetes.io/managed-by: keelson

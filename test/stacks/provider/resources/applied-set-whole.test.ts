@@ -112,7 +112,8 @@ describe("An applied set, from the store to the API", () => {
 
     const { outputs } = await harness.create(type, inputs(release));
 
-    assert.deepEqual(outputs, { pending: [{ host: "edge", what: `apply release ${release}` }] });
+    const { target: _, ...rest } = outputs as ValueRecord;
+    assert.deepEqual(rest, { pending: [{ host: "edge", what: `apply release ${release}` }] });
     assert.match(harness.notes.join("\n"), /edge does not answer/);
   }).timeout(30_000);
 });

@@ -8,6 +8,8 @@ import { failureOf, Harness, openText, type State } from "../support/harness.ts"
 const type = "AppliedSet";
 const first = `sha256:${"1".repeat(64)}`;
 const second = `sha256:${"2".repeat(64)}`;
+const inventory = { name: "keelson-shop", namespace: "shop" };
+const target = { clusterId: "edge-id", inventory, store: "file:///var/lib/keelson/releases" };
 
 describe("An applied set", () => {
   let harness: Harness;
@@ -38,6 +40,7 @@ describe("An applied set", () => {
       objects: 2,
       services: { web: { clusterIp: "10.96.0.9", nodePort: 30_080, nodePorts: { "": 30_080 } } },
       pending: [],
+      target,
     });
     assert.deepEqual(harness.world.delivery.calls, ["apply edge", "close"]);
     const size = openText(outputs).length + openText(inputs()).length;
@@ -90,7 +93,7 @@ describe("An applied set", () => {
       const { id, outputs } = await harness.create(type, inputs());
       const state = { id, inputs: inputs(), outputs };
 
-      assert.deepEqual(outputs, { pending: [{ host: "edge", what: `apply release ${first}` }] });
+      assert.deepEqual(outputs, { pending: [{ host: "edge", what: `apply release ${first}` }], target });
       assert.match(
         harness.notes.join("\n"),
         /edge does not answer, so it waits for its release until the next run/,

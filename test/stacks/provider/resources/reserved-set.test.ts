@@ -25,7 +25,8 @@ describe("A new set in a bulk update", () => {
   it("enters the state alone, and is applied by the next update, whatever that is about", async () => {
     const { delivery } = harness.world;
     const { id, outputs } = await harness.create("AppliedSet", inputs);
-    assert.deepEqual([outputs, delivery.live.size], [reserved("edge"), 0]);
+    const { target: _, ...rest } = outputs as Readonly<Record<string, unknown>>;
+    assert.deepEqual([rest, delivery.live.size], [reserved("edge"), 0]);
     delivery.isWatched = () => false;
 
     await harness.update("AppliedSet", { id, inputs, outputs }, inputs);

@@ -1,0 +1,193 @@
+import { hasStatus } from "../kube/errors.ts";
+import type { KubeObject } from "../kube/object.ts";
+import { text } from "./fields.ts";
+import { listAll } from "./list.ts";
+import { findAllLive } from "./look.ts";
+import { groupOf, keyOf } from "./object-id.ts";
+import { Owners } from "./owners.ts";
+import { allowsDeletion, isKept } from "./retention.ts";
+import type { Session } from "./session.ts";
+
+/** Data that is deleted together with an object. */
+export interface Loss {
+  /** The object that is deleted, `Namespace shop`. */
+  readonly object: string;
+  /** What holds the data, `PersistentVolumeClaim shop/db`. It may be the object itself. */
+  readonly data: string;
+  /** "given" by `whenDeleted: "Delete"`; "missing" needs `allowRemoval`; nothing deletes what is "retained". */
+  readonly consent: "given" | "missing" | "retained";
+}
+
+/** Whether the same run deletes a custom resource by itself, so that it is not lost with its CRD. */
+export type IsLeaving = (instance: KubeObject) => boolean;
+
+const claimKind = "PersistentVolumeClaim";
+
+/**
+ * Finds the data that deleting these live objects would delete: claims and volumes among them, claims in their Namespaces,
+ * claims that they own directly or through other objects, and custom resources of their CRDs that belong to somebody else.
+ * What RBAC hides counts as data. Both delivery engines ask here. Changes nothing.
+ */
+export async function findLosses(
+  session: Session,
+  objects: readonly KubeObject[],
+  isLeaving: IsLeaving = () => false,
+): Promise<readonly Loss[]> {
+  const doomed = objects.filter(isStanding);
+  const deletion = new Deletion(session, doomed);
+  const losses = doomed
+    .filter(isVolume)
+    .map((volume) => lossOf(volume, volume, consentOf([volume], [volume])));
+  const claims = new Map<string, KubeObject>();
+  for (const [namespace, suspects] of Map.groupBy(doomed.filter(mayHoldClaims), reachOf)) {
+    const found = await listKind(session, { group: "", kind: claimKind, namespace });
+    if (found === "forbidden") losses.push(...suspects.filter(usuallyHoldsClaims).map(unlistedClaims));
+    else for (const claim of found) claims.set(keyOf(claim), claim);
+  }
+  for (const claim of [...claims.values()].filter(isPersistent))
+    losses.push(...(await deletion.ofClaim(claim)));
+  for (const crd of doomed.filter(isCrd)) losses.push(...(await deletion.ofCrd(crd, isLeaving)));
+  return losses;
+}
+
+/** The same for objects that are known by their names only. */
+export async function findLossesOf(
+  session: Session,
+  objects: readonly KubeObject[],
+  isLeaving?: IsLeaving,
+): Promise<readonly Loss[]> {
+  return findLosses(session, await findAllLive(session, objects), isLeaving);
+}
+
+/** What Kubernetes deletes when it is asked to delete some objects. */
+class Deletion {
+  readonly #session: Session;
+  readonly #owners: Owners;
+  readonly #doomed: ReadonlyMap<string, KubeObject>;
+  /** The CRDs among them, by the group and kind that they define. */
+  readonly #crds: ReadonlyMap<string, KubeObject>;
+  /** Whether one of them can own a Namespace. */
+  readonly #reachesNamespaces: boolean;
+
+  constructor(session: Session, doomed: readonly KubeObject[]) {
+    this.#session = session;
+    this.#owners = new Owners(session, doomed);
+    this.#doomed = new Map(doomed.map((object) => [keyOf(object), object]));
+    this.#crds = new Map(
+      doomed.filter(isCrd).map((crd) => [`${text(crd, "spec.group")}/${text(crd, "spec.names.kind")}`, crd]),
+    );
+    this.#reachesNamespaces = doomed.some((object) => mayHoldClaims(object) && reachOf(object) === undefined);
+  }
+
+  async ofClaim(claim: KubeObject): Promise<readonly Loss[]> {
+    const chain = [claim, ...(await this.#owners.of(claim))];
+    const causes = this.#causesOf([...chain, ...(await this.#namespaceOf(claim))]);
+    const consent = consentOf([claim, ...chain.filter((each) => !this.#isDoomed(each))], [claim, ...causes]);
+    return causes
+      .filter((cause) => keyOf(cause) !== keyOf(claim))
+      .map((cause) => lossOf(cause, claim, consent));
+  }
+
+  async ofCrd(crd: KubeObject, isLeaving: IsLeaving): Promise<readonly Loss[]> {
+    const [group, kind] = [text(crd, "spec.group"), text(crd, "spec.names.kind")];
+    const instances = await listKind(this.#session, { group, kind, namespace: undefined });
+    if (instances === "forbidden") return [unlisted(crd, kind)];
+    const losses: Loss[] = [];
+    for (const instance of instances.filter(isStanding)) {
+      const chain = [instance, ...(await this.#owners.of(instance))];
+      if (chain.some((each) => this.#isDoomed(each) || isLeaving(each))) continue;
+      losses.push(lossOf(crd, instance, consentOf([instance], [instance, crd])));
+    }
+    return losses;
+  }
+
+  /** The Namespace of a claim, and its owners if they can matter. */
+  async #namespaceOf({ metadata: { namespace: name = "" } }: KubeObject): Promise<readonly KubeObject[]> {
+    const namespace = { apiVersion: "v1", kind: "Namespace", metadata: { name } };
+    if (!this.#reachesNamespaces) return [namespace];
+    const live = await this.#session.client.find<KubeObject>(`/api/v1/namespaces/${name}`).catch(ifForbidden);
+    return typeof live === "object" ? [namespace, ...(await this.#owners.of(live))] : [namespace];
+  }
+
+  /** The deleted objects that are one of these, or define the kind of one. */
+  #causesOf(chain: readonly KubeObject[]): readonly KubeObject[] {
+    const causes = chain.flatMap((object) => [
+      this.#doomed.get(keyOf(object)),
+      this.#crds.get(`${groupOf(object.apiVersion)}/${object.kind}`),
+    ]);
+    return [...new Set(causes)].filter((cause) => cause !== undefined);
+  }
+
+  #isDoomed(object: KubeObject): boolean {
+    return this.#doomed.has(keyOf(object));
+  }
+}
+
+function consentOf(mayRetain: readonly KubeObject[], mayAllow: readonly KubeObject[]): Loss["consent"] {
+  if (mayRetain.some((object) => isKept(object))) return "retained";
+  return mayAllow.some(allowsDeletion) ? "given" : "missing";
+}
+
+function lossOf(object: KubeObject, data: KubeObject, consent: Loss["consent"]): Loss {
+  return { object: keyOf(object), data: keyOf(data), consent };
+}
+
+function unlistedClaims(object: KubeObject): Loss {
+  return unlisted(object, claimKind);
+}
+
+function unlisted(object: KubeObject, kind: string): Loss {
+  const data = `any ${kind} that it holds (RBAC does not permit listing them)`;
+  return { object: keyOf(object), data, consent: consentOf([], [object]) };
+}
+
+async function listKind(
+  session: Session,
+  { group, kind, namespace }: { group: string; kind: string; namespace: string | undefined },
+): Promise<readonly KubeObject[] | "forbidden"> {
+  const resource = await session.paths.findPreferred(group, kind, session.signal);
+  return resource === undefined ? [] : listAll(session, { resource, kind, namespace }).catch(ifForbidden);
+}
+
+function ifForbidden(error: unknown): "forbidden" {
+  if (hasStatus(error, 403)) return "forbidden";
+  throw error;
+}
+
+/** The namespace in which an object can hold claims; undefined for all of them. */
+function reachOf(object: KubeObject): string | undefined {
+  return isCore(object, "Namespace") ? object.metadata.name : object.metadata.namespace;
+}
+
+function mayHoldClaims(object: KubeObject): boolean {
+  return object.metadata.namespace === undefined ? usuallyHoldsClaims(object) : !isVolume(object);
+}
+
+/** Kubernetes' own API groups have no dot or end in `.k8s.io`; groups of CRDs from elsewhere do neither. */
+function usuallyHoldsClaims(object: KubeObject): boolean {
+  const group = groupOf(object.apiVersion);
+  const isCustom = group.includes(".") && !group.endsWith(".k8s.io");
+  return isCustom || isCrd(object) || isCore(object, "Namespace") || object.kind === "StatefulSet";
+}
+
+/** The claim of a generic ephemeral volume belongs to its pod, and is deleted whenever that is replaced. */
+function isPersistent(claim: KubeObject): boolean {
+  const { ownerReferences = [] } = claim.metadata;
+  return isStanding(claim) && !ownerReferences.some(({ kind, controller }) => kind === "Pod" && controller);
+}
+
+function isStanding({ metadata }: KubeObject): boolean {
+  return metadata.deletionTimestamp === undefined;
+}
+
+function isVolume(object: KubeObject): boolean {
+  return isCore(object, claimKind) || isCore(object, "PersistentVolume");
+}
+
+function isCrd({ apiVersion, kind }: KubeObject): boolean {
+  return groupOf(apiVersion) === "apiextensions.k8s.io" && kind === "CustomResourceDefinition";
+}
+
+function isCore(object: KubeObject, kind: string): boolean {
+  return object.apiVersion === "v1" && object.kind === kind;
+}

@@ -1,0 +1,49 @@
+import type { Problem } from "../errors.ts";
+import { findLosses, type IsLeaving, type Loss } from "./data-loss.ts";
+import { annotateFix, lossProblems } from "./describe-losses.ts";
+import type { Leftover } from "./leftovers.ts";
+import { keyOf } from "./object-id.ts";
+import { allowsDeletion } from "./retention.ts";
+import type { Session } from "./session.ts";
+
+export interface GuardOptions {
+  /** Whether an object also stays if consent to delete its data is missing. @default false */
+  readonly keepData?: boolean;
+  readonly isLeaving?: IsLeaving | undefined;
+}
+
+/** Adds to each leftover the data that would be deleted with it. One that holds retained data stays in the cluster. */
+export async function guardLeftovers(
+  session: Session,
+  leftovers: readonly Leftover[],
+  options: GuardOptions = {},
+): Promise<readonly Leftover[]> {
+  const doomed = leftovers.flatMap(({ object, stays }) => (stays ? [] : [object]));
+  const found = Map.groupBy(await findLosses(session, doomed, options.isLeaving), ({ object }) => object);
+  const spares = ({ consent }: Loss): boolean =>
+    consent === "retained" || (consent === "missing" && options.keepData === true);
+  const guarded = leftovers.map((leftover): Leftover => {
+    if (leftover.stays) return leftover;
+    const losses = found.get(keyOf(leftover.object)) ?? [];
+    const stays = losses.some(spares);
+    return { object: leftover.object, stays, losses: stays ? losses.filter(spares) : losses };
+  });
+  // A custom resource that stays now needs its CRD.
+  const isSettled = guarded.filter(({ stays }) => !stays).length === doomed.length;
+  return isSettled ? guarded : guardLeftovers(session, guarded, options);
+}
+
+/** Why these leftovers must not be deleted without `allowRemoval`. Pure. */
+export function removalProblems(leftovers: readonly Leftover[]): readonly Problem[] {
+  const fix = `Set allowRemoval or ${annotateFix} to delete it. To keep it, annotate it with helm.sh/resource-policy=keep`;
+  return leftovers.flatMap(({ object, stays, losses = [] }): readonly Problem[] => {
+    if (stays) return [];
+    const problems = lossProblems(losses, { allowRemoval: false, fix: () => fix });
+    const where = keyOf(object);
+    if (problems.length > 0 || allowsDeletion(object) || !containers.test(where)) return problems;
+    const message = "it would be deleted, with everything that it holds";
+    return [{ code: "KEELSON_REMOVAL_REFUSED", where, message, fix }];
+  });
+}
+
+const containers = /^(Namespace|apiextensions\.k8s\.io\/CustomResourceDefinition) /u;

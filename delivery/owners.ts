@@ -1,0 +1,47 @@
+import { hasStatus } from "../kube/errors.ts";
+import type { KubeObject, OwnerReference } from "../kube/object.ts";
+import { findLive } from "./look.ts";
+import type { Session } from "./session.ts";
+
+/** Follows owner references upwards, as the garbage collector follows them downwards. Each owner is read once. */
+export class Owners {
+  readonly #session: Session;
+  readonly #known = new Map<string, Promise<KubeObject | undefined>>();
+
+  /** `known` objects need not be read again. */
+  constructor(session: Session, known: readonly KubeObject[]) {
+    this.#session = session;
+    for (const object of known) this.#known.set(object.metadata.uid ?? "", Promise.resolve(object));
+  }
+
+  /** The owners of an object, their owners, and so on. An owner that is gone or may not be read ends its chain. */
+  async of(object: KubeObject): Promise<readonly KubeObject[]> {
+    const found = new Set([object]);
+    // A Set visits what is added to it meanwhile, and nothing twice: references may form a cycle.
+    for (const { metadata } of found) {
+      for (const reference of metadata.ownerReferences ?? []) {
+        const owner = await this.#read(reference, metadata.namespace);
+        if (owner !== undefined) found.add(owner);
+      }
+    }
+    return [...found].slice(1);
+  }
+
+  #read(
+    { apiVersion, kind, name, uid }: OwnerReference,
+    namespace?: string,
+  ): Promise<KubeObject | undefined> {
+    const metadata = { name, ...(namespace !== undefined && { namespace }) };
+    const owner =
+      this.#known.get(uid) ??
+      findLive(this.#session, { apiVersion, kind, metadata }).then(
+        (live) => (live?.metadata.uid === uid ? live : undefined),
+        (error: unknown) => {
+          if (hasStatus(error, 403)) return undefined;
+          throw error;
+        },
+      );
+    this.#known.set(uid, owner);
+    return owner;
+  }
+}

@@ -1,0 +1,28 @@
+import { text, valueIn } from "./fields.ts";
+
+/** With the value `Delete`, the data that an object holds may be deleted with it. Constructs write it for `whenDeleted`. */
+export const whenDeletedAnnotation = "keelson.dev/when-deleted";
+
+/** What keelson writes on an object that it retains for the sake of another one. */
+export const detachMark = { "client.lifecycle.config.k8s.io/deletion": "detach" } as const;
+
+/** Helm's way to retain an object. */
+export const helmMark = { "helm.sh/resource-policy": "keep" } as const;
+
+const keepMarks = { ...detachMark, ...helmMark, "cli-utils.sigs.k8s.io/on-remove": "keep" };
+
+/** Whether an object asks to stay in the cluster when its app no longer has it. */
+export function isKept(object: object, marks: Readonly<Record<string, string>> = keepMarks): boolean {
+  return Object.entries(marks).some(([name, value]) => annotationOf(object, name) === value);
+}
+
+/** Whether an object itself consents to the deletion of its data. */
+export function allowsDeletion(object: object): boolean {
+  if (annotationOf(object, whenDeletedAnnotation) === "Delete") return true;
+  const policy = text(object, "spec.persistentVolumeClaimRetentionPolicy.whenDeleted");
+  return text(object, "kind") === "StatefulSet" && policy === "Delete";
+}
+
+function annotationOf(object: object, name: string): unknown {
+  return valueIn(object, ["metadata", "annotations", name]);
+}

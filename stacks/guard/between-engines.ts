@@ -1,0 +1,66 @@
+import { type Inventory, partOfLabel, setId } from "../../delivery/apply-set.ts";
+import { findAllLive } from "../../delivery/look.ts";
+import { keyOf } from "../../delivery/object-id.ts";
+import { isKept } from "../../delivery/retention.ts";
+import type { Problem } from "../../errors.ts";
+import type { KubeObject } from "../../kube/object.ts";
+import { accessOf, ifUnreachable, onCluster } from "./access.ts";
+import { forget, stillWanted } from "./refusals.ts";
+import type { DeclaredApp, Run } from "./run.ts";
+import type { StoredApp } from "./stored-apps.ts";
+
+/** The objects that a set would adopt although Pulumi is going to delete them from these Workloads of the engine "objects". */
+export function checkJoiningSet(
+  run: Run,
+  app: DeclaredApp,
+  others: readonly StoredApp[],
+): readonly Problem[] {
+  return others.flatMap(({ objects }) =>
+    objects
+      .filter(({ key, isRetained }) => !isRetained && app.wanted.has(key))
+      .filter(
+        ({ key }) =>
+          !run.declared.some(
+            (each) =>
+              each.set === undefined && each.wanted.has(key) && each.cluster.name === app.cluster.name,
+          ),
+      )
+      .map(({ key, urn }) => stillWanted(key, app, forget([urn]))),
+  );
+}
+
+/** The members that a set would prune although a Workload of the engine "objects" on its cluster now declares them. */
+export async function checkLeavingSet(
+  run: Run,
+  app: DeclaredApp,
+  inventory: Inventory,
+): Promise<readonly Problem[]> {
+  const isMember = ({ metadata }: KubeObject): boolean => metadata.labels?.[partOfLabel] === setId(inventory);
+  const neighbours = run.declared.filter(
+    ({ cluster, set }) => set === undefined && cluster.name === app.cluster.name,
+  );
+  const suspects: KubeObject[] = [];
+  for (const { label, wanted, objects } of neighbours) {
+    // What the state knows to be no member costs no request.
+    const stored = (await run.storedAs(label)).flatMap((each) => each.objects);
+    const settled = new Set(stored.filter(({ live }) => !isMember(live)).map(({ key }) => wanted.get(key)));
+    suspects.push(...(objects.filter((object) => !settled.has(object)) as KubeObject[]));
+  }
+  const access = suspects.length === 0 ? undefined : await accessOf(app);
+  if (access === undefined) return [];
+  const found = await onCluster(access, (session) => findAllLive(session, suspects)).catch(ifUnreachable);
+  return (found ?? []).flatMap((live) => {
+    const key = keyOf(live);
+    const other = neighbours.find(({ wanted }) => wanted.has(key));
+    if (other === undefined || !isMember(live) || isKept(live) || app.wanted.has(key)) return [];
+    const { kind, metadata } = live;
+    const where = metadata.namespace === undefined ? "" : ` --namespace ${metadata.namespace}`;
+    return [
+      stillWanted(
+        key,
+        other,
+        `kubectl annotate${where} ${kind} ${metadata.name} cli-utils.sigs.k8s.io/on-remove=keep`,
+      ),
+    ];
+  });
+}

@@ -1,0 +1,194 @@
+import type { Problem } from "../../errors.ts";
+import type { OrderedObject } from "../objects/order.ts";
+import { promiseOf } from "../promise-of.ts";
+import { accessOf, storedAccess } from "./access.ts";
+import { checkJoiningSet, checkLeavingSet } from "./between-engines.ts";
+import { asRunError, clusterRenamed, engineChanged, refuse } from "./refusals.ts";
+import { checkObjects, checkSet, type Deleted, type Removal } from "./removals.ts";
+import { isReplaced } from "./replaced.ts";
+import { type AppDeclaration, type DeclaredApp, Run } from "./run.ts";
+import { findOnSameCluster } from "./same-cluster.ts";
+import { scopeBelow } from "./stack-state.ts";
+import type { StoredApp, StoredObject } from "./stored-apps.ts";
+
+/** The URNs under which the state has the resources of an app. They are its aliases, so that a rename deletes nothing. */
+export interface Formerly {
+  readonly objects: ReadonlyMap<OrderedObject, string>;
+  readonly set: string | undefined;
+  readonly guard: string | undefined;
+}
+
+/**
+ * Compares an app with the stack's state before any of its resources is registered. Asks the cluster only if Pulumi would
+ * delete something. Rejects if that would delete data without consent, or objects that the program still declares.
+ */
+export function checkApp(declaration: AppDeclaration): Promise<Formerly> {
+  const run = Run.current();
+  return check(run, run.declare(declaration)).catch(asRunError);
+}
+
+/** An app and the state, side by side. */
+interface Comparison {
+  readonly run: Run;
+  readonly app: DeclaredApp;
+  /** The same app in the state. */
+  readonly own: StoredApp | undefined;
+  /** The other stored apps on the same cluster. */
+  readonly beside: readonly StoredApp[];
+}
+
+async function check(run: Run, app: DeclaredApp): Promise<Formerly> {
+  if ((await run.stored).length === 0) return { objects: new Map(), set: undefined, guard: undefined };
+  const comparison = await compare(run, app);
+  const taken = takeObjects(comparison);
+  const before = comparison.own ?? predecessorOf(comparison, taken);
+  if (before !== undefined) {
+    run.continued.add(before);
+    refuseFor(app, await checkChange(comparison, before, taken));
+  }
+  // An app that is not declared yet may still follow an `await`; it has stood beside a set that the state has.
+  const others = comparison.beside.filter((each) => comparison.own === undefined || !isUndeclared(run, each));
+  if (app.set !== undefined) refuseFor(app, checkJoiningSet(run, app, others));
+  const objects = new Map([...taken].map(([object, { urn }]) => [object, urn]));
+  return { objects, set: before?.set?.urn, guard: before?.guard };
+}
+
+/** Finds what the state has on the app's cluster. Rejects if the state knows that cluster by another ID. */
+async function compare(run: Run, app: DeclaredApp): Promise<Comparison> {
+  const stored = await run.stored;
+  const namesake = await namesakeOf(run, app);
+  const id = (await promiseOf(app.cluster.clusterId)) ?? namesake?.clusterId;
+  const isHere = ({ clusterId, cluster }: StoredApp): boolean =>
+    clusterId === undefined || id === undefined ? cluster === app.cluster.name : clusterId === id;
+  const own = namesake !== undefined && isHere(namesake) ? namesake : undefined;
+  if (own === undefined) {
+    const elsewhere = stored.filter(
+      (each) => !isHere(each) && (each === namesake || isUndeclared(run, each)),
+    );
+    const same = await findOnSameCluster(app, elsewhere);
+    if (same !== undefined) refuseFor(app, [clusterRenamed(same, app)]);
+    if (namesake !== undefined) refuseFor(app, await checkFormerCluster(run, app, namesake));
+  }
+  return { run, app, own, beside: stored.filter((each) => each !== own && isHere(each)) };
+}
+
+function refuseFor({ workload, cluster }: DeclaredApp, problems: readonly Problem[]): void {
+  refuse(`deploy workload "${workload}" on cluster "${cluster.name}"`, problems);
+}
+
+/** The stored app with the same names. Below another parent it is the same app, unless the program has several of that name. */
+async function namesakeOf(run: Run, app: DeclaredApp): Promise<StoredApp | undefined> {
+  const scope = scopeBelow((await promiseOf(app.parent.urn)) ?? "");
+  const namesakes = await run.storedAs(app.label);
+  const isAlone = run.declaredAs(app.label).length === 1 && namesakes.length === 1;
+  return namesakes.find((each) => each.scope === scope || isAlone);
+}
+
+/** The stored object that each declared one continues: its own, or one that another app on the cluster has given up. */
+function takeObjects({ run, app, own, beside }: Comparison): ReadonlyMap<OrderedObject, StoredObject> {
+  const taken = new Map<OrderedObject, StoredObject>();
+  if (app.set !== undefined) return taken;
+  const released = beside.flatMap(({ label, objects }) =>
+    objects.filter(
+      ({ key }) => !run.declaredAs(label).some(({ wanted, set }) => set !== undefined || wanted.has(key)),
+    ),
+  );
+  for (const stored of [...(own?.objects ?? []), ...released]) {
+    const object = app.wanted.get(stored.key);
+    if (object === undefined || taken.has(object) || run.carried.has(stored.urn)) continue;
+    taken.set(object, stored);
+    run.carried.add(stored.urn);
+  }
+  return taken;
+}
+
+/** The app that the program no longer declares and that a new one is the rename of. */
+function predecessorOf(
+  { run, app, beside }: Comparison,
+  taken: ReadonlyMap<OrderedObject, StoredObject>,
+): StoredApp | undefined {
+  const inherited = new Set(taken.values());
+  const free = beside.filter((each) => isUndeclared(run, each) && !run.continued.has(each));
+  return (
+    free.find(({ workload }) => workload === app.workload) ??
+    free.find(({ objects }) => objects.some((each) => inherited.has(each)))
+  );
+}
+
+async function checkChange(
+  { run, app }: Comparison,
+  before: StoredApp,
+  taken: ReadonlyMap<OrderedObject, StoredObject>,
+): Promise<readonly Problem[]> {
+  if (app.set === undefined ? before.set !== undefined : before.objects.length > 0)
+    return [engineChanged(before)];
+  const neighbours = run.declared.filter(({ cluster }) => cluster.name === app.cluster.name);
+  const removal = { ...removalOf(run, app, before), neighbours, access: () => accessOf(app) };
+  const namespace = before.set?.target?.inventory.namespace ?? app.namespace;
+  // A set in another namespace replaces the old one, which is deleted first.
+  if (namespace !== app.namespace)
+    return checkSet({ ...removal, neighbours: [], allowRemoval: before.allowRemoval });
+  if (app.set !== undefined) return checkLeavingSet(run, app, app.set);
+  return checkObjects(removal, await deletedBy(app, removal, taken));
+}
+
+/** The objects that an app drops, and those that its changes replace. */
+async function deletedBy(
+  app: DeclaredApp,
+  { run, app: before, neighbours }: Removal,
+  taken: ReadonlyMap<OrderedObject, StoredObject>,
+): Promise<readonly Deleted[]> {
+  const deleted: Deleted[] = [];
+  for (const object of before.objects)
+    if (!run.carried.has(object.urn) && !(await movesTo(run, neighbours, app, object)))
+      deleted.push({ object });
+  for (const [successor, object] of taken)
+    if (await isReplaced(object.inputs, successor, app.late)) deleted.push({ object, successor });
+  return deleted;
+}
+
+/** Whether another app is going to take an object over. Its own check may wait for this app, so it is not asked. */
+async function movesTo(
+  run: Run,
+  neighbours: readonly DeclaredApp[],
+  from: DeclaredApp,
+  { key }: StoredObject,
+): Promise<boolean> {
+  for (const other of neighbours.filter(
+    (each) => each !== from && each.set === undefined && each.wanted.has(key),
+  )) {
+    const stored = await run.storedAs(other.label);
+    if (!stored.some(({ objects }) => objects.some((each) => each.key === key))) return true;
+  }
+  return false;
+}
+
+/** Another cluster under the same name: Pulumi deletes the app from the former one, unless that is destroyed itself. */
+async function checkFormerCluster(
+  run: Run,
+  app: DeclaredApp,
+  before: StoredApp,
+): Promise<readonly Problem[]> {
+  run.continued.add(before);
+  if (before.ownCluster !== undefined) return [];
+  const removal = {
+    ...removalOf(run, app, before),
+    neighbours: [],
+    access: () => storedAccess(before),
+  };
+  if (before.set !== undefined)
+    return checkSet({ ...removal, allowRemoval: before.allowRemoval }, app.namespace);
+  return checkObjects(
+    removal,
+    before.objects.map((object) => ({ object })),
+  );
+}
+
+function removalOf(run: Run, app: DeclaredApp, before: StoredApp): Omit<Removal, "neighbours" | "access"> {
+  const consent = `Set allowRemoval: true on workload "${app.workload}"`;
+  return { run, app: before, allowRemoval: app.allowRemoval, consent, row: app.parent };
+}
+
+function isUndeclared(run: Run, { label }: StoredApp): boolean {
+  return run.declaredAs(label).length === 0;
+}

@@ -1,0 +1,95 @@
+import * as pulumi from "@pulumi/pulumi";
+import { findLossesOf } from "../../delivery/data-loss.ts";
+import { lossProblems } from "../../delivery/describe-losses.ts";
+import type { Problem } from "../../errors.ts";
+import { parallel } from "../../remote/parallel.ts";
+import { promiseOf } from "../promise-of.ts";
+import { restoreToConsent } from "./consent.ts";
+import { accessOf, ifUnreachable, inventoryOf, onCluster, storedAccess } from "./access.ts";
+import { asRunError, refuse } from "./refusals.ts";
+import { checkObjects, checkSet } from "./removals.ts";
+import { type DeclaredApp, Run } from "./run.ts";
+import { isRegistered } from "./stack-state.ts";
+import type { StoredApp } from "./stored-apps.ts";
+
+/**
+ * Runs `checkRemovedApps` when a program that the Pulumi CLI started has nothing left to do. Pulumi's SDK waits for
+ * `beforeExit` handlers before it lets the engine delete anything, and does not let it after an error.
+ */
+export function checkAtExit(): void {
+  if (process.env["PULUMI_NODEJS_MONITOR"] === undefined) return;
+  process.once("beforeExit", (exitCode) => {
+    if (exitCode === 0 && pulumi.runtime.getStackResource() !== undefined) void checkRemovedApps();
+  });
+}
+
+/** Checks the stored apps that a finished program did not declare. Rejects if deleting them lacks consent. */
+export async function checkRemovedApps(): Promise<void> {
+  const run = Run.current();
+  const checkAll = async (): Promise<void> => {
+    const removed = (await run.stored).filter((app) => !run.continued.has(app));
+    if (removed.length === 0) return;
+    const ids = await Promise.all(run.declared.map(({ cluster }) => promiseOf(cluster.clusterId)));
+    const problems = await parallel(
+      removed,
+      { what: "check the removed workloads", where: ({ label }) => label, limit: 16 },
+      (app) => {
+        const neighbours = run.declared.filter(({ cluster }, index) =>
+          ids[index] === undefined || app.clusterId === undefined
+            ? cluster.name === app.cluster
+            : ids[index] === app.clusterId,
+        );
+        return checkRemoved(run, app, neighbours);
+      },
+    );
+    const labels = removed
+      .filter((_, index) => problems[index]?.length !== 0)
+      .map(({ label }) => `"${label}"`);
+    refuse(`remove ${labels.join(", ")}`, problems.flat());
+  };
+  await checkAll().catch(asRunError);
+}
+
+async function checkRemoved(
+  run: Run,
+  app: StoredApp,
+  neighbours: readonly DeclaredApp[],
+): Promise<readonly Problem[]> {
+  if (app.ownCluster !== undefined && neighbours.length === 0 && !(await isRegistered(app.ownCluster)))
+    return checkDestroyed(run, app);
+  // The program's credentials may be newer than the state's.
+  const alike = neighbours.find(({ set }) => (set === undefined) === (app.set === undefined));
+  const access = async (): ReturnType<typeof accessOf> =>
+    (alike && (await accessOf(alike))) ?? storedAccess(app);
+  const { allowRemoval } = app;
+  const removal = { run, app, neighbours, access, allowRemoval, consent: restoreToConsent };
+  const deleted = app.objects.filter(({ urn }) => !run.carried.has(urn)).map((object) => ({ object }));
+  return [
+    ...(await checkObjects(removal, deleted)),
+    ...(app.set === undefined ? [] : await checkSet(removal)),
+  ];
+}
+
+/** Destroying a cluster is consent. But a renamed cluster is destroyed too, so a run that also adds one must say that it means it. */
+async function checkDestroyed(run: Run, app: StoredApp): Promise<readonly Problem[]> {
+  const known = new Set((await run.stored).map(({ cluster }) => cluster));
+  const added = run.declared.find(
+    ({ cluster }) => !known.has(cluster.name) && (cluster.deletedWith ?? cluster.destroyedWith) !== undefined,
+  );
+  const access = added === undefined || app.allowRemoval ? undefined : await storedAccess(app);
+  if (added === undefined || access === undefined) return [];
+  const names = app.set
+    ? [inventoryOf(app).namespace]
+    : app.objects.flatMap(({ live }) => live.metadata.namespace ?? []);
+  const namespaces = [...new Set(names)].map((name) => ({
+    apiVersion: "v1",
+    kind: "Namespace",
+    metadata: { name },
+  }));
+  // Replacing a cluster that no longer answers must remain possible.
+  const losses = await onCluster(access, (session) => findLossesOf(session, namespaces)).catch(ifUnreachable);
+  const fix =
+    `Cluster "${app.cluster}" would be destroyed and "${added.cluster.name}" created empty. If you renamed it, restore its name. ` +
+    "To replace it, add the new cluster in one run and remove the old one in the next";
+  return lossProblems(losses ?? [], { allowRemoval: false, fix: () => fix });
+}

@@ -1,0 +1,42 @@
+import * as pulumi from "@pulumi/pulumi";
+import type { Cluster } from "../components/cluster.ts";
+import { traitsOf } from "../components/cluster-traits.ts";
+import type { DeletionGuardInputs } from "../provider/resources/deletion-guard.ts";
+import { versioned } from "../resources.ts";
+import { withoutSourcePositions } from "../source-positions.ts";
+import { guardType } from "./stored-apps.ts";
+
+/** What a guard is about, besides its cluster. */
+export interface GuardArgs extends Pick<DeletionGuardInputs, "allowRemoval" | "objects" | "inventory"> {
+  readonly workload: string;
+  readonly cluster: Cluster;
+  readonly kubeconfig: pulumi.Output<string>;
+  /** The ID of the guarded set. */
+  readonly set?: pulumi.Output<string>;
+}
+
+/** Registers the guard of an app. It must depend on the app's resources, so that Pulumi deletes it before them. */
+export function registerGuard(
+  { workload, cluster, kubeconfig, ...guarded }: GuardArgs,
+  options: pulumi.CustomResourceOptions,
+): void {
+  const { name, clusterId } = cluster;
+  const deletedWith = cluster.deletedWith ?? cluster.destroyedWith;
+  const { machine } = traitsOf(cluster);
+  const inputs = { cluster: name, clusterId, machine, kubeconfig: pulumi.secret(kubeconfig), ...guarded };
+  withoutSourcePositions(
+    () =>
+      new DeletionGuard(`${name}/${workload}`, inputs, { ...options, ...(deletedWith && { deletedWith }) }),
+  );
+}
+
+/** Holds a resource back until its app is checked, and gives it the URN that the state has it under. `{}` is its own. */
+export function aliasOf(urn: Promise<string | undefined>): Pick<pulumi.ResourceOptions, "aliases"> {
+  return { aliases: [urn.then((known) => known ?? {})] };
+}
+
+class DeletionGuard extends pulumi.CustomResource {
+  constructor(name: string, inputs: pulumi.Inputs, options: pulumi.CustomResourceOptions) {
+    super(guardType, name, inputs, versioned(options));
+  }
+}

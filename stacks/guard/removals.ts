@@ -1,0 +1,129 @@
+import * as pulumi from "@pulumi/pulumi";
+import { partOfLabel, setId } from "../../delivery/apply-set.ts";
+import { findLossesOf, type IsLeaving, type Loss } from "../../delivery/data-loss.ts";
+import {
+  annotateFix,
+  describeDeleted,
+  describeSpared,
+  lossProblems,
+} from "../../delivery/describe-losses.ts";
+import { keyOf } from "../../delivery/object-id.ts";
+import { planRemoval } from "../../delivery/remove.ts";
+import { allowsDeletion, isKept } from "../../delivery/retention.ts";
+import type { Problem } from "../../errors.ts";
+import type { RecordedAccess } from "../engine/stack-records.ts";
+import type { OrderedObject } from "../objects/order.ts";
+import { deletesUnreachable } from "./consent.ts";
+import { ifUnreachable, inventoryOf, onCluster } from "./access.ts";
+import { forget, forgetApp, stillWanted } from "./refusals.ts";
+import type { DeclaredApp, Run } from "./run.ts";
+import type { StoredApp, StoredObject } from "./stored-apps.ts";
+
+/** A stored app that loses objects, or all of them. */
+export interface Removal {
+  readonly run: Run;
+  readonly app: StoredApp;
+  /** The declared apps on the same cluster. */
+  readonly neighbours: readonly DeclaredApp[];
+  readonly access: () => Promise<RecordedAccess | undefined>;
+  readonly allowRemoval: boolean;
+  /** How the user consents, as the start of a sentence. */
+  readonly consent: string;
+  /** Whose row shows the warnings. @default - the stack's */
+  readonly row?: pulumi.Resource;
+}
+
+/** An object that Pulumi deletes. */
+export interface Deleted {
+  readonly object: StoredObject;
+  /** What Pulumi then creates in its place. @default - nothing */
+  readonly successor?: OrderedObject;
+}
+
+/** Names the data that Pulumi would delete with these objects, and returns what lacks consent. */
+export async function checkObjects(removal: Removal, all: readonly Deleted[]): Promise<readonly Problem[]> {
+  const { neighbours, allowRemoval } = removal;
+  const deleted = all.filter(({ object }) => !object.isRetained);
+  const shared = deleted.flatMap(({ object: { key, urn }, successor }) => {
+    const other = successor === undefined ? neighbours.find(({ wanted }) => wanted.has(key)) : undefined;
+    return other === undefined ? [] : [stillWanted(key, other, forget([urn]))];
+  });
+  const access = deleted.length === 0 || shared.length > 0 ? undefined : await removal.access();
+  if (access === undefined) return shared;
+  const isLeaving = await leavingOf(removal);
+  const objects = deleted.map(({ object }) => object.live);
+  const found = await onCluster(access, (session) => findLossesOf(session, objects, isLeaving)).catch(
+    (error: unknown) => {
+      if (!deletesUnreachable()) throw error;
+      ifUnreachable(error);
+      return [];
+    },
+  );
+  const byKey = new Map(deleted.map((each) => [each.object.key, each]));
+  const losses = found.map((loss) => reconsidered(loss, byKey.get(loss.object)?.successor));
+  const fix = (key: string): string => fixFor(removal, byKey.get(key));
+  const problems = lossProblems(losses, { allowRemoval, fix });
+  if (problems.length === 0) await warn(removal, describeDeleted(losses));
+  return problems;
+}
+
+/** Names the data that removing a set deletes or leaves behind, and returns the members that another engine needs. */
+export async function checkSet(removal: Removal, namespace?: string): Promise<readonly Problem[]> {
+  const { app, neighbours, allowRemoval } = removal;
+  const access = await removal.access();
+  if (access === undefined) return [];
+  const wantedBy = (key: string): readonly DeclaredApp[] =>
+    neighbours.filter(({ wanted }) => wanted.has(key));
+  const options = {
+    keepData: !allowRemoval,
+    isLeaving: await leavingOf(removal),
+    isTakenOver: (member: Parameters<IsLeaving>[0]) =>
+      wantedBy(keyOf(member)).some(({ set }) => set !== undefined),
+  };
+  // The provider reports a cluster that does not answer, and checks again before it deletes.
+  const { leftovers = [] } =
+    (await onCluster(access, (session) => planRemoval(session, inventoryOf(app, namespace), options)).catch(
+      ifUnreachable,
+    )) ?? {};
+  const problems = leftovers.flatMap(({ object, stays }) => {
+    const [other] = stays ? [] : wantedBy(keyOf(object));
+    return other === undefined ? [] : [stillWanted(keyOf(object), other, forgetApp(app))];
+  });
+  const lines = leftovers.flatMap(({ stays, losses = [] }) =>
+    (stays ? describeSpared : describeDeleted)(losses),
+  );
+  if (problems.length === 0) await warn(removal, lines);
+  return problems;
+}
+
+/** When an object is replaced, the consent of the old one counts only if the program still gives it. */
+function reconsidered(loss: Loss, successor: OrderedObject | undefined): Loss {
+  if (successor === undefined || loss.consent === "retained") return loss;
+  if (isKept(successor)) return { ...loss, consent: "retained" };
+  return allowsDeletion(successor) ? loss : { ...loss, consent: "missing" };
+}
+
+function fixFor({ consent }: Removal, deleted: Deleted | undefined): string {
+  if (deleted?.successor !== undefined) {
+    const keep = "Undo the change of its immutable fields, or declare a second volume and copy the data";
+    return `${keep}. ${consent} to replace it with an empty one`;
+  }
+  const keep = `To keep it in the cluster, run \`${forget([deleted?.object.urn ?? ""])}\``;
+  return `${consent}, or ${annotateFix}, to delete data that is not retained. ${keep}`;
+}
+
+/** A custom resource that this stack manages and the program no longer declares is deleted by its own app. */
+async function leavingOf({ run, app, neighbours }: Removal): Promise<IsLeaving> {
+  const apps = (await run.stored).filter(({ clusterId }) => clusterId === app.clusterId);
+  const keys = new Set(apps.flatMap(({ objects }) => objects.map(({ key }) => key)));
+  const sets = new Set(apps.flatMap((each) => (each.set === undefined ? [] : [setId(inventoryOf(each))])));
+  return (instance) => {
+    const key = keyOf(instance);
+    const isManaged = keys.has(key) || sets.has(instance.metadata.labels?.[partOfLabel] ?? "");
+    return isManaged && !isKept(instance) && !neighbours.some(({ wanted }) => wanted.has(key));
+  };
+}
+
+async function warn({ app, row }: Removal, lines: readonly string[]): Promise<void> {
+  if (lines.length > 0) await pulumi.log.warn(lines.map((line) => `${app.label}: ${line}`).join("\n"), row);
+}

@@ -1,0 +1,61 @@
+import { findLive, readParentOf } from "../../delivery/look.ts";
+import type { Session } from "../../delivery/session.ts";
+import { accessOf, ifUnreachable, inventoryOf, onCluster, storedAccess } from "./access.ts";
+import type { DeclaredApp } from "./run.ts";
+import type { StoredApp } from "./stored-apps.ts";
+
+/**
+ * Which of these apps, all stored under other cluster IDs, are on the very cluster of a declared one. Names and addresses
+ * cannot tell; the UID of an object does.
+ */
+export async function findOnSameCluster(
+  app: DeclaredApp,
+  others: readonly StoredApp[],
+): Promise<StoredApp | undefined> {
+  const access = others.length === 0 ? undefined : await accessOf(app);
+  if (access === undefined) return undefined;
+  return await onCluster(access, async (session) => {
+    // The apps of a fleet have the same objects on every cluster.
+    const uids = new Map<string, Promise<string | undefined>>();
+    const uidOf: UidOf = (key, read) => {
+      const uid = uids.get(key) ?? read(session).then((live) => live?.metadata.uid);
+      uids.set(key, uid);
+      return uid;
+    };
+    for (const other of others)
+      if (await (other.set === undefined ? hasObjectOf : hasSetOf)(app, other, uidOf)) return other;
+    return undefined;
+  }).catch((error: unknown) => {
+    // A set waits for a cluster that does not answer. Had it been the same one, the old app could not be deleted either.
+    if (app.set === undefined) throw error;
+    ifUnreachable(error);
+    return undefined;
+  });
+}
+
+type UidOf = (
+  key: string,
+  read: (session: Session) => ReturnType<typeof findLive>,
+) => Promise<string | undefined>;
+
+async function hasObjectOf(app: DeclaredApp, other: StoredApp, uidOf: UidOf): Promise<boolean> {
+  for (const { key, live } of other.objects.filter((each) => app.wanted.has(each.key))) {
+    const uid = await uidOf(key, (session) => findLive(session, live));
+    if (uid !== undefined && uid === live.metadata.uid) return true;
+  }
+  return false;
+}
+
+async function hasSetOf(app: DeclaredApp, other: StoredApp, uidOf: UidOf): Promise<boolean> {
+  const inventory = inventoryOf(other, app.namespace);
+  const read = (session: Session): ReturnType<typeof findLive> => readParentOf(session, inventory);
+  const uid = await uidOf(`${inventory.namespace}/${inventory.name}`, read);
+  if (uid === undefined) return false;
+  const access = await storedAccess(other);
+  if (access === undefined) return true;
+  // Where the old credentials no longer work, the same inventory on the new cluster is evidence enough.
+  return await onCluster(access, read).then(
+    (parent) => parent?.metadata.uid === uid,
+    () => true,
+  );
+}

@@ -1,0 +1,59 @@
+import * as pulumi from "@pulumi/pulumi";
+import { isRecord } from "../../clusters/data/is-record.ts";
+import type { Field } from "../../delivery/fields.ts";
+
+/** A resource in the stack's state. Its outputs may hold secrets in plain text. */
+export interface StoredResource {
+  readonly urn: string;
+  /** The URN up to the resource's own type: the same for all children of a component. */
+  readonly scope: string;
+  readonly type: string;
+  readonly name: string;
+  readonly outputs: Field;
+}
+
+/**
+ * Reads the resources that the stack's state has now. Pulumi tells a program nothing about what it is going to delete, so
+ * keelson compares the state with the program itself.
+ */
+export async function readStackState(): Promise<readonly StoredResource[]> {
+  const { outputs } = await invokeForStack();
+  return Object.entries(isRecord(outputs) ? outputs : {}).map(([urn, resource]) => ({
+    ...parseUrn(urn),
+    outputs: isRecord(resource) && isRecord(resource["outputs"]) ? resource["outputs"] : {},
+  }));
+}
+
+/** Whether the program has registered a resource in this run. */
+export function isRegistered(urn: string): Promise<boolean> {
+  return pulumi.runtime.invoke("pulumi:pulumi:getResource", { urn }).then(
+    () => true,
+    () => false,
+  );
+}
+
+/** The parts of a URN. Pure. */
+export function parseUrn(urn: string): Omit<StoredResource, "outputs"> {
+  const [stack = "", project = "", chain = "", ...name] = urn.split("::");
+  const type = chain.slice(chain.lastIndexOf("$") + 1);
+  return { urn, scope: `${stack}::${project}::${chain.slice(0, -type.length)}`, type, name: name.join("::") };
+}
+
+/** The scope of the children of a component. Pure. */
+export function scopeBelow(urn: string): string {
+  const { scope, type } = parseUrn(urn);
+  return `${scope}${type}$`;
+}
+
+async function invokeForStack(): Promise<Field> {
+  const read = async (stackName: string): Promise<Field> =>
+    ((await pulumi.runtime.invoke("pulumi:pulumi:readStackResourceOutputs", { stackName })) ?? {}) as Field;
+  // Without an engine the program runs under mocks, which may reject functions that they do not know.
+  if (pulumi.runtime.getEngine() === undefined) return await read(pulumi.getStack()).catch(() => ({}));
+  const [organization, stack] = [pulumi.getOrganization(), pulumi.getStack()];
+  return await read(`${organization}/${pulumi.getProject()}/${stack}`).catch((error: unknown) => {
+    // A self-managed backend in the layout from before project-scoped stacks knows a stack by its bare name only.
+    if (organization === "organization") return read(stack);
+    throw error;
+  });
+}

@@ -1,0 +1,128 @@
+import { text } from "../../delivery/fields.ts";
+import { keyOf } from "../../delivery/object-id.ts";
+import { helmMark, isKept } from "../../delivery/retention.ts";
+import type { KubeObject } from "../../kube/object.ts";
+import type { RecordedAccess } from "../engine/stack-records.ts";
+import { retainsClaims } from "../objects/keep.ts";
+import type { SetTarget } from "../provider/resources/applied-set.ts";
+import type { StoredResource } from "./stack-state.ts";
+
+/** A Workload on one cluster, as the stack's state has it. */
+export interface StoredApp {
+  /** `<cluster>/<workload>`. */
+  readonly label: string;
+  readonly cluster: string;
+  readonly workload: string;
+  /** The scope of its resources' URNs, which follows from the Workload's parents. */
+  readonly scope: string;
+  /** Undefined for a user's own `Cluster`, in the state of an earlier release. */
+  readonly clusterId: string | undefined;
+  /** With the engine "objects", how its provider last reached the cluster. */
+  readonly access: RecordedAccess | undefined;
+  /** The component of a cluster that this stack creates and destroys. */
+  readonly ownCluster: string | undefined;
+  readonly allowRemoval: boolean;
+  readonly objects: readonly StoredObject[];
+  /** Earlier releases recorded no target. */
+  readonly set: { readonly urn: string; readonly target: SetTarget | undefined } | undefined;
+  readonly guard: string | undefined;
+}
+
+/** An object of the engine "objects". */
+export interface StoredObject {
+  readonly urn: string;
+  /** Its identity in the cluster. A cluster-scoped object has no namespace here, whatever the chart gave it. */
+  readonly key: string;
+  readonly name: string;
+  /** As the program declared it. */
+  readonly inputs: KubeObject;
+  /** As the cluster last returned it. */
+  readonly live: KubeObject;
+  /** Whether Pulumi leaves it in the cluster. */
+  readonly isRetained: boolean;
+}
+
+/** The type of the resource that guards an app when no program runs. */
+export const guardType = "keelson:index:DeletionGuard";
+const setType = "keelson:index:AppliedSet";
+const ownClusterType = /^keelson:index:(?!Existing)\w+Cluster$/u;
+
+/** Groups the resources of a state by Workload and cluster. Pure. */
+export function storedApps(resources: readonly StoredResource[]): readonly StoredApp[] {
+  const byName = Map.groupBy(resources, ({ name }) => name);
+  const parts = resources.filter((resource) => labelOf(resource) !== undefined);
+  const groups = Map.groupBy(parts, (resource) => `${resource.scope} ${labelOf(resource) ?? ""}`);
+  return [...groups.values()].flatMap(([first, ...rest]) =>
+    first === undefined ? [] : [appOf(first, [first, ...rest], byName)],
+  );
+}
+
+function appOf(
+  first: StoredResource,
+  parts: readonly StoredResource[],
+  byName: ReadonlyMap<string, readonly StoredResource[]>,
+): StoredApp {
+  const label = labelOf(first) ?? "";
+  const cluster = label.slice(0, label.indexOf("/"));
+  const namesakes = byName.get(cluster) ?? [];
+  const [set, guard] = [setType, guardType].map((wanted) => parts.find(({ type }) => type === wanted));
+  const target = set?.outputs["target"] as SetTarget | undefined;
+  const provider = namesakes.filter(({ type }) => type === "pulumi:providers:kubernetes");
+  const records = [target, guard?.outputs, ...[...provider, ...namesakes].map(({ outputs }) => outputs)];
+  return {
+    label,
+    cluster,
+    workload: label.slice(cluster.length + 1),
+    scope: first.scope,
+    clusterId: firstText(records, ["clusterId", "clusterIdentifier"]),
+    access: accessIn(cluster, guard ?? provider[0]),
+    ownCluster: namesakes.find(({ type }) => ownClusterType.test(type))?.urn,
+    allowRemoval: (target ?? guard?.outputs)?.["allowRemoval"] === true,
+    objects: objectsOf(parts.filter(isObject), guard === undefined),
+    set: set && { urn: set.urn, target },
+    guard: guard?.urn,
+  };
+}
+
+/** Releases without a guard knew Helm's annotation only, and did not annotate the Namespaces that they retained. */
+function objectsOf(resources: readonly StoredResource[], isUnguarded: boolean): readonly StoredObject[] {
+  const holders = resources.map(inputsOf).filter((each) => isKept(each, helmMark) || retainsClaims(each));
+  const namespaces = new Set(holders.map(({ metadata }) => metadata.namespace));
+  const wasKept = (object: KubeObject): boolean =>
+    isKept(object, helmMark) || (object.kind === "Namespace" && namespaces.has(object.metadata.name));
+  return resources.map((resource) => {
+    const [inputs, live] = [inputsOf(resource), resource.outputs as KubeObject];
+    const isRetained = isUnguarded ? wasKept(inputs) : isKept(inputs);
+    return { urn: resource.urn, name: resource.name, key: keyOf(live), inputs, live, isRetained };
+  });
+}
+
+/** Undefined for a resource that no Workload has registered, such as a user's own below one. */
+function labelOf(resource: StoredResource): string | undefined {
+  const { scope, type, name } = resource;
+  if (!scope.endsWith("keelson:index:Workload$")) return undefined;
+  if (type === setType || type === guardType) return name;
+  if (!isObject(resource)) return undefined;
+  // The namespace is left out of the match: a refresh takes it from the inputs of a cluster-scoped object.
+  const kind = name.lastIndexOf(`/${text(resource.outputs, "kind")}/`);
+  return kind > 0 && name.endsWith(`/${text(resource.outputs, "metadata.name")}`)
+    ? name.slice(0, kind)
+    : undefined;
+}
+
+function isObject({ type, outputs }: StoredResource): boolean {
+  return type.startsWith("kubernetes:") && text(outputs, "metadata.name") !== "";
+}
+
+function inputsOf({ outputs }: StoredResource): KubeObject {
+  return (outputs["__inputs"] ?? outputs) as KubeObject;
+}
+
+function accessIn(name: string, resource: StoredResource | undefined): RecordedAccess | undefined {
+  const { kubeconfig, machine } = (resource?.outputs ?? {}) as Partial<RecordedAccess>;
+  return kubeconfig === undefined ? undefined : { name, kubeconfig, ...(machine && { machine }) };
+}
+
+function firstText(records: readonly unknown[], names: readonly string[]): string | undefined {
+  return records.flatMap((record) => names.map((name) => text(record, name))).find((value) => value !== "");
+}

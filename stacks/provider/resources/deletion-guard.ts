@@ -1,0 +1,106 @@
+import { pickDefined } from "../../../clusters/data/pick-defined.ts";
+import type { Inventory } from "../../../delivery/apply-set.ts";
+import { findLosses } from "../../../delivery/data-loss.ts";
+import { annotateFix, describeSpared, lossProblems } from "../../../delivery/describe-losses.ts";
+import { findAllLive } from "../../../delivery/look.ts";
+import { detachData } from "../../../delivery/remove.ts";
+import { isKept } from "../../../delivery/retention.ts";
+import { openSession, type Session } from "../../../delivery/session.ts";
+import { isUnreachable } from "../../../delivery/unreachable.ts";
+import { ProblemsError } from "../../../errors.ts";
+import type { KubeObject } from "../../../kube/object.ts";
+import type { KnownMachine } from "../../../machines/absence.ts";
+import { refuseAbsentApi } from "../../engine/absent-machines.ts";
+import { deletesUnreachable, restoreToConsent } from "../../guard/consent.ts";
+import type { Resource } from "../resource.ts";
+
+export interface DeletionGuardInputs {
+  /** The cluster's name, for messages. */
+  readonly cluster: string;
+  /** Unknown in the preview of a new cluster, as the kubeconfig is. */
+  readonly clusterId?: string;
+  readonly kubeconfig?: string;
+  /** The local machine that the kubeconfig names. @default - it names none */
+  readonly machine?: KnownMachine;
+  readonly allowRemoval: boolean;
+  /** The objects of an app of the engine "objects". */
+  readonly objects?: readonly GuardedObject[];
+  /** The inventory of an app of the engine "set". */
+  readonly inventory?: Inventory;
+  /** The ID of that set. When Pulumi replaces the set, it deletes the guard first because of this input. */
+  readonly set?: string;
+}
+
+/** An object by its name. */
+export interface GuardedObject {
+  readonly apiVersion: string;
+  readonly kind: string;
+  readonly name: string;
+  readonly namespace?: string;
+  /** Whether Pulumi leaves it in the cluster. @default false */
+  readonly retained?: boolean;
+}
+
+/** What a program that no longer declares the app needs to know of it. */
+type DeletionGuardOutputs = Pick<DeletionGuardInputs, (typeof outputs)[number]>;
+
+const outputs = ["clusterId", "kubeconfig", "machine", "allowRemoval"] as const;
+
+/**
+ * Protects an app's data where no program runs, as in `pulumi destroy`. Pulumi deletes the guard before the app's resources,
+ * and skips it when it deletes the cluster too. Deleting it refuses if objects would take data with them, or takes the
+ * members that hold data out of a set.
+ */
+export const deletionGuard: Resource<DeletionGuardInputs, DeletionGuardOutputs> = {
+  type: "keelson:index:DeletionGuard",
+  outputs,
+  secretOutputs: ["kubeconfig"],
+  refreshBeforeUpdate: false,
+  diff: { replaces: ([head]) => head === "set" },
+  check(inputs) {
+    for (const key of ["cluster", "clusterId", "kubeconfig"]) inputs.text(key);
+    inputs.trueOrFalse("allowRemoval");
+    const checkObject = (object: typeof inputs): void => {
+      for (const key of ["apiVersion", "kind", "name"]) object.text(key);
+    };
+    inputs.list("objects", checkObject, true);
+  },
+  id: () => "guard",
+  create: (_call, inputs) => Promise.resolve({ outputs: pickDefined(inputs, outputs) }),
+  update: (_call, inputs) => Promise.resolve(pickDefined(inputs, outputs)),
+  read: () => Promise.resolve({}),
+  async delete({ world, operation: { signal }, warn }, { inputs }) {
+    const { cluster, kubeconfig = "", machine, inventory, allowRemoval } = inputs;
+    await refuseAbsentApi({ name: cluster, kubeconfig, ...(machine && { machine }) });
+    const client = await world.delivery.connect(kubeconfig);
+    const session = openSession({ name: cluster, client }, [], { signal });
+    try {
+      if (inventory === undefined) await refuseLosses(session, inputs);
+      else if (!allowRemoval) describeSpared(await detachData(session, inventory)).forEach(warn);
+    } catch (error) {
+      if (inventory !== undefined || !deletesUnreachable() || !isUnreachable(error)) throw error;
+    } finally {
+      client.close();
+    }
+  },
+};
+
+async function refuseLosses(
+  session: Session,
+  { objects = [], allowRemoval }: DeletionGuardInputs,
+): Promise<void> {
+  const [retained, others] = await Promise.all(
+    [true, false].map((wanted) =>
+      findAllLive(session, objects.filter(({ retained = false }) => retained === wanted).map(objectOf)),
+    ),
+  );
+  // A failed update may have taken the retention from an object, and not have reached the guard.
+  const doomed = [...(others ?? []), ...(retained ?? []).filter((live) => !isKept(live))];
+  const fix = `${restoreToConsent}, or ${annotateFix}, to delete data that is not retained. To keep the app in the cluster, take its Workload out of the state with \`pulumi state delete --target-dependents\``;
+  const problems = lossProblems(await findLosses(session, doomed), { allowRemoval, fix: () => fix });
+  if (problems.length > 0) throw new ProblemsError(`remove the app from "${session.cluster}"`, problems);
+}
+
+function objectOf({ apiVersion, kind, name, namespace }: GuardedObject): KubeObject {
+  return { apiVersion, kind, metadata: { name, ...(namespace !== undefined && { namespace }) } };
+}

@@ -1,0 +1,131 @@
+import { text } from "../../../delivery/fields.ts";
+import type { TargetCluster } from "../../../delivery/index.ts";
+import { hasStatus } from "../../../kube/errors.ts";
+import type { KubeObject } from "../../../kube/object.ts";
+import { widgetDefinition } from "../objects.ts";
+import { claim } from "./program.ts";
+
+type Client = TargetCluster["client"];
+
+const paths = {
+  claims: "/api/v1/persistentvolumeclaims",
+  statefulSets: "/apis/apps/v1/statefulsets",
+  databases: "/apis/db.example.org/v1/databases",
+  widgets: "/apis/example.org/v1/widgets",
+  configMaps: "/api/v1/configmaps",
+  crds: "/apis/apiextensions.k8s.io/v1/customresourcedefinitions",
+};
+
+/** The objects of a kind in all namespaces, without those that are being deleted. */
+export async function list(client: Client, kind: keyof typeof paths): Promise<readonly KubeObject[]> {
+  const found = await client.find<{ items: readonly KubeObject[] }>(paths[kind]);
+  return (found?.items ?? []).filter(({ metadata }) => metadata.deletionTimestamp === undefined);
+}
+
+/** What holds data, as `namespace/name` by UID: claims, and other people's Widgets. */
+export async function dataIn(client: Client): Promise<ReadonlyMap<string, string>> {
+  const all = [...(await list(client, "claims")), ...(await list(client, "widgets"))];
+  return new Map(
+    all.map(({ metadata: { uid = "", namespace = "", name } }) => [uid, `${namespace}/${name}`]),
+  );
+}
+
+/** Installs the CRD of the database operator, which no program declares. */
+export async function installDatabases(client: Client): Promise<void> {
+  const crd = widgetDefinition();
+  const names = { kind: "Database", plural: "databases" };
+  const spec = { ...(crd["spec"] as object), group: "db.example.org", names };
+  await create(client, paths.crds, { ...crd, metadata: { name: "databases.db.example.org" }, spec });
+}
+
+/** Does once what the StatefulSet controller, a database operator and a user of Widgets do. */
+export async function createData(client: Client): Promise<void> {
+  for (const set of await list(client, "statefulSets")) {
+    // The controller owns claims exactly while the policy says Delete: pkg/controller/statefulset/stateful_set_utils.go.
+    const owns = text(set, "spec.persistentVolumeClaimRetentionPolicy.whenDeleted") === "Delete";
+    await ensureClaim(
+      client,
+      `data-${set.metadata.name}-0`,
+      { ...set, apiVersion: "apps/v1", kind: "StatefulSet" },
+      owns,
+    );
+  }
+  for (const database of await list(client, "databases"))
+    await ensureClaim(client, `${database.metadata.name}-1`, database, true);
+  const theirs = {
+    apiVersion: "example.org/v1",
+    kind: "Widget",
+    metadata: { name: "theirs", namespace: "default" },
+  };
+  if ((await list(client, "crds")).some(({ metadata }) => metadata.name === "widgets.example.org"))
+    await create(client, "/apis/example.org/v1/namespaces/default/widgets", theirs);
+}
+
+/** Does once, for claims, what the garbage collector and the controllers of Namespaces and claim protection do. */
+export async function collectGarbage(client: Client): Promise<void> {
+  const all = async (path: string): Promise<readonly KubeObject[]> =>
+    (await client.find<{ items: readonly KubeObject[] }>(path))?.items ?? [];
+  // Claims first: an owner is always older than its claim.
+  const claims = await all(paths.claims);
+  const owners = [...(await all(paths.statefulSets)), ...(await all(paths.databases))];
+  for (const { metadata } of claims) {
+    const path = `/api/v1/namespaces/${metadata.namespace ?? ""}/persistentvolumeclaims/${metadata.name}`;
+    const isOrphan = metadata.ownerReferences?.some(
+      ({ uid }) => !owners.some((each) => each.metadata.uid === uid),
+    );
+    if (metadata.deletionTimestamp !== undefined)
+      await patch(client, path, { uid: metadata.uid, finalizers: null });
+    else if (isOrphan === true) await client.request({ method: "DELETE", path }).catch(ignore(404));
+  }
+  for (const namespace of await all("/api/v1/namespaces"))
+    if (namespace.metadata.deletionTimestamp !== undefined) await emptyNamespace(client, namespace);
+}
+
+const contents = [
+  ...["/api/v1/persistentvolumeclaims", "/api/v1/configmaps", "/api/v1/secrets", "/api/v1/services"],
+  ...[
+    "/api/v1/serviceaccounts",
+    "/apis/networking.k8s.io/v1/networkpolicies",
+    paths.statefulSets,
+    paths.databases,
+  ],
+];
+
+async function emptyNamespace(client: Client, namespace: KubeObject): Promise<void> {
+  const { name } = namespace.metadata;
+  for (const each of contents)
+    await client.request({ method: "DELETE", path: each.replace("/v1/", `/v1/namespaces/${name}/`) });
+  const left = await client.find<{ items: readonly unknown[] }>(
+    `/api/v1/namespaces/${name}/persistentvolumeclaims`,
+  );
+  if (left?.items.length !== 0) return;
+  const body = { ...namespace, spec: { finalizers: [] } };
+  await client
+    .request({ method: "PUT", path: `/api/v1/namespaces/${name}/finalize`, body })
+    .catch(ignore(404, 409));
+}
+
+async function ensureClaim(client: Client, name: string, owner: KubeObject, owns: boolean): Promise<void> {
+  const { apiVersion, kind, metadata } = owner;
+  const reference = { apiVersion, kind, name: metadata.name, uid: metadata.uid, controller: true };
+  const collection = `/api/v1/namespaces/${metadata.namespace ?? ""}/persistentvolumeclaims`;
+  await create(client, collection, { ...claim(name), metadata: { name, namespace: metadata.namespace } });
+  await patch(client, `${collection}/${name}`, { ownerReferences: owns ? [reference] : null });
+}
+
+async function create(client: Client, path: string, body: object): Promise<void> {
+  await client.request({ method: "POST", path, body }).catch(ignore(409));
+}
+
+async function patch(client: Client, path: string, metadata: object): Promise<void> {
+  const contentType = "application/merge-patch+json";
+  await client
+    .request({ method: "PATCH", path, contentType, body: { metadata } })
+    .catch(ignore(404, 409, 422));
+}
+
+function ignore(...statuses: readonly number[]): (error: unknown) => void {
+  return (error) => {
+    if (!statuses.some((status) => hasStatus(error, status))) throw error;
+  };
+}

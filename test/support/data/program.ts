@@ -1,0 +1,124 @@
+import * as pulumi from "@pulumi/pulumi";
+import { ApiObject, type ApiObjectProps, type Chart, JsonPatch } from "cdk8s";
+import { StatefulService, Volume } from "../../../constructs/index.ts";
+import { type Cluster, ExistingCluster, Workload } from "../../../stacks/library.ts";
+import { widgetDefinition } from "../objects.ts";
+
+/** A program with apps that hold data, as JSON. */
+export interface Program {
+  readonly cluster: {
+    readonly name: string;
+    readonly clusterId?: string;
+    /** Whether the stack destroys the cluster, after its objects, as it does a managed one. */
+    readonly isOwn?: boolean;
+  };
+  readonly workloads: readonly App[];
+}
+
+export interface App {
+  readonly name: string;
+  readonly engine: "objects" | "set";
+  readonly items: readonly Item[];
+  /** @default - its name */
+  readonly namespace?: string | undefined;
+  /** Whether it has a parent, as the add-ons of `platform:` and of `new Platform()` have different ones. */
+  readonly isNested?: boolean;
+  readonly allowRemoval?: boolean;
+  readonly adopts?: boolean;
+}
+
+export interface Item {
+  readonly name: string;
+  /**
+   * A `Volume` or `StatefulService` construct; a "claim" as a Helm chart renders it; a "database" custom resource whose operator
+   * creates a claim; the "operator" CRD of the Widgets that other people create; or a ConfigMap.
+   */
+  readonly kind: "volume" | "stateful" | "claim" | "database" | "operator" | "settings";
+  /** For the constructs. */
+  readonly whenDeleted?: "Retain" | "Delete";
+  readonly size?: `${number}Gi`;
+  readonly storageClass?: string;
+}
+
+/** Declares the program's resources. It also runs with the sources of earlier releases. */
+export function declareProgram(
+  { cluster: { isOwn, name, ...rest }, workloads }: Program,
+  kubeconfig: string,
+): void {
+  const existing = new ExistingCluster(isOwn ? `${name}-access` : name, {
+    kubeconfig,
+    profile: { kubernetes: "1.35" },
+    ...rest,
+  });
+  const cluster = isOwn ? ownCluster(name, existing) : existing;
+  for (const { name, engine, items, namespace, isNested, allowRemoval, adopts } of workloads) {
+    const args = {
+      clusters: [cluster],
+      engine,
+      ...(allowRemoval === true && { allowRemoval }),
+      ...(namespace !== undefined && { namespace: { name: namespace } }),
+      ...(engine === "set" && adopts === true && { set: { adopt: "always" as const } }),
+      app: (chart: Chart) => {
+        for (const item of items) add(chart, item);
+        // Nothing binds claims or runs pods here.
+        for (const object of chart.node.findAll().filter((each) => ApiObject.isApiObject(each)))
+          skipAwait(object);
+      },
+    };
+    new Workload(
+      name,
+      args,
+      isNested ? { parent: new pulumi.ComponentResource("test:index:Team", name) } : {},
+    );
+  }
+}
+
+function ownCluster(name: string, access: Cluster): Cluster {
+  const { labels, kubeconfig, profile, clusterId, nodeAddresses, digestKey } = access;
+  const destroyedWith = new pulumi.ComponentResource("keelson:index:TestCluster", name);
+  const same = { labels, kubeconfig, profile, clusterId, nodeAddresses, digestKey };
+  return { ...same, name, provider: access.provider, deletedWith: undefined, destroyedWith };
+}
+
+function add(chart: Chart, item: Item): unknown {
+  const { name, kind, whenDeleted = "Retain", size = "1Gi", storageClass = "standard" } = item;
+  const metadata = { name };
+  switch (kind) {
+    case "volume":
+      return new Volume(chart, name, { size, storageClass, whenDeleted });
+    case "stateful":
+      return new StatefulService(chart, name, {
+        ...{ image: "ghcr.io/acme/db:1.4.2", port: 5432, health: { ready: "/readyz" } },
+        access: { from: ["namespace"] },
+        volumes: { data: { path: "/data", size, storageClass } },
+        retention: { whenDeleted },
+      });
+    case "claim":
+      return new ApiObject(chart, name, { ...claim(name, size, storageClass), metadata });
+    case "database":
+      return new ApiObject(chart, name, {
+        apiVersion: "db.example.org/v1",
+        kind: "Database",
+        metadata,
+        spec: { size },
+      });
+    case "operator":
+      return new ApiObject(chart, name, widgetDefinition() as ApiObjectProps);
+    case "settings":
+      return new ApiObject(chart, name, { apiVersion: "v1", kind: "ConfigMap", metadata, data: { size } });
+  }
+}
+
+/** A PersistentVolumeClaim without a namespace. */
+export function claim(name: string, storage = "1Gi", storageClassName = "standard") {
+  const spec = { accessModes: ["ReadWriteOnce"], storageClassName, resources: { requests: { storage } } };
+  return { apiVersion: "v1", kind: "PersistentVolumeClaim", metadata: { name }, spec };
+}
+
+function skipAwait(object: ApiObject): void {
+  if (!["PersistentVolumeClaim", "StatefulSet", "Service"].includes(object.kind)) return;
+  const { annotations } = (object.toJson() as { metadata: { annotations?: object } }).metadata;
+  object.addJsonPatch(
+    JsonPatch.add("/metadata/annotations", { ...annotations, "pulumi.com/skipAwait": "true" }),
+  );
+}

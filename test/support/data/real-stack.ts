@@ -1,0 +1,72 @@
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setTimeout } from "node:timers/promises";
+import { type CommandResult, succeed } from "../command.ts";
+import { pulumiStack } from "../pulumi-cli.ts";
+import { type RealApiServer, startRealApiServer } from "../real-api-server.ts";
+import { collectGarbage, createData, installDatabases } from "./controllers.ts";
+import type { Program } from "./program.ts";
+import type { DataStack, Outcome } from "./scenarios.ts";
+
+/** Relative to the repository. */
+export const programFolder = "test/e2e/programs/edited";
+
+/** A stack of the real Pulumi and its Kubernetes provider, on a real API server. The test stands in for the controllers. */
+export class RealStack implements DataStack {
+  readonly client: RealApiServer["client"];
+  /** What Pulumi needs to find the stack and the cluster. */
+  readonly env: Readonly<Record<string, string>>;
+  readonly #server: RealApiServer;
+  readonly #folder: string;
+  readonly #pulumi = pulumiStack("edited", "test");
+
+  private constructor(server: RealApiServer, folder: string) {
+    this.client = server.client;
+    this.env = { KEELSON_STATE: folder, TEST_KUBECONFIG: server.kubeconfigPath };
+    this.#server = server;
+    this.#folder = folder;
+  }
+
+  static async start(): Promise<RealStack> {
+    const stack = new RealStack(await startRealApiServer(), await mkdtemp(join(tmpdir(), "keelson-data-")));
+    await installDatabases(stack.client);
+    succeed(await stack.#pulumi(["stack", "init"], { env: stack.env }));
+    return stack;
+  }
+
+  async stop(): Promise<void> {
+    await this.#server.stop();
+    await rm(this.#folder, { recursive: true, force: true });
+    await rm(join(import.meta.dirname, "../../..", programFolder, "Pulumi.test.yaml"), { force: true });
+  }
+
+  up(program: Program): Promise<Outcome> {
+    // As `keelson fleet` runs it: the engine goes on to delete after a failed step.
+    return this.run(["up", "--yes", "--skip-preview", "--continue-on-error"], program);
+  }
+
+  destroy(): Promise<Outcome> {
+    return this.run(["destroy", "--yes", "--skip-preview", "--continue-on-error"]);
+  }
+
+  async forget(urn: string): Promise<void> {
+    succeed(await this.#pulumi(["state", "delete", "--yes", "--target-dependents", urn], { env: this.env }));
+  }
+
+  run(args: readonly string[], program?: Program): Promise<Outcome> {
+    return this.during(
+      this.#pulumi(args, { env: { ...this.env, TEST_PROGRAM: JSON.stringify(program ?? {}) } }),
+    );
+  }
+
+  /** Collects garbage while a command runs, and lets the controllers finish afterwards. */
+  async during(command: Promise<CommandResult>): Promise<Outcome> {
+    let result: CommandResult | undefined;
+    while ((result = await Promise.race([command, setTimeout(300, undefined)])) === undefined)
+      await collectGarbage(this.client);
+    // An orphan is deleted in one pass, and loses its finalizer in the next.
+    for (const step of [collectGarbage, collectGarbage, createData]) await step(this.client);
+    return { isOk: result.exitCode === 0, output: result.output };
+  }
+}

@@ -1,0 +1,249 @@
+import * as pulumi from "@pulumi/pulumi";
+import { isSameData } from "../../../clusters/data/stable-json.ts";
+import { valueAt } from "../../../delivery/fields.ts";
+import * as delivery from "../../../delivery/index.ts";
+import { ResourcePaths } from "../../../kube/resource-paths.ts";
+import { hasStatus } from "../../../kube/errors.ts";
+import type { KubeObject } from "../../../kube/object.ts";
+import { openReleases } from "../../../stacks/engine/releases.ts";
+import { checkRemovedApps } from "../../../stacks/guard/check-removed.ts";
+import { parseUrn, scopeBelow } from "../../../stacks/guard/stack-state.ts";
+import { Provider } from "../../../stacks/provider/provider.ts";
+import { resources } from "../../../stacks/provider/resources/index.ts";
+import { reveal, type Value } from "../../../stacks/provider/values.ts";
+import { fromStruct } from "../../../stacks/provider/wire.ts";
+import { FakeWorld } from "../../stacks/provider/support/fake-world.ts";
+import type { MemoryCluster } from "../memory-cluster.ts";
+import { createData } from "./controllers.ts";
+import { declareProgram, type Program } from "./program.ts";
+import type { DataStack, Outcome } from "./scenarios.ts";
+
+interface Entry {
+  readonly urn: string;
+  readonly id: string;
+  readonly inputs: Value;
+  readonly outputs: Value;
+  readonly parent: string;
+  readonly dependencies: readonly string[];
+  readonly deletedWith: string;
+  readonly isRetained: boolean;
+  readonly isCustom: boolean;
+  /** The `clusterIdentifier` of a Kubernetes object's provider. */
+  readonly cluster: unknown;
+}
+
+/** From `forceNew` in pulumi-kubernetes' provider/pkg/provider/diff.go, the fields that the programs change. */
+const forceNew = ["spec.storageClassName", "spec.volumeClaimTemplates", "spec.selector"];
+
+/**
+ * Runs programs with Pulumi's SDK and keelson's provider against a simulated engine and Kubernetes provider: aliases, replacements,
+ * `retainOnDelete`, `deletedWith`, and deletions after a program that succeeded, dependents first. `test/long/data-guard.test.ts`
+ * runs the same scenarios with the real ones.
+ */
+export class SimulatedStack implements DataStack {
+  readonly client: delivery.TargetCluster["client"];
+  readonly #kubeconfig: string;
+  readonly #provider: Provider;
+  readonly #state = new Map<string, Entry>();
+  #lines: string[] = [];
+  /** What is left of the state from before the run. */
+  #stale: Entry[] = [];
+
+  constructor(cluster: MemoryCluster) {
+    this.client = cluster.client;
+    this.#kubeconfig = cluster.kubeconfig;
+    const connect = () => Promise.resolve({ ...cluster.client, close: () => undefined });
+    const real = {
+      ...delivery,
+      openStore: openReleases,
+      connect,
+      isWatched: () => true,
+      silences: new Map(),
+    };
+    const log = ({ message, ephemeral }: { message: string; ephemeral: boolean }): Promise<void> =>
+      Promise.resolve(void (ephemeral || this.#lines.push(message)));
+    const world = Object.assign(new FakeWorld(), { delivery: real });
+    this.#provider = new Provider({ resources, world, engine: { log } });
+  }
+
+  up(program: Program): Promise<Outcome> {
+    return this.#run(async () => {
+      await this.#mock();
+      declareProgram(program, this.#kubeconfig);
+      // Unlike `disconnect`, it leaves the monitor for the check at the end.
+      await (pulumi.runtime as unknown as { waitForRPCs(): Promise<void> }).waitForRPCs();
+      await new Promise(setImmediate);
+    }, checkRemovedApps);
+  }
+
+  destroy(): Promise<Outcome> {
+    return this.#run();
+  }
+
+  /** `pulumi state delete --target-dependents`. */
+  forget(urn: string): Promise<void> {
+    if (!this.#state.delete(urn)) throw new Error(`the state has no ${urn}`);
+    for (const entry of this.#state.values())
+      if (entry.parent === urn || entry.dependencies.includes(urn)) void this.forget(entry.urn);
+    return Promise.resolve();
+  }
+
+  async #run(...steps: readonly (() => Promise<void>)[]): Promise<Outcome> {
+    [this.#lines, this.#stale] = [[], [...this.#state.values()]];
+    const errors = new Set<unknown>();
+    // A program fails by rejections that nothing handles.
+    const [listeners, warn] = [process.listeners("unhandledRejection"), console.warn];
+    process.removeAllListeners("unhandledRejection").on("unhandledRejection", (error) => errors.add(error));
+    console.warn = (line: string) => void this.#lines.push(line);
+    for (const step of [...steps, () => this.#deleteStale()])
+      if (errors.size === 0) await step().catch((error: unknown) => errors.add(error));
+    console.warn = warn;
+    process.removeAllListeners("unhandledRejection");
+    for (const listener of listeners) process.on("unhandledRejection", listener);
+    await createData(this.client);
+    return { isOk: errors.size === 0, output: [...this.#lines, ...[...errors].map(String)].join("\n") };
+  }
+
+  async #mock(): Promise<void> {
+    const outputs = [...this.#state].map(
+      ([urn, entry]) => [urn, { outputs: reveal(entry.outputs) }] as const,
+    );
+    const requests = new Map<string, Request>();
+    const newResource: pulumi.runtime.Mocks["newResource"] = async ({ type, name }) => {
+      const { id, outputs: state } = await this.#register(requests.get(`${type} ${name}`) as Request);
+      return { id, state: reveal(state) as object };
+    };
+    await pulumi.runtime.setMocks(
+      { newResource, call: () => ({ outputs: Object.fromEntries(outputs) }) },
+      "data",
+      "test",
+    );
+    const monitor = pulumi.runtime.getMonitor() as unknown as Monitor;
+    const register = monitor.registerResource.bind(monitor);
+    monitor.newUrn = urnOf;
+    monitor.registerResource = (request, callback) => {
+      requests.set(`${request.getType()} ${request.getName()}`, request);
+      register(request, callback);
+    };
+  }
+
+  async #register(request: Request): Promise<Entry> {
+    const urn = urnOf(request.getParent(), request.getType(), request.getName());
+    const old = [urn, ...request.getAliasesList().map((alias) => alias.getUrn())]
+      .map((each) => this.#stale.find((entry) => entry.urn === each))
+      .find((entry) => entry !== undefined);
+    const provider = this.#state.get(request.getProvider().replace(/::[^:]*$/u, ""));
+    const inputs = fromStruct(request.getObject());
+    const wanted: Entry = {
+      ...{
+        urn,
+        id: "id",
+        inputs,
+        outputs: inputs,
+        parent: request.getParent(),
+        isCustom: request.getCustom(),
+      },
+      ...{ dependencies: request.getDependenciesList(), deletedWith: request.getDeletedwith() },
+      isRetained: request.getRetainondelete() === true,
+      cluster: valueAt(provider?.inputs, "clusterIdentifier"),
+    };
+    // With another cluster identifier the provider creates the object first; the old one is deleted at the end.
+    const same = old?.cluster === wanted.cluster ? old : undefined;
+    const made = await this.#step(wanted, same);
+    this.#stale = this.#stale.filter((entry) => entry !== same);
+    if (same !== undefined) this.#state.delete(same.urn);
+    this.#state.set(urn, made);
+    return made;
+  }
+
+  async #step(wanted: Entry, old: Entry | undefined): Promise<Entry> {
+    const { urn, inputs } = wanted;
+    if (isObject(wanted)) return { ...wanted, outputs: await this.#apply(wanted, old) };
+    if (!isKeelson(wanted)) return wanted;
+    const subject = { urn, timeout: 0 };
+    if (old !== undefined && this.#provider.diff(urn, old, inputs).replaces.length === 0)
+      return { ...wanted, ...(await this.#provider.update(subject, old, inputs, false)) };
+    if (old !== undefined) {
+      // What takes an input from a replaced resource, and is replaced by it, is deleted before it.
+      const dependents = this.#stale.filter(
+        (each) => isKeelson(each) && valueAt(each.inputs, "set") === old.id,
+      );
+      for (const each of [...dependents, old]) await this.#delete(each);
+    }
+    return { ...wanted, ...(await this.#provider.create(subject, inputs, false)) };
+  }
+
+  /** A create is a server-side apply too, which takes over what is there. */
+  async #apply({ inputs }: Entry, old: Entry | undefined): Promise<Value> {
+    const object = reveal(inputs) as KubeObject;
+    const differs = (path: string): boolean =>
+      !isSameData(valueAt(old?.inputs, path) ?? null, valueAt(object, path) ?? null);
+    if (old !== undefined && forceNew.some(differs)) await this.#deleteObject(old);
+    const [path, query] = [
+      await new ResourcePaths(this.client).of(object),
+      { fieldManager: "pulumi", force: "true" },
+    ];
+    const { namespace: _, ...metadata } = object.metadata;
+    const body = path.includes("/namespaces/") ? object : { ...object, metadata };
+    const contentType = "application/apply-patch+yaml";
+    const live = await this.client.request<object>({ method: "PATCH", path, query, contentType, body });
+    return JSON.parse(JSON.stringify({ ...live, __inputs: object })) as Value;
+  }
+
+  async #deleteStale(): Promise<void> {
+    const doomed = new Set(this.#stale.map(({ urn }) => urn));
+    while (this.#stale.length > 0) {
+      const needed = new Set(this.#stale.flatMap(({ parent, dependencies }) => [parent, ...dependencies]));
+      for (const entry of this.#stale.filter(({ urn }) => !needed.has(urn)))
+        await this.#delete(entry, doomed.has(entry.deletedWith));
+    }
+  }
+
+  async #delete(entry: Entry, isSkipped = false): Promise<void> {
+    if (isObject(entry) && !isSkipped) await this.#deleteObject(entry);
+    if (isKeelson(entry) && !isSkipped) await this.#provider.delete({ urn: entry.urn, timeout: 0 }, entry);
+    this.#stale = this.#stale.filter((each) => each !== entry);
+    if (this.#state.get(entry.urn) === entry) this.#state.delete(entry.urn);
+  }
+
+  async #deleteObject({ inputs, isRetained }: Entry): Promise<void> {
+    if (isRetained) return;
+    const object = reveal(inputs) as KubeObject;
+    await this.client
+      .request({ method: "DELETE", path: await new ResourcePaths(this.client).of(object) })
+      .catch((error: unknown) => {
+        if (!hasStatus(error, 404)) throw error;
+      });
+  }
+}
+
+function urnOf(parent: string, type: string, name: string): string {
+  const isTop = parent === "" || parseUrn(parent).type === "pulumi:pulumi:Stack";
+  return `${isTop ? "urn:pulumi:test::data::" : scopeBelow(parent)}${type}::${name}`;
+}
+
+function isObject({ urn }: Entry): boolean {
+  return parseUrn(urn).type.startsWith("kubernetes:");
+}
+
+function isKeelson({ urn, isCustom }: Entry): boolean {
+  return isCustom && parseUrn(urn).type.startsWith("keelson:");
+}
+
+interface Monitor {
+  newUrn: typeof urnOf;
+  registerResource(request: Request, callback: unknown): void;
+}
+
+interface Request {
+  getType(): string;
+  getName(): string;
+  getParent(): string;
+  getCustom(): boolean;
+  getProvider(): string;
+  getDeletedwith(): string;
+  getRetainondelete(): boolean | undefined;
+  getDependenciesList(): string[];
+  getAliasesList(): readonly { getUrn(): string }[];
+  getObject(): Parameters<typeof fromStruct>[0];
+}
