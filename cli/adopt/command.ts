@@ -7,6 +7,7 @@ import { readRecoveryKey } from "../backup/recovery-key.ts";
 import { connectionOf } from "../host-login.ts";
 import { refuseOtherCluster } from "../stack/clusters.ts";
 import { openStack } from "../stack/open-stack.ts";
+import { takeOverObjects } from "../stack/take-over-objects.ts";
 import { withPool } from "../stack/with-pool.ts";
 import { withSecretFile } from "../stack/with-secret-file.ts";
 import type { AdoptArguments } from "./options.ts";
@@ -36,20 +37,24 @@ export async function runAdopt(args: AdoptArguments, signal: AbortSignal): Promi
 /** Pulumi shows its preview and asks. The keys are in a file of its own for as long as that takes. */
 async function takeOver(
   args: AdoptArguments,
-  { owner, identity }: HeldCluster,
+  { owner, identity, kubeadm }: HeldCluster,
   signal: AbortSignal,
 ): Promise<number> {
   const cluster = owner.clusterName;
-  const { openPulumi, words, clusters } = await openStack(args, signal);
+  const stack = await openStack(args, signal);
+  const { openPulumi, words, clusters } = stack;
   refuseOtherCluster(clusters, cluster, identity.clusterId);
   const key = args.recoveryKey === undefined ? undefined : await readRecoveryKey(args.recoveryKey, cluster);
   const adopted = key === undefined ? identity : await withRecoveryKey(identity, key);
-  return withSecretFile(JSON.stringify(adopted), (file) => {
-    process.env[adoptVariable] = JSON.stringify({ cluster, file } satisfies AdoptionOrder);
-    const approved = args.yes ? ["--yes"] : [];
-    const quiet = args.yes || args.preview ? ["--non-interactive"] : [];
-    return openPulumi().run([args.preview ? "preview" : "up", ...words, ...approved, ...quiet]);
-  });
+  const update = (): Promise<number> =>
+    withSecretFile(JSON.stringify(adopted), (file) => {
+      process.env[adoptVariable] = JSON.stringify({ cluster, file } satisfies AdoptionOrder);
+      const approved = args.yes ? ["--yes"] : [];
+      const quiet = args.yes || args.preview ? ["--non-interactive"] : [];
+      return openPulumi().run([args.preview ? "preview" : "up", ...words, ...approved, ...quiet]);
+    });
+  // What kubeadm made had no stack, and its objects belong to others.
+  return kubeadm ? update() : takeOverObjects(stack, { cluster, preview: args.preview, signal }, update);
 }
 
 async function nodesOf(runner: Runner, signal: AbortSignal): Promise<readonly ListedNode[]> {

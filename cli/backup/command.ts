@@ -24,7 +24,7 @@ export async function runBackup(args: BackupArguments, signal: AbortSignal): Pro
 const commands: Readonly<Record<BackupArguments["command"], (session: Session) => Promise<number>>> = {
   snapshot,
   snapshots,
-  restore: (session) => restore(session, session.args),
+  restore: (session) => restore(session, session.args, session.signal),
   "recovery-key": async ({ args, clusters }) => {
     await exportRecoveryKey(chooseCluster(clusters, args.cluster), args.to);
     return 0;

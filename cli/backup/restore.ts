@@ -4,17 +4,21 @@ import { KeelsonError } from "../../errors.ts";
 import { type RestoreOrder, restoreVariable } from "../../stacks/components/restore.ts";
 import { chooseCluster, type StackCluster } from "../stack/clusters.ts";
 import type { OpenStack } from "../stack/open-stack.ts";
+import { takeOverObjects } from "../stack/take-over-objects.ts";
 import { withSecretFile } from "../stack/with-secret-file.ts";
 import type { BackupArguments } from "./options.ts";
 import { readRecoveryKey } from "./recovery-key.ts";
 
 /** `keelson restore`: the program's own run does it, with its newest hosts, and Pulumi shows its preview and asks. Gives the exit code. */
-export async function restore(stack: OpenStack, args: BackupArguments): Promise<number> {
+export async function restore(stack: OpenStack, args: BackupArguments, signal: AbortSignal): Promise<number> {
   const { recoveryKey, cluster = "" } = args;
   const key = recoveryKey === undefined ? undefined : await readRecoveryKey(recoveryKey, cluster);
   const order = orderOf(stack, args, key);
   if (key === undefined) return run(stack, args, order);
-  return withSecretFile(key, (keyFile) => run(stack, args, { ...order, keyFile }));
+  // A rerun finds the cluster in the stack, and may still have objects to take over.
+  return takeOverObjects(stack, { cluster, preview: args.preview, signal }, () =>
+    withSecretFile(key, (keyFile) => run(stack, args, { ...order, keyFile })),
+  );
 }
 
 /**

@@ -33,8 +33,7 @@ export interface StackCluster {
 
 /** The clusters of a stack that keelson makes, in what `pulumi stack export --show-secrets` gives. Pure. */
 export function clustersIn(exported: string): readonly StackCluster[] {
-  const { deployment } = JSON.parse(exported, openSecret) as Export;
-  const resources = deployment?.resources ?? [];
+  const resources = resourcesIn(exported);
   const workers = resources.flatMap(({ type, inputs }) =>
     type === "keelson:index:WorkerNode" ? [inputs as WorkerNodeInputs] : [],
   );
@@ -56,6 +55,11 @@ export function clustersIn(exported: string): readonly StackCluster[] {
   });
   // The state has them in the order in which they were done.
   return found.toSorted((left, right) => byText(left.cluster.name, right.cluster.name));
+}
+
+/** The resources in such a text, with their secrets in the open. Pure. */
+export function resourcesIn(exported: string): NonNullable<NonNullable<Export["deployment"]>["resources"]> {
+  return (JSON.parse(exported, openSecret) as Export).deployment?.resources ?? [];
 }
 
 /** The stack in such a text, `shop/prod`. Pure. */

@@ -97,6 +97,8 @@ describe("a cluster that lost its control plane, a worker and its stack's state"
   });
 
   it("is recovered on another host from the program, the bucket and the key", async () => {
+    // The program has moved on since the snapshot.
+    remaining = { ...remaining, release: "2" };
     const restore = ["restore", "ha", "--recovery-key", keyFile];
     const preview = succeed(await stack.keelson([...restore, "--preview"], remaining)).output;
     assert.match(preview, /initialize .* snapshot "ha-/);
@@ -121,7 +123,7 @@ describe("a cluster that lost its control plane, a worker and its stack's state"
     const exported = succeed(await stack.keelson(["recovery-key"], remaining)).stdout;
     assert.ok(exported.includes(await readRecoveryKey(keyFile, "ha")));
 
-    await stack.up({ ...remaining, release: "2" });
+    await stack.up({ ...remaining, release: "3" });
 
     await waitForAnswers([`http://${stack.machine("w1").address}:30080`]);
   });
