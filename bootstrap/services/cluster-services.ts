@@ -10,6 +10,7 @@ import type { ApplyClusterServices, Operation, PendingWork } from "../host/opera
 import { listPending } from "../plan/pending.ts";
 import { marked } from "./drift.ts";
 import { closedGates, diagnoseGates, restartCrashed } from "./gate.ts";
+import { checkImageOverrides } from "./image-check.ts";
 import { clusterServicesOf } from "./index.ts";
 import { withLivingEndpoint } from "./living-endpoint.ts";
 import type { Service } from "./object.ts";
@@ -44,6 +45,7 @@ export async function moveClusterServices(
   const plans = await plan(client, await servicesOf(operation, cluster), operation.signal);
   for (const { intent } of plans) operation.onIntent({ host: cluster.name, what: intent });
   if (operation.preview || plans.length === 0) return;
+  await checkImageOverrides(operation, client, { cluster, changed: plans.flatMap(({ changed }) => changed) });
   await carryOut(operation, client, { plans, name: cluster.name });
 }
 

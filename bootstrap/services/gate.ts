@@ -62,10 +62,11 @@ export function workloadPath({ kind, metadata: { namespace = "default", name } }
   return `/apis/apps/v1/namespaces/${namespace}/${kind.toLowerCase()}s/${name}`;
 }
 
-/** A Deployment serves with one replica: the others may wait for nodes that are still to join. */
+/** A Deployment serves with one replica of its current version: the others may wait for nodes that are still to join. */
 function runs(kind: string, { metadata, status = {} }: Workload, lost: number): boolean {
   if (status.observedGeneration !== metadata.generation) return false;
-  if (kind === "Deployment") return (status["availableReplicas"] ?? 0) > 0;
+  const { availableReplicas = 0, replicas = 0, updatedReplicas = 0 } = status;
+  if (kind === "Deployment") return availableReplicas > replicas - updatedReplicas;
   const { desiredNumberScheduled = 0, numberReady = 0, updatedNumberScheduled = 0 } = status;
   const needed = desiredNumberScheduled - lost;
   return needed > 0 && numberReady >= needed && updatedNumberScheduled >= needed;

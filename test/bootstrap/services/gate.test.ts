@@ -55,6 +55,22 @@ describe("the gate of a cluster's services", () => {
     });
   }
 
+  it("waits for a Deployment's new version while only the former one is available", async () => {
+    const status = { observedGeneration: 1, replicas: 3, updatedReplicas: 2, availableReplicas: 1 };
+    const server = await startApiServer(() => ({ body: { items: [], metadata: { generation: 1 }, status } }));
+    const client = await kubeClient({ kubeconfig: server.kubeconfig });
+    const closed = (): Promise<readonly string[]> =>
+      closedGates(client, [{ ...gate, kind: "Deployment" }], new AbortController().signal);
+
+    const before = await closed();
+    status.availableReplicas = 2;
+    const after = await closed();
+    client.close();
+    await server.stop();
+
+    assert.deepEqual([before.length, after.length], [1, 0]);
+  });
+
   it("names the pod, its node and the probe that it has not passed, and why another has not started", async () => {
     const readinessProbe = { httpGet: { path: "/healthz", port: 10_256 } };
     const pods = [

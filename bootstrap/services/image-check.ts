@@ -1,0 +1,100 @@
+import { randomBytes } from "node:crypto";
+import type { Cluster } from "../../clusters/cluster.ts";
+import { KeelsonError } from "../../errors.ts";
+import type { KubeClient } from "../../kube/client.ts";
+import type { KubeObject } from "../../kube/object.ts";
+import { systemPodsPath } from "../../kube/unready-pods.ts";
+import { waitFor } from "../../remote/wait.ts";
+import type { Operation } from "../host/operation.ts";
+import { workloadPath } from "./gate.ts";
+
+interface Workload {
+  readonly spec?: {
+    readonly template?: { readonly spec?: { readonly containers?: readonly { readonly image?: string }[] } };
+  };
+}
+
+interface Pod {
+  readonly status?: {
+    readonly containerStatuses?: readonly {
+      readonly imageID?: string;
+      readonly state?: {
+        readonly waiting?: { readonly reason?: string; readonly message?: string };
+        readonly terminated?: object;
+      };
+    }[];
+  };
+}
+
+const pullFailures = new Set(["ErrImagePull", "ImagePullBackOff", "InvalidImageName", "ErrImageNeverPull"]);
+
+/**
+ * Has one node pull each image override that is about to replace a running add-on's image. A DaemonSet stops the old pod first, so a
+ * mistyped image would take the network off a node. Only a kubelet knows whether the image can be pulled.
+ *
+ * @throws KeelsonError KEELSON_DOWNLOAD_FAILED
+ */
+export async function checkImageOverrides(
+  operation: Operation,
+  client: KubeClient,
+  { cluster, changed }: { readonly cluster: Cluster; readonly changed: readonly KubeObject[] },
+): Promise<void> {
+  for (const [key, image] of Object.entries<string>({ ...cluster.images })) {
+    const workload = changed.find((object) => uses(object as Workload, image));
+    const live =
+      workload && (await client.find<Workload>(workloadPath(workload), { signal: operation.signal }));
+    if (live === undefined || uses(live, image)) continue;
+    operation.log(cluster.name, `check that a node can pull ${image}`);
+    const failure = await pullFailure(operation, client, image);
+    if (failure === undefined) continue;
+    throw new KeelsonError("KEELSON_DOWNLOAD_FAILED", `Cannot pull image "${image}": ${failure}`, {
+      fix: `Correct images.${key}, or give its registry a mirror or credentials in registries. The add-on was not changed`,
+    });
+  }
+}
+
+function uses({ spec }: Workload, image: string): boolean {
+  return (spec?.template?.spec?.containers ?? []).some((container) => container.image === image);
+}
+
+async function pullFailure(
+  { signal }: Operation,
+  client: KubeClient,
+  image: string,
+): Promise<string | undefined> {
+  const name = `keelson-image-check-${randomBytes(4).toString("hex")}`;
+  // No image has that command, so nothing of it runs.
+  const containers = [
+    { name: "check", image, imagePullPolicy: "IfNotPresent", command: ["/keelson-image-check"] },
+  ];
+  const tolerations = [{ key: "node-role.kubernetes.io/control-plane", operator: "Exists" }];
+  const spec = {
+    containers,
+    tolerations,
+    restartPolicy: "Never",
+    hostNetwork: true,
+    automountServiceAccountToken: false,
+  };
+  const body = { apiVersion: "v1", kind: "Pod", metadata: { name }, spec };
+  const path = `${systemPodsPath}/${name}`;
+  await client.request({ method: "POST", path: systemPodsPath, body, signal });
+  try {
+    const { failure } = await waitFor({
+      what: `a node to pull "${image}"`,
+      deadlineMs: 300_000,
+      signal,
+      probe: async () => outcomeOf(await client.request<Pod>({ path, signal })),
+    });
+    return failure;
+  } finally {
+    await client.request({ method: "DELETE", path }).catch(() => undefined);
+  }
+}
+
+/** Undefined while the pull has not ended. */
+function outcomeOf({ status }: Pod): { readonly failure?: string } | undefined {
+  const { imageID = "", state = {} } = status?.containerStatuses?.[0] ?? {};
+  const { reason = "", message = reason } = state.waiting ?? {};
+  if (pullFailures.has(reason)) return { failure: message };
+  return imageID !== "" || state.terminated !== undefined ? {} : undefined;
+}
