@@ -81,7 +81,7 @@ export async function openPlane(
   request: ControlPlaneRequest,
   { client, api, look: read = lookAtHost }: PlaneAccess,
 ): Promise<Plane> {
-  const { cluster, identity, removed = [], restore } = request;
+  const { cluster, identity, removed = [] } = request;
   const look: typeof read = async (...asked) => asAdopted(await read(...asked), identity.clusterId);
   const [seen, leaving] = await Promise.all([
     lookAtAll(operation, request, look),
@@ -90,15 +90,7 @@ export async function openPlane(
   if (seen.every(({ facts }) => facts === undefined)) throw seen[0]?.silence;
   const all = [...seen, ...leaving].map(({ facts }) => facts);
   const ownCa = caHashes(identity.ca.certificate);
-  const holders = [...seen, ...leaving].flatMap(({ host, facts }) => (facts === undefined ? [] : [host]));
-  const snapshot =
-    restore &&
-    (await findSnapshot(operation, {
-      cluster,
-      identity: request.fullIdentity ?? identity,
-      restore,
-      hosts: holders,
-    }));
+  const snapshot = await snapshotOf(operation, request, [...seen, ...leaving]);
   // An API server that answers may be another cluster's; the judge says so, in better words than TLS would.
   const isServing = all.some(
     (facts) => facts?.kubernetes.apiReady === true && ownCa.includes(facts.kubernetes.caSha256 ?? ""),
@@ -137,6 +129,15 @@ interface Found {
   readonly host: ReachableHost;
   readonly facts: HostFacts | undefined;
   readonly silence: unknown;
+}
+
+async function snapshotOf(
+  operation: Operation,
+  { cluster, identity, fullIdentity = identity, restore }: ControlPlaneRequest,
+  seen: readonly Asked[],
+): Promise<FoundSnapshot | undefined> {
+  const hosts = seen.flatMap(({ host, facts }) => (facts === undefined ? [] : [host]));
+  return restore && (await findSnapshot(operation, { cluster, identity: fullIdentity, restore, hosts }));
 }
 
 function lookAtAll(

@@ -58,8 +58,7 @@ export async function lacksEncryptionKey(
   { cluster, host }: Pick<HostView, "cluster" | "host">,
   { runner, signal }: Pick<ChangeContext, "runner" | "signal">,
 ): Promise<boolean> {
-  const saved = (await runner.read(savedEncryption, { signal }))?.toString() ?? "";
-  const [, key] = /\bsecret["']?\s*:\s*["']?([\w+/=]+)/.exec(saved) ?? [];
+  const key = firstKeyOf(await runner.read(savedEncryption, { signal }));
   if (key === undefined) return false;
   if (cluster.controlPlane?.apiServer?.extraArgs?.[encryptionFlag] === undefined) return true;
   const file = componentFiles(cluster).find(({ flag }) => flag === encryptionFlag);
@@ -68,6 +67,10 @@ export async function lacksEncryptionKey(
   const present =
     declared === undefined ? await runner.read(file.path, { signal }) : JSON.stringify(declared);
   return present !== undefined && present.length > 0 && !present.includes(key);
+}
+
+function firstKeyOf(config: Buffer | undefined): string | undefined {
+  return /\bsecret["']?\s*:\s*["']?([\w+/=]+)/.exec(config?.toString() ?? "")?.[1];
 }
 
 /** Gives the host that a cluster is restored on the encryption configuration from the opened snapshot, unless it has one. */

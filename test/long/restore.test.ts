@@ -59,15 +59,6 @@ describe("a cluster that lost its control planes", function () {
     assert.match(found, /configmap\/precious/);
     assert.doesNotMatch(found, /configmap\/late/);
     const again = await fleet.apply(["cp2"]);
-    if (again.intents.length > 0)
-      console.log(
-        await fleet.run(
-          "cp2",
-          `${kubectl} get ds,pods,nodes -A -o wide; ${kubectl} get events -A --sort-by=.lastTimestamp | tail -50`,
-        ),
-        again.intents,
-        (await fleet.apply(["cp2"])).intents,
-      ); // DEBUG
     assert.deepEqual(again.intents, []);
   });
 

@@ -177,6 +177,6 @@ describe("the keys of snapshots", function () {
 
   async function otherKey(): Promise<string> {
     const { recovery: _, ...bare } = first;
-    return (await withRecoveryKey(bare)).recovery?.key ?? "";
+    return (await withRecoveryKey(bare)).recovery.key;
   }
 });
