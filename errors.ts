@@ -10,7 +10,8 @@ export const errorCodes = {
   KEELSON_TOOL_MISSING: "Install the tool that the message names",
   KEELSON_PRIVILEGE_MISSING: "Run the command as root",
   KEELSON_DISK_FULL: "Free disk space or point KEELSON_CACHE at a larger disk",
-  KEELSON_DOWNLOAD_FAILED: "Check the network and HTTPS_PROXY, or set KEELSON_MIRROR to a mirror",
+  KEELSON_DOWNLOAD_FAILED:
+    "Check the network and HTTPS_PROXY, or set KEELSON_MIRROR to a mirror. A cluster's artifacts.mirror takes precedence",
   KEELSON_CHECKSUM_MISMATCH: "Run the command again; if it repeats, the mirror serves a changed file",
   KEELSON_ARTIFACT_UNAVAILABLE: "Choose a version that the message lists",
   KEELSON_BUILD_FAILED: "Read the end of the build log that the message names",

@@ -48,7 +48,7 @@ export async function statusError(
   const server = answer.url.host === new URL(url).host ? "the server" : answer.url.host;
   const state = [
     `${server} answered ${status} ${STATUS_CODES[status] ?? ""}`.trim(),
-    said === "" ? "" : ` (${said.slice(0, 300)})`,
+    said === "" || said === STATUS_CODES[status] ? "" : ` (${said.slice(0, 300)})`,
     status === 404 ? "; this version may not be published" : "",
   ];
   return new DownloadError(`download "${shownUrl(url)}"`, state.join(""), {

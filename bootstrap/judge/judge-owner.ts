@@ -1,5 +1,5 @@
 import type { HostFacts, KubernetesFacts, OwnerToken } from "../../clusters/facts.ts";
-import { compareVersions, upgradePath } from "../../clusters/kubernetes-versions.ts";
+import { compareVersions, findRelease, upgradePath } from "../../clusters/kubernetes-versions.ts";
 import { errorCodes } from "../../errors.ts";
 import { isNewerNote } from "../facts/owner-note.ts";
 import { foreignPrograms, isEtcdData } from "../facts/strangers.ts";
@@ -22,11 +22,19 @@ function judgeNote(judged: Judged): HostProblem[] {
     return [["KEELSON_NOT_SUPPORTED", message, "Use the release that changed the host last, or a newer one"]];
   }
   if (owner !== undefined && (owner.nodeName !== host.nodeName || owner.role !== host.role)) {
-    const is = `${owner.role === "worker" ? "worker" : "control-plane host"} "${owner.nodeName}"`;
-    return [["KEELSON_HOST_OWNED", `is the cluster's ${is} already, and must leave it first`]];
+    return [otherNode(owner, host)];
   }
   const version = judgeVersion(judged);
   return version === undefined ? judgeContent(judged, owner !== undefined) : [version];
+}
+
+function otherNode(owner: OwnerToken, host: Judged["host"]): HostProblem {
+  const is = `${owner.role === "worker" ? "worker" : "control-plane host"} "${owner.nodeName}"`;
+  const fix =
+    owner.role === "worker" && host.role === "worker"
+      ? `To rename it only in the program, set nodeName: "${owner.nodeName}". To rename the Node, remove the host in one run and add it in the next`
+      : "Remove the host in one run, and add it in the next";
+  return ["KEELSON_HOST_OWNED", `is the cluster's ${is} already, and must leave it first`, fix];
 }
 
 /**
@@ -39,7 +47,10 @@ function judgeVersion({ facts, cluster, host, isRestore = false }: Judged): Host
   if (facts.owner === undefined || newest === undefined) return undefined;
   if (compareVersions(newest, wanted) > 0 && host.role === "controlPlane" && !isRestore) {
     const message = `runs Kubernetes ${newest} and cannot go back to ${wanted}: what newer API servers have stored, older ones may not read`;
-    const fix = `Set kubernetes to ${newest}, or roll back to the snapshot from before the upgrade with \`keelson restore ${cluster.name} SNAPSHOT\``;
+    const rollback = findRelease(wanted)
+      ? `To undo an upgrade, restore the snapshot from before it with \`keelson restore ${cluster.name} SNAPSHOT\``
+      : `keelson does not support ${wanted}`;
+    const fix = `Set kubernetes to ${newest}. ${rollback}`;
     return ["KEELSON_NOT_SUPPORTED", message, fix];
   }
   // The host's note says how far its kubelet is.

@@ -10,6 +10,7 @@ import { apiPortOf } from "../../clusters/endpoint.ts";
 import { KeelsonError, type Problem, ProblemsError } from "../../errors.ts";
 import type { KubeClient } from "../../kube/client.ts";
 import { diagnoseNode } from "../../kube/node-diagnosis.ts";
+import { describePods, unreadyPods } from "../../kube/unready-pods.ts";
 import type { StackCluster } from "../stack/clusters.ts";
 import { examineComponents } from "./components.ts";
 import { recordedBundles } from "./recorded-bundles.ts";
@@ -65,8 +66,18 @@ async function examineHosts(
   { cluster, identity: { clusterId, ca }, hosts, workers }: StackCluster,
 ): Promise<readonly Problem[]> {
   const identity = { clusterId, caCertificate: ca.certificate };
-  await inspectHosts(operation, { cluster, identity, hosts: [...hosts, ...workers], known: {} });
-  return [];
+  const facts = await inspectHosts(operation, {
+    cluster,
+    identity,
+    hosts: [...hosts, ...workers],
+    known: {},
+  });
+  // Its Node stays Ready for most of a minute.
+  const wiped = workers.filter(({ name }) => facts[name] !== undefined && facts[name].owner === undefined);
+  return wiped.map(({ name: where }) => {
+    const message = "the host is not part of the cluster: it was reset or reinstalled, or has not joined yet";
+    return { code: "KEELSON_DRIFT", where, message, fix: "Run pulumi up" };
+  });
 }
 
 async function examineNodes(
@@ -98,12 +109,31 @@ async function examineDrift(
     pendingControlPlane(operation, { cluster, identity, hosts, exists: true }),
     pendingClusterServices(operation, { cluster, access }),
   ]);
-  return pending
+  const steps = pending
     .flatMap((intents) => intents ?? [])
-    .map(({ host: where, what }) => {
+    .map(({ host: where, what }): Problem => {
       const message = `an up would ${what}`;
       return { code: "KEELSON_DRIFT", where, message, fix: "Run pulumi up" };
     });
+  const [, ofAddOns = []] = pending;
+  return ofAddOns.length === 0
+    ? steps
+    : [...(await examineSystemPods(operation, cluster.name, access)), ...steps];
+}
+
+async function examineSystemPods(
+  operation: Operation,
+  where: string,
+  access: ClusterAccess,
+): Promise<readonly Problem[]> {
+  const client = await openClient(operation, access);
+  try {
+    const fix = "If the pod has an image that the program overrides, correct the cluster's images";
+    const pods = describePods(await unreadyPods(client, { signal: operation.signal }));
+    return pods.map((message) => ({ code: "KEELSON_NODE_NOT_READY", where, message, fix }));
+  } finally {
+    client.close();
+  }
 }
 
 interface Node {

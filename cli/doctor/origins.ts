@@ -28,7 +28,8 @@ export async function cacheOrigins(cache: string): Promise<readonly string[]> {
     const [, name, version] = /^(.+)\/(.+)-(?:linux|darwin)-\w+-[0-9a-f]{12}\//.exec(path) ?? [];
     const record = await readRecord(join(folder, path));
     if (name === undefined || version === undefined || record === undefined) continue;
-    (isOfficial(name, record) ? official : built).add(`${name} ${version}`);
+    if (isOfficial(name, record)) official.add(`${name} ${downloadedVersion(record) ?? version}`);
+    else built.add(`${name} ${version}`);
   }
   const line = (title: string, names: ReadonlySet<string>): readonly string[] =>
     names.size === 0 ? [] : [`${title}: ${[...names].sort().join(", ")}`];
@@ -36,6 +37,11 @@ export async function cacheOrigins(cache: string): Promise<readonly string[]> {
     ...line("Cached official downloads", official),
     ...line("Cached builds (from source, conda-forge or PyPI), not official", built),
   ];
+}
+
+/** The cache names an artifact by the version that can be built. The image that it was taken from may be a later one. */
+function downloadedVersion({ pins }: Readonly<Record<string, unknown>>): string | undefined {
+  return /:v(\d+\.\d+\.\d+)"/.exec(JSON.stringify(pins ?? {}))?.[1];
 }
 
 function isOfficial(name: string, { source, pins }: Readonly<Record<string, unknown>>): boolean {
