@@ -53,9 +53,10 @@ export function refuse(what: string, problems: readonly Problem[]): void {
   if (problems.length > 0) throw new ProblemsError(what, problems);
 }
 
-/** For `catch`: Pulumi shows the message of a RunError without a stack trace. */
+/** For `catch`: Pulumi prints the `stack` of an error, and a trace would only hide the advice. */
 export function asRunError(error: unknown): never {
   if (!KeelsonError.is(error)) throw error;
   const advice = error instanceof ProblemsError ? "" : `\n${error.fix} [${error.code}]`;
-  throw Object.assign(new pulumi.RunError(`${error.message}${advice}`), { cause: error });
+  const message = `${error.message}${advice}`;
+  throw Object.assign(new pulumi.RunError(message), { stack: message });
 }

@@ -67,7 +67,7 @@ export async function collectGarbage(client: Client): Promise<void> {
     (await client.find<{ items: readonly KubeObject[] }>(path))?.items ?? [];
   // Claims first: an owner is always older than its claim.
   const claims = await all(paths.claims);
-  const owners = [...(await all(paths.statefulSets)), ...(await all(paths.databases))];
+  const owners = [...(await list(client, "statefulSets")), ...(await list(client, "databases"))];
   for (const { metadata } of claims) {
     const path = `/api/v1/namespaces/${metadata.namespace ?? ""}/persistentvolumeclaims/${metadata.name}`;
     const isOrphan = metadata.ownerReferences?.some(
@@ -77,8 +77,24 @@ export async function collectGarbage(client: Client): Promise<void> {
       await patch(client, path, { uid: metadata.uid, finalizers: null });
     else if (isOrphan === true) await client.request({ method: "DELETE", path }).catch(ignore(404));
   }
+  // The Kubernetes provider deletes in the foreground: an object waits for its dependents.
+  for (const collection of ["/api/v1/namespaces", ...contents]) {
+    for (const { metadata } of await all(collection)) {
+      const { uid, namespace, name, finalizers = [] } = metadata;
+      const isOwner = claims.some((each) =>
+        each.metadata.ownerReferences?.some((owner) => owner.uid === uid),
+      );
+      if (!finalizers.includes("foregroundDeletion") || isOwner) continue;
+      const path = namespace === undefined ? collection : inNamespace(collection, namespace);
+      await patch(client, `${path}/${name}`, { uid, finalizers: null });
+    }
+  }
   for (const namespace of await all("/api/v1/namespaces"))
     if (namespace.metadata.deletionTimestamp !== undefined) await emptyNamespace(client, namespace);
+}
+
+function inNamespace(collection: string, namespace: string): string {
+  return collection.replace("/v1/", `/v1/namespaces/${namespace}/`);
 }
 
 const contents = [
@@ -86,6 +102,7 @@ const contents = [
   ...[
     "/api/v1/serviceaccounts",
     "/apis/networking.k8s.io/v1/networkpolicies",
+    "/apis/policy/v1/poddisruptionbudgets",
     paths.statefulSets,
     paths.databases,
   ],
@@ -93,8 +110,7 @@ const contents = [
 
 async function emptyNamespace(client: Client, namespace: KubeObject): Promise<void> {
   const { name } = namespace.metadata;
-  for (const each of contents)
-    await client.request({ method: "DELETE", path: each.replace("/v1/", `/v1/namespaces/${name}/`) });
+  for (const each of contents) await client.request({ method: "DELETE", path: inNamespace(each, name) });
   const left = await client.find<{ items: readonly unknown[] }>(
     `/api/v1/namespaces/${name}/persistentvolumeclaims`,
   );
