@@ -42,7 +42,7 @@ function open(group: CloudGroup, { zones, image, diskGib = 40, spot = false }: A
     toPort: port,
     cidrBlocks: from,
   }));
-  const firewall = new SecurityGroup(name, { region, tags, vpcId, ingress }, { parent });
+  const firewall = new SecurityGroup(name, { ...groupName(name), region, tags, vpcId, ingress }, { parent });
   // The strategy "spread" takes no more than seven instances in a zone.
   const racks = new PlacementGroup(
     name,
@@ -50,7 +50,7 @@ function open(group: CloudGroup, { zones, image, diskGib = 40, spot = false }: A
     { parent },
   );
   const amiOf = perMachineType((type, given) => amiFor({ parent, region }, type, given));
-  const machine: Site["machine"] = ({ name, zone = "", size, arch, image: own = image, keys }) => {
+  const machine: Site["machine"] = ({ name, zone = "", size, arch, image: own = image, keys, after }) => {
     const instance = new Instance(
       name,
       {
@@ -71,23 +71,43 @@ function open(group: CloudGroup, { zones, image, diskGib = 40, spot = false }: A
         metadataOptions: { httpEndpoint: "enabled", httpTokens: "required", httpPutResponseHopLimit: 1 },
         ...(spot && { instanceMarketOptions: { marketType: "spot" } }),
       },
-      { parent, ignoreChanges: ["ami", "userData", "subnetId", "region", "placementGroup"] },
+      {
+        parent,
+        dependsOn: after,
+        ignoreChanges: ["ami", "userData", "subnetId", "region", "placementGroup"],
+      },
     );
     // A control plane is stopped for another size, and would come back at another address.
     const { publicIp } =
       group.name === "controlPlane"
         ? new Eip(name, { region, tags, domain: "vpc", instance: instance.id }, { parent })
         : instance;
-    return { id: instance.id, publicAddress: publicIp, privateAddress: instance.privateIp };
+    return {
+      resource: instance,
+      id: instance.id,
+      publicAddress: publicIp,
+      privateAddress: instance.privateIp,
+    };
   };
   const listPrice = (size: string): Promise<number> => awsPrice(parent, region, size);
   return { region, zones, user: ownUser, shape: { image, diskGib, spot }, listPrice, machine };
+}
+
+/** Pulumi names a security group after its resource, and AWS refuses names that begin like its ids. */
+function groupName(name: string): { readonly namePrefix?: string } {
+  return /^sg(-|$)/i.test(name) ? { namePrefix: `keelson-${name}-` } : {};
 }
 
 const sharedOf = sharedParts((group, { region }: { readonly region: string }) => {
   const network = awsNetwork(group, region);
   const all = { protocol: "-1", fromPort: 0, toPort: 0 };
   const traffic = { ingress: [{ ...all, self: true }], egress: [{ ...all, cidrBlocks: ["0.0.0.0/0"] }] };
-  const settings = { ...traffic, region, tags: tagsOf(group), vpcId: network.vpcId };
+  const settings = {
+    ...groupName(group.cluster),
+    ...traffic,
+    region,
+    tags: tagsOf(group),
+    vpcId: network.vpcId,
+  };
   return { ...network, inside: new SecurityGroup(group.cluster, settings, { parent: group.parent }) };
 });

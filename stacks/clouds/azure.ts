@@ -14,6 +14,7 @@ import { type AzurePlace, type InGroup, placeRules, resourceGroup } from "./azur
 import { type CloudGroup, cloudMachines, type CommonArgs, commonRules, type Site } from "./cloud-machines.ts";
 import { networkRange, sharedParts } from "./common.ts";
 import { ownUser, userDataOf } from "./first-login.ts";
+import { warnOfKeptDisk } from "./kept-disk.ts";
 import { flag, matching, whole } from "./rules.ts";
 
 export interface AzureArgs extends CommonArgs, AzurePlace {
@@ -43,7 +44,7 @@ function open(group: CloudGroup, args: AzureArgs): Site {
   const { parent } = group;
   const { place, subnetId } = sharedOf(group, { location });
   const networkSecurityGroupId = firewallOf(group, place).id;
-  const machine: Site["machine"] = ({ name, zone, size, arch, image: own = image, keys }) => {
+  const machine: Site["machine"] = ({ name, zone, size, arch, image: own = image, keys, after }) => {
     // etcd wants a fast disk, which only sizes with an "s" take.
     const storageAccountType = /^Standard_[^_]*s/i.test(size) ? "Premium_LRS" : "StandardSSD_LRS";
     const address = new PublicIp(
@@ -76,9 +77,11 @@ function open(group: CloudGroup, args: AzureArgs): Site {
         ...(spot && { priority: "Spot", evictionPolicy: "Delete" }),
       },
       // A network interface serves one machine at a time.
-      { parent, dependsOn: guard, deleteBeforeReplace: true, ignoreChanges: fixedAtBirth },
+      { parent, dependsOn: [guard, ...after], deleteBeforeReplace: true, ignoreChanges: fixedAtBirth },
     );
+    warnOfKeptDisk(made, made.osDisk.diskSizeGb, diskGib);
     return {
+      resource: made,
       id: made.virtualMachineId,
       publicAddress: address.ipAddress,
       privateAddress: card.privateIpAddress,

@@ -1,6 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { invalid } from "../../clusters/data/shape.ts";
 import { defaultApiPort } from "../../clusters/endpoint.ts";
+import { instanceTypeLabel } from "../../clusters/fleet/node-labels.ts";
 import { type Problem, ProblemsError } from "../../errors.ts";
 import { type HostGroup, type Hosts, machinesOf } from "../components/machines.ts";
 import { type Arch, archRule, type MachineType } from "./architecture.ts";
@@ -16,7 +17,7 @@ import { tellCost } from "./cost.ts";
 import { bootedHost, type CloudMachine, type Keys } from "./first-login.ts";
 import { refuseMisplaced } from "./misplaced.ts";
 import { ownAddress } from "./own-address.ts";
-import { SshKey } from "./resources.ts";
+import { ResizeGate, SshKey } from "./resources.ts";
 import {
   anything,
   fields,
@@ -116,6 +117,8 @@ export interface Order extends MachineType {
   /** Undefined for that of the group. */
   readonly image: string | undefined;
   readonly keys: Keys;
+  /** What the machine must depend on, so that control planes are resized one at a time. */
+  readonly after: pulumi.Resource[];
 }
 
 type MachineArgs = CommonArgs & BalancerArgs & { readonly spot?: boolean; readonly image?: string };
@@ -192,25 +195,33 @@ function hostsOf(
   kinds: readonly (Batch & { readonly isArm: boolean; readonly facts: Readonly<Record<string, string>> })[],
 ): Hosts {
   const { cluster, parent, login } = group;
+  const isPlane = group.name === "controlPlane";
+  let previous: pulumi.Resource[] = [];
   const made = kinds.map(({ size, arch, isArm, image, facts }, index) => {
     const zone = site.zones[index % site.zones.length];
-    const keepsName = group.name === "controlPlane" || site.shape === undefined;
+    const keepsName = isPlane || site.shape === undefined;
     const shape = { ...site.shape, ...(image !== undefined && { image }), size, zone };
     const host = group.hostName(index + 1) + (keepsName ? "" : `-${shapeDigest(shape)}`);
     const name = `${cluster}-${host}`;
     // A control plane is resized in place, so its key refuses another architecture before the machine is stopped.
-    const fixed = group.name === "controlPlane" && isArm ? ({ arch: "arm64" } as const) : {};
+    const fixed = isPlane && isArm ? ({ arch: "arm64" } as const) : {};
     const keys = { user: site.user, login, host: new SshKey(name, { parent }, fixed) };
     const labels = labelsOf(group, {
       ...facts,
       "topology.kubernetes.io/region": site.region,
       // A living control plane stays where it is when zones are added, and must not look spread.
-      "topology.kubernetes.io/zone":
-        group.name === "controlPlane" && site.zones.length > 1 ? undefined : zone,
-      "node.kubernetes.io/instance-type": size,
+      "topology.kubernetes.io/zone": isPlane && site.zones.length > 1 ? undefined : zone,
+      [instanceTypeLabel]: size,
     });
-    const machine = site.machine({ name, index, zone, size, arch, image, keys });
-    return { host, name, machine, booted: { ...bootedHost(name, machine, keys, { parent }), labels } };
+    const gate = { cluster, host, size: labels[instanceTypeLabel] ?? size };
+    const after =
+      isPlane && kinds.length > 1
+        ? [...previous, new ResizeGate(name, gate, { parent, dependsOn: previous })]
+        : [];
+    const machine = site.machine({ name, index, zone, size, arch, image, keys, after });
+    previous = [machine.resource];
+    const booted = bootedHost(name, machine, { keys, size: isPlane ? size : undefined }, { parent });
+    return { host, name, machine, booted: { ...booted, labels } };
   });
   if (site.balancer) group.balancers[group.name] = withMembers(site.balancer, made);
   return Object.fromEntries(made.map(({ host, booted }) => [host, booted]));

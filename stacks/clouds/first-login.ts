@@ -35,6 +35,7 @@ export function userDataOf({ user, login, host }: Keys, more: object = {}): pulu
 
 /** A machine as its cloud describes it. */
 export interface CloudMachine {
+  readonly resource: pulumi.Resource;
   /** What the cloud calls it. */
   readonly id: pulumi.Input<string>;
   readonly publicAddress: pulumi.Input<string>;
@@ -42,14 +43,18 @@ export interface CloudMachine {
   readonly privateAddress: pulumi.Input<string>;
 }
 
-/** The machine as a host of a cluster, from the end of its first boot on. */
+/** The machine as a host of a cluster, from the end of its first boot on. `size` is that of a machine that is resized in place. */
 export function bootedHost(
   name: string,
   { id, publicAddress, privateAddress }: CloudMachine,
-  keys: Keys,
+  { keys, size }: { readonly keys: Keys; readonly size: string | undefined },
   options: pulumi.CustomResourceOptions,
 ): BareMetalHost {
   const ssh = { user: keys.user, privateKey: keys.login.privateKey, hostKey: keys.host.publicKey };
-  const boot = new FirstBoot(name, { machine: id, connection: { ...ssh, address: publicAddress } }, options);
+  const boot = new FirstBoot(
+    name,
+    { machine: id, connection: { ...ssh, address: publicAddress }, privateAddress, size },
+    options,
+  );
   return { address: boot.address, nodeAddress: privateAddress, publicAddress, generation: id, ssh };
 }

@@ -8,6 +8,7 @@ import { networkRange, sharedParts, tagsOf } from "./common.ts";
 import { ownUser, userDataOf } from "./first-login.ts";
 import { gcpNetwork, gcpZones, regionOf } from "./gcp-common.ts";
 import { gcpImage, isArm, ubuntu } from "./gcp-image.ts";
+import { warnOfKeptDisk } from "./kept-disk.ts";
 import { flag, whole, word } from "./rules.ts";
 
 export interface GcpArgs extends CommonArgs {
@@ -46,7 +47,7 @@ function open(group: CloudGroup, args: GcpArgs): Site {
   });
   const isPlane = group.name === "controlPlane";
   const imageOf = perMachineType((type, given) => gcpImage({ parent, zone: zones[0] ?? "" }, type, given));
-  const machine: Site["machine"] = ({ name, zone = "", size, arch, image: own = image, keys }) => {
+  const machine: Site["machine"] = ({ name, zone = "", size, arch, image: own = image, keys, after }) => {
     // A control plane is stopped for another size, and would come back at another address.
     const access = isPlane ? { natIp: new Address(name, { region, labels }, { parent }).address } : {};
     const instance = new Instance(
@@ -67,14 +68,20 @@ function open(group: CloudGroup, args: GcpArgs): Site {
       {
         ...{
           parent,
-          dependsOn: [inside, ...firewalls],
+          dependsOn: [inside, ...firewalls, ...after],
           ignoreChanges: ["bootDisk", "zone", "metadata"],
         },
         // An address serves one instance at a time.
         deleteBeforeReplace: isPlane,
       },
     );
+    warnOfKeptDisk(
+      instance,
+      instance.bootDisk.apply(({ initializeParams }) => initializeParams.size),
+      diskGib,
+    );
     return {
+      resource: instance,
       id: instance.instanceId,
       publicAddress: instance.networkInterfaces.apply(([first]) => first?.accessConfigs?.[0]?.natIp ?? ""),
       privateAddress: instance.networkInterfaces.apply(([first]) => first?.networkIp ?? ""),

@@ -15,6 +15,7 @@ import type { Opening, Site } from "./cloud-machines.ts";
 import { networkRange, sharedParts, tagsOf } from "./common.ts";
 import { userDataOf } from "./first-login.ts";
 import { hetznerBalancer } from "./hetzner-balancer.ts";
+import { checkedServerType } from "./hetzner-resize.ts";
 import { anything, flag, listOf, rule, word } from "./rules.ts";
 
 export interface HetznerArgs extends CommonArgs, BalancerArgs {
@@ -98,26 +99,30 @@ function open(group: CloudGroup, args: HetznerArgs): Site {
   const groups = Array.from({ length: Math.ceil(count / groupSize) }, (_, index) =>
     idOf(new PlacementGroup(`${name}-${index + 1}`, { type: "spread", labels }, options)),
   );
-  const machine: Site["machine"] = ({ name, index, size, image: own = image, keys }) => {
+  const planeType =
+    group.name === "controlPlane" ? checkedServerType({ ...group, labels }, args.size) : undefined;
+  const machine: Site["machine"] = ({ name, index, size, image: own = image, keys, after }) => {
     const server = new Server(
       name,
       {
         ...{
-          serverType: size,
+          serverType: planeType ?? size,
           location,
           image: own,
           labels,
           sshKeys: [loginKey.id],
           userData: userDataOf(keys),
         },
+        // Hetzner cannot shrink a disk: one that grew would rule out a return to the former size.
+        ...(planeType && { keepDisk: true }),
         firewallIds: [idOf(firewall)],
         placementGroupId: groups[Math.floor(index / groupSize)],
         networks: [{ subnetId: subnet.id, aliasIps: [] }],
       },
-      changesOf(group),
+      { ...changesOf(group), dependsOn: after },
     );
     const privateAddress = server.networks.apply((networks) => networks?.[0]?.ip ?? "");
-    return { id: server.id, publicAddress: server.ipv4Address, privateAddress };
+    return { resource: server, id: server.id, publicAddress: server.ipv4Address, privateAddress };
   };
   return {
     region: location,
@@ -141,12 +146,13 @@ const sharedOf = sharedParts((group: CloudGroup, settings: { readonly "network z
 
 /**
  * The data of a control plane are on its machines, so no change of the program may exchange them; a worker is drained and
- * comes back on another machine, also where the cloud would switch it off instead.
+ * comes back on another machine, also where the cloud would switch it off instead. Other user data, which a later release
+ * may write, would replace every server.
  */
 function changesOf({ name, parent }: HostGroup): pulumi.CustomResourceOptions {
   return name === "controlPlane"
     ? { parent, ignoreChanges: ["image", "location", "sshKeys", "userData"] }
-    : { parent, replaceOnChanges: ["serverType"] };
+    : { parent, ignoreChanges: ["userData"], replaceOnChanges: ["serverType"] };
 }
 
 function labelsOf(group: HostGroup): Record<string, string> {

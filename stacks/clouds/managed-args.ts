@@ -37,12 +37,15 @@ export interface ManagedPool extends Sizing {
   readonly spot?: boolean;
   /** How many nodes an upgrade replaces at once; the new ones come first. @default 1 */
   readonly surge?: number;
+  /** `force` lets the pool be replaced or removed although its nodes hold local volumes, which are lost. @default { force: false } */
+  readonly drain?: { readonly force?: boolean };
   readonly labels?: Readonly<Record<string, string>>;
   readonly taints?: readonly Taint[];
 }
 
 const poolRules: Rules<ManagedPool> = {
   ...{ ...sizingRules, image: word, diskGib: whole(10), spot: flag, surge: whole(1, 100) },
+  drain: fields({ force: flag }),
   labels: (value, where) => labelProblems(value as ManagedPool["labels"], where),
   taints: (value, where) => taintProblems(value as ManagedPool["taints"], where),
 };

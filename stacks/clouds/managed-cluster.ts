@@ -64,6 +64,8 @@ export abstract class ManagedCluster<Args extends ManagedArgs>
   readonly nodeAddresses: Cluster["nodeAddresses"] = {};
   /** Objects are deleted one by one, so that the cluster gives back their volumes and load balancers while it lives. */
   readonly deletedWith = undefined;
+  /** The cluster in the cloud. Deleting it is consent to delete the data of its apps. */
+  readonly destroyedWith: pulumi.Resource;
   readonly digestKey: pulumi.Output<string>;
   /** What the cloud calls each of `identities`: the ARN of a role, a member of IAM, a client id. */
   readonly identities: Declared["identities"];
@@ -90,10 +92,13 @@ export abstract class ManagedCluster<Args extends ManagedArgs>
     this.labels = args.labels ?? {};
     this.profile = { storage: service.storage, ...args.profile, kubernetes: args.kubernetes };
     this.kubeconfig = pulumi.secret(kubeconfig);
+    const declared = pools.map(({ labels }) => labels[poolLabel] ?? "").toSorted();
     for (const [index, pool] of poolNames.entries()) {
-      const nodes = { kubeconfig: this.kubeconfig, label: service.poolLabel, pool };
-      new PoolDrain(`${name}-${pools[index]?.name ?? ""}`, nodes, { parent: this, deletedWith: resource });
+      const { name: own = "", drain } = pools[index] ?? {};
+      const nodes = { kubeconfig: this.kubeconfig, label: service.poolLabel, pool, pools: declared, drain };
+      new PoolDrain(`${name}-${own}`, nodes, { parent: this, deletedWith: resource });
     }
+    this.destroyedWith = resource;
     this.identities = identities;
     // Both engines wait for the id. Unlike the id of a new pool, its URN is known in a preview.
     this.clusterId = pulumi

@@ -15,7 +15,7 @@ interface Place {
   /** The network of floating addresses. */
   readonly pool: pulumi.Output<string>;
   /** The router's interface, and the rules that let the load balancer reach its members. */
-  readonly links: pulumi.Resource[];
+  readonly links: pulumi.Input<pulumi.Resource>[];
 }
 
 /** Octavia would cut watches, logs and WebSockets after 50 silent seconds. In milliseconds. */

@@ -11,12 +11,14 @@ import { SecGroup } from "@pulumi/openstack/networking/secGroup.js";
 import { SecGroupRule } from "@pulumi/openstack/networking/secGroupRule.js";
 import { Subnet } from "@pulumi/openstack/networking/subnet.js";
 import { getVersion } from "@pulumi/openstack/utilities.js";
+import type * as pulumi from "@pulumi/pulumi";
 import type { Hosts } from "../components/machines.ts";
 import { perMachineType } from "./architecture.ts";
 import { type BalancerArgs, balancerRule } from "./balancer.ts";
 import { type CloudGroup, cloudMachines, type CommonArgs, commonRules, type Site } from "./cloud-machines.ts";
 import { networkRange, type Owner, sharedParts, tagsOf } from "./common.ts";
 import { ownUser, userDataOf } from "./first-login.ts";
+import { warnOfKeptDisk } from "./kept-disk.ts";
 import { openstackBalancer } from "./openstack-balancer.ts";
 import { checkedFlavor } from "./openstack-flavor.ts";
 import { listOf, required, whole, word } from "./rules.ts";
@@ -61,7 +63,7 @@ function open(group: CloudGroup, args: OpenstackArgs): Site {
   );
   const disks: Record<string, InstanceArgs> = {};
   const flavorOf = perMachineType((type, given = image) => checkedFlavor({ parent, ...where }, type, given));
-  const machine: Site["machine"] = ({ name, zone, size, arch, image: own = image, keys }) => {
+  const machine: Site["machine"] = ({ name, zone, size, arch, image: own = image, keys, after }) => {
     const flavorName = flavorOf({ size, arch }, own);
     const disk = (disks[own] ??= diskOf(group, { ...args, image: own }, where));
     const link = { networkId: subnet.networkId, fixedIps: [{ subnetId: subnet.id }], securityGroupIds };
@@ -76,7 +78,12 @@ function open(group: CloudGroup, args: OpenstackArgs): Site {
         schedulerHints: [{ group: spread.id }],
       },
       // A port serves one server at a time.
-      { parent, deleteBeforeReplace: true, ignoreChanges: fixedAtBirth },
+      { parent, dependsOn: after, deleteBeforeReplace: true, ignoreChanges: fixedAtBirth },
+    );
+    warnOfKeptDisk(
+      server,
+      server.blockDevices.apply((devices) => devices?.[0]?.volumeSize),
+      diskGib,
     );
     const floating = new FloatingIp(
       name,
@@ -84,7 +91,7 @@ function open(group: CloudGroup, args: OpenstackArgs): Site {
       { parent, dependsOn: server },
     );
     const privateAddress = port.allFixedIps.apply(([first = ""]) => first);
-    return { id: server.id, publicAddress: floating.address, privateAddress };
+    return { resource: server, id: server.id, publicAddress: floating.address, privateAddress };
   };
   const place = { parent, where, tags: marked.tags, subnetId: subnet.id, pool, links: [...links, ...opened] };
   const balancer = group.balanced && openstackBalancer(group.balanced, place);
@@ -128,7 +135,10 @@ const sharedOf = sharedParts((group, { region, externalNetwork, nameservers }: S
   return { where, subnet, links: [uplink, among], inside, pool: outside.apply((found) => found.name ?? "") };
 });
 
-function firewallOf(group: CloudGroup, where: Where): { firewall: SecGroup; opened: SecGroupRule[] } {
+function firewallOf(
+  group: CloudGroup,
+  where: Where,
+): { firewall: SecGroup; opened: pulumi.Input<SecGroupRule>[] } {
   const [name, options] = [`${group.cluster}-${group.name}`, { parent: group.parent }];
   const firewall = new SecGroup(name, { ...where, tags: tagListOf(group) }, options);
   const opened = [];
@@ -145,10 +155,22 @@ function firewallOf(group: CloudGroup, where: Where): { firewall: SecGroup; open
       portRangeMin: port,
       portRangeMax: port,
     };
-    for (const [index, remoteIpPrefix] of from.entries()) {
-      // Neutron refuses a rule that it has, so a range keeps its resource when the list is reordered.
+    const rules = new Map<string | number, SecGroupRule>();
+    // Neutron refuses a rule that it has, so a range keeps its resource when it is moved in the list, or written down after it
+    // was detected. An Output, which may be unknown or secret, goes by its position, as a detected range did in older states.
+    const declare = (remoteIpPrefix: pulumi.Input<string>, index: number): SecGroupRule => {
       const key = typeof remoteIpPrefix === "string" ? remoteIpPrefix : index;
-      opened.push(new SecGroupRule(`${name}-${port}-${key}`, { ...rule, remoteIpPrefix }, options));
+      const aliases = key === index ? [] : [{ name: `${name}-${port}-${index}` }];
+      const made =
+        rules.get(key) ??
+        new SecGroupRule(`${name}-${port}-${key}`, { ...rule, remoteIpPrefix }, { ...options, aliases });
+      rules.set(key, made);
+      return made;
+    };
+    for (const [index, range] of from.entries()) {
+      opened.push(
+        range instanceof Promise ? range.then((known) => declare(known, index)) : declare(range, index),
+      );
     }
   }
   return { firewall, opened };

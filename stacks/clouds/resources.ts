@@ -1,4 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
+import type { ResizeGateInputs } from "../provider/resources/resize-gate.ts";
 import { type ConnectionArgs, sealedConnection, versioned, withOutputs } from "../resources.ts";
 
 /** An SSH key, of a login or of a host. Made once. */
@@ -26,6 +27,10 @@ export interface FirstBootArgs {
   /** What the cloud calls the machine. */
   readonly machine: pulumi.Input<string>;
   readonly connection: ConnectionArgs;
+  /** Its address in the private network. */
+  readonly privateAddress: pulumi.Input<string>;
+  /** Of a control plane, which boots again with another one. */
+  readonly size?: string | undefined;
 }
 
 /** The first boot of a machine: over when it lets in who knows its key. */
@@ -33,9 +38,16 @@ export class FirstBoot extends pulumi.CustomResource {
   /** Where the machine answers. */
   declare readonly address: pulumi.Output<string>;
 
-  constructor(name: string, { machine, connection }: FirstBootArgs, options?: pulumi.CustomResourceOptions) {
-    const inputs = { machine, connection: sealedConnection(connection) };
+  constructor(name: string, args: FirstBootArgs, options?: pulumi.CustomResourceOptions) {
+    const inputs = { ...args, connection: sealedConnection(args.connection) };
     super("keelson:index:FirstBoot", name, withOutputs(inputs, ["address"]), versioned(options));
+  }
+}
+
+/** What a control-plane machine waits for before the cloud stops it for another size: all other control planes are healthy. */
+export class ResizeGate extends pulumi.CustomResource {
+  constructor(name: string, args: ResizeGateInputs, options?: pulumi.CustomResourceOptions) {
+    super("keelson:index:ResizeGate", name, { ...args }, versioned(options));
   }
 }
 
@@ -66,6 +78,9 @@ export interface PoolDrainArgs {
   readonly label: string;
   /** What the cloud calls the pool. */
   readonly pool: pulumi.Input<string>;
+  /** What the nodes of all pools have as `keelson.dev/pool`. */
+  readonly pools: readonly string[];
+  readonly drain?: { readonly force?: boolean } | undefined;
 }
 
 /** Drains a pool of a managed cluster before the cloud removes it. */

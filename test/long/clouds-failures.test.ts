@@ -25,7 +25,7 @@ describeLong("machines of an OpenStack that fails, by Pulumi's plugin", () => {
       ...api.env,
       PATH: await openstackPlugin(),
     });
-    await stack.set({ cloud: "openstack", size: "m1.medium", count: 2 });
+    await stack.set({ cloud: "openstack", size: "m1.medium", count: 2, range: "output" });
   });
 
   after(async () => {
@@ -43,6 +43,12 @@ describeLong("machines of an OpenStack that fails, by Pulumi's plugin", () => {
     assert.equal(servers(), 2);
     const { output } = succeed(await stack.pulumi("preview", "--refresh", "--diff", "--expect-no-changes"));
     assert.match(output, /general: 2 × m1.medium, 73.00 a month/);
+  });
+
+  // Older states name the rule of a detected range as that of an Output.
+  it("keep their firewall rule when its range is detected, and then written down", async () => {
+    for (const range of ["promise", "text"])
+      await stack.up("--config", `range=${range}`, "--expect-no-changes");
   });
 
   it("name a lack of capacity, with the command that mends it", async () => {

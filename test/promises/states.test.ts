@@ -80,7 +80,10 @@ for (const commit of commits) {
       rmSync(store, { recursive: true });
 
       assert.deepEqual(wanted.map(labelOf), states.map(labelOf));
-      assert.deepEqual(wanted.filter(isMachine), states.filter(isMachine));
+      assert.deepEqual(
+        wanted.filter(isMachine).map(withoutKeepDisk),
+        states.filter(isMachine).map(withoutKeepDisk),
+      );
       for (const { type, name, inputs } of wanted.filter(isServed)) {
         const before = known.get(labelOf({ type, name })) as Recorded;
         const { properties, replaces } = await harness.diff(type, before, inputs);
@@ -117,6 +120,12 @@ for (const commit of commits) {
 
 function isMachine({ type }: Recorded): boolean {
   return type === "machine";
+}
+
+/** Hetzner's plugin reads `keepDisk` only when the type changes: by itself it neither replaces nor restarts a server. */
+function withoutKeepDisk(machine: Recorded): Recorded {
+  const { keepDisk: _, ...inputs } = machine.inputs as ValueRecord;
+  return { ...machine, inputs };
 }
 
 function isServed(state: Recorded): boolean {

@@ -9,6 +9,8 @@ export interface Registered {
   readonly inputs: Readonly<Record<string, unknown>>;
   /** Logical names of what it waits for, without its parent. */
   readonly dependsOn: readonly string[];
+  /** The same as URNs, for resources that share a name. */
+  readonly dependsOnUrns: readonly string[];
   readonly provider: string;
   /** URN, or empty. */
   readonly deletedWith: string;
@@ -137,6 +139,7 @@ function read(request: Request): Registered {
       .getDependenciesList()
       .filter((urn) => urn !== request.getParent())
       .map(nameOf),
+    dependsOnUrns: request.getDependenciesList(),
     provider: request.getProvider(),
     deletedWith: request.getDeletedwith(),
     retained: request.getRetainondelete() === true,

@@ -10,7 +10,7 @@ import {
   type BareMetalClusterArgs,
 } from "../../../stacks/components/bare-metal-cluster.ts";
 import type { Hosts } from "../../../stacks/components/machines.ts";
-import { mockedClouds, publicIp } from "../../support/clouds/mocked-clouds.ts";
+import { mockedClouds, privateIp, publicIp } from "../../support/clouds/mocked-clouds.ts";
 
 // Never without sshFrom here: the default asks a server of the internet.
 const base = { size: "small", sshFrom: ["203.0.113.7/32"] };
@@ -97,6 +97,30 @@ describe("machines of clouds", () => {
       assert.deepEqual(ranges(/general/), ["203.0.113.7/32", "0.0.0.0/0"]);
     });
 
+    it(`of ${cloud} are resized one control plane after the other, each behind a health gate`, async () => {
+      await declare(of({ count: 3 }), of({ count: 2 }));
+
+      const planesOf = (type: string): unknown =>
+        all(type).map(({ name, dependsOn }) => [
+          name,
+          dependsOn.filter((each) => /cp\d/.test(each) && each !== name),
+        ]);
+      const chain = [
+        ["edge-cp1", []],
+        ["edge-cp2", ["edge-cp1"]],
+        ["edge-cp3", ["edge-cp2"]],
+      ];
+      assert.deepEqual(planesOf("ResizeGate"), chain);
+      assert.deepEqual((planesOf(machine) as unknown[]).slice(0, 3), chain);
+      for (const { name, dependsOnUrns } of all(machine))
+        assert.equal(
+          dependsOnUrns.some((urn) => urn.endsWith(`:ResizeGate::${name}`)),
+          name.includes("cp"),
+        );
+      has("ResizeGate", { cluster: "edge", host: "cp1", size: "small" });
+      has("FirstBoot", { size: "small", privateAddress: privateIp });
+    });
+
     it(`of ${cloud} get by next what they keep when the whole pool has it`, async () => {
       const other = { size: "large", image: cloud === "aws" ? "ami-1" : "a:b:c:d" };
       const pools = {
@@ -155,6 +179,27 @@ describe("machines of clouds", () => {
     assert.ok(all("FloatingIp")[0]?.dependsOn.includes("edge-cp1-6443"));
     has("Listener", { protocolPort: 6443, allowedCidrs: apiFrom });
     assert.equal(all("SecGroupRule").filter(({ name }) => name.includes("6443")).length, 2);
+  });
+
+  for (const [what, from] of [
+    ["detected", Promise.resolve("203.0.113.7/32")],
+    ["written down", "203.0.113.7/32"],
+  ] as const) {
+    it(`of OpenStack have the same rule for a range that is ${what}`, async () => {
+      await declare(clouds.openstack.of({ sshFrom: [from] }), {});
+
+      const name = "edge-controlPlane-22-203.0.113.7/32";
+      assert.ok(all("Port")[0]?.dependsOn.includes(name));
+    });
+  }
+
+  it("of AWS have no security group whose name begins like an id", async () => {
+    await valueOf(new BareMetalCluster("sg-1", { controlPlane: { hosts: aws(ec2) } }).kubeconfig);
+
+    assert.deepEqual(
+      all("SecurityGroup").map(({ inputs }) => inputs["namePrefix"]),
+      ["keelson-sg-1-", "keelson-sg-1-controlPlane-"],
+    );
   });
 
   it("are other workers with another size, and the same control plane", async () => {
@@ -258,5 +303,27 @@ describe("machines of clouds", () => {
   };
   for (const [what, [act, message]] of Object.entries(refused)) {
     it(`are refused with ${what}`, () => assert.rejects(Promise.resolve().then(act), message));
+  }
+});
+
+describe("a control plane whose diskGib has changed", () => {
+  const { valueOf, warnings } = mockedClouds({
+    "gcp:compute/instance:Instance": { bootDisk: { initializeParams: { size: 30 } }, networkInterfaces: [] },
+    "azure:compute/linuxVirtualMachine:LinuxVirtualMachine": { osDisk: { diskSizeGb: 30 } },
+    "openstack:compute/instance:Instance": { blockDevices: [{ volumeSize: 30 }] },
+  });
+
+  for (const cloud of ["gcp", "azure", "openstack"] as const) {
+    for (const diskGib of [30, 50]) {
+      it(`on ${cloud} is ${diskGib === 30 ? "not warned of once the disk has that size" : "warned of"}`, async () => {
+        const hosts = clouds[cloud].of({ diskGib } as More);
+        await valueOf(new BareMetalCluster("edge", { controlPlane: { hosts } }).kubeconfig);
+
+        assert.equal(
+          /diskGib is \d+, but this machine keeps its disk of 30 GiB/.test(warnings().join()),
+          diskGib !== 30,
+        );
+      });
+    }
   }
 });

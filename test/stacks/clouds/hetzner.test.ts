@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { BareMetalCluster } from "../../../stacks/components/bare-metal-cluster.ts";
 import { hetzner, type HetznerArgs } from "../../../stacks/clouds/hetzner.ts";
+import { checkedServerType } from "../../../stacks/clouds/hetzner-resize.ts";
 import { type MockedEngine, mockEngine, type Registered } from "../../support/mocked-engine.ts";
 
 // Never without it here: the default asks a server of the internet.
@@ -32,7 +33,9 @@ describe("machines of Hetzner Cloud", () => {
     await declare({ count: 3 }, { count: 2 });
 
     assert.deepEqual(
-      all("Server").map(({ name }) => name),
+      all("Server")
+        .map(({ name }) => name)
+        .toSorted(),
       ["edge-cp1", "edge-cp2", "edge-cp3", "edge-general-1", "edge-general-2"],
     );
     for (const type of ["Network", "NetworkSubnet"]) assert.equal(all(type).length, 1);
@@ -61,9 +64,42 @@ describe("machines of Hetzner Cloud", () => {
   it("stay where the data of a control plane are, whatever image the program names", async () => {
     await declare({}, {});
 
-    const [plane, worker] = all("Server").map(({ ignored }) => ignored);
+    const [plane, worker] = ["edge-cp1", "edge-general-1"].map(
+      (name) => all("Server").find((each) => each.name === name)?.ignored,
+    );
     assert.ok(plane?.includes("image"));
-    assert.deepEqual(worker, []);
+    // Other user data would replace the server.
+    assert.deepEqual(worker, ["userData"]);
+  });
+
+  describe("of a control plane that exists", () => {
+    const parent = undefined as never;
+    const check = (size: string, type: object | Error, name = "edge-cp1-1a2b3c4"): Promise<string> => {
+      const server = { name, serverType: "cx33", primaryDiskSize: 80, location: "fsn1" };
+      engine.lookups["getServers"] = () => ({ servers: [server] });
+      engine.lookups["getServerType"] = () => {
+        if (type instanceof Error) throw type;
+        return { disk: 80, locations: [{ name: "fsn1", available: true }], ...type };
+      };
+      return checkedServerType({ cluster: "edge", parent, labels: {} }, size);
+    };
+
+    for (const [what, type, message] of [
+      ["with a smaller disk", { disk: 40 }, /40 GB, server "edge-cp1-1a2b3c4" has 80 GB/],
+      ["that does not exist", new Error("not found"), /could not be looked up/],
+      ["that is sold out", { locations: [{ name: "fsn1", available: false }] }, /not available in "fsn1"/],
+    ] as const) {
+      it(`are not powered off for a type ${what}`, () => assert.rejects(check("cx23", type), message));
+    }
+
+    it("take a type that fits, and keep one that is no longer sold", async () => {
+      assert.equal(await check("cpx31", {}), "cpx31");
+      assert.equal(await check("cx33", new Error("not found")), "cx33");
+    });
+
+    it("are not mistaken for workers", async () => {
+      assert.equal(await check("cx23", { disk: 40 }, "edge-general-1-1a2b3c4"), "cx23");
+    });
   });
 
   it("stand beside hosts that are there already", async () => {

@@ -13,6 +13,8 @@ export interface Birth {
   readonly userData: string;
   /** In the private network, with the length of its prefix. */
   readonly privateAddress: string;
+  /** How long after its SSH server it gets that address, in seconds. @default 0 */
+  readonly networkDelay?: number;
   /** A floating address that a former machine had. @default - a new one */
   readonly publicAddress?: string | undefined;
   /** What of the world is let in; nothing else is. */
@@ -25,6 +27,10 @@ export interface Machines {
   begin(birth: Birth): Promise<string>;
   /** Starts a load balancer, which ends as a machine does. */
   beginBalancer(id: string, privateAddress: string): Promise<Balancing>;
+  /** Cuts the power. */
+  powerOff(id: string): Promise<void>;
+  /** Resolves some seconds before anybody can log in. */
+  powerOn(birth: Birth): Promise<void>;
   end(id: string): Promise<void>;
   endAll(): Promise<void>;
 }
@@ -78,6 +84,15 @@ export class CloudMachines implements Machines {
     }
   }
 
+  powerOff(id: string): Promise<void> {
+    return localMachines().powerOff(this.nameOf(id));
+  }
+
+  /** Its network and firewall are set up by a unit at each boot. */
+  powerOn({ id }: Birth): Promise<void> {
+    return localMachines().start(this.nameOf(id));
+  }
+
   end(id: string): Promise<void> {
     return localMachines().destroy(this.nameOf(id));
   }
@@ -125,7 +140,7 @@ ip link set eth1 up`;
 }
 
 function setUp(birth: Birth): string {
-  const { keys, privateAddress, letIn } = birth;
+  const { keys, privateAddress, letIn, networkDelay = 0 } = birth;
   const rules = letIn.flatMap(({ port, from }) =>
     from.filter((range) => !range.includes(":")).map((range) => `tcp dport ${port} ip saddr ${range} accept`),
   );
@@ -148,7 +163,7 @@ cat >>/root/.ssh/authorized_keys <<'END'
 ${keys.join("\n")}
 END
 ${users.join("\n")}
-${joinNetwork(privateAddress)}
+cat >/etc/cloud-network <<'SCRIPT'
 nft -f - <<'END'
 table inet cloud {
   chain in {
@@ -161,6 +176,17 @@ table inet cloud {
   }
 }
 END
+until ip -4 address show dev host0 | grep -q inet; do sleep 0.1; done
+${networkDelay > 0 ? `sleep ${3 + networkDelay}` : ""}
+${joinNetwork(privateAddress)}
+SCRIPT
+cat >/etc/systemd/system/cloud-network.service <<'END'
+[Service]
+ExecStart=/bin/sh -e /etc/cloud-network
+[Install]
+WantedBy=multi-user.target
+END
+systemctl enable --quiet --now cloud-network
 systemd-run --quiet --on-active=3 systemctl restart ssh
 systemctl stop ssh`;
 }

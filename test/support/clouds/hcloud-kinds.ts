@@ -1,6 +1,6 @@
 import { setTimeout as pause } from "node:timers/promises";
 import type { Values } from "./json-server.ts";
-import type { Kind } from "./stand-in.ts";
+import type { Kind, StandIn } from "./stand-in.ts";
 
 interface Action {
   readonly id: number;
@@ -96,7 +96,7 @@ const firewall = collection(
   },
 );
 
-const server = collection(
+const server: Kind = collection(
   "servers",
   ({ name, labels, location, image, ...inputs }) => ({
     ...{ name, labels, location, image },
@@ -109,7 +109,7 @@ const server = collection(
   }),
   {
     outputs: ["ipv4Address", "status", "networks"],
-    updates: ["labels", "serverType"],
+    updates: ["labels", "serverType", "keepDisk"],
     outputsOf: ({ status, public_net, private_net }) => ({
       status,
       ipv4Address: (public_net as { ipv4: { ip: string } }).ipv4.ip,
@@ -118,9 +118,17 @@ const server = collection(
         ip,
       })),
     }),
-    async update(id, inputs) {
-      await call("PUT", `/servers/${id}`, { labels: inputs["labels"] });
-      return {};
+    // As `resourceServerUpdate` of terraform-provider-hcloud, which leaves a server off if its type is refused.
+    async update(id, { labels, serverType, keepDisk }) {
+      const before = (await call("PUT", `/servers/${id}`, { labels }))?.["server"];
+      if (before?.["server_type"] !== serverType) {
+        if (before?.["status"] === "running") await call("POST", `/servers/${id}/actions/poweroff`, {});
+        await call("POST", `/servers/${id}/actions/change_type`, {
+          server_type: serverType,
+          upgrade_disk: keepDisk !== true,
+        });
+      }
+      return (await server.read(id, {})) ?? {};
     },
   },
 );
@@ -152,6 +160,29 @@ function ofBalancer(add: string, remove: string, bodyOf: (inputs: Values) => Val
     end: (_id, inputs) => act(remove, inputs),
   };
 }
+
+/** The plugin's lookups. */
+export const invoke: NonNullable<StandIn["invoke"]> = async (type, { name, withSelector }) => {
+  const search = async (collection: string, query: Record<string, string>): Promise<Values[]> =>
+    (await call("GET", `/${collection}?${new URLSearchParams(query).toString()}`))?.[
+      collection
+    ] as unknown as Values[];
+  if (type.endsWith(":getServers")) {
+    const found = await search("servers", { label_selector: String(withSelector) });
+    const servers = found.map(
+      ({ name, location, server_type: serverType, primary_disk_size: primaryDiskSize }) => ({
+        name,
+        location,
+        serverType,
+        primaryDiskSize,
+      }),
+    );
+    return { servers };
+  }
+  const [found] = await search("server_types", { name: String(name) });
+  if (found === undefined) throw new Error(`Resource (server type) was not found: name=${String(name)}`);
+  return found;
+};
 
 /** Every kind by its Pulumi type. */
 export const kinds: Readonly<Record<string, Kind>> = {

@@ -22,7 +22,9 @@ interface Service {
   readonly health_check: { readonly interval: number; readonly http?: { readonly path: string } };
 }
 
-const sizes = ["cx23", "cx33", "cax21"];
+/** Server types, with their disks in GB. */
+const disks: Readonly<Record<string, number>> = { cx23: 40, cx33: 80, cax21: 80 };
+const locations = [{ name: "fsn1", available: true }];
 
 /** An answer that is an error of Hetzner's (docs.hetzner.cloud, "Errors"). */
 class Refusal extends Error {
@@ -43,6 +45,9 @@ export class HetznerApi {
     ...{ firewalls: new Map(), placement_groups: new Map(), load_balancers: new Map() },
   };
   readonly #balancers = new Map<number, Balancing>();
+  readonly #births = new Map<number, Birth>();
+  /** Hears of each server that is about to be powered off. */
+  onPowerOff: (name: string) => void | Promise<void> = () => undefined;
   /** The most servers that there were at once. */
   peak = 0;
   /** How long the youngest target had been there whenever one was removed, in milliseconds. */
@@ -117,6 +122,7 @@ export class HetznerApi {
 
   async #answer(method: string, url: string, text: string): Promise<object> {
     const [kind = "", id, actions, verb] = url.split("/").slice(1);
+    if (kind.includes("?")) return this.#search(new URL(url, this.endpoint));
     const items = (this.#all as Readonly<Record<string, Map<number, Item>>>)[kind];
     if (items === undefined) throw new Refusal(404, "not_found", `there is no ${url}`);
     const body = text === "" ? {} : (JSON.parse(text) as Readonly<Record<string, unknown>>);
@@ -124,10 +130,46 @@ export class HetznerApi {
     if (id === undefined) return { [one]: await this.#create(kind as Collection, items, body) };
     const found = items.get(Number(id));
     if (found === undefined) throw new Refusal(404, "not_found", `${one} with ID '${id}' not found`);
-    if (actions === "actions") return { [one]: await this.#serve(this.#act(found, verb, body)) };
+    if (actions === "actions")
+      return {
+        [one]: await (kind === "servers"
+          ? this.#actOnServer(found, verb, body)
+          : this.#serve(this.#act(found, verb, body))),
+      };
     if (method === "DELETE") return this.#delete(kind as Collection, found);
     if (method === "PUT") items.set(found.id, { ...found, ...body });
     return { [one]: items.get(found.id) };
+  }
+
+  #search({ pathname, searchParams }: URL): object {
+    const name = searchParams.get("name") ?? "";
+    if (pathname === "/server_types")
+      return { server_types: name in disks ? [{ name, disk: disks[name], locations }] : [] };
+    const wanted = (searchParams.get("label_selector") ?? "").split(",").map((each) => each.split("="));
+    const fits = ({ labels }: Item): boolean =>
+      wanted.every(([key = "", value]) => (labels as Record<string, string>)[key] === value);
+    return { servers: [...this.#all.servers.values()].filter(fits) };
+  }
+
+  /** Changing the type needs a server that is off and a disk at least as large, and starts the server again. */
+  async #actOnServer(
+    server: Item,
+    verb: string | undefined,
+    body: Readonly<Record<string, unknown>>,
+  ): Promise<Item> {
+    if (verb === "poweroff") {
+      await this.onPowerOff(String(server["name"]));
+      await this.#machines.powerOff(String(server.id));
+      return Object.assign(server, { status: "off" });
+    }
+    if (verb !== "change_type") throw new Refusal(404, "not_found", `there is no action ${verb ?? ""}`);
+    if (server["status"] !== "off") throw new Refusal(409, "server_not_stopped", "server must be stopped");
+    const disk = disks[String(body["server_type"])] ?? 0;
+    if (disk < Number(server["primary_disk_size"]))
+      throw new Refusal(422, "invalid_server_type", "the server type does not fit");
+    await this.#machines.powerOn(this.#births.get(server.id)!);
+    const grown = body["upgrade_disk"] === true && { primary_disk_size: disk };
+    return Object.assign(server, { status: "running", server_type: body["server_type"], ...grown });
   }
 
   async #create(
@@ -150,7 +192,8 @@ export class HetznerApi {
   }
 
   async #boot(id: number, body: Readonly<Record<string, unknown>>): Promise<Item> {
-    if (!sizes.includes(String(body["server_type"])) || body["image"] !== "debian-12")
+    const disk = disks[String(body["server_type"])];
+    if (disk === undefined || body["image"] !== "debian-12")
       throw new Refusal(422, "invalid_input", "invalid input in field 'server_type' or 'image'");
     const [network = 0] = body["networks"] as number[];
     const subnets = (this.#all.networks.get(network)?.["subnets"] ?? []) as unknown[];
@@ -160,9 +203,13 @@ export class HetznerApi {
     );
     const ip = `10.0.0.${id - 98}`;
     const birth = { id: String(id), keys, userData: String(body["user_data"]), privateAddress: `${ip}/16` };
-    const address = await this.#machines.begin({ ...birth, letIn: this.#letIn(body) });
+    // The plugin attaches the network after the server has started.
+    const whole = { ...birth, letIn: this.#letIn(body), networkDelay: 2 };
+    this.#births.set(id, whole);
+    const address = await this.#machines.begin(whole);
     return {
       ...body,
+      primary_disk_size: disk,
       ...{ id, status: "running", private_net: [{ network, ip }], public_net: { ipv4: { ip: address } } },
     };
   }

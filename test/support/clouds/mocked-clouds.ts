@@ -46,9 +46,10 @@ const outputs = {
   },
 };
 
-/** Pulumi's mocks, anew for each test of the suite that calls this. */
-export function mockedClouds(): {
+/** Pulumi's mocks, anew for each test of the suite that calls this. `more` replaces the outputs of some types. */
+export function mockedClouds(more: Readonly<Record<string, object>> = {}): {
   readonly valueOf: MockedEngine["valueOf"];
+  readonly warnings: () => readonly string[];
   readonly all: (type: string) => readonly Registered[];
   /** Asserts that the first resource of a type has these inputs, among others. */
   readonly has: (type: string, inputs: object) => void;
@@ -57,7 +58,7 @@ export function mockedClouds(): {
 } {
   let engine: MockedEngine;
   beforeEach(async () => {
-    engine = await mockEngine({ remembered: outputs });
+    engine = await mockEngine({ remembered: { ...outputs, ...more } });
   });
   afterEach(() => {
     engine.close();
@@ -69,6 +70,7 @@ export function mockedClouds(): {
   return {
     valueOf: (output) => engine.valueOf(output),
     all,
+    warnings: () => engine.warnings,
     answer: (lookups) => void Object.assign(engine.lookups, lookups),
     has(type, inputs) {
       assert.partialDeepStrictEqual(all(type)[0]?.inputs, inputs);

@@ -34,6 +34,11 @@ export class OpenstackNetwork {
   ): Answer {
     const one = kind.replaceAll("-", "_").slice(0, -1);
     const all = [outside, ...this.items.values()].filter((each) => each.kind === kind);
+    if (method === "POST" && this.#isDuplicate(kind, body[one] as Values))
+      return [
+        409,
+        { NeutronError: { type: "SecurityGroupRuleExists", message: "Security group rule already exists." } },
+      ];
     if (method === "POST") return [201, { [one]: this.#create(kind, body[one] as Values) }];
     if (id === undefined) return [200, { [`${one}s`]: all.filter((each) => fits(each, query)) }];
     const item = all.find((each) => each.id === id);
@@ -52,6 +57,23 @@ export class OpenstackNetwork {
     return rules
       .filter((rule) => rule["remote_ip_prefix"] !== undefined)
       .map((rule) => ({ port: String(rule["port_range_min"]), from: [String(rule["remote_ip_prefix"])] }));
+  }
+
+  /** As `_check_for_duplicate_rules` of Neutron's `securitygroups_db.py`. */
+  #isDuplicate(kind: string, given: Values): boolean {
+    const keys = [
+      "security_group_id",
+      "direction",
+      "ethertype",
+      "protocol",
+      "port_range_min",
+      "port_range_max",
+      "remote_ip_prefix",
+      "remote_group_id",
+    ];
+    const isSame = (item: Item): boolean =>
+      item.kind === kind && keys.every((key) => item[key] === given[key]);
+    return kind === "security-group-rules" && [...this.items.values()].some(isSame);
   }
 
   #create(kind: string, given: Values): Item {

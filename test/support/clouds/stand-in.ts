@@ -112,7 +112,12 @@ const handlers = {
     const [kind, news] = [kindOf(request.getUrn()), valuesOf(request.getNews())];
     const response = new messages.UpdateResponse();
     const outputs = request.getPreview() ? undefined : await kind.update?.(request.getId(), news);
-    response.setProperties(pack({ ...valuesOf(request.getOlds()), ...news, ...outputs }));
+    const olds = valuesOf(request.getOlds());
+    // What only the API knows stays as it was, also where an input has the same name.
+    const kept = Object.fromEntries(
+      kind.outputs.flatMap((key) => (key in olds ? [[key, olds[key]]] : [])),
+    ) as Values;
+    response.setProperties(pack({ ...olds, ...news, ...kept, ...outputs }));
     return response;
   }),
   read: answer(async (request: pb.ReadRequest) => {

@@ -4,7 +4,9 @@ import { openstack } from "../../../../stacks/clouds/openstack.ts";
 import { declareMachines } from "../../../../stacks/components/machines.ts";
 
 const config = new pulumi.Config();
-const sshFrom = ["127.0.0.0/8"];
+const range = "127.0.0.0/8";
+const spellings = { text: range, promise: Promise.resolve(range), output: pulumi.output(range) };
+const sshFrom = [spellings[config.get<keyof typeof spellings>("range") ?? "text"]];
 const next = { size: "cx23", count: config.getNumber("next") ?? 0 };
 const args = { size: config.require("size"), count: config.requireNumber("count"), sshFrom };
 const hosts =

@@ -1,0 +1,12 @@
+name: cloud-resize
+description: A cluster on Hetzner whose sizes and names come from the configuration
+runtime:
+  name: nodejs
+  options:
+    typescript: false
+    nodeargs: --conditions=keelson-source
+main: index.ts
+plugins:
+  providers:
+    - name: keelson
+      path: ../../../support/provider/bin

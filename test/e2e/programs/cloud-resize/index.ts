@@ -1,0 +1,18 @@
+import * as pulumi from "@pulumi/pulumi";
+import { hetzner } from "../../../../stacks/clouds/hetzner.ts";
+import { BareMetalCluster } from "../../../../stacks/library.ts";
+
+const config = new pulumi.Config();
+// Where this computer is on the networks of its machines.
+const sshFrom = ["10.128.0.0/10"];
+const servers = (key: string, count: number) => hetzner({ size: config.get(key) ?? "cx23", count, sshFrom });
+
+new BareMetalCluster(config.get("cluster") ?? "edge", {
+  controlPlane: { hosts: servers("planeSize", 3) },
+  pools: {
+    [config.get("pool") ?? "general"]: {
+      hosts: servers("size", 2),
+      drain: { force: config.getBoolean("force") ?? false },
+    },
+  },
+});
