@@ -70,7 +70,7 @@ export async function removeWorker(
 }
 
 async function checkVolumes(
-  { signal }: Operation,
+  { signal, preview }: Operation,
   { host, access, drain: policy, deletesMachine, hasSuccessor }: RemovalRequest,
   client: KubeClient | undefined,
 ): Promise<readonly string[]> {
@@ -84,6 +84,11 @@ async function checkVolumes(
     return guardLocalVolumes(client, { nodeNames: [host.nodeName], force, alternatives, signal });
   }
   if (deletesMachine !== true || force || access.kubeconfig === "") return [];
+  // The run may be the one that starts or restores the control plane.
+  if (preview)
+    return [
+      `The API does not answer, so the local volumes of node "${host.nodeName}" are checked only when it is removed`,
+    ];
   throw new KeelsonError(
     "KEELSON_API_UNAVAILABLE",
     `Cannot delete the machine of node "${host.nodeName}": the API does not answer, so its local volumes cannot be checked`,

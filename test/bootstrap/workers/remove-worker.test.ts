@@ -157,6 +157,10 @@ describe("removeWorker", () => {
     await begin([node()]);
     controlPlane.dialer = () => Promise.reject(new Error("connection refused"));
 
+    assert.match(
+      (await remove({ deletesMachine: true }, true)).left.join(),
+      /checked only when it is removed/,
+    );
     await assert.rejects(remove({ deletesMachine: true }), /local volumes cannot be checked/);
     assert.ok(!wasReset());
     await remove({ deletesMachine: true, drain: { force: true } });
