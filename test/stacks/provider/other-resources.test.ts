@@ -6,7 +6,6 @@ import { Provider } from "../../../stacks/provider/provider.ts";
 import { refuseRenamedCluster } from "../../../stacks/provider/renamed-cluster.ts";
 import { anyResource } from "../../../stacks/provider/resource.ts";
 import { resources } from "../../../stacks/provider/resources/index.ts";
-import { resizeGate } from "../../../stacks/provider/resources/resize-gate.ts";
 import { sshKey } from "../../../stacks/provider/resources/ssh-key.ts";
 import type { ValueRecord } from "../../../stacks/provider/values.ts";
 import { clusterHost, operationOn } from "../../support/bootstrap.ts";
@@ -42,7 +41,7 @@ describe("what a resource knows of the rest of its run", () => {
     notes = [];
     const engine = { log: ({ message }: { message: string }) => Promise.resolve(void notes.push(message)) };
     provider = new Provider({
-      resources: [...resources, anyResource(resizeGate), newCluster],
+      resources: [...resources, newCluster],
       world,
       engine,
     });
