@@ -63,10 +63,8 @@ export async function createData(client: Client): Promise<void> {
 
 /** Does once, for claims, what the garbage collector and the controllers of Namespaces and claim protection do. */
 export async function collectGarbage(client: Client): Promise<void> {
-  const all = async (path: string): Promise<readonly KubeObject[]> =>
-    (await client.find<{ items: readonly KubeObject[] }>(path))?.items ?? [];
   // Claims first: an owner is always older than its claim.
-  const claims = await all(paths.claims);
+  const claims = await all(client, paths.claims);
   const owners = [...(await list(client, "statefulSets")), ...(await list(client, "databases"))];
   for (const { metadata } of claims) {
     const path = `/api/v1/namespaces/${metadata.namespace ?? ""}/persistentvolumeclaims/${metadata.name}`;
@@ -77,9 +75,15 @@ export async function collectGarbage(client: Client): Promise<void> {
       await patch(client, path, { uid: metadata.uid, finalizers: null });
     else if (isOrphan === true) await client.request({ method: "DELETE", path }).catch(ignore(404));
   }
-  // The Kubernetes provider deletes in the foreground: an object waits for its dependents.
+  await endForegroundDeletions(client, claims);
+  for (const namespace of await all(client, "/api/v1/namespaces"))
+    if (namespace.metadata.deletionTimestamp !== undefined) await emptyNamespace(client, namespace);
+}
+
+/** The Kubernetes provider deletes in the foreground: an object waits for its dependents. */
+async function endForegroundDeletions(client: Client, claims: readonly KubeObject[]): Promise<void> {
   for (const collection of ["/api/v1/namespaces", ...contents]) {
-    for (const { metadata } of await all(collection)) {
+    for (const { metadata } of await all(client, collection)) {
       const { uid, namespace, name, finalizers = [] } = metadata;
       const isOwner = claims.some((each) =>
         each.metadata.ownerReferences?.some((owner) => owner.uid === uid),
@@ -89,8 +93,10 @@ export async function collectGarbage(client: Client): Promise<void> {
       await patch(client, `${path}/${name}`, { uid, finalizers: null });
     }
   }
-  for (const namespace of await all("/api/v1/namespaces"))
-    if (namespace.metadata.deletionTimestamp !== undefined) await emptyNamespace(client, namespace);
+}
+
+async function all(client: Client, path: string): Promise<readonly KubeObject[]> {
+  return (await client.find<{ items: readonly KubeObject[] }>(path))?.items ?? [];
 }
 
 function inNamespace(collection: string, namespace: string): string {
