@@ -16,6 +16,7 @@ interface Workload {
 
 interface Pod {
   readonly status?: {
+    readonly conditions?: readonly { readonly reason?: string }[];
     readonly containerStatuses?: readonly {
       readonly imageID?: string;
       readonly state?: {
@@ -67,7 +68,12 @@ async function pullFailure(
   const containers = [
     { name: "check", image, imagePullPolicy: "IfNotPresent", command: ["/keelson-image-check"] },
   ];
-  const tolerations = [{ key: "node-role.kubernetes.io/control-plane", operator: "Exists" }];
+  // Nodes are not ready while the pod network has a wrong image, which this run may be correcting.
+  const tolerations = [
+    "node-role.kubernetes.io/control-plane",
+    "node.kubernetes.io/not-ready",
+    "node.kubernetes.io/network-unavailable",
+  ].map((key) => ({ key, operator: "Exists" }));
   const spec = {
     containers,
     tolerations,
@@ -91,9 +97,16 @@ async function pullFailure(
   }
 }
 
-/** Undefined while the pull has not ended. */
-function outcomeOf({ status }: Pod): { readonly failure?: string } | undefined {
-  const { imageID = "", state = {} } = status?.containerStatuses?.[0] ?? {};
+/** Undefined while the pull has not ended. A cluster that has no room for the check goes without it. */
+function outcomeOf({ status = {} }: Pod): { readonly failure?: string } | undefined {
+  if (status.conditions?.some(({ reason }) => reason === "Unschedulable") === true) return {};
+  return pullOutcome(status);
+}
+
+function pullOutcome({
+  containerStatuses = [],
+}: NonNullable<Pod["status"]>): { readonly failure?: string } | undefined {
+  const { imageID = "", state = {} } = containerStatuses[0] ?? {};
   const { reason = "", message = reason } = state.waiting ?? {};
   if (pullFailures.has(reason)) return { failure: message };
   return imageID !== "" || state.terminated !== undefined ? {} : undefined;
