@@ -2,6 +2,7 @@ import { openClient, openOperation } from "../../bootstrap/index.ts";
 import { isRecord } from "../../clusters/data/is-record.ts";
 import { apiPortOf } from "../../clusters/endpoint.ts";
 import type { KubeClient } from "../../kube/client.ts";
+import { hasStatus } from "../../kube/errors.ts";
 import type { KubeObject } from "../../kube/object.ts";
 import { ResourcePaths } from "../../kube/resource-paths.ts";
 import { chooseCluster, clustersIn, resourcesIn } from "./clusters.ts";
@@ -62,11 +63,22 @@ async function dropFormerManagers(
     const client = await openClient(openOperation({ pool, signal }), access);
     const paths = new ResourcePaths(client);
     try {
-      for (const { outputs } of objects) await dropFrom({ client, paths, signal }, outputs);
+      for (const { outputs } of objects)
+        await despiteConflicts(() => dropFrom({ client, paths, signal }, outputs));
     } finally {
       client.close();
     }
   });
+}
+
+/** Controllers write the status of objects often, just after a restore. */
+async function despiteConflicts(readAndPatch: () => Promise<void>, attempts = 10): Promise<void> {
+  try {
+    await readAndPatch();
+  } catch (error) {
+    if (attempts === 1 || !hasStatus(error, 409)) throw error;
+    await despiteConflicts(readAndPatch, attempts - 1);
+  }
 }
 
 async function dropFrom(
