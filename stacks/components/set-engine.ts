@@ -139,16 +139,12 @@ function registerGuarded(
   const guarded = !isDeletedWith && (cluster.deletedWith ?? cluster.destroyedWith) !== undefined;
   const set = withoutSourcePositions(
     () =>
-      new AppliedSet(
-        `${cluster.name}/${workload}`,
-        { ...args, ...(guarded && { guarded }) },
-        {
-          ...options,
-          dependsOn: [...definersOf(cluster, objects)],
-          ...aliasOf(formerly.then((former) => former.set)),
-          ...(isDeletedWith && { deletedWith: cluster.deletedWith }),
-        },
-      ),
+      new AppliedSet(`${cluster.name}/${workload}`, args, {
+        ...options,
+        dependsOn: [...definersOf(cluster, objects)],
+        ...aliasOf(formerly.then((former) => former.set)),
+        ...(isDeletedWith && { deletedWith: cluster.deletedWith }),
+      }),
   );
   const guard = (): void => {
     registerGuard(

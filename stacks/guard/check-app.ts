@@ -4,7 +4,7 @@ import { promiseOf } from "../promise-of.ts";
 import { accessOf, storedAccess } from "./access.ts";
 import { checkJoiningSet, checkLeavingSet } from "./between-engines.ts";
 import { asRunError, clusterRenamed, engineChanged, refuse } from "./refusals.ts";
-import { checkObjects, checkSet, type Deleted, type Removal } from "./removals.ts";
+import { checkClusterData, checkObjects, checkSet, type Deleted, type Removal } from "./removals.ts";
 import { isReplaced } from "./replaced.ts";
 import { type AppDeclaration, type DeclaredApp, Run } from "./run.ts";
 import { findOnSameCluster } from "./same-cluster.ts";
@@ -57,7 +57,7 @@ async function check(run: Run, app: DeclaredApp): Promise<Formerly> {
 async function compare(run: Run, app: DeclaredApp): Promise<Comparison> {
   const stored = await run.stored;
   const namesake = await namesakeOf(run, app);
-  const id = (await promiseOf(app.cluster.clusterId)) ?? namesake?.clusterId;
+  const id = await idOf(app, namesake);
   const isHere = ({ clusterId, cluster }: StoredApp): boolean =>
     clusterId === undefined || id === undefined ? cluster === app.cluster.name : clusterId === id;
   const own = namesake !== undefined && isHere(namesake) ? namesake : undefined;
@@ -70,6 +70,14 @@ async function compare(run: Run, app: DeclaredApp): Promise<Comparison> {
     if (namesake !== undefined) refuseFor(app, await checkFormerCluster(run, app, namesake));
   }
   return { run, app, own, beside: stored.filter((each) => each !== own && isHere(each)) };
+}
+
+/** The ID of a managed cluster comes from its cloud: a preview that does not know it replaces the cluster. */
+async function idOf({ cluster }: DeclaredApp, namesake: StoredApp | undefined): Promise<string | undefined> {
+  return (
+    (await promiseOf(cluster.clusterId)) ??
+    (cluster.destroyedWith === undefined ? namesake?.clusterId : "new")
+  );
 }
 
 function refuseFor({ workload, cluster }: DeclaredApp, problems: readonly Problem[]): void {
@@ -163,14 +171,17 @@ async function movesTo(
   return false;
 }
 
-/** Another cluster under the same name: Pulumi deletes the app from the former one, unless that is destroyed itself. */
+/** Another cluster under the same name: Pulumi deletes the app from the former one, or the former one itself. */
 async function checkFormerCluster(
   run: Run,
   app: DeclaredApp,
   before: StoredApp,
 ): Promise<readonly Problem[]> {
   run.continued.add(before);
-  if (before.ownCluster !== undefined) return [];
+  if (before.ownCluster !== undefined) {
+    const fix = `Cluster "${before.cluster}" would be replaced by an empty one. Undo the change that replaces it, or set allowRemoval: true on workload "${app.workload}"`;
+    return app.allowRemoval ? [] : checkClusterData(before, fix);
+  }
   const removal = {
     ...removalOf(run, app, before),
     neighbours: [],

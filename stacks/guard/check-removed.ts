@@ -1,13 +1,11 @@
 import * as pulumi from "@pulumi/pulumi";
-import { findLossesOf } from "../../delivery/data-loss.ts";
-import { lossProblems } from "../../delivery/describe-losses.ts";
 import type { Problem } from "../../errors.ts";
 import { parallel } from "../../remote/parallel.ts";
 import { promiseOf } from "../promise-of.ts";
 import { restoreToConsent } from "./consent.ts";
-import { accessOf, ifUnreachable, inventoryOf, onCluster, storedAccess } from "./access.ts";
+import { accessOf, storedAccess } from "./access.ts";
 import { asRunError, refuse } from "./refusals.ts";
-import { checkObjects, checkSet } from "./removals.ts";
+import { checkClusterData, checkObjects, checkSet } from "./removals.ts";
 import { type DeclaredApp, Run } from "./run.ts";
 import { isRegistered } from "./stack-state.ts";
 import type { StoredApp } from "./stored-apps.ts";
@@ -76,20 +74,9 @@ async function checkDestroyed(run: Run, app: StoredApp): Promise<readonly Proble
   const added = run.declared.find(
     ({ cluster }) => !known.has(cluster.name) && (cluster.deletedWith ?? cluster.destroyedWith) !== undefined,
   );
-  const access = added === undefined || app.allowRemoval ? undefined : await storedAccess(app);
-  if (added === undefined || access === undefined) return [];
-  const names = app.set
-    ? [inventoryOf(app).namespace]
-    : app.objects.flatMap(({ live }) => live.metadata.namespace ?? []);
-  const namespaces = [...new Set(names)].map((name) => ({
-    apiVersion: "v1",
-    kind: "Namespace",
-    metadata: { name },
-  }));
-  // Replacing a cluster that no longer answers must remain possible.
-  const losses = await onCluster(access, (session) => findLossesOf(session, namespaces)).catch(ifUnreachable);
+  if (added === undefined || app.allowRemoval) return [];
   const fix =
     `Cluster "${app.cluster}" would be destroyed and "${added.cluster.name}" created empty. If you renamed it, restore its name. ` +
     "To replace it, add the new cluster in one run and remove the old one in the next";
-  return lossProblems(losses ?? [], { allowRemoval: false, fix: () => fix });
+  return checkClusterData(app, fix);
 }

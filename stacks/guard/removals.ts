@@ -14,7 +14,7 @@ import type { Problem } from "../../errors.ts";
 import type { RecordedAccess } from "../engine/stack-records.ts";
 import type { OrderedObject } from "../objects/order.ts";
 import { deletesUnreachable } from "./consent.ts";
-import { ifUnreachable, inventoryOf, onCluster } from "./access.ts";
+import { ifUnreachable, inventoryOf, onCluster, storedAccess } from "./access.ts";
 import { forget, forgetApp, stillWanted } from "./refusals.ts";
 import type { DeclaredApp, Run } from "./run.ts";
 import type { StoredApp, StoredObject } from "./stored-apps.ts";
@@ -94,6 +94,23 @@ export async function checkSet(removal: Removal, namespace?: string): Promise<re
   );
   if (problems.length === 0) await warn(removal, lines);
   return problems;
+}
+
+/** The claims in an app's namespaces, as problems of a run that exchanges its cluster for an empty one. */
+export async function checkClusterData(app: StoredApp, fix: string): Promise<readonly Problem[]> {
+  const access = await storedAccess(app);
+  if (access === undefined) return [];
+  const names = app.set
+    ? [inventoryOf(app).namespace]
+    : app.objects.flatMap(({ live }) => live.metadata.namespace ?? []);
+  const namespaces = [...new Set(names)].map((name) => ({
+    apiVersion: "v1",
+    kind: "Namespace",
+    metadata: { name },
+  }));
+  // Replacing a cluster that no longer answers must remain possible.
+  const losses = await onCluster(access, (session) => findLossesOf(session, namespaces)).catch(ifUnreachable);
+  return lossProblems(losses ?? [], { allowRemoval: false, fix: () => fix });
 }
 
 /** When an object is replaced, the consent of the old one counts only if the program still gives it. */

@@ -137,7 +137,11 @@ function stackOf(
     recorded: <Inputs, Outputs>({ type }: { readonly type: string }) =>
       [...standing].flatMap(([urn, prior]) =>
         typeOf(urn) === type
-          ? { ...(prior as Prior<Inputs, Outputs>), isDeclared: () => declared.has(urn) }
+          ? {
+              ...(prior as Prior<Inputs, Outputs>),
+              isDeclared: () => declared.has(urn),
+              wanted: () => (declared.has(urn) ? (reveal(declared.get(urn) ?? null) as Inputs) : undefined),
+            }
           : [],
       ),
   };

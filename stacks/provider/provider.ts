@@ -151,6 +151,7 @@ export class Provider {
   async delete(subject: Subject, state: Stored): Promise<void> {
     const resource = this.#resource(subject.urn);
     const stored = currentState(resource, state);
+    this.#standing.set(subject.urn, priorOf(resource, stored));
     const call = this.#open(subject, "work", [stored.inputs, stored.outputs]);
     try {
       await withClusterTimeouts(stored.inputs, () => resource.delete(call, priorOf(resource, stored)));
@@ -276,7 +277,9 @@ async function readLeniently(
 }
 
 function outcome(resource: AnyResource, id: string, outputs: Value): Outcome {
-  return { id, outputs: marked(resource, outputs), refreshBeforeUpdate: resource.refreshBeforeUpdate };
+  const refreshBeforeUpdate =
+    resource.refreshes?.(reveal(outputs) as Record<string, unknown>) ?? resource.refreshBeforeUpdate;
+  return { id, outputs: marked(resource, outputs), refreshBeforeUpdate };
 }
 
 function cannotImport(type: string): KeelsonError {

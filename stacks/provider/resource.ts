@@ -39,6 +39,8 @@ export interface Prior<Inputs, Outputs> {
 export interface Recorded<Inputs, Outputs> extends Prior<Inputs, Outputs> {
   /** Whether this run's program has declared it so far. */
   readonly isDeclared: () => boolean;
+  /** The inputs that it has declared for it; undefined if none so far. */
+  readonly wanted: () => Inputs | undefined;
 }
 
 /** Says what a changed property means. */
@@ -67,6 +69,8 @@ export interface Resource<Inputs, Outputs> {
   readonly secretOutputs: readonly (keyof Outputs & string)[];
   /** Whether a plain `up` reads the live state first, so that it repairs. */
   readonly refreshBeforeUpdate: boolean;
+  /** Makes `up` read only some resources of the kind first. @default - `refreshBeforeUpdate` decides for all */
+  refreshes?(outputs: Partial<Outputs>): boolean;
   readonly diff: DiffRules;
   /** How states of older packages are read: another form of inputs or outputs needs one more. @default [] */
   readonly migrations?: readonly Migration[];

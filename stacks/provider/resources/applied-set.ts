@@ -44,8 +44,6 @@ export interface AppliedSetInputs {
   readonly ignore?: readonly IgnoredField[];
   /** Whether Namespaces, CRDs and objects that hold data may be deleted, by a new release or with the set. */
   readonly allowRemoval?: boolean;
-  /** Whether a DeletionGuard is deleted first, which takes the data out of the set unless the cluster is destroyed. */
-  readonly guarded?: boolean;
   /** Whether to wait until its Services have the addresses of their load balancers. */
   readonly awaitsAddresses?: boolean;
 }
@@ -64,16 +62,7 @@ export interface AppliedSetOutputs extends Drifting {
 }
 
 /** How the set is applied, and how its cluster is reached: no difference to what it is. */
-const manner = new Set([
-  "cluster",
-  "store",
-  "stack",
-  "adopt",
-  "drift",
-  "force",
-  "guarded",
-  "awaitsAddresses",
-]);
+const manner = new Set(["cluster", "store", "stack", "adopt", "drift", "force", "awaitsAddresses"]);
 
 /** The actions that change something. */
 const changing = new Set(["created", "changed", "corrected", "pruned", "kept", "terminating"]);
@@ -100,7 +89,7 @@ export const appliedSet: Resource<AppliedSetInputs, AppliedSetOutputs> = {
     inputs.at("inventory").text("namespace", { matches: label });
     inputs.oneOf("adopt", ["always", "ifNoDiff", "never"], true);
     inputs.oneOf("drift", ["correct", "report", "halt"], true);
-    for (const key of ["force", "allowRemoval", "guarded", "awaitsAddresses"]) inputs.trueOrFalse(key, true);
+    for (const key of ["force", "allowRemoval", "awaitsAddresses"]) inputs.trueOrFalse(key, true);
   },
   id: ({ clusterId = "", inventory }) => `${clusterId}/${inventory.namespace}/${inventory.name}`,
   async create(call, inputs) {
@@ -126,7 +115,7 @@ export const appliedSet: Resource<AppliedSetInputs, AppliedSetOutputs> = {
       await requireOwnCluster(prior, { target, store, readHealth });
       await call.world.delivery.remove(target, {
         inventory,
-        allowRemoval: inputs.allowRemoval === true || inputs.guarded === true,
+        allowRemoval: inputs.allowRemoval === true || hasGuard(call, prior),
         keepData: true,
         onSpared: (losses) => {
           describeSpared(losses).forEach(call.warn);
@@ -137,6 +126,12 @@ export const appliedSet: Resource<AppliedSetInputs, AppliedSetOutputs> = {
     });
   },
 };
+
+/** Whether a DeletionGuard was deleted first, which has taken the data out of the set unless the cluster is being destroyed. */
+function hasGuard(call: Call, { id }: Prior<AppliedSetInputs, AppliedSetOutputs>): boolean {
+  const guards = call.recorded<{ readonly set?: string }, object>({ type: "keelson:index:DeletionGuard" });
+  return guards.some(({ inputs }) => inputs.set === id);
+}
 
 function targetOf(inputs: AppliedSetInputs): SetTarget {
   return {

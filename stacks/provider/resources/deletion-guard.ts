@@ -1,18 +1,21 @@
+import { setTimeout } from "node:timers/promises";
 import { pickDefined } from "../../../clusters/data/pick-defined.ts";
-import type { Inventory } from "../../../delivery/apply-set.ts";
-import { findLosses } from "../../../delivery/data-loss.ts";
+import { type Inventory, partOfLabel, setId } from "../../../delivery/apply-set.ts";
+import { findLosses, type IsLeaving } from "../../../delivery/data-loss.ts";
 import { annotateFix, describeSpared, lossProblems } from "../../../delivery/describe-losses.ts";
 import { findAllLive } from "../../../delivery/look.ts";
+import { groupOf } from "../../../delivery/object-id.ts";
 import { detachData } from "../../../delivery/remove.ts";
 import { isKept } from "../../../delivery/retention.ts";
-import { openSession, type Session } from "../../../delivery/session.ts";
+import { openSession, type Session, signalOf } from "../../../delivery/session.ts";
 import { isUnreachable } from "../../../delivery/unreachable.ts";
-import { ProblemsError } from "../../../errors.ts";
+import { type Problem, ProblemsError } from "../../../errors.ts";
 import type { KubeObject } from "../../../kube/object.ts";
 import type { KnownMachine } from "../../../machines/absence.ts";
 import { refuseAbsentApi } from "../../engine/absent-machines.ts";
 import { deletesUnreachable, restoreToConsent } from "../../guard/consent.ts";
-import type { Resource } from "../resource.ts";
+import type { Call, Resource } from "../resource.ts";
+import { appliedSet } from "./applied-set.ts";
 
 export interface DeletionGuardInputs {
   /** The cluster's name, for messages. */
@@ -44,7 +47,7 @@ export interface GuardedObject {
 /** What a program that no longer declares the app needs to know of it. */
 type DeletionGuardOutputs = Pick<DeletionGuardInputs, (typeof outputs)[number]>;
 
-const outputs = ["clusterId", "kubeconfig", "machine", "allowRemoval"] as const;
+const outputs = ["clusterId", "kubeconfig", "machine", "allowRemoval", "set"] as const;
 
 /**
  * Protects an app's data where no program runs, as in `pulumi destroy`. Pulumi deletes the guard before the app's resources,
@@ -55,7 +58,10 @@ export const deletionGuard: Resource<DeletionGuardInputs, DeletionGuardOutputs> 
   type: "keelson:index:DeletionGuard",
   outputs,
   secretOutputs: ["kubeconfig"],
+  // With `--target-dependents`, Pulumi fails to read a dependent whose provider no direct target has loaded.
   refreshBeforeUpdate: false,
+  // A set, which is always read, must know that it has a guard even if Pulumi skips deleting that.
+  refreshes: ({ set }) => set !== undefined,
   diff: { replaces: ([head]) => head === "set" },
   check(inputs) {
     for (const key of ["cluster", "clusterId", "kubeconfig"]) inputs.text(key);
@@ -69,13 +75,13 @@ export const deletionGuard: Resource<DeletionGuardInputs, DeletionGuardOutputs> 
   create: (_call, inputs) => Promise.resolve({ outputs: pickDefined(inputs, outputs) }),
   update: (_call, inputs) => Promise.resolve(pickDefined(inputs, outputs)),
   read: () => Promise.resolve({}),
-  async delete({ world, operation: { signal }, warn }, { inputs }) {
+  async delete({ world, operation: { signal }, warn, recorded }, { inputs }) {
     const { cluster, kubeconfig = "", machine, inventory, allowRemoval } = inputs;
     await refuseAbsentApi({ name: cluster, kubeconfig, ...(machine && { machine }) });
     const client = await world.delivery.connect(kubeconfig);
     const session = openSession({ name: cluster, client }, [], { signal });
     try {
-      if (inventory === undefined) await refuseLosses(session, inputs);
+      if (inventory === undefined) await refuseLosses(session, inputs, () => neighboursOf(recorded, inputs));
       else if (!allowRemoval) describeSpared(await detachData(session, inventory)).forEach(warn);
     } catch (error) {
       if (inventory !== undefined || !deletesUnreachable() || !isUnreachable(error)) throw error;
@@ -85,9 +91,48 @@ export const deletionGuard: Resource<DeletionGuardInputs, DeletionGuardOutputs> 
   },
 };
 
+/** Pulumi deletes independent guards side by side. One that a CRD's instances belong to gets this long to be known, in milliseconds. */
+const otherGuardsMs = 1000;
+
+/** What this run does with the other apps on a cluster. */
+interface Neighbours {
+  /** Whether one of them has taken an object over, so that Pulumi does not delete it. */
+  readonly hasMoved: (live: KubeObject) => boolean;
+  readonly isLeaving: IsLeaving;
+}
+
+function neighboursOf(recorded: Call["recorded"], { clusterId }: DeletionGuardInputs): Neighbours {
+  const guards = recorded(deletionGuard).filter(({ inputs }) => inputs.clusterId === clusterId);
+  const sets = recorded(appliedSet).filter(({ inputs }) => inputs.clusterId === clusterId);
+  const staying = new Set(
+    sets.filter((set) => set.isDeclared()).map(({ inputs }) => setId(inputs.inventory)),
+  );
+  const going = new Set(sets.map(({ inputs }) => setId(inputs.inventory)).filter((id) => !staying.has(id)));
+  return {
+    hasMoved: (live) => guards.some(({ inputs, wanted }) => lists(wanted(), live) && !lists(inputs, live)),
+    isLeaving: (live) =>
+      !isKept(live) &&
+      !guards.some(({ wanted }) => lists(wanted(), live)) &&
+      (guards.some(({ inputs }) => lists(inputs, live)) ||
+        going.has(live.metadata.labels?.[partOfLabel] ?? "")),
+  };
+}
+
+/** A guard lists a cluster-scoped object with the namespace of its chart. */
+function lists(guard: DeletionGuardInputs | undefined, { apiVersion, kind, metadata }: KubeObject): boolean {
+  return (guard?.objects ?? []).some(
+    (each) =>
+      each.kind === kind &&
+      each.name === metadata.name &&
+      groupOf(each.apiVersion) === groupOf(apiVersion) &&
+      (metadata.namespace === undefined || each.namespace === metadata.namespace),
+  );
+}
+
 async function refuseLosses(
   session: Session,
   { objects = [], allowRemoval }: DeletionGuardInputs,
+  neighbours: () => Neighbours,
 ): Promise<void> {
   const [retained, others] = await Promise.all(
     [true, false].map((wanted) =>
@@ -97,7 +142,20 @@ async function refuseLosses(
   // A failed update may have taken the retention from an object, and not have reached the guard.
   const doomed = [...(others ?? []), ...(retained ?? []).filter((live) => !isKept(live))];
   const fix = `${restoreToConsent}, or ${annotateFix}, to delete data that is not retained. To keep the app in the cluster, take its Workload out of the state with \`pulumi state delete --target-dependents\``;
-  const problems = lossProblems(await findLosses(session, doomed), { allowRemoval, fix: () => fix });
+  const findProblems = async (): Promise<readonly Problem[]> => {
+    const { hasMoved, isLeaving } = neighbours();
+    const losses = await findLosses(
+      session,
+      doomed.filter((live) => !hasMoved(live)),
+      isLeaving,
+    );
+    return lossProblems(losses, { allowRemoval, fix: () => fix });
+  };
+  let problems = await findProblems();
+  if (problems.some(({ where }) => where.includes("CustomResourceDefinition "))) {
+    await setTimeout(otherGuardsMs, undefined, signalOf(session));
+    problems = await findProblems();
+  }
   if (problems.length > 0) throw new ProblemsError(`remove the app from "${session.cluster}"`, problems);
 }
 

@@ -111,12 +111,14 @@ const contents = [
     "/apis/policy/v1/poddisruptionbudgets",
     paths.statefulSets,
     paths.databases,
+    paths.widgets,
   ],
 ];
 
 async function emptyNamespace(client: Client, namespace: KubeObject): Promise<void> {
   const { name } = namespace.metadata;
-  for (const each of contents) await client.request({ method: "DELETE", path: inNamespace(each, name) });
+  for (const each of contents)
+    await client.request({ method: "DELETE", path: inNamespace(each, name) }).catch(ignore(404));
   const left = await client.find<{ items: readonly unknown[] }>(
     `/api/v1/namespaces/${name}/persistentvolumeclaims`,
   );

@@ -23,6 +23,8 @@ export interface App {
   readonly namespace?: string | undefined;
   /** Whether it has a parent, as the add-ons of `platform:` and of `new Platform()` have different ones. */
   readonly isNested?: boolean;
+  /** Whether something else creates its namespace. */
+  readonly borrows?: boolean;
   readonly allowRemoval?: boolean;
   readonly adopts?: boolean;
 }
@@ -31,9 +33,9 @@ export interface Item {
   readonly name: string;
   /**
    * A `Volume` or `StatefulService` construct; a "claim" as a Helm chart renders it; a "database" custom resource whose operator
-   * creates a claim; the "operator" CRD of the Widgets that other people create; or a ConfigMap.
+   * creates a claim; the "operator" CRD of the Widgets that other people create; a Widget; or a ConfigMap.
    */
-  readonly kind: "volume" | "stateful" | "claim" | "database" | "operator" | "settings";
+  readonly kind: "volume" | "stateful" | "claim" | "database" | "operator" | "widget" | "settings";
   /** For the constructs. */
   readonly whenDeleted?: "Retain" | "Delete";
   readonly size?: `${number}Gi`;
@@ -51,12 +53,12 @@ export function declareProgram(
     ...rest,
   });
   const cluster = isOwn ? ownCluster(name, existing) : existing;
-  for (const { name, engine, items, namespace, isNested, allowRemoval, adopts } of workloads) {
+  for (const { name, engine, items, namespace, borrows, isNested, allowRemoval, adopts } of workloads) {
     const args = {
       clusters: [cluster],
       engine,
       ...(allowRemoval === true && { allowRemoval }),
-      ...(namespace !== undefined && { namespace: { name: namespace } }),
+      ...(namespace !== undefined && { namespace: { name: namespace, create: borrows !== true } }),
       ...(engine === "set" && adopts === true && { set: { adopt: "always" as const } }),
       app: (chart: Chart) => {
         for (const item of items) add(chart, item);
@@ -104,6 +106,8 @@ function add(chart: Chart, item: Item): unknown {
       });
     case "operator":
       return new ApiObject(chart, name, widgetDefinition() as ApiObjectProps);
+    case "widget":
+      return new ApiObject(chart, name, { apiVersion: "example.org/v1", kind: "Widget", metadata });
     case "settings":
       return new ApiObject(chart, name, { apiVersion: "v1", kind: "ConfigMap", metadata, data: { size } });
   }

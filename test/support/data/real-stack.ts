@@ -11,6 +11,7 @@ import type { DataStack, Outcome } from "./scenarios.ts";
 
 /** Relative to the repository. */
 export const programFolder = "test/e2e/programs/edited";
+const configuration = join(import.meta.dirname, "../../..", programFolder, "Pulumi.test.yaml");
 
 /** A stack of the real Pulumi and its Kubernetes provider, on a real API server. The test stands in for the controllers. */
 export class RealStack implements DataStack {
@@ -30,15 +31,22 @@ export class RealStack implements DataStack {
 
   static async start(): Promise<RealStack> {
     const stack = new RealStack(await startRealApiServer(), await mkdtemp(join(tmpdir(), "keelson-data-")));
-    await installDatabases(stack.client);
-    succeed(await stack.#pulumi(["stack", "init"], { env: stack.env }));
-    return stack;
+    try {
+      // One that a killed test has left holds the salt of another passphrase.
+      await rm(configuration, { force: true });
+      await installDatabases(stack.client);
+      succeed(await stack.#pulumi(["stack", "init"], { env: stack.env }));
+      return stack;
+    } catch (error) {
+      await stack.stop();
+      throw error;
+    }
   }
 
   async stop(): Promise<void> {
     await this.#server.stop();
     await rm(this.#folder, { recursive: true, force: true });
-    await rm(join(import.meta.dirname, "../../..", programFolder, "Pulumi.test.yaml"), { force: true });
+    await rm(configuration, { force: true });
   }
 
   up(program: Program): Promise<Outcome> {

@@ -45,6 +45,7 @@ export function dataScenarios(current: () => DataStack): void {
   }
   ofObjects(steps);
   ofSets(steps);
+  betweenApps(steps, current);
 }
 
 type Steps = ReturnType<typeof stepsOn>;
@@ -281,5 +282,64 @@ function ofSets({ up, keeps, refuses, hasSettings, data }: Steps): void {
     assert.match(await up(nothing), /Database shop\/db is deleted, with PersistentVolumeClaim shop\/db-1/u);
 
     assert.deepEqual(await data(), []);
+  });
+}
+
+function betweenApps({ up, keeps, destroy, data }: Steps, current: () => DataStack): void {
+  const cluster = { name: "edge" };
+
+  it("merges a Workload into one that exists", async () => {
+    const into = (items: readonly Item[]): App => ({ name: "shop", engine: "objects", items });
+    const from: App = {
+      name: "store",
+      engine: "objects",
+      namespace: "shop",
+      borrows: true,
+      items: [database],
+    };
+    await up({ cluster, workloads: [into([settings])] });
+    await up({ cluster, workloads: [into([settings]), from] });
+
+    await keeps({ cluster, workloads: [into([settings, database])] });
+  });
+
+  for (const engine of ["objects", "set"] as const) {
+    it(`destroys a CRD together with another Workload of the engine "${engine}" that has its instances`, async () => {
+      const owner: App = { name: "operator", engine: "objects", items: [operator] };
+      await up({ cluster, workloads: [owner] });
+      await up({
+        cluster,
+        workloads: [owner, { name: "shop", engine, items: [{ name: "ours", kind: "widget" }] }],
+      });
+      await current().client.request({
+        method: "DELETE",
+        path: "/apis/example.org/v1/namespaces/default/widgets/theirs",
+      });
+
+      await destroy();
+
+      assert.deepEqual(await data(), []);
+    });
+  }
+
+  it("leaves the data of a set whose guard was never created", async () => {
+    const own = { name: "edge", isOwn: true };
+    await up(shop({ engine: "set" }, own));
+    await current().forget(
+      `urn:pulumi:test::edited::keelson:index:Workload$keelson:index:DeletionGuard::edge/shop`,
+    );
+
+    await keeps({ cluster: own, workloads: [] });
+  });
+
+  it("refuses to replace the stack's own cluster under the same name", async () => {
+    await up(shop({ engine: "objects" }, { name: "edge", isOwn: true }));
+    const replaced = { name: "edge", isOwn: true, clusterId: "another" };
+
+    // Another namespace, since one API server stands in for both clusters.
+    const { isOk, output } = await current().up(shop({ engine: "objects", namespace: "store" }, replaced));
+
+    assert.ok(!isOk, output);
+    assert.match(output, /shop\/db-1.*\n.*Cluster "edge" would be replaced by an empty one/u);
   });
 }

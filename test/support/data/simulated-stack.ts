@@ -28,6 +28,7 @@ interface Entry {
   readonly deletedWith: string;
   readonly isRetained: boolean;
   readonly isCustom: boolean;
+  readonly refreshBeforeUpdate?: boolean;
   /** The `clusterIdentifier` of a Kubernetes object's provider. */
   readonly cluster: unknown;
 }
@@ -43,7 +44,8 @@ const forceNew = ["spec.storageClassName", "spec.volumeClaimTemplates", "spec.se
 export class SimulatedStack implements DataStack {
   readonly client: delivery.TargetCluster["client"];
   readonly #kubeconfig: string;
-  readonly #provider: Provider;
+  readonly #openProvider: () => Provider;
+  #provider: Provider;
   readonly #state = new Map<string, Entry>();
   #lines: string[] = [];
   /** What is left of the state from before the run. */
@@ -63,7 +65,8 @@ export class SimulatedStack implements DataStack {
     const log = ({ message, ephemeral }: { message: string; ephemeral: boolean }): Promise<void> =>
       Promise.resolve(void (ephemeral || this.#lines.push(message)));
     const world = Object.assign(new FakeWorld(), { delivery: real });
-    this.#provider = new Provider({ resources, world, engine: { log } });
+    this.#openProvider = () => new Provider({ resources, world, engine: { log } });
+    this.#provider = this.#openProvider();
   }
 
   up(program: Program): Promise<Outcome> {
@@ -95,13 +98,20 @@ export class SimulatedStack implements DataStack {
     const [listeners, warn] = [process.listeners("unhandledRejection"), console.warn];
     process.removeAllListeners("unhandledRejection").on("unhandledRejection", (error) => errors.add(error));
     console.warn = (line: string) => void this.#lines.push(line);
-    for (const step of [...steps, () => this.#deleteStale()])
+    for (const step of [() => this.#refresh(), ...steps, () => this.#deleteStale()])
       if (errors.size === 0) await step().catch((error: unknown) => errors.add(error));
     console.warn = warn;
     process.removeAllListeners("unhandledRejection");
     for (const listener of listeners) process.on("unhandledRejection", listener);
     await createData(this.client);
     return { isOk: errors.size === 0, output: [...this.#lines, ...[...errors].map(String)].join("\n") };
+  }
+
+  /** Each run has a provider of its own, which first reads what has `refreshBeforeUpdate`. */
+  async #refresh(): Promise<void> {
+    this.#provider = this.#openProvider();
+    for (const entry of this.#stale.filter((each) => each.refreshBeforeUpdate))
+      await this.#provider.read({ urn: entry.urn, timeout: 0 }, entry);
   }
 
   async #mock(): Promise<void> {
@@ -115,7 +125,7 @@ export class SimulatedStack implements DataStack {
     };
     await pulumi.runtime.setMocks(
       { newResource, call: () => ({ outputs: Object.fromEntries(outputs) }) },
-      "data",
+      "edited",
       "test",
     );
     const monitor = pulumi.runtime.getMonitor() as unknown as Monitor;
@@ -161,6 +171,7 @@ export class SimulatedStack implements DataStack {
     if (isObject(wanted)) return { ...wanted, outputs: await this.#apply(wanted, old) };
     if (!isKeelson(wanted)) return wanted;
     const subject = { urn, timeout: 0 };
+    this.#provider.check(urn, inputs);
     if (old !== undefined && this.#provider.diff(urn, old, inputs).replaces.length === 0)
       return { ...wanted, ...(await this.#provider.update(subject, old, inputs, false)) };
     if (old !== undefined) {
@@ -194,8 +205,11 @@ export class SimulatedStack implements DataStack {
     const doomed = new Set(this.#stale.map(({ urn }) => urn));
     while (this.#stale.length > 0) {
       const needed = new Set(this.#stale.flatMap(({ parent, dependencies }) => [parent, ...dependencies]));
-      for (const entry of this.#stale.filter(({ urn }) => !needed.has(urn)))
-        await this.#delete(entry, doomed.has(entry.deletedWith));
+      const wave = this.#stale.filter(({ urn }) => !needed.has(urn));
+      const ends = await Promise.allSettled(
+        wave.map((entry) => this.#delete(entry, doomed.has(entry.deletedWith))),
+      );
+      for (const end of ends) if (end.status === "rejected") throw end.reason as Error;
     }
   }
 
@@ -207,8 +221,13 @@ export class SimulatedStack implements DataStack {
   }
 
   async #deleteObject({ inputs, isRetained }: Entry): Promise<void> {
-    if (isRetained) return;
     const object = reveal(inputs) as KubeObject;
+    // An object whose kind is no longer served counts as deleted.
+    if (
+      isRetained ||
+      (await new ResourcePaths(this.client).find(object.apiVersion, object.kind)) === undefined
+    )
+      return;
     await this.client
       .request({ method: "DELETE", path: await new ResourcePaths(this.client).of(object) })
       .catch((error: unknown) => {
@@ -219,7 +238,7 @@ export class SimulatedStack implements DataStack {
 
 function urnOf(parent: string, type: string, name: string): string {
   const isTop = parent === "" || parseUrn(parent).type === "pulumi:pulumi:Stack";
-  return `${isTop ? "urn:pulumi:test::data::" : scopeBelow(parent)}${type}::${name}`;
+  return `${isTop ? "urn:pulumi:test::edited::" : scopeBelow(parent)}${type}::${name}`;
 }
 
 function isObject({ urn }: Entry): boolean {
