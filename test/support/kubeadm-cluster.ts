@@ -1,4 +1,5 @@
 import { join } from "node:path";
+import { etcdImageTag } from "../../clusters/kubernetes-versions.ts";
 import { defaultKubernetes, resolveBundle } from "../../toolchain/index.ts";
 import { filesFor } from "../../toolchain/bundle.ts";
 import type { MetalStack } from "./metal-stack.ts";
@@ -86,6 +87,7 @@ kind: ClusterConfiguration
 clusterName: ha
 certificateValidityPeriod: ${70 * 24}h
 kubernetesVersion: v${defaultKubernetes}
+etcd: { local: { imageTag: ${etcdImageTag} } }
 networking: { podSubnet: 10.200.0.0/16 }
 apiServer:
   extraArgs: [{ name: encryption-provider-config, value: /keys/encryption.yaml }]
