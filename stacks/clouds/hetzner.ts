@@ -5,7 +5,7 @@ import { PlacementGroup } from "@pulumi/hcloud/placementGroup.js";
 import { Server } from "@pulumi/hcloud/server.js";
 import { SshKey as LoginKey } from "@pulumi/hcloud/sshKey.js";
 import type { FirewallRule } from "@pulumi/hcloud/types/input.js";
-import type * as pulumi from "@pulumi/pulumi";
+import * as pulumi from "@pulumi/pulumi";
 import { invalid } from "../../clusters/data/shape.ts";
 import type { Problem } from "../../errors.ts";
 import type { HostGroup, Hosts } from "../components/machines.ts";
@@ -121,7 +121,10 @@ function open(group: CloudGroup, args: HetznerArgs): Site {
       },
       { ...changesOf(group), dependsOn: after },
     );
-    const privateAddress = server.networks.apply((networks) => networks?.[0]?.ip ?? "");
+    // In the preview of a new server its networks may be known, without an address; its id is not.
+    const privateAddress = pulumi
+      .all([server.id, server.networks])
+      .apply(([, networks]) => networks?.[0]?.ip ?? "");
     return { resource: server, id: server.id, publicAddress: server.ipv4Address, privateAddress };
   };
   return {

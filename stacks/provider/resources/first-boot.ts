@@ -38,7 +38,7 @@ export const firstBoot: Resource<FirstBootInputs, FirstBootOutputs> = {
   },
   check(inputs) {
     inputs.text("machine");
-    for (const key of ["privateAddress", "size"]) inputs.text(key, { optional: true });
+    inputs.text("size", { optional: true });
     checkConnection(inputs, "connection");
   },
   id: ({ machine = "" }) => machine,
