@@ -71,6 +71,19 @@ describeLong("a pool of machines of Hetzner Cloud, with the real engine", () => 
     assert.equal(api.server("edge-general-1").size, "cax21");
   });
 
+  it("is resized in place and in order if it is a control plane, and not powered off for a smaller disk", async () => {
+    await stack.set({ group: "controlPlane", size: "cx33", count: 2 });
+    await stack.up();
+    const stops: string[] = [];
+    api.onPowerOff = (name) => void stops.push(`${name.slice(5, 8)} with cp1 ${api.server("edge-cp1").size}`);
+
+    const { output } = await stack.pulumi("up", "--yes", "--skip-preview", "--config", "size=cx23");
+    await stack.up("--config", "size=cx43");
+
+    assert.match(output, /Hetzner cannot shrink a disk/);
+    assert.deepEqual(stops, ["cp1 with cp1 cx33", "cp2 with cp1 cx43"]);
+  });
+
   it("leaves nothing behind that costs money", async () => {
     succeed(await stack.pulumi("destroy", "--yes", "--skip-preview"));
 

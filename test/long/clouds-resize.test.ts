@@ -35,6 +35,7 @@ describeLong("a cluster on Hetzner Cloud that is resized and renamed", function 
     skipWithoutLocalMachines(this);
     api = await HetznerApi.start(machines);
     stack = await CloudStack.open("test/e2e/programs/cloud-resize", { HCLOUD_ENDPOINT: api.endpoint });
+    succeed(await stack.pulumi("preview"));
     await stack.up();
     await on("cp1", `echo ${quote(JSON.stringify(volume))} | ${kubectl} create -f -`);
   });

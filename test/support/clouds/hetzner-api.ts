@@ -23,7 +23,7 @@ interface Service {
 }
 
 /** Server types, with their disks in GB. */
-const disks: Readonly<Record<string, number>> = { cx23: 40, cx33: 80, cax21: 80 };
+const disks: Readonly<Record<string, number>> = { cx23: 40, cx33: 80, cx43: 160, cax21: 80 };
 const locations = [{ name: "fsn1", available: true }];
 
 /** An answer that is an error of Hetzner's (docs.hetzner.cloud, "Errors"). */

@@ -7,15 +7,16 @@ const config = new pulumi.Config();
 const range = "127.0.0.0/8";
 const spellings = { text: range, promise: Promise.resolve(range), output: pulumi.output(range) };
 const sshFrom = [spellings[config.get<keyof typeof spellings>("range") ?? "text"]];
+const name = config.get("group") ?? "general";
 const next = { size: "cx23", count: config.getNumber("next") ?? 0 };
 const args = { size: config.require("size"), count: config.requireNumber("count"), sshFrom };
 const hosts =
   config.get("cloud") === "openstack"
     ? openstack({ ...args, image: "debian-12", price: 0.05 })
-    : hetzner({ ...args, next });
+    : hetzner({ ...args, ...(name !== "controlPlane" && { next }) });
 const parent = new pulumi.ComponentResource("test:index:Cluster", "edge");
 
 /** Where the machines answer, by host. */
 export const addresses = pulumi
-  .all(declareMachines(hosts, { cluster: "edge", name: "general", parent, balancers: {} }))
+  .all(declareMachines(hosts, { cluster: "edge", name, parent, balancers: {} }))
   .apply((all) => Object.fromEntries(Object.entries(all).map(([name, { address }]) => [name, address])));
