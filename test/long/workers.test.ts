@@ -170,7 +170,9 @@ describe("workers that come, go and are made anew", function () {
   }
 
   async function pods(): Promise<readonly [AppPod, ...AppPod[]]> {
-    const rows = (await ask(`get pods -A -l ${app} --no-headers -o wide`)).trim().split("\n");
+    // A drain does not wait until the object of a pod that has exited is gone.
+    const unfinished = "--field-selector status.phase!=Succeeded,status.phase!=Failed";
+    const rows = (await ask(`get pods -A -l ${app} ${unfinished} --no-headers -o wide`)).trim().split("\n");
     const found = rows.map((row) => {
       const [namespace = "", , , , , , , node = ""] = row.split(/ +(?![^(]*\))/);
       return { namespace, node };
