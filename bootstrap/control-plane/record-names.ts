@@ -14,7 +14,7 @@ export async function recordNames({ operation, request, client, begin }: Plane):
   await grantKubeletAccess(operation, client, cluster);
   for (const record of await staleBeginnings(
     client,
-    { names, kubernetes: cluster.kubernetes },
+    { names, kubernetes: cluster.kubernetes, ...(hosts.length > 1 && { endpoint: cluster.endpoint }) },
     operation.signal,
   ))
     await bringUpToDate(operation, client, { cluster, record });

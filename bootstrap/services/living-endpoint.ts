@@ -82,11 +82,15 @@ export async function staleRecords(
 
 /**
  * kubeadm's configuration, if it has other names for certificates of API servers, or another version: a control plane that joins
- * must begin with the cluster's.
+ * must begin with the cluster's. It gets `endpoint` if it has none, as after a plain `kubeadm init`: kubeadm refuses such a join.
  */
 export function staleBeginnings(
   client: KubeClient,
-  { names, kubernetes }: { readonly names: readonly string[]; readonly kubernetes: string },
+  {
+    names,
+    kubernetes,
+    endpoint,
+  }: { readonly names: readonly string[]; readonly kubernetes: string; readonly endpoint?: Endpoint },
   signal: AbortSignal,
 ): Promise<readonly EndpointRecord[]> {
   const changes = [
@@ -95,9 +99,13 @@ export function staleBeginnings(
     [["etcd", "local", "imageTag"], etcdImageTag],
     ...removedKubeadmGates(kubernetes).map((name) => [["featureGates", name], undefined] as const),
   ] as const;
+  const withEndpoint: Place["changes"] = (text) =>
+    endpoint === undefined || (parse(text) as Kubeadm | null)?.controlPlaneEndpoint
+      ? changes
+      : [...changes, [["controlPlaneEndpoint"], authorityOf(endpoint)]];
   return staleRecord(
     client,
-    { ...kubeadmConfig, what: "what joining control planes are told", changes: () => changes },
+    { ...kubeadmConfig, what: "what joining control planes are told", changes: withEndpoint },
     signal,
   );
 }

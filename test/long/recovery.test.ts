@@ -111,6 +111,8 @@ describe("a cluster that lost its control plane, a worker and its stack's state"
       await stack.run("cp2", `${kubectl} get secret precious -o jsonpath={.data.data}`),
       btoa("kept"),
     );
+    const records = await stack.run("cp2", `${kubectl} get configmap cluster-info -n kube-public -o yaml`);
+    assert.ok(records.includes(`https://${stack.machine("cp2").address}:6443`), records);
     const key = await readRecoveryKey(keyFile, "ha");
     const state = succeed(await stack.pulumi(["stack", "export"], remaining)).stdout;
     assert.ok(![preview, output, state].join("").includes(key));

@@ -1,7 +1,7 @@
 import { checkCluster, checkHosts } from "../checks.ts";
 import { holding } from "../holding.ts";
 import { accessOf, type HostRecord, knownCluster, previewsRestore, reachable } from "../hosts.ts";
-import type { Resource } from "../resource.ts";
+import type { Call, Resource } from "../resource.ts";
 import type { ClusterServicesInputs } from "./cluster-services.ts";
 
 export interface ClusterEndpointInputs extends ClusterServicesInputs {
@@ -30,25 +30,31 @@ export const clusterEndpoint: Resource<ClusterEndpointInputs, object> = {
     inputs.text("kubeconfig");
   },
   id: ({ clusterId = "" }) => clusterId,
-  // A new cluster has no former endpoint.
-  create: () => Promise.resolve({ outputs: {} }),
+  async create(call, inputs) {
+    // A new cluster has no former endpoint. One that is restored into an empty stack may have.
+    if (inputs.restored !== undefined && !call.operation.preview) await settle(call, inputs);
+    return { outputs: {} };
+  },
   async update(call, inputs, prior) {
-    const { cluster, clusterId = "", kubeconfig = "", controlPlane, hosts } = inputs;
-    if (previewsRestore(call, cluster.name, inputs, prior.inputs)) return {};
-    const known = knownCluster(cluster);
-    const access = accessOf(known, kubeconfig, controlPlane);
-    const { operation, world, warn } = await holding(call, { name: known.name, clusterId, access });
-    const silent = await world.bootstrap.settleEndpoint(operation, {
-      cluster: known,
-      clusterId,
-      access,
-      hosts: reachable(hosts),
-    });
-    if (silent.length > 0) {
-      warn(`These hosts do not answer and keep what the former endpoint needed: ${silent.join(", ")}`);
-    }
+    if (!previewsRestore(call, inputs.cluster.name, inputs, prior.inputs)) await settle(call, inputs);
     return {};
   },
   read: () => Promise.resolve("silent"),
   delete: () => Promise.resolve(),
 };
+
+async function settle(call: Call, inputs: ClusterEndpointInputs): Promise<void> {
+  const { cluster, clusterId = "", kubeconfig = "", controlPlane, hosts } = inputs;
+  const known = knownCluster(cluster);
+  const access = accessOf(known, kubeconfig, controlPlane);
+  const { operation, world, warn } = await holding(call, { name: known.name, clusterId, access });
+  const silent = await world.bootstrap.settleEndpoint(operation, {
+    cluster: known,
+    clusterId,
+    access,
+    hosts: reachable(hosts),
+  });
+  if (silent.length > 0) {
+    warn(`These hosts do not answer and keep what the former endpoint needed: ${silent.join(", ")}`);
+  }
+}

@@ -136,6 +136,20 @@ describe("the records of an endpoint", () => {
     assert.deepEqual(await staleBeginnings(await apiWith({}), { names, kubernetes: "1.36.3" }, signal), []);
   });
 
+  it("get an endpoint before a control plane joins only if kubeadm was given none", async () => {
+    const wanted = { names: [], kubernetes: "1.35.12", endpoint: local.endpoint };
+    const endpointAfter = async (controlPlaneEndpoint: string): Promise<unknown> => {
+      const client = await apiWith({ "kubeadm-config": kubeadm(controlPlaneEndpoint, []) });
+      const [record] = await staleBeginnings(client, wanted, signal);
+      return (parse(record?.data["ClusterConfiguration"] ?? "") as Record<string, unknown>)[
+        "controlPlaneEndpoint"
+      ];
+    };
+
+    assert.equal(await endpointAfter(""), "127.0.0.1:7443");
+    assert.equal(await endpointAfter("10.0.0.11:6443"), "10.0.0.11:6443");
+  });
+
   it("name keelson's etcd, and no gate that the new kubeadm refuses", async () => {
     const featureGates = { NodeLocalCRISocket: true, RootlessControlPlane: false };
     const client = await apiWith({ "kubeadm-config": { ClusterConfiguration: stringify({ featureGates }) } });
