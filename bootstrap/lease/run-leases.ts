@@ -16,8 +16,8 @@ export interface RunLeases {
    * @throws KeelsonError KEELSON_LOCKED with the owner and how long it has had the cluster
    */
   hold(operation: Operation, cluster: HeldCluster): Promise<AbortSignal>;
-  /** Gives everything back. */
-  release(): Promise<void>;
+  /** Gives one cluster back, or all of them. */
+  release(clusterId?: string): Promise<void>;
 }
 
 export interface HeldCluster {
@@ -49,9 +49,10 @@ export function runLeases(times: LeaseTimes = {}, starter?: number): RunLeases {
       held.delete(clusterId);
       return new AbortController().signal;
     },
-    release: async () => {
-      const all = await Promise.allSettled(held.values());
-      held.clear();
+    release: async (clusterId) => {
+      const chosen = [...held].filter(([id]) => clusterId === undefined || id === clusterId);
+      const all = await Promise.allSettled(chosen.map(([, taking]) => taking));
+      for (const [id] of chosen) held.delete(id);
       const given = all.map(async (outcome) => {
         if (outcome.status === "rejected" || outcome.value === undefined) return;
         // What cannot be given back ends by itself.

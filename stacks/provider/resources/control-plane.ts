@@ -88,7 +88,9 @@ export const controlPlane: Resource<ControlPlaneInputs, ControlPlaneOutputs> = {
     const hosts = { ...(inputs.restore ? {} : prior.inputs.hosts), ...inputs.hosts };
     const held =
       kubeconfig === undefined ? call : await holding(call, heldBy({ ...inputs, hosts }, kubeconfig));
-    const changed = await apply(held, inputs, {
+    // A restore replaces the Lease with the snapshot's, which looks like a takeover. The hosts' locks keep other runs out meanwhile.
+    if (inputs.restore && !call.operation.preview) await call.world.leases.release(inputs.clusterId);
+    const changed = await apply(inputs.restore ? call : held, inputs, {
       exists: kubeconfig !== undefined,
       removed: removedHosts(inputs, prior),
       keepsFormer: keepsFormer(inputs, prior),
