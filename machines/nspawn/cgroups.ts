@@ -75,7 +75,7 @@ export async function removeCgroups(folders: readonly string[]): Promise<void> {
   const gone = await retryUntil(30_000, async () => {
     const living = await processesIn(folders);
     for (const pid of living) sendSignal(pid, "SIGKILL");
-    if (living.length > 0) return undefined;
+    if (living.length > 0) return thaw(folders);
     for (const folder of (await withChildren(folders)).reverse()) await rmdir(folder).catch(() => undefined);
     return (await withChildren(folders)).length === 0 ? true : undefined;
   });
@@ -85,6 +85,13 @@ export async function removeCgroups(folders: readonly string[]): Promise<void> {
     "KEELSON_TIMEOUT",
     `Cannot end the machine "${basename(folders[0] ?? "")}": processes ${living.join(", ")} are still there after 30 s`,
   );
+}
+
+/** With cgroup v1 a frozen process ignores SIGKILL. runc freezes a container for a moment, and may have been killed just then. */
+async function thaw(folders: readonly string[]): Promise<undefined> {
+  for (const folder of await withChildren(folders))
+    await writeFile(join(folder, "freezer.state"), "THAWED", { flag: "r+" }).catch(() => undefined);
+  return undefined;
 }
 
 interface CgroupMount {
