@@ -1,0 +1,60 @@
+import * as pulumi from "@pulumi/pulumi";
+import { poolLabel } from "../../bootstrap/api/node-settings.ts";
+import type { HostGroup } from "../components/machines.ts";
+import { readStackStateSync } from "../guard/stack-state-sync.ts";
+import type { StoredResource } from "../guard/stack-state.ts";
+import {
+  machineNumber,
+  parsePoolCounts,
+  poolCountsVariable,
+  poolCountType,
+  poolKey,
+  type PoolRecord,
+} from "../state/pool-counts.ts";
+
+/** The limits within which a pool is autoscaled. */
+export interface CountRange {
+  /** The lowest number of machines, and that of a new pool. It may be 0. */
+  readonly min: number;
+  /** The highest number of machines. */
+  readonly max: number;
+}
+
+/**
+ * The number of machines of an autoscaled pool in this run: what `keelson autoscale` asks for, or else what the pool has.
+ * The count is kept in the stack's state, because an update from any checkout must keep it, and a scheduled job cannot
+ * commit a configuration file. Call this once per pool.
+ */
+export function poolCount(
+  group: Pick<HostGroup, "cluster" | "name" | "labels" | "parent"> & Partial<Pick<PoolRecord, "taints">>,
+  { min, max }: CountRange,
+  node: Pick<PoolRecord, "size" | "labels">,
+): number {
+  const { cluster, name: pool, parent, taints = [] } = group;
+  const asked = parsePoolCounts(process.env[poolCountsVariable])[poolKey({ cluster, pool })];
+  const count = Math.min(max, Math.max(min, asked ?? storedCount(cluster, pool)));
+  const labels = { ...node.labels, [poolLabel]: pool, ...group.labels };
+  new PoolCount({ cluster, pool, min, max, count, size: node.size, labels, taints }, parent);
+  return count;
+}
+
+class PoolCount extends pulumi.ComponentResource {
+  constructor(record: PoolRecord, parent: pulumi.Resource) {
+    super(poolCountType, `${record.cluster}-${record.pool}`, {}, { parent });
+    this.registerOutputs({ ...record });
+  }
+}
+
+/** By monitor, because the Automation API runs several programs in one process. */
+const states = new WeakMap<object, readonly StoredResource[]>();
+
+/** A pool that had a fixed count until now has no record, and keeps its machines. */
+function storedCount(cluster: string, pool: string): number {
+  const run = pulumi.runtime.getMonitor() ?? states;
+  const state = states.get(run) ?? readStackStateSync(poolCountType);
+  states.set(run, state);
+  const recorded = state.find(({ outputs }) => outputs["cluster"] === cluster && outputs["pool"] === pool);
+  if (recorded !== undefined) return Number(recorded.outputs["count"]);
+  const machines = state.filter(({ type }) => type === "keelson:index:FirstBoot");
+  return Math.max(0, ...machines.map(({ name }) => machineNumber(`${cluster}-${pool}`, name) ?? 0));
+}
