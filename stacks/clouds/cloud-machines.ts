@@ -16,13 +16,14 @@ import {
 import { placementLabels, shapeDigest, oncePerCluster, type Sizing } from "./common.ts";
 import { logCostEstimate } from "./cost.ts";
 import { bootedHost, type CloudMachine, type MachineKeys } from "./first-boot.ts";
+import { type GroupNetwork, groupNetwork, type NetworkArgs, networkSchemas } from "./network.ts";
 import { validateRoleArguments } from "./role-arguments.ts";
 import { detectPublicIp } from "./public-ip.ts";
 import { ResizeGate, SshKey } from "./resources.ts";
 import { type ArgumentSchemas, ipv4Ranges, nonEmptyName, type OwnSchemas, sizingSchemas } from "./schemas.ts";
 
 /** The arguments that the machines of every cloud have. */
-export interface CommonArgs extends Sizing {
+export interface CommonArgs extends Sizing, NetworkArgs {
   /**
    * The CPU architecture of `size`, which selects the default image. You need it only for a machine type that keelson
    * does not recognize.
@@ -57,6 +58,7 @@ const common: ArgumentSchemas<Omit<CommonArgs, "next">> = {
   required: sizingSchemas.required,
   optional: {
     ...sizingSchemas.optional,
+    ...networkSchemas,
     arch: archSchema,
     sshFrom: ipv4Ranges,
     apiFrom: ipv4Ranges,
@@ -79,6 +81,15 @@ export interface Cloud<Args> {
 
 /** A control plane or a pool, with the settings that are the same on every cloud. */
 export interface CloudGroup extends HostGroup {
+  /** A bastion that keelson creates is a group of one machine, which is declared first. */
+  readonly role: "controlPlane" | "pool" | "bastion";
+  /** The number of machines in this run. */
+  readonly count: number;
+  readonly network: GroupNetwork;
+  /** If false in a network that keelson creates, the cloud must give the machines another route to the internet. */
+  readonly publicAddresses: boolean;
+  /** The bastion that keelson created for the cluster. On a cloud without a NAT service, it can be the NAT gateway. */
+  readonly bastion: CloudMachine | undefined;
   readonly login: SshKey;
   /** The traffic that its firewall allows from outside, with one rule per port. */
   readonly ingressRules: readonly IngressRule[];
@@ -136,6 +147,11 @@ export function cloudMachines<Args extends MachineArgs>(cloud: Cloud<Args>, args
     validateRoleArguments(group, args);
     const cloudGroup: CloudGroup = {
       ...group,
+      role: group.name === "controlPlane" ? "controlPlane" : "pool",
+      count: args.count ?? 1,
+      network: groupNetwork(group, args.network),
+      publicAddresses: args.publicAddresses ?? args.bastion === undefined,
+      bastion: undefined,
       login: loginKeyOf(group, { cloud: cloud.name }),
       ingressRules: ingressRulesOf(group, args),
       loadBalancer: planLoadBalancer(`${group.cluster}-${group.name}`, args),

@@ -38,7 +38,10 @@ export interface CloudMachine {
   readonly resource: pulumi.Resource;
   /** Its ID in the cloud. */
   readonly id: pulumi.Input<string>;
-  readonly publicAddress: pulumi.Input<string>;
+  /** The Node's `spec.providerID` in the format of the cloud's controller, such as `hcloud://123`. */
+  readonly providerId?: pulumi.Input<string>;
+  /** Undefined if the group has no public addresses. */
+  readonly publicAddress: pulumi.Input<string> | undefined;
   /** Its address in the cluster's private network. */
   readonly privateAddress: pulumi.Input<string>;
 }
@@ -56,8 +59,14 @@ export function bootedHost(
   const ssh = { user: keys.user, privateKey: keys.login.privateKey, hostKey: keys.host.publicKey };
   const boot = new FirstBoot(
     name,
-    { machine: id, connection: { ...ssh, address: publicAddress }, privateAddress, size },
+    { machine: id, connection: { ...ssh, address: publicAddress ?? privateAddress }, privateAddress, size },
     options,
   );
-  return { address: boot.address, nodeAddress: privateAddress, publicAddress, generation: id, ssh };
+  return {
+    address: boot.address,
+    nodeAddress: privateAddress,
+    publicAddress: publicAddress ?? privateAddress,
+    generation: id,
+    ssh,
+  };
 }

@@ -19,6 +19,7 @@ import {
   areCloudMachines,
   declareMachines,
   type Hosts,
+  integrationsOf,
   machinesIn,
 } from "./machines.ts";
 import { wavePositions } from "./pool-waves.ts";
@@ -121,9 +122,21 @@ function withMachines(
   args: BareMetalClusterArgs,
   balancers: Record<string, DeclareLoadBalancer>,
 ): BareMetalClusterArgs {
-  const declared = <Group extends Pick<Pool, "hosts" | "labels">>(group: Group, name: string): Group => ({
+  const integrations = integrationsOf(args.platform);
+  const declared = <Group extends Pick<Pool, "hosts" | "labels" | "taints">>(
+    group: Group,
+    name: string,
+  ): Group => ({
     ...group,
-    hosts: declareMachines(group.hosts, { cluster, name, parent, balancers, labels: group.labels }),
+    hosts: declareMachines(group.hosts, {
+      cluster,
+      name,
+      parent,
+      balancers,
+      integrations,
+      labels: group.labels,
+      taints: group.taints,
+    }),
   });
   const controlPlane = declared(args.controlPlane, "controlPlane");
   const named = { ...args, controlPlane, pools: mapValues(args.pools ?? {}, declared) };

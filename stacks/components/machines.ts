@@ -1,8 +1,23 @@
 import type * as pulumi from "@pulumi/pulumi";
+import type { Taint } from "../../clusters/cluster.ts";
 import type { BareMetalHost } from "./bare-metal-args.ts";
 
 /** Hosts by their logical names. */
 export type Hosts = Readonly<Record<string, BareMetalHost>>;
+
+/** Which add-ons of a cluster call the cloud's API. A cloud adds the IAM roles and tags that they need. */
+export interface CloudIntegrations {
+  /** Whether `platform.cloudController` is set. */
+  readonly controller: boolean;
+  /** Whether `platform.cloudVolumes` is set. */
+  readonly volumes: boolean;
+}
+
+/** The integrations that a cluster's `platform` turns on. */
+export function integrationsOf(platform: object = {}): CloudIntegrations {
+  const isOn = (key: string): boolean => Boolean((platform as Record<string, unknown>)[key]);
+  return { controller: isOn("cloudController"), volumes: isOn("cloudVolumes") };
+}
 
 /** The control plane of a cluster, or one of its pools. */
 export interface HostGroup {
@@ -13,6 +28,9 @@ export interface HostGroup {
   readonly hostName: (number: number) => string;
   /** The labels that the program sets on all nodes of the group. */
   readonly labels?: Readonly<Record<string, string>> | undefined;
+  /** The taints that the program sets on them. */
+  readonly taints?: readonly Taint[] | undefined;
+  readonly integrations: CloudIntegrations;
   /** The Pulumi parent of the machines. */
   readonly parent: pulumi.ComponentResource;
   /** A group that has a load balancer adds it here, under the group's name. */

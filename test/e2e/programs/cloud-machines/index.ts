@@ -18,5 +18,13 @@ const parent = new pulumi.ComponentResource("test:index:Cluster", "edge");
 
 /** The machines' addresses, by host name. */
 export const addresses = pulumi
-  .all(declareMachines(hosts, { cluster: "edge", name, parent, balancers: {} }))
+  .all(
+    declareMachines(hosts, {
+      cluster: "edge",
+      name,
+      parent,
+      balancers: {},
+      integrations: { controller: false, volumes: false },
+    }),
+  )
   .apply((all) => Object.fromEntries(Object.entries(all).map(([name, { address }]) => [name, address])));

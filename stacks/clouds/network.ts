@@ -1,0 +1,109 @@
+import type * as pulumi from "@pulumi/pulumi";
+import { parseCidr } from "../../clusters/cidr.ts";
+import { connectionProperties } from "../../clusters/settings/connection.ts";
+import { KeelsonError } from "../../errors.ts";
+import { isRecord } from "../../validation/is-record.ts";
+import { dependingOn, flag, object, record, refine, satisfying } from "../../validation/schema.ts";
+import type { HostGroup } from "../components/machines.ts";
+import type { ConnectionArgs } from "../sdk/resources.ts";
+import { networkRange } from "./common.ts";
+import { anyInput, type ArgumentSchemas, nonEmptyName } from "./schemas.ts";
+
+/** The arguments that place machines in a network. Pools inherit them from the control plane's machines. */
+export interface NetworkArgs {
+  /**
+   * The cluster's private network. It cannot be changed after the cluster is created.
+   * @default - a new network with the range 10.0.0.0/16
+   * @example
+   * network: { id: "vpc-0a1b2c3d", cidr: "172.20.0.0/16", subnets: { "eu-central-1a": "subnet-0a1b2c3d" } }
+   */
+  readonly network?: CloudNetworkArgs;
+  /**
+   * The SSH bastion through which keelson reaches all machines: `true` or `{ size }` creates one, and a connection with
+   * an `address` uses your own.
+   * @default - keelson connects to each machine directly
+   */
+  readonly bastion?: true | NewBastionArgs | ConnectionArgs;
+  /**
+   * Whether the machines have public addresses. Without them and without a bastion, the computer that runs Pulumi needs
+   * a route to the private network, such as a VPN.
+   * @default - false if the cluster has a bastion, else true
+   */
+  readonly publicAddresses?: boolean;
+}
+
+export interface CloudNetworkArgs {
+  /**
+   * The network's IPv4 range, from /8 to /24. It is required with `id`, and must not overlap the pod and Service ranges.
+   * @default "10.0.0.0/16"
+   */
+  readonly cidr?: string;
+  /** The ID of an existing network or VPC, which keelson does not change or delete. @default - keelson creates one */
+  readonly id?: pulumi.Input<string>;
+  /** With `id`: the ID of the existing subnet for these machines. @default - the control plane's subnet */
+  readonly subnet?: pulumi.Input<string>;
+  /** With `id`, in place of `subnet`: the ID of a subnet for each zone. @default - the control plane's subnets */
+  readonly subnets?: Readonly<Record<string, pulumi.Input<string>>>;
+  /**
+   * With `id`, on AWS: the ID of a subnet with an internet gateway for each zone, for load balancers and the bastion.
+   * @default - the machines' subnets
+   */
+  readonly publicSubnets?: Readonly<Record<string, pulumi.Input<string>>>;
+}
+
+export interface NewBastionArgs {
+  /** The machine type of the bastion. @default - the control plane's `size` */
+  readonly size?: string;
+}
+
+/** The network of a group of machines. `cidr` and `existing.id` are the same for all groups of a cluster. */
+export interface GroupNetwork {
+  readonly cidr: string;
+  /** Undefined if keelson creates the network. */
+  readonly existing: ExistingNetwork | undefined;
+}
+
+/** A network that keelson must not change or delete. Its owner provides internet access for private machines. */
+export interface ExistingNetwork {
+  readonly id: pulumi.Input<string>;
+  /** @throws KeelsonError KEELSON_INVALID_INPUT if the program names no subnet for the zone */
+  readonly subnetIn: (zone?: string) => pulumi.Input<string>;
+  /** The subnet for an internet-facing load balancer. */
+  readonly publicSubnetIn: (zone?: string) => pulumi.Input<string>;
+}
+
+const cidr = satisfying<string>('an IPv4 network from /8 to /24, such as "10.20.0.0/16"', (value) => {
+  const [address, length = 0] = (typeof value === "string" ? parseCidr(value) : undefined) ?? [];
+  return address?.kind() === "ipv4" && length >= 8 && length <= 24;
+});
+const byZone = record(nonEmptyName, anyInput);
+
+export const networkSchemas: ArgumentSchemas<NetworkArgs>["optional"] = {
+  network: refine(
+    object({}, { cidr, id: anyInput, subnet: anyInput, subnets: byZone, publicSubnets: byZone }),
+    ({ subnet, subnets }) =>
+      subnet !== undefined && subnets !== undefined ? [{ message: "set subnet or subnets, not both" }] : [],
+  ),
+  bastion: dependingOn<unknown>((value) => {
+    if (!isRecord(value)) return satisfying("true or an object", (given) => given === true);
+    return "address" in value ? connectionProperties : object({}, { size: nonEmptyName });
+  }),
+  publicAddresses: flag,
+};
+
+/** The network of a group, given the `network` arguments that it has or inherits. */
+export function groupNetwork({ cluster, name }: HostGroup, args: CloudNetworkArgs = {}): GroupNetwork {
+  const { cidr = networkRange, id, subnet, subnets = {}, publicSubnets = {} } = args;
+  if (id === undefined) return { cidr, existing: undefined };
+  const subnetIn = (zone = ""): pulumi.Input<string> => {
+    const found = subnets[zone] ?? subnet;
+    if (found !== undefined) return found;
+    throw new KeelsonError(
+      "KEELSON_INVALID_INPUT",
+      `Cannot declare "${name}" of cluster "${cluster}": network names no subnet${zone && ` for the zone "${zone}"`}`,
+      { fix: zone === "" ? "Set network.subnet" : `Add "${zone}" to network.subnets, or set network.subnet` },
+    );
+  };
+  const publicSubnetIn = (zone = ""): pulumi.Input<string> => publicSubnets[zone] ?? subnetIn(zone);
+  return { cidr, existing: { id, subnetIn: name === "bastion" ? publicSubnetIn : subnetIn, publicSubnetIn } };
+}
