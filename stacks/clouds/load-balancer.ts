@@ -1,5 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import { defaultApiPort } from "../../clusters/endpoint.ts";
+import { type ClientAddress as GatewayClientAddress, gatewayPorts } from "../../platform/gateway/entrance.ts";
 import type { DeclareLoadBalancer } from "../components/machines.ts";
 import type { CloudMachine } from "./first-boot.ts";
 import { dependingOn, flag, object, record, satisfying } from "../../validation/schema.ts";
@@ -9,8 +10,10 @@ export interface BalancerArgs {
   /**
    * Puts a cloud load balancer in front of these machines. Its address is in the cluster's `loadBalancers`. For a
    * control plane, it serves the API to `apiFrom` and becomes the server of the kubeconfig. For a pool, it serves
-   * `ports` to the internet.
+   * the cluster's `platform.gateway` to the internet, or the node ports in `ports`.
    * @default false
+   * @example
+   * loadBalancer: true
    * @example
    * loadBalancer: { ports: { 80: 30080, 443: 30443 } }
    */
@@ -18,6 +21,8 @@ export interface BalancerArgs {
 }
 
 export interface BalancerOptions {
+  /** For a pool: whether ports 80 and 443 lead to `platform.gateway`. @default - true unless `ports` is set */
+  readonly gateway?: boolean;
   /** For a pool: maps each public TCP port to a node port, as in `{ 80: 30080 }`. */
   readonly ports?: Readonly<Record<number, number>>;
   /**
@@ -35,7 +40,7 @@ const nodePort = satisfying(
   "a node port from 30000 to 32767",
   (port) => Number.isInteger(port) && Number(port) >= 30_000 && Number(port) <= 32_767,
 );
-const options = object({}, { ports: record(publicPort, nodePort), size: nonEmptyName });
+const options = object({}, { gateway: flag, ports: record(publicPort, nodePort), size: nonEmptyName });
 export const loadBalancerSchema = dependingOn<unknown>((value) =>
   typeof value === "boolean" ? flag : options,
 );
@@ -45,23 +50,48 @@ export interface LoadBalancerPlan {
   /** The logical name of its resources. */
   readonly name: string;
   readonly size: string | undefined;
-  readonly listeners: readonly { readonly port: number; readonly to: number }[];
+  readonly listeners: readonly Listener[];
   /** The allowed source ranges. Undefined allows all. */
   readonly from: pulumi.Input<string>[] | undefined;
-  /** The path of the HTTPS health check. Undefined for a TCP check. */
+  /** The path of the HTTPS health check. Undefined for a TCP check. Both check each listener's `to` port. */
   readonly healthPath: string | undefined;
 }
 
+/** A public TCP port of a load balancer. */
+export interface Listener {
+  readonly port: number;
+  /** The port on the members' private addresses. */
+  readonly to: number;
+  /**
+   * Whether the gateway is behind this port, so that it must get the client's address as `clientAddress` says. Other
+   * listeners must not use the PROXY protocol.
+   */
+  readonly isGateway: boolean;
+}
+
+/** How a cloud's load balancer tells the gateway the client's address. */
+export type ClientAddress = GatewayClientAddress<pulumi.Input<string>>;
+
 /** A load balancer that has no members yet. */
 export interface CloudLoadBalancer {
-  /** Its public address. A floating address moves to a replacement load balancer only after these members exist. */
-  readonly address: (members: pulumi.Resource[]) => pulumi.Output<string>;
+  /** Its public IP address or DNS name. It must not depend on the members, because the gateway publishes it. */
+  readonly address: pulumi.Output<string>;
+  /** Whether `address` is a DNS name. @default false */
+  readonly hasHostname?: boolean;
+  readonly clientAddress: ClientAddress;
+  /**
+   * How long a new member that passes its health checks may take to receive traffic, after Pulumi has created it.
+   * @default - one health check more than `healthCheck.retries`
+   */
+  readonly settleSeconds?: number;
   /** Declares the resources that make a machine a member. */
   readonly add: (
     name: string,
     machine: CloudMachine,
     dependsOn: pulumi.Resource[],
   ) => readonly pulumi.Resource[];
+  /** Declares what must wait for all members, such as moving a floating address to a replacement load balancer. */
+  readonly afterMembers?: (members: pulumi.Resource[]) => void;
 }
 
 /** Times are in seconds. Octavia requires the timeout to be below the interval. */
@@ -73,9 +103,26 @@ export function planLoadBalancer(
   { loadBalancer = false, apiFrom }: BalancerArgs & { readonly apiFrom?: readonly pulumi.Input<string>[] },
 ): LoadBalancerPlan | undefined {
   if (loadBalancer === false) return undefined;
-  const { size, ports = { [defaultApiPort]: defaultApiPort } } = loadBalancer === true ? {} : loadBalancer;
-  const listeners = Object.entries(ports).map(([port, to]) => ({ port: Number(port), to }));
+  const options = loadBalancer === true ? {} : loadBalancer;
+  const listeners = apiFrom
+    ? [{ port: defaultApiPort, to: defaultApiPort, isGateway: false }]
+    : poolListeners(options);
+  const { size } = options;
   return { name, size, listeners, from: apiFrom && [...apiFrom], healthPath: apiFrom && "/readyz" };
+}
+
+/** The listeners of a pool's load balancer. */
+export function poolListeners({
+  ports,
+  gateway = ports === undefined,
+}: BalancerOptions): readonly Listener[] {
+  const own = Object.entries(ports ?? {}).map(([port, to]) => ({ port: Number(port), to, isGateway: false }));
+  const forGateway = Object.values(gatewayPorts).map(({ port, nodePort }) => ({
+    port,
+    to: nodePort,
+    isGateway: true,
+  }));
+  return gateway ? [...forGateway, ...own] : own;
 }
 
 /**
@@ -83,15 +130,16 @@ export function planLoadBalancer(
  * starts.
  */
 export function withMembers(
-  { address, add }: CloudLoadBalancer,
+  { address, add, afterMembers }: CloudLoadBalancer,
   members: readonly { readonly host: string; readonly name: string; readonly machine: CloudMachine }[],
 ): DeclareLoadBalancer {
   return (nodes) => {
     const added = members.flatMap(({ host, name, machine }) =>
       add(name, machine, [nodes[host] ?? []].flat()),
     );
+    afterMembers?.(added);
     // Unlike the id of a new member, its URN is known in a preview.
-    return pulumi.all([address(added), ...added.map(({ urn }) => urn)]).apply(([known = ""]) => {
+    return pulumi.all([address, ...added.map(({ urn }) => urn)]).apply(([known = ""]) => {
       if (!pulumi.runtime.isDryRun()) waitForHealthChecks();
       return known;
     });

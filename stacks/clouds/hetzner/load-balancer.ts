@@ -30,7 +30,7 @@ export function hetznerBalancer(
       ? { protocol: "tcp" }
       : { protocol: "http", http: { path: healthPath, tls: true, statusCodes: ["200"] } };
   const services = listeners.map(
-    ({ port, to }) =>
+    ({ port, to, isGateway }) =>
       new LoadBalancerService(
         `${name}-${port}`,
         {
@@ -38,13 +38,15 @@ export function hetznerBalancer(
           protocol: "tcp",
           listenPort: port,
           destinationPort: to,
+          ...(isGateway && { proxyprotocol: true }),
           healthCheck: { ...healthCheck, ...probe, port: to },
         },
         { parent, dependsOn: link },
       ),
   );
   return {
-    address: () => balancer.ipv4,
+    address: balancer.ipv4,
+    clientAddress: { by: "proxyProtocol", from: [link.ip.apply((ip) => `${ip}/32`)] },
     add: (member, { id }, dependsOn) => [
       new LoadBalancerTarget(
         member,

@@ -4,7 +4,8 @@ import { Member } from "@pulumi/openstack/loadbalancer/member.js";
 import { Monitor } from "@pulumi/openstack/loadbalancer/monitor.js";
 import { Pool } from "@pulumi/openstack/loadbalancer/pool.js";
 import { FloatingIp } from "@pulumi/openstack/networking/floatingIp.js";
-import type * as pulumi from "@pulumi/pulumi";
+import * as pulumi from "@pulumi/pulumi";
+import { networkRange } from "../common.ts";
 import { type LoadBalancerPlan, type CloudLoadBalancer, healthCheck } from "../load-balancer.ts";
 
 interface Place {
@@ -35,12 +36,16 @@ export function openstackBalancer(
   const { interval: delay, timeout, retries } = healthCheck;
   const probe = healthPath === undefined ? { type: "TCP" } : { type: "HTTPS", urlPath: healthPath };
   const tcp = { ...where, protocol: "TCP" };
-  const pools = listeners.map(({ port, to }) => {
+  const pools = listeners.map(({ port, to, isGateway }) => {
     const own = `${name}-${port}`;
     const listening = { ...tcp, ...idle, loadbalancerId: balancer.id, protocolPort: port };
     const listenerId = new Listener(own, { ...listening, ...(from && { allowedCidrs: from }) }, { parent })
       .id;
-    const poolId = new Pool(own, { ...tcp, listenerId, lbMethod: "ROUND_ROBIN" }, { parent }).id;
+    const poolId = new Pool(
+      own,
+      { ...where, protocol: isGateway ? "PROXY" : "TCP", listenerId, lbMethod: "ROUND_ROBIN" },
+      { parent },
+    ).id;
     new Monitor(
       own,
       { ...where, ...probe, poolId, delay, timeout, maxRetries: 1, maxRetriesDown: retries },
@@ -48,8 +53,14 @@ export function openstackBalancer(
     );
     return { port, member: { ...where, poolId, subnetId, protocolPort: to } };
   });
+  const [address, resolveAddress] = pulumi.deferredOutput<string>();
   return {
-    address: (dependsOn) => new FloatingIp(`${name}-balancer`, floating, { parent, dependsOn }).address,
+    address,
+    // Amphorae connect from addresses of their own in the subnet, which change when Octavia replaces them.
+    clientAddress: { by: "proxyProtocol", from: [networkRange] },
+    afterMembers: (dependsOn) => {
+      resolveAddress(new FloatingIp(`${name}-balancer`, floating, { parent, dependsOn }).address);
+    },
     add: (machine, { privateAddress }, dependsOn) =>
       pools.map(
         ({ port, member }) =>
