@@ -5,6 +5,7 @@ import { isRecord } from "../validation/is-record.ts";
 import { type Inventory, parentPath, readParent, type SetRecord } from "./apply-set.ts";
 import { valueAt } from "./fields.ts";
 import { type IgnoredField, scaledFields } from "./ignored-fields.ts";
+import { listNames } from "./list.ts";
 import { listMembers } from "./members.ts";
 import { keyOf } from "./object-id.ts";
 import { type Session, signalOf, unexpectedResponse } from "./session.ts";
@@ -12,6 +13,8 @@ import type { DesiredObject } from "./desired.ts";
 
 /** A cluster that accepts connections counts as unreachable if its first response takes longer than this. */
 const firstResponseMs = 5000;
+/** About this many reads of single objects cost as much as one page of a list. */
+const readsPerPage = 20;
 
 /** The live state of a set, and of the objects that it should contain. */
 export interface LiveState {
@@ -81,7 +84,8 @@ export async function findAllLive(
     limit: session.limit,
     ...signalOf(session),
   };
-  const found = await parallel(objects, options, (object) => findLive(session, object));
+  const candidates = await withoutAbsent(session, objects);
+  const found = await parallel(candidates, options, (object) => findLive(session, object));
   return found.filter((live) => live !== undefined);
 }
 
@@ -99,17 +103,28 @@ async function readOthers(
   session: Session,
   wanted: readonly DesiredObject[],
 ): Promise<ReadonlyMap<string, KubeObject>> {
-  const found = await parallel(
-    wanted,
-    {
-      what: `read objects from cluster "${session.cluster}"`,
-      where: ({ key }) => key,
-      limit: session.limit,
-      ...signalOf(session),
-    },
-    async ({ key, object }) => [key, await findLive(session, object)] as const,
+  const found = await findAllLive(
+    session,
+    wanted.map(({ object }) => object),
   );
-  return new Map(found.flatMap(([key, live]) => (live === undefined ? [] : [[key, live] as const])));
+  return new Map(found.map((live) => [keyOf(live), live]));
+}
+
+/** In a first release few objects exist yet, and one list shows that in place of a request for each. */
+async function withoutAbsent(session: Session, objects: readonly KubeObject[]): Promise<readonly KubeObject[]> {
+  const collectionOf = ({ apiVersion, kind, metadata }: KubeObject): string =>
+    `${apiVersion} ${kind} ${metadata.namespace ?? ""}`;
+  const existing = new Map<string, ReadonlySet<string> | undefined>();
+  for (const [collection, group] of Map.groupBy(objects, collectionOf)) {
+    const maxPages = Math.floor(group.length / readsPerPage);
+    if (group[0] === undefined || maxPages === 0) continue;
+    const { apiVersion, kind, metadata } = group[0];
+    const resource = await session.paths.find(apiVersion, kind, session.signal);
+    if (resource === undefined) continue;
+    const namespace = metadata.namespace ?? "default";
+    existing.set(collection, await listNames(session, { resource, kind, namespace }, maxPages));
+  }
+  return objects.filter((object) => existing.get(collectionOf(object))?.has(object.metadata.name) ?? true);
 }
 
 /** The HorizontalPodAutoscalers in the namespaces of objects that set `spec.replicas`. */

@@ -11,6 +11,8 @@ export interface KubeRequest {
   readonly body?: unknown;
   /** @default "application/json" */
   readonly contentType?: string;
+  /** The media types that the response may have. All of them must be JSON. @default "application/json" */
+  readonly accept?: string;
   /**
    * Whether the request may be resent when its response is lost. Set it if the caller can report its own repeated
    * request from another client's.

@@ -51,7 +51,7 @@ export function sendRequest<Answer>(context: RequestContext, request: KubeReques
         path: `${access.basePath}${path}${search}`,
         headers: {
           ...headers,
-          Accept: "application/json",
+          Accept: request.accept ?? "application/json",
           ...(payload && { "Content-Type": contentType, "Content-Length": payload.length }),
         },
         ...(request.signal && { signal: request.signal }),
