@@ -105,7 +105,11 @@ describe("The npm package", function () {
       home = await project("platform", { type: "module" }, ["@pulumi/pulumi", "@pulumi/kubernetes"]);
       const workloads = await readFile(join(root, "docs/concepts/workloads.md"), "utf8");
       const guide = await readFile(join(root, "docs/getting-started/first-cluster.md"), "utf8");
-      await writeFile(join(home, "index.ts"), firstBlock(workloads, "ts"));
+      const withDefaultEngine = `new Workload("blog", {
+        clusters: [lab],
+        app: (chart) => void new WebService(chart, "web", { image: "ghcr.io/acme/blog:1.0.0", port: 8080 }),
+      });`;
+      await writeFile(join(home, "index.ts"), `${firstBlock(workloads, "ts")}\n${withDefaultEngine}\n`);
       await writeFile(join(home, "Pulumi.yaml"), firstBlock(guide, "yaml"));
       pulumi = new PulumiRunner(await resolvePulumi(), await openState(), home);
     });
@@ -119,7 +123,8 @@ describe("The npm package", function () {
 
       assert.match(output, /cp1: claim the host for cluster "lab"\n.*cp1: initialize the control plane/s);
       assert.match(output, /w1: .*join the cluster with kubeadm/);
-      assert.match(output, /kubernetes:apps\/v1:Deployment lab\/shop\/Deployment\/shop\/web create/);
+      assert.match(output, /keelson:index:AppliedSet \S*shop\S* create/);
+      assert.match(output, /kubernetes:apps\/v1:Deployment lab\/blog\/Deployment\/blog\/web create/);
     });
 
     it("exports values and types from every entry point", async () => {
