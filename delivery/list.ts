@@ -108,5 +108,9 @@ function nextOf({ metadata }: Page): string | undefined {
 
 function isPage(answer: unknown): answer is Page {
   const { kind, items } = (answer ?? {}) as Partial<Page>;
-  return typeof kind === "string" && kind.endsWith("List") && (Array.isArray(items) || (items === null && kind === "PartialObjectMetadataList"));
+  return (
+    typeof kind === "string" &&
+    kind.endsWith("List") &&
+    (Array.isArray(items) || (items === null && kind === "PartialObjectMetadataList"))
+  );
 }

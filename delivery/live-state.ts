@@ -111,7 +111,10 @@ async function readOthers(
 }
 
 /** In a first release few objects exist yet, and one list shows that in place of a request for each. */
-async function withoutAbsent(session: Session, objects: readonly KubeObject[]): Promise<readonly KubeObject[]> {
+async function withoutAbsent(
+  session: Session,
+  objects: readonly KubeObject[],
+): Promise<readonly KubeObject[]> {
   const collectionOf = ({ apiVersion, kind, metadata }: KubeObject): string =>
     `${apiVersion} ${kind} ${metadata.namespace ?? ""}`;
   const existing = new Map<string, ReadonlySet<string> | undefined>();

@@ -1,4 +1,5 @@
 import { KeelsonError } from "../errors.ts";
+import { isPlainObject } from "./is-record.ts";
 
 const mebibyte = 1024 * 1024;
 
@@ -52,7 +53,5 @@ const shownKeys = 3;
 
 /** Class instances are skipped, because constructs and lazy values have circular references. */
 function isContainer(value: unknown): value is object {
-  if (typeof value !== "object" || value === null) return false;
-  const prototype: unknown = Object.getPrototypeOf(value);
-  return Array.isArray(value) || prototype === Object.prototype || prototype === null;
+  return Array.isArray(value) || isPlainObject(value);
 }

@@ -4,7 +4,7 @@
  */
 import * as z from "zod/mini";
 import { describeValue } from "./describe-value.ts";
-import { isRecord } from "./is-record.ts";
+import { isPlainObject, isRecord } from "./is-record.ts";
 import { didYouMean, nearest } from "./nearest.ts";
 
 /** Describes valid input of type `T`. */
@@ -149,7 +149,7 @@ export function dependingOn<T>(choose: (value: unknown) => Schema<T>): Schema<T>
 
 /** Validates plain objects and arrays, and accepts anything else, such as a Pulumi Output or a class instance. */
 export function ifPlain<T>(schema: Schema<T>): Schema {
-  return dependingOn((value) => (isPlain(value) ? schema : anything));
+  return dependingOn((value) => (Array.isArray(value) || isPlainObject(value) ? schema : anything));
 }
 
 /** The message for a property that does not exist, with the one that was probably meant. */
@@ -180,10 +180,4 @@ function expecting(
 function withoutProtoKey<T>(schema: Schema): Schema<T> {
   const isSafe = (value: unknown): boolean => !isRecord(value) || !Object.hasOwn(value, "__proto__");
   return z.pipe(z.custom(isSafe, { error: 'the key "__proto__" is not allowed' }), schema) as Schema<T>;
-}
-
-function isPlain(value: unknown): boolean {
-  if (!isRecord(value)) return Array.isArray(value);
-  const prototype: unknown = Object.getPrototypeOf(value);
-  return prototype === null || Object.getPrototypeOf(prototype) === null;
 }

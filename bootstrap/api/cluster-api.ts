@@ -8,7 +8,7 @@ import { diagnoseNode } from "../../kube/node-diagnosis.ts";
 import { scaled } from "../../remote/timeout-scale.ts";
 import { apiServerName } from "./api-names.ts";
 import { nodePath } from "../../kube/node-path.ts";
-import type { ClusterAccess, Operation } from "../host/operation.ts";
+import type { ClusterAccess, Operation, ReachableHost } from "../host/operation.ts";
 import type { NodeFacts, RawNode } from "../host/node-facts.ts";
 import { parseNode } from "../host/node-facts.ts";
 import type { NodePatch } from "./node-settings.ts";
@@ -34,6 +34,10 @@ export interface ClusterApi {
 /** A KubeletConfiguration, with every default. */
 export type KubeletConfig = Readonly<Record<string, unknown>>;
 
+type TunnelAccess = Omit<ClusterAccess, "controlPlane"> & {
+  readonly controlPlane: readonly Pick<ReachableHost, "name" | "connection" | "nodeAddress">[];
+};
+
 /** A running kubelet responds at once, and one on a powered-off host never does. */
 const kubeletTimeoutMs = 8000;
 const tokenTtlMs = 15 * 60 * 1000;
@@ -45,7 +49,7 @@ const tokenSecretsPath = "/api/v1/namespaces/kube-system/secrets";
  */
 export function openClient(
   { pool }: Pick<Operation, "pool">,
-  { kubeconfig, controlPlane, apiPort = defaultApiPort }: ClusterAccess,
+  { kubeconfig, controlPlane, apiPort = defaultApiPort }: TunnelAccess,
   options: Pick<KubeClientOptions, "maxWaiting"> = {},
 ): Promise<KubeClient> {
   const dials = controlPlane.flatMap(({ name, connection, nodeAddress }) =>

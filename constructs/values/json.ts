@@ -1,12 +1,9 @@
+import { isPlainObject } from "../../validation/is-record.ts";
+
+export { isPlainObject };
+
 /** A JSON document, or a part of one. */
 export type Json = string | number | boolean | null | readonly Json[] | { readonly [key: string]: Json };
-
-/** True for an object literal or a parsed JSON object; false for arrays, class instances and null. */
-export function isPlainObject(value: unknown): value is Readonly<Record<string, unknown>> {
-  if (typeof value !== "object" || value === null) return false;
-  const prototype: unknown = Object.getPrototypeOf(value);
-  return prototype === Object.prototype || prototype === null;
-}
 
 /** Returns each leaf of a value with its path. Arrays and empty objects count as leaves. */
 export function leavesOf(value: unknown): readonly (readonly [readonly string[], unknown])[] {

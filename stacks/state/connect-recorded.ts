@@ -1,9 +1,9 @@
 import { join } from "node:path";
-import { apiServerName } from "../../bootstrap/api/api-names.ts";
+import { openClient } from "../../bootstrap/api/cluster-api.ts";
 import { connectCluster } from "../../delivery/connect.ts";
 import { KeelsonError } from "../../errors.ts";
 import type { RecordedAccess, SshRoute } from "../../fleet/store/stack-records.ts";
-import { type KubeClient, kubeClient } from "../../kube/client.ts";
+import type { KubeClient } from "../../kube/client.ts";
 import { SshPool } from "../../remote/pool.ts";
 import { assertHostMachineRunning } from "./absent-machines.ts";
 import { stateDirectory } from "./state-folder.ts";
@@ -26,12 +26,8 @@ export function connectRecorded({
 async function connectThroughSsh(kubeconfig: string, { apiPort, hosts }: SshRoute): Promise<KubeClient> {
   const knownHosts = join(stateDirectory(), "known_hosts");
   const pool = new SshPool({ knownHosts, dialDeadlineMs, beforeDial: assertHostMachineRunning });
-  const dials = Object.entries(hosts).map(
-    ([name, { connection, nodeAddress }]) =>
-      () =>
-        pool.get(name, connection).dial(nodeAddress, apiPort),
-  );
-  const client = await kubeClient({ kubeconfig, dials, serverName: apiServerName, maxWaiting: 2 });
+  const controlPlane = Object.entries(hosts).map(([name, host]) => ({ name, ...host }));
+  const client = await openClient({ pool }, { kubeconfig, controlPlane, apiPort }, { maxWaiting: 2 });
   const opened = openFirstConnection(client);
   return {
     request: async (request) => (await opened()).request(request),
