@@ -20,7 +20,7 @@ export function readChart(source: ChartSource): readonly FoundObject[] {
     );
   }
   const isUrl = repo.includes("://");
-  const helm = findHelm({ prepareHelm: () => prepareToolNow("helm") });
+  const helm = findHelm({ prepareTool: prepareToolNow });
   const output = helm({
     action: `render chart "${chart}"`,
     args: [

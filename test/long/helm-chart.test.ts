@@ -271,7 +271,7 @@ describeLong("HelmChart, with the real helm", () => {
 
   function cacheOnly() {
     return {
-      prepareHelm: () => "helm",
+      prepareTool: (name: string) => name,
       cacheFolder: join(folder, "cache"),
       renders: new Map(),
       complete: () => new Map(),

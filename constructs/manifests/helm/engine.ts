@@ -4,8 +4,8 @@ import type { Late } from "../../values/late.ts";
 
 /** The services of a deployment engine for the charts of one app on one cluster. */
 export interface ChartEngine {
-  /** Prepares helm and returns its path. It is called only if the PATH has no suitable helm. */
-  readonly prepareHelm: () => string;
+  /** Prepares a tool and returns its path. It is called only if the PATH has no suitable one. */
+  readonly prepareTool: (name: "helm" | "kubectl") => string;
   /** The folder that keeps downloaded charts between runs. */
   readonly cacheFolder: string;
   /** Deterministic renders by their inputs. The clusters of one app share this map. */

@@ -24,10 +24,10 @@ export type Helm = (command: HelmCommand) => string;
  *
  * @throws KeelsonError KEELSON_TOOL_MISSING
  */
-export function findHelm(engine: Pick<ChartEngine, "prepareHelm"> | undefined): Helm {
+export function findHelm(engine: Pick<ChartEngine, "prepareTool"> | undefined): Helm {
   const version = versionOnPath();
   const [major = 0, minor = 0] = version.split(".").map(Number);
-  const program = major > 3 || (major === 3 && minor >= 16) ? "helm" : engine?.prepareHelm();
+  const program = major > 3 || (major === 3 && minor >= 16) ? "helm" : engine?.prepareTool("helm");
   if (program !== undefined) return (command) => run(program, command);
   const found = version === "" ? "helm is not on the PATH" : `the helm on the PATH has version ${version}`;
   throw new KeelsonError("KEELSON_TOOL_MISSING", `Cannot render a Helm chart: ${found}`, {

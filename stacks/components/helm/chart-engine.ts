@@ -18,14 +18,14 @@ export interface ChartTarget extends Pick<ChartEngine, "renders"> {
 /** Completes the charts of one app on one cluster with Pulumi. */
 export function chartEngine(target: ChartTarget): ChartEngine {
   return {
-    prepareHelm: () => (helm ??= prepareToolNow("helm")),
+    prepareTool: (name) => (tools[name] ??= prepareToolNow(name)),
     cacheFolder: join(cacheDirectory(), "charts"),
     renders: target.renders,
     complete: (chart) => complete(chart, target),
   };
 }
 
-let helm: string | undefined;
+const tools: Partial<Record<string, string>> = {};
 
 function complete(
   chart: OpenChart,
