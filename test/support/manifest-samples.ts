@@ -82,6 +82,14 @@ export const files: Readonly<Record<string, readonly [text: string, specs: reado
     widget('  a: "b\nc"\n  d: [\n1,\n  {e: 2}\n]\n  f: 3'),
     [{ a: "b c", d: [1, { e: 2 }], f: 3 }],
   ],
+  "continuation lines that are not indented, after an escaped quote": [
+    widget(`  a: "b\\"\nc"\n  d: 'e''\nf'\n  g: '\nh'`),
+    [{ a: 'b" c', d: "e' f", g: " h" }],
+  ],
+  "a block scalar after continuation lines that are not indented": [
+    widget('  - a: [{b: "c\nd"},\n[1]] # note\n    "e": |\n      [f\n    g: h\n      i\n  - {\nj: 1}'),
+    [[{ a: [{ b: "c d" }, [1]], e: "[f\n", g: "h i" }, { j: 1 }]],
+  ],
   "a 64-bit bound of a schema": [widget("  maximum: 9223372036854775807"), [{ maximum: 2 ** 63 }]],
   JSON: [json('{"a":"yes\\/\\ud83d\\ude00","b":1e2}'), [{ a: "yes/😀", b: 100 }]],
   "JSON objects in a row": [`${json('"}\\""')}\n${json("2")}${json("3")}`, ['}"', 2, 3]],
@@ -103,6 +111,10 @@ export const malformed: Readonly<Record<string, readonly [text: string, message:
     /line 5: a quote is not closed/,
   ],
   "an unclosed bracket": [widget("  a: [hunter2\n  b: c"), /line [56]: /],
+  "an unclosed bracket before another document": [
+    `${widget("  a: [hunter2,")}---\n${widget("  1")}]`,
+    /line [56]: /,
+  ],
   "a tab": [widget("\ta: hunter2"), /line 5: it is indented with a tab/],
   "a fault in the second document": [
     `${widget("  1")}---\n${widget("  a: b: hunter2")}`,

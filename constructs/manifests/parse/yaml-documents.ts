@@ -1,5 +1,6 @@
-import { Composer, CST, type Document, type ErrorCode, Lexer, Parser, type YAMLError } from "yaml";
+import { Composer, CST, type Document, type ErrorCode, Parser, type YAMLError } from "yaml";
 import { depthLimit } from "../../../validation/input-limits.ts";
+import { lexemesOf } from "./lexemes.ts";
 import type { Fail } from "./source.ts";
 
 /** The most tokens in one YAML document. Each takes a few hundred bytes of memory, however short its text is. */
@@ -20,7 +21,7 @@ function* tokensOf(text: string, fail: Fail): Generator<CST.Token> {
   let count = 0;
   let previous = "";
   const checkQuotes = quoteChecker(fail);
-  for (const lexeme of lenientLexer().lex(text)) {
+  for (const lexeme of lexemesOf(text)) {
     const start = parser.offset;
     // The lexer puts a marker before each plain scalar, and before the content of a block scalar.
     const isUnquoted = previous === CST.SCALAR;
@@ -59,33 +60,6 @@ function quoteChecker(fail: Fail): (lexeme: string, start: number, isUnquoted: b
 function checkIndentation(text: string, start: number, fail: Fail): void {
   if (text[start] === "\u00A0" && /^ *$/.test(text.slice(text.lastIndexOf("\n", start) + 1, start)))
     fail(start, "it is indented with a no-break space", "Indent with ordinary spaces");
-}
-
-/** The private members of the lexer that `lenientLexer` relies on. Tests fail if an update of `yaml` changes them. */
-interface LexerInternals {
-  indentNext: number;
-  parseQuotedScalar: () => Generator<string, unknown>;
-  parseFlowCollection: () => Generator<string, unknown>;
-}
-
-/**
- * The YAML specification requires the continuation lines of quoted strings, `[…]` and `{…}` to be indented. go-yaml
- * does not, and published charts rely on that. The `yaml` package has no option for it.
- */
-function lenientLexer(): Lexer {
-  const lexer = new Lexer();
-  const internals = lexer as unknown as LexerInternals;
-  for (const name of ["parseQuotedScalar", "parseFlowCollection"] as const) {
-    const strict = internals[name].bind(lexer);
-    internals[name] = function* () {
-      const { indentNext } = internals;
-      internals.indentNext = 0;
-      const next = yield* strict();
-      internals.indentNext = indentNext;
-      return next;
-    };
-  }
-  return lexer;
 }
 
 /** go-yaml also accepts a comment directly after a quote or a bracket. */
