@@ -1,7 +1,7 @@
 import type { Problem } from "../errors.ts";
 import type { KubeObject } from "../kube/object.ts";
 import { anyText, object as objectSchema, text as pattern } from "../validation/schema.ts";
-import { conditionsOf, integer, text, valueAt } from "./fields.ts";
+import { conditionsOf, type Field, integer, text, valueAt } from "./fields.ts";
 import { groupOf, keyOf } from "./object-id.ts";
 import type { Judgement } from "./status-rules.ts";
 
@@ -35,13 +35,28 @@ export const healthRuleSchema = objectSchema(
 /** How long a status that is older than the last change is disregarded, if it has no observedGeneration. */
 const reactionMs = 30_000;
 
-type Tests = Pick<HealthRule, "ready" | "failed"> & { readonly detail?: string };
+interface Tests extends Pick<HealthRule, "ready" | "failed"> {
+  /** The field or the condition that says what is wrong, as in `status.error` or `condition=NotReady`. */
+  readonly detail?: string;
+}
 
 const flink: Tests = {
   ready: "status.lifecycleState=STABLE|SUSPENDED",
   failed: "status.lifecycleState=FAILED|ROLLED_BACK",
   detail: "status.error",
 };
+
+/** Strimzi reports an error by replacing the condition Ready with NotReady. It also does so for errors that pass. */
+const strimzi: Tests = { ready: "condition=Ready", detail: "condition=NotReady" };
+const strimziKinds = [
+  "Kafka",
+  "KafkaBridge",
+  "KafkaConnect",
+  "KafkaConnector",
+  "KafkaMirrorMaker2",
+  "KafkaTopic",
+  "KafkaUser",
+];
 
 /** Operators whose resources do not follow the conventions of kstatus, or have no status at first. */
 const wellKnown = new Map<string, Tests>([
@@ -62,8 +77,16 @@ const wellKnown = new Map<string, Tests>([
       failed: "status.PostgresClusterStatus=CreateFailed|UpdateFailed|SyncFailed|Invalid",
     },
   ],
-  ["postgresql.cnpg.io/Cluster", { ready: "condition=Ready", detail: "status.phase" }],
-  ["kafka.strimzi.io/Kafka", { ready: "condition=Ready" }],
+  [
+    "postgresql.cnpg.io/Cluster",
+    {
+      ready: "status.phase=Cluster in healthy state",
+      failed:
+        "status.phase=Cluster is unrecoverable and needs manual intervention|Invalid cluster definition",
+      detail: "status.phaseReason",
+    },
+  ],
+  ...strimziKinds.map((kind) => [`kafka.strimzi.io/${kind}`, strimzi] as const),
 ]);
 
 /** The annotations that carry the rule for an object's kind into the cluster, where every health check finds it. */
@@ -104,7 +127,7 @@ export function statusByRule(object: KubeObject, now: Date): Judgement | undefin
   if (tests === undefined) return undefined;
   if (isStatusOutdated(object, now))
     return { status: "InProgress", message: "its operator has not reacted to the latest change yet" };
-  const detail = tests.detail === undefined ? "" : text(object, tests.detail);
+  const detail = detailOf(object, tests.detail);
   const explain = (found: string): string => (detail === "" ? found : `${found}: ${detail}`);
   const failure = tests.failed === undefined ? undefined : evaluate(object, tests.failed);
   if (failure?.passes === true) return { status: "Failed", message: explain(failure.found) };
@@ -132,10 +155,20 @@ function lastWrite({ metadata: { managedFields = [] } }: KubeObject, subresource
   return Math.max(0, ...writes.map((entry) => Date.parse(text(entry, "time")) || 0));
 }
 
+function detailOf(object: KubeObject, detail: string | undefined): string {
+  if (detail === undefined) return "";
+  const [path = "", type] = detail.split("=");
+  return type === undefined ? text(object, path) : text(findCondition(object, type), "message");
+}
+
+function findCondition(object: KubeObject, type: string): Field | undefined {
+  return conditionsOf(object)?.find((each) => text(each, "type") === type);
+}
+
 function evaluate(object: KubeObject, test: string): { readonly passes: boolean; readonly found: string } {
   const [path = "", wanted = "", status = "True"] = test.split("=");
   if (path === "condition") {
-    const condition = conditionsOf(object)?.find((each) => text(each, "type") === wanted);
+    const condition = findCondition(object, wanted);
     const [actual, message] = [text(condition, "status"), text(condition, "message")];
     const found = `condition ${wanted} is ${actual || "not set"}${message && `: ${message}`}`;
     return { passes: actual === status, found };

@@ -14,13 +14,30 @@ describe("Health rules", () => {
     ["flink.apache.org/v1beta1", "FlinkDeployment", { lifecycleState: "FAILED" }, "Failed"],
     ["acid.zalan.do/v1", "postgresql", { PostgresClusterStatus: "CreateFailed" }, "Failed"],
     ["postgresql.cnpg.io/v1", "Cluster", undefined, "InProgress"],
-    ["postgresql.cnpg.io/v1", "Cluster", { conditions: [{ type: "Ready", status: "True" }] }, "Current"],
+    ["postgresql.cnpg.io/v1", "Cluster", { phase: "Cluster in healthy state" }, "Current"],
+    ["postgresql.cnpg.io/v1", "Cluster", { phase: "Invalid cluster definition" }, "Failed"],
+    ["kafka.strimzi.io/v1", "Kafka", { conditions: [{ type: "Ready", status: "True" }] }, "Current"],
   ];
   for (const [apiVersion, kind, status, expected] of rows) {
     it(`reports a ${kind} with status ${JSON.stringify(status)} as ${expected}`, () => {
       assert.equal(statusOf({ apiVersion, kind, metadata: { name: "a" }, status }).status, expected);
     });
   }
+
+  it("reports the cause of a Strimzi resource that is not ready", () => {
+    const status = { conditions: [{ type: "NotReady", status: "True", message: "no such plugin" }] };
+    const object = {
+      apiVersion: "kafka.strimzi.io/v1",
+      kind: "KafkaConnector",
+      metadata: { name: "a" },
+      status,
+    };
+
+    assert.deepEqual(statusOf(object), {
+      status: "InProgress",
+      message: "condition Ready is not set: no such plugin",
+    });
+  });
 
   it("disregards a status from before the last change for a while", () => {
     const managedFields = [
