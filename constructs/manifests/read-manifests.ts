@@ -80,7 +80,7 @@ function filesIn(folder: string, recursive: boolean): readonly string[] {
       "KEELSON_INVALID_INPUT",
       `Cannot read "${folder}" as plain files: it is a kustomization`,
       {
-        fix: "Set path to the kustomization to deploy, or remove recursive",
+        fix: "Use the path of the kustomization itself, or of a folder that contains none",
       },
     );
   }

@@ -180,6 +180,14 @@ describe("keelson import", () => {
     assert.equal(existsSync(at("imports")), false);
   });
 
+  it("names only its own options if a subfolder is a kustomization", async () => {
+    writeFiles(project, { "config/crd/kustomization.yaml": "{}" });
+
+    await assert.rejects(keelsonImport(at("config")), {
+      fix: /^Use the path of the kustomization itself, (?!.*recursive)/,
+    });
+  });
+
   it("points to --chart for a chart's folder", async () => {
     writeFiles(project, { "chart/Chart.yaml": "name: operator" });
 
