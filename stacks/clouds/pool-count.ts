@@ -2,7 +2,6 @@ import * as pulumi from "@pulumi/pulumi";
 import { poolLabel } from "../../bootstrap/api/node-settings.ts";
 import type { HostGroup } from "../components/machines.ts";
 import { readStackStateSync } from "../guard/stack-state-sync.ts";
-import type { StoredResource } from "../guard/stack-state.ts";
 import {
   machineNumber,
   parsePoolCounts,
@@ -26,7 +25,7 @@ export interface CountRange {
  * commit a configuration file. Call this once per pool.
  */
 export function poolCount(
-  group: Pick<HostGroup, "cluster" | "name" | "labels" | "parent"> & Partial<Pick<PoolRecord, "taints">>,
+  group: Pick<HostGroup, "cluster" | "name" | "labels" | "taints" | "parent">,
   { min, max }: CountRange,
   node: Pick<PoolRecord, "size" | "labels">,
 ): number {
@@ -45,14 +44,9 @@ class PoolCount extends pulumi.ComponentResource {
   }
 }
 
-/** By monitor, because the Automation API runs several programs in one process. */
-const states = new WeakMap<object, readonly StoredResource[]>();
-
 /** A pool that had a fixed count until now has no record, and keeps its machines. */
 function storedCount(cluster: string, pool: string): number {
-  const run = pulumi.runtime.getMonitor() ?? states;
-  const state = states.get(run) ?? readStackStateSync(poolCountType);
-  states.set(run, state);
+  const state = readStackStateSync();
   const recorded = state.find(({ outputs }) => outputs["cluster"] === cluster && outputs["pool"] === pool);
   if (recorded !== undefined) return Number(recorded.outputs["count"]);
   const machines = state.filter(({ type }) => type === "keelson:index:FirstBoot");

@@ -3,18 +3,21 @@ import { createRequire } from "node:module";
 import type { Client } from "@grpc/grpc-js";
 import * as pulumi from "@pulumi/pulumi";
 import { KeelsonError } from "../../errors.ts";
+import { poolCountType } from "../state/pool-counts.ts";
 import { parseUrn, type StoredResource } from "./stack-state.ts";
 
-/** Prints the stack's resources, with the outputs of one type only, so that no secret leaves the child process. */
+/** The types whose outputs are read. The others may be large. */
+const typesWithOutputs = [poolCountType];
+
 const script = `
-const [sdk, type, ...stackNames] = process.argv.slice(1);
+const [sdk, types, ...stackNames] = process.argv.slice(1);
 const { runtime } = require(sdk);
 const read = ([stackName, ...others]) =>
   runtime.invoke("pulumi:pulumi:readStackResourceOutputs", { stackName })
     .catch((error) => (others.length > 0 ? read(others) : Promise.reject(error)));
 read(stackNames).then(
   (found) => {
-    const all = Object.entries(found?.outputs ?? {}).map(([urn, each]) => [urn, each.type === type ? each.outputs : {}]);
+    const all = Object.entries(found?.outputs ?? {}).map(([urn, each]) => [urn, types.split(",").includes(each.type) ? each.outputs : {}]);
     process.stdout.write(JSON.stringify(all), () => process.exit(0));
   },
   (error) => process.stderr.write(error.message, () => process.exit(1)),
@@ -22,15 +25,25 @@ read(stackNames).then(
 
 const timeoutMs = 120_000;
 
+/** By monitor, because the Automation API runs several programs in one process. */
+const states = new WeakMap<object, readonly StoredResource[]>();
+
 /**
  * Like `readStackState`, for a constructor that must know the state before it declares its children. Pulumi's SDK has no
- * synchronous call, so a child process asks the engine. Only resources of `type` have their outputs. Under mocks, the
- * state is empty.
+ * synchronous call, so a child process asks the engine. It does so once per run. Only `typesWithOutputs` have their
+ * outputs. Under mocks, the state is empty.
  *
  * @throws KeelsonError KEELSON_COMMAND_FAILED
  */
-export function readStackStateSync(type: string): readonly StoredResource[] {
+export function readStackStateSync(): readonly StoredResource[] {
   if (pulumi.runtime.getEngine() === undefined) return [];
+  const monitor = pulumi.runtime.getMonitor() as unknown as Client;
+  const state = states.get(monitor) ?? askEngine(monitor.getChannel().getTarget());
+  states.set(monitor, state);
+  return state;
+}
+
+function askEngine(monitor: string): readonly StoredResource[] {
   const [organization, stack] = [pulumi.getOrganization(), pulumi.getStack()];
   // A self-managed backend in the layout from before project-scoped stacks knows a stack by its bare name only.
   const names = [
@@ -38,12 +51,11 @@ export function readStackStateSync(type: string): readonly StoredResource[] {
     ...(organization === "organization" ? [stack] : []),
   ];
   const sdk = createRequire(import.meta.url).resolve("@pulumi/pulumi");
-  // An inline program of the Automation API does not have the address in its environment.
-  const monitor = (pulumi.runtime.getMonitor() as unknown as Client).getChannel().getTarget();
   const { status, stdout, stderr, error } = spawnSync(
     process.execPath,
-    ["--input-type=commonjs", "--eval", script, sdk, type, ...names],
+    ["--input-type=commonjs", "--eval", script, sdk, typesWithOutputs.join(), ...names],
     {
+      // An inline program of the Automation API does not have the address in its environment.
       env: { ...process.env, PULUMI_NODEJS_MONITOR: monitor },
       encoding: "utf8",
       timeout: timeoutMs,
