@@ -2,6 +2,7 @@
 import type { AddOn } from "./add-on.ts";
 import { certificates } from "./certificates/index.ts";
 import type { CertificatesOptions } from "./certificates/options.ts";
+import { orCloud } from "./cloud/index.ts";
 import type { DatabaseOptions, KubeletAccess } from "./common-options.ts";
 import { gateway } from "./gateway/index.ts";
 import type { GatewayOptions } from "./gateway/options.ts";
@@ -18,7 +19,8 @@ import type { StorageOptions } from "./storage/options.ts";
 export interface AddOnArgs<Secret> {
   /**
    * Installs MetalLB, which assigns addresses of the nodes' subnet to Services of type LoadBalancer. `true` works only on
-   * a `LocalCluster`, where keelson knows which addresses are free.
+   * a `LocalCluster`, where keelson knows which addresses are free. On cloud machines, `"cloud"` installs the vendor's
+   * cloud controller, which creates a cloud load balancer for each such Service.
    * @default false
    * @example
    * loadBalancer: { addresses: ["10.0.0.240-10.0.0.250"] }
@@ -41,7 +43,8 @@ export interface AddOnArgs<Secret> {
    */
   readonly certificates?: boolean | CertificatesOptions<Secret>;
   /**
-   * Installs local-path-provisioner, which stores each volume in a directory on the node of its first pod.
+   * Installs local-path-provisioner, which stores each volume in a directory on the node of its first pod. On cloud
+   * machines, `"cloud"` installs the vendor's CSI driver, which creates a cloud disk for each volume.
    * @default false
    */
   readonly storage?: boolean | StorageOptions;
@@ -67,10 +70,10 @@ export type AddOnKey = keyof AddOnArgs<unknown>;
 
 /** The add-ons in the order of deployment: each one comes after those that it depends on. */
 export const addOns: { readonly [Key in AddOnKey]: AddOn<Extract<AddOnArgs<unknown>[Key], object>> } = {
-  loadBalancer,
+  loadBalancer: orCloud("loadBalancer", loadBalancer),
   gateway,
   certificates,
-  storage,
+  storage: orCloud("storage", storage),
   metrics,
   monitoring,
   logs,

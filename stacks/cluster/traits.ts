@@ -14,6 +14,10 @@ export interface ClusterTraits {
   readonly ssh?: pulumi.Output<SshRoute>;
   /** Whether the platform's MetalLB gives Services their addresses. @default false */
   readonly hasMetalLb?: boolean;
+  /** Whether the platform's cloud controller does, whose cleanup deletes the Services. @default false */
+  readonly hasCloudController?: boolean;
+  /** The prefix of the StorageClasses whose claims the platform's cleanup deletes. @default - there is no cleanup */
+  readonly cloudStorageClass?: string;
   /**
    * Reads the CRDs that the cluster had before keelson adopted it. @default - the program has no access to its hosts
    */
@@ -40,9 +44,14 @@ export function traitsOf({ clusterId }: Identified): ClusterTraits {
  * cluster still works. Every other object is simply deleted with the cluster, even a broken one.
  */
 export function outlivesCluster(object: OrderedObject, cluster: Identified): boolean {
-  const { machine, hasMetalLb = false } = traitsOf(cluster);
+  const { machine, hasMetalLb = false, hasCloudController = false, cloudStorageClass } = traitsOf(cluster);
   if (machine !== undefined) return false;
-  const { spec } = object as { readonly spec?: { readonly loadBalancerClass?: string } };
-  if (isLoadBalancerService(object)) return !hasMetalLb || spec?.loadBalancerClass !== undefined;
-  return object.kind === "PersistentVolumeClaim";
+  const { spec } = object as {
+    readonly spec?: { readonly loadBalancerClass?: string; readonly storageClassName?: unknown };
+  };
+  if (isLoadBalancerService(object))
+    return !(hasMetalLb || hasCloudController) || spec?.loadBalancerClass !== undefined;
+  if (object.kind !== "PersistentVolumeClaim") return false;
+  const { storageClassName: name = cloudStorageClass } = spec ?? {};
+  return cloudStorageClass === undefined || typeof name !== "string" || !name.startsWith(cloudStorageClass);
 }

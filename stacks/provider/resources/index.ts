@@ -2,6 +2,7 @@ import { type AnyResource, anyResource } from "../resource.ts";
 import { adminAccess } from "./admin-access.ts";
 import { apiProxy } from "./api-proxy.ts";
 import { appliedSet } from "./applied-set.ts";
+import { cloudCleanup, cloudCleanupGuard } from "./cloud-cleanup.ts";
 import { clusterEndpoint } from "./cluster-endpoint.ts";
 import { clusterHosts } from "./cluster-hosts.ts";
 import { clusterIdentity } from "./cluster-identity.ts";
@@ -32,4 +33,6 @@ export const resources: readonly AnyResource[] = [
   anyResource(adminAccess),
   anyResource(poolDrain),
   anyResource(resizeGate),
+  anyResource(cloudCleanup),
+  anyResource(cloudCleanupGuard),
 ];

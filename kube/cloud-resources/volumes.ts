@@ -1,0 +1,117 @@
+import type { KubeClient } from "../client.ts";
+import type { KubeObject } from "../object.ts";
+import { type CloudResources, type Doomed, type Found, listAll, pathToDelete } from "./release.ts";
+
+interface Volume extends KubeObject {
+  readonly spec: {
+    readonly csi?: { readonly driver: string; readonly volumeHandle: string };
+    readonly claimRef?: { readonly namespace: string; readonly name: string; readonly uid?: string };
+    readonly persistentVolumeReclaimPolicy?: string;
+  };
+}
+
+interface Claim extends KubeObject {
+  readonly spec: { readonly volumeName?: string };
+}
+
+interface Pod extends KubeObject {
+  readonly spec: {
+    readonly nodeName?: string;
+    readonly volumes?: readonly {
+      readonly name: string;
+      readonly persistentVolumeClaim?: { readonly claimName: string };
+      readonly ephemeral?: object;
+    }[];
+  };
+}
+
+/** Whether a claim or a PersistentVolume is marked as retained. */
+export type IsRetained = (object: KubeObject) => boolean;
+
+/** The disks that a CSI driver creates for PersistentVolumeClaims. */
+export function cloudVolumes(client: KubeClient, driver: string, isRetained: IsRetained): CloudResources {
+  return {
+    noun: "volumes",
+    creation: {
+      resource: "persistentvolumeclaims",
+      allowed: "false",
+      example: { spec: { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } } } },
+    },
+    fix: "Check the driver's pods and logs in namespace keelson-storage, and pods that are stuck in Terminating, then run the same command again. To leave a volume in the cloud, set the persistentVolumeReclaimPolicy of its PersistentVolume to Retain",
+    find: async (signal) => {
+      // Claims come last: a volume without its claim counts as abandoned.
+      const volumes = await listAll<Volume>(client, "persistentvolumes", signal);
+      const pods = await listAll<Pod>(client, "pods", signal);
+      const claims = await listAll<Claim>(client, "persistentvolumeclaims", signal);
+      return classify({ volumes, claims, pods }, driver, isRetained);
+    },
+  };
+}
+
+interface Storage {
+  readonly volumes: readonly Volume[];
+  readonly claims: readonly Claim[];
+  readonly pods: readonly Pod[];
+}
+
+function classify({ volumes, claims, pods }: Storage, driver: string, isRetained: IsRetained): Found {
+  const doomed: Doomed[] = [];
+  const kept: string[] = [];
+  const claimsByUid = new Map(claims.map((claim) => [claim.metadata.uid, claim]));
+  const own = volumes.filter(({ spec }) => spec.csi?.driver === driver);
+  for (const volume of own) {
+    const { csi, claimRef } = volume.spec;
+    const claim = claimRef?.uid === undefined ? undefined : claimsByUid.get(claimRef.uid);
+    const owner =
+      claimRef === undefined
+        ? `PersistentVolume ${volume.metadata.name}`
+        : `PersistentVolumeClaim ${claimRef.namespace}/${claimRef.name}`;
+    const name = `${csi?.volumeHandle ?? ""} of ${owner}`;
+    if (isRetained(volume) || (claim !== undefined && isRetained(claim)) || !isReclaimed(volume, driver))
+      kept.push(name);
+    else doomed.push({ name, object: volume, paths: claim === undefined ? [] : pathsOf(claim, pods) });
+  }
+  // The driver would go on trying to create the volumes of these claims.
+  const served = new Set(own.map(({ spec }) => spec.claimRef?.uid));
+  for (const claim of claims) {
+    const { namespace = "", name, uid, annotations = {} } = claim.metadata;
+    const isPending = annotations[provisionerAnnotation] === driver && claim.spec.volumeName === undefined;
+    if (isPending && !served.has(uid) && !isRetained(claim))
+      doomed.push({
+        name: `PersistentVolumeClaim ${namespace}/${name}`,
+        object: claim,
+        paths: pathsOf(claim, pods),
+      });
+  }
+  return { doomed, kept };
+}
+
+const provisionerAnnotation = "volume.kubernetes.io/storage-provisioner";
+
+/** A driver deletes only volumes that it has created for a claim, and whose policy says so. */
+function isReclaimed({ metadata, spec }: Volume, driver: string): boolean {
+  return (
+    spec.persistentVolumeReclaimPolicy === "Delete" &&
+    spec.claimRef?.uid !== undefined &&
+    metadata.annotations?.["pv.kubernetes.io/provisioned-by"] === driver
+  );
+}
+
+/** A claim exists until its scheduled pods are gone. It is deleted first, so that their replacements are not scheduled. */
+function pathsOf(claim: Claim, pods: readonly Pod[]): readonly string[] {
+  const { namespace, name } = claim.metadata;
+  const users = pods.filter(
+    ({ metadata, spec }) =>
+      metadata.namespace === namespace &&
+      spec.nodeName !== undefined &&
+      (spec.volumes ?? []).some((volume) =>
+        volume.ephemeral === undefined
+          ? volume.persistentVolumeClaim?.claimName === name
+          : `${metadata.name}-${volume.name}` === name,
+      ),
+  );
+  return [
+    ...pathToDelete("persistentvolumeclaims", claim),
+    ...users.flatMap((pod) => pathToDelete("pods", pod)),
+  ];
+}

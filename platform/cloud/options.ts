@@ -1,0 +1,52 @@
+/** The keys of the add-ons that can be set to `"cloud"`. */
+export type CloudAddOnKey = "storage" | "loadBalancer";
+
+/** Options of `platform.cloud`. `Secret` is the type in which a program passes secret strings. */
+export interface CloudOptions<Secret = unknown> {
+  /**
+   * For Hetzner, where it is required: an API token with read and write permission that only this cluster uses. Hetzner
+   * has no API to create one.
+   */
+  readonly token?: Secret;
+  /** For OpenStack: the credential of the controllers. @default - keelson creates one for each add-on */
+  readonly applicationCredential?: { readonly id: Secret; readonly secret: Secret };
+  /** For OpenStack: the URL of Keystone. @default - the public identity endpoint in the service catalog */
+  readonly authUrl?: string;
+  /** For OpenStack: the CA of its APIs, as PEM. @default - the public CAs */
+  readonly caCertificate?: string;
+  /**
+   * The name with which the controllers mark what they create. It must be unique in the cloud account, and must never
+   * change, so set it to the old name before you rename the project or the stack.
+   * @default - the cluster's name and a digest of the project's and the stack's
+   */
+  readonly clusterName?: string;
+  /** Options of `storage: "cloud"`. @default {} */
+  readonly storage?: CloudStorageOptions;
+  /** Options of `loadBalancer: "cloud"`. @default {} */
+  readonly loadBalancer?: CloudChartOptions;
+}
+
+/** Changes how the vendor's chart is installed. */
+export interface CloudChartOptions {
+  /** A local folder or archive, an `oci://` reference, or a chart in `repo`, as for `HelmChart`. @default - the vendor's */
+  readonly chart?: string;
+  /** Another chart repository, such as a mirror. @default - the vendor's, unless `chart` is set */
+  readonly repo?: string;
+  /** Another version of the chart. @default - the version that this keelson release pins */
+  readonly version?: string;
+  /** Values that are merged over keelson's. Lists are replaced. @default {} */
+  readonly values?: Readonly<Record<string, unknown>>;
+  /** Text that is appended to the controller's `cloud.conf`, if it has one. It overrides earlier lines. @default "" */
+  readonly config?: string;
+}
+
+export interface CloudStorageOptions extends CloudChartOptions {
+  /**
+   * The driver's StorageClass parameters, by the name under which volumes request the class. They are merged over
+   * those of keelson's standard class.
+   * @default - only `standard`
+   * @example
+   * classes: { fast: { type: "io2", iops: "10000" } }
+   */
+  readonly classes?: Readonly<Record<string, Readonly<Record<string, string>>>>;
+}

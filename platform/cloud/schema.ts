@@ -1,0 +1,31 @@
+import { anything, anyText, object, record, text } from "../../validation/schema.ts";
+import { nonEmptyText, secretText } from "../common-options.ts";
+
+// HelmChart validates the source of a chart.
+const chart = {
+  chart: anything,
+  repo: anything,
+  version: anything,
+  values: record(anyText, anything),
+  config: anyText,
+};
+
+const className = text(/^[a-z\d]([a-z\d-]*[a-z\d])?$/, 'a name of a-z, 0-9 and "-"');
+
+/** The schema of `platform.cloud`. */
+export const cloudSchema = object(
+  {},
+  {
+    token: secretText,
+    applicationCredential: object({ id: secretText, secret: secretText }, {}, { secret: true }),
+    authUrl: text(/^https?:\/\/[^\s"@]+$/, "an http(s) URL without credentials", { secret: true }),
+    caCertificate: text(/-----BEGIN CERTIFICATE-----/, "a certificate as PEM", { secret: true }),
+    clusterName: text(
+      /^[a-z]([a-z\d-]{0,26}[a-z\d])?$/,
+      'at most 28 of a-z, 0-9 and "-", starting with a letter',
+    ),
+    storage: object({}, { ...chart, classes: record(className, record(nonEmptyText, anyText)) }),
+    loadBalancer: object({}, chart),
+  },
+  { secret: true },
+);

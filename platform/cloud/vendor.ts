@@ -1,0 +1,64 @@
+import type { ApiObject } from "cdk8s";
+import type { Late } from "../../constructs/index.ts";
+import { KeelsonError } from "../../errors.ts";
+import type { CloudTarget } from "./target.ts";
+
+/** What keelson installs on one cloud. */
+export interface Vendor {
+  readonly loadBalancer: VendorChart;
+  readonly storage: VendorChart & {
+    /** The name of the CSI driver. */
+    readonly driver: string;
+    /** The parameters of the standard StorageClass. */
+    readonly parameters: Readonly<Record<string, string>>;
+  };
+}
+
+/** A released chart of a cloud's controller. */
+export interface VendorChart {
+  readonly repo: string;
+  readonly chart: string;
+  readonly version: string;
+  readonly values: (install: Installation) => Readonly<Record<string, unknown>>;
+  /** Changes what the chart has no value for. @default - nothing */
+  readonly patch?: (objects: readonly ApiObject[]) => void;
+}
+
+/** What the values of a chart depend on. */
+export interface Installation extends Pick<CloudTarget, "clusterName" | "region"> {
+  readonly namespace: string;
+  /** The cluster's Kubernetes minor: `1.35`. */
+  readonly kubernetes: string;
+  /** For the pods that read the Secret, so that they restart when it changes. */
+  readonly podAnnotations: Readonly<Record<string, Late<string>>>;
+}
+
+/** The Secret with a controller's credentials and configuration, in the add-on's namespace. */
+export const settingsSecret = "cloud-settings";
+
+/** Keeps a controller, and so its credentials, off the workers. */
+export const onControlPlane = {
+  nodeSelector: { "node-role.kubernetes.io/control-plane": "" },
+  tolerations: [{ key: "node-role.kubernetes.io/control-plane", operator: "Exists", effect: "NoSchedule" }],
+} as const;
+
+/** The newest release that is not for a later Kubernetes minor, because a controller must not be newer than the API. */
+export function releaseFor(kubernetes: string, releases: readonly [string, ...string[]]): string {
+  const minorOf = (version: string): number => Number(version.split(".")[1]);
+  return releases.findLast((release) => minorOf(release) <= minorOf(kubernetes)) ?? releases[0];
+}
+
+/**
+ * The chart's only object of a kind.
+ *
+ * @throws KeelsonError KEELSON_INVALID_INPUT if the program's overrides have removed it or added another
+ */
+export function onlyObject(objects: readonly ApiObject[], kind: string): ApiObject {
+  const [found, ...others] = objects.filter((object) => object.kind === kind);
+  if (found !== undefined && others.length === 0) return found;
+  throw new KeelsonError(
+    "KEELSON_INVALID_INPUT",
+    `Cannot configure the cloud's chart: it must render exactly one ${kind}`,
+    { fix: "Check chart, version and values in platform.cloud" },
+  );
+}

@@ -1,0 +1,142 @@
+import { unblockCreation } from "../../../kube/cloud-resources/block-creation.ts";
+import { cloudLoadBalancers } from "../../../kube/cloud-resources/load-balancers.ts";
+import { type CloudResources, releaseAll } from "../../../kube/cloud-resources/release.ts";
+import { cloudVolumes } from "../../../kube/cloud-resources/volumes.ts";
+import { allowsDeletion, isKept } from "../../../delivery/retention.ts";
+import { isUnreachable } from "../../../delivery/unreachable.ts";
+import { KeelsonError } from "../../../errors.ts";
+import type { SshRoute } from "../../../fleet/store/stack-records.ts";
+import type { KubeClient } from "../../../kube/client.ts";
+import type { KubeObject } from "../../../kube/object.ts";
+import { deletesUnreachable } from "../consent.ts";
+import type { Call, Resource } from "../resource.ts";
+import { anyObject, nonEmptyText, properties } from "../schemas.ts";
+import { clusterServices } from "./cluster-services.ts";
+
+export interface CloudCleanupInputs {
+  readonly cluster: { readonly name: string; readonly timeoutScale?: number };
+  /** Unknown in the preview of a new cluster, as the kubeconfig is. */
+  readonly clusterId?: string;
+  readonly kubeconfig?: string;
+  /** @default - the API is reached directly */
+  readonly ssh?: SshRoute;
+  /** The CSI driver whose volumes are deleted. @default - the load balancers of Services are deleted */
+  readonly driver?: string;
+}
+
+const common = {
+  outputs: [],
+  secretOutputs: [],
+  refreshBeforeUpdate: false,
+  diff: {},
+  inputs: properties(
+    { cluster: anyObject, clusterId: nonEmptyText, kubeconfig: nonEmptyText },
+    { ssh: anyObject, driver: nonEmptyText },
+  ),
+  id: ({ driver = "load-balancers" }: CloudCleanupInputs) => driver,
+  update: () => Promise.resolve({}),
+  read: () => Promise.resolve("unchanged" as const),
+};
+
+/**
+ * Deleting it deletes what a controller has created in the cloud, which no state lists. It depends on the controller, the
+ * nodes and the credentials, so Pulumi deletes it while they still work.
+ */
+export const cloudCleanup: Resource<CloudCleanupInputs, object> = {
+  ...common,
+  type: "keelson:index:CloudCleanup",
+  async create(call, inputs) {
+    // A destroy that was given up after the cleanup has left its policy.
+    if (!call.operation.preview)
+      await withResources(call, inputs, ({ creation }, client) => unblockCreation(client, creation));
+    return { outputs: {} };
+  },
+  delete: (call, { inputs }) =>
+    withResources(call, inputs, async (resources, client) => {
+      // A destroy that failed here has already removed the guard from the state.
+      if (isClusterDeclared(call, inputs)) return assertNone(call, resources, inputs);
+      const { signal, log } = call.operation;
+      const { name } = inputs.cluster;
+      const kept = await releaseAll(client, resources, {
+        signal,
+        onProgress: (line) => {
+          log(name, line);
+        },
+      });
+      if (kept.length > 0) {
+        call.warn(
+          `These ${resources.noun} of cluster "${name}" are kept, and the cloud bills them until you delete them:\n${listed(kept)}`,
+        );
+      }
+    }),
+};
+
+/** Refuses to remove a controller from a cluster that stays, as long as something in the cloud depends on it. */
+export const cloudCleanupGuard: Resource<CloudCleanupInputs, object> = {
+  ...common,
+  type: "keelson:index:CloudCleanupGuard",
+  create: () => Promise.resolve({ outputs: {} }),
+  delete: (call, { inputs }) =>
+    withResources(call, inputs, (resources) => assertNone(call, resources, inputs)),
+};
+
+async function withResources(
+  { backend, warn }: Call,
+  { cluster, kubeconfig = "", ssh, driver }: CloudCleanupInputs,
+  work: (resources: CloudResources, client: KubeClient) => Promise<void>,
+): Promise<void> {
+  const client = await backend.delivery.connect(kubeconfig, ssh);
+  const resources =
+    driver === undefined ? cloudLoadBalancers(client) : cloudVolumes(client, driver, isRetained);
+  try {
+    await work(resources, client);
+  } catch (error) {
+    if (!isUnreachable(error)) throw error;
+    const what = `the ${resources.noun} of cluster "${cluster.name}"`;
+    if (!deletesUnreachable()) {
+      throw new KeelsonError("KEELSON_API_UNAVAILABLE", `Cannot list ${what}: its API is unreachable`, {
+        cause: error,
+        fix: "Repair the cluster and run the same command again. To go on without it, set PULUMI_K8S_DELETE_UNREACHABLE=true, and delete them in the cloud's console",
+      });
+    }
+    warn(`The API is unreachable, so ${what} were not deleted. Delete them in the cloud's console`);
+  } finally {
+    client.close();
+  }
+}
+
+/**
+ * The claims of a StatefulSet have no annotation, and may outlive it. Kubernetes gives them its labels and an ordinal,
+ * and an owner only if its policy is to delete them.
+ */
+function isRetained(object: KubeObject): boolean {
+  const { name, namespace, labels, ownerReferences = [] } = object.metadata;
+  const isOfStatefulSet = namespace !== undefined && labels !== undefined && /-\d+$/.test(name);
+  return isKept(object) || (isOfStatefulSet && ownerReferences.length === 0 && !allowsDeletion(object));
+}
+
+function isClusterDeclared({ recorded }: Call, { clusterId }: CloudCleanupInputs): boolean {
+  return recorded(clusterServices).some((each) => each.inputs.clusterId === clusterId && each.isDeclared());
+}
+
+async function assertNone(
+  { operation: { signal } }: Call,
+  resources: CloudResources,
+  { cluster, driver }: CloudCleanupInputs,
+): Promise<void> {
+  const { doomed, kept } = await resources.find(signal);
+  const names = [...doomed.map(({ name }) => name), ...kept];
+  if (names.length === 0) return;
+  const option = driver === undefined ? "loadBalancer" : "storage";
+  throw new KeelsonError(
+    "KEELSON_REMOVAL_REFUSED",
+    `Cannot remove platform.${option} from cluster "${cluster.name}": these ${resources.noun} still need its controller\n${listed(names)}`,
+    {
+      fix: `Restore ${option}: "cloud" and run \`pulumi up\`. Delete them, and remove the option in a later run`,
+    },
+  );
+}
+
+function listed(names: readonly string[]): string {
+  return names.map((name) => `- ${name}`).join("\n");
+}
