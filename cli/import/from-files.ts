@@ -3,6 +3,7 @@ import { join } from "node:path";
 import type { ParsedObject } from "../../constructs/manifests/parse/parse-manifests.ts";
 import { readManifests } from "../../constructs/manifests/read-manifests.ts";
 import { KeelsonError } from "../../errors.ts";
+import { prepareToolNow } from "../../toolchain/on-demand.ts";
 import type { FoundObject } from "./crds.ts";
 
 /** Reads files, folders and kustomizations as the Manifests construct does. */
@@ -13,7 +14,7 @@ export function readFiles(paths: readonly string[]): readonly FoundObject[] {
         fix: "Pass it as --chart",
       });
     }
-    return readManifests(path, true).objects.map(toFoundObject);
+    return readManifests(path, true, prepareToolNow).objects.map(toFoundObject);
   });
 }
 

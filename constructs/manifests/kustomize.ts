@@ -19,22 +19,21 @@ export function kustomizationIn(folder: string): string | undefined {
   return kustomizationNames.map((name) => join(folder, name)).find((path) => existsSync(path));
 }
 
-const commands = [
-  ["kubectl", "kustomize"],
-  ["kustomize", "build"],
-] as const;
+/** Prepares a tool that is not on the PATH, and returns its path. */
+export type PrepareTool = (name: "kubectl") => string;
 
 /** Remote bases are cloned with git, which can take a while. */
 const timeoutMinutes = 5;
 
 /**
- * Builds a kustomization with the `kubectl` on the PATH, or else with `kustomize`, and returns the YAML.
+ * Builds a kustomization with the `kubectl` or `kustomize` on the PATH, or else with a prepared kubectl, and returns the
+ * YAML.
  *
- * @throws KeelsonError if neither is installed, or the build fails
+ * @throws KeelsonError if none of them is available, or the build fails
  */
-export function buildKustomization(folder: string): string {
+export function buildKustomization(folder: string, prepareTool: PrepareTool | undefined): string {
   const cannot = `Cannot build the kustomization "${folder}"`;
-  for (const [binary, subcommand] of commands) {
+  for (const [binary, subcommand] of commands(prepareTool)) {
     // An absolute path cannot be mistaken for an option or a repository.
     const { error, status, stdout, stderr } = spawnSync(binary, [subcommand, resolve(folder)], {
       encoding: "utf8",
@@ -53,6 +52,13 @@ export function buildKustomization(folder: string): string {
   throw new KeelsonError("KEELSON_TOOL_MISSING", `${cannot}: neither kubectl nor kustomize is on the PATH`, {
     fix: "Install kubectl: https://kubernetes.io/docs/tasks/tools/",
   });
+}
+
+/** A generator, because preparing kubectl may download it. */
+function* commands(prepareTool: PrepareTool | undefined): Generator<readonly [string, string]> {
+  yield ["kubectl", "kustomize"];
+  yield ["kustomize", "build"];
+  if (prepareTool !== undefined) yield [prepareTool("kubectl"), "kustomize"];
 }
 
 const failures: Readonly<Record<string, string>> = {

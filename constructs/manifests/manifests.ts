@@ -11,6 +11,7 @@ import type { Exception } from "../core/finding.ts";
 import { setOrigin } from "../core/third-party.ts";
 import { isPlainObject, isSameJson } from "../values/json.ts";
 import { addObjects } from "./add-objects.ts";
+import { chartEngineOf } from "./helm/engine.ts";
 import type { ParsedObject } from "./parse/parse-manifests.ts";
 import { readManifests } from "./read-manifests.ts";
 
@@ -57,7 +58,8 @@ export class Manifests extends Construct {
     checkExceptions(draft, allow);
     addExceptions(this, allow);
     try {
-      const { objects, empty } = readManifests(typeof path === "string" ? path : path.href, recursive);
+      const location = typeof path === "string" ? path : path.href;
+      const { objects, empty } = readManifests(location, recursive, chartEngineOf(this)?.prepareTool);
       for (const source of empty) {
         draft.report("manifest-empty", "path", {
           message: `${source} contains no objects, so any that it contained before would be deleted`,

@@ -3,7 +3,13 @@ import { fileURLToPath } from "node:url";
 import { KeelsonError } from "../../errors.ts";
 import { checkSize, sizeLimits } from "../../validation/input-limits.ts";
 import { entriesOf, isFolder, readText } from "./files.ts";
-import { buildKustomization, findEmptyResources, kustomizationIn, kustomizationNames } from "./kustomize.ts";
+import {
+  buildKustomization,
+  findEmptyResources,
+  kustomizationIn,
+  kustomizationNames,
+  type PrepareTool,
+} from "./kustomize.ts";
 import { type ParsedObject, parseManifests } from "./parse/parse-manifests.ts";
 
 /** The content of a file, a folder or a kustomization. */
@@ -18,11 +24,15 @@ export interface ReadManifests {
  *
  * @throws KeelsonError if an input is missing, malformed or too large
  */
-export function readManifests(location: string, recursive: boolean): ReadManifests {
+export function readManifests(
+  location: string,
+  recursive: boolean,
+  prepareTool: PrepareTool | undefined,
+): ReadManifests {
   const given = localPath(location);
   const path = !isFolder(given) && kustomizationNames.includes(basename(given)) ? dirname(given) : given;
   if (!isFolder(path)) return readFiles([path], `"${path}"`);
-  if (kustomizationIn(path) !== undefined) return readKustomization(path);
+  if (kustomizationIn(path) !== undefined) return readKustomization(path, prepareTool);
   const files = filesIn(path, recursive);
   if (files.length > 0) return readFiles(files, `"${path}"`);
   throw new KeelsonError(
@@ -43,10 +53,10 @@ function localPath(location: string): string {
   });
 }
 
-function readKustomization(folder: string): ReadManifests {
+function readKustomization(folder: string, prepareTool: PrepareTool | undefined): ReadManifests {
   const source = `the Kustomize output of "${folder}"`;
   const empty = findEmptyResources(folder).map((file) => `"${file}"`);
-  const objects = parseOnce(buildKustomization(folder), source);
+  const objects = parseOnce(buildKustomization(folder, prepareTool), source);
   return { objects, empty: objects.length === 0 && empty.length === 0 ? [source] : empty };
 }
 

@@ -5,8 +5,10 @@ import { delimiter, join } from "node:path";
 import { secret } from "@pulumi/pulumi";
 import { Helm } from "cdk8s";
 import { describeFindings, Manifests } from "../../constructs/index.ts";
+import { type ChartEngine, useChartEngine } from "../../constructs/manifests/helm/engine.ts";
 import { render } from "../../constructs/testing/index.ts";
 import { resolve } from "../../toolchain/index.ts";
+import { prepareToolNow } from "../../toolchain/on-demand.ts";
 import { useHelm } from "../support/charts.ts";
 import { useFileTrees } from "../support/file-tree.ts";
 import { files, malformed, scalars, widget } from "../support/manifest-samples.ts";
@@ -151,6 +153,25 @@ template:
     assert.equal(expected.length, 3);
     assert.deepEqual(read(path).objects, expected);
     assert.deepEqual(read(join(path, "kustomization.yaml")).objects, expected);
+  });
+
+  it("builds a kustomization with the toolchain's kubectl for an engine, if the PATH has none", () => {
+    const path = join(tree(overlay), "prod");
+    const withKubectl = process.env["PATH"] ?? "";
+    const expected = read(path).objects;
+    process.env["PATH"] = tree({});
+
+    try {
+      const app = render((chart) => {
+        useChartEngine(chart, { prepareTool: prepareToolNow } as ChartEngine);
+        return new Manifests(chart, "theirs", { path });
+      });
+
+      assert.equal(app.objects.length, 3);
+      assert.deepEqual(app.objects, expected);
+    } finally {
+      process.env["PATH"] = withKubectl;
+    }
   });
 
   const badLiteral = "resources: [../base]\nsecretGenerator: [{name: c, literals: [hunter2]}]";
