@@ -7,6 +7,7 @@ import { App, describeFindings, Manifests, type ManifestsProps, RawObject } from
 import { render } from "../../constructs/testing/index.ts";
 import { lateValue } from "../../constructs/values/late.ts";
 import { useFileTrees } from "../support/file-tree.ts";
+import { crdOf, versionOf } from "../support/imported-crds.ts";
 
 const configMap = (name: string, data = "a: b"): string =>
   `apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: ${name}\ndata:\n  ${data}\n`;
@@ -197,6 +198,47 @@ describe("Manifests", () => {
 
     assert.match(describeFindings(theirs.findings), /^warning .*\[service-not-headless\]/);
     assert.match(describeFindings(ours.findings), /^error .*\[service-not-headless\]/);
+  });
+
+  it("accepts an empty string for an enum, except in the program's own objects", () => {
+    const pod = (imagePullPolicy: string) => ({
+      apiVersion: "v1",
+      kind: "Pod",
+      metadata: { name: "a" },
+      spec: { containers: [{ name: "a", image: "a:1", imagePullPolicy }] },
+    });
+
+    read({ path: file(documents(pod(""))) }).expectFindings();
+    read({ path: file(documents(pod("Sometimes"))) }).expectFindings("invalid-value");
+    render((chart) => new RawObject(chart, "a", pod(""))).expectFindings("invalid-value");
+  });
+
+  it("expects an operator to create the pods that its selectors match", () => {
+    const labels = { app: "db" };
+    const selecting = [
+      {
+        apiVersion: "v1",
+        kind: "Pod",
+        metadata: { name: "operator" },
+        spec: { containers: [{ name: "a", image: "a:1" }] },
+      },
+      {
+        apiVersion: "v1",
+        kind: "Service",
+        metadata: { name: "db" },
+        spec: { selector: labels, ports: [{ port: 1 }] },
+      },
+      {
+        apiVersion: "policy/v1",
+        kind: "PodDisruptionBudget",
+        metadata: { name: "db" },
+        spec: { selector: { matchLabels: labels }, maxUnavailable: 1 },
+      },
+    ];
+    const crd = crdOf("Database", [versionOf("v1", {})]);
+
+    read({ path: file(documents(...selecting, crd)) }).expectFindings();
+    read({ path: file(documents(...selecting)) }).expectFindings("target-missing", "selects-nothing");
   });
 
   it("knows the Roles that Kubernetes creates", () => {

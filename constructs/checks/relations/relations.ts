@@ -5,6 +5,7 @@ import { Inventory } from "./inventory.ts";
 import { findInMonitors } from "./monitors.ts";
 import { findInNetwork, Network } from "./network-policies.ts";
 import { findBlockedExternalTraffic } from "./external-traffic.ts";
+import { withoutOperatorPods } from "./operator-pods.ts";
 import { findInPlatform } from "./platform.ts";
 import { findInReferences } from "./references.ts";
 import { findInRoutes } from "./routes.ts";
@@ -14,7 +15,7 @@ import { findInServices } from "./services.ts";
 export function findInRelations(rendered: readonly Rendered[]): readonly Finding[] {
   const inventory = new Inventory(rendered);
   const network = new Network(inventory);
-  return [
+  const findings = [
     ...findInServices(inventory),
     ...findSharedSelectors(inventory),
     ...findInNetwork(network),
@@ -24,4 +25,5 @@ export function findInRelations(rendered: readonly Rendered[]): readonly Finding
     ...findInMonitors(inventory),
     ...findInPlatform(inventory),
   ];
+  return withoutOperatorPods(findings, rendered);
 }

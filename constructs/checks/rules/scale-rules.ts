@@ -4,6 +4,7 @@ import { at, listAt, nameOf, namespaceOf } from "../../values/manifest-fields.ts
 import type { Rendered } from "../../core/rendered.ts";
 import { containersOf } from "../../capacity/pod-amounts.ts";
 import type { Workload } from "../../capacity/workloads.ts";
+import { withoutOperatorPods } from "../relations/operator-pods.ts";
 
 /** Checks HorizontalPodAutoscalers, PodDisruptionBudgets and headless Services against their workloads. */
 export function findInScale(
@@ -14,7 +15,7 @@ export function findInScale(
   const services = ofKind("Service");
   return [
     ...ofKind("HorizontalPodAutoscaler").flatMap((scaler) => inAutoscaler(scaler, workloads)),
-    ...inBudgets(ofKind("PodDisruptionBudget"), workloads),
+    ...withoutOperatorPods(inBudgets(ofKind("PodDisruptionBudget"), workloads), rendered),
     ...workloads.flatMap((workload) => inStatefulSet(workload, services)),
   ];
 }

@@ -10,6 +10,7 @@ import { findAt, type FindingText } from "../../core/exceptions.ts";
 import type { Finding, FindingCode } from "../../core/finding.ts";
 import { profileOf } from "../../core/profile.ts";
 import type { Rendered } from "../../core/rendered.ts";
+import { isThirdParty } from "../../core/third-party.ts";
 
 /** Validates objects against the schemas of the cluster's Kubernetes version and the known CRDs. */
 export function findInObjects(scope: IConstruct, rendered: readonly Rendered[]): readonly Finding[] {
@@ -40,13 +41,17 @@ class ObjectCheck {
     const custom = own ? undefined : (this.#custom.get(this.#name) ?? wellKnownKind(...this.#api));
     const schema = own ?? (custom?.served === true ? custom : undefined);
     if (schema === undefined) return [this.#findUnknown()];
-    const problems = validate(this.#rendered.json, schema.type).map((problem) =>
-      this.#find(
-        problem.code,
-        problem.path,
-        own ? this.#withOtherMinors(this.#withoutSecret(problem)) : problem,
-      ),
-    );
+    // Charts write "" for a value that is not set, and the API server replaces it with the default in most fields.
+    const allowsEmpty = own !== undefined && isThirdParty(this.#rendered.object);
+    const problems = validate(this.#rendered.json, schema.type)
+      .filter(({ isEmptyEnum = false }) => !(isEmptyEnum && allowsEmpty))
+      .map((problem) =>
+        this.#find(
+          problem.code,
+          problem.path,
+          own ? this.#withOtherMinors(this.#withoutSecret(problem)) : problem,
+        ),
+      );
     return [...problems, ...this.#findDeprecations(own, custom)];
   }
 

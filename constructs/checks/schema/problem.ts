@@ -5,6 +5,8 @@ export interface Problem {
   readonly path: string;
   readonly message: string;
   readonly fix: string;
+  /** Whether the value is an empty string in place of one of an enum's values. @default false */
+  readonly isEmptyEnum?: boolean;
 }
 
 /** Quotes a value for a message, and truncates it if it is long. */

@@ -128,6 +128,7 @@ function invalidEnumValue(value: unknown, values: readonly unknown[], path: stri
     path,
     message: `${quote(value)} is not one of ${words.map(String).join(", ")}`,
     fix,
+    ...(value === "" && { isEmptyEnum: true }),
   };
 }
 
