@@ -22,7 +22,10 @@ describeLong("a cluster with three control plane hosts on OpenStack, with the re
   before(async function () {
     skipWithoutLocalMachines(this);
     api = await OpenstackApi.start(new CloudMachines("openstack"));
-    stack = await CloudStack.openExample("openstack", { ...api.env, PATH: await openstackPlugin() });
+    stack = await CloudStack.open("test/e2e/programs/cloud-openstack", {
+      ...api.env,
+      PATH: await openstackPlugin(),
+    });
     // The range of this computer's addresses on the machines' networks.
     await stack.set({ sshFrom: "10.128.0.0/10" });
   });

@@ -27,6 +27,8 @@ export interface SshServerOptions {
   readonly wants?: { readonly left: readonly AuthenticationType[]; readonly besides?: boolean };
   /** Shell code that runs before each command, like a `~/.bashrc`. */
   readonly profile?: string;
+  /** Where a forwarded connection to an address goes. Undefined refuses it. @default - to that address */
+  readonly route?: (address: string) => string | undefined;
 }
 
 export interface SshServer {
@@ -161,7 +163,12 @@ function serve(client: ServerConnection, options: SshServerOptions, state: State
     });
   });
   client.on("tcpip", (accept, reject, info) => {
-    const socket = connect(info.destPort, info.destIP);
+    const address = options.route === undefined ? info.destIP : options.route(info.destIP);
+    if (address === undefined) {
+      reject();
+      return;
+    }
+    const socket = connect(info.destPort, address);
     socket.once("connect", () => {
       const channel = accept();
       channel.on("error", () => undefined);

@@ -1,45 +1,24 @@
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { join } from "node:path";
 import { localMachines } from "../../../machines/index.ts";
+import { guestInit } from "../../../machines/nspawn/cgroups.ts";
+import { defaultLayout, machinePaths } from "../../../machines/nspawn/layout.ts";
+import { readCgroups } from "../../../machines/nspawn/supervisor.ts";
 import { SshPool } from "../../../remote/pool.ts";
-import type { Connection } from "../../../remote/runner.ts";
-import { type BalancerBackend, haproxyConfig } from "./load-balancer.ts";
-
-/** The settings that a cloud gives a new machine. */
-export interface MachineLaunch {
-  /** The machine's ID in the cloud. */
-  readonly id: string;
-  /** The keys that may log in. */
-  readonly keys: readonly string[];
-  /** For cloud-init. */
-  readonly userData: string;
-  /** In the private network, with the length of its prefix. */
-  readonly privateAddress: string;
-  /** How long after its SSH server starts it gets the private address, in seconds. @default 0 */
-  readonly networkDelay?: number;
-  /** The floating IP of a previous machine. @default - a new one */
-  readonly publicAddress?: string | undefined;
-  /** The allowed inbound traffic. Everything else is blocked. */
-  readonly letIn: readonly { readonly port: string; readonly from: readonly string[] }[];
-}
-
-/** The machines behind a fake cloud API. */
-export interface Machines {
-  /** Returns the public address, a few seconds before SSH is available. */
-  begin(birth: MachineLaunch): Promise<string>;
-  /** Starts a load balancer, which is deleted like a machine. */
-  beginBalancer(id: string, privateAddress: string): Promise<BalancerBackend>;
-  /** Cuts the power. */
-  powerOff(id: string): Promise<void>;
-  /** Resolves a few seconds before SSH is available. */
-  powerOn(birth: MachineLaunch): Promise<void>;
-  end(id: string): Promise<void>;
-  endAll(): Promise<void>;
-}
+import { runCommand, succeed } from "../command.ts";
+import { firewallScript, firstBootScript, joinNetworkScript } from "./guest-setup.ts";
+import type { BalancerBackend, Firewall, MachineLaunch, Machines } from "./machines.ts";
+import type { HealthReport } from "./tcp-balancer.ts";
 
 /**
  * Local machines behind a fake cloud API. Each is configured as cloud-init would, and has the cloud's firewall rules.
  */
 export class CloudMachines implements Machines {
   readonly #fleet: string;
+  /** The last script of each running machine. */
+  readonly #firewalls = new Map<string, { readonly script: string; readonly applied: Promise<unknown> }>();
+  readonly #stopBalancer = new Map<string, () => void>();
 
   constructor(fleet: string) {
     this.#fleet = fleet;
@@ -50,145 +29,97 @@ export class CloudMachines implements Machines {
   }
 
   async begin(birth: MachineLaunch): Promise<string> {
-    const name = this.nameOf(birth.id);
-    const machine = await localMachines().create({ name, fleet: this.#fleet });
+    const machine = await localMachines().create({ name: this.nameOf(birth.id), fleet: this.#fleet });
     if (machine.address !== (birth.publicAddress ?? machine.address))
       throw new Error("The test must lose the machine with the lowest address that is free then");
-    await runScript(machine, setUp(birth));
-    return machine.address;
-  }
-
-  /** HAProxy on a machine of the private network, as Octavia's amphorae are. */
-  async beginBalancer(id: string, privateAddress: string): Promise<BalancerBackend> {
-    const machine = await localMachines().create({ name: this.nameOf(id), fleet: this.#fleet });
-    let last = runScript(machine, `set -e\n${install("haproxy")}\n${joinNetwork(privateAddress)}`);
-    await last;
-    return {
-      address: machine.address,
-      serve(listeners) {
-        // HAProxy ignores a reload during another reload, and this version does not report when one has finished.
-        const script = `cat >/etc/haproxy/haproxy.cfg <<'END'\n${haproxyConfig(listeners)}\nEND\nsystemctl reload-or-restart haproxy && sleep 0.5`;
-        return (last = last.then(() => runScript(machine, script)));
-      },
-    };
-  }
-
-  /** Runs a command on a machine with the test's own login, which the cloud API does not know. */
-  async run(id: string, command: string): Promise<string> {
-    const found = await localMachines().inspect(this.nameOf(id));
-    if (found === undefined) throw new Error(`There is no machine ${id}`);
-    const { address, privateKey } = found.machine;
     const pool = new SshPool();
     try {
-      return (await pool.get(id, { address, privateKey }).run(command)).stdout;
+      await pool.get(machine.address, machine).run("sh -s", { stdin: firstBootScript(birth) });
     } finally {
       await pool.close();
     }
+    await this.#startFirewall(birth);
+    return machine.address;
+  }
+
+  /** A process in the network namespace of a machine of its own, so that it is on the private network. */
+  async beginBalancer(id: string): Promise<BalancerBackend> {
+    const { address } = await localMachines().create({ name: this.nameOf(id), fleet: this.#fleet });
+    const program = [process.execPath, join(import.meta.dirname, "balancer-process.ts")];
+    const child = spawn("nsenter", ["--target", await this.#initOf(id), "--net", ...program], {
+      stdio: ["ignore", "inherit", "inherit", "ipc"],
+    });
+    const ended = new AbortController();
+    child.once("exit", () => {
+      ended.abort();
+    });
+    this.#stopBalancer.set(id, () => child.kill());
+    let last: Promise<HealthReport> = Promise.resolve({});
+    const ask = (message: object): Promise<HealthReport> =>
+      (last = last.then(async () => {
+        child.send(message);
+        return (await once(child, "message", { signal: ended.signal }))[0] as HealthReport;
+      }));
+    return {
+      address,
+      attach: async (link) =>
+        void (await this.run(id, `ip link delete eth1; set -e\n${joinNetworkScript(link)}`)),
+      serve: async (listeners) => void (await ask({ listeners })),
+      health: () => ask({}),
+    };
+  }
+
+  async setFirewall(id: string, firewall: Firewall): Promise<void> {
+    const [last, script] = [this.#firewalls.get(id), firewallScript(firewall)];
+    if (last === undefined) return;
+    const applied = last.script === script ? last.applied : last.applied.then(() => this.run(id, script));
+    this.#firewalls.set(id, { script, applied });
+    await applied;
+  }
+
+  /** Runs a command as root on a machine, as a cloud's console does: no firewall is in the way. */
+  async run(id: string, command: string): Promise<string> {
+    const enter = ["--target", await this.#initOf(id), "--mount", "--uts", "--ipc", "--net", "--pid"];
+    const shell = [
+      "/usr/bin/env",
+      "-i",
+      "HOME=/root",
+      "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin",
+    ];
+    return succeed(await runCommand("nsenter", [...enter, ...shell, "sh", "-c", command])).stdout;
   }
 
   powerOff(id: string): Promise<void> {
+    this.#firewalls.delete(id);
     return localMachines().powerOff(this.nameOf(id));
   }
 
-  /** Its network and firewall are set up by a unit at each boot. */
-  powerOn({ id }: MachineLaunch): Promise<void> {
-    return localMachines().start(this.nameOf(id));
+  async powerOn(birth: MachineLaunch): Promise<void> {
+    await localMachines().start(this.nameOf(birth.id));
+    await this.#startFirewall(birth);
   }
 
   end(id: string): Promise<void> {
+    this.#firewalls.delete(id);
+    this.#stopBalancer.get(id)?.();
     return localMachines().destroy(this.nameOf(id));
   }
 
   async endAll(): Promise<void> {
+    for (const stop of this.#stopBalancer.values()) stop();
     for (const name of await localMachines().list(this.#fleet)) await localMachines().destroy(name);
   }
-}
 
-interface CloudConfig {
-  readonly ssh_keys: { readonly ed25519_private: string };
-  readonly users?: readonly {
-    readonly name: string;
-    readonly sudo: string;
-    readonly ssh_authorized_keys: string[];
-  }[];
-}
-
-/** The private host key in the machine's user data. */
-export function hostKeyOf(birth: MachineLaunch): string {
-  return cloudConfigOf(birth).ssh_keys.ed25519_private;
-}
-
-export function cloudConfigOf({ userData }: Pick<MachineLaunch, "userData">): CloudConfig {
-  return JSON.parse(userData.replace("#cloud-config\n", "")) as CloudConfig;
-}
-
-async function runScript(machine: Connection, stdin: string): Promise<void> {
-  const pool = new SshPool();
-  try {
-    await pool.get(machine.address, machine).run("sh -s", { stdin });
-  } finally {
-    await pool.close();
+  #startFirewall({ id, firewall }: MachineLaunch): Promise<void> {
+    this.#firewalls.set(id, { script: "", applied: Promise.resolve() });
+    return this.setFirewall(id, firewall);
   }
-}
 
-function install(name: string): string {
-  return `apt-get -qq update && apt-get -qq -y --no-install-recommends install ${name} >/dev/null </dev/null`;
-}
-
-function joinNetwork(address: string): string {
-  return `ip link add eth1 type vxlan id 7 dstport 4790 group 239.1.1.1 dev host0
-ip address add ${address} dev eth1
-ip link set eth1 up`;
-}
-
-function setUp(birth: MachineLaunch): string {
-  const { keys, privateAddress, letIn, networkDelay = 0 } = birth;
-  const rules = letIn.flatMap(({ port, from }) =>
-    from.filter((range) => !range.includes(":")).map((range) => `tcp dport ${port} ip saddr ${range} accept`),
-  );
-  const users = (cloudConfigOf(birth).users ?? []).map(
-    ({ name, sudo, ssh_authorized_keys }) => `id ${name} 2>/dev/null || useradd -m -p '*' -s /bin/bash ${name}
-mkdir -p /home/${name}/.ssh
-echo '${ssh_authorized_keys.join("\n")}' >/home/${name}/.ssh/authorized_keys
-chown -R ${name} /home/${name}
-echo '${name} ${sudo}' >/etc/sudoers.d/90-cloud-init-users`,
-  );
-  return `set -e
-${install("nftables")}
-rm /etc/ssh/ssh_host_*
-umask 077
-cat >/etc/ssh/ssh_host_ed25519_key <<'END'
-${hostKeyOf(birth).trim()}
-END
-ssh-keygen -yf /etc/ssh/ssh_host_ed25519_key >/etc/ssh/ssh_host_ed25519_key.pub
-cat >>/root/.ssh/authorized_keys <<'END'
-${keys.join("\n")}
-END
-${users.join("\n")}
-cat >/etc/cloud-network <<'SCRIPT'
-nft -f - <<'END'
-table inet cloud {
-  chain in {
-    type filter hook prerouting priority -150
-    iifname != "host0" accept
-    ct state established,related accept
-    udp dport 4790 accept
-    ${rules.join("\n    ")}
-    ip protocol { tcp, udp } drop
+  async #initOf(id: string): Promise<string> {
+    const pid = await guestInit(
+      await readCgroups(machinePaths(defaultLayout(), this.#fleet, this.nameOf(id))),
+    );
+    if (pid === undefined) throw new Error(`Machine ${id} is not running`);
+    return String(pid);
   }
-}
-END
-until ip -4 address show dev host0 | grep -q inet; do sleep 0.1; done
-${networkDelay > 0 ? `sleep ${3 + networkDelay}` : ""}
-${joinNetwork(privateAddress)}
-SCRIPT
-cat >/etc/systemd/system/cloud-network.service <<'END'
-[Service]
-ExecStart=/bin/sh -e /etc/cloud-network
-[Install]
-WantedBy=multi-user.target
-END
-systemctl enable --quiet --now cloud-network
-systemd-run --quiet --on-active=3 systemctl restart ssh
-systemctl stop ssh`;
 }

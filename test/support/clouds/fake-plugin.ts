@@ -17,7 +17,7 @@ export interface Kind {
   /** The properties that are updated in place. Any other change replaces the resource. @default [] */
   readonly updates?: readonly string[];
   create(inputs: Values): Promise<{ readonly id: string; readonly outputs: Values }>;
-  update?(id: string, inputs: Values): Promise<Values>;
+  update?(id: string, inputs: Values, before: Values): Promise<Values>;
   /** The current state. Undefined if the resource no longer exists. */
   read(id: string, inputs: Values): Promise<Values | undefined>;
   end(id: string, inputs: Values): Promise<void>;
@@ -88,11 +88,14 @@ const handlers = {
   diff: answer((request: pb.DiffRequest) => {
     const response = new messages.DiffResponse();
     const changed = changedIn(valuesOf(request.getOldInputs()), valuesOf(request.getNews()));
-    const { updates = [] } = kindOf(request.getUrn());
+    const { updates = [], isNamed } = kindOf(request.getUrn());
     const { DIFF_NONE, DIFF_SOME } = messages.DiffResponse.DiffChanges;
     response.setChanges(changed.length === 0 ? DIFF_NONE : DIFF_SOME);
     response.setDiffsList([...changed]);
     response.setReplacesList(changed.filter((key) => !updates.includes(key)));
+    // As Pulumi's Terraform bridge does: a name that the program chose cannot exist twice.
+    const isAutoNamed = /-[\da-f]{7}$/.test(String(valuesOf(request.getNews())["name"]));
+    response.setDeletebeforereplace(isNamed && !isAutoNamed && !changed.includes("name"));
     return response;
   }),
   create: answer(async (request: pb.CreateRequest) => {
@@ -110,9 +113,9 @@ const handlers = {
   }),
   update: answer(async (request: pb.UpdateRequest) => {
     const [kind, news] = [kindOf(request.getUrn()), valuesOf(request.getNews())];
-    const response = new messages.UpdateResponse();
-    const outputs = request.getPreview() ? undefined : await kind.update?.(request.getId(), news);
     const olds = valuesOf(request.getOlds());
+    const response = new messages.UpdateResponse();
+    const outputs = request.getPreview() ? undefined : await kind.update?.(request.getId(), news, olds);
     // Computed properties keep their values, even if an input has the same name.
     const kept = Object.fromEntries(
       kind.outputs.flatMap((key) => (key in olds ? [[key, olds[key]]] : [])),

@@ -1,278 +1,208 @@
-import { createServer, type Server } from "node:http";
-import type { AddressInfo } from "node:net";
-import type { BalancerBackend } from "./load-balancer.ts";
-import type { MachineLaunch, Machines } from "./cloud-machines.ts";
+import { HetznerBalancers } from "./hetzner-balancers.ts";
+import { actOnNetwork, checkedRules, createNetwork, networkZones } from "./hetzner-networks.ts";
+import {
+  type Balancer,
+  type Collection,
+  hasLabels,
+  HetznerProject,
+  type Item,
+  limitExceeded,
+  type Network,
+  refusal,
+  type Server,
+} from "./hetzner-project.ts";
+import { disks, HetznerServers } from "./hetzner-servers.ts";
+import { type JsonServer, serveJson, type Values } from "./json-server.ts";
+import type { Machines } from "./machines.ts";
 
-type Item = Readonly<Record<string, unknown>> & { readonly id: number };
-
-/** Resources that cost money or would block the next run if they were left behind. */
-const collections = [
-  "servers",
-  "ssh_keys",
-  "networks",
-  "firewalls",
-  "placement_groups",
-  "load_balancers",
-] as const;
-type Collection = (typeof collections)[number];
-
-interface Service {
-  readonly listen_port: number;
-  readonly destination_port: number;
-  readonly health_check: { readonly interval: number; readonly http?: { readonly path: string } };
-}
-
-/** Server types, with their disks in GB. */
-const disks: Readonly<Record<string, number>> = { cx23: 40, cx33: 80, cx43: 160, cax21: 80 };
-const locations = [{ name: "fsn1", available: true }];
-
-/** An error response in Hetzner's format (docs.hetzner.cloud, "Errors"). */
-class Refusal extends Error {
-  readonly status: number;
-  readonly code: string;
-
-  constructor(status: number, code: string, message: string) {
-    super(message);
-    this.status = status;
-    this.code = code;
-  }
-}
+const locations = Object.keys(networkZones).map((name) => ({ name, available: true }));
 
 /** The part of Hetzner Cloud's API that a cluster needs, with machines behind its servers. */
 export class HetznerApi {
-  readonly #all: Record<Collection, Map<number, Item>> = {
-    servers: new Map(),
-    ssh_keys: new Map(),
-    networks: new Map(),
-    firewalls: new Map(),
-    placement_groups: new Map(),
-    load_balancers: new Map(),
-  };
-  readonly #balancers = new Map<number, BalancerBackend>();
-  readonly #births = new Map<number, MachineLaunch>();
-  /** Called before a server is powered off. */
-  onPowerOff: (name: string) => void | Promise<void> = () => undefined;
+  /** How many servers the project may have. */
+  quota = Infinity;
+  /** Whether the location has no capacity for new servers. */
+  isFull = false;
+  /** Whether the API accepts the token. */
+  isAuthorized = true;
   /** The peak number of servers. */
   peak = 0;
-  /** The age of the newest target each time a target was removed, in milliseconds. */
-  readonly targetAges: number[] = [];
+  /** Called before a server is powered off. */
+  onPowerOff: (name: string) => void | Promise<void> = () => undefined;
+  readonly #project = new HetznerProject();
+  readonly #existing = new Set<number>();
+  readonly #servers: HetznerServers;
+  readonly #balancers: HetznerBalancers;
   readonly #machines: Machines;
-  readonly #server: Server;
-  #last = 100;
+  #server!: JsonServer;
 
   private constructor(machines: Machines) {
     this.#machines = machines;
-    this.#server = createServer((request, response) => {
-      void request
-        .toArray()
-        .then((parts) =>
-          this.#answer(request.method ?? "", request.url ?? "", Buffer.concat(parts as Buffer[]).toString()),
-        )
-        .then(
-          (answer) => [200, answer] as const,
-          (error: unknown) => {
-            const { status = 500, code = "server_error", message } = error as Partial<Refusal>;
-            return [status, { error: { code, message } }] as const;
-          },
-        )
-        .then(([status, answer]) => {
-          response.writeHead(status, { "content-type": "application/json" });
-          response.end(JSON.stringify(answer));
-        });
-    });
+    this.#servers = new HetznerServers(this.#project, machines);
+    this.#balancers = new HetznerBalancers(this.#project, machines);
   }
 
   static async start(machines: Machines): Promise<HetznerApi> {
     const api = new HetznerApi(machines);
-    await new Promise<void>((resolve) => {
-      api.#server.listen(0, "127.0.0.1", resolve);
+    api.#server = await serveJson(async (method, url, body) => {
+      if (!api.isAuthorized) throw refusal(401, "unauthorized", "unable to authenticate");
+      const answer = await api.#answer(method, url, body);
+      if (method !== "GET") await api.#sync();
+      return [200, answer];
     });
     return api;
   }
 
   get endpoint(): string {
-    return `http://127.0.0.1:${(this.#server.address() as AddressInfo).port}`;
+    return this.#server.url;
   }
 
-  /** All resources, as `servers/edge-cp1-1a2b3c4`. */
+  /** Points the plugin at this API. */
+  get env(): Record<string, string> {
+    return { HCLOUD_ENDPOINT: this.endpoint };
+  }
+
+  /** The age of the newest target each time a target was removed, in milliseconds. */
+  get targetAges(): readonly number[] {
+    return this.#balancers.targetAges;
+  }
+
+  /** All resources but those of `addNetwork`, as `servers/edge-cp1-1a2b3c4`. */
   list(): readonly string[] {
-    return collections.flatMap((kind) =>
-      [...this.#all[kind].values()].map(({ name }) => `${kind}/${String(name)}`),
+    return Object.entries(this.#project.all).flatMap(([kind, items]) =>
+      [...items.values()].flatMap(({ id, name }) => (this.#existing.has(id) ? [] : [`${kind}/${name}`])),
     );
   }
 
-  /** The server whose name starts with the prefix. */
-  server(prefix: string): { readonly id: number; readonly address: string; readonly size: string } {
-    const found = [...this.#all.servers.values()].find(({ name }) => String(name).startsWith(prefix));
+  /** Creates a network outside Pulumi, with a subnet in eu-central and a default route. */
+  addNetwork({ name, range, subnet = range }: { name: string; range: string; subnet?: string }): {
+    readonly id: string;
+    readonly subnetId: string;
+  } {
+    const network = createNetwork(this.#project, { name, ip_range: range });
+    actOnNetwork(this.#project, network, "add_subnet", { ip_range: subnet, network_zone: "eu-central" });
+    network.routes = [{ destination: "0.0.0.0/0", gateway: range.replace(/\d+\/\d+$/, "254") }];
+    this.#project.all.networks.set(network.id, network);
+    this.#existing.add(network.id);
+    return { id: String(network.id), subnetId: `${network.id}-${subnet}` };
+  }
+
+  /** The server whose name starts with the prefix. A private one has an `address` too, at which it must not respond. */
+  server(prefix: string): {
+    readonly id: number;
+    readonly address: string;
+    readonly privateAddress: string;
+    readonly isPublic: boolean;
+    readonly size: string;
+  } {
+    const found = this.#project.servers.find(({ name }) => name.startsWith(prefix));
     if (found === undefined) throw new Error(`There is no server ${prefix}`);
-    const { ipv4 } = found["public_net"] as { readonly ipv4: { readonly ip: string } };
-    return { id: found.id, address: ipv4.ip, size: String(found["server_type"]) };
+    const { id, private_net, public_net, server_type: size } = found;
+    const address = this.#project.machines.get(id)?.address ?? "";
+    return {
+      id,
+      address,
+      privateAddress: private_net[0]?.ip ?? "",
+      isPublic: public_net.ipv4 !== null,
+      size,
+    };
   }
 
   /** Deletes a server outside Pulumi. */
   async lose(prefix: string): Promise<void> {
-    const { id } = this.server(prefix);
-    this.#all.servers.delete(id);
-    for (const balancer of this.#all.load_balancers.values())
-      await this.#serve(this.#act(balancer, "remove_target", { server: { id } }));
-    await this.#machines.end(String(id));
+    await this.#servers.delete(this.#project.find("servers", this.server(prefix).id));
+    await this.#sync();
   }
 
   async stop(): Promise<void> {
-    this.#server.closeAllConnections();
-    this.#server.close();
+    this.#server.stop();
     await this.#machines.endAll();
   }
 
-  async #answer(method: string, url: string, text: string): Promise<object> {
-    const [kind = "", id, actions, verb] = url.split("/").slice(1);
-    if (kind.includes("?")) return this.#search(new URL(url, this.endpoint));
-    const items = (this.#all as Readonly<Record<string, Map<number, Item>>>)[kind];
-    if (items === undefined) throw new Refusal(404, "not_found", `there is no ${url}`);
-    const body = text === "" ? {} : (JSON.parse(text) as Readonly<Record<string, unknown>>);
-    const one = kind.slice(0, -1);
-    if (id === undefined) return { [one]: await this.#create(kind as Collection, items, body) };
-    const found = items.get(Number(id));
-    if (found === undefined) throw new Refusal(404, "not_found", `${one} with ID '${id}' not found`);
-    if (actions === "actions")
-      return {
-        [one]: await (kind === "servers"
-          ? this.#actOnServer(found, verb, body)
-          : this.#serve(this.#act(found, verb, body))),
-      };
-    if (method === "DELETE") return this.#delete(kind as Collection, found);
-    if (method === "PUT") items.set(found.id, { ...found, ...body });
-    return { [one]: items.get(found.id) };
+  async #sync(): Promise<void> {
+    await this.#servers.sync();
+    await this.#balancers.sync();
   }
 
-  #search({ pathname, searchParams }: URL): object {
-    const name = searchParams.get("name") ?? "";
-    if (pathname === "/server_types")
-      return { server_types: name in disks ? [{ name, disk: disks[name], locations }] : [] };
-    const wanted = (searchParams.get("label_selector") ?? "").split(",").map((each) => each.split("="));
-    const fits = ({ labels }: Item): boolean =>
-      wanted.every(([key = "", value]) => (labels as Record<string, string>)[key] === value);
-    return { servers: [...this.#all.servers.values()].filter(fits) };
-  }
-
-  /** Changing the type needs a server that is off and a disk at least as large, and starts the server again. */
-  async #actOnServer(
-    server: Item,
-    verb: string | undefined,
-    body: Readonly<Record<string, unknown>>,
-  ): Promise<Item> {
-    if (verb === "poweroff") {
-      await this.onPowerOff(String(server["name"]));
-      await this.#machines.powerOff(String(server.id));
-      return Object.assign(server, { status: "off" });
+  async #answer(method: string, { pathname, searchParams }: URL, body: Values): Promise<object> {
+    const [name = "", id, , verb] = pathname.replace(/^\/v1/, "").split("/").slice(1);
+    if (name === "server_types") {
+      const type = searchParams.get("name") ?? "";
+      return { server_types: type in disks ? [{ name: type, disk: disks[type], locations }] : [] };
     }
-    if (verb !== "change_type") throw new Refusal(404, "not_found", `there is no action ${verb ?? ""}`);
-    if (server["status"] !== "off") throw new Refusal(409, "server_not_stopped", "server must be stopped");
-    const disk = disks[String(body["server_type"])] ?? 0;
-    if (disk < Number(server["primary_disk_size"]))
-      throw new Refusal(422, "invalid_server_type", "the server type does not fit");
-    await this.#machines.powerOn(this.#births.get(server.id)!);
-    const grown = body["upgrade_disk"] === true && { primary_disk_size: disk };
-    return Object.assign(server, { status: "running", server_type: body["server_type"], ...grown });
+    if (!(name in this.#project.all)) throw refusal(404, "not_found", `there is no ${pathname}`);
+    const [kind, one] = [name as Collection, name.slice(0, -1)];
+    if (id === undefined)
+      return method === "GET"
+        ? { [kind]: await this.#search(kind, searchParams) }
+        : { [one]: await this.#create(kind, body) };
+    const item: Item = this.#project.find(kind, id);
+    if (method === "DELETE") return this.#delete(kind, item).then(() => ({}));
+    if (verb !== undefined) await this.#act(kind, item, verb, body);
+    if (method === "PUT") {
+      this.#project.checkNameAndLabels(kind, { ...item, ...body });
+      Object.assign(item, body);
+    }
+    return { [one]: await this.#view(kind, item) };
   }
 
-  async #create(
-    kind: Collection,
-    items: Map<number, Item>,
-    body: Readonly<Record<string, unknown>>,
-  ): Promise<Item> {
-    if ([...items.values()].some(({ name }) => name === body["name"]))
-      throw new Refusal(409, "uniqueness_error", `${kind} name is already used`);
-    const id = ++this.#last;
-    const made: Item = kind === "servers" ? await this.#boot(id, body) : { subnets: [], ...body, id };
-    if (kind === "load_balancers") {
-      const balancer = await this.#machines.beginBalancer(String(id), `10.0.0.${id - 98}/16`);
-      this.#balancers.set(id, balancer);
-      Object.assign(made, { services: [], targets: [], public_net: { ipv4: { ip: balancer.address } } });
+  #view(kind: Collection, item: Item): Promise<object> {
+    return kind === "load_balancers" ? this.#balancers.view(item as Balancer) : Promise.resolve(item);
+  }
+
+  #search(kind: Collection, query: URLSearchParams): Promise<readonly object[]> {
+    const found = [...this.#project.all[kind].values()].filter(
+      (each) =>
+        hasLabels(each, query.get("label_selector") ?? "") && each.name === (query.get("name") ?? each.name),
+    );
+    return Promise.all(found.map((each) => this.#view(kind, each)));
+  }
+
+  async #create(kind: Collection, body: Values): Promise<Item> {
+    const project = this.#project;
+    const items = project.all[kind] as Map<number, Item>;
+    if (items.size >= (kind === "servers" ? this.quota : 50)) throw limitExceeded(kind.slice(0, -1));
+    if (kind === "servers") {
+      if (this.isFull) throw refusal(412, "resource_unavailable", "error during placement");
+      const booting = this.#servers.create(body);
+      this.peak = Math.max(this.peak, items.size);
+      return booting;
     }
-    items.set(id, made);
-    this.peak = Math.max(this.peak, this.#all.servers.size);
+    const keyOf = ({ public_key }: Values): unknown => String(public_key).split(" ")[1];
+    if (kind === "ssh_keys" && [...items.values()].some((each) => keyOf(each) === keyOf(body)))
+      throw refusal(409, "uniqueness_error", "SSH key with the same fingerprint already exists");
+    if (kind === "firewalls") checkedRules(body);
+    const made =
+      kind === "load_balancers"
+        ? await this.#balancers.create(body)
+        : kind === "networks"
+          ? createNetwork(project, body)
+          : { ...body, ...project.newItem(kind, body) };
+    items.set(made.id, made);
     return made;
   }
 
-  async #boot(id: number, body: Readonly<Record<string, unknown>>): Promise<Item> {
-    const disk = disks[String(body["server_type"])];
-    if (disk === undefined || body["image"] !== "debian-12")
-      throw new Refusal(422, "invalid_input", "invalid input in field 'server_type' or 'image'");
-    const [network = 0] = body["networks"] as number[];
-    const subnets = (this.#all.networks.get(network)?.["subnets"] ?? []) as unknown[];
-    if (subnets.length === 0) throw new Refusal(422, "no_subnet_available", "no subnet available");
-    const keys = (body["ssh_keys"] as string[]).map((key) =>
-      String(this.#all.ssh_keys.get(Number(key))?.["public_key"]),
-    );
-    const ip = `10.0.0.${id - 98}`;
-    const birth = { id: String(id), keys, userData: String(body["user_data"]), privateAddress: `${ip}/16` };
-    // The plugin attaches the network after the server has started.
-    const whole = { ...birth, letIn: this.#letIn(body), networkDelay: 2 };
-    this.#births.set(id, whole);
-    const address = await this.#machines.begin(whole);
-    return {
-      ...body,
-      primary_disk_size: disk,
-      id,
-      status: "running",
-      private_net: [{ network, ip }],
-      public_net: { ipv4: { ip: address } },
-    };
+  async #act(kind: Collection, item: Item, verb: string, body: Values): Promise<void> {
+    if (verb === "poweroff") await this.onPowerOff(item.name);
+    if (kind === "servers") await this.#servers.act(item as Server, verb, body);
+    else if (kind === "load_balancers") await this.#balancers.act(item as Balancer, verb, body);
+    else if (kind === "networks") actOnNetwork(this.#project, item as Network, verb, body);
+    else if (verb === "set_rules") item["rules"] = checkedRules(body);
+    else if (verb === "remove_from_resources")
+      for (const server of this.#project.servers)
+        server.firewalls = server.firewalls.filter((id) => id !== item.id);
+    else throw refusal(404, "not_found", `there is no action ${verb}`);
   }
 
-  #letIn({ firewalls }: Readonly<Record<string, unknown>>): MachineLaunch["letIn"] {
-    return (firewalls as { firewall: number }[]).flatMap(({ firewall }) => {
-      const rules = this.#all.firewalls.get(firewall)?.["rules"] as { port: string; source_ips: string[] }[];
-      return rules.map(({ port, source_ips }) => ({ port, from: source_ips }));
-    });
-  }
-
-  async #serve(item: Item): Promise<Item> {
-    const { services = [], targets = [] } = item as { services?: Service[]; targets?: { id: number }[] };
-    if (targets.length > 0 && item["network"] === undefined)
-      throw new Refusal(422, "load_balancer_not_attached_to_network", "targets have private addresses");
-    const links = targets.flatMap(
-      ({ id }) => (this.#all.servers.get(id)?.["private_net"] ?? []) as { ip: string }[],
-    );
-    await this.#balancers.get(item.id)?.serve(
-      services.map(({ listen_port, destination_port, health_check }) => ({
-        port: listen_port,
-        seconds: health_check.interval,
-        healthPath: health_check.http?.path,
-        members: links.map(({ ip }) => `${ip}:${destination_port}`),
-      })),
-    );
-    return item;
-  }
-
-  /** Subnets, rules, services and targets are changed by actions. */
-  #act(item: Item, verb: string | undefined, body: Readonly<Record<string, unknown>>): Item {
-    const { subnets = [], services = [], targets = [] } = item as unknown as Record<string, Item[]>;
-    if (verb === "remove_target")
-      this.targetAges.push(Date.now() - Math.max(...targets.map(({ since }) => Number(since))));
-    const changes = {
-      add_subnet: { subnets: [...subnets, body] },
-      delete_subnet: { subnets: [] },
-      attach_to_network: { network: body["network"] },
-      detach_from_network: { network: undefined },
-      add_service: { services: [...services, body] },
-      delete_service: { services: services.filter(({ listen_port }) => listen_port !== body["listen_port"]) },
-      add_target: { targets: [...targets, { ...(body["server"] as Item), since: Date.now() }] },
-      remove_target: { targets: targets.filter(({ id }) => id !== (body["server"] as Item | undefined)?.id) },
-      set_rules: { rules: body["rules"] },
-    }[verb ?? ""];
-    if (changes === undefined) throw new Refusal(404, "not_found", `there is no action ${verb ?? ""}`);
-    return Object.assign(item, changes);
-  }
-
-  async #delete(kind: Collection, { id }: Item): Promise<object> {
-    const users = [...this.#all.servers.values()].filter(({ firewalls }) =>
-      (firewalls as { firewall: number }[]).some(({ firewall }) => firewall === id),
-    );
-    if (users.length > 0) throw new Refusal(409, "resource_in_use", "firewall is still in use");
-    this.#all[kind].delete(id);
-    if (kind === "servers" || this.#balancers.delete(id)) await this.#machines.end(String(id));
-    return {};
+  async #delete(kind: Collection, item: Item): Promise<void> {
+    const { servers, all } = this.#project;
+    if (servers.some(({ firewalls, placement_group }) => [...firewalls, placement_group].includes(item.id)))
+      throw refusal(409, "resource_in_use", `${kind.slice(0, -1)} is still in use`);
+    if (kind === "servers") await this.#servers.delete(item as Server);
+    if (kind === "load_balancers") await this.#balancers.delete(item as Balancer);
+    // Deleting a network detaches what is in it.
+    for (const each of [...servers, ...all.load_balancers.values()])
+      each.private_net = each.private_net.filter(({ network }) => network !== item.id);
+    all[kind].delete(item.id);
   }
 }

@@ -11,7 +11,17 @@ export interface JsonServer {
   stop(): void;
 }
 
-/** Serves JSON. A thrown error becomes status 500. */
+/** An error response of an API. */
+export class Refusal extends Error {
+  readonly answer: Answer;
+
+  constructor(...answer: Answer) {
+    super(JSON.stringify(answer[1]));
+    this.answer = answer;
+  }
+}
+
+/** Serves JSON. Any thrown error but a `Refusal` becomes status 500. */
 export async function serveJson(
   answer: (method: string, url: URL, body: Values) => Answer | Promise<Answer>,
   host = "127.0.0.1",
@@ -21,7 +31,9 @@ export async function serveJson(
       .then((sent) =>
         answer(request.method ?? "", new URL(request.url ?? "", url), JSON.parse(sent || "{}") as Values),
       )
-      .catch((error: unknown): Answer => [500, { message: String(error) }])
+      .catch((error: unknown): Answer =>
+        error instanceof Refusal ? error.answer : [500, { message: String(error) }],
+      )
       .then(([status, body, headers]) => {
         response
           .writeHead(status, { "content-type": "application/json", ...headers })

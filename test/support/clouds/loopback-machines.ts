@@ -1,41 +1,73 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { type SshServer, startSshServer } from "../ssh-server.ts";
 import { stubBinaries } from "../stub-binaries.ts";
-import type { BalancerBackend } from "./load-balancer.ts";
-import { type MachineLaunch, cloudConfigOf, hostKeyOf, type Machines } from "./cloud-machines.ts";
+import { cloudConfigOf } from "./guest-setup.ts";
+import type { BalancerBackend, MachineLaunch, Machines } from "./machines.ts";
+import { TcpBalancer } from "./tcp-balancer.ts";
 
-/** SSH servers on loopback addresses, for tests that need a cloud but no cluster. */
+/**
+ * SSH servers on loopback addresses, for tests that need a cloud but no cluster. They have no firewall. Their private
+ * addresses work only through one of them or a load balancer, which connect to the machine's loopback address instead.
+ */
 export class LoopbackMachines implements Machines {
   readonly #servers = new Map<string, Promise<Pick<SshServer, "stop">>>();
   readonly #addresses = new Map<string, string>();
+  /** By `<network>/<private address>`. */
+  readonly #routes = new Map<string, string>();
+  /** Two test processes may run at the same time. */
+  readonly #prefix = `127.${1 + (process.pid % 250)}.${(process.pid >> 8) % 250}`;
   #last = 10;
 
   begin(birth: MachineLaunch): Promise<string> {
-    const authorized = cloudConfigOf(birth).users?.[0]?.ssh_authorized_keys ?? birth.keys;
-    const address = birth.publicAddress ?? `127.0.1.${++this.#last}`;
+    const { users, ssh_keys } = cloudConfigOf(birth);
+    const { link } = birth;
+    const address = birth.publicAddress ?? `${this.#prefix}.${++this.#last}`;
     const boot = async (): Promise<Pick<SshServer, "stop">> => {
       await pause(2000);
       const due = Math.floor(Date.now() / 1000) + (birth.networkDelay ?? 0);
       const { path, remove } = await stubBinaries({
-        ip: `echo "eth0 UP ${address}/32"; [ "$(date +%s)" -lt ${due} ] || echo "eth1 UP ${birth.privateAddress}"`,
+        ip: `echo "eth0 UP ${address}/32"; [ "$(date +%s)" -lt ${due} ] || echo "eth1 UP ${link.address}/${link.prefixLength}"`,
       });
       const { stop } = await startSshServer({
-        authorized,
-        hostKeys: [hostKeyOf(birth)],
+        authorized: users?.[0]?.ssh_authorized_keys ?? birth.keys,
+        hostKeys: [ssh_keys.ed25519_private],
         address,
         port: 22,
         path,
+        route: (to) => this.#routes.get(`${link.network}/${to}`),
       });
       return { stop: () => stop().then(remove) };
     };
     this.#addresses.set(birth.id, address);
+    this.#routes.set(`${link.network}/${link.address}`, address);
     this.#servers.set(birth.id, boot());
     return Promise.resolve(address);
   }
 
-  /** Nothing listens there. */
-  beginBalancer(): Promise<BalancerBackend> {
-    return Promise.resolve({ address: `127.0.1.${++this.#last}`, serve: () => Promise.resolve() });
+  beginBalancer(id: string): Promise<BalancerBackend> {
+    const address = `${this.#prefix}.${++this.#last}`;
+    const balancer = new TcpBalancer(address);
+    let network = 0;
+    this.#servers.set(id, Promise.resolve(balancer));
+    return Promise.resolve({
+      address,
+      attach: (link) => Promise.resolve(void (network = link.network)),
+      health: () => balancer.health(),
+      serve: (listeners) =>
+        balancer.serve(
+          listeners.map(({ members, ...listener }) => ({
+            ...listener,
+            members: members.map((member) => {
+              const routed = this.#routes.get(`${network}/${member.address}`);
+              return routed === undefined ? { ...member, isBlocked: true } : { ...member, address: routed };
+            }),
+          })),
+        ),
+    });
+  }
+
+  setFirewall(): Promise<void> {
+    return Promise.resolve();
   }
 
   powerOff(id: string): Promise<void> {

@@ -1,7 +1,11 @@
-import type { BalancerBackend, BalancerListener } from "./load-balancer.ts";
-import type { Machines } from "./cloud-machines.ts";
-import type { Answer, Values } from "./json-server.ts";
-import type { Item, OpenstackNetwork } from "./openstack-network.ts";
+import { type Answer, Refusal, type Values } from "./json-server.ts";
+import type { BalancerBackend, Machines } from "./machines.ts";
+import { fixedIpOf, type Item } from "./neutron-rules.ts";
+import type { OpenstackNetwork } from "./openstack-network.ts";
+import type { BalancerListener, HealthCheck } from "./tcp-balancer.ts";
+
+const proxyVersions: Readonly<Record<string, 1 | 2>> = { PROXY: 1, PROXYV2: 2 };
+const operatingStatus = { healthy: "ONLINE", unhealthy: "ERROR", unknown: "OFFLINE" };
 
 /** Octavia. Its items are kept with Neutron's, so nothing that is in use can be deleted. */
 export class OpenstackBalancers {
@@ -20,76 +24,146 @@ export class OpenstackBalancers {
     query: URLSearchParams,
     body: Values,
   ): Promise<Answer> {
-    const isMember = path[2] === "members";
-    const own = isMember ? path.slice(2) : path;
-    const before = this.#network.items.get(own[1] ?? "");
+    const poolId = path[2] === "members" ? path[1] : undefined;
+    const own = poolId === undefined ? path : path.slice(2);
+    const [kind = "", id = ""] = own;
+    const before = this.#network.items.get(id);
+    if (poolId !== undefined) query.set("pool_id", poolId);
+    if (method === "GET" && poolId !== undefined) await this.#recordHealth(poolId);
+    if (method === "POST")
+      return this.#create(kind, {
+        ...(poolId && { pool_id: poolId }),
+        ...(body[kind.slice(0, -1)] as Values),
+      });
+    if (method === "DELETE" && before?.kind === "pools")
+      for (const each of this.#below(id)) this.#network.items.delete(each.id);
     const answer = this.#network.answer(method, own, query, body);
-    if (method === "GET" || answer[0] >= 400) return answer;
-    const item = before ?? Object.values(answer[1] as Record<string, Item>)[0]!;
-    if (isMember) item["pool_id"] = path[1];
-    item["provisioning_status"] = "ACTIVE";
-    if (item.kind !== "loadbalancers") await this.#serve(item);
-    else if (method === "POST") await this.#begin(item);
-    else if (method === "DELETE") {
-      this.#network.items.delete(String(item["vip_port_id"]));
-      await this.#machines.end(item.id);
+    if (method === "DELETE" && before?.kind === "loadbalancers") {
+      this.#running.delete(id);
+      this.#network.answer("DELETE", ["ports", String(before["vip_port_id"])], query, {});
+      await this.#machines.end(id);
     }
     return answer;
   }
 
+  /** Configures each load balancer. */
+  async sync(): Promise<void> {
+    for (const [id, backend] of this.#running) {
+      const vip = this.#network.items.get(String(this.#network.items.get(id)?.["vip_port_id"]))!;
+      await backend.serve(this.#below(id, "listeners").map((each) => this.#listening(each, vip)));
+    }
+  }
+
+  async #create(kind: string, given: Values): Promise<Answer> {
+    const parent = this.#network.items.get(parentOf(given));
+    if (kind !== "loadbalancers" && parent === undefined)
+      throw fault(404, `The parent of the ${kind} is not found.`);
+    checkNew(kind, given, this.#below(parent?.id, kind));
+    const item = this.#network.create(kind, { ...given, provisioning_status: "ACTIVE" });
+    if (parent === undefined) await this.#begin(item);
+    else item["loadbalancers"] = parent["loadbalancers"] ?? [{ id: parent.id }];
+    return [201, { [kind.slice(0, -1)]: item }];
+  }
+
   async #begin(item: Item): Promise<void> {
-    const [, made] = this.#network.answer("POST", ["ports"], new URLSearchParams(), {
-      port: { fixed_ips: [{ subnet_id: item["vip_subnet_id"] }] },
-    });
-    const { port } = made as { port: Item };
-    Object.assign(item, { vip_port_id: port.id, vip_address: addressOf(port) });
-    const running = await this.#machines.beginBalancer(item.id, `${addressOf(port)}/16`);
+    const port = this.#network.create("ports", { fixed_ips: [{ subnet_id: item["vip_subnet_id"] }] });
+    Object.assign(item, { vip_port_id: port.id, vip_address: fixedIpOf(port)?.ip_address });
+    const running = await this.#machines.beginBalancer(item.id);
+    await running.attach(this.#network.linkOf(port));
     this.#running.set(item.id, running);
     this.#network.machineAddresses.set(port.id, running.address);
   }
 
-  async #serve(item: Item): Promise<void> {
-    const id = this.#balancerOf(item);
-    item["loadbalancers"] = [{ id }];
-    await this.#running.get(id)?.serve(this.#below(id, "listeners").map((each) => this.#listening(each)));
+  async #recordHealth(poolId: string): Promise<void> {
+    const pool = this.#network.items.get(poolId);
+    const listener = this.#network.items.get(String(pool?.["listener_id"]));
+    const report = (await this.#running.get(String(listener?.["loadbalancer_id"]))?.health()) ?? {};
+    const isMonitored = this.#below(poolId, "healthmonitors").length > 0;
+    for (const member of this.#below(poolId, "members")) {
+      const health = report[`${String(listener?.["protocol_port"])}/${member.id}`] ?? "unknown";
+      member["operating_status"] = isMonitored ? operatingStatus[health] : "NO_MONITOR";
+    }
   }
 
-  #balancerOf(item: Item): string {
-    const parent = this.#network.items.get(parentOf(item));
-    return parent === undefined ? item.id : this.#balancerOf(parent);
+  #below(id: string | undefined, kind?: string): readonly Item[] {
+    return this.#network.all(kind).filter((each) => parentOf(each) === id);
   }
 
-  #below(id: string | undefined, kind: string): readonly Item[] {
-    return [...this.#network.items.values()].filter((each) => each.kind === kind && parentOf(each) === id);
-  }
-
-  #listening(listener: Item): BalancerListener {
+  #listening(listener: Item, vip: Item): BalancerListener {
     const [pool] = this.#below(listener.id, "pools");
     const [monitor] = this.#below(pool?.id, "healthmonitors");
+    const inside = [String(this.#network.items.get(fixedIpOf(vip)!.subnet_id)?.["cidr"])];
+    const allowed = (listener["allowed_cidrs"] ?? []) as string[];
     return {
       port: Number(listener["protocol_port"]),
-      from: listener["allowed_cidrs"] as string[] | undefined,
-      seconds: monitor?.["delay"] as number | undefined,
-      healthPath: monitor?.["url_path"] as string | undefined,
-      members: this.#below(pool?.id, "members")
-        .filter((member) => this.#isLetIn(member))
-        .map(({ address, protocol_port }) => `${String(address)}:${String(protocol_port)}`),
+      from: !this.#network.hasFloatingIp(vip) ? inside : allowed.length > 0 ? allowed : undefined,
+      proxyProtocol: proxyVersions[String(pool?.["protocol"])],
+      check: monitor && checkOf(monitor),
+      members: this.#below(pool?.id, "members").map(({ id, address, weight, admin_state_up, ...member }) => {
+        const port = Number(member["protocol_port"]);
+        const checkPort = Number(member["monitor_port"] || port);
+        const to = this.#network
+          .all("ports")
+          .find(
+            (each) => each["network_id"] === vip["network_id"] && fixedIpOf(each)?.ip_address === address,
+          );
+        // Security groups also apply to a load balancer.
+        const isBlocked =
+          to === undefined || ![port, checkPort].every((each) => this.#network.allows(vip, to, each));
+        const isDisabled = weight === 0 || admin_state_up === false;
+        return { id, address: String(address), port, checkPort, isBlocked, isDisabled };
+      }),
     };
   }
-
-  /** Security groups also apply to a load balancer. */
-  #isLetIn({ address, protocol_port }: Item): boolean {
-    return [...this.#network.items.values()]
-      .filter((each) => each.kind === "ports" && addressOf(each) === address)
-      .flatMap((port) => this.#network.letIn(port))
-      .some(({ port, from }) => port === String(protocol_port) && from.includes("10.0.0.0/16"));
-  }
 }
 
-function parentOf({ pool_id, listener_id, loadbalancer_id }: Item): string {
+function fault(status: number, faultstring: string): Refusal {
+  return new Refusal(status, { faultcode: "Client", faultstring, debuginfo: null });
+}
+
+/** As Octavia's API controllers. `peers` have the same parent. */
+function checkNew(kind: string, given: Values, peers: readonly Item[]): void {
+  const isTaken = (...keys: readonly string[]): boolean =>
+    peers.some((each) => keys.every((key) => each[key] === given[key]));
+  if (kind === "listeners" && isTaken("protocol_port"))
+    throw fault(
+      409,
+      `Another listener on this load balancer is already using port ${String(given["protocol_port"])}.`,
+    );
+  if (kind === "pools" && given["listener_id"] && isTaken())
+    throw fault(409, "The listener already has a default pool.");
+  if (kind === "healthmonitors" && isTaken()) throw fault(409, "This pool already has a health monitor");
+  if (kind === "healthmonitors" && given["url_path"] && !String(given["type"]).startsWith("HTTP"))
+    throw fault(400, `url_path is not a valid option for health monitors of type ${String(given["type"])}`);
+  if (kind === "members" && isTaken("address", "protocol_port"))
+    throw fault(
+      409,
+      `Another member on this pool is already using ip ${String(given["address"])} on that port`,
+    );
+}
+
+function checkOf({
+  type,
+  delay,
+  timeout,
+  max_retries,
+  max_retries_down,
+  url_path,
+  expected_codes,
+}: Item): HealthCheck {
+  const statuses = ((expected_codes as string) || "200").split(",");
+  return {
+    intervalSeconds: Number(delay),
+    timeoutSeconds: Number(timeout),
+    rise: Number(max_retries),
+    fall: Number(max_retries_down || 3),
+    startsHealthy: true,
+    http: String(type).startsWith("HTTP")
+      ? { path: (url_path as string) || "/", tls: type === "HTTPS", statuses }
+      : undefined,
+  };
+}
+
+function parentOf({ pool_id, listener_id, loadbalancer_id }: Values): string {
   return String(pool_id ?? listener_id ?? loadbalancer_id);
-}
-
-function addressOf(port: Item): string {
-  return (port["fixed_ips"] as { ip_address: string }[])[0]!.ip_address;
 }
