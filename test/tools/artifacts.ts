@@ -1,5 +1,6 @@
 import { type Artifact, localTarget } from "../../toolchain/artifact.ts";
 import { apiServerArtifact, apiServerVersions, checkerArtifact, checkers } from "./checkers.ts";
+import { sparkOperatorArtifact } from "./spark-operator.ts";
 
 /** Pulumi's OpenStack plugin, reduced to the resources that keelson declares. */
 export function openstackPluginArtifact(): Artifact {
@@ -8,11 +9,21 @@ export function openstackPluginArtifact(): Artifact {
   return { name, version: "3.15.2", target: localTarget(), files: [name], build };
 }
 
+/** Upstream's cloud controller for AWS. */
+export function awsControllerArtifact(): Artifact {
+  const name = "aws-cloud-controller-manager";
+  const packages = { [name]: `k8s.io/cloud-provider-aws/cmd/${name}` };
+  const build = { module: name, packages, go: "1.26.0", minutes: 4 };
+  return { name, version: "1.35.3", target: localTarget(), files: [name], build };
+}
+
 /** The artifacts that only tests and benchmarks use. Pruning the cache of a checkout keeps them. */
 export function testArtifacts(): readonly Artifact[] {
   return [
     ...checkers.map(checkerArtifact),
     ...apiServerVersions.map(apiServerArtifact),
     openstackPluginArtifact(),
+    awsControllerArtifact(),
+    sparkOperatorArtifact(),
   ];
 }
