@@ -13,7 +13,8 @@ import { runHooks } from "./run-hooks.ts";
 import { type Batch, scheduleBatches } from "./schedule.ts";
 import { releaseFailedError, waitUntilReady } from "./wait-until-ready.ts";
 import { writeParent } from "./parent.ts";
-import { prune } from "./prune.ts";
+import { deleteHooksIn } from "./delete-hook-records.ts";
+import { dropSkippedHooks, pruneWithHooks } from "./uninstall.ts";
 import {
   type Action,
   type DeliveryOptions,
@@ -76,15 +77,19 @@ export async function apply(
   const session = openSession(cluster, objects, options);
   const rules = rulesOf(options);
   const decision = await prepareApply(session, objects, rules);
-  const { release, seen, leftovers, hooks } = decision;
+  const { release, seen, hooks } = decision;
   const { inventory, manager } = rules;
   const owner = { inventory, manager };
   const wanted = release.objects.map(({ object }) => object);
   const context = contextOf(wanted, rules, options);
   const batches = scheduleBatches(decision.steps, hooks.runs, context.needs);
-  const scope = scopeOf(inventory, [...wanted, ...release.hooks.map(({ object }) => object)].map(idOf));
+  const scope = scopeOf(
+    inventory,
+    [...wanted, ...deleteHooksIn(wanted), ...release.hooks.map(({ object }) => object)].map(idOf),
+  );
 
   session.emit({ type: "begins" });
+  await dropSkippedHooks(session, decision.uninstalls, { ...context, ...owner });
   const early = await createInventoryNamespace(session, decision, context);
   const widened = mergeRecords(seen.record, scope);
   const widenedParent = await writeParent(session, owner, {
@@ -99,7 +104,7 @@ export async function apply(
   });
   // The old objects stay until the new ones work, because the old pods may still use them.
   if (context.waits) await waitUntilReady(session, wanted, { inventory, timeoutMs: context.timeoutMs });
-  const pruned = await prune(session, leftovers, { ...owner, patienceMs: context.patienceMs });
+  const pruned = await pruneWithHooks(session, decision, { ...context, ...owner });
   // Terminating objects stay in the inventory, so that the next run finds them.
   const left = scopeOf(inventory, pruned.terminating.map(idOf));
   await writeParent(session, owner, {

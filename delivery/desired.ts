@@ -3,6 +3,7 @@ import type { KubeObject } from "../kube/object.ts";
 import { parallel } from "../remote/parallel.ts";
 import { isRecord } from "../validation/is-record.ts";
 import { type Inventory, partOfLabel, setId } from "./apply-set.ts";
+import { deleteHookSecrets } from "./delete-hook-records.ts";
 import { digestAnnotation, objectDigest, releaseDigest } from "./digest.ts";
 import { omit, text } from "./fields.ts";
 import { healthProblems } from "./health-rules.ts";
@@ -67,7 +68,8 @@ export async function resolveRelease(
   ];
   if (problems.length > 0) throw new ProblemsError(`apply objects to cluster "${session.cluster}"`, problems);
   const made = providedBy(placed);
-  const marked = placed.map((object) => markObject(object, inventory, made));
+  const kept = deleteHookSecrets(all, inventory, (hook) => markObject(hook, inventory, made).object);
+  const marked = [...placed, ...kept].map((object) => markObject(object, inventory, made));
   const wanted = marked.filter(({ object }) => !isHook(object));
   return {
     objects: wanted,

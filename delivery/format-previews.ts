@@ -32,10 +32,17 @@ export function formatPreviews(
   previews: readonly Preview[],
   { lines: maxLines = 100 }: FormatOptions = {},
 ): string {
-  // Data loss comes first, so that the line limit never hides it.
-  const lines = [counts(previews), ...previews.flatMap(describeData), ...previews.flatMap(describe)];
+  // Data loss and delete hooks come first, so that the line limit never hides them.
+  const ordered = previews.toSorted(
+    (left, right) => Number(isDeleteHook(right)) - Number(isDeleteHook(left)),
+  );
+  const lines = [counts(previews), ...previews.flatMap(describeData), ...ordered.flatMap(describe)];
   if (lines.length <= maxLines) return lines.join("\n");
   return [...lines.slice(0, maxLines), `… and ${lines.length - maxLines} more lines`].join("\n");
+}
+
+function isDeleteHook({ hook }: Preview): boolean {
+  return hook?.endsWith("-delete") ?? false;
 }
 
 function counts(previews: readonly Preview[]): string {

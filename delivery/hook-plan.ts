@@ -72,13 +72,14 @@ export async function planHooks(
   return { runs, started, finished };
 }
 
-function batchOf(hooks: readonly DesiredObject[], phase: HookPhase): HookBatch {
+/** The hooks of one phase. */
+export function batchOf(hooks: readonly DesiredObject[], phase: HookPhase): HookBatch {
   const byObject = new Map(hooks.map((hook) => [hook.object, hook]));
   return { phase, hooks: hooksOf([...byObject.keys()], phase).flatMap((each) => byObject.get(each) ?? []) };
 }
 
 /** Helm leaves its hooks in the cluster, so those of an adopted release may be replaced. */
-function foreignProblems(live: KubeObject, inventory: Inventory): readonly Problem[] {
+export function foreignProblems(live: KubeObject, inventory: Inventory): readonly Problem[] {
   const set = live.metadata.labels?.[partOfLabel];
   if (set === undefined ? isHook(live) : set === setId(inventory)) return [];
   return [

@@ -1,8 +1,8 @@
 import { compareStrings } from "../validation/stable-json.ts";
 import { text, valueIn } from "./fields.ts";
 
-/** The phases whose hooks keelson runs. Test, delete and rollback hooks never run. */
-export type HookPhase = `${"pre" | "post"}-${"install" | "upgrade"}`;
+/** The phases whose hooks keelson runs. Test and rollback hooks never run. */
+export type HookPhase = `${"pre" | "post"}-${"install" | "upgrade" | "delete"}`;
 
 /** When a hook's object is deleted. */
 export type HookDeletePolicy = "before-hook-creation" | "hook-succeeded" | "hook-failed";
@@ -26,6 +26,13 @@ export function isReleaseHook(object: object): boolean {
   return hookPhasesOf(object).some((phase) => /^(?:pre|post)-(?:install|upgrade)$/u.test(phase));
 }
 
+/** Whether a hook runs when its release is removed. One that names no release never does. */
+export function isDeleteHook(object: object): boolean {
+  return (
+    hookPhasesOf(object).some((phase) => /^(?:pre|post)-delete$/u.test(phase)) && helmReleaseOf(object) !== ""
+  );
+}
+
 /** The hooks of one phase in the order in which they run, one at a time: by weight, then by name, then by kind. */
 export function hooksOf<Item extends object>(objects: readonly Item[], phase: HookPhase): readonly Item[] {
   return objects
@@ -47,6 +54,16 @@ export function hasDeletePolicy(object: object, policy: HookDeletePolicy): boole
 /** The name of the Helm release that an object belongs to; empty if it does not say. */
 export function helmReleaseOf(object: object): string {
   return annotationOf(object, "meta.helm.sh/release-name") ?? "";
+}
+
+/** The Helm release of an object as `<namespace>/<name>`. */
+export function helmReleaseIdOf(object: object): string {
+  return `${annotationOf(object, "meta.helm.sh/release-namespace") ?? ""}/${helmReleaseOf(object)}`;
+}
+
+/** The name of the chart that a delete hook comes from; empty if it does not say. */
+export function chartOf(object: object): string {
+  return annotationOf(object, "keelson.dev/chart") ?? "";
 }
 
 /** Helm's install order (pkg/releaseutil/kind_sorter.go), for the kinds that hooks commonly have. Others come last. */

@@ -33,6 +33,7 @@ export interface Rules {
   readonly force: boolean;
   readonly ignore: readonly IgnoredField[];
   readonly allowRemoval: boolean;
+  readonly skipDeleteHooks: boolean | readonly string[];
 }
 
 /** The plan for one object. */

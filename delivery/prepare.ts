@@ -1,3 +1,4 @@
+import { ProblemsError } from "../errors.ts";
 import type { KubeObject } from "../kube/object.ts";
 import { defaultManager, type Inventory } from "./apply-set.ts";
 import { type HookPlan, planHooks } from "./hook-plan.ts";
@@ -5,6 +6,7 @@ import type { IgnoredField } from "./ignored-fields.ts";
 import { type Adoption, type DriftRule, planApply, type Plan, type Rules } from "./plan.ts";
 import { readLiveState, readParentOf, type LiveState } from "./live-state.ts";
 import type { Session } from "./session.ts";
+import { planUninstalls, type UninstallPlan } from "./uninstall-plan.ts";
 import { type Release, resolveRelease } from "./desired.ts";
 
 /** Controls how an app's objects are applied. */
@@ -27,6 +29,8 @@ export interface DeliveryRules {
   readonly ignore?: readonly IgnoredField[];
   /** Allows pruning Namespaces, CRDs and objects that hold data. @default false */
   readonly allowRemoval?: boolean;
+  /** Prunes all Helm releases, or those with these names, without running their delete hooks. @default false */
+  readonly skipDeleteHooks?: boolean | readonly string[];
 }
 
 /** Everything that is known before the first change. */
@@ -34,6 +38,7 @@ export interface PreparedApply extends Plan {
   readonly release: Release;
   readonly seen: LiveState;
   readonly hooks: HookPlan;
+  readonly uninstalls: UninstallPlan;
 }
 
 /** The rules of an operation, with their defaults. */
@@ -41,7 +46,8 @@ export function rulesOf(options: DeliveryRules): Rules {
   const { inventory, adopt = "ifNoDiff", drift = "correct", force = false, ignore = [] } = options;
   const { fieldManager, namespace = inventory.namespace, allowRemoval = false } = options;
   const manager = fieldManager ?? defaultManager(inventory);
-  return { inventory, namespace, manager, adopt, drift, force, ignore, allowRemoval };
+  const { skipDeleteHooks = false } = options;
+  return { inventory, namespace, manager, adopt, drift, force, ignore, allowRemoval, skipDeleteHooks };
 }
 
 /** Reads the live state and plans the apply, without changing anything. Throws the validation errors of `apply`. */
@@ -56,5 +62,9 @@ export async function prepareApply(
   const seen = await readLiveState(session, { inventory: rules.inventory, parent, wanted: release.objects });
   const plan = await planApply(session, { release, seen, rules });
   const hooks = await planHooks(session, { release, seen, inventory: rules.inventory });
-  return { ...plan, release, seen, hooks };
+  const wanted = [...release.objects, ...release.hooks].map(({ object }) => object);
+  const uninstalls = await planUninstalls(session, { ...rules, seen, leftovers: plan.leftovers, wanted });
+  if (uninstalls.problems.length > 0)
+    throw new ProblemsError(`apply objects to cluster "${session.cluster}"`, uninstalls.problems);
+  return { ...plan, release, seen, hooks, uninstalls };
 }

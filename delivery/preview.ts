@@ -12,6 +12,7 @@ import { ConflictError, type FieldConflict, RefusedError } from "./send.ts";
 import type { HookBatch } from "./hook-plan.ts";
 import type { HookPhase } from "./hooks.ts";
 import { sendOver } from "./send-over.ts";
+import { warnOfSkippedHooks } from "./uninstall.ts";
 import { type Action, openSession, type Session, signalOf, type TargetCluster } from "./session.ts";
 
 /** What applying would do with an object. */
@@ -45,7 +46,8 @@ export async function preview(
 ): Promise<readonly Preview[]> {
   const session = openSession(cluster, objects, options);
   const rules = rulesOf(options);
-  const { steps, leftovers, hooks } = await prepareApply(session, objects, rules);
+  const { steps, leftovers, hooks, uninstalls } = await prepareApply(session, objects, rules);
+  warnOfSkippedHooks(session, uninstalls);
   const previews = await parallel(
     steps,
     {
@@ -60,7 +62,9 @@ export async function preview(
     ...hooks.runs.flatMap(({ pre }) => previewHooks(pre)),
     ...previews,
     ...hooks.runs.flatMap(({ post }) => previewHooks(post)),
+    ...uninstalls.due.flatMap(({ pre }) => previewHooks(pre)),
     ...leftovers.map(previewLeftover),
+    ...uninstalls.due.flatMap(({ post }) => previewHooks(post)),
   ];
 }
 

@@ -127,7 +127,7 @@ export async function deleteObject(
 
 /** Removes the set's label and the digest annotation from an object that stays in the cluster. */
 async function detach(session: Session, member: KubeObject, { manager }: SetOwner): Promise<Action> {
-  await session.client.request({
+  const patching = session.client.request({
     method: "PATCH",
     path: await session.paths.of(member, session.signal),
     query: { fieldManager: manager },
@@ -140,6 +140,10 @@ async function detach(session: Session, member: KubeObject, { manager }: SetOwne
       },
     },
     ...signalOf(session),
+  });
+  await patching.catch((error: unknown) => {
+    // A delete hook may have deleted it.
+    if (!hasStatus(error, 404)) throw error;
   });
   return "kept";
 }

@@ -5,15 +5,18 @@ import { defaultManager, type Inventory, parentPath } from "./apply-set.ts";
 import type { Applied } from "./apply.ts";
 import type { Loss } from "./data-loss.ts";
 import { type GuardOptions, guardLeftovers, removalProblems } from "./guard-leftovers.ts";
-import { type Leftover, leftoversOf } from "./leftovers.ts";
+import { helmReleaseOf } from "./hooks.ts";
+import { leftoversOf } from "./leftovers.ts";
 import { readSet, type LiveState } from "./live-state.ts";
 import { listMembers } from "./members.ts";
 import { describeCommand, keyOf } from "./object-id.ts";
 import { withRetries } from "./retry.ts";
-import { prune } from "./prune.ts";
+import { prune, type Pruned } from "./prune.ts";
+import { dropSkippedHooks, type Pruning, pruneWithHooks } from "./uninstall.ts";
+import { planUninstalls, type UninstallOptions } from "./uninstall-plan.ts";
 import { type DeliveryOptions, openSession, type Session, signalOf, type TargetCluster } from "./session.ts";
 
-export interface RemoveOptions extends DeliveryOptions {
+export interface RemoveOptions extends DeliveryOptions, UninstallOptions {
   readonly inventory: Inventory;
   /** The field manager for server-side apply. @default "keelson/<namespace>/<name>" of the inventory */
   readonly fieldManager?: string;
@@ -28,31 +31,41 @@ export interface RemoveOptions extends DeliveryOptions {
   readonly onSpared?: (losses: readonly Loss[]) => void;
   /** How long to wait for each group of objects to be gone, in milliseconds. @default 60000 */
   readonly patienceMs?: number;
+  /** How long each Helm hook may take. @default 600 */
+  readonly timeoutSeconds?: number;
+}
+
+/** What removing a set would do. */
+export interface RemovalPlan extends Pruning {
+  readonly parent: KubeObject | undefined;
 }
 
 /**
  * Removes an app from a cluster. It deletes the members of the set, dependents first, then the Namespace that holds the
- * inventory, and finally the inventory, so that an interrupted removal can be resumed.
+ * inventory, and finally the inventory, so that an interrupted removal can be resumed. The delete hooks of Helm releases
+ * run before and after their objects are deleted.
  *
  * @throws ProblemsError if data, a Namespace or a CRD would be deleted without consent; KeelsonError KEELSON_TIMEOUT if
- * finalizers keep objects from being deleted, KEELSON_API_UNAVAILABLE, KEELSON_ABORTED
+ * finalizers keep objects from being deleted, KEELSON_HOOK_FAILED, KEELSON_API_UNAVAILABLE, KEELSON_ABORTED
  */
 export async function remove(cluster: TargetCluster, options: RemoveOptions): Promise<readonly Applied[]> {
-  const { inventory, patienceMs = 60_000 } = options;
+  const { inventory, patienceMs = 60_000, timeoutSeconds = 600 } = options;
   const manager = options.fieldManager ?? defaultManager(inventory);
   const session = openSession(cluster, [], options);
-  const { parent, leftovers: all } = await planAllowed(session, options);
+  const { parent, leftovers: all, uninstalls } = await planAllowed(session, options);
   if (parent === undefined && all.length === 0) return [];
   session.emit({ type: "begins" });
   const home = all.filter(({ object }) => keyOf(object) === `Namespace ${inventory.namespace}`);
   const objects: Applied[] = [];
-  const pruneWhole = async (leftovers: readonly Leftover[]): Promise<void> => {
-    const pruned = await prune(session, leftovers, { inventory, manager, patienceMs });
+  const owner = { inventory, manager, patienceMs, timeoutMs: 1000 * timeoutSeconds };
+  const expectGone = (pruned: Pruned): void => {
     if (pruned.terminating.length > 0) throw stillTerminatingError(session, inventory, pruned.terminating);
     objects.push(...pruned.objects);
   };
-  await pruneWhole(all.filter((each) => !home.includes(each)));
-  await pruneWhole(home);
+  await dropSkippedHooks(session, uninstalls, owner);
+  const leftovers = all.filter((each) => !home.includes(each));
+  expectGone(await pruneWithHooks(session, { leftovers, uninstalls }, owner));
+  expectGone(await prune(session, home, owner));
   if (parent !== undefined) {
     await withRetries({
       what: `delete inventory Secret "${inventory.namespace}/${inventory.name}" from cluster "${cluster.name}"`,
@@ -67,25 +80,52 @@ export async function remove(cluster: TargetCluster, options: RemoveOptions): Pr
 export async function planRemoval(
   session: Session,
   inventory: Inventory,
-  options: GuardOptions & { readonly isTakenOver?: (member: KubeObject) => boolean },
-): Promise<{ readonly parent: KubeObject | undefined; readonly leftovers: readonly Leftover[] }> {
-  const { parent, members } = await readRemainingMembers(session, inventory);
-  const remaining = [...members.values()].filter((member) => options.isTakenOver?.(member) !== true);
-  return { parent, leftovers: await guardLeftovers(session, leftoversOf(remaining, []), options) };
+  options: GuardOptions & UninstallOptions & { readonly isTakenOver?: (member: KubeObject) => boolean },
+): Promise<RemovalPlan> {
+  const seen = await readRemainingMembers(session, inventory);
+  const remaining = [...seen.members.values()].filter((member) => options.isTakenOver?.(member) !== true);
+  const leftovers = await guardLeftovers(session, leftoversOf(remaining, []), options);
+  const uninstalls = await planUninstalls(session, { ...options, inventory, seen, leftovers, wanted: [] });
+  return { parent: seen.parent, leftovers, uninstalls };
 }
 
-/** Detaches the members whose data must not be deleted, so that removing the set keeps them. Returns that data. */
-export async function detachData(session: Session, inventory: Inventory): Promise<readonly Loss[]> {
-  const { leftovers } = await planRemoval(session, inventory, { keepData: true });
+/** Makes sure that the delete hooks of these Helm releases never run. Returns a warning for each. */
+export async function dropDeleteHooks(
+  session: Session,
+  inventory: Inventory,
+  releases: readonly string[],
+): Promise<readonly string[]> {
+  const seen = await readSet(session, inventory);
+  const own = [...seen.members.values()].filter((member) => releases.includes(helmReleaseOf(member)));
+  const input = { inventory, seen, leftovers: leftoversOf(own, []), wanted: [], skipDeleteHooks: true };
+  const plan = await planUninstalls(session, input);
+  await dropSkippedHooks(session, plan, { inventory, manager: defaultManager(inventory), patienceMs: 0 });
+  return plan.skipped.map(({ warning }) => warning);
+}
+
+/**
+ * Detaches the members whose data must not be deleted, so that removing the set keeps them. Returns that data.
+ *
+ * @throws ProblemsError if the delete hooks of a Helm release could destroy it anyway
+ */
+export async function detachData(
+  session: Session,
+  inventory: Inventory,
+  skipDeleteHooks: NonNullable<UninstallOptions["skipDeleteHooks"]>,
+): Promise<readonly Loss[]> {
+  const { leftovers } = await planAllowed(session, { inventory, keepData: true, skipDeleteHooks });
   const spared = leftovers.filter(({ stays, losses = [] }) => stays && losses.length > 0);
   await prune(session, spared, { inventory, manager: defaultManager(inventory), patienceMs: 0 });
   return spared.flatMap(({ losses = [] }) => losses);
 }
 
-async function planAllowed(session: Session, options: RemoveOptions): ReturnType<typeof planRemoval> {
+async function planAllowed(session: Session, options: RemoveOptions): Promise<RemovalPlan> {
   const { inventory, allowRemoval = false, keepData = false, onSpared } = options;
-  const plan = await planRemoval(session, inventory, { keepData: keepData && !allowRemoval });
-  const problems = allowRemoval || keepData ? [] : removalProblems(plan.leftovers);
+  const plan = await planRemoval(session, inventory, { ...options, keepData: keepData && !allowRemoval });
+  const problems = [
+    ...(allowRemoval || keepData ? [] : removalProblems(plan.leftovers)),
+    ...plan.uninstalls.problems,
+  ];
   if (problems.length > 0)
     throw new ProblemsError(`remove the app from cluster "${session.cluster}"`, problems);
   onSpared?.(plan.leftovers.flatMap(({ stays, losses = [] }) => (stays ? losses : [])));

@@ -40,7 +40,7 @@ export async function runHooks(session: Session, batch: HookBatch, options: Hook
     if (problem === undefined) continue;
     failure = new KeelsonError(
       "KEELSON_HOOK_FAILED",
-      `Cannot complete the release on cluster "${session.cluster}": its ${batch.phase} hook ${nameOf(live)} failed: ${session.mask(problem)}`,
+      `Cannot complete the ${batch.phase.endsWith("-delete") ? "removal" : "release"} on cluster "${session.cluster}": its ${batch.phase} hook ${nameOf(live)} failed: ${session.mask(problem)}`,
       { fix: fixFor(live, isDeleted) },
     );
     break;

@@ -4,6 +4,7 @@ import type { Service, ServicePort } from "../kubernetes/types.ts";
 import { findAt } from "../core/exceptions.ts";
 import type { Finding } from "../core/finding.ts";
 import { isPlainObject } from "../values/json.ts";
+import { textAt } from "../values/manifest-fields.ts";
 import { findInObjects } from "./schema/check-objects.ts";
 import { findInRelations } from "./relations/relations.ts";
 import { type Rendered, renderScope } from "../core/rendered.ts";
@@ -33,7 +34,7 @@ export function findInTree(scope: IConstruct): readonly Finding[] {
   return [
     ...findInObjects(scope, rendered),
     ...findInIncludes(scope, rendered),
-    ...duplicates(objects),
+    ...duplicates(withoutDeleteHooks(objects, rendered)),
     ...sharedFiles(objects),
     ...sharedNodePorts(rendered),
     ...objectRules.flatMap((rule) => rule(rendered, workloads)),
@@ -57,6 +58,19 @@ const objectRules = [
 
 function isWithin(scope: IConstruct, { constructPath }: Finding): boolean {
   return `${constructPath}/`.startsWith(`${scope.node.path}/`);
+}
+
+/** Charts declare a hook once for each phase, and a delete hook is not applied together with the other objects. */
+function withoutDeleteHooks(
+  objects: readonly ApiObject[],
+  rendered: readonly Rendered[],
+): readonly ApiObject[] {
+  const hooks = rendered.filter(({ json }) => {
+    const annotation = (name: string): string => textAt(json, "metadata", "annotations", name);
+    return annotation("keelson.dev/chart") !== "" && !/install|upgrade/iu.test(annotation("helm.sh/hook"));
+  });
+  const skipped = new Set(hooks.map(({ object }) => object));
+  return objects.filter((object) => !skipped.has(object));
 }
 
 function duplicates(objects: readonly ApiObject[]): readonly Finding[] {

@@ -170,6 +170,8 @@ export const advisoryCodes: ReadonlySet<FindingCode> = new Set([
   "disruption-blocked",
   "replicas-contended",
   "request-missing",
+  "pod-fits-nowhere",
+  "storage-unserved",
   "port-missing",
   "selector-shared",
   "config-unreadable",

@@ -3,9 +3,10 @@ import type { AppliedSetInputs } from "../provider/resources/applied-set.ts";
 import type { SetServices } from "../provider/resources/set-services.ts";
 import { withProviderVersion, withOutputs } from "../sdk/resources.ts";
 
-export interface AppliedSetArgs extends Omit<AppliedSetInputs, "clusterId" | "release"> {
+export interface AppliedSetArgs extends Omit<AppliedSetInputs, "clusterId" | "release" | "movedReleases"> {
   readonly clusterId: pulumi.Input<string>;
   readonly release: pulumi.Input<string>;
+  readonly movedReleases?: Promise<readonly string[] | undefined>;
 }
 
 /** One app on one cluster, identified by the digest of its objects in the release store. */

@@ -18,6 +18,7 @@ import { markKept } from "../objects/keep.ts";
 import type { LateValues } from "../objects/late-values.ts";
 import type { OrderedObject, Plan } from "../objects/order.ts";
 import { AppliedSet, type AppliedSetArgs } from "./applied-set.ts";
+import { registerDeleteHooks } from "./helm/delete-hooks.ts";
 import { type Cluster, crdDependencies } from "../cluster/cluster.ts";
 import { outlivesCluster, traitsOf } from "../cluster/traits.ts";
 import { promiseOf } from "../sdk/promise-of.ts";
@@ -147,12 +148,21 @@ function registerGuarded(
     cluster.deletedWith !== undefined && !objects.some((object) => outlivesCluster(object, cluster));
   // A set that is deleted before its cluster cannot tell whether the cluster follows. Its guard can.
   const guarded = !isDeletedWith && (cluster.deletedWith ?? cluster.destroyedWith) !== undefined;
-  const set = new AppliedSet(`${cluster.name}/${workload}`, args, {
-    ...options,
-    dependsOn: [...crdDependencies(cluster, objects)],
-    ...aliasOf(previous.then((urns) => urns.set)),
-    ...(isDeletedWith && { deletedWith: cluster.deletedWith }),
-  });
+  const label = `${cluster.name}/${workload}`;
+  const movedReleases = previous.then(({ movedReleases: moved }) =>
+    moved?.length === 0 ? undefined : moved,
+  );
+  registerDeleteHooks(label, objects, { parent, ...aliasOf(previous.then(() => undefined)) });
+  const set = new AppliedSet(
+    label,
+    { ...args, movedReleases },
+    {
+      ...options,
+      dependsOn: [...crdDependencies(cluster, objects)],
+      ...aliasOf(previous.then((urns) => urns.set)),
+      ...(isDeletedWith && { deletedWith: cluster.deletedWith }),
+    },
+  );
   const guard = (): void => {
     registerGuard(
       { workload, cluster, kubeconfig: cluster.kubeconfig, allowRemoval, inventory, set: set.id },

@@ -176,7 +176,16 @@ export class Workload extends pulumi.ComponentResource {
     const { podSecurity } = namespace;
     const profile = podSecurity === undefined ? cluster.profile : { ...cluster.profile, podSecurity };
     useProfile(app, profile);
-    useChartEngine(app, chartEngine({ cluster, late, parent: this, renders: this.#renders }));
+    useChartEngine(
+      app,
+      chartEngine({
+        cluster,
+        late,
+        parent: this,
+        renders: this.#renders,
+        runsDeleteHooks: this.#args.engine === "set",
+      }),
+    );
     const set = this.#args.clusterSet?.contextOf(this.#name, cluster);
     if (set !== undefined) useClusterSet(app, set);
     this.#args.app(chart, { name, labels, profile, replicas });

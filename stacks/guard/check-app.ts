@@ -5,6 +5,7 @@ import { declaredAccess, storedAccess } from "./access.ts";
 import { checkJoiningSet, checkLeavingSet } from "./between-engines.ts";
 import { asRunError, clusterRenamed, engineChanged, throwIfProblems } from "./problems.ts";
 import { checkClusterData, checkObjects, checkSet, type Deleted, type Removal } from "./removals.ts";
+import { dropMovedHooks, movedReleases } from "./moved-charts.ts";
 import { isReplaced } from "./replaced.ts";
 import { type AppDeclaration, type DeclaredApp, ProgramRun } from "./program-run.ts";
 import { findOnSameCluster } from "./same-cluster.ts";
@@ -16,6 +17,8 @@ export interface PreviousUrns {
   readonly objects: ReadonlyMap<OrderedObject, string>;
   readonly set: string | undefined;
   readonly guard: string | undefined;
+  /** The Helm releases that the app loses to another one. */
+  readonly movedReleases?: readonly string[];
 }
 
 /**
@@ -51,8 +54,15 @@ async function check(run: ProgramRun, app: DeclaredApp): Promise<PreviousUrns> {
   // before.
   const others = comparison.beside.filter((each) => comparison.own === undefined || !isUndeclared(run, each));
   if (app.set !== undefined) throwIfAppProblems(app, checkJoiningSet(run, app, others));
+  const { own, beside } = comparison;
+  await dropMovedHooks(run, app, own === undefined ? beside : [own, ...beside]);
   const objects = new Map([...taken].map(([object, { urn }]) => [object, urn]));
-  return { objects, set: before?.set?.urn, guard: before?.guard };
+  return {
+    objects,
+    set: before?.set?.urn,
+    guard: before?.guard,
+    movedReleases: own === undefined ? [] : await movedReleases(run, own),
+  };
 }
 
 /** Finds what the state has on the app's cluster. Rejects if the state knows that cluster by another ID. */

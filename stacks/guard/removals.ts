@@ -5,10 +5,15 @@ import { annotateFix, describeDeleted, describeKept, lossProblems } from "../../
 import { keyOf } from "../../delivery/object-id.ts";
 import { planRemoval } from "../../delivery/remove.ts";
 import { allowsDeletion, isKept } from "../../delivery/retention.ts";
+import type { UninstallPlan } from "../../delivery/uninstall-plan.ts";
 import type { Problem } from "../../errors.ts";
 import type { RecordedAccess } from "../../fleet/store/stack-records.ts";
 import type { OrderedObject } from "../objects/order.ts";
 import { deletesUnreachable } from "../provider/consent.ts";
+import { skippedDeleteHooks } from "../provider/skipped-hooks.ts";
+import { currentStackId } from "../sdk/current-stack.ts";
+import { openReleases } from "../state/releases.ts";
+import { movedReleases } from "./moved-charts.ts";
 import { ignoreUnreachable, inventoryOf, withClusterSession, storedAccess } from "./access.ts";
 import { stateDeleteCommand, stateDeleteAppCommand, stillDeclared } from "./problems.ts";
 import type { DeclaredApp, ProgramRun } from "./program-run.ts";
@@ -74,12 +79,14 @@ export async function checkSet(removal: Removal, namespace?: string): Promise<re
     neighbours.filter(({ wanted }) => wanted.has(key));
   const options = {
     keepData: !allowRemoval,
+    allowRemoval,
+    skipDeleteHooks: await skippedHooksOf(removal),
     isLeaving: await deletedByOwnApp(removal),
     isTakenOver: (member: Parameters<IsLeaving>[0]) =>
       wantedBy(keyOf(member)).some(({ set }) => set !== undefined),
   };
   // An unreachable cluster is left to the provider, which reports it and checks again before it deletes.
-  const { leftovers = [] } =
+  const { leftovers = [], uninstalls } =
     (await withClusterSession(access, (session) =>
       planRemoval(session, inventoryOf(app, namespace), options),
     ).catch(ignoreUnreachable)) ?? {};
@@ -87,11 +94,33 @@ export async function checkSet(removal: Removal, namespace?: string): Promise<re
     const [other] = stays ? [] : wantedBy(keyOf(object));
     return other === undefined ? [] : [stillDeclared(keyOf(object), other, stateDeleteAppCommand(app))];
   });
+  problems.push(...(uninstalls?.problems ?? []));
   const lines = leftovers.flatMap(({ stays, losses = [] }) =>
     (stays ? describeKept : describeDeleted)(losses),
   );
-  if (problems.length === 0) await warn(removal, lines);
+  if (problems.length === 0) await warn(removal, [...lines, ...describeHooks(uninstalls)]);
   return problems;
+}
+
+/** An app that the program continues is replaced, not removed. */
+async function skippedHooksOf({ run, app }: Removal): ReturnType<typeof skippedDeleteHooks> {
+  if (run.continued.has(app)) return true;
+  const change = {
+    stack: currentStackId(),
+    cluster: app.cluster,
+    inventory: inventoryOf(app),
+    release: null,
+  };
+  const skipped = await skippedDeleteHooks(await openReleases(app.set?.target?.store), change);
+  return skipped === true || [...skipped, ...(await movedReleases(run, app))];
+}
+
+function describeHooks(plan: UninstallPlan | undefined): readonly string[] {
+  const batches = (plan?.due ?? []).flatMap(({ pre, post }) => [pre, post]);
+  return [
+    ...batches.flatMap(({ phase, hooks }) => hooks.map(({ key }) => `${key} runs as a ${phase} hook`)),
+    ...(plan?.skipped ?? []).map(({ warning }) => warning),
+  ];
 }
 
 /** Reports the PVCs in an app's namespaces, for a run that replaces its cluster with an empty one. */

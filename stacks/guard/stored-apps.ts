@@ -26,6 +26,8 @@ export interface StoredApp {
   /** Older keelson versions recorded no target. */
   readonly set: { readonly urn: string; readonly target: SetTarget | undefined } | undefined;
   readonly guard: string | undefined;
+  /** The charts of its set that have delete hooks. `id` is the release's `<namespace>/<name>`. */
+  readonly charts: readonly { readonly id: string; readonly chart: string }[];
 }
 
 /** An object of the engine "objects". */
@@ -44,6 +46,8 @@ export interface StoredObject {
 
 /** The type of the resource that guards an app when no program runs. */
 export const guardType = "keelson:index:DeletionGuard";
+/** The type of the component that stands for the delete hooks of a chart. */
+export const deleteHooksType = "keelson:index:DeleteHooks";
 const setType = "keelson:index:AppliedSet";
 const ownClusterType = /^keelson:index:(?!Existing)\w+Cluster$/u;
 
@@ -81,6 +85,9 @@ function appOf(
     objects: objectsOf(parts.filter(isObject), guard === undefined),
     set: set && { urn: set.urn, target },
     guard: guard?.urn,
+    charts: parts
+      .filter(({ type }) => type === deleteHooksType)
+      .map(({ name, outputs }) => ({ id: name.slice(label.length + 1), chart: text(outputs, "chart") })),
   };
 }
 
@@ -108,6 +115,7 @@ function labelOf(resource: StoredResource): string | undefined {
   const { scope, type, name } = resource;
   if (!scope.endsWith("keelson:index:Workload$")) return undefined;
   if (type === setType || type === guardType) return name;
+  if (type === deleteHooksType) return name.split("/").slice(0, -2).join("/");
   if (!isObject(resource)) return undefined;
   // The namespace is not matched, because a refresh removes it from the inputs of a cluster-scoped object.
   const kind = name.lastIndexOf(`/${text(resource.outputs, "kind")}/`);

@@ -2,26 +2,19 @@ import assert from "node:assert/strict";
 import { valueAt } from "../../delivery/fields.ts";
 import { remove } from "../../delivery/index.ts";
 import type { KubeObject } from "../../kube/object.ts";
-import { actions, DeliveredApp } from "../support/delivered-app.ts";
+import { actions, type DeliveredApp } from "../support/delivered-app.ts";
+import { deliveredApps } from "../support/delivered-apps.ts";
 import { describeLong } from "../support/long.ts";
 import { annotated, configMap, deployment } from "../support/objects.ts";
-import { type RealApiServer, startRealApiServer } from "../support/real-api-server.ts";
 
 const rbac = "rbac.authorization.k8s.io";
 
 describeLong("Other people's manifests on a real API server", () => {
-  let server: RealApiServer;
+  const { newApp, server } = deliveredApps();
   let app: DeliveredApp;
-  let count = 0;
 
-  before(async function () {
-    this.timeout(300_000);
-    server = await startRealApiServer();
-  });
-  after(() => server.stop());
   beforeEach(async () => {
-    count += 1;
-    app = await DeliveredApp.make(server, `foreign-${count}`);
+    app = await newApp();
   });
 
   it("follows a dependency on a ClusterRole that cdk8s gave a namespace", async () => {
@@ -47,7 +40,7 @@ describeLong("Other people's manifests on a real API server", () => {
     it(`changes and removes the fields of an object that it adopted from ${installer}`, async () => {
       const path = `/api/v1/namespaces/${app.namespace}/configmaps`;
       const body = { ...configMap("old", { a: "1", b: "1" }), metadata: { name: "old" } };
-      await server.client.request({ method: "POST", path, query: { fieldManager: installer }, body });
+      await server().client.request({ method: "POST", path, query: { fieldManager: installer }, body });
       await app.apply([configMap("old", { a: "1", b: "1" })]);
 
       await app.apply([configMap("old", { a: "2" })]);
@@ -105,7 +98,7 @@ describeLong("Other people's manifests on a real API server", () => {
   it("waits for a member that is in foreground deletion", async () => {
     await app.apply([deployment()]);
     const path = `/apis/apps/v1/namespaces/${app.namespace}/deployments/web`;
-    await server.client.request({ method: "DELETE", path, query: { propagationPolicy: "Foreground" } });
+    await server().client.request({ method: "DELETE", path, query: { propagationPolicy: "Foreground" } });
     let collected: Promise<void> | undefined;
 
     await remove(app.cluster, {
@@ -120,7 +113,7 @@ describeLong("Other people's manifests on a real API server", () => {
   });
 
   it("reports the API server's Pod Security warning", async () => {
-    await server.client.request({
+    await server().client.request({
       method: "PATCH",
       path: `/api/v1/namespaces/${app.namespace}`,
       contentType: "application/merge-patch+json",

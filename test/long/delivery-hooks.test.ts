@@ -1,34 +1,19 @@
 import assert from "node:assert/strict";
 import { readHealth, remove } from "../../delivery/index.ts";
 import type { KubeObject } from "../../kube/object.ts";
-import { DeliveredApp } from "../support/delivered-app.ts";
+import type { DeliveredApp } from "../support/delivered-app.ts";
+import { deliveredApps } from "../support/delivered-apps.ts";
+import { hook, ofRelease } from "../support/hooks.ts";
 import { withControllers } from "../support/job-controller.ts";
 import { describeLong } from "../support/long.ts";
 import { annotated, configMap, deployment, job } from "../support/objects.ts";
-import { type RealApiServer, startRealApiServer } from "../support/real-api-server.ts";
-
-function hook(object: KubeObject, phases: string, more: Record<string, string> = {}): KubeObject {
-  const others = Object.entries(more).map(([name, value]) => [`helm.sh/hook-${name}`, value] as const);
-  return annotated(object, { "helm.sh/hook": phases, ...Object.fromEntries(others) });
-}
-
-function ofRelease(name: string, ...objects: readonly KubeObject[]): readonly KubeObject[] {
-  return objects.map((object) => annotated(object, { "meta.helm.sh/release-name": name }));
-}
 
 describeLong("Helm hooks on a real API server", () => {
-  let server: RealApiServer;
+  const { newApp } = deliveredApps();
   let app: DeliveredApp;
-  let count = 0;
 
-  before(async function () {
-    this.timeout(300_000);
-    server = await startRealApiServer();
-  });
-  after(() => server.stop());
   beforeEach(async () => {
-    count += 1;
-    app = await DeliveredApp.make(server, `hooks-${count}`);
+    app = await newApp();
   });
 
   /** Applies the objects, and returns the names of those that were written, in order. */

@@ -3,7 +3,8 @@ import { type DeliveryEvent, readHealth, remove } from "../../delivery/index.ts"
 import { isUnreachable } from "../../delivery/unreachable.ts";
 import { KeelsonError } from "../../errors.ts";
 import type { KubeObject } from "../../kube/object.ts";
-import { DeliveredApp } from "../support/delivered-app.ts";
+import type { DeliveredApp } from "../support/delivered-app.ts";
+import { deliveredApps } from "../support/delivered-apps.ts";
 import { withControllers } from "../support/job-controller.ts";
 import { describeLong } from "../support/long.ts";
 import {
@@ -15,23 +16,15 @@ import {
   widget,
   widgetDefinition,
 } from "../support/objects.ts";
-import { type RealApiServer, startRealApiServer } from "../support/real-api-server.ts";
 
 const rbac = "rbac.authorization.k8s.io";
 
 describeLong("Waiting for readiness on a real API server", () => {
-  let server: RealApiServer;
+  const { newApp } = deliveredApps();
   let app: DeliveredApp;
-  let count = 0;
 
-  before(async function () {
-    this.timeout(300_000);
-    server = await startRealApiServer();
-  });
-  after(() => server.stop());
   beforeEach(async () => {
-    count += 1;
-    app = await DeliveredApp.make(server, `wait-${count}`);
+    app = await newApp();
   });
 
   it("names what is not ready in time, and prunes only once the new objects are ready", async () => {

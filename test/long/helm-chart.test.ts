@@ -83,7 +83,7 @@ describeLong("HelmChart, with the real helm", () => {
     assert.equal(text(objects[1], "data.seen"), "db shop 34 true true false");
   });
 
-  it("leaves out test, delete and rollback hooks, and names those that Helm would run", () => {
+  it("leaves out test, delete and rollback hooks, and names those that an uninstall would run", () => {
     const hooks = { migrate: "pre-upgrade", wipe: "pre-delete", undo: "post-rollback", probe: "test" };
     const templates = Object.entries(hooks).map(([name, phases]) => hookTemplate(name, phases));
 
@@ -95,7 +95,7 @@ describeLong("HelmChart, with the real helm", () => {
       objects.map((each) => text(each, "metadata.name")),
       ["migrate"],
     );
-    assert.match(said, /leaves out "Job\/wipe", "Job\/undo" \[hook-skipped\]/u);
+    assert.match(said, /delete hooks "Job\/wipe" will not run .*\[hook-skipped\]/u);
   });
 
   it("passes text as it is", () => {
@@ -274,6 +274,7 @@ describeLong("HelmChart, with the real helm", () => {
       prepareTool: (name: string) => name,
       cacheFolder: join(folder, "cache"),
       renders: new Map(),
+      runsDeleteHooks: false,
       complete: () => new Map(),
     };
   }

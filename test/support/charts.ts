@@ -8,6 +8,11 @@ export interface ChartProgram extends HelmChartProps {
   readonly engine: "objects" | "set";
   /** Passed as a `lateSecret` in the values. */
   readonly token?: string;
+  /**
+   * The Workloads by name, each with its namespace and whether it has the chart. All of them adopt existing objects.
+   * @default - "shop" has the chart in the namespace "default"
+   */
+  readonly workloads?: Readonly<Record<string, { readonly namespace?: string; readonly hasChart?: boolean }>>;
 }
 
 /** Puts the toolchain's helm on the PATH for the tests of a `describe`. */

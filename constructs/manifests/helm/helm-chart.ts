@@ -13,7 +13,7 @@ import { listIds, withValue } from "./fields.ts";
 import { type ChartInputs, describeOpenChart } from "./open-chart.ts";
 import { checkProps, type HelmChartProps } from "./props.ts";
 import { findHelm } from "./run-helm.ts";
-import { type ChartObject, isFromCrdsFolder, phasesOf, type Release } from "./template.ts";
+import { type ChartObject, isDeleteHook, isFromCrdsFolder, type Release } from "./template.ts";
 import { findLateInputs } from "./values.ts";
 
 /**
@@ -29,7 +29,7 @@ import { findLateInputs } from "./values.ts";
  * @throws KeelsonError if helm is missing, or if the chart cannot be downloaded, verified or rendered
  */
 export class HelmChart extends Construct {
-  /** The chart's objects, including its install and upgrade hooks. Empty if the input is invalid. */
+  /** The chart's objects, including the hooks that can run. Empty if the input is invalid. */
   readonly objects: readonly ApiObject[];
 
   constructor(scope: Construct, id: string, props: HelmChartProps) {
@@ -79,6 +79,7 @@ export class HelmChart extends Construct {
       kubernetes: profileOf(this).kubernetes,
       apiVersions: [...new Set([...apiVersionsAt(this), ...(props.apiVersions ?? [])])],
       skipCrds: props.skipCrds ?? false,
+      hasDeleteHooks: engine?.runsDeleteHooks ?? false,
     };
   }
 }
@@ -109,26 +110,32 @@ function reportProblems(draft: Draft, analysis: Analysis, engine: ChartEngine | 
       fix: "Set them in the chart's values, or deploy the chart with a Workload from keelson/stacks, which keeps them",
     });
   }
-  // Helm runs tests only on request, so nothing is missing without them.
-  const missed = analysis.skipped.filter(
-    (hook) => !phasesOf(hook)?.every((phase) => phase.startsWith("test")),
-  );
+  // Helm runs tests only on request, and a rollback is an upgrade here, so nothing is missing without those hooks.
+  const all = [...analysis.objects.map(({ manifest }) => manifest), ...analysis.skipped];
+  const missed = analysis.release.hasDeleteHooks ? [] : all.filter(isDeleteHook);
   if (missed.length === 0) return;
   const names = missed.map(({ kind, metadata }) => `${kind}/${metadata?.name ?? ""}`);
   draft.report("hook-skipped", "", {
-    message: `keelson never runs delete or rollback hooks, and leaves out ${listIds(names)}`,
-    fix: "Before you remove the chart, do the cleanup that its documentation describes",
+    message: `the delete hooks ${listIds(names)} will not run when the chart is removed`,
+    fix: 'Deploy the chart with a Workload that has engine: "set", or do the cleanup that its documentation describes',
   });
 }
 
 /** Adds what `helm install` adds to an object. */
-function asPartOf({ name, namespace }: Release, object: ChartObject, manifest: Manifest): Manifest {
+function asPartOf(
+  { name, namespace, hasDeleteHooks }: Release,
+  object: ChartObject,
+  manifest: Manifest,
+): Manifest {
   const { metadata } = manifest;
   const isCrd = isFromCrdsFolder(object);
   const annotations = {
     // Helm never deletes what a crds/ folder has installed.
     ...(isCrd && { "helm.sh/resource-policy": "keep" }),
     ...metadata?.annotations,
+    // The same chart under another release name is a rename, in which delete hooks must not run.
+    ...(hasDeleteHooks &&
+      isDeleteHook(manifest) && { "keelson.dev/chart": object.source.split("/")[0] ?? "" }),
     "meta.helm.sh/release-name": name,
     "meta.helm.sh/release-namespace": namespace,
   };

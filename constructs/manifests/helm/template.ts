@@ -15,6 +15,7 @@ export interface Release {
   readonly kubernetes: string;
   readonly apiVersions: readonly string[];
   readonly skipCrds: boolean;
+  readonly hasDeleteHooks: boolean;
 }
 
 /** An object of a chart, and the line of helm's output for its template. */
@@ -22,7 +23,7 @@ export type ChartObject = ReturnType<typeof parseManifests>[number];
 
 /** The result of `helm template`. */
 export interface Rendering {
-  /** The objects to deploy, including install and upgrade hooks. */
+  /** The objects to deploy, including the hooks that can run. */
   readonly objects: readonly ChartObject[];
   /** The other hooks. */
   readonly skipped: readonly Manifest[];
@@ -49,6 +50,11 @@ export function template(release: Release, values: unknown, { checksSchema = tru
     }),
   );
   const all = parseOutput(output);
+  const runs = release.hasDeleteHooks
+    ? /^(pre|post)-(install|upgrade|delete)$/u
+    : /^(pre|post)-(install|upgrade)$/u;
+  const isDeployed = (manifest: Manifest): boolean =>
+    phasesOf(manifest)?.some((phase) => runs.test(phase)) ?? true;
   return {
     objects: withoutRepeatedCrds(all.filter(({ manifest }) => isDeployed(manifest))),
     skipped: all.map(({ manifest }) => manifest).filter((manifest) => !isDeployed(manifest)),
@@ -66,8 +72,9 @@ export function phasesOf({ metadata }: Manifest): readonly string[] | undefined 
   return typeof phases === "string" ? phases.split(",").map((each) => each.trim().toLowerCase()) : undefined;
 }
 
-function isDeployed(manifest: Manifest): boolean {
-  return phasesOf(manifest)?.some((phase) => /^(pre|post)-(install|upgrade)$/u.test(phase)) ?? true;
+/** Whether an object is a hook that Helm runs when it uninstalls the chart. */
+export function isDeleteHook(manifest: Manifest): boolean {
+  return phasesOf(manifest)?.some((phase) => /^(pre|post)-delete$/u.test(phase)) ?? false;
 }
 
 /** Helm reads JSON as YAML, which rejects some raw characters and takes others for line breaks. */

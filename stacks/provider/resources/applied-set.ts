@@ -17,12 +17,13 @@ import { readParentOf } from "../../../delivery/live-state.ts";
 import { openSession } from "../../../delivery/session.ts";
 import { referenceProblem } from "../../../delivery/store/open-store.ts";
 import { isUnreachable } from "../../../delivery/unreachable.ts";
-import { flag, number, oneOf, refine, text } from "../../../validation/schema.ts";
+import { flag, list, number, oneOf, refine, text } from "../../../validation/schema.ts";
 import { assertApiMachineRunning } from "../../state/absent-machines.ts";
 import { readAccess } from "../../../fleet/store/stack-records.ts";
 import { unfinishedKey } from "../state.ts";
 import type { Call, Drifting, Prior, Resource } from "../resource.ts";
 import { dnsLabel, nonEmptyText, properties } from "../schemas.ts";
+import { skippedDeleteHooks } from "../skipped-hooks.ts";
 import { requireOwnCluster } from "./own-cluster.ts";
 import { bulkVariable, reservedOutputs } from "./reserved-set.ts";
 import { awaitAddresses, readServices, type SetServices } from "./set-services.ts";
@@ -56,6 +57,8 @@ export interface AppliedSetInputs {
   readonly timeoutSeconds?: number;
   /** Whether to wait until its Services have the addresses of their load balancers. */
   readonly awaitsAddresses?: boolean;
+  /** The Helm releases that move to another set in this run, so that their delete hooks must not run. */
+  readonly movedReleases?: readonly string[];
 }
 
 /**
@@ -85,6 +88,7 @@ const ignoredInputs = new Set([
   "awaitsAddresses",
   "wait",
   "timeoutSeconds",
+  "movedReleases",
 ]);
 
 /** The actions that change something. */
@@ -119,6 +123,7 @@ export const appliedSet: Resource<AppliedSetInputs, AppliedSetOutputs> = {
       allowRemoval: flag,
       awaitsAddresses: flag,
       wait: flag,
+      movedReleases: list(nonEmptyText),
       timeoutSeconds: number({ min: 1, max: 86_400, whole: true }),
     },
   ),
@@ -148,6 +153,10 @@ export const appliedSet: Resource<AppliedSetInputs, AppliedSetOutputs> = {
         inventory,
         allowRemoval: inputs.allowRemoval === true || hasGuard(call, prior),
         keepData: true,
+        // A set that is replaced moves to another namespace or cluster.
+        skipDeleteHooks:
+          call.declared !== undefined || (await skippedDeleteHooks(store, { ...inputs, release: null })),
+        ...pickDefined(inputs, ["timeoutSeconds"]),
         onSpared: (losses) => {
           describeKept(losses).forEach(call.warn);
         },
@@ -189,12 +198,15 @@ async function deliver(
     return await onCluster(call, inputs, async (target, store) => {
       if (isUnrecorded && (await hasNoInventory(call, target, inputs))) return reservedOutputs(cluster);
       const objects = await store.get(release, { signal: call.operation.signal });
+      const skipped = await skippedDeleteHooks(store, { ...inputs, release });
+      const skipDeleteHooks = skipped === true || [...skipped, ...(inputs.movedReleases ?? [])];
+      const options = { ...optionsOf(call, inputs), skipDeleteHooks };
       if (call.operation.preview) {
-        const previews = await call.backend.delivery.preview(target, objects, optionsOf(call, inputs));
+        const previews = await call.backend.delivery.preview(target, objects, options);
         call.inform(`${cluster}: ${formatPreviews(previews)}`);
         return { applied: release, objects: objects.length, pending: [] };
       }
-      const result = await call.backend.delivery.apply(target, objects, optionsOf(call, inputs));
+      const result = await call.backend.delivery.apply(target, objects, options);
       const read = (): Promise<SetServices> =>
         readServices(target.client, objects, inputs.inventory.namespace);
       const services = await (inputs.awaitsAddresses === true

@@ -18,6 +18,7 @@ import { assertApiMachineRunning } from "../../state/absent-machines.ts";
 import { deletesUnreachable, redeclareToAllowRemoval } from "../consent.ts";
 import type { Call, Resource } from "../resource.ts";
 import { nonEmptyText, properties } from "../schemas.ts";
+import { skippedDeleteHooks } from "../skipped-hooks.ts";
 import { appliedSet } from "./applied-set.ts";
 
 export interface DeletionGuardInputs {
@@ -88,7 +89,8 @@ export const deletionGuard: Resource<DeletionGuardInputs, DeletionGuardOutputs> 
     try {
       if (inventory === undefined)
         await assertNoDataLoss(session, inputs, () => neighboursOf(recorded, inputs));
-      else if (!allowRemoval) describeKept(await detachData(session, inventory)).forEach(warn);
+      else if (!allowRemoval)
+        describeKept(await detachData(session, inventory, await skippedHooksOf(call, inputs))).forEach(warn);
     } catch (error) {
       if (inventory !== undefined || !deletesUnreachable() || !isUnreachable(error)) throw error;
     } finally {
@@ -106,6 +108,18 @@ async function sshRouteOf(
   if (inputs === undefined) return undefined;
   const store = await backend.delivery.openStore(inputs.store, { signal });
   return (await readAccess(store, inputs, { signal }))?.ssh;
+}
+
+/** The delete hooks that deleting the set will skip, and that therefore need no consent. */
+async function skippedHooksOf(
+  { backend, operation: { signal }, recorded }: Call,
+  { set }: DeletionGuardInputs,
+): ReturnType<typeof skippedDeleteHooks> {
+  const found = recorded(appliedSet).find(({ id }) => id === set);
+  if (found === undefined) return [];
+  if (found.isDeclared()) return true;
+  const store = await backend.delivery.openStore(found.inputs.store, { signal });
+  return skippedDeleteHooks(store, { ...found.inputs, release: null });
 }
 
 /**

@@ -1,0 +1,45 @@
+/** Finds the charts that move from one Workload to another, which no cluster can tell from a removal. */
+import { chartOf, helmReleaseIdOf, isDeleteHook } from "../../delivery/hooks.ts";
+import { dropDeleteHooks } from "../../delivery/remove.ts";
+import * as pulumi from "@pulumi/pulumi";
+import { declaredAccess, inventoryOf, withClusterSession } from "./access.ts";
+import type { DeclaredApp, ProgramRun } from "./program-run.ts";
+import type { StoredApp } from "./stored-apps.ts";
+
+/** The names of the Helm releases that a stored app loses while another app on its cluster gains the same chart. */
+export async function movedReleases(run: ProgramRun, from: StoredApp): Promise<readonly string[]> {
+  if (from.charts.length === 0) return [];
+  const staying = new Set(run.declaredAs(from.label).flatMap(({ objects }) => objects.map(helmReleaseIdOf)));
+  const gained = new Set<string>();
+  for (const app of run.declared.filter(
+    ({ cluster, label }) => cluster.name === from.cluster && label !== from.label,
+  )) {
+    const had = (await run.storedAs(app.label)).flatMap(({ charts }) => charts.map(({ id }) => id));
+    for (const hook of app.objects.filter(isDeleteHook))
+      if (!had.includes(helmReleaseIdOf(hook))) gained.add(chartOf(hook));
+  }
+  return from.charts
+    .filter(({ id, chart }) => !staying.has(id) && gained.has(chart))
+    .map(({ id }) => id.slice(id.indexOf("/") + 1));
+}
+
+/**
+ * Drops the delete hooks of moving charts from the cluster that an app is about to change. Once the state has a chart's
+ * new owner, a later run could no longer see that it has moved.
+ */
+export async function dropMovedHooks(
+  run: ProgramRun,
+  app: DeclaredApp,
+  stored: readonly StoredApp[],
+): Promise<void> {
+  if (pulumi.runtime.isDryRun() || app.set === undefined) return;
+  for (const from of stored) {
+    const releases = await movedReleases(run, from);
+    const access = releases.length === 0 ? undefined : await declaredAccess(app);
+    if (access === undefined) continue;
+    const warnings = await withClusterSession(access, (session) =>
+      dropDeleteHooks(session, inventoryOf(from), releases),
+    );
+    for (const warning of warnings) await pulumi.log.warn(`${from.label}: ${warning}`, app.parent);
+  }
+}
