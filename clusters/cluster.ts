@@ -28,6 +28,8 @@ export interface Cluster {
   readonly images?: ClusterImages;
   /** Multiplies every timeout, for slow hosts: from 1 to 20. @default 1 */
   readonly timeoutScale?: number;
+  /** With "external", new nodes are tainted until a cloud controller manager initializes them. @default - none */
+  readonly cloudProvider?: "external";
 }
 
 /** The optional properties of `Cluster`. */
@@ -38,6 +40,7 @@ export const optionalSettings = [
   "artifacts",
   "images",
   "timeoutScale",
+  "cloudProvider",
 ] as const;
 
 export interface Network {
@@ -81,6 +84,10 @@ export interface ClusterHost {
   readonly files?: HostFiles;
   /** Scripts before and after steps that change the host, by name. @default - none */
   readonly hooks?: Hooks;
+  /** The Node's `spec.providerID`. Kubernetes does not let it change once it is set. @default - none */
+  readonly providerId?: string;
+  /** Whether pods outside the host's network are kept from the cloud's metadata service. @default false */
+  readonly blockMetadata?: boolean;
 }
 
 export interface Taint {

@@ -34,7 +34,10 @@ export const defaultNetwork: Network = {
 };
 
 /** The input of `defineCluster`. Every property that has a default is optional. */
-export interface ClusterSpec extends Pick<Cluster, "artifacts" | "images" | "timeoutScale"> {
+export interface ClusterSpec extends Pick<
+  Cluster,
+  "artifacts" | "images" | "timeoutScale" | "cloudProvider"
+> {
   readonly name: string;
   /** The Kubernetes version without a leading `v`, such as `1.35.4`. */
   readonly kubernetes: string;

@@ -4,6 +4,7 @@ export {
   type BareMetalHost,
   type Pool,
 } from "./components/bare-metal-cluster.ts";
+export { CloudCluster, type CloudClusterArgs } from "./components/cloud-cluster.ts";
 export type { Cluster } from "./cluster/cluster.ts";
 export { ClusterSet, type ClusterSetArgs } from "./components/cluster-set.ts";
 export { ExistingCluster, type ExistingClusterArgs } from "./components/existing-cluster.ts";

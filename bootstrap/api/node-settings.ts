@@ -1,4 +1,4 @@
-import type { ClusterHost, Taint } from "../../clusters/cluster.ts";
+import type { Cluster, ClusterHost, Taint } from "../../clusters/cluster.ts";
 import { drainAnnotation } from "../../kube/drain.ts";
 import type { ServingFacts } from "../../clusters/facts.ts";
 import type { NodeFacts } from "../host/node-facts.ts";
@@ -11,6 +11,12 @@ export const poolLabel = "keelson.dev/pool";
 export function poolOf({ role, labels }: Pick<ClusterHost, "role" | "labels">): string | undefined {
   return role === "controlPlane" ? "control plane" : labels[poolLabel];
 }
+
+/** The taint with which a kubelet registers if it expects a cloud controller manager, which then removes it. */
+export const uninitializedTaint = "node.cloudprovider.kubernetes.io/uninitialized";
+
+/** A cloud controller sets these in the spelling that its CSI driver and load balancers expect. */
+const controllerLabels = ["topology.kubernetes.io/region", "topology.kubernetes.io/zone"];
 
 /** Annotations that keelson keeps on a Node. */
 export const ownerAnnotation = "keelson.dev/owner";
@@ -67,8 +73,24 @@ export interface NodePatch {
   readonly annotations: Readonly<Record<string, string | null>>;
   /** True if an interrupted drain left the Node cordoned. A cordon that keelson did not set stays. */
   readonly uncordon?: true;
+  /** For a Node that registered without one. */
+  readonly providerId?: string;
   /** For previews: `labels tier, -zone; taints dedicated`. */
   readonly summary: string;
+}
+
+/** The settings of a host and its cluster that show on its Node. */
+export type WantedNode = Pick<ClusterHost, "name" | "labels" | "taints" | "providerId"> &
+  Pick<Cluster, "cloudProvider">;
+
+export function wantedNode({
+  host,
+  cluster: { cloudProvider },
+}: {
+  readonly host: ClusterHost;
+  readonly cluster: Cluster;
+}): WantedNode {
+  return { ...host, ...(cloudProvider && { cloudProvider }) };
 }
 
 /**
@@ -78,18 +100,24 @@ export interface NodePatch {
  * @param serving the value of the serving certificate annotation, or undefined to leave it unchanged
  */
 export function nodePatch(
-  host: Pick<ClusterHost, "name" | "labels" | "taints">,
+  host: WantedNode,
   clusterId: string,
   node: NodeFacts,
   serving?: string,
 ): NodePatch | undefined {
   const before = parseManaged(node.annotations[managedAnnotation]);
+  const isExternal = host.cloudProvider === "external";
   const managed = {
     labels: Object.keys(host.labels).sort(),
     taints: host.taints.map(taintId).sort(),
+    ...(isExternal && { cloudProvider: "external" }),
   };
-  const labels = labelChanges(host.labels, node.labels, before.labels);
-  const taints = taintChanges(host.taints, node.taints, before.taints);
+  const labels = labelChanges(host.labels, node.labels, before.labels, isExternal ? controllerLabels : []);
+  // Nothing else removes the taint once the cloud controller is turned off.
+  const leftover =
+    before.cloudProvider !== undefined && !isExternal ? [`${uninitializedTaint}:NoSchedule`] : [];
+  const taints = taintChanges(host.taints, node.taints, [...before.taints, ...leftover]);
+  const providerId = node.providerId === undefined ? host.providerId : undefined;
   const wanted = {
     [ownerAnnotation]: clusterId,
     [hostAnnotation]: host.name,
@@ -101,31 +129,40 @@ export function nodePatch(
     ...Object.fromEntries(Object.entries(wanted).filter(([key, value]) => node.annotations[key] !== value)),
     ...(uncordon && { [drainAnnotation]: null }),
   };
-  if (Object.keys({ ...labels, ...annotations }).length === 0 && taints === undefined) return undefined;
-  const summary = summarise(labels, taints, annotations);
-  return { labels, ...(taints && { taints }), ...(uncordon && { uncordon }), annotations, summary };
+  const spec = {
+    ...(taints && { taints }),
+    ...(uncordon && { uncordon }),
+    ...(providerId && { providerId }),
+  };
+  if (Object.keys({ ...labels, ...annotations, ...spec }).length === 0) return undefined;
+  return { labels, ...spec, annotations, summary: summarise({ labels, ...spec, annotations }) };
 }
 
 interface Managed {
   readonly labels: readonly string[];
   readonly taints: readonly string[];
+  readonly cloudProvider?: string | undefined;
 }
 
 function parseManaged(text: string | undefined): Managed {
   try {
-    const { labels, taints } = JSON.parse(text ?? "{}") as Partial<Managed>;
-    return { labels: labels ?? [], taints: taints ?? [] };
+    const { labels, taints, cloudProvider } = JSON.parse(text ?? "{}") as Partial<Managed>;
+    return { labels: labels ?? [], taints: taints ?? [], cloudProvider };
   } catch {
     return { labels: [], taints: [] };
   }
 }
 
+/** The `shared` labels are set only if they are missing. */
 function labelChanges(
   wanted: Readonly<Record<string, string>>,
   has: Readonly<Record<string, string>>,
   owned: readonly string[],
+  shared: readonly string[],
 ): Record<string, string | null> {
-  const set = Object.entries(wanted).filter(([key, value]) => has[key] !== value);
+  const set = Object.entries(wanted).filter(
+    ([key, value]) => has[key] !== value && !(key in has && shared.includes(key)),
+  );
   const gone = owned.filter((key) => !(key in wanted) && key in has);
   return Object.fromEntries([...set, ...gone.map((key) => [key, null] as const)]);
 }
@@ -151,17 +188,14 @@ function formatTaint(taint: Taint): string {
   return `${taintId(taint)}=${taint.value ?? ""}`;
 }
 
-function summarise(
-  labels: Readonly<Record<string, string | null>>,
-  taints: readonly Taint[] | undefined,
-  annotations: NodePatch["annotations"],
-): string {
+function summarise({ labels, taints, annotations, providerId }: Omit<NodePatch, "summary">): string {
   const keys = Object.entries(labels).map(([key, value]) => (value === null ? `-${key}` : key));
   return (
     [
       ...(ownerAnnotation in annotations || hostAnnotation in annotations ? ["owner annotations"] : []),
       ...(keys.length > 0 ? [`labels ${keys.join(", ")}`] : []),
       ...(taints ? [`taints ${taints.map(({ key }) => key).join(", ") || "none"}`] : []),
+      ...(providerId === undefined ? [] : [`providerID ${providerId}`]),
       ...(drainAnnotation in annotations ? ["uncordon"] : []),
     ].join("; ") ||
     (servingAnnotation in annotations ? certificateExpirySummary : `annotation ${managedAnnotation}`)

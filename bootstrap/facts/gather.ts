@@ -12,6 +12,7 @@ import {
   containerdFiles,
   identityPaths,
   kubeletFiles,
+  metadataUnit,
   networkManagerUnit,
   nodeAllowlistUnit,
   patchPaths,
@@ -64,6 +65,7 @@ export function factsRequest(role: "controlPlane" | "worker", bundle?: Bundle): 
     ...balancerUnit.paths,
     ...virtualAddressUnit.paths,
     ...nodeAllowlistUnit.paths,
+    ...metadataUnit.paths,
     ...(role === "controlPlane"
       ? [...identityPaths, paths.issuingCa, paths.seed, paths.initConfig, ...patchPaths]
       : []),
@@ -79,7 +81,8 @@ export function factsRequest(role: "controlPlane" | "worker", bundle?: Bundle): 
       [virtualAddressUnit.name]: virtualAddressUnit.paths,
       [nodeAllowlistUnit.name]: nodeAllowlistUnit.paths,
       ...Object.fromEntries([networkManagerUnit, ...cloudSetupUnits].map((unit) => [unit, []])),
-      // A timer has no process that could be older than a file.
+      // A oneshot unit and a timer have no process that could be older than a file.
+      [metadataUnit.name]: [],
       ...(role === "controlPlane" && { [backupTimer]: [] }),
     },
   };

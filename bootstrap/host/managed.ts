@@ -26,6 +26,13 @@ export const nodeAllowlistUnit: ManagedUnit = {
   paths: [paths.nodeDoorUnit, paths.nodeDoor],
 };
 
+/** Loads the rules that keep pods from the cloud's metadata service. */
+export const metadataUnit: ManagedUnit = {
+  name: "keelson-metadata.service",
+  what: "the rules that keep pods from the cloud's metadata service",
+  paths: [paths.metadataUnit, paths.metadataRules],
+};
+
 export const networkManagerUnit = "NetworkManager.service";
 
 /** NetworkManager's units that add routing rules on cloud machines. */

@@ -13,6 +13,7 @@ export interface NodeFacts {
   readonly heartbeat?: string;
   /** Without `v`. */
   readonly kubeletVersion: string;
+  readonly providerId?: string;
   /** Undefined if the Node reports no containerd version. */
   readonly containerd?: string;
 }
@@ -23,7 +24,11 @@ export interface RawNode {
     readonly labels?: Readonly<Record<string, string>>;
     readonly annotations?: Readonly<Record<string, string>>;
   };
-  readonly spec?: { readonly unschedulable?: boolean; readonly taints?: readonly Taint[] };
+  readonly spec?: {
+    readonly unschedulable?: boolean;
+    readonly taints?: readonly Taint[];
+    readonly providerID?: string;
+  };
   readonly status?: {
     readonly conditions?: readonly {
       readonly type: string;
@@ -45,6 +50,7 @@ export function parseNode({ metadata, spec = {}, status = {} }: RawNode): NodeFa
     labels: metadata.labels ?? {},
     taints: (spec.taints ?? []).map(({ key, value, effect }) => ({ key, ...(value && { value }), effect })),
     annotations: metadata.annotations ?? {},
+    ...(spec.providerID && { providerId: spec.providerID }),
     ...heartbeatOf(condition),
     ...containerdOf(status),
     kubeletVersion: (status.nodeInfo?.kubeletVersion ?? "").replace(/^v/, ""),

@@ -64,6 +64,8 @@ export const paths = {
   /** The ports and addresses that the allowlist has opened. */
   nodeDoorList: "/etc/keelson/node-door.list",
   nodeDoorUnit: "/etc/systemd/system/keelson-node-door.service",
+  metadataRules: "/etc/keelson/metadata.nft",
+  metadataUnit: "/etc/systemd/system/keelson-metadata.service",
   /** The proxy variables, which may contain a password. */
   proxy: "/etc/keelson/proxy.env",
   /** The etcd snapshot script and its encryption key. */

@@ -168,14 +168,17 @@ function nodeRegistration({ host }: HostView, ignorePreflightErrors: readonly st
  * Registers a node with its taints, so that no pod lands on it first. kubeadm adds the default control plane taint only
  * seconds after registration, so the kubelet is told to register with it.
  */
-function registration({ role, taints, nodeAddress }: ClusterHost): object {
-  const address = { name: "node-ip", value: nodeAddress };
-  if (role === "worker") return { kubeletExtraArgs: [address], ...(taints.length > 0 && { taints }) };
+function registration({ role, taints, nodeAddress, providerId }: ClusterHost): object {
+  const flags = [
+    { name: "node-ip", value: nodeAddress },
+    ...(providerId === undefined ? [] : [{ name: "provider-id", value: providerId }]),
+  ];
+  if (role === "worker") return { kubeletExtraArgs: flags, ...(taints.length > 0 && { taints }) };
   const register = {
     name: "register-with-taints",
     value: "node-role.kubernetes.io/control-plane=:NoSchedule",
   };
-  return { kubeletExtraArgs: [address, register] };
+  return { kubeletExtraArgs: [...flags, register] };
 }
 
 function patches(view: HostView): object {

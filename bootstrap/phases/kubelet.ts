@@ -1,18 +1,22 @@
-import type { HostFacts } from "../../clusters/facts.ts";
 import { command } from "../../remote/quote.ts";
+import { waitFor } from "../../remote/wait.ts";
+import { inTurn, turnOf } from "../drain/turns.ts";
 import { settingsFile } from "../kubeadm/kubelet-settings-file.ts";
 import { kubeletPatch } from "../kubeadm/kubelet-patch.ts";
 import { paths } from "../host/paths.ts";
+import { diagnoseKubelet } from "../host/diagnose-kubelet.ts";
+import { tcpProbe } from "../host/tcp-probe.ts";
 import { enableUnit } from "../host/unit.ts";
 import { differs, writeFiles } from "../host/view.ts";
-import type { Change, HostView, Phase, WantedFile } from "../host/view.ts";
+import type { Change, ChangeContext, HostView, Phase, WantedFile } from "../host/view.ts";
 
 const unit = "kubelet.service";
+const healthPort = 10_248;
 
 /** Installs the kubelet's unit and its folder for static pods. kubeadm starts it. */
 export const kubelet: Phase = {
   title: "kubelet",
-  plan: ({ facts }) => installUnit(facts),
+  plan: installUnit,
 };
 
 /**
@@ -30,22 +34,45 @@ export const kubeletRunning: Phase = {
   plan: (view) => {
     if (!view.facts.kubernetes.kubeletConf) return [];
     const state = view.facts.units[unit];
-    const isOld = state?.stale === true || unitFiles.some((file) => differs(view.facts, file));
+    const isOld = state?.stale === true || unitFiles(view).some((file) => differs(view.facts, file));
     if (state?.active === true && !isOld) return [];
     return [
       {
         intent: `${state?.active === true ? "restart" : "start"} the kubelet`,
-        work: async ({ runner, signal }) => {
-          await runner.run(command`systemctl daemon-reload && systemctl restart ${unit}`, { signal });
-        },
+        // Turning a cloud controller on or off restarts the kubelets of all cloud machines in one run.
+        work: (context) =>
+          state?.active === true && view.host.providerId !== undefined
+            ? inTurn(turnOf(view, context), () => restartAndSettle(context))
+            : restart(context),
       },
     ];
   },
 };
 
-function installUnit(facts: HostFacts): readonly Change[] {
+async function restart({ runner, signal }: ChangeContext): Promise<void> {
+  await runner.run(command`systemctl daemon-reload && systemctl restart ${unit}`, { signal });
+}
+
+async function restartAndSettle(context: ChangeContext): Promise<void> {
+  const { runner, log } = context;
+  await restart(context);
+  await waitFor({
+    what: "the restarted kubelet to listen",
+    deadlineMs: 60_000,
+    signal: context.signal,
+    probe: async (signal) =>
+      (
+        await runner.run(`${tcpProbe("127.0.0.1", healthPort)} && echo up || true`, { signal })
+      ).stdout.trim() || undefined,
+    diagnose: (signal) => diagnoseKubelet({ runner, signal }),
+    onWaiting: log,
+  });
+}
+
+function installUnit(view: HostView): readonly Change[] {
+  const { facts } = view;
   const isEnabled = facts.units[unit]?.enabled === true;
-  const [write] = writeFiles(facts, "", [...unitFiles, { path: paths.manifestsKeep, content: "" }]);
+  const [write] = writeFiles(facts, "", [...unitFiles(view), { path: paths.manifestsKeep, content: "" }]);
   if (!write && isEnabled) return [];
   return [
     {
@@ -71,10 +98,15 @@ function writePatches({ facts, host }: HostView): readonly Change[] {
   ];
 }
 
-const unitFiles: readonly WantedFile[] = [
-  {
-    path: paths.kubeletUnit,
-    content: `[Unit]
+/** `--cloud-provider` has no field in the kubelet's configuration file. */
+function unitFiles({ cluster, host }: HostView): readonly WantedFile[] {
+  // A kubelet that joined before its Node had a provider ID needs it when it registers the Node again.
+  const id = host.providerId === undefined ? "" : ` --provider-id=${host.providerId}`;
+  const cloud = cluster.cloudProvider === undefined ? "" : ` --cloud-provider=${cluster.cloudProvider}${id}`;
+  return [
+    {
+      path: paths.kubeletUnit,
+      content: `[Unit]
 Description=kubelet, the Kubernetes node agent
 After=network-online.target containerd.service
 Wants=network-online.target containerd.service
@@ -89,16 +121,17 @@ StartLimitInterval=0
 [Install]
 WantedBy=multi-user.target
 `,
-  },
-  {
-    path: paths.kubeletDropIn,
-    content: `[Service]
+    },
+    {
+      path: paths.kubeletDropIn,
+      content: `[Service]
 Environment="KUBELET_KUBECONFIG_ARGS=--bootstrap-kubeconfig=${paths.bootstrapKubeletConf} --kubeconfig=${paths.kubeletConf}"
-Environment="KUBELET_CONFIG_ARGS=--config=${paths.kubelet}/config.yaml"
+Environment="KUBELET_CONFIG_ARGS=--config=${paths.kubelet}/config.yaml${cloud}"
 EnvironmentFile=-${paths.kubeletFlags}
 EnvironmentFile=-/etc/default/kubelet
 ExecStart=
 ExecStart=${paths.binaries}/kubelet $KUBELET_KUBECONFIG_ARGS $KUBELET_CONFIG_ARGS $KUBELET_KUBEADM_ARGS $KUBELET_EXTRA_ARGS
 `,
-  },
-];
+    },
+  ];
+}

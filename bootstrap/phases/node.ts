@@ -7,7 +7,7 @@ import type { ClusterApi } from "../api/cluster-api.ts";
 import type { Joins } from "../drain/joins.ts";
 import type { NodeFacts } from "../host/node-facts.ts";
 import { tcpProbe } from "../host/tcp-probe.ts";
-import { nodePatch, servingAnnotationValue } from "../api/node-settings.ts";
+import { nodePatch, servingAnnotationValue, wantedNode } from "../api/node-settings.ts";
 import type { Soak } from "../host/operation.ts";
 import type { ChangeContext, HostView, Phase } from "../host/view.ts";
 import type { MaintenanceWindow } from "../../clusters/maintenance-window.ts";
@@ -69,14 +69,15 @@ export const nodeSettings: Phase<NodeView> = {
   changesOnlyNode: hasManagedCni,
   plan: (view) => {
     const serving = servingAnnotationValue(view.facts.kubernetes.serving);
-    const patch = nodePatch(view.host, view.clusterId, registered(view) ?? joining(view), serving);
+    const wanted = wantedNode(view);
+    const patch = nodePatch(wanted, view.clusterId, registered(view) ?? joining(view), serving);
     if (!patch) return [];
     return [
       {
         intent: `update Node ${view.host.nodeName}: ${patch.summary}`,
         work: async (context) => {
           const node = await waitForNode(view, context);
-          const fresh = nodePatch(view.host, view.clusterId, node, serving);
+          const fresh = nodePatch(wanted, view.clusterId, node, serving);
           if (fresh) await apiOf(view).patchNode(view.host.nodeName, fresh);
         },
       },
@@ -134,6 +135,7 @@ function joining({ host }: HostView): NodeFacts {
     taints: host.role === "worker" ? host.taints : [],
     annotations: {},
     kubeletVersion: "",
+    ...(host.providerId && { providerId: host.providerId }),
   };
 }
 

@@ -22,6 +22,7 @@ import { kernel } from "../phases/kernel.ts";
 import { kubeletCredentials } from "../phases/kubelet-credentials.ts";
 import { kubeletSettings } from "../kubelet-settings/phase.ts";
 import { kubelet, kubeletPatches, kubeletRunning } from "../phases/kubelet.ts";
+import { metadata } from "../phases/metadata.ts";
 import { networkManager } from "../phases/network-manager.ts";
 import { nodeReady, nodeSettings } from "../phases/node.ts";
 import type { NodeView } from "../phases/node.ts";
@@ -73,7 +74,7 @@ function preparation<View extends HostView>(...last: Step<View>): Step<View> {
     needrestart,
     ...base,
     ...after((view) => (containersNeedPackages(view) ? [systemPackages, ...base] : base), runtime),
-    ...after(() => [systemPackages], [balancer]),
+    ...after(() => [systemPackages], [balancer, metadata]),
     ...after(() => runtime, [images, binariesFromImages, ...last]),
   ];
 }

@@ -7,11 +7,13 @@ import {
   backupTimer,
   balancerUnit,
   kubeadmFiles,
+  metadataUnit,
   nodeAllowlistUnit,
   virtualAddressUnit,
 } from "../host/managed.ts";
 import { editFile, flush, flushSystem } from "../host/flush.ts";
 import { unmaskUnits } from "../host/mask-units.ts";
+import { metadataTable } from "../phases/metadata.ts";
 import { reloadNetworkManager } from "../phases/network-manager.ts";
 
 const chains = "(cali-|cali:|KUBE-|FLANNEL|CNI-)";
@@ -45,6 +47,7 @@ for family in ip ip6; do
 nft delete table $family kube-proxy; nft delete table $family flannel-ipv4; nft delete table $family flannel-ipv6
 done
 nft delete table inet cni_hostport
+[ ! -e ${paths.metadataUnit} ] || { systemctl disable --quiet --now ${metadataUnit.name}; nft delete table ${metadataTable}; rm -f ${paths.metadataUnit}; }
 for tool in iptables ip6tables; do
 $tool-save | grep -qE '${chains}' && $tool-save | grep -vE '${chains}' | $tool-restore
 done

@@ -1,5 +1,6 @@
 import { nthAddress, parseCidr } from "../../clusters/cidr.ts";
 import type { KubeObject } from "../../kube/object.ts";
+import { uninitializedTaint } from "../api/node-settings.ts";
 import type { ServiceInputs } from "./object.ts";
 import { inKubeSystem, labelled } from "./object.ts";
 
@@ -14,8 +15,8 @@ const customConfigMaps = ["coredns-custom", "coredns-clusterset"];
 const customFolder = "/etc/coredns-custom";
 
 /** CoreDNS at the tenth address of the service range, where kubelets look for it. */
-export function coreDnsObjects({ cluster, bundle }: ServiceInputs): readonly KubeObject[] {
-  const { serviceCidr, dnsDomain } = cluster.network;
+export function coreDnsObjects(inputs: ServiceInputs): readonly KubeObject[] {
+  const { serviceCidr, dnsDomain } = inputs.cluster.network;
   const range = parseCidr(serviceCidr);
   return [
     { apiVersion: "v1", kind: "ServiceAccount", metadata: inKubeSystem(name) },
@@ -53,13 +54,13 @@ export function coreDnsObjects({ cluster, bundle }: ServiceInputs): readonly Kub
       metadata: inKubeSystem(name),
       spec: { maxUnavailable: 1, selector: { matchLabels: labels } },
     },
-    deployment(bundle.images.coredns, { matchLabelKeys: ["pod-template-hash"] }),
+    deployment(inputs, { matchLabelKeys: ["pod-template-hash"] }),
   ];
 }
 
 /** The Deployment without `matchLabelKeys`, which matters only in a rollout, and so is not worth starting one. */
-export function earlierCoreDnsDeployment({ bundle }: ServiceInputs): KubeObject {
-  return deployment(bundle.images.coredns, {});
+export function earlierCoreDnsDeployment(inputs: ServiceInputs): KubeObject {
+  return deployment(inputs, {});
 }
 
 const rbac: readonly KubeObject[] = [
@@ -117,7 +118,11 @@ import ${customFolder}/*.server
  * The second replica waits for a second node, so that losing one node does not take DNS down. The spread must count each
  * revision separately: on a single node, the old pod would otherwise keep its successor from being scheduled.
  */
-function deployment(image: string, spread: { readonly matchLabelKeys?: readonly string[] }): KubeObject {
+function deployment(
+  { cluster, bundle }: ServiceInputs,
+  spread: { readonly matchLabelKeys?: readonly string[] },
+): KubeObject {
+  const image = bundle.images.coredns;
   return {
     apiVersion: "apps/v1",
     kind: "Deployment",
@@ -134,6 +139,8 @@ function deployment(image: string, spread: { readonly matchLabelKeys?: readonly 
         tolerations: [
           { key: "CriticalAddonsOnly", operator: "Exists" },
           { key: "node-role.kubernetes.io/control-plane", effect: "NoSchedule" },
+          // The cloud controller is installed after the nodes, and may need DNS itself.
+          ...(cluster.cloudProvider === undefined ? [] : [{ key: uninitializedTaint, operator: "Exists" }]),
         ],
         topologySpreadConstraints: [
           {

@@ -5,6 +5,7 @@ import type { KubeClient } from "../../kube/client.ts";
 import type { KubeObject } from "../../kube/object.ts";
 import { systemPodsPath } from "../../kube/unready-pods.ts";
 import { waitFor } from "../../remote/wait.ts";
+import { uninitializedTaint } from "../api/node-settings.ts";
 import type { Operation } from "../host/operation.ts";
 import { workloadPath } from "./readiness.ts";
 
@@ -73,6 +74,7 @@ async function pullFailure(
     "node-role.kubernetes.io/control-plane",
     "node.kubernetes.io/not-ready",
     "node.kubernetes.io/network-unavailable",
+    uninitializedTaint,
   ].map((key) => ({ key, operator: "Exists" }));
   const spec = {
     containers,

@@ -8,7 +8,7 @@ import { blankFacts } from "../facts/blank.ts";
 import { factsRequest, gatherFacts } from "../facts/gather.ts";
 import { caHashes } from "../identity/bundle.ts";
 import { validateTarget } from "../preflight/validate-target.ts";
-import { nodePatch, poolOf, needsServingCertificate } from "../api/node-settings.ts";
+import { nodePatch, poolOf, needsServingCertificate, wantedNode } from "../api/node-settings.ts";
 import type { ApplyWorker, Operation, PendingWork, WorkerRequest } from "../host/operation.ts";
 import { listPending } from "../plan/pending.ts";
 import type { NodeView } from "../phases/node.ts";
@@ -138,7 +138,7 @@ async function isUpToDate(
     host.files === undefined &&
     host.hooks === undefined &&
     !needsServingCertificate(node) &&
-    nodePatch(host, clusterId, node) === undefined
+    nodePatch(wantedNode({ host, cluster }), clusterId, node) === undefined
   );
 }
 

@@ -1,5 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { BareMetalHost } from "../components/bare-metal-args.ts";
+import type { ConnectionArgs } from "../sdk/resources.ts";
 import { FirstBoot, type SshKey } from "./resources.ts";
 
 /** The SSH user on clouds whose images do not allow root to log in. */
@@ -40,33 +41,42 @@ export interface CloudMachine {
   readonly id: pulumi.Input<string>;
   /** The Node's `spec.providerID` in the format of the cloud's controller, such as `hcloud://123`. */
   readonly providerId?: pulumi.Input<string>;
+  /** The Node's name, for a cloud whose controller finds a machine by it. @default - the host's logical name */
+  readonly nodeName?: string;
   /** Undefined if the group has no public addresses. */
   readonly publicAddress: pulumi.Input<string> | undefined;
   /** Its address in the cluster's private network. */
   readonly privateAddress: pulumi.Input<string>;
 }
 
-/**
- * The machine as a cluster host, whose address resolves after its first boot. `size` is set for a machine that is
- * resized in place.
- */
+interface BootSettings {
+  readonly keys: MachineKeys;
+  /** Set for a machine that is resized in place. */
+  readonly size: string | undefined;
+  /** A bastion that has a `machine` is in the private network. The program's own one may be outside. */
+  readonly bastion:
+    | { readonly connection: ConnectionArgs; readonly machine: CloudMachine | undefined }
+    | undefined;
+}
+
+/** The machine as a cluster host, whose address resolves after its first boot. */
 export function bootedHost(
   name: string,
-  { id, publicAddress, privateAddress }: CloudMachine,
-  { keys, size }: { readonly keys: MachineKeys; readonly size: string | undefined },
+  { id, privateAddress, publicAddress = privateAddress }: CloudMachine,
+  { keys, size, bastion }: BootSettings,
   options: pulumi.CustomResourceOptions,
 ): BareMetalHost {
-  const ssh = { user: keys.user, privateKey: keys.login.privateKey, hostKey: keys.host.publicKey };
+  const ssh = {
+    user: keys.user,
+    privateKey: keys.login.privateKey,
+    hostKey: keys.host.publicKey,
+    ...(bastion && { bastion: bastion.connection }),
+  };
+  const address = bastion?.machine === undefined ? publicAddress : privateAddress;
   const boot = new FirstBoot(
     name,
-    { machine: id, connection: { ...ssh, address: publicAddress ?? privateAddress }, privateAddress, size },
+    { machine: id, connection: { ...ssh, address }, privateAddress, size },
     options,
   );
-  return {
-    address: boot.address,
-    nodeAddress: privateAddress,
-    publicAddress: publicAddress ?? privateAddress,
-    generation: id,
-    ssh,
-  };
+  return { address: boot.address, nodeAddress: privateAddress, publicAddress, generation: id, ssh };
 }

@@ -30,6 +30,12 @@ export interface NetworkArgs {
    * @default - false if the cluster has a bastion, else true
    */
   readonly publicAddresses?: boolean;
+  /**
+   * Whether firewall rules on the machines keep pods from the cloud's metadata service, which serves the SSH host key.
+   * Pods with `hostNetwork` can always reach it.
+   * @default - true, except in a cluster that was created before this argument existed
+   */
+  readonly blockMetadata?: boolean;
 }
 
 export interface CloudNetworkArgs {
@@ -89,10 +95,15 @@ export const networkSchemas: ArgumentSchemas<NetworkArgs>["optional"] = {
     return "address" in value ? connectionProperties : object({}, { size: nonEmptyName });
   }),
   publicAddresses: flag,
+  blockMetadata: flag,
 };
 
 /** The network of a group, given the `network` arguments that it has or inherits. */
-export function groupNetwork({ cluster, name }: HostGroup, args: CloudNetworkArgs = {}): GroupNetwork {
+export function groupNetwork(
+  { cluster, name }: HostGroup,
+  args: CloudNetworkArgs,
+  { isPublic = false } = {},
+): GroupNetwork {
   const { cidr = networkRange, id, subnet, subnets = {}, publicSubnets = {} } = args;
   if (id === undefined) return { cidr, existing: undefined };
   const subnetIn = (zone = ""): pulumi.Input<string> => {
@@ -105,5 +116,5 @@ export function groupNetwork({ cluster, name }: HostGroup, args: CloudNetworkArg
     );
   };
   const publicSubnetIn = (zone = ""): pulumi.Input<string> => publicSubnets[zone] ?? subnetIn(zone);
-  return { cidr, existing: { id, subnetIn: name === "bastion" ? publicSubnetIn : subnetIn, publicSubnetIn } };
+  return { cidr, existing: { id, subnetIn: isPublic ? publicSubnetIn : subnetIn, publicSubnetIn } };
 }

@@ -13,16 +13,18 @@ export class SshKey extends pulumi.CustomResource {
   declare readonly privateKey: pulumi.Output<string>;
   /** `ssh-ed25519 AAAA…` */
   declare readonly publicKey: pulumi.Output<string>;
+  /** The version of keelson's defaults for cloud machines when the key was generated. Undefined in older states. */
+  declare readonly defaults: pulumi.Output<number | undefined>;
 
   constructor(
     name: string,
     options?: pulumi.CustomResourceOptions,
-    machine: { readonly arch?: "arm64" } = {},
+    fixed: { readonly arch?: "arm64"; readonly network?: pulumi.Inputs } = {},
   ) {
     super(
       "keelson:index:SshKey",
       name,
-      withOutputs({ name, ...machine }, ["privateKey", "publicKey"]),
+      withOutputs({ name, ...fixed }, ["privateKey", "publicKey", "defaults"]),
       withProviderVersion(options),
     );
   }

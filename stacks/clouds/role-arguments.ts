@@ -1,25 +1,23 @@
 import { type Problem, ProblemsError } from "../../errors.ts";
 import { invalid } from "../../validation/validate.ts";
 import type { HostGroup } from "../components/machines.ts";
-import type { BalancerArgs } from "./load-balancer.ts";
-
-interface Args extends BalancerArgs {
-  readonly spot?: boolean;
-  readonly apiFrom?: unknown;
-  readonly next?: unknown;
-}
+import { loadBalancerProblems } from "./load-balancer-problems.ts";
+import type { MachineArgs } from "./machine-args.ts";
 
 /**
  * Rejects pool-only arguments on a control plane, and control-plane-only arguments on a pool.
  *
  * @throws ProblemsError
  */
-export function validateRoleArguments({ cluster, name }: HostGroup, args: Args): void {
-  const problems = name === "controlPlane" ? validateControlPlane(args) : validatePool(args);
+export function validateRoleArguments({ cluster, name }: HostGroup, args: MachineArgs): void {
+  const problems =
+    name === "controlPlane"
+      ? [...validateControlPlane(args), ...loadBalancerProblems("controlPlane", args)]
+      : [...validatePool(args), ...loadBalancerProblems("pool", args)];
   if (problems.length > 0) throw new ProblemsError(`declare "${name}" of cluster "${cluster}"`, problems);
 }
 
-function validateControlPlane({ spot, apiFrom, next, loadBalancer = false }: Args): readonly Problem[] {
+function validateControlPlane({ spot, next, maxSurge, count }: MachineArgs): readonly Problem[] {
   const problems: Problem[] = [];
   if (spot === true)
     problems.push(
@@ -29,53 +27,20 @@ function validateControlPlane({ spot, apiFrom, next, loadBalancer = false }: Arg
         "Use spot only in pools",
       ),
     );
-  if (next !== undefined)
-    problems.push(
-      problem(
-        "next",
-        "control plane machines are never replaced",
-        "Remove the `next` property, which replaces the machines of a pool. To resize control plane machines, change `size`",
-      ),
-    );
-  if (typeof loadBalancer === "object" && loadBalancer.ports !== undefined)
-    problems.push(
-      problem(
-        "loadBalancer.ports",
-        "a control plane's load balancer serves only the API",
-        "Move ports to the loadBalancer of a pool",
-      ),
-    );
-  if (loadBalancer !== false && apiFrom === undefined)
-    problems.push(
-      problem(
-        "loadBalancer",
-        "no client may reach the API, because apiFrom is not set",
-        "List the allowed CIDR blocks in apiFrom",
-      ),
-    );
+  for (const [key, value] of Object.entries({ next, maxSurge })) {
+    if (value === undefined) continue;
+    const fix = `Remove the \`${key}\` property, which replaces the machines of a pool. To resize control plane machines, change \`size\``;
+    problems.push(problem(key, "control plane machines are never replaced", fix));
+  }
+  if (typeof count === "object")
+    problems.push(problem("count", "a control plane is not autoscaled", "Set count to 1, 3 or 5"));
   return problems;
 }
 
-function validatePool({ apiFrom, loadBalancer = false }: Args): readonly Problem[] {
-  const problems: Problem[] = [];
-  const { ports = {} } = typeof loadBalancer === "object" ? loadBalancer : {};
-  if (apiFrom !== undefined)
-    problems.push(
-      problem(
-        "apiFrom",
-        "only control plane machines serve the API",
-        "Move apiFrom to the control plane's machines",
-      ),
-    );
-  if (loadBalancer !== false && Object.keys(ports).length === 0)
-    problems.push(
-      problem(
-        "loadBalancer",
-        "a pool's load balancer needs at least one port",
-        "Map each public port to a node port, for example { ports: { 80: 30080 } }",
-      ),
-    );
-  return problems;
+function validatePool({ apiFrom }: MachineArgs): readonly Problem[] {
+  if (apiFrom === undefined) return [];
+  const fix = "Move apiFrom to the control plane's machines";
+  return [problem("apiFrom", "only control plane machines serve the API", fix)];
 }
 
 function problem(where: string, message: string, fix: string): Problem {

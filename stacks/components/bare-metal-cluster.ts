@@ -1,27 +1,27 @@
 import type * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
+import { defaultNetwork } from "../../clusters/define-cluster.ts";
 import type { Profile } from "../../clusters/profile.ts";
 import { KeelsonError } from "../../errors.ts";
 import { poolLabel } from "../../bootstrap/api/node-settings.ts";
 import { mapValues } from "../sdk/map-values.ts";
 import type { HostArgs } from "../sdk/resources.ts";
-import {
-  type BareMetalClusterArgs,
-  bareMetalClusterSchema,
-  type BareMetalHost,
-  type Pool,
-} from "./bare-metal-args.ts";
+import { type BareMetalClusterArgs, bareMetalClusterSchema, type Pool } from "./bare-metal-args.ts";
 import { rejectUnknownArguments } from "./arguments.ts";
+import { cloudIntegration } from "./cloud-integration.ts";
 import { publicKubeconfig, rejectAnnouncedAddresses } from "./cloud-network.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import {
+  type CloudHost,
   type DeclareLoadBalancer,
+  type HostGroup,
   areCloudMachines,
   declareMachines,
   type Hosts,
   integrationsOf,
   machinesIn,
 } from "./machines.ts";
+import { applyTakeovers } from "./takeovers.ts";
 import { wavePositions } from "./pool-waves.ts";
 import { declareCluster, type SshCluster, type SshWorker } from "./ssh-cluster.ts";
 
@@ -57,13 +57,28 @@ export class BareMetalCluster extends pulumi.ComponentResource implements SshClu
 
   constructor(name: string, given: BareMetalClusterArgs, options?: pulumi.ComponentResourceOptions) {
     rejectUnknownArguments("BareMetalCluster", name, given, bareMetalClusterSchema);
-    super("keelson:index:BareMetalCluster", name, {}, options);
+    super(
+      "keelson:index:BareMetalCluster",
+      name,
+      {},
+      pulumi.mergeOptions(options, { transformations: [applyTakeovers] }),
+    );
     const machines = machinesIn(given.controlPlane.hosts);
     const disposable = hostsOf(given).every(areCloudMachines);
     this.cloud = disposable ? machines?.cloud : undefined;
     rejectAnnouncedAddresses({ name, cloud: this.cloud }, given.platform, given.controlPlane.endpoint);
     const balancers: Record<string, DeclareLoadBalancer> = {};
-    const args = withMachines(this, name, given, balancers);
+    const serving = deferred<Awaited<HostGroup["serving"]>>();
+    const integration = cloudIntegration(name, given.platform, this.cloud);
+    const integrations = integrationsOf(given.platform);
+    const args = withMachines(given, {
+      cluster: name,
+      parent: this,
+      balancers,
+      integration,
+      integrations,
+      serving: serving.promise,
+    });
     const { controlPlane: apiBalancer, ...poolBalancers } = balancers;
     const apiAddress = apiBalancer?.({});
     rejectDuplicateHostNames(name, hostsOf(args));
@@ -79,6 +94,7 @@ export class BareMetalCluster extends pulumi.ComponentResource implements SshClu
       workers: allWorkers(name, args),
       settings,
       disposable,
+      integration,
       ...(machines?.opensApi && { publish: (kubeconfig) => publicKubeconfig(kubeconfig, hosts, apiAddress) }),
       ...(endpoint === undefined ? {} : { endpoint }),
     });
@@ -89,6 +105,7 @@ export class BareMetalCluster extends pulumi.ComponentResource implements SshClu
       ...(apiAddress && { controlPlane: apiAddress }),
       ...mapValues(poolBalancers, (declareMembers) => declareMembers(cluster.workers)),
     };
+    serving.resolve(mapValues(cluster.workers, (node) => [node]));
     this.certificates = cluster.certificates;
     this.#cluster = cluster;
     this.profile = cluster.profile;
@@ -117,23 +134,19 @@ function allWorkers(name: string, args: BareMetalClusterArgs): Record<string, Ss
 
 /** Declares the cluster's cloud machines, and returns the arguments with them in place of their placeholders. */
 function withMachines(
-  parent: pulumi.ComponentResource,
-  cluster: string,
   args: BareMetalClusterArgs,
-  balancers: Record<string, DeclareLoadBalancer>,
+  shared: Omit<HostGroup, "name" | "hostName" | "ranges">,
 ): BareMetalClusterArgs {
-  const integrations = integrationsOf(args.platform);
+  const { podCidr, serviceCidr } = { ...defaultNetwork, ...args.network };
   const declared = <Group extends Pick<Pool, "hosts" | "labels" | "taints">>(
     group: Group,
     name: string,
   ): Group => ({
     ...group,
     hosts: declareMachines(group.hosts, {
-      cluster,
+      ...shared,
       name,
-      parent,
-      balancers,
-      integrations,
+      ranges: { podCidr, serviceCidr },
       labels: group.labels,
       taints: group.taints,
     }),
@@ -167,9 +180,10 @@ function publicAddresses(args: BareMetalClusterArgs): Record<string, pulumi.Outp
 function workersOf(args: BareMetalClusterArgs, name: string, pool: Pool): Record<string, SshWorker> {
   const labels = { [poolLabel]: name, ...pool.labels };
   return mapHosts(pool.hosts, (key, host) => {
-    const { generation, drain = pool.drain } = host;
+    const { generation, drain = pool.drain, cloud } = host;
     return {
       host: toHostArgs(args, key, host, { ...pool, labels }),
+      ...(cloud?.isLate && { isLate: true }),
       ...(generation === undefined ? {} : { generation }),
       ...(drain === undefined ? {} : { drain }),
       ...(pool.maxUnavailable === undefined ? {} : { maxUnavailable: maxUnavailableCount(pool) }),
@@ -184,12 +198,7 @@ function maxUnavailableCount({ maxUnavailable = 1, hosts }: Pool): number {
   return Math.max(1, Math.floor((Object.keys(hosts).length * Math.min(Number(share), 100)) / 100));
 }
 
-function toHostArgs(
-  args: BareMetalClusterArgs,
-  key: string,
-  host: BareMetalHost,
-  pool: Partial<Pool>,
-): HostArgs {
+function toHostArgs(args: BareMetalClusterArgs, key: string, host: CloudHost, pool: Partial<Pool>): HostArgs {
   const isControlPlane = key in args.controlPlane.hosts;
   return {
     role: isControlPlane ? "controlPlane" : "worker",
@@ -201,6 +210,10 @@ function toHostArgs(
     ...merged("files", pool, host),
     ...merged("hooks", pool, host),
     ...(host.mirror === undefined ? {} : { mirror: host.mirror }),
+    // The kubelet's own setting takes precedence.
+    ...(host.cloud &&
+      { ...pool.kubelet, ...host.kubelet }.providerID === undefined && { providerId: host.cloud.providerId }),
+    ...(host.cloud && { blockMetadata: host.cloud.blockMetadata }),
     connection: { ...args.ssh, address: host.address, ...host.ssh },
   };
 }
@@ -216,9 +229,17 @@ function merged(key: keyof Settings, pool: Settings, host: Settings): Settings {
 
 function mapHosts<Result>(
   hosts: Hosts,
-  convert: (key: string, host: BareMetalHost) => Result,
+  convert: (key: string, host: CloudHost) => Result,
 ): Record<string, Result> {
   return Object.fromEntries(Object.entries(hosts).map(([key, host]) => [key, convert(key, host)]));
+}
+
+function deferred<Value>(): { readonly promise: Promise<Value>; readonly resolve: (value: Value) => void } {
+  let resolve: (value: Value) => void = () => undefined;
+  const promise = new Promise<Value>((settle) => {
+    resolve = settle;
+  });
+  return { promise, resolve };
 }
 
 function rejectDuplicateHostNames(cluster: string, groups: readonly Hosts[]): void {

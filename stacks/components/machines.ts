@@ -1,22 +1,34 @@
 import type * as pulumi from "@pulumi/pulumi";
-import type { Taint } from "../../clusters/cluster.ts";
+import type { Network, Taint } from "../../clusters/cluster.ts";
 import type { BareMetalHost } from "./bare-metal-args.ts";
+import type { CloudIntegration } from "./cloud-integration.ts";
+import type { HostArgs } from "../sdk/resources.ts";
 
 /** Hosts by their logical names. */
 export type Hosts = Readonly<Record<string, BareMetalHost>>;
 
+/** A cloud machine as a host. */
+export interface CloudHost extends BareMetalHost {
+  readonly cloud?: Required<Pick<HostArgs, "providerId" | "blockMetadata">> & {
+    /** Whether this run creates the machine only after other workers have joined. */
+    readonly isLate: boolean;
+  };
+}
+
 /** Which add-ons of a cluster call the cloud's API. A cloud adds the IAM roles and tags that they need. */
 export interface CloudIntegrations {
-  /** Whether `platform.cloudController` is set. */
+  /** Whether `platform.loadBalancer` is "cloud". */
   readonly controller: boolean;
-  /** Whether `platform.cloudVolumes` is set. */
+  /** Whether `platform.storage` is "cloud". */
   readonly volumes: boolean;
 }
 
 /** The integrations that a cluster's `platform` turns on. */
-export function integrationsOf(platform: object = {}): CloudIntegrations {
-  const isOn = (key: string): boolean => Boolean((platform as Record<string, unknown>)[key]);
-  return { controller: isOn("cloudController"), volumes: isOn("cloudVolumes") };
+export function integrationsOf({
+  loadBalancer,
+  storage,
+}: { readonly loadBalancer?: unknown; readonly storage?: unknown } = {}): CloudIntegrations {
+  return { controller: loadBalancer === "cloud", volumes: storage === "cloud" };
 }
 
 /** The control plane of a cluster, or one of its pools. */
@@ -31,6 +43,12 @@ export interface HostGroup {
   /** The taints that the program sets on them. */
   readonly taints?: readonly Taint[] | undefined;
   readonly integrations: CloudIntegrations;
+  /** Set if an add-on is "cloud". The control plane's cloud provides its credentials. */
+  readonly integration?: CloudIntegration | undefined;
+  /** The cluster's pod and Service ranges. */
+  readonly ranges: Pick<Network, "podCidr" | "serviceCidr">;
+  /** By worker: the resources after which it runs pods and receives its load balancer's traffic. */
+  readonly serving: Promise<Readonly<Record<string, readonly pulumi.Resource[]>>>;
   /** The Pulumi parent of the machines. */
   readonly parent: pulumi.ComponentResource;
   /** A group that has a load balancer adds it here, under the group's name. */

@@ -61,8 +61,11 @@ export function wavePositions(
   return Object.fromEntries(places);
 }
 
-/** Declares workers wave by wave. Each one gets the workers of the previous wave, to depend on them. */
-export function declareInWaves<Worker extends WavePosition, Declared>(
+/**
+ * Declares workers wave by wave. Each one gets the workers of the previous wave, to depend on them, except
+ * those that are late: their machines may wait for the add-ons, which wait for the next wave.
+ */
+export function declareInWaves<Worker extends WavePosition & { readonly isLate?: boolean }, Declared>(
   workers: Readonly<Record<string, Worker>>,
   declare: (name: string, worker: Omit<Worker, "wave">, before: readonly Declared[]) => Declared,
 ): Record<string, Declared> {
@@ -74,7 +77,7 @@ export function declareInWaves<Worker extends WavePosition, Declared>(
       const { wave: _, ...worker } = member;
       return [name, declare(name, worker, before)] as const;
     });
-    before = declared.map(([, each]) => each);
+    before = declared.flatMap(([name, each]) => (workers[name]?.isLate === true ? [] : [each]));
     return declared;
   });
   return Object.fromEntries(entries);

@@ -17,6 +17,7 @@ import {
   ClusterHosts,
   type ClusterHostsArgs,
   ClusterServices,
+  type ClusterServicesArgs,
   ControlPlane,
   type ControlPlaneArgs,
   type Generation,
@@ -33,6 +34,7 @@ import { declareIdentity } from "./adopt.ts";
 import { apiRoute } from "./api-route.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { type ClusterTraits, recordTraits } from "../cluster/traits.ts";
+import type { CloudIntegration } from "./cloud-integration.ts";
 import { digestKeyOf } from "./digest-key.ts";
 import { adoptedClusterLookups } from "./cluster-lookups.ts";
 import { deployAddOns, addOnProfile, planPlatform, type AddressesInUse } from "./add-ons.ts";
@@ -53,6 +55,8 @@ export interface SshClusterHosts extends Pick<ClusterTraits, "machine"> {
   readonly freeAddresses?: () => pulumi.Output<string>;
   /** True if the hosts are destroyed together with the cluster. @default false */
   readonly disposable?: boolean;
+  /** Set if an add-on uses the API of the hosts' cloud. @default - none */
+  readonly integration?: CloudIntegration | undefined;
   /** Converts the kubeconfig for clients outside the nodes' network. @default - it needs no conversion */
   readonly publish?: (kubeconfig: pulumi.Output<string>) => pulumi.Output<string>;
 }
@@ -61,6 +65,11 @@ export interface SshWorker extends WorkerRemovalArgs, WavePosition {
   readonly host: HostArgs;
   /** Change this value to reset the host and join it again. */
   readonly generation?: Generation;
+  /**
+   * Whether its machine is created only after other workers serve traffic. Nothing that those wait for may then depend
+   * on it: the preflight check, the control plane and the add-ons. @default false
+   */
+  readonly isLate?: boolean;
 }
 
 /** A cluster that keelson bootstraps over SSH. */
@@ -90,14 +99,15 @@ export function declareCluster(
   const backup = given.settings?.backup;
   const addOns = planPlatform(name, args.platform ?? {}, {
     ...lookups,
-    addressesInUse: addressesInUse(args, given),
+    addressesInUse: addressesInUse(args, withoutLateWorkers(given)),
     freeAddresses: given.freeAddresses,
+    ...(given.integration && { cloud: given.integration.target() }),
     selfManaged: { workerCount: Object.keys(given.workers).length, backup },
   });
 
   const hosts = args.hooks === undefined ? given : withHooks(args.hooks, given);
   const resources = declareResources(parent, name, withAddOnImages(args, addOns), hosts);
-  const { identity, preflight, controlPlane, workers, nodes, spec } = resources;
+  const { identity, preflight, controlPlane, workers, nodes, spec, access } = resources;
 
   const api = apiRoute({
     parent,
@@ -130,12 +140,15 @@ export function declareCluster(
   if (api.ssh !== undefined && given.publish === undefined) recordTraits(cluster, { ssh: api.ssh });
 
   const deployed = deployAddOns(parent, cluster, addOns, args.platform?.engine, nodes);
+  given.integration?.declareReleases({ parent, cluster, access, workloads: new Map(), nodes });
   return Object.assign(cluster, { workers }, deployed);
 }
 
 /** The provider's resources for one cluster. */
 interface ClusterResources {
   readonly spec: ClusterArgs;
+  /** How the provider reaches the API. */
+  readonly access: ClusterServicesArgs;
   /** The hosts with their pinned SSH host keys. */
   readonly hosts: SshClusterHosts;
   readonly identity: ClusterIdentity;
@@ -143,7 +156,7 @@ interface ClusterResources {
   readonly preflight: ClusterHosts;
   readonly controlPlane: ControlPlane;
   readonly workers: Record<string, WorkerNode>;
-  /** What must be ready before apps are deployed: the cluster services and all workers. */
+  /** What must be ready before apps are deployed: the cluster services and the workers that are not late. */
   readonly nodes: pulumi.Resource[];
 }
 
@@ -169,6 +182,8 @@ function declareResources(
   );
   const { clusterId, caCertificate } = identity;
 
+  const early = withoutLateWorkers(given);
+  const joining = Object.keys(given.workers).filter((key) => !(key in early.workers));
   const preflight = new ClusterHosts(
     name,
     {
@@ -177,10 +192,11 @@ function declareResources(
       caCertificate,
       identity: identity.identity,
       ...restored,
-      hosts: allHosts(given),
+      hosts: allHosts(early),
+      ...(joining.length > 0 && { joining }),
       disposable: given.disposable ?? false,
       leaving: drainSettings(given.workers),
-      generations: generationsOf(given.workers),
+      generations: generationsOf(early.workers),
     },
     { parent },
   );
@@ -199,7 +215,7 @@ function declareResources(
       clusterId,
       identity: identity.identity,
       hosts: hosts.controlPlane,
-      ahead: mapValues(hosts.workers, ({ host }) => host),
+      ahead: mapValues(withoutLateWorkers(hosts).workers, ({ host }) => host),
       ...startupOptions(args, restore),
     },
     after(preflight),
@@ -216,21 +232,30 @@ function declareResources(
 
   const workers = declareInWaves(
     hosts.workers,
-    (key, worker, previousWave: readonly WorkerNode[]) =>
+    (key, { isLate: _, ...worker }, previousWave: readonly WorkerNode[]) =>
       new WorkerNode(
         `${name}-${key}`,
         { ...access, caCertificate, artifacts: controlPlane.artifacts, name: key, ...worker },
         after(services, ...previousWave),
       ),
   );
-  const nodes = [services, ...Object.values(workers)];
-  new ClusterEndpoint(name, { ...access, hosts: allHosts(hosts) }, after(...nodes));
+  const nodes = [services, ...Object.keys(early.workers).flatMap((key) => workers[key] ?? [])];
+  new ClusterEndpoint(
+    name,
+    { ...access, hosts: allHosts(hosts) },
+    after(services, ...Object.values(workers)),
+  );
 
-  return { spec, hosts, identity, preflight, controlPlane, workers, nodes };
+  return { spec, hosts, identity, preflight, controlPlane, workers, nodes, access };
 }
 
 function allHosts({ controlPlane, workers }: SshClusterHosts): HostRecordArgs {
   return { ...controlPlane, ...mapValues(workers, ({ host }) => host) };
+}
+
+function withoutLateWorkers(hosts: SshClusterHosts): SshClusterHosts {
+  const early = Object.entries(hosts.workers).filter(([, { isLate }]) => isLate !== true);
+  return { ...hosts, workers: Object.fromEntries(early) };
 }
 
 /** Nodes preload the add-ons' images, from whichever origin they get their other images. */
@@ -343,6 +368,7 @@ function describeCluster(
     network: { ...defaultNetwork, ...network },
     ...(settings && Object.keys(settings).length > 0 && { controlPlane: settings }),
     ...pickDefined(args, ["extraImages", "artifacts", "images", "timeoutScale"]),
+    ...(hosts.integration?.loadBalancer && { cloudProvider: "external" }),
     ...(proxy && { proxy: secretProxy(proxy) }),
     ...(registries && { registries: mapValues(registries, secretRegistry) }),
   };

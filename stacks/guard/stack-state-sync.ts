@@ -7,7 +7,7 @@ import { poolCountType } from "../state/pool-counts.ts";
 import { parseUrn, type StoredResource } from "./stack-state.ts";
 
 /** The types whose outputs are read. The others may be large. */
-const typesWithOutputs = [poolCountType];
+const typesWithOutputs = [poolCountType, "keelson:index:WorkerNode", "aws:eks/nodeGroup:NodeGroup"];
 
 const script = `
 const [sdk, types, ...stackNames] = process.argv.slice(1);

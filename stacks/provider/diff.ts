@@ -24,7 +24,7 @@ export interface PropertyDifference {
 export function diffResource(resource: AnyResource, stored: ResourceState, inputs: Value): ResourceDiff {
   const { ignores, replaces } = resource.diff;
   const changes = changesBetween(stored.inputs, inputs).filter(
-    ({ parts, kind, before }) => ignores?.(parts, kind, before) !== true,
+    ({ parts, kind, before }) => ignores?.(parts, kind, before, stored.inputs) !== true,
   );
   const wanted = changes.map((change) => ({
     path: change.path,

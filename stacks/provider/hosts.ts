@@ -22,6 +22,8 @@ export interface HostInputs {
   readonly files?: HostFiles;
   readonly hooks?: Hooks;
   readonly mirror?: string;
+  readonly providerId?: string;
+  readonly blockMetadata?: boolean;
   /** Changes whenever the machine is started, which triggers a health check of its node. */
   readonly starts?: number;
   readonly connection: Connection;
@@ -46,7 +48,7 @@ export function toReachableHost(name: string, host: Partial<HostInputs>, index =
     nodeAddress: nodeAddress ?? `${placeholderNetwork}.${String(index + 1)}`,
     labels,
     taints,
-    ...pickDefined(host, ["kubelet", "files", "hooks", "mirror"]),
+    ...pickDefined(host, ["kubelet", "files", "hooks", "mirror", "providerId", "blockMetadata"]),
     connection: isComplete(host.connection) && nodeAddress !== undefined ? host.connection : undefined,
   };
 }
@@ -137,5 +139,7 @@ export function previewsRestore(
 }
 
 function isComplete(connection: Partial<Connection> | undefined): connection is Connection {
-  return connection?.address !== undefined;
+  return (
+    connection?.address !== undefined && (connection.bastion === undefined || isComplete(connection.bastion))
+  );
 }

@@ -2,7 +2,7 @@ import type { Intent, Operation } from "../../bootstrap/host/operation.ts";
 import type { ArtifactRecord } from "../../toolchain/bundle/bundle.ts";
 import type { Schema } from "../../validation/schema.ts";
 import type { Change } from "./changes.ts";
-import type { ValueRecord } from "./values.ts";
+import type { Value, ValueRecord } from "./values.ts";
 import type { ProviderBackend } from "./backend.ts";
 
 /** The context of one request from Pulumi. */
@@ -56,8 +56,13 @@ export interface Migration {
 
 /** How Diff treats a changed property. */
 export interface DiffRules {
-  /** Properties whose change needs no update, such as how a host is reached. */
-  readonly ignores?: (parts: Change["parts"], kind: Change["kind"], before: Change["before"]) => boolean;
+  /** Properties whose change needs no update, such as how a host is reached. `stored` has all old inputs. */
+  readonly ignores?: (
+    parts: Change["parts"],
+    kind: Change["kind"],
+    before: Change["before"],
+    stored: Value,
+  ) => boolean;
   /** Properties whose change replaces the resource. The old one is deleted first. */
   readonly replaces?: (parts: Change["parts"]) => boolean;
 }

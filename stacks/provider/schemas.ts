@@ -89,6 +89,7 @@ const clusterSettings = {
   images: rule(imageProblems),
   timeoutScale: rule(timeoutScaleProblems),
   controlPlane: rule(controlPlaneProblems),
+  cloudProvider: oneOf("external"),
 };
 
 /** The `cluster` input that all resources of a cluster have. */
@@ -141,6 +142,9 @@ export const hostSchema = properties(
   {
     mirror: text(/^https?:\/\//, "an http or https URL"),
     starts: counter,
+    // It becomes a flag in a systemd unit.
+    providerId: text(/^[a-z0-9]+:\/\/[\w./:()-]+$/, 'a provider ID such as "hcloud://123"'),
+    blockMetadata: flag,
     labels: rule(labelProblems),
     taints: rule(taintProblems),
     kubelet: rule(kubeletProblems),

@@ -6,6 +6,7 @@ import { clusterAccessOf, type HostRecord, clusterOrPlaceholder, toReachableHost
 import { ownsMachine } from "./machine-owner.ts";
 import type { Call } from "./resource.ts";
 import type { ClusterHostsInputs } from "./resources/cluster-hosts-inputs.ts";
+import { workerNode } from "./resources/worker-node.ts";
 
 /**
  * Previews the removal of the workers that this run deletes. Pulumi does not call the provider for a deletion in a
@@ -15,12 +16,18 @@ import type { ClusterHostsInputs } from "./resources/cluster-hosts-inputs.ts";
  */
 export async function previewWorkerRemovals(
   call: Call,
-  { hosts, identity }: ClusterHostsInputs,
+  { hosts, identity, joining = [] }: ClusterHostsInputs,
   before: ClusterHostsInputs,
 ): Promise<void> {
-  const removed = Object.entries(before.hosts).filter(
+  const joined = call
+    .recorded(workerNode)
+    .flatMap(({ inputs }) =>
+      inputs.clusterId === before.clusterId && before.joining?.includes(inputs.name) ? inputs : [],
+    );
+  const former = { ...before.hosts, ...Object.fromEntries(joined.map(({ name, host }) => [name, host])) };
+  const removed = Object.entries(former).filter(
     ([name, { role, nodeAddress }]) =>
-      role === "worker" && !(name in hosts) && !isAddressInUse(hosts, nodeAddress),
+      role === "worker" && !(name in hosts) && !joining.includes(name) && !isAddressInUse(hosts, nodeAddress),
   );
   const access =
     removed.length === 0
@@ -30,7 +37,7 @@ export async function previewWorkerRemovals(
   const { clusterId = "", caCertificate = "", leaving = {} } = before;
   const problems: Problem[] = [];
   for (const [name, host] of removed) {
-    const { drain } = leaving[name] ?? {};
+    const { drain } = leaving[name] ?? joined.find((each) => each.name === name) ?? {};
     const request = {
       cluster: clusterOrPlaceholder(before.cluster),
       clusterId,

@@ -66,6 +66,10 @@ export interface HostArgs {
   readonly nodeName: string;
   readonly nodeAddress: pulumi.Input<string>;
   readonly mirror?: pulumi.Input<string>;
+  /** The Node's `spec.providerID`. */
+  readonly providerId?: pulumi.Input<string | undefined>;
+  /** Whether pods are kept from the cloud's metadata service. */
+  readonly blockMetadata?: pulumi.Input<true | undefined>;
   /** Changing this triggers a health check of the node. */
   readonly starts?: pulumi.Input<number>;
   readonly labels?: Readonly<Record<string, string>>;
@@ -166,6 +170,8 @@ export interface ClusterHostsArgs {
   readonly leaving: Readonly<Record<string, WorkerRemovalArgs>>;
   /** A changed value means that the host was reinstalled, and may have a new SSH host key. */
   readonly generations?: Readonly<Record<string, Generation>>;
+  /** The workers that are missing from `hosts`, because their machines are created after others have joined. */
+  readonly joining?: readonly string[];
   /** The run in which the cluster is restored. */
   readonly restored?: string;
 }

@@ -17,6 +17,8 @@ export interface ClusterHostsInputs extends RestoreMarker {
   readonly leaving?: Readonly<Record<string, WorkerRemoval>>;
   /** A changed value means that the host was reinstalled, and may have a new SSH host key. */
   readonly generations?: Readonly<Record<string, number | string>>;
+  /** The workers that are missing from `hosts`, because their machines are created after others have joined. */
+  readonly joining?: readonly string[];
 }
 
 interface WorkerRemoval {

@@ -17,6 +17,8 @@ import { type Pins, pinsOf, withPins } from "../host-key-pins.ts";
 import { assertNotRenamedCluster } from "../renamed-cluster.ts";
 import type { Call, Prior, Resource } from "../resource.ts";
 import { anyObject, hostsSchema, nonEmptyText, properties, unversionedClusterSchema } from "../schemas.ts";
+import type { Change } from "../changes.ts";
+import { reveal, type Value } from "../values.ts";
 import type { ClusterHostsInputs } from "./cluster-hosts-inputs.ts";
 
 export interface ClusterHostsOutputs {
@@ -29,10 +31,18 @@ export interface ClusterHostsOutputs {
 }
 
 /** Host fields that change the node but do not affect the preflight checks. */
-const nodeOnlyFields = new Set<unknown>(["labels", "taints", "kubelet", "files", "starts"]);
+const nodeOnlyFields = new Set<unknown>([
+  "labels",
+  "taints",
+  "kubelet",
+  "files",
+  "starts",
+  "providerId",
+  "blockMetadata",
+]);
 
 /** These are only used when hosts are removed, so changing them needs no update. */
-const ignoredInputs = new Set<unknown>(["caCertificate", "disposable", "identity", "leaving"]);
+const ignoredInputs = new Set<unknown>(["caCertificate", "disposable", "identity", "leaving", "joining"]);
 
 /**
  * Runs the preflight checks of a cluster, and reports all problems of all hosts in one error. Deleting it resets the
@@ -44,7 +54,8 @@ export const clusterHosts: Resource<ClusterHostsInputs, ClusterHostsOutputs> = {
   secretOutputs: [],
   refreshBeforeUpdate: false,
   diff: {
-    ignores: (parts, kind, before) =>
+    ignores: (parts, kind, before, stored) =>
+      (kind === "add" && hasJoined(parts, stored)) ||
       // Older keelson versions stored the default if the program set no version.
       (parts.join() === "cluster,kubernetes" && before === unrecordedKubernetes) ||
       (isConnection(parts) && parts.at(-1) !== "hostKey") ||
@@ -101,6 +112,12 @@ export const clusterHosts: Resource<ClusterHostsInputs, ClusterHostsOutputs> = {
     );
   },
 };
+
+/** Whether a change names a worker of the last run's `joining`. Its WorkerNode has run the preflight checks. */
+function hasJoined([head, name, ...rest]: Change["parts"], stored: Value): boolean {
+  if ((head !== "hosts" && head !== "generations") || rest.length > 0) return false;
+  return (reveal(stored) as ClusterHostsInputs).joining?.includes(String(name)) === true;
+}
 
 /** The decryption keys are deleted from the state with the cluster, but its snapshots remain. */
 function warnOfSnapshots({ warn }: Call, { cluster }: ClusterHostsInputs): void {

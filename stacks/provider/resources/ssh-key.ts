@@ -1,6 +1,7 @@
 import { KeelsonError } from "../../../errors.ts";
 import { newKeyPair, type KeyPair } from "../../../remote/new-key.ts";
 import { oneOf } from "../../../validation/schema.ts";
+import { assertSameNetwork, type FixedNetwork } from "../fixed-network.ts";
 import type { Resource } from "../resource.ts";
 import { nonEmptyText, properties } from "../schemas.ts";
 
@@ -9,19 +10,28 @@ export interface SshKeyInputs {
   readonly name: string;
   /** For a control plane machine's host key: the machine's architecture, which must not change. @default "amd64" */
   readonly arch?: "arm64";
+  /** For a cluster's login key: its control plane's network, which must not change. @default - the default network */
+  readonly network?: FixedNetwork;
+}
+
+export interface SshKeyOutputs extends KeyPair {
+  /** The version of keelson's defaults for cloud machines when the key was generated. Missing in older states. */
+  readonly defaults: number;
 }
 
 /** An SSH user or host key. It is generated once, and no change to the program regenerates it. */
-export const sshKey: Resource<SshKeyInputs, KeyPair> = {
+export const sshKey: Resource<SshKeyInputs, SshKeyOutputs> = {
   type: "keelson:index:SshKey",
-  outputs: ["privateKey", "publicKey"],
+  outputs: ["privateKey", "publicKey", "defaults"],
   secretOutputs: ["privateKey"],
   refreshBeforeUpdate: false,
-  diff: { ignores: ([key]) => key !== "arch" },
+  diff: { ignores: ([key]) => key !== "arch" && key !== "network" },
   inputs: properties({ name: nonEmptyText }, { arch: oneOf("arm64") }),
   id: ({ name }) => name,
-  create: ({ operation }) => Promise.resolve({ outputs: operation.preview ? {} : newKeyPair() }),
-  update(_call, { name, arch }, prior) {
+  create: ({ operation }) =>
+    Promise.resolve({ outputs: { ...(!operation.preview && newKeyPair()), defaults: 1 } }),
+  update(call, { name, arch, network }, prior) {
+    assertSameNetwork(call, (prior.lastCompleted ?? prior.inputs).network, network);
     const before = (prior.lastCompleted ?? prior.inputs).arch ?? "amd64";
     const after = arch ?? "amd64";
     if (before === after) return Promise.resolve({});

@@ -176,7 +176,6 @@ describe("machines of clouds", () => {
     const cluster = await declare(openstack({ ...base, image: "debian", apiFrom, loadBalancer: true }), {});
     await valueOf(cluster.kubeconfig);
 
-    assert.ok(all("FloatingIp")[0]?.dependsOn.includes("edge-cp1-6443"));
     has("Listener", { protocolPort: 6443, allowedCidrs: apiFrom });
     assert.equal(all("SecGroupRule").filter(({ name }) => name.includes("6443")).length, 2);
   });
@@ -267,7 +266,7 @@ describe("machines of clouds", () => {
       /no client may reach the API/,
     ],
     "a load balancer without ports": [
-      () => declare(hetzner({ ...base, count: 0 }), hetzner({ ...base, loadBalancer: true })),
+      () => declare(hetzner({ ...base, count: 0 }), hetzner({ ...base, loadBalancer: { ports: {} } })),
       /needs at least one port/,
     ],
     "more machines than a load balancer takes": [

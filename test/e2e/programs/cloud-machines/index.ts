@@ -1,4 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
+import { defaultNetwork } from "../../../../clusters/define-cluster.ts";
 import { hetzner } from "../../../../stacks/clouds/hetzner/index.ts";
 import { openstack } from "../../../../stacks/clouds/openstack/index.ts";
 import { declareMachines } from "../../../../stacks/components/machines.ts";
@@ -25,6 +26,8 @@ export const addresses = pulumi
       parent,
       balancers: {},
       integrations: { controller: false, volumes: false },
+      ranges: defaultNetwork,
+      serving: Promise.resolve({}),
     }),
   )
   .apply((all) => Object.fromEntries(Object.entries(all).map(([name, { address }]) => [name, address])));

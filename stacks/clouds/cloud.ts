@@ -1,0 +1,73 @@
+// The interface between a cloud and the code that all clouds share.
+import type * as pulumi from "@pulumi/pulumi";
+import type { Problem } from "../../errors.ts";
+import type { HostGroup } from "../components/machines.ts";
+import type { MachineType } from "./architecture.ts";
+import type { CloudMachine, MachineKeys } from "./first-boot.ts";
+import type { IngressRule } from "./ingress-rules.ts";
+import type { CloudLoadBalancer, LoadBalancerPlan } from "./load-balancer.ts";
+import type { CommonArgs } from "./machine-args.ts";
+import type { GroupNetwork } from "./network.ts";
+import type { SshKey } from "./resources.ts";
+import type { OwnSchemas } from "./schemas.ts";
+
+/** What a cloud implements in order to provide machines. */
+export interface Cloud<Args> {
+  readonly name: string;
+  /** The schemas of the arguments that it adds to `CommonArgs`. */
+  readonly schemas: OwnSchemas<Args, CommonArgs>;
+  /** Checks rules across arguments. Runs only if all arguments match their schemas. */
+  readonly conflicts?: (args: Args) => readonly Problem[];
+  /** Whether the cloud's naming convention marks a machine type as arm64. */
+  readonly isArm: (size: string) => boolean;
+  /** Declares the resources that a group's machines share, such as its firewall. */
+  readonly declareGroup: (group: CloudGroup, args: Args) => MachineFactory;
+}
+
+/** A control plane or a pool, with the settings that are the same on every cloud. */
+export interface CloudGroup extends HostGroup {
+  /** A bastion that keelson creates is a group of one machine, which is declared first. */
+  readonly role: "controlPlane" | "pool" | "bastion";
+  /** The number of machines in this run. */
+  readonly count: number;
+  readonly network: GroupNetwork;
+  /** If false in a network that keelson creates, the cloud must give the machines another route to the internet. */
+  readonly publicAddresses: boolean;
+  /** The bastion that keelson created for the cluster. On a cloud without a NAT service, it can be the NAT gateway. */
+  readonly bastion: CloudMachine | undefined;
+  readonly login: SshKey;
+  /** The traffic that its firewall allows from outside, with one rule per port. */
+  readonly ingressRules: readonly IngressRule[];
+  readonly loadBalancer: LoadBalancerPlan | undefined;
+}
+
+/** Declares the machines of one group. */
+export interface MachineFactory {
+  readonly region: string | undefined;
+  /** Machines are assigned to these zones round-robin. */
+  readonly zones: readonly string[];
+  /** The SSH user. */
+  readonly user: string;
+  /**
+   * A worker's immutable settings, apart from size and zone. Their digest is part of its name, so that Pulumi joins the
+   * new nodes before it drains the old ones. Undefined if workers keep their names and are replaced in place.
+   */
+  readonly shape: object | undefined;
+  readonly listPrice?: (size: string) => Promise<number>;
+  readonly balancer?: CloudLoadBalancer | undefined;
+  readonly machine: (order: MachineRequest) => CloudMachine;
+}
+
+/** The settings of one machine. */
+export interface MachineRequest extends MachineType {
+  /** The logical name of its resources. */
+  readonly name: string;
+  /** Its position in the group, from 0. */
+  readonly index: number;
+  readonly zone: string | undefined;
+  /** Undefined for the group's image. */
+  readonly image: string | undefined;
+  readonly keys: MachineKeys;
+  /** What the machine must depend on, so that control planes are resized one at a time. */
+  readonly after: pulumi.Resource[];
+}

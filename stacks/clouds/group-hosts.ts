@@ -1,0 +1,141 @@
+import * as pulumi from "@pulumi/pulumi";
+import { instanceTypeLabel } from "../../fleet/clusters/node-labels.ts";
+import type { CloudHost, HostGroup, Hosts } from "../components/machines.ts";
+import type { MachineType } from "./architecture.ts";
+import type { Bastion } from "./bastion.ts";
+import type { CloudGroup, MachineFactory } from "./cloud.ts";
+import { shapeDigest, type Sizing } from "./common.ts";
+import { bootedHost, type CloudMachine } from "./first-boot.ts";
+import { withMembers } from "./load-balancer.ts";
+import type { CloudNetworkArgs } from "./network.ts";
+import { ResizeGate, SshKey } from "./resources.ts";
+import { limitSurge } from "./successions.ts";
+
+/** Identical machines. They have an `image` only if it differs from the group's. */
+export type Batch = Sizing &
+  MachineType & { readonly count: number; readonly image?: string; readonly spot: boolean };
+
+/** The settings of one machine, with the labels that describe it to `keelson fleet`. */
+export type MachineKind = Batch & {
+  readonly isArm: boolean;
+  readonly facts: Readonly<Record<string, string>>;
+};
+
+export interface HostSettings {
+  readonly bastion: Bastion | undefined;
+  readonly network: CloudNetworkArgs;
+  readonly maxSurge: number | undefined;
+  readonly blockMetadata: Promise<true | undefined>;
+  readonly setsProviderId: Promise<boolean>;
+}
+
+/** Declares a group's machines, and returns them as hosts. */
+export function declareHosts(
+  group: CloudGroup,
+  factory: MachineFactory,
+  kinds: readonly MachineKind[],
+  settings: HostSettings,
+): Hosts {
+  const { cluster, parent, login } = group;
+  const { bastion, maxSurge, blockMetadata, setsProviderId } = settings;
+  const isControlPlane = group.role === "controlPlane";
+  const slots = kinds.map((kind, index) => ({
+    kind,
+    ...slotOf(group, factory, { kind, index, ...settings }),
+  }));
+  const hosts = slots.map(({ host }) => host);
+  const late = maxSurge === undefined ? undefined : limitSurge(group, hosts, maxSurge);
+  let previous: pulumi.Resource[] = [];
+  const made = slots.map(({ kind: { size, arch, isArm, image, facts }, host, zone }, index) => {
+    const name = `${cluster}-${host}`;
+    // A control plane host is resized in place. Its key resource rejects another architecture before the machine is
+    // stopped.
+    const fixed = isControlPlane && isArm ? ({ arch: "arm64" } as const) : {};
+    const keys = { user: factory.user, login, host: new SshKey(name, { parent }, fixed) };
+    const labels = labelsOf(group, {
+      ...facts,
+      "topology.kubernetes.io/region": factory.region,
+      // An existing control plane host does not move when zones are added, so a zone label could wrongly show it as
+      // spread.
+      "topology.kubernetes.io/zone": isControlPlane && factory.zones.length > 1 ? undefined : zone,
+      [instanceTypeLabel]: size,
+    });
+    const gate = { cluster, host, size: labels[instanceTypeLabel] ?? size };
+    const after =
+      isControlPlane && kinds.length > 1
+        ? [...previous, new ResizeGate(name, gate, { parent, dependsOn: previous })]
+        : [];
+    const machine = factory.machine({ name, index, zone, size, arch, image, keys, after });
+    previous = [machine.resource];
+    const boot = { keys, size: isControlPlane ? size : undefined, bastion };
+    const cloud = {
+      providerId: pulumi
+        .output(setsProviderId)
+        .apply((isSet) => pulumi.output(isSet ? machine.providerId : undefined)),
+      blockMetadata,
+      isLate: late?.has(host) === true,
+    };
+    const booted: CloudHost = {
+      ...bootedHost(name, machine, boot, { parent }),
+      ...(machine.nodeName !== undefined && { nodeName: machine.nodeName }),
+      labels,
+      cloud,
+    };
+    return { host, name, machine: isControlPlane ? machine : replacedWithMachine(machine), booted };
+  });
+  if (factory.balancer) group.balancers[group.name] = withMembers(factory.balancer, made);
+  return Object.fromEntries(made.map(({ host, booted }) => [host, booted]));
+}
+
+/** A machine's zone and host name. */
+function slotOf(
+  group: CloudGroup,
+  factory: MachineFactory,
+  {
+    kind,
+    index,
+    network,
+  }: { readonly kind: MachineKind; readonly index: number } & Pick<HostSettings, "network">,
+): { readonly host: string; readonly zone: string | undefined } {
+  const { size, image } = kind;
+  const zone = factory.zones[index % factory.zones.length];
+  const plain = group.hostName(index + 1);
+  if (group.role === "controlPlane" || factory.shape === undefined) return { host: plain, zone };
+  const subnet = network.subnets?.[zone ?? ""] ?? network.subnet;
+  const shape = {
+    ...factory.shape,
+    ...(image !== undefined && { image }),
+    size,
+    zone,
+    isPrivate: !group.publicAddresses,
+    // A name cannot wait for an Output.
+    subnet: typeof subnet === "string" ? subnet : undefined,
+  };
+  return { host: `${plain}-${shapeDigest(shape)}`, zone };
+}
+
+/**
+ * The address may belong to a port or an interface that outlives the machine. A load balancer member that uses this one
+ * is deleted before a machine that is replaced.
+ */
+function replacedWithMachine(machine: CloudMachine): CloudMachine {
+  const privateAddress = pulumi.all([machine.privateAddress, machine.id]).apply(([address = ""]) => address);
+  return { ...machine, privateAddress };
+}
+
+/** The pool's own labels take precedence. Values are sanitised, because OpenStack's names may be invalid in a label. */
+function labelsOf(
+  { labels = {} }: HostGroup,
+  candidates: Readonly<Record<string, string | undefined>>,
+): Record<string, string> {
+  const clean = (value: string): string =>
+    value
+      .replaceAll(/[^\w.-]+/g, "-")
+      .slice(0, 63)
+      .replaceAll(/^[-_.]+|[-_.]+$/g, "");
+  return Object.fromEntries(
+    Object.entries(candidates).flatMap(([key, value]) =>
+      value === undefined || key in labels ? [] : [[key, clean(value)]],
+    ),
+  );
+}

@@ -1,0 +1,54 @@
+import * as pulumi from "@pulumi/pulumi";
+import { defaultApiPort } from "../../clusters/endpoint.ts";
+import type { HostGroup } from "../components/machines.ts";
+import { createsBastion, type GroupAccess } from "./cluster-access.ts";
+import { networkRange, oncePerCluster } from "./common.ts";
+import { detectPublicIp } from "./public-ip.ts";
+
+export interface IngressRule {
+  /** A TCP port. */
+  readonly port: number;
+  readonly from: pulumi.Input<string>[];
+}
+
+interface OpenedPorts {
+  readonly sshFrom?: readonly pulumi.Input<string>[] | undefined;
+  readonly apiFrom?: readonly pulumi.Input<string>[] | undefined;
+  readonly openPorts?: readonly number[] | undefined;
+}
+
+/** The rules for a group of nodes. Behind a bastion that keelson creates, `sshFrom` applies to the bastion only. */
+export function nodeIngressRules(
+  group: HostGroup,
+  args: OpenedPorts,
+  access: GroupAccess,
+): readonly IngressRule[] {
+  const inside = [access.network.cidr ?? networkRange];
+  if (createsBastion(access)) return ingressRules(group, { ...args, sshFrom: inside });
+  if (!access.publicAddresses) return ingressRules(group, { ...args, sshFrom: access.sshFrom ?? inside });
+  return ingressRules(group, access.bastion === undefined ? args : { ...args, sshFrom: access.sshFrom });
+}
+
+/** The traffic that a firewall allows from outside, with one rule per port. */
+export function ingressRules(
+  group: HostGroup,
+  { sshFrom, apiFrom, openPorts = [] }: OpenedPorts,
+): readonly IngressRule[] {
+  const guarded = [
+    { port: 22, from: [...(sshFrom ?? [detectedSshRange(group, {})])] },
+    ...(apiFrom === undefined ? [] : [{ port: defaultApiPort, from: [...apiFrom] }]),
+  ];
+  return [
+    ...guarded.filter(({ port }) => !openPorts.includes(port)),
+    ...openPorts.map((port) => ({ port, from: ["0.0.0.0/0"] })),
+  ];
+}
+
+const detectedSshRange = oncePerCluster(async ({ parent }) => {
+  const own = `${await detectPublicIp()}/32`;
+  await pulumi.log.warn(
+    `sshFrom is not set, so the cloud firewall allows SSH only from this computer's public address (${own}). A run from another address changes the rule to that address and locks this one out. If a team or a pipeline runs this stack, list all their CIDR blocks in sshFrom`,
+    parent,
+  );
+  return own;
+});

@@ -1,0 +1,106 @@
+import type * as pulumi from "@pulumi/pulumi";
+import type { Problem } from "../../errors.ts";
+import { isRecord } from "../../validation/is-record.ts";
+import { dependingOn, list, number, object, refine, type Schemas } from "../../validation/schema.ts";
+import { invalid, problemsOf } from "../../validation/validate.ts";
+import { type Arch, archSchema } from "./architecture.ts";
+import type { Sizing } from "./common.ts";
+import type { BalancerArgs } from "./load-balancer.ts";
+import { type NetworkArgs, networkSchemas } from "./network.ts";
+import type { CountRange } from "./pool-count.ts";
+import { type ArgumentSchemas, ipv4Ranges, nonEmptyName, sizingSchemas } from "./schemas.ts";
+
+/** The arguments that the machines of every cloud have. */
+export interface CommonArgs extends Omit<Sizing, "count">, NetworkArgs {
+  /**
+   * The number of machines. For a pool, `{ min, max }` lets `keelson autoscale` choose it.
+   * @default 1
+   */
+  readonly count?: number;
+  /**
+   * For a pool: how many machines it may have beyond `count` while its size, image or zones change. One `pulumi up` then
+   * replaces the machines a few at a time.
+   * @default - all new machines join before the first old one leaves
+   */
+  readonly maxSurge?: number;
+  /**
+   * The CPU architecture of `size`, which selects the default image. You need it only for a machine type that keelson
+   * does not recognize.
+   * @default - what the cloud reports, or what the name of the machine type implies
+   */
+  readonly arch?: Arch;
+  /**
+   * The IPv4 CIDR blocks from which the firewall allows SSH. @default - the public IP address of the machine that runs
+   * Pulumi
+   */
+  readonly sshFrom?: readonly pulumi.Input<string>[];
+  /**
+   * For a control plane: the IPv4 CIDR blocks from which the firewall allows access to the API. The cluster's kubeconfig
+   * then has public addresses.
+   * @default - the API is reachable only through SSH
+   */
+  readonly apiFrom?: readonly pulumi.Input<string>[];
+  /** TCP ports that the firewall opens to the internet, such as the node ports of apps. @default [] */
+  readonly openPorts?: readonly number[];
+  /**
+   * For a pool: gives its first `count` machines another size or image. Raise `count` from run to run to replace the
+   * pool in steps.
+   * @default - all machines have the same size and image
+   * @example
+   * hetzner({ size: "cx23", count: 6, next: { size: "cx33", count: 2 } })
+   */
+  readonly next?: Partial<Sizing> & { readonly count: number; readonly image?: string; readonly arch?: Arch };
+}
+
+const { count: fixedCount } = sizingSchemas.optional;
+const countRange = refine(object({ min: fixedCount, max: fixedCount }, {}), ({ min, max }) =>
+  min <= max ? [] : [{ path: ["min"], message: `must not be greater than max (${max})` }],
+);
+
+/** The schema of `next` depends on the cloud's images, so `validateArgs` adds it. */
+const common: ArgumentSchemas<Omit<CommonArgs, "next">> = {
+  required: sizingSchemas.required,
+  optional: {
+    ...sizingSchemas.optional,
+    ...networkSchemas,
+    count: dependingOn<unknown>((value) => (isRecord(value) ? countRange : fixedCount)),
+    maxSurge: number({ min: 1, whole: true }),
+    arch: archSchema,
+    sshFrom: ipv4Ranges,
+    apiFrom: ipv4Ranges,
+    openPorts: list(number({ min: 1, max: 65_535, whole: true }), { unique: true }),
+  },
+};
+
+/** What the core reads of any cloud's arguments. */
+export type MachineArgs = Omit<CommonArgs, "count"> &
+  BalancerArgs & { readonly count?: number | CountRange; readonly spot?: boolean; readonly image?: string };
+
+/** The largest number of machines that `count` allows. */
+export function maxCountOf({ count = 1 }: Pick<MachineArgs, "count">): number {
+  return typeof count === "number" ? count : count.max;
+}
+
+/** Validates the arguments against the common schemas and a cloud's own, and then the rules across arguments. */
+export function validateArgs<Args extends MachineArgs>(
+  args: Args,
+  schemas: { readonly required: Schemas; readonly optional: Schemas },
+  conflicts?: (args: Args) => readonly Problem[],
+): readonly Problem[] {
+  const required: Schemas = { ...common.required, ...schemas.required };
+  const optional: Schemas = { ...common.optional, ...schemas.optional };
+  const { price, arch } = common.optional;
+  const image = required["image"] ?? optional["image"] ?? nonEmptyName;
+  const next = object({ count: fixedCount }, { size: common.required.size, image, arch, price });
+  const malformed = problemsOf(object(required, { ...optional, next }), args);
+  if (malformed.length > 0) return malformed;
+  return [...validateNext(args), ...(conflicts?.(args) ?? [])];
+}
+
+function validateNext(args: MachineArgs): readonly Problem[] {
+  const { next } = args;
+  const count = maxCountOf(args);
+  if (next === undefined) return [];
+  if (next.count > count) return [invalid("next.count", `must not be greater than count (${count})`)];
+  return (next.size ?? next.image) === undefined ? [invalid("next", "must set size or image")] : [];
+}

@@ -1,0 +1,125 @@
+import assert from "node:assert/strict";
+import { nodePatch, uninitializedTaint, type WantedNode } from "../../../bootstrap/api/node-settings.ts";
+import { waitForInitializedWorkers } from "../../../bootstrap/drain/initialized.ts";
+import { metadataUnit } from "../../../bootstrap/host/managed.ts";
+import { type NodeFacts, parseNode } from "../../../bootstrap/host/node-facts.ts";
+import type { HostView, Phase } from "../../../bootstrap/host/view.ts";
+import { initConfig, joinConfig } from "../../../bootstrap/kubeadm/kubeadm-config.ts";
+import { kubelet } from "../../../bootstrap/phases/kubelet.ts";
+import { metadata, metadataRules } from "../../../bootstrap/phases/metadata.ts";
+import { blankView, cluster, clusterHost } from "../../support/bootstrap.ts";
+
+const providerId = "hcloud://7";
+const uninitialized = { key: uninitializedTaint, value: "true", effect: "NoSchedule" } as const;
+const { signal } = new AbortController();
+
+/** The commands that a phase runs and the files that it writes, as one text. */
+async function effectsOf(phase: Phase, view: HostView): Promise<string> {
+  const effects: string[] = [];
+  const record = (...words: readonly unknown[]): Promise<void> =>
+    Promise.resolve(void effects.push(...words.filter((word) => typeof word === "string")));
+  const runner = { run: record, write: record } as never;
+  for (const { work } of phase.plan(view)) await work({ runner, signal, log: () => undefined });
+  return effects.join("\n");
+}
+
+describe("the metadata service of a cloud machine", () => {
+  const host = { ...clusterHost("worker"), blockMetadata: true };
+
+  it("is closed to forwarded packets, except for DNS", () => {
+    assert.match(metadataRules(), /hook forward/);
+    assert.match(metadataRules(), /ip daddr \{ 169\.254\.169\.254\b.* tcp dport != 53 reject/);
+    assert.doesNotMatch(metadataRules(), /hook (output|input)|ifname|saddr/);
+  });
+
+  it("is closed at each boot before any pod starts", async () => {
+    const effects = await effectsOf(metadata, blankView("worker", { host }));
+
+    assert.match(effects, /^Before=containerd.service kubelet.service$/m);
+    assert.match(effects, /systemctl enable .*keelson-metadata.service/);
+  });
+
+  it("is opened again when the program asks for that, and left alone on other hosts", async () => {
+    const plain = blankView("worker");
+    const units = { [metadataUnit.name]: { active: true, enabled: true, stale: false } };
+
+    assert.deepEqual(metadata.plan(plain), []);
+    assert.match(
+      await effectsOf(metadata, { ...plain, facts: { ...plain.facts, units } }),
+      /nft delete table inet keelson-metadata[^]*systemctl disable/,
+    );
+  });
+});
+
+describe("a node on a cloud machine", () => {
+  const wanted: WantedNode = { name: "w1", labels: {}, taints: [], providerId };
+
+  /** A Node to which the settings have been applied. */
+  function settled(settings: WantedNode, more: Partial<NodeFacts>): NodeFacts {
+    const bare = parseNode({ metadata: {} });
+    const annotations = nodePatch(settings, "id", bare)?.annotations as Record<string, string>;
+    return { ...bare, annotations, labels: settings.labels, providerId, ...more };
+  }
+
+  it("registers with its provider ID", () => {
+    const flag = /name: "?provider-id"?\s+value: "?hcloud:\/\/7/;
+
+    assert.match(
+      joinConfig(blankView("worker", { host: { ...clusterHost("worker"), providerId } }), "t"),
+      flag,
+    );
+    assert.match(
+      initConfig(blankView("controlPlane", { host: { ...clusterHost("controlPlane"), providerId } })),
+      flag,
+    );
+  });
+
+  it("gets a missing provider ID, and keeps another one", () => {
+    const { providerId: _, ...unnamed } = settled(wanted, {});
+
+    assert.equal(nodePatch(wanted, "id", unnamed)?.providerId, providerId);
+    assert.equal(nodePatch(wanted, "id", settled(wanted, { providerId: "other://1" })), undefined);
+  });
+
+  it("has a kubelet that expects a cloud controller only if there is one", async () => {
+    const host = { ...clusterHost("worker"), providerId };
+    const external = { host, cluster: { ...cluster, cloudProvider: "external" as const } };
+
+    assert.doesNotMatch(await effectsOf(kubelet, blankView("worker", { host })), /provider/);
+    assert.match(
+      await effectsOf(kubelet, blankView("worker", external)),
+      /--cloud-provider=external --provider-id=hcloud:\/\/7"/,
+    );
+  });
+
+  it("keeps the controller's taint and zone, and loses the taint when the controller is turned off", () => {
+    const zone = "topology.kubernetes.io/zone";
+    const external = { ...wanted, labels: { [zone]: "fsn1" }, cloudProvider: "external" } as const;
+    const node = settled(external, { taints: [uninitialized], labels: { [zone]: "fsn1-dc14" } });
+
+    assert.equal(nodePatch(external, "id", node), undefined);
+    assert.deepEqual(nodePatch(wanted, "id", node)?.taints, []);
+    // The program may run a controller of its own.
+    assert.equal(nodePatch(wanted, "id", settled(wanted, { taints: [uninitialized] })), undefined);
+  });
+
+  it("is not drained while its successor is uninitialized, which itself may leave", async () => {
+    const worker = settled(wanted, { ready: true, labels: { "keelson.dev/pool": "web" } });
+    const nodes = new Map([
+      ["old", worker],
+      ["new", { ...worker, taints: [uninitialized] }],
+    ]);
+    const request = {
+      nodes: () => Promise.resolve(nodes),
+      signal,
+      onWaiting: () => undefined,
+      deadlineMs: 200,
+    };
+
+    await assert.rejects(
+      waitForInitializedWorkers({ ...request, nodeName: "old" }),
+      /Cannot drain node "old": the cloud controller has not removed the taint .* from new/,
+    );
+    await waitForInitializedWorkers({ ...request, nodeName: "new" });
+  });
+});

@@ -1,0 +1,47 @@
+import assert from "node:assert/strict";
+import type { ValueRecord } from "../../../stacks/provider/values.ts";
+import { Harness } from "./support/harness.ts";
+import { controlPlane } from "./support/inputs.ts";
+
+describe("the network of a control plane on cloud machines", () => {
+  const network = { cluster: "east", cidr: "10.0.0.0/16", isExisting: false, isPrivate: false };
+  const existing = { ...network, isExisting: true, id: "vpc-1" };
+  let harness: Harness;
+
+  beforeEach(async () => {
+    harness = await Harness.start();
+  });
+
+  afterEach(() => {
+    harness.stop();
+  });
+
+  async function change(
+    before: ValueRecord | undefined,
+    after: ValueRecord,
+    isRunning = true,
+  ): Promise<void> {
+    if (isRunning) {
+      const inputs = controlPlane();
+      await harness.read("ControlPlane", { ...(await harness.create("ControlPlane", inputs)), inputs });
+    }
+    const inputs = { name: "east-login", ...(before && { network: before }) };
+    const state = { ...(await harness.create("SshKey", inputs)), inputs };
+    await harness.update("SshKey", state, { ...inputs, network: after }, true);
+  }
+
+  it("keeps its range", () =>
+    assert.rejects(
+      change(undefined, { ...network, cidr: "10.1.0.0/16" }),
+      /Restore network.cidr to "10.0.0.0\/16"/,
+    ));
+
+  it("keeps its ID", () =>
+    assert.rejects(change(existing, { ...existing, id: "vpc-2" }), /Restore network.id to "vpc-1"/));
+
+  it("keeps its public addresses when a bastion is added", () =>
+    assert.rejects(change(undefined, { ...network, isPrivate: true }), /Set publicAddresses: true/));
+
+  it("may be corrected until the control plane runs", () =>
+    change(existing, { ...existing, id: "vpc-2" }, false));
+});
