@@ -5,7 +5,9 @@ import type { Problem } from "../errors.ts";
 import type { ExtraImage } from "../toolchain/image-recipes.ts";
 import type { Schema } from "../validation/schema.ts";
 import { invalid } from "../validation/validate.ts";
+import type { CloudTarget } from "./cloud/target.ts";
 import type { CrdLookup } from "./crds.ts";
+import type { PoolEntrance } from "./gateway/entrance.ts";
 import type { ImageName } from "./images.ts";
 
 /** A platform add-on, as `registry.ts` lists it. `true` in a program stands for empty options. */
@@ -25,7 +27,7 @@ export interface AddOn<Options> {
 }
 
 /** What an add-on's `validate` knows beyond its own options. */
-export interface ValidationScope {
+export interface ValidationScope extends TrafficSource {
   /** The path of the add-on's options: `platform.logs`. */
   readonly where: string;
   /** Whether keelson bootstraps the cluster, which then has only what the platform installs. */
@@ -34,8 +36,16 @@ export interface ValidationScope {
   readonly isEnabled: (key: string) => boolean;
 }
 
+/** How a cloud brings external traffic to the cluster. */
+export interface TrafficSource {
+  /** The load balancer of a pool that leads to the gateway. @default - the gateway's Service is of type LoadBalancer */
+  readonly entrance?: PoolEntrance<string | Late<string>> | undefined;
+  /** The cloud of a managed cluster, which provides Services of type LoadBalancer. @default - it is not managed */
+  readonly managedBy?: string | undefined;
+}
+
 /** What the caller knows about the cluster that the add-ons are planned for. */
-export interface PlatformCluster {
+export interface PlatformCluster extends TrafficSource {
   /** Whether keelson bootstraps the cluster, which then has only what the platform installs. */
   readonly isSelfManaged: boolean;
   /** Whether there are fewer than two workers, so that control plane nodes must serve the load balancer's addresses too. */
@@ -44,6 +54,8 @@ export interface PlatformCluster {
   readonly loadBalancerAddresses: readonly (string | Late<string>)[];
   /** Wraps a secret option, which may be a Pulumi Output, for use in a Secret. */
   readonly secret: (value: unknown) => Late<string>;
+  /** The cloud of the nodes, for add-ons that are set to "cloud". @default - keelson did not create the machines */
+  readonly cloud?: CloudTarget | undefined;
   /** The interval between etcd snapshots. @default - no snapshots are taken */
   readonly backupSeconds?: number | undefined;
   /** @default - nobody else installs CRDs */

@@ -28,7 +28,7 @@ export function enabledAddOns(spec: PlatformSpec): readonly EnabledAddOn[] {
   return (Object.keys(addOns) as AddOnKey[]).flatMap((key) => {
     const given = spec[key];
     if (given === undefined || given === false) return [];
-    return [{ key, addOn: addOns[key] as AddOn<object>, options: given === true ? {} : given }];
+    return [{ key, addOn: addOns[key] as AddOn<object>, options: given === true ? {} : (given as object) }];
   });
 }
 
@@ -42,11 +42,20 @@ export function planAddOns(spec: PlatformSpec, cluster: PlatformCluster): readon
     hasMonitoring: Boolean(spec.monitoring),
     hasLoadBalancer: Boolean(spec.loadBalancer),
   };
-  return enabledAddOns(spec).map(({ addOn, options }) => {
+  return enabledAddOns(spec).map(({ key, addOn, options }) => {
     const plan = addOn.plan(options, context);
     return {
       ...plan,
+      dependsOn: [...(plan.dependsOn ?? []), ...cloudDependencies(key, spec)],
       images: plan.images.filter((image) => imageOverride(image, spec.images) === undefined),
     };
   });
+}
+
+/** Nodes are tainted until the cloud controller has initialized them, and a cloud disk needs its CSI driver. */
+function cloudDependencies(key: AddOnKey, spec: Partial<Record<AddOnKey, unknown>>): readonly string[] {
+  return [
+    ...(spec.loadBalancer === "cloud" && key !== "loadBalancer" ? ["load-balancer"] : []),
+    ...(spec.storage === "cloud" && (key === "monitoring" || key === "logs") ? ["storage"] : []),
+  ];
 }

@@ -1,12 +1,17 @@
 import type { Problem } from "../errors.ts";
 import { problemsOf } from "../validation/validate.ts";
+import type { TrafficSource } from "./add-on.ts";
 import { type Annotations, mustPreserveCrd } from "./crds.ts";
 import { imagesSchema } from "./images.ts";
 import { enabledAddOns, type PlatformSpec } from "./plan.ts";
 import { addOns } from "./registry.ts";
 
 /** Validates the add-ons of a program, which Node runs without type checking. */
-export function validateAddOns(spec: PlatformSpec, isSelfManaged: boolean): readonly Problem[] {
+export function validateAddOns(
+  spec: PlatformSpec,
+  isSelfManaged: boolean,
+  source: TrafficSource = {},
+): readonly Problem[] {
   const enabled = enabledAddOns(spec);
   const malformed = [
     ...enabled.flatMap(({ key, addOn }) =>
@@ -18,7 +23,7 @@ export function validateAddOns(spec: PlatformSpec, isSelfManaged: boolean): read
   const isEnabled = (wanted: string): boolean => enabled.some(({ key }) => key === wanted);
   return enabled.flatMap(
     ({ key, addOn, options }) =>
-      addOn.validate?.(options, { where: `platform.${key}`, isSelfManaged, isEnabled }) ?? [],
+      addOn.validate?.(options, { ...source, where: `platform.${key}`, isSelfManaged, isEnabled }) ?? [],
   );
 }
 

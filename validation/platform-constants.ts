@@ -12,3 +12,9 @@ export const unreachablePods = { dialTimeout: "300ms", attempts: 16, initialInte
  * If it rewrote the name label instead, no NetworkPolicy would select those pods.
  */
 export const trackLabel = "keelson.dev/track";
+
+/** The namespace of the gateway add-on. */
+export const gatewayNamespace = "keelson-gateway";
+
+/** Kubernetes' label for a node that gets no load balancer traffic. The gateway's DaemonSet leaves such a node. */
+export const noLoadBalancerLabel = "node.kubernetes.io/exclude-from-external-load-balancers";

@@ -5,6 +5,7 @@ import { drain } from "../../kube/drain.ts";
 import { nodePath } from "../../kube/node-path.ts";
 import { clusterApi, openClient } from "../api/cluster-api.ts";
 import { describeDrain } from "../drain/describe-drain.ts";
+import { stopGatewayProxy } from "../drain/gateway-proxy.ts";
 import { joinsOf } from "../drain/joins.ts";
 import { canTakeOver, listNodes } from "../drain/nodes.ts";
 import { withDrainSlot } from "../drain/slots.ts";
@@ -187,6 +188,8 @@ async function drainThen(
       const unless = operation.preview ? ", unless this run adds one first" : "";
       operation.onIntent({ host: name, what: `skip the drain: no other node can run its pods${unless}` });
     }
+    if (!operation.preview && hasKubelet(facts))
+      await stopGatewayProxy(client, nodeName, { signal, onProgress: report });
     return leave();
   };
   if (operation.preview) return work();

@@ -1,10 +1,12 @@
 import type { Chart } from "cdk8s";
 import { unreachablePods } from "../../validation/platform-constants.ts";
-import { Config, jsonPatch, WebService } from "../../constructs/index.ts";
+import { Config, jsonPatch, WebService, type WebServicePatch } from "../../constructs/index.ts";
 import type { PlatformContext } from "../add-on.ts";
 import { recordEvents, smallContainer, read } from "../presets.ts";
 import { crds } from "./contour-crds.ts";
-import { behindLoadBalancer, gatewayServiceName, type GatewayProxy, proxyRbacRules } from "./proxy.ts";
+import { gatewayServiceName } from "./entrance.ts";
+import { type Exposure, exposedPods } from "./exposure.ts";
+import { type GatewayProxy, proxyRbacRules } from "./proxy.ts";
 
 const name = "contour";
 const group = "projectcontour.io";
@@ -32,7 +34,8 @@ export const contour: GatewayProxy = {
 };
 
 /** Contour runs in each Envoy pod, so that no keys cross the network and no proxy depends on another node. */
-function add(chart: Chart, context: PlatformContext): WebService {
+function add(chart: Chart, context: PlatformContext, exposure: Exposure): WebService {
+  const { address, proxyFrom, noticeSeconds = 0 } = exposure;
   const namespace = chart.namespace ?? "";
   const settings = {
     gateway: { gatewayRef: { name, namespace } },
@@ -60,7 +63,18 @@ function add(chart: Chart, context: PlatformContext): WebService {
     init: {
       bootstrap: { ...controller, args: ["bootstrap", "/admin/envoy.json", ...xds, loadSheddingFlag] },
     },
-    containers: { contour: { ...controller, args: serve } },
+    containers: {
+      contour: {
+        ...controller,
+        env: { ...controller.env, ...(address && { PUBLIC_ADDRESS: address.value }) },
+        args: [
+          ...serve,
+          ...(address ? ["--ingress-status-address=$(PUBLIC_ADDRESS)"] : []),
+          // Envoy then requires the header on every connection, and has no list of trusted senders.
+          ...(proxyFrom ? ["--use-proxy-protocol"] : []),
+        ],
+      },
+    },
     shared: ["/admin"],
     files: {
       "/etc/gateway": new Config(chart, "settings", { data: { "contour.yaml": JSON.stringify(settings) } }),
@@ -81,7 +95,7 @@ function add(chart: Chart, context: PlatformContext): WebService {
       { verbs: ["get", "create", "update"], resources: ["leases.coordination.k8s.io"] },
       recordEvents,
     ],
-    ...behindLoadBalancer(name, context, patch),
+    ...exposedPods(name, exposure, drainPatch(Math.max(drainSeconds, noticeSeconds))),
   });
 }
 
@@ -106,19 +120,21 @@ const serve = [
   ),
 ];
 
-// Envoy drops its connections on SIGTERM, so a preStop hook first gives it time to drain them.
-const drain = [
-  "contour",
-  "envoy",
-  "shutdown",
-  `--check-delay=${drainSeconds - 1}s`,
-  "--min-open-connections=1000000",
-];
-const patch = {
-  container: { lifecycle: { preStop: { sleep: { seconds: drainSeconds } } } },
-  deployment: jsonPatch({
-    op: "add",
-    path: "/spec/template/spec/containers/1/lifecycle",
-    value: { preStop: { exec: { command: drain } } },
-  }),
-};
+/** Envoy drops its connections on SIGTERM, so a preStop hook first gives it time to drain them. */
+function drainPatch(seconds: number): Pick<WebServicePatch, "container" | "deployment"> {
+  const command = [
+    "contour",
+    "envoy",
+    "shutdown",
+    `--check-delay=${seconds - 1}s`,
+    "--min-open-connections=1000000",
+  ];
+  return {
+    container: { lifecycle: { preStop: { sleep: { seconds } } } },
+    deployment: jsonPatch({
+      op: "add",
+      path: "/spec/template/spec/containers/1/lifecycle",
+      value: { preStop: { exec: { command } } },
+    }),
+  };
+}

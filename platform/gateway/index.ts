@@ -6,7 +6,9 @@ import { type AddOn, type AddOnPlan, namespaceOf, type PlatformContext } from ".
 import { type GatewayOptions, gatewaySchema, validateGateway } from "./options.ts";
 import { contour } from "./contour.ts";
 import { crds } from "./crds.ts";
-import { addService, gatewayServiceName, type GatewayProxy } from "./proxy.ts";
+import { gatewayServiceName } from "./entrance.ts";
+import { addService, exposureOf, runOnEveryNode } from "./exposure.ts";
+import type { GatewayProxy } from "./proxy.ts";
 import { traefik } from "./traefik.ts";
 
 const name = "gateway";
@@ -27,10 +29,11 @@ export function sharedGateway(
 export const gateway: AddOn<GatewayOptions> = { schema: gatewaySchema, validate: validateGateway, plan };
 
 function plan(
-  { definitions: installsCrds = true, next }: GatewayOptions,
+  { definitions: installsCrds = true, next, proxyProtocol = false }: GatewayOptions,
   context: PlatformContext,
 ): AddOnPlan {
   const byService = { [gatewayServiceName]: proxies[context.gateway], ...(next && { next: proxies[next] }) };
+  const exposure = exposureOf(context, proxyProtocol);
   const running = Object.values(byService);
   return {
     name,
@@ -47,10 +50,11 @@ function plan(
       // A chart puts custom resources into its namespace, but a GatewayClass is cluster-scoped.
       const classes = new Chart(chart.node.root, "classes");
       for (const [service, proxy] of Object.entries(byService)) {
-        const pods = proxy.add(chart, context);
+        const pods = proxy.add(chart, context, exposure);
+        const controller = exposure.pool ? runOnEveryNode(pods) : pods.node.tryFindChild("deployment");
         // Contour exits unless its CRDs exist.
-        pods.node.tryFindChild("deployment")?.node.addDependency(...defined);
-        addService(pods, service, context);
+        controller?.node.addDependency(...defined);
+        addService(pods, service, exposure);
         addGateway(chart, classes, proxy);
       }
     },

@@ -15,26 +15,42 @@ export interface GatewayOptions {
   readonly next?: GatewayImplementation;
   /** Whether keelson installs the Gateway API CRDs. Set it to false if something else manages them. @default true */
   readonly definitions?: boolean;
+  /**
+   * On EKS: makes the load balancer pass on the client's address with the PROXY protocol. Requests fail for up to a
+   * minute when you change this on a running gateway. The other clouds need no setting.
+   * @default false
+   */
+  readonly proxyProtocol?: boolean;
 }
 
 export const defaultImplementation: GatewayImplementation = "traefik";
 
 const proxy = oneOf("traefik", "contour");
-export const gatewaySchema = object({}, { definitions: flag, implementation: proxy, next: proxy });
+export const gatewaySchema = object(
+  {},
+  { definitions: flag, implementation: proxy, next: proxy, proxyProtocol: flag },
+);
 
 export function validateGateway(
-  { implementation = defaultImplementation, next }: GatewayOptions,
+  { implementation = defaultImplementation, next, proxyProtocol = false }: GatewayOptions,
   scope: ValidationScope,
 ): readonly Problem[] {
   const problems: Problem[] = [];
-  if (scope.isSelfManaged) {
+  if (scope.isSelfManaged && scope.entrance === undefined) {
     const fix =
-      "Add platform.loadBalancer (not available on cloud machines). If something else assigns load balancer addresses, use new Platform(cluster, { gateway: true })";
+      "On cloud machines, add loadBalancer: true to the machines of a pool. On other hosts, add platform.loadBalancer. If something else assigns load balancer addresses, use new Platform(cluster, { gateway: true })";
     problems.push(...requireAddOn(scope, "loadBalancer", "the gateway needs a load balancer address", fix));
   }
   if (next === implementation) {
     const problem = invalid(`${scope.where}.next`, `"${next}" is already the current implementation`);
     problems.push({ ...problem, fix: "Remove next" });
+  }
+  if (proxyProtocol && scope.managedBy !== "aws") {
+    const problem = invalid(`${scope.where}.proxyProtocol`, "this option is only for EKS clusters");
+    problems.push({
+      ...problem,
+      fix: "Remove it. Behind a pool's load balancer, and on GKE and AKS, apps get the client's address without it",
+    });
   }
   return problems;
 }

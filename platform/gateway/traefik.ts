@@ -2,7 +2,9 @@ import type { Chart } from "cdk8s";
 import { Config, WebService } from "../../constructs/index.ts";
 import { unreachablePods } from "../../validation/platform-constants.ts";
 import type { PlatformContext } from "../add-on.ts";
-import { behindLoadBalancer, gatewayServiceName, type GatewayProxy, proxyRbacRules } from "./proxy.ts";
+import { gatewayServiceName } from "./entrance.ts";
+import { type Exposure, exposedPods } from "./exposure.ts";
+import { type GatewayProxy, proxyRbacRules } from "./proxy.ts";
 import { crds } from "./traefik-crds.ts";
 
 const health = 8082;
@@ -28,15 +30,22 @@ export const traefik: GatewayProxy = {
   },
 };
 
-function add(chart: Chart, context: PlatformContext): WebService {
+function add(chart: Chart, context: PlatformContext, exposure: Exposure): WebService {
   const { hasMonitoring } = context;
   const { attempts, initialInterval } = unreachablePods;
   const defaults = { http: { middlewares: { reach: { retry: { attempts, initialInterval } } } } };
+  const { address, proxyFrom = [] } = exposure;
+  // An argument cannot contain a late value, but it can refer to a variable that does.
+  const env = {
+    ...(address && { PUBLIC_ADDRESS: address.value }),
+    ...Object.fromEntries(proxyFrom.map((range, index) => [`PROXY_FROM_${index}`, range])),
+  };
   return new WebService(chart, "traefik", {
     image: context.image("traefik"),
     user: 65_532,
     size: { cpu: "100m", memory: "256Mi" },
-    args: [...argsOf(chart.namespace ?? ""), ...(hasMonitoring ? metricsArgs : [])],
+    args: [...argsOf(chart.namespace ?? "", exposure), ...(hasMonitoring ? metricsArgs : [])],
+    ...(Object.keys(env).length > 0 && { env }),
     files: {
       "/etc/gateway": new Config(chart, "defaults", { data: { "defaults.yaml": JSON.stringify(defaults) } }),
     },
@@ -45,17 +54,22 @@ function add(chart: Chart, context: PlatformContext): WebService {
     health: { ready: { http: "/ping", port: health }, live: "tcp" },
     ...(hasMonitoring && { metrics: { port: health, intervalSeconds: 5 } }),
     rights: proxyRbacRules(traefik.group),
-    ...behindLoadBalancer("traefik", context, { pod: { securityContext } }),
+    ...exposedPods("traefik", exposure, { pod: { securityContext } }),
   });
 }
 
-function argsOf(namespace: string): readonly string[] {
+function argsOf(namespace: string, { address, proxyFrom }: Exposure): readonly string[] {
+  const trusted = proxyFrom?.map((_, index) => `$(PROXY_FROM_${index})`).join(",");
+  const published = address
+    ? [`${address.kind}=$(PUBLIC_ADDRESS)`]
+    : [`service.namespace=${namespace}`, `service.name=${gatewayServiceName}`];
   return [
     ...Object.entries({ http: 80, https: 443 }).flatMap(([name, port]) => [
       `--entrypoints.${name}.address=:${port}`,
       // By default, uploads and streams are closed after a minute.
       `--entrypoints.${name}.transport.respondingtimeouts.readtimeout=0s`,
       `--entrypoints.${name}.http.middlewares=reach@file`,
+      ...(trusted === undefined ? [] : [`--entrypoints.${name}.proxyprotocol.trustedips=${trusted}`]),
     ]),
     `--serverstransport.forwardingtimeouts.dialtimeout=${unreachablePods.dialTimeout}`,
     `--entrypoints.health.address=:${health}`,
@@ -66,8 +80,7 @@ function argsOf(namespace: string): readonly string[] {
     "--providers.file.filename=/etc/gateway/defaults.yaml",
     "--providers.file.watch=false",
     "--providers.kubernetesgateway=true",
-    `--providers.kubernetesgateway.statusaddress.service.namespace=${namespace}`,
-    `--providers.kubernetesgateway.statusaddress.service.name=${gatewayServiceName}`,
+    ...published.map((setting) => `--providers.kubernetesgateway.statusaddress.${setting}`),
     "--providers.kubernetescrd=true",
     // Ignore objects that are meant for another Traefik in the cluster.
     "--providers.kubernetescrd.labelselector=app.kubernetes.io/managed-by=keelson",

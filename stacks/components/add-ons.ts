@@ -1,12 +1,15 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { Profile } from "../../clusters/profile.ts";
 import { completeBackup } from "../../clusters/settings/backup.ts";
+import type { Late } from "../../constructs/index.ts";
 import { type Problem, ProblemsError } from "../../errors.ts";
 import { type AddOnPlan, namespaceOf, type PlatformCluster } from "../../platform/add-on.ts";
+import type { PoolEntrance } from "../../platform/gateway/entrance.ts";
 import { validateAddresses } from "../../platform/load-balancer/validate-addresses.ts";
 import { planAddOns } from "../../platform/plan.ts";
 import { validateAddOns } from "../../platform/validate.ts";
-import { invalid } from "../../validation/validate.ts";
+import { flag } from "../../validation/schema.ts";
+import { invalid, problemsOf } from "../../validation/validate.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { recordTraits } from "../cluster/traits.ts";
 import { late, lateSecret } from "../sdk/late.ts";
@@ -17,7 +20,12 @@ import { Workload, type WorkloadArgs } from "./workload.ts";
 export type AddressesInUse = Readonly<Record<string, pulumi.Input<string>>>;
 
 /** What the program knows about the cluster that gets the add-ons. */
-export interface ClusterEnvironment extends Pick<PlatformCluster, "lookUpCrd" | "canBeDefaultClass"> {
+export interface ClusterEnvironment extends Pick<
+  PlatformCluster,
+  "lookUpCrd" | "canBeDefaultClass" | "managedBy" | "cloud"
+> {
+  /** The load balancer of a pool that leads to the gateway. @default - none */
+  readonly entrance?: PoolEntrance<pulumi.Input<string>> | undefined;
   readonly addressesInUse: AddressesInUse;
   /** A range of unused addresses in the nodes' subnet. @default - unknown */
   readonly freeAddresses?: (() => pulumi.Output<string>) | undefined;
@@ -38,12 +46,19 @@ export function planPlatform(
   args: PlatformArgs,
   environment: ClusterEnvironment,
 ): readonly AddOnPlan[] {
-  const { selfManaged, lookUpCrd, canBeDefaultClass } = environment;
+  const { selfManaged, lookUpCrd, canBeDefaultClass, managedBy, cloud } = environment;
+  const source = { managedBy, entrance: environment.entrance && lateEntrance(environment.entrance) };
   const isSelfManaged = selfManaged !== undefined;
-  const problems = [...requireAddresses(args, environment), ...validateAddOns(args, isSelfManaged)];
+  const problems = [
+    ...requireAddresses(args, environment),
+    ...validateWait(args),
+    ...validateAddOns(args, isSelfManaged, source),
+  ];
   if (problems.length > 0) throw invalidPlatform(cluster, problems);
 
   const plans = planAddOns(args, {
+    ...source,
+    cloud,
     isSelfManaged,
     hasFewWorkers: isSelfManaged && selfManaged.workerCount < 2,
     backupSeconds: selfManaged?.backup && completeBackup(selfManaged.backup).everySeconds,
@@ -69,6 +84,8 @@ export function addOnProfile(plans: readonly AddOnPlan[]): Omit<Partial<Profile>
 export interface DeployedAddOns {
   /** The resource that installs the CRDs of each API group. */
   readonly definitions: ReadonlyMap<string, pulumi.Resource>;
+  /** The add-ons by name. */
+  readonly workloads: ReadonlyMap<string, pulumi.Resource>;
   /** The gateway's external address, or undefined if there is no gateway. */
   readonly gatewayAddress: pulumi.Output<string | undefined>;
 }
@@ -78,9 +95,10 @@ export function deployAddOns(
   parent: pulumi.Resource,
   cluster: Cluster,
   plans: readonly AddOnPlan[],
-  engine: PlatformArgs["engine"],
+  given: PlatformArgs["engine"] | Pick<PlatformArgs, "engine" | "wait">,
   nodes: readonly pulumi.Resource[] = [],
 ): DeployedAddOns {
+  const { engine, wait = false } = typeof given === "object" ? given : { engine: given };
   const definitions = new Map<string, pulumi.Resource>();
   const workloads = new Map<string, pulumi.Resource>();
   let gatewayAddress = pulumi.output<string | undefined>(undefined);
@@ -92,7 +110,7 @@ export function deployAddOns(
       clusters: [cluster],
       namespace: { name: namespaceOf(plan), podSecurity },
       app: render,
-      ...(engine === "set" && { engine, set: { adopt: "always" } }),
+      ...(engine === "set" && { engine, set: { adopt: "always", ...(wait && { wait }) } }),
     };
     // The "objects" engine waits for the nodes through its provider. A set would not, and both gateway proxies would be
     // scheduled on the first node that is ready.
@@ -106,7 +124,27 @@ export function deployAddOns(
     if (gatewayService !== undefined)
       gatewayAddress = workload.addresses.apply((all) => all[cluster.name]?.[gatewayService]?.loadBalancer);
   }
-  return { definitions, gatewayAddress };
+  return { definitions, workloads, gatewayAddress };
+}
+
+function lateEntrance(entrance: PoolEntrance<pulumi.Input<string>>): PlatformCluster["entrance"] {
+  const { address, clientAddress } = entrance;
+  const text = (value: pulumi.Input<string>): string | Late<string> =>
+    typeof value === "string" ? value : late(value);
+  return {
+    ...entrance,
+    address: text(address),
+    clientAddress:
+      clientAddress.by === "proxyProtocol"
+        ? { ...clientAddress, from: clientAddress.from.map(text) }
+        : clientAddress,
+  };
+}
+
+function validateWait({ engine, wait }: PlatformArgs): readonly Problem[] {
+  if (wait === undefined || engine === "set") return problemsOf(flag, wait ?? false, "platform.wait");
+  const problem = invalid("platform.wait", 'it does not apply to the "objects" engine, which always waits');
+  return [{ ...problem, fix: 'Add engine: "set" to the platform, or remove wait' }];
 }
 
 function requireAddresses(
@@ -133,7 +171,7 @@ function loadBalancerAddresses(
 ): PlatformCluster["loadBalancerAddresses"] {
   if (typeof loadBalancer === "object")
     return validatedAddresses(cluster, loadBalancer.addresses, addressesInUse);
-  return loadBalancer && freeAddresses ? [late(freeAddresses())] : [];
+  return loadBalancer === true && freeAddresses ? [late(freeAddresses())] : [];
 }
 
 /** Checks the pool at once against the addresses that are plain strings, and against Outputs when they resolve. */

@@ -26,7 +26,9 @@ export function rejectAnnouncedAddresses(
   });
   const hasVip = typeof endpoint === "object" && endpoint.vip !== undefined;
   const problems = [
-    ...(loadBalancer === false ? [] : [problem("platform.loadBalancer", balancerFix)]),
+    ...(loadBalancer === false || loadBalancer === "cloud"
+      ? []
+      : [problem("platform.loadBalancer", balancerFix)]),
     ...(hasVip
       ? [
           problem(
@@ -40,7 +42,7 @@ export function rejectAnnouncedAddresses(
 }
 
 const balancerFix =
-  "Remove platform.loadBalancer. A managed cluster already uses the cloud's load balancers. On cloud machines, expose a node port and list it in the machines' loadBalancer.ports or openPorts";
+  'Remove platform.loadBalancer. A managed cluster already uses the cloud\'s load balancers. On cloud machines, add loadBalancer: true to the machines of a pool for the gateway, or set platform.loadBalancer to "cloud" for Services of type LoadBalancer';
 
 /**
  * Replaces the private addresses in a kubeconfig: the first server gets the load balancer's address, the others their

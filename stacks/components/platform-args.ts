@@ -1,4 +1,5 @@
 import type * as pulumi from "@pulumi/pulumi";
+import type { CloudOptions } from "../../platform/cloud/options.ts";
 import type { PlatformSpec } from "../../platform/plan.ts";
 import { type AddOnKey, addOns } from "../../platform/registry.ts";
 import { properties } from "../../validation/property-names.ts";
@@ -10,11 +11,25 @@ import { properties } from "../../validation/property-names.ts";
  * platform: { loadBalancer: { addresses: ["10.0.0.240/28"] }, gateway: true, storage: true, monitoring: true }
  */
 export interface PlatformArgs extends PlatformSpec<pulumi.Input<string>> {
+  /** Credentials and charts of the add-ons that are set to "cloud". @default {} */
+  readonly cloud?: CloudOptions<pulumi.Input<string>>;
   /** How the add-ons' objects are applied, as for a `Workload`. @default "objects" */
   readonly engine?: "objects" | "set";
+  /**
+   * With `engine: "set"`: whether `pulumi up` waits until the add-ons are ready, as `set.wait` does for a `Workload`. The
+   * "objects" engine always waits.
+   * @default false
+   */
+  readonly wait?: boolean;
 }
 
 // Each add-on validates its own options later.
 const addOnKeys = Object.fromEntries(Object.keys(addOns).map((key) => [key, true])) as Record<AddOnKey, true>;
 
-export const platformSchema = properties<PlatformArgs>({ ...addOnKeys, images: true, engine: true });
+export const platformSchema = properties<PlatformArgs>({
+  ...addOnKeys,
+  images: true,
+  cloud: true,
+  engine: true,
+  wait: true,
+});

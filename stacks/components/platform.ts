@@ -45,6 +45,7 @@ export class Platform extends pulumi.ComponentResource implements Cluster {
     const addOns = planPlatform(cluster.name, args, {
       addressesInUse: Object.fromEntries(nodes) as AddressesInUse,
       lookUpCrd,
+      managedBy: cluster.destroyedWith && cluster.cloud,
     });
     const lacks = cluster.profile.lacks?.filter((key) => (args[key] ?? false) === false);
     this.name = cluster.name;
@@ -57,7 +58,7 @@ export class Platform extends pulumi.ComponentResource implements Cluster {
     this.destroyedWith = cluster.destroyedWith;
     this.digestKey = cluster.digestKey;
     this.#cluster = cluster;
-    const { definitions, gatewayAddress } = deployAddOns(this, this, addOns, args.engine);
+    const { definitions, gatewayAddress } = deployAddOns(this, this, addOns, args);
     this.definitions = new Map([...(cluster.definitions ?? []), ...definitions]);
     this.gatewayAddress = gatewayAddress;
     this.registerOutputs({});

@@ -1,6 +1,4 @@
 import { Firewall } from "@pulumi/hcloud/firewall.js";
-import { Network } from "@pulumi/hcloud/network.js";
-import { NetworkSubnet } from "@pulumi/hcloud/networkSubnet.js";
 import { PlacementGroup } from "@pulumi/hcloud/placementGroup.js";
 import { Server } from "@pulumi/hcloud/server.js";
 import { SshKey as LoginKey } from "@pulumi/hcloud/sshKey.js";
@@ -10,12 +8,13 @@ import { flag, list, oneOf } from "../../../validation/schema.ts";
 import { invalid } from "../../../validation/validate.ts";
 import type { Problem } from "../../../errors.ts";
 import type { HostGroup, Hosts } from "../../components/machines.ts";
-import { type BalancerArgs, loadBalancerSchema } from "../load-balancer.ts";
+import { type BalancerArgs, loadBalancerSchema, poolListeners } from "../load-balancer.ts";
 import { type CloudGroup, cloudMachines, type CommonArgs } from "../cloud-machines.ts";
 import type { IngressRule, MachineFactory } from "../cloud-machines.ts";
-import { networkRange, oncePerCluster, tagsOf } from "../common.ts";
+import { oncePerCluster } from "../common.ts";
 import { userDataOf } from "../first-boot.ts";
 import { hetznerBalancer } from "./load-balancer.ts";
+import { declareNetwork, labelsOf } from "./network.ts";
 import { checkedServerType } from "./resize.ts";
 import { anyInput, nonEmptyName } from "../schemas.ts";
 
@@ -78,10 +77,11 @@ function conflicts(args: HetznerArgs): readonly Problem[] {
   return [...exposedApi(args), ...undersizedLoadBalancer(args)];
 }
 
-function undersizedLoadBalancer({ loadBalancer, count = 1 }: HetznerArgs): readonly Problem[] {
-  if (typeof loadBalancer !== "object") return [];
-  const { size = "lb11", ports = {} } = loadBalancer;
-  if (size !== "lb11" || (count <= 25 && Object.keys(ports).length <= 5)) return [];
+function undersizedLoadBalancer({ loadBalancer = false, count = 1 }: HetznerArgs): readonly Problem[] {
+  if (loadBalancer === false) return [];
+  const options = loadBalancer === true ? {} : loadBalancer;
+  const most = Math.max(...(typeof count === "object" ? Object.values<number>(count) : [count]));
+  if ((options.size ?? "lb11") !== "lb11" || (most <= 25 && poolListeners(options).length <= 5)) return [];
   return [
     {
       ...invalid("loadBalancer", 'the type "lb11" supports at most 25 machines and 5 ports'),
@@ -100,9 +100,9 @@ function exposedApi({ loadBalancer = false, apiFrom }: HetznerArgs): readonly Pr
 }
 
 function declareGroup(group: CloudGroup, args: HetznerArgs): MachineFactory {
-  const { count = 1, location = "fsn1", image = "debian-12", surge = false, openPorts = [] } = args;
-  // All subnets of a network are in one zone (docs.hetzner.com/cloud/networks/faq).
-  const { loginKey, subnet } = clusterNetwork(group, { "network zone": networkZones[location] });
+  const { location = "fsn1", image = "debian-12", surge = false, openPorts = [] } = args;
+  const loginKey = loginKeyOf(group, {});
+  const { subnetId, egress, cloudConfig } = declareNetwork(group, networkZones[location]);
   const name = `${group.cluster}-${group.name}`;
   const options = { parent: group.parent };
   const labels = labelsOf(group);
@@ -112,7 +112,7 @@ function declareGroup(group: CloudGroup, args: HetznerArgs): MachineFactory {
     { labels, rules: group.ingressRules.map((each) => ingressRule(each, openPorts)) },
     options,
   );
-  const groups = Array.from({ length: Math.ceil(count / groupSize) }, (_, index) =>
+  const groups = Array.from({ length: Math.ceil(group.count / groupSize) }, (_, index) =>
     idOf(new PlacementGroup(`${name}-${index + 1}`, { type: "spread", labels }, options)),
   );
   const controlPlaneType =
@@ -126,57 +126,60 @@ function declareGroup(group: CloudGroup, args: HetznerArgs): MachineFactory {
         image: own,
         labels,
         sshKeys: [loginKey.id],
-        userData: userDataOf(keys),
+        userData: userDataOf(keys, cloudConfig),
         // Hetzner cannot shrink a disk, so letting it grow would prevent a return to the former size.
         ...(controlPlaneType && { keepDisk: true }),
-        firewallIds: [idOf(firewall)],
         placementGroupId: groups[Math.floor(index / groupSize)],
-        networks: [{ subnetId: subnet.id, aliasIps: [] }],
+        networks: [{ subnetId, aliasIps: [] }],
+        // Hetzner refuses a firewall for a server without a public interface.
+        ...(group.publicAddresses
+          ? { firewallIds: [idOf(firewall)] }
+          : { publicNets: [{ ipv4Enabled: false, ipv6Enabled: false }] }),
       },
-      { ...serverOptions(group), dependsOn: after },
+      { ...serverOptions(group), dependsOn: [...egress, ...after] },
     );
     // In the preview of a new server, `networks` may be known but lack the address. Its ID is unknown, so depend on
     // that.
     const privateAddress = pulumi
       .all([server.id, server.networks])
       .apply(([, networks]) => networks?.[0]?.ip ?? "");
-    return { resource: server, id: server.id, publicAddress: server.ipv4Address, privateAddress };
+    // A control plane server that was created without a public address never gets one.
+    const publicAddress = group.publicAddresses
+      ? pulumi.all([server.ipv4Address, privateAddress]).apply(([own, inner]) => own || inner)
+      : undefined;
+    const providerId = pulumi.interpolate`hcloud://${server.id}`;
+    return { resource: server, id: server.id, providerId, publicAddress, privateAddress };
   };
   return {
     region: location,
     zones: [],
     user: "root",
-    shape: surge ? { image, location } : undefined,
+    shape: surge || "maxSurge" in args ? { image, location } : undefined,
     machine,
     balancer:
-      group.loadBalancer &&
-      hetznerBalancer(group.loadBalancer, { ...options, location, labels, subnetId: subnet.id }),
+      group.loadBalancer && hetznerBalancer(group.loadBalancer, { ...options, location, labels, subnetId }),
   };
 }
 
-const clusterNetwork = oncePerCluster((group: CloudGroup, settings: { readonly "network zone": string }) => {
-  const name = group.cluster;
-  const options = { parent: group.parent };
-  const labels = labelsOf(group);
-  const loginKey = new LoginKey(name, { publicKey: group.login.publicKey, labels }, options);
-  const networkId = idOf(new Network(name, { ipRange: networkRange, labels }, options));
-  const range = { type: "cloud", networkId, networkZone: settings["network zone"], ipRange: networkRange };
-  return { loginKey, subnet: new NetworkSubnet(name, range, options) };
-});
+const loginKeyOf = oncePerCluster(
+  (group: CloudGroup) =>
+    new LoginKey(
+      group.cluster,
+      { publicKey: group.login.publicKey, labels: labelsOf(group) },
+      { parent: group.parent },
+    ),
+);
 
 /**
  * Control plane servers hold etcd's data, so no change to the program may replace them. A worker is drained and
  * replaced, even for a new type, where Hetzner would power it off and resize it. User data is ignored, because a later
- * keelson release that writes it differently would replace every server.
+ * keelson release that writes it differently would replace every server. To change public addresses, the provider powers
+ * a server off, and it would come back without the route that its user data sets.
  */
 function serverOptions({ name, parent }: HostGroup): pulumi.CustomResourceOptions {
   return name === "controlPlane"
-    ? { parent, ignoreChanges: ["image", "location", "sshKeys", "userData"] }
-    : { parent, ignoreChanges: ["userData"], replaceOnChanges: ["serverType"] };
-}
-
-function labelsOf(group: HostGroup): Record<string, string> {
-  return { "keelson.dev/cluster": group.cluster, "keelson.dev/stack": tagsOf(group)["keelson-stack"] };
+    ? { parent, ignoreChanges: ["image", "location", "sshKeys", "userData", "publicNets"] }
+    : { parent, ignoreChanges: ["userData"], replaceOnChanges: ["serverType", "publicNets"] };
 }
 
 function ingressRule({ port, from }: IngressRule, openPorts: readonly number[]): FirewallRule {

@@ -38,7 +38,8 @@ export function hetznerBalancer(
           protocol: "tcp",
           listenPort: port,
           destinationPort: to,
-          ...(isGateway && { proxyprotocol: true }),
+          // Without a value, the provider would keep the previous one.
+          proxyprotocol: isGateway,
           healthCheck: { ...healthCheck, ...probe, port: to },
         },
         { parent, dependsOn: link },

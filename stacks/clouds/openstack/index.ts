@@ -2,24 +2,19 @@ import { getImageOutput } from "@pulumi/openstack/images/getImage.js";
 import { Instance, type InstanceArgs } from "@pulumi/openstack/compute/instance.js";
 import { ServerGroup } from "@pulumi/openstack/compute/serverGroup.js";
 import { FloatingIp } from "@pulumi/openstack/networking/floatingIp.js";
-import { getNetworkOutput } from "@pulumi/openstack/networking/getNetwork.js";
-import { Network } from "@pulumi/openstack/networking/network.js";
 import { Port } from "@pulumi/openstack/networking/port.js";
-import { Router } from "@pulumi/openstack/networking/router.js";
-import { RouterInterface } from "@pulumi/openstack/networking/routerInterface.js";
-import { SecGroup } from "@pulumi/openstack/networking/secGroup.js";
-import { SecGroupRule } from "@pulumi/openstack/networking/secGroupRule.js";
-import { Subnet } from "@pulumi/openstack/networking/subnet.js";
 import { getVersion } from "@pulumi/openstack/utilities.js";
-import type * as pulumi from "@pulumi/pulumi";
+import * as pulumi from "@pulumi/pulumi";
 import type { Hosts } from "../../components/machines.ts";
 import { perMachineType } from "../architecture.ts";
 import { type BalancerArgs, loadBalancerSchema } from "../load-balancer.ts";
 import { type CloudGroup, cloudMachines, type CommonArgs, type MachineFactory } from "../cloud-machines.ts";
-import { networkRange, type Owner, oncePerCluster, tagsOf } from "../common.ts";
+import { type Owner, tagsOf } from "../common.ts";
 import { loginUser, userDataOf } from "../first-boot.ts";
 import { warnIfDiskSizeDiffers } from "../disk-size-warning.ts";
 import { openstackBalancer } from "./load-balancer.ts";
+import { declareFirewall } from "./firewall.ts";
+import { declareNetwork, type RegionArgs, tagListOf } from "./network.ts";
 import { checkedFlavor } from "./flavor.ts";
 import { list } from "../../../validation/schema.ts";
 import { diskSize, nonEmptyName } from "../schemas.ts";
@@ -71,11 +66,10 @@ export function openstack(args: OpenstackArgs): Hosts {
 
 function declareGroup(group: CloudGroup, args: OpenstackArgs): MachineFactory {
   const { image, zones = [], diskGib, region, externalNetwork, nameservers } = args;
-  const { where, subnet, links, inside, pool } = clusterNetwork(group, {
-    region,
-    externalNetwork,
-    nameservers,
-  });
+  const network = declareNetwork(group, { region, externalNetwork, nameservers });
+  const { where, networkId, subnetIn, links, inside } = network;
+  const pool = (): pulumi.Output<string> => network.outside().apply((found) => found.name ?? "");
+  const subnets = new Map<string, pulumi.Input<string>>();
   const { parent } = group;
   const marked = { ...where, tags: tagListOf(group) };
   const { firewall, opened } = declareFirewall(group, where);
@@ -98,7 +92,9 @@ function declareGroup(group: CloudGroup, args: OpenstackArgs): MachineFactory {
   }) => {
     const flavorName = flavorOf({ size, arch }, own);
     const disk = (disks[own] ??= diskOf(group, { ...args, image: own }, where));
-    const link = { networkId: subnet.networkId, fixedIps: [{ subnetId: subnet.id }], securityGroupIds };
+    const subnetId = subnetIn(zone);
+    subnets.set(name, subnetId);
+    const link = { networkId, fixedIps: [{ subnetId }], securityGroupIds };
     // Without the router, the first boot cannot fetch its user data, and a floating IP cannot be attached.
     const port = new Port(name, { ...marked, ...link }, { parent, dependsOn: [...links, ...opened] });
     const server = new Instance(
@@ -121,16 +117,26 @@ function declareGroup(group: CloudGroup, args: OpenstackArgs): MachineFactory {
       server.blockDevices.apply((devices) => devices?.[0]?.volumeSize),
       diskGib,
     );
-    const floating = new FloatingIp(
-      name,
-      { ...marked, pool, portId: port.id },
-      { parent, dependsOn: server },
-    );
+    const publicAddress = group.publicAddresses
+      ? new FloatingIp(name, { ...marked, pool: pool(), portId: port.id }, { parent, dependsOn: server })
+          .address
+      : undefined;
+    const providerId = pulumi.interpolate`openstack:///${server.id}`;
     const privateAddress = port.allFixedIps.apply(([first = ""]) => first);
-    return { resource: server, id: server.id, publicAddress: floating.address, privateAddress };
+    return { resource: server, id: server.id, providerId, publicAddress, privateAddress };
   };
-  const place = { parent, where, tags: marked.tags, subnetId: subnet.id, pool, links: [...links, ...opened] };
-  const balancer = group.loadBalancer && openstackBalancer(group.loadBalancer, place);
+  const balancer =
+    group.loadBalancer &&
+    openstackBalancer(group.loadBalancer, {
+      parent,
+      where,
+      tags: marked.tags,
+      cidr: group.network.cidr,
+      subnetId: subnetIn(zones[0]),
+      subnets,
+      pool: pool(),
+      links: [...links, ...opened],
+    });
   return { region: where.region, zones, user: loginUser, shape: { image, diskGib }, machine, balancer };
 }
 
@@ -144,78 +150,6 @@ const creationOnlyProperties = [
   "networks",
   "schedulerHints",
 ];
-const ingress = { direction: "ingress", ethertype: "IPv4" };
-
-type RegionArgs = Pick<OpenstackArgs, "region">;
-type Settings = { readonly [Key in "region" | "externalNetwork" | "nameservers"]: OpenstackArgs[Key] };
-
-const clusterNetwork = oncePerCluster((group, { region, externalNetwork, nameservers }: Settings) => {
-  const name = group.cluster;
-  const options = { parent: group.parent };
-  const where: RegionArgs = region === undefined ? {} : { region };
-  const marked = { ...where, tags: tagListOf(group) };
-  const outside = getNetworkOutput(
-    { ...where, external: true, ...(externalNetwork !== undefined && { name: externalNetwork }) },
-    options,
-  );
-  const networkId = new Network(name, marked, options).id;
-  const dns = nameservers && { dnsNameservers: [...nameservers] };
-  const subnet = new Subnet(name, { ...marked, ...dns, networkId, cidr: networkRange }, options);
-  const router = new Router(name, { ...marked, externalNetworkId: outside.id }, options);
-  const uplink = new RouterInterface(name, { ...where, routerId: router.id, subnetId: subnet.id }, options);
-  const inside = new SecGroup(name, marked, options);
-  const among = new SecGroupRule(
-    name,
-    { ...where, ...ingress, securityGroupId: inside.id, remoteGroupId: inside.id },
-    options,
-  );
-  return { where, subnet, links: [uplink, among], inside, pool: outside.apply((found) => found.name ?? "") };
-});
-
-function declareFirewall(
-  group: CloudGroup,
-  where: RegionArgs,
-): { firewall: SecGroup; opened: pulumi.Input<SecGroupRule>[] } {
-  const name = `${group.cluster}-${group.name}`;
-  const options = { parent: group.parent };
-  const firewall = new SecGroup(name, { ...where, tags: tagListOf(group) }, options);
-  const opened = [];
-  // A load balancer connects from the private network, but is not in any of the cluster's security groups.
-  const behind = [...new Set(group.loadBalancer?.listeners.map(({ to }) => to))]
-    .filter((to) => !group.ingressRules.some(({ port, from }) => port === to && from.includes(networkRange)))
-    .map((port) => ({ port, from: [networkRange] }));
-  for (const { port, from } of [...group.ingressRules, ...behind]) {
-    const rule = {
-      ...where,
-      ...ingress,
-      securityGroupId: firewall.id,
-      protocol: "tcp",
-      portRangeMin: port,
-      portRangeMax: port,
-    };
-    const rules = new Map<string | number, SecGroupRule>();
-    // Neutron rejects a duplicate rule, so a range must keep its resource name when it moves in the list, or when the
-    // user
-    // writes down a detected one. An Output may be unknown or secret, so it is named by position, like detected ranges
-    // in older states.
-    const declare = (remoteIpPrefix: pulumi.Input<string>, index: number): SecGroupRule => {
-      const key = typeof remoteIpPrefix === "string" ? remoteIpPrefix : index;
-      const aliases = key === index ? [] : [{ name: `${name}-${port}-${index}` }];
-      const made =
-        rules.get(key) ??
-        new SecGroupRule(`${name}-${port}-${key}`, { ...rule, remoteIpPrefix }, { ...options, aliases });
-      rules.set(key, made);
-      return made;
-    };
-    for (const [index, range] of from.entries()) {
-      opened.push(
-        range instanceof Promise ? range.then((known) => declare(known, index)) : declare(range, index),
-      );
-    }
-  }
-  return { firewall, opened };
-}
-
 function diskOf({ parent }: Owner, { image, diskGib }: OpenstackArgs, where: RegionArgs): InstanceArgs {
   if (diskGib === undefined) return { imageName: image };
   const uuid = getImageOutput({ ...where, name: image, mostRecent: true }, { parent }).id;
@@ -230,8 +164,4 @@ function diskOf({ parent }: Owner, { image, diskGib }: OpenstackArgs, where: Reg
 function antiAffinityPolicy(): string[] {
   const policy = "soft-anti-affinity";
   return /^v?3\./.test(getVersion()) ? [policy] : (policy as unknown as string[]);
-}
-
-function tagListOf(owner: Owner): string[] {
-  return [`keelson-stack=${tagsOf(owner)["keelson-stack"]}`];
 }

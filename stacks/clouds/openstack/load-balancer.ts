@@ -5,14 +5,17 @@ import { Monitor } from "@pulumi/openstack/loadbalancer/monitor.js";
 import { Pool } from "@pulumi/openstack/loadbalancer/pool.js";
 import { FloatingIp } from "@pulumi/openstack/networking/floatingIp.js";
 import * as pulumi from "@pulumi/pulumi";
-import { networkRange } from "../common.ts";
 import { type LoadBalancerPlan, type CloudLoadBalancer, healthCheck } from "../load-balancer.ts";
 
 interface Place {
   readonly parent: pulumi.Resource;
   readonly where: { readonly region?: string };
   readonly tags: string[];
-  readonly subnetId: pulumi.Output<string>;
+  /** The range of the cluster's network. */
+  readonly cidr: string;
+  readonly subnetId: pulumi.Input<string>;
+  /** The subnet of each machine, by its logical name. */
+  readonly subnets: ReadonlyMap<string, pulumi.Input<string>>;
   /** The network that provides floating IPs. */
   readonly pool: pulumi.Output<string>;
   /** The router's interface, and the rules that let the load balancer reach its members. */
@@ -25,7 +28,7 @@ const idle = { timeoutClientData: 3_600_000, timeoutMemberData: 3_600_000 };
 /** An Octavia load balancer with a floating IP. */
 export function openstackBalancer(
   { name, size, listeners, from, healthPath }: LoadBalancerPlan,
-  { parent, where, tags, subnetId, pool, links }: Place,
+  { parent, where, tags, cidr, subnetId, subnets, pool, links }: Place,
 ): CloudLoadBalancer {
   const balancer = new LoadBalancer(
     name,
@@ -44,27 +47,32 @@ export function openstackBalancer(
     const poolId = new Pool(
       own,
       { ...where, protocol: isGateway ? "PROXY" : "TCP", listenerId, lbMethod: "ROUND_ROBIN" },
-      { parent },
+      // A listener has only one pool, and switching it to the PROXY protocol replaces that.
+      { parent, deleteBeforeReplace: isGateway },
     ).id;
     new Monitor(
       own,
       { ...where, ...probe, poolId, delay, timeout, maxRetries: 1, maxRetriesDown: retries },
       { parent },
     );
-    return { port, member: { ...where, poolId, subnetId, protocolPort: to } };
+    return { port, member: { ...where, poolId, protocolPort: to } };
   });
   const [address, resolveAddress] = pulumi.deferredOutput<string>();
   return {
     address,
     // Amphorae connect from addresses of their own in the subnet, which change when Octavia replaces them.
-    clientAddress: { by: "proxyProtocol", from: [networkRange] },
+    clientAddress: { by: "proxyProtocol", from: [cidr] },
     afterMembers: (dependsOn) => {
       resolveAddress(new FloatingIp(`${name}-balancer`, floating, { parent, dependsOn }).address);
     },
     add: (machine, { privateAddress }, dependsOn) =>
       pools.map(
         ({ port, member }) =>
-          new Member(`${machine}-${port}`, { ...member, address: privateAddress }, { parent, dependsOn }),
+          new Member(
+            `${machine}-${port}`,
+            { ...member, subnetId: subnets.get(machine) ?? subnetId, address: privateAddress },
+            { parent, dependsOn },
+          ),
       ),
   };
 }

@@ -11,6 +11,7 @@ import { controlPlane } from "./control-plane.ts";
 import { deletionGuard } from "./deletion-guard.ts";
 import { firstBoot } from "./first-boot.ts";
 import { localMachine } from "./local-machine.ts";
+import { memberWait } from "./member-wait.ts";
 import { poolDrain } from "./pool-drain.ts";
 import { resizeGate } from "./resize-gate.ts";
 import { sshKey } from "./ssh-key.ts";
@@ -33,6 +34,7 @@ export const resources: readonly AnyResource[] = [
   anyResource(adminAccess),
   anyResource(poolDrain),
   anyResource(resizeGate),
+  anyResource(memberWait),
   anyResource(cloudCleanup),
   anyResource(cloudCleanupGuard),
 ];

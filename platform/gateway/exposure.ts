@@ -1,0 +1,160 @@
+// How external traffic reaches a proxy: its Service, and where its pods run.
+import { ApiObject } from "cdk8s";
+import type { Construct } from "constructs";
+import {
+  type Late,
+  RawObject,
+  type WebService,
+  type WebServicePatch,
+  type WebServiceProps,
+} from "../../constructs/index.ts";
+import type { Deployment } from "../../constructs/kubernetes/types.ts";
+import { noLoadBalancerLabel } from "../../validation/platform-constants.ts";
+import type { PlatformContext } from "../add-on.ts";
+import { gatewayPorts, gatewayServiceName } from "./entrance.ts";
+
+/** What the load balancer in front of the gateway requires of it. */
+export interface Exposure {
+  /** The labels of the nodes behind a pool's load balancer. @default - the Service is of type LoadBalancer */
+  readonly pool?: Readonly<Record<string, string>>;
+  /** The address for the status of Gateways. @default - that of the Service */
+  readonly address?: { readonly value: string | Late<string>; readonly kind: "ip" | "hostname" };
+  /** The CIDR blocks from which PROXY headers are trusted. @default - the PROXY protocol is off */
+  readonly proxyFrom?: readonly (string | Late<string>)[];
+  /** Whether a node forwards only to its own proxy, which keeps the source address. */
+  readonly isLocal: boolean;
+  /** How long the load balancer's health checks may take to notice that a node's proxy is stopping. */
+  readonly noticeSeconds?: number;
+  /** Whether two proxies must not share a node. */
+  readonly isApart?: boolean;
+  readonly usesControlPlane?: boolean;
+  /** The annotations of the Service. */
+  readonly annotations?: Readonly<Record<string, string>>;
+}
+
+/** The slowest default is that of AWS: two failed checks, ten seconds apart. */
+const cloudNoticeSeconds = 30;
+
+/** The exposure of a cluster's gateway. `proxyProtocol` is the option for EKS. */
+export function exposureOf(
+  { entrance, managedBy, hasLoadBalancer, hasFewWorkers, cloud: machines }: PlatformContext,
+  proxyProtocol: boolean,
+): Exposure {
+  if (entrance !== undefined) {
+    const { address, hasHostname, clientAddress, nodeLabels } = entrance;
+    return {
+      pool: nodeLabels,
+      address: { value: address, kind: hasHostname ? "hostname" : "ip" },
+      ...(clientAddress.by === "proxyProtocol" && { proxyFrom: clientAddress.from }),
+      isLocal: true,
+    };
+  }
+  const cloud = { isLocal: true, noticeSeconds: cloudNoticeSeconds };
+  if (proxyProtocol) {
+    // The load balancer connects from the VPC, whose range is unknown here.
+    const proxyFrom = ["10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10"];
+    return {
+      ...cloud,
+      proxyFrom,
+      annotations: { "service.beta.kubernetes.io/aws-load-balancer-proxy-protocol": "*" },
+    };
+  }
+  // The load balancers of GKE and AKS pass packets through.
+  if (managedBy === "gcp" || managedBy === "azure") return cloud;
+  if (hasLoadBalancer && machines !== undefined) return cloud;
+  // The node that holds the address uses its local proxy, because a failed node's proxy stays an endpoint for almost a
+  // minute.
+  return { isLocal: hasLoadBalancer, isApart: hasLoadBalancer, usesControlPlane: hasFewWorkers };
+}
+
+/** The properties that admit external traffic to a proxy, and place its pods. */
+export function exposedPods(
+  app: string,
+  { pool, isApart, usesControlPlane, noticeSeconds }: Exposure,
+  patch: Omit<WebServicePatch, "pod"> & { readonly pod?: object },
+): Pick<WebServiceProps, "expose" | "nodes" | "priority" | "shutdownSeconds" | "patch"> {
+  const apart = {
+    maxSkew: 1,
+    topologyKey: "kubernetes.io/hostname",
+    whenUnsatisfiable: "DoNotSchedule",
+    nodeTaintsPolicy: "Honor",
+    labelSelector: { matchLabels: { "app.kubernetes.io/name": app } },
+    matchLabelKeys: ["pod-template-hash"],
+  } as const;
+  const lingers = noticeSeconds !== undefined && {
+    container: { lifecycle: { preStop: { sleep: { seconds: noticeSeconds } } } },
+  };
+  return {
+    expose: "loadBalancer",
+    ...(usesControlPlane && {
+      nodes: { tolerate: [{ key: "node-role.kubernetes.io/control-plane", operator: "Exists" }] },
+    }),
+    // The priority makes room on a full node, which would get no traffic without its proxy.
+    ...(pool && {
+      nodes: { labels: pool, tolerate: [{ operator: "Exists" }] },
+      priority: "system-cluster-critical",
+    }),
+    ...(noticeSeconds !== undefined && { shutdownSeconds: noticeSeconds + 15 }),
+    patch: {
+      ...lingers,
+      ...patch,
+      pod: { ...patch.pod, ...(isApart && { topologySpreadConstraints: [apart] }) },
+    },
+  };
+}
+
+/**
+ * Replaces a proxy's Deployment with a DaemonSet. Every member of the load balancer then has a proxy, also during a drain
+ * and an update. It stops only when its node leaves the cluster, after the node has left the load balancer.
+ */
+export function runOnEveryNode(proxy: WebService): Construct {
+  const { metadata, spec } = ApiObject.of(
+    proxy.node.findChild("deployment"),
+  ).toJson() as Required<Deployment>;
+  const { topologySpreadConstraints: _spread, ...pod } = spec.template.spec ?? { containers: [] };
+  const inService = { matchExpressions: [{ key: noLoadBalancerLabel, operator: "DoesNotExist" }] };
+  const nodeAffinity = { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [inService] } };
+  proxy.node.tryRemoveChild("deployment");
+  proxy.node.tryRemoveChild("podDisruptionBudget");
+  return new RawObject(proxy, "daemonSet", {
+    apiVersion: "apps/v1",
+    kind: "DaemonSet",
+    metadata,
+    spec: {
+      selector: spec.selector,
+      updateStrategy: { type: "RollingUpdate", rollingUpdate: { maxSurge: "25%", maxUnavailable: 0 } },
+      // The old pod serves until the new one has loaded the routes.
+      minReadySeconds: 3,
+      template: { ...spec.template, spec: { ...pod, affinity: { nodeAffinity } } },
+    },
+  });
+}
+
+/** Replaces a proxy's default Service with one of the given name that listens on ports 80 and 443. */
+export function addService(proxy: WebService, name: string, { pool, isLocal, annotations }: Exposure): void {
+  const selector = { "app.kubernetes.io/name": proxy.name };
+  const labels = {
+    ...selector,
+    "app.kubernetes.io/instance": proxy.name,
+    "app.kubernetes.io/managed-by": "keelson",
+  };
+  // A pool's load balancer has no second address for the `next` implementation.
+  const behindPool = name === gatewayServiceName ? "NodePort" : "ClusterIP";
+  const type = pool ? behindPool : "LoadBalancer";
+  const ports = Object.entries(gatewayPorts).map(
+    ([name, { port, nodePort }]) =>
+      ({ name, port, targetPort: name, protocol: "TCP", ...(type === "NodePort" && { nodePort }) }) as const,
+  );
+  proxy.node.tryRemoveChild("service");
+  new RawObject(proxy, "service", {
+    apiVersion: "v1",
+    kind: "Service",
+    metadata: { name, labels, ...(annotations && { annotations }) },
+    spec: {
+      type,
+      selector,
+      ports,
+      ...(isLocal && type !== "ClusterIP" && { externalTrafficPolicy: "Local" }),
+    },
+  });
+}

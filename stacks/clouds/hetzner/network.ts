@@ -1,0 +1,123 @@
+import { Network } from "@pulumi/hcloud/network.js";
+import { NetworkRoute } from "@pulumi/hcloud/networkRoute.js";
+import { NetworkSubnet } from "@pulumi/hcloud/networkSubnet.js";
+import * as pulumi from "@pulumi/pulumi";
+import { nthAddress, parseCidr } from "../../../clusters/cidr.ts";
+import { KeelsonError } from "../../../errors.ts";
+import type { CloudGroup } from "../cloud-machines.ts";
+import { oncePerCluster, type Owner, tagsOf } from "../common.ts";
+
+/** Where the servers of a group are attached. */
+export interface HetznerNetwork {
+  readonly networkId: pulumi.Output<number>;
+  readonly subnetId: pulumi.Output<string>;
+  /** What a server needs before its first boot in order to reach the internet. */
+  readonly egress: readonly pulumi.Resource[];
+  /** Its cloud-init settings for that. */
+  readonly cloudConfig: object;
+}
+
+/**
+ * Declares the cluster's network, unless it exists. Hetzner has no NAT service, so the bastion is the NAT gateway of
+ * servers without a public address.
+ *
+ * @throws KeelsonError KEELSON_INVALID_INPUT if such servers would have no route to the internet
+ */
+export function declareNetwork(group: CloudGroup, zone: string): HetznerNetwork {
+  const { cidr, existing } = group.network;
+  // All subnets of a network are in one zone (docs.hetzner.com/cloud/networks/faq).
+  const own = ownNetwork(group, { "network zone": zone });
+  const place = own ?? existingPlace(group);
+  if (group.publicAddresses) {
+    const isNat = group.role === "bastion" && existing === undefined;
+    return { ...place, egress: [], cloudConfig: isNat ? atEveryBoot(masquerade(cidr)) : {} };
+  }
+  const egress = own === undefined ? [] : [natRoute(group, {})];
+  return { ...place, egress, cloudConfig: atEveryBoot(routeThroughNetwork(cidr)) };
+}
+
+/** The labels that mark a resource as this stack's. */
+export function labelsOf(owner: Owner): Record<string, string> {
+  return { "keelson.dev/cluster": owner.cluster, "keelson.dev/stack": tagsOf(owner)["keelson-stack"] };
+}
+
+type Place = Pick<HetznerNetwork, "networkId" | "subnetId">;
+
+const ownNetwork = oncePerCluster(
+  (group: CloudGroup, settings: { readonly "network zone"?: string }): Place | undefined => {
+    const { cluster, parent, network } = group;
+    if (network.existing !== undefined) return undefined;
+    const ipRange = network.cidr;
+    const networkId = new Network(cluster, { ipRange, labels: labelsOf(group) }, { parent }).id.apply(Number);
+    const range = { type: "cloud", networkId, networkZone: settings["network zone"] ?? "", ipRange };
+    return { networkId, subnetId: new NetworkSubnet(cluster, range, { parent }).id };
+  },
+);
+
+/** Hetzner's subnets have no IDs. Pulumi's provider names one by its network's ID and its range. */
+function existingPlace({ cluster, network: { existing } }: CloudGroup): Place {
+  const subnetId = pulumi.all([existing?.id ?? "", existing?.subnetIn() ?? ""]).apply(([id, subnet]) => {
+    const range = subnet.startsWith(`${id}-`) ? subnet.slice(`${id}-`.length) : subnet;
+    if (/^\d+$/.test(id) && parseCidr(range) !== undefined) return `${id}-${range}`;
+    throw new KeelsonError(
+      "KEELSON_INVALID_INPUT",
+      `Cannot declare cluster "${cluster}" in the network "${id}" and the subnet "${subnet}": Hetzner identifies a network by a number, and a subnet by its range`,
+      {
+        fix: 'Copy both from `hcloud network describe NAME`, as in network: { id: "4711", cidr: "10.1.0.0/16", subnet: "10.1.2.0/24" }',
+      },
+    );
+  });
+  return { subnetId, networkId: subnetId.apply((id) => Number.parseInt(id, 10)) };
+}
+
+const natRoute = oncePerCluster((group: CloudGroup) => {
+  const { cluster, name, parent, bastion } = group;
+  const networkId = ownNetwork(group, {})?.networkId;
+  if (bastion === undefined || networkId === undefined)
+    throw new KeelsonError(
+      "KEELSON_INVALID_INPUT",
+      `Cannot declare "${name}" of cluster "${cluster}" without public addresses: Hetzner has no NAT service, so its servers could not download packages and images`,
+      {
+        fix: "Set bastion: true on the control plane's machines, which makes the bastion their NAT gateway. Or set network.id to a network that has a route to the internet",
+      },
+    );
+  const route = { networkId, destination: "0.0.0.0/0", gateway: bastion.privateAddress };
+  // A network can have only one route to a destination.
+  return new NetworkRoute(cluster, route, { parent, deleteBeforeReplace: true });
+});
+
+/** Runs a script as a service, because it must not hold up the boot. systemd would expand a dollar sign in it. */
+function atEveryBoot(script: string): object {
+  return { bootcmd: [["systemd-run", "--no-block", "--unit=keelson-egress", "sh", "-c", script]] };
+}
+
+function masquerade(cidr: string): string {
+  const chain = `chain postrouting { type nat hook postrouting priority 100; ip saddr ${cidr} ip daddr != ${cidr} masquerade; }`;
+  return [
+    "sysctl -w net.ipv4.ip_forward=1",
+    `nft 'table ip keelson-nat { ${chain}; }' || iptables -t nat -A POSTROUTING -s ${cidr} ! -d ${cidr} -j MASQUERADE`,
+  ].join("\n");
+}
+
+/** Hetzner's recursive name servers. */
+const nameServers = ["185.12.64.1", "185.12.64.2"];
+
+/**
+ * The private network's DHCP server announces neither a default route nor name servers. The network's gateway is its
+ * first address. The loop adds the route once the interface is up, and again if a DHCP client removes it.
+ */
+function routeThroughNetwork(cidr: string): string {
+  const range = parseCidr(cidr);
+  const gateway = range === undefined ? "" : nthAddress(range, 1);
+  const resolved = "/etc/systemd/resolved.conf.d";
+  return [
+    `mkdir -p ${resolved}`,
+    `{ echo '[Resolve]'; echo 'DNS=${nameServers.join(" ")}'; } >${resolved}/keelson.conf`,
+    "systemctl try-restart systemd-resolved",
+    "while :; do",
+    `ip -4 route show default | grep -q . || ip route add default via ${gateway}`,
+    `grep -qs ^nameserver /etc/resolv.conf || { ${nameServers.map((each) => `echo nameserver ${each}; `).join("")}} >>/etc/resolv.conf`,
+    "sleep 2",
+    "done",
+  ].join("\n");
+}

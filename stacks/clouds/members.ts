@@ -1,0 +1,113 @@
+import * as pulumi from "@pulumi/pulumi";
+import { poolLabel } from "../../bootstrap/api/node-settings.ts";
+import type { GroupBalancer, JoinedCluster } from "../components/cloud-balancers.ts";
+import type { HostGroup } from "../components/machines.ts";
+import { promiseOf } from "../sdk/promise-of.ts";
+import { type ClusterServicesArgs, withProviderVersion } from "../sdk/resources.ts";
+import type { CloudMachine } from "./first-boot.ts";
+import { type CloudLoadBalancer, healthCheck, type LoadBalancerPlan } from "./load-balancer.ts";
+
+/** A machine behind a load balancer. */
+export interface Member {
+  /** The logical name of its host. */
+  readonly host: string;
+  /** @default - `host` */
+  readonly nodeName?: string | undefined;
+  /** The logical name of its resources. */
+  readonly name: string;
+  readonly machine: CloudMachine;
+}
+
+/** A proxy is ready slightly before it has loaded the routes, and before kube-proxy forwards to it. */
+const proxyStartSeconds = 3;
+
+/**
+ * Puts a group's machines behind its load balancer. Each member depends on its node, so it receives traffic only after
+ * the node has joined, and none once its drain starts.
+ */
+export function groupBalancer(
+  group: HostGroup & { readonly loadBalancer: LoadBalancerPlan | undefined },
+  balancer: CloudLoadBalancer,
+  members: readonly Member[],
+): GroupBalancer {
+  const { parent, name, labels, loadBalancer: plan } = group;
+  const { address, clientAddress, hasHostname = false, leaveSeconds } = balancer;
+  // The providers return before a new member has passed its health checks.
+  const { settleSeconds: seconds = (healthCheck.retries + 1) * healthCheck.interval } = balancer;
+  const isGateway = plan?.listeners.some((listener) => listener.isGateway) === true;
+
+  const waitForProxy = (member: Member, { access, workers, deletedWith }: JoinedCluster): MemberWait =>
+    new MemberWait(
+      `${member.name}-proxy`,
+      {
+        subject: member.machine.id,
+        seconds: proxyStartSeconds,
+        leaveSeconds,
+        proxy: { nodeName: member.nodeName ?? member.host, access },
+      },
+      { parent, dependsOn: workers[member.host] ?? [], ...(deletedWith && { deletedWith }) },
+    );
+
+  const declareMembers: GroupBalancer["declareMembers"] = (cluster) => {
+    const declared = members.map((member) => {
+      const node = [cluster?.workers[member.host] ?? []].flat();
+      const before = isGateway && cluster ? [...node, waitForProxy(member, cluster)] : node;
+      const added = balancer.add(member.name, member.machine, before);
+      const subject = idsOf([member.machine.id, ...added.map(idOf)]);
+      const serving = new MemberWait(`${member.name}-serving`, { subject, seconds }, { parent });
+      return { host: member.host, added, serving };
+    });
+    balancer.afterMembers?.(declared.flatMap(({ added }) => added));
+    // Members that were added before the gateway was installed have failed their health checks until now.
+    const dependsOn = cluster?.workloads.get("gateway");
+    const started =
+      isGateway && dependsOn
+        ? [new MemberWait(`${plan.name}-gateway`, { subject: address, seconds }, { parent, dependsOn })]
+        : [];
+    // The address must not depend on a member: whatever uses it would be replaced with that member's machine.
+    const done = whenDone([...declared.map(({ serving }) => serving), ...started]);
+    return {
+      address: address.apply((known) => done.then(() => known)),
+      serving: Object.fromEntries(declared.map(({ host, added, serving }) => [host, [...added, serving]])),
+    };
+  };
+
+  const nodeLabels = { [poolLabel]: labels?.[poolLabel] ?? name };
+  return {
+    declareMembers,
+    entrance: isGateway ? { address, hasHostname, clientAddress, nodeLabels } : undefined,
+  };
+}
+
+function idOf(resource: pulumi.Resource): pulumi.Output<string> {
+  return pulumi.CustomResource.isInstance(resource) ? resource.id : resource.urn;
+}
+
+function idsOf(ids: pulumi.Input<string>[]): pulumi.Output<string> {
+  return pulumi.all(ids).apply((known) => known.join(","));
+}
+
+/** Unlike the ID of a new resource, its URN is known in a preview. */
+async function whenDone(resources: readonly pulumi.Resource[]): Promise<void> {
+  await Promise.all(resources.map(({ urn }) => promiseOf(urn)));
+}
+
+interface MemberWaitArgs {
+  readonly subject: pulumi.Input<string>;
+  readonly seconds: number;
+  readonly leaveSeconds?: number | undefined;
+  readonly proxy?: { readonly nodeName: string; readonly access: ClusterServicesArgs };
+}
+
+/** Waits for a new member's gateway pod, or for its health checks. */
+class MemberWait extends pulumi.CustomResource {
+  constructor(name: string, { proxy, ...args }: MemberWaitArgs, options: pulumi.CustomResourceOptions) {
+    const node = proxy && {
+      nodeName: proxy.nodeName,
+      cluster: proxy.access.cluster,
+      kubeconfig: pulumi.secret(proxy.access.kubeconfig),
+      controlPlane: pulumi.secret(proxy.access.controlPlane),
+    };
+    super("keelson:index:MemberWait", name, { ...args, proxy: node }, withProviderVersion(options));
+  }
+}
