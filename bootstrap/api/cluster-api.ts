@@ -66,14 +66,14 @@ export function clusterApi(client: KubeClient, signal: AbortSignal): ClusterApi 
       return node && parseNode(node);
     },
     kubeletConfig: (name) => readKubeletConfig(client, name, signal),
-    patchNode: async (name, { labels, annotations, taints, uncordon }) => {
+    patchNode: async (name, { labels, annotations, taints, uncordon, providerId }) => {
       await client.request({
         method: "PATCH",
         path: nodePath(name),
         contentType: "application/merge-patch+json",
         body: {
           metadata: { labels, annotations },
-          spec: { ...(taints && { taints }), ...(uncordon && { unschedulable: null }) },
+          spec: { ...(taints && { taints }), ...(uncordon && { unschedulable: null }), ...(providerId && { providerID: providerId }) },
         },
         signal,
       });
