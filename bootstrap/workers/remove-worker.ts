@@ -6,6 +6,7 @@ import { nodePath } from "../../kube/node-path.ts";
 import { clusterApi, openClient } from "../api/cluster-api.ts";
 import { describeDrain } from "../drain/describe-drain.ts";
 import { stopGatewayProxy } from "../drain/gateway-proxy.ts";
+import { waitForInitializedWorkers } from "../drain/initialized.ts";
 import { joinsOf } from "../drain/joins.ts";
 import { canTakeOver, listNodes } from "../drain/nodes.ts";
 import { withDrainSlot } from "../drain/slots.ts";
@@ -193,6 +194,8 @@ async function drainThen(
     return leave();
   };
   if (operation.preview) return work();
+  if (request.cluster.cloudProvider === "external")
+    await waitForInitializedWorkers({ nodeName, nodes, signal, onWaiting: report });
   const slot = { clusterId, nodeName, maxUnavailable, signal, nodes, deadlineMs: slotDeadlineMs };
   return withDrainSlot(
     { ...slot, pool: poolOf(host), joins: joinsOf(operation, clusterId), onWaiting: report },

@@ -15,6 +15,7 @@ import { oncePerCluster } from "../common.ts";
 import { userDataOf } from "../first-boot.ts";
 import { hetznerBalancer } from "./load-balancer.ts";
 import { declareNetwork, labelsOf } from "./network.ts";
+import { maxCountOf } from "../machine-args.ts";
 import { checkedServerType } from "./resize.ts";
 import { anyInput, nonEmptyName } from "../schemas.ts";
 
@@ -77,11 +78,11 @@ function conflicts(args: HetznerArgs): readonly Problem[] {
   return [...exposedApi(args), ...undersizedLoadBalancer(args)];
 }
 
-function undersizedLoadBalancer({ loadBalancer = false, count = 1 }: HetznerArgs): readonly Problem[] {
+function undersizedLoadBalancer(args: HetznerArgs): readonly Problem[] {
+  const { loadBalancer = false } = args;
   if (loadBalancer === false) return [];
   const options = loadBalancer === true ? {} : loadBalancer;
-  const most = Math.max(...(typeof count === "object" ? Object.values<number>(count) : [count]));
-  if ((options.size ?? "lb11") !== "lb11" || (most <= 25 && poolListeners(options).length <= 5)) return [];
+  if ((options.size ?? "lb11") !== "lb11" || (maxCountOf(args) <= 25 && poolListeners(options).length <= 5)) return [];
   return [
     {
       ...invalid("loadBalancer", 'the type "lb11" supports at most 25 machines and 5 ports'),
@@ -154,7 +155,7 @@ function declareGroup(group: CloudGroup, args: HetznerArgs): MachineFactory {
     region: location,
     zones: [],
     user: "root",
-    shape: surge || "maxSurge" in args ? { image, location } : undefined,
+    shape: surge || args.maxSurge !== undefined ? { image, location } : undefined,
     machine,
     balancer:
       group.loadBalancer && hetznerBalancer(group.loadBalancer, { ...options, location, labels, subnetId }),
