@@ -9,6 +9,8 @@ export const examples: readonly string[] = [
   "keelson import --cluster edge --group cert-manager.io",
   "keelson up --stack prod",
   "keelson up --yes --json -- --parallel 4",
+  "keelson autoscale --stack prod",
+  "keelson autoscale edge --dry-run --json",
   "keelson doctor edge --stack prod",
   "keelson report --stack prod --output prod.html",
   "keelson fleet plan --failover eu2 --write",

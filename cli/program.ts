@@ -2,6 +2,7 @@ import tab from "@bomb.sh/tab/commander";
 import type { Command } from "commander";
 import manifest from "../package.json" with { type: "json" };
 import { addAdopt } from "./adopt/options.ts";
+import { addAutoscale } from "./autoscale/options.ts";
 import { addBackup } from "./backup/options.ts";
 import { enableDebug } from "./debug.ts";
 import { addDoctor } from "./doctor/options.ts";
@@ -35,6 +36,9 @@ export function keelson(signal: AbortSignal, onExit: (code: number) => void): Ke
   });
   addUp(program, async (args) => {
     onExit(await (await import("./up/command.ts")).runUp(args, signal));
+  });
+  addAutoscale(program, async (args) => {
+    onExit(await (await import("./autoscale/command.ts")).runAutoscale(args, signal));
   });
   addDoctor(program, async (args) => {
     onExit(await (await import("./doctor/command.ts")).runDoctor(args, signal));

@@ -27,13 +27,14 @@ export interface CountRange {
 export function poolCount(
   group: Pick<HostGroup, "cluster" | "name" | "labels" | "taints" | "parent">,
   { min, max }: CountRange,
-  node: Pick<PoolRecord, "size" | "labels">,
+  node: Pick<PoolRecord, "size" | "labels"> & Partial<Pick<PoolRecord, "zones">>,
 ): number {
   const { cluster, name: pool, parent, taints = [] } = group;
   const asked = parsePoolCounts(process.env[poolCountsVariable])[poolKey({ cluster, pool })];
   const count = Math.min(max, Math.max(min, asked ?? storedCount(cluster, pool)));
   const labels = { ...node.labels, [poolLabel]: pool, ...group.labels };
-  new PoolCount({ cluster, pool, min, max, count, size: node.size, labels, taints }, parent);
+  const { size, zones = [] } = node;
+  new PoolCount({ cluster, pool, min, max, count, size, labels, taints, zones }, parent);
   return count;
 }
 

@@ -23,6 +23,8 @@ export interface PoolRecord {
   /** The labels of a new node. */
   readonly labels: Readonly<Record<string, string>>;
   readonly taints: readonly Taint[];
+  /** Machines are assigned to these zones round-robin. */
+  readonly zones: readonly string[];
 }
 
 /** A pool's key in `KEELSON_POOL_COUNTS`. */

@@ -1,0 +1,46 @@
+import { applyObjects } from "../../kube/apply.ts";
+import type { KubeClient } from "../../kube/client.ts";
+import { isRecord } from "../../validation/is-record.ts";
+import type { Timing } from "./decide.ts";
+import type { Labels, Resources } from "./snapshot.ts";
+
+/** What one run of the autoscaler leaves for the next, in a ConfigMap. Losing it only delays decisions. */
+export interface Memory {
+  readonly unneededSince: Timing["unneededSince"];
+  /** The last node that was seen of each pool, which tells what a pool at zero would get. */
+  readonly samples: Readonly<Record<string, Sample>>;
+}
+
+export interface Sample {
+  /** The machine type. */
+  readonly size: string;
+  readonly labels: Labels;
+  readonly allocatable: Resources;
+}
+
+const metadata = { name: "keelson-autoscale", namespace: "kube-system" };
+
+export async function readMemory(client: KubeClient, signal: AbortSignal): Promise<Memory> {
+  const path = `/api/v1/namespaces/${metadata.namespace}/configmaps/${metadata.name}`;
+  const { data = {} } = (await client.find<{ readonly data?: Labels }>(path, { signal })) ?? {};
+  return { unneededSince: parse(data["unneededSince"]), samples: parse(data["samples"]) };
+}
+
+export function writeMemory(
+  client: KubeClient,
+  { unneededSince, samples }: Memory,
+  signal: AbortSignal,
+): Promise<void> {
+  const data = { unneededSince: JSON.stringify(unneededSince), samples: JSON.stringify(samples) };
+  const configMap = { apiVersion: "v1", kind: "ConfigMap", metadata, data };
+  return applyObjects(client, [configMap], { fieldManager: "keelson-autoscale", signal });
+}
+
+function parse<Value>(text = "{}"): Readonly<Record<string, Value>> {
+  try {
+    const parsed: unknown = JSON.parse(text);
+    return isRecord(parsed) ? (parsed as Record<string, Value>) : {};
+  } catch {
+    return {};
+  }
+}

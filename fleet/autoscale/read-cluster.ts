@@ -1,0 +1,237 @@
+import type { Taint } from "../../clusters/cluster.ts";
+import type { KubeClient } from "../../kube/client.ts";
+import { type Budget, drainBlockers } from "../../kube/drain-blockers.ts";
+import { localVolumes, type Volume } from "../../kube/local-volumes.ts";
+import { podName } from "../../kube/pods-to-evict.ts";
+import { selects } from "../../validation/label-selector.ts";
+import { instanceTypeLabel } from "../clusters/node-labels.ts";
+import type { Memory, Sample } from "./memory.ts";
+import { type ApiPod, combine, isStatic, type Quantities, readPod, readResources } from "./read-pod.ts";
+import type { Labels, Node, PendingPod, Pod, Pool, Snapshot } from "./snapshot.ts";
+
+/** A pool as the program declares it. */
+export interface DeclaredPool extends Omit<Pool, "allocatable"> {
+  /** The machine type. */
+  readonly size: string;
+  /** The machine number of a node of this pool. Undefined for any other node. */
+  readonly numberOf: (node: string) => number | undefined;
+  /** The pool's `drain.deleteEmptyDir`. */
+  readonly deleteEmptyDir: boolean;
+}
+
+/** The annotations of Kubernetes' Cluster Autoscaler, which charts already set. */
+const safeToEvict = "cluster-autoscaler.kubernetes.io/safe-to-evict";
+const scaleDownDisabled = "cluster-autoscaler.kubernetes.io/scale-down-disabled";
+
+interface ApiNode {
+  readonly metadata: {
+    readonly name: string;
+    readonly uid: string;
+    readonly labels?: Labels;
+    readonly annotations?: Labels;
+  };
+  readonly spec?: { readonly unschedulable?: boolean; readonly taints?: readonly Taint[] };
+  readonly status?: {
+    readonly allocatable?: Quantities;
+    readonly conditions?: readonly { readonly type: string; readonly status: string }[];
+  };
+}
+
+interface Claim {
+  readonly metadata: { readonly name: string; readonly namespace: string };
+  readonly spec: { readonly volumeName?: string; readonly storageClassName?: string };
+}
+
+interface Objects {
+  readonly nodes: readonly ApiNode[];
+  readonly pods: readonly ApiPod[];
+  readonly daemonSets: readonly (Pick<ApiPod, "metadata"> & {
+    readonly spec: { readonly template: Partial<ApiPod> };
+  })[];
+  readonly budgets: readonly Budget[];
+  readonly claims: readonly Claim[];
+  readonly volumes: readonly Volume[];
+  readonly classes: readonly {
+    readonly metadata: { readonly name: string };
+    readonly volumeBindingMode?: string;
+  }[];
+}
+
+const paths: Readonly<Record<keyof Objects, string>> = {
+  nodes: "/api/v1/nodes",
+  pods: "/api/v1/pods",
+  daemonSets: "/apis/apps/v1/daemonsets",
+  budgets: "/apis/policy/v1/poddisruptionbudgets",
+  claims: "/api/v1/persistentvolumeclaims",
+  volumes: "/api/v1/persistentvolumes",
+  classes: "/apis/storage.k8s.io/v1/storageclasses",
+};
+
+/** Reads what the autoscaler decides on, and the samples to remember. Changes nothing. */
+export async function readCluster(
+  client: KubeClient,
+  pools: readonly DeclaredPool[],
+  remembered: Memory["samples"],
+  signal: AbortSignal,
+): Promise<{ readonly snapshot: Snapshot; readonly samples: Memory["samples"] }> {
+  const objects = await listObjects(client, signal);
+  const named = objects.nodes.map(({ metadata: { name, labels = {} } }) => ({ name, labels }));
+  const nodes: Node[] = [];
+  for (const [index, each] of objects.nodes.entries()) {
+    const node = readNode(each, objects, pools);
+    const hasVolumes = node.machine !== undefined && objects.volumes.length > 0;
+    const volumes = hasVolumes ? await localVolumes(client, node, named.toSpliced(index, 1), signal) : [];
+    const data = volumes.map(({ name, claim }) => `it holds PersistentVolume "${name}" of claim ${claim}`);
+    nodes.push({ ...node, blockers: [...data, ...node.blockers] });
+  }
+  const samples = Object.fromEntries(
+    pools.flatMap((pool) => {
+      const sample = sampleOf(pool, nodes, objects) ?? remembered[pool.name];
+      return sample?.size === pool.size ? [[pool.name, sample] as const] : [];
+    }),
+  );
+  const snapshot: Snapshot = {
+    nodes,
+    pools: pools.map((pool) => ({
+      ...pool,
+      labels: { "kubernetes.io/os": "linux", ...samples[pool.name]?.labels, ...pool.labels },
+      allocatable: samples[pool.name]?.allocatable,
+    })),
+    pending: objects.pods.flatMap((pod) => readPending(pod, objects)),
+    daemons: objects.daemonSets.map(({ metadata, spec: { template } }) =>
+      readPod({ ...template, metadata: { ...metadata, labels: template.metadata?.labels ?? {} } }),
+    ),
+  };
+  return { snapshot, samples };
+}
+
+async function listObjects(client: KubeClient, signal: AbortSignal): Promise<Objects> {
+  const lists = Object.entries(paths).map(async ([key, path]) => {
+    const query = key === "pods" ? { fieldSelector: "status.phase!=Succeeded,status.phase!=Failed" } : {};
+    const { items } = await client.request<{ readonly items: unknown }>({
+      path,
+      query,
+      signal,
+      timeoutMs: 60_000,
+    });
+    return [key, items] as const;
+  });
+  return Object.fromEntries(await Promise.all(lists)) as unknown as Objects;
+}
+
+function readNode(node: ApiNode, objects: Objects, pools: readonly DeclaredPool[]): Node {
+  const { name, uid, labels = {}, annotations = {} } = node.metadata;
+  const pool = pools.find(({ numberOf }) => numberOf(name) !== undefined);
+  // A pod that has preempted others is about to run on its nominated node.
+  const pods = objects.pods.filter(
+    ({ spec, status }) => (spec?.nodeName ?? status?.nominatedNodeName) === name,
+  );
+  const evicted = pods.filter((pod) => !readPod(pod).staysOnNode);
+  const isPinned = annotations[scaleDownDisabled] === "true";
+  return {
+    name,
+    uid,
+    labels,
+    machine: pool && { pool: pool.name, number: pool.numberOf(name) ?? 0 },
+    ...stateOf(node),
+    pods: pods.map((pod) => withVolumes(pod, objects)),
+    blockers: [
+      ...(isPinned ? [`it has the annotation ${scaleDownDisabled}`] : []),
+      ...(pool ? evictionBlockers(evicted, objects.budgets, pool) : []),
+    ],
+  };
+}
+
+function stateOf({
+  spec = {},
+  status = {},
+}: ApiNode): Pick<Node, "taints" | "allocatable" | "isSchedulable"> {
+  const isReady = (status.conditions ?? []).some((each) => each.type === "Ready" && each.status === "True");
+  const isSchedulable = isReady && spec.unschedulable !== true;
+  return { taints: spec.taints ?? [], allocatable: readResources(status.allocatable), isSchedulable };
+}
+
+/** `drain.force` does not apply: it is consent to a removal that somebody asked for. */
+function evictionBlockers(
+  pods: readonly ApiPod[],
+  budgets: readonly Budget[],
+  { deleteEmptyDir }: DeclaredPool,
+): readonly string[] {
+  const permanent = drainBlockers({ pods, budgets: [], volumes: [] }, { deleteEmptyDir });
+  const protectedPods = pods.flatMap((pod) => {
+    const { namespace, labels, annotations = {} } = pod.metadata;
+    if (annotations[safeToEvict] === "false")
+      return `pod ${podName(pod)} has the annotation ${safeToEvict}: "false"`;
+    const own = budgets.filter(
+      ({ metadata, spec }) => metadata.namespace === namespace && selects(spec?.selector, labels),
+    );
+    // Kubernetes refuses to evict a pod that has several budgets.
+    return own
+      .filter(({ status }) => own.length > 1 || (status?.disruptionsAllowed ?? 0) < 1)
+      .map(
+        ({ metadata }) => `PodDisruptionBudget "${metadata.name}" allows no eviction of pod ${podName(pod)}`,
+      );
+  });
+  return [...permanent.map(({ where, message }) => `${where} ${message}`), ...protectedPods];
+}
+
+/** Static pods take the same room on every node of a pool. */
+function sampleOf(
+  { name, size, labels: own }: DeclaredPool,
+  nodes: readonly Node[],
+  { pods }: Objects,
+): Sample | undefined {
+  const found = nodes.findLast(
+    ({ machine, labels, isSchedulable }) =>
+      machine?.pool === name &&
+      isSchedulable &&
+      labels[instanceTypeLabel] === (own[instanceTypeLabel] ?? size),
+  );
+  if (found === undefined) return undefined;
+  const allocatable = pods
+    .filter((pod) => pod.spec?.nodeName === found.name && isStatic(pod))
+    .reduce((left, pod) => combine(left, readPod(pod).requests, (a, b) => a - b), found.allocatable);
+  return { size, labels: found.labels, allocatable };
+}
+
+function readPending(pod: ApiPod, objects: Objects): readonly PendingPod[] {
+  const { conditions = [], nominatedNodeName } = pod.status ?? {};
+  const refused = conditions.find(
+    ({ type, reason }) => type === "PodScheduled" && reason === "Unschedulable",
+  );
+  if (refused === undefined || (pod.spec?.nodeName ?? nominatedNodeName) !== undefined) return [];
+  const read = withVolumes(pod, objects);
+  if (read.staysOnNode) return [];
+  const bindsLater = ({ spec }: Claim): boolean =>
+    objects.classes.some(
+      (each) =>
+        each.metadata.name === spec.storageClassName && each.volumeBindingMode === "WaitForFirstConsumer",
+    );
+  const unbound = claimsOf(pod, objects).find(
+    ({ claim }) => !claim || (!claim.spec.volumeName && !bindsLater(claim)),
+  );
+  return [{ ...read, waitsFor: unbound && `PersistentVolumeClaim "${unbound.name}"` }];
+}
+
+function withVolumes(pod: ApiPod, objects: Objects): Pod {
+  const terms = claimsOf(pod, objects).flatMap(({ claim }) => {
+    const volume = objects.volumes.find(({ metadata }) => metadata.name === claim?.spec.volumeName);
+    const own = volume?.spec?.nodeAffinity?.required?.nodeSelectorTerms;
+    return own === undefined ? [] : [own];
+  });
+  return readPod(pod, terms);
+}
+
+function claimsOf(
+  { metadata, spec }: ApiPod,
+  { claims }: Objects,
+): readonly { readonly name: string; readonly claim: Claim | undefined }[] {
+  return (spec?.volumes ?? [])
+    .flatMap(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName ?? [])
+    .map((name) => ({
+      name,
+      claim: claims.find(
+        (each) => each.metadata.namespace === metadata.namespace && each.metadata.name === name,
+      ),
+    }));
+}

@@ -1,0 +1,12 @@
+name: cloud-autoscale
+description: A cluster with an autoscaled pool
+runtime:
+  name: nodejs
+  options:
+    typescript: false
+    nodeargs: --conditions=keelson-source
+main: index.ts
+plugins:
+  providers:
+    - name: keelson
+      path: ../../../support/provider/bin
