@@ -21,6 +21,10 @@ interface CloudConfig {
   }[];
 }
 
+/** User data may name a real cloud's servers, such as its name servers. No packet to them may leave a test's bridge. */
+const stayOnBridge = `bridge=$(ip -4 route show dev host0 scope link | cut -d' ' -f1)
+nft "add table ip bridge_only; add chain ip bridge_only out { type filter hook postrouting priority -160; }; add rule ip bridge_only out oifname host0 ip daddr != { $bridge, 239.1.1.1, 224.0.0.0/24 } drop"`;
+
 export function cloudConfigOf({ userData }: Pick<MachineLaunch, "userData">): CloudConfig {
   return JSON.parse(userData.replace("#cloud-config\n", "")) as CloudConfig;
 }
@@ -44,7 +48,8 @@ echo '${name} ${sudo}' >/etc/sudoers.d/90-cloud-init-users`,
 until ip -4 address show dev host0 | grep -q inet; do sleep 0.1; done
 ${networkDelay > 0 ? `sleep ${3 + networkDelay}` : ""}
 ${joinNetworkScript(link)}`;
-  const commands = `sh -c ${quote(shellOf(bootcmd))}
+  const commands = `${stayOnBridge} || exit 1
+sh -c ${quote(shellOf(bootcmd))}
 [ ! -e /etc/cloud-commands.done ] || exit 0
 touch /etc/cloud-commands.done
 ${shellOf(runcmd)}`;
