@@ -3,6 +3,7 @@ import { confirm } from "@clack/prompts";
 import { KeelsonError, throwIfAborted } from "../../errors.ts";
 import type { PulumiRunner } from "../../stacks/pulumi-cli/runner.ts";
 import { progressVariable } from "../../stacks/provider/host-events.ts";
+import { adviceForUpdate } from "../doctor/cloud-errors.ts";
 import { isLive } from "../terminal-text.ts";
 import { preparePulumi } from "../stack/prepare-pulumi.ts";
 import { Board } from "./board.ts";
@@ -52,13 +53,18 @@ async function update(
     "--color=never",
     ...options,
   ];
+  const errors: { readonly urn?: string; readonly text: string }[] = [];
   const ended = await pulumi.stream(command, (line) => {
     const event = readEvent(line);
+    if (event?.type === "message" && event.severity === "error") errors.push(event);
     if (event !== undefined) emit(event);
   });
   const exitCode = ended.exitCode === 0 ? 0 : failure(signal);
   const text = ended.stderr.trim().replace(/^(error|warning): /, "");
   if (text !== "") emit({ type: "message", severity: exitCode === 0 ? "warning" : "error", text });
+  // Last, because the cloud's own messages are long and come once per machine.
+  for (const advice of exitCode === 0 ? [] : adviceForUpdate([...errors, { text }]))
+    emit({ type: "message", severity: "error", text: advice });
   emit({ type: "ends", exitCode });
   return exitCode;
 }

@@ -11,12 +11,19 @@ export interface CloudDiagnostics {
   readonly listings: (scope: Scope) => readonly Listing[];
   /** Patterns for the cloud's errors, which Pulumi providers report only as text. docs/reference/cloud-limits.md has the sources. */
   readonly errors: Readonly<Partial<Record<ErrorKind, RegExp>>>;
+  /** How a user gives Pulumi credentials for this cloud, as an instruction. */
+  readonly login: string;
   /** Advice for errors that only this cloud has. @default [] */
-  readonly otherErrors?: readonly { readonly pattern: RegExp; readonly advice: string }[];
+  readonly otherErrors?: readonly {
+    readonly pattern: RegExp;
+    readonly advice: string;
+    /** Whether the resource stays in the state although it never worked, so that a plain rerun would keep it. */
+    readonly needsReplacement?: boolean;
+  }[];
 }
 
 /** The kinds of error that have the same advice on every cloud. */
-export type ErrorKind = "rateLimit" | "quota" | "capacity" | "noResponse";
+export type ErrorKind = "credentials" | "permission" | "rateLimit" | "quota" | "capacity" | "noResponse";
 
 /** Where a stack's resources are, according to its state. */
 export interface Scope {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { adviceFor } from "../../cli/doctor/cloud-errors.ts";
+import { adviceFor, adviceForUpdate } from "../../cli/doctor/cloud-errors.ts";
 
 describe("The advice for a cloud error", () => {
   const rows = {
@@ -15,6 +15,16 @@ describe("The advice for a cloud error", () => {
     "please retry (bad_gateway, 1a2b)": /leftovers/,
     ZonalAllocationFailed: /no capacity/,
     "unexpected state 'ERROR', wanted target 'ACTIVE'": /could not start/,
+    "unable to authenticate (unauthorized, 1a2b)": /credentials.*HCLOUD_TOKEN/,
+    "not allowed because token is readonly (token_readonly)": /lack a permission/,
+    "Expected HTTP response code [201] when accessing [POST /v3/auth/tokens], but got 401 instead":
+      /OS_CLOUD/,
+    "No valid credential sources found": /AWS_PROFILE/,
+    "api error UnauthorizedOperation": /lack a permission/,
+    "failed to load application credentials. Run gcloud auth application-default login": /GOOGLE_APPLICATION/,
+    "Error 403: Required 'compute.instances.create' permission": /lack a permission/,
+    "unable to build authorizer for Resource Manager API": /ARM_CLIENT_ID/,
+    "AuthorizationFailed: the client does not have authorization": /lack a permission/,
     "image not found": /^$/,
   };
   for (const [message, advice] of Object.entries(rows)) {
@@ -22,4 +32,42 @@ describe("The advice for a cloud error", () => {
       assert.match(adviceFor(message) ?? "", advice);
     });
   }
+});
+
+describe("The advice after a failed update", () => {
+  const urn = (type: string, name = "a"): string =>
+    `urn:pulumi:prod::shop::keelson:index:Cluster$${type}::${name}`;
+
+  it("names a cause once, however many machines it stopped", () => {
+    const text = "server limit reached (resource_limit_exceeded)";
+
+    const advice = adviceForUpdate(
+      ["a", "b"].map((name) => ({ urn: urn("hcloud:index/server:Server", name), text })),
+    );
+
+    assert.equal(advice.length, 1);
+    assert.match(advice.join(), /quota of the cloud account/);
+  });
+
+  it("does not blame the cloud for a Kubernetes quota, or for the program's own error", () => {
+    const text = 'pods "web" is forbidden: exceeded quota: shop';
+
+    assert.deepEqual(adviceForUpdate([{ urn: urn("keelson:index:AppliedSet"), text }, { text }]), []);
+  });
+
+  it("recognizes credentials that fail in a provider or in one of the program's lookups", () => {
+    for (const type of ["pulumi:providers:aws", "pulumi:pulumi:Stack"])
+      assert.match(
+        adviceForUpdate([{ urn: urn(type), text: "No valid credential sources found" }]).join(),
+        /AWS_PROFILE/,
+      );
+  });
+
+  it("names the resource to replace if a rerun would keep it", () => {
+    const server = urn("openstack:compute/instance:Instance");
+
+    const [advice = ""] = adviceForUpdate([{ urn: server, text: "unexpected state 'ERROR'" }]);
+
+    assert.ok(advice.endsWith(`pulumi up --replace '${server}'`), advice);
+  });
 });

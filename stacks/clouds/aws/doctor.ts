@@ -4,9 +4,15 @@ export const diagnostics: CloudDiagnostics = {
   pulumiPackage: "aws",
   command: "aws",
   listings: ({ tag, regions }) => inEach("--region", regions, listings(tag)),
+  login:
+    'Set AWS_PROFILE or the AWS_ACCESS_KEY_ID variables, and check them with "aws sts get-caller-identity"',
   errors: {
+    credentials:
+      /No valid credential sources found|Invalid credentials configured|InvalidClientTokenId|\bExpiredToken|AuthFailure(?!\.)/,
+    permission: /UnauthorizedOperation|AccessDenied|AuthFailure\.ServiceLinkedRole/,
     rateLimit: /RequestLimitExceeded|Throttl(ing|ed)/i,
-    quota: /(Vcpu|Instance|Resource|Address|Vpc)LimitExceeded|MaxSpotInstanceCountExceeded/i,
+    quota:
+      /(Vcpu|Instance|Resource|Address|Vpc)LimitExceeded|MaxSpotInstanceCountExceeded|TooManyLoadBalancers/i,
     capacity: /InsufficientInstanceCapacity|UnfulfillableCapacity/i,
   },
 };

@@ -4,7 +4,10 @@ export const diagnostics: CloudDiagnostics = {
   pulumiPackage: "azure",
   command: "az",
   listings: ({ tag, subscriptions }) => inEach("--subscription", subscriptions, listings(tag)),
+  login: 'Run "az login", or set ARM_CLIENT_ID, ARM_CLIENT_SECRET, ARM_TENANT_ID and ARM_SUBSCRIPTION_ID',
   errors: {
+    credentials: /unable to build authorizer|\baz login\b|AADSTS\d|(Expired|Invalid)AuthenticationToken/,
+    permission: /\bAuthorizationFailed|RequestDisallowedByPolicy|MissingSubscriptionRegistration/,
     rateLimit: /Throttl(ing|ed)|Too ?Many ?Requests/i,
     quota: /quota|LowPriorityCores/i,
     capacity: /Overconstrained(Zonal)?AllocationRequest|AllocationFailed|SkuNotAvailable/i,

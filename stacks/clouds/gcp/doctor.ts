@@ -4,7 +4,11 @@ export const diagnostics: CloudDiagnostics = {
   pulumiPackage: "gcp",
   command: "gcloud",
   listings: ({ tag, projects }) => inEach("--project", projects, listings(tag)),
+  login: 'Run "gcloud auth application-default login", or set GOOGLE_APPLICATION_CREDENTIALS',
   errors: {
+    credentials:
+      /could not find default credentials|gcloud auth application-default login|oauth2: .*invalid_grant/,
+    permission: /Required '[\w.]+' permission|IAM_PERMISSION_DENIED|SERVICE_DISABLED|accessNotConfigured/,
     rateLimit: /rate_?limit_?exceeded/i,
     quota: /quota/i,
     capacity: /RESOURCE_POOL_EXHAUSTED|does not have enough resources|currently unavailable in the|STOCKOUT/i,

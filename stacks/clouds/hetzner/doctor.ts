@@ -4,7 +4,10 @@ export const diagnostics: CloudDiagnostics = {
   pulumiPackage: "hcloud",
   command: "hcloud",
   listings,
+  login: "Set HCLOUD_TOKEN to an API token of the project with Read & Write permission",
   errors: {
+    credentials: /(^|\()unauthorized([),]|$)|Missing Hetzner Cloud API token|entered token is invalid/,
+    permission: /(^|\()(token_readonly|forbidden)([),]|$)/,
     rateLimit: /rate_limit_exceeded/i,
     quota: /resource_limit_exceeded/i,
     capacity: /resource_unavailable|placement_error/i,

@@ -4,7 +4,12 @@ export const diagnostics: CloudDiagnostics = {
   pulumiPackage: "openstack",
   command: "openstack",
   listings: (scope) => inEach("--os-region-name", scope.regions, listings(scope)),
+  login: "Set OS_CLOUD to an entry of clouds.yaml, or source the project's openrc file",
   errors: {
+    credentials:
+      /but got 401|request you have made requires authentication|'auth_url' or 'cloud' must be specified/,
+    permission:
+      /Policy (doesn't|does not) allow|PolicyNotAuthorized|not allowed for managing additional application credentials/,
     rateLimit: /but got 429/i,
     quota: /quota/i,
     capacity: /No valid host/i,
@@ -15,6 +20,7 @@ export const diagnostics: CloudDiagnostics = {
       pattern: /unexpected state 'ERROR'/,
       advice:
         'OpenStack could not start the server, often because it lacks capacity. Run "openstack server show <name>" to see the fault',
+      needsReplacement: true,
     },
   ],
 };
