@@ -15,7 +15,7 @@ const command = new Command("npm run test:cloud --")
   .parse();
 const [cloud = ""] = command.args;
 const options = command.opts<{ args: string; image: string; cleanUp: boolean; yes: boolean }>();
-const { plugin, args, cost } = smokeClouds[cloud]!;
+const { plugin, args, cost } = smokeClouds[cloud] ?? command.help({ error: true });
 const settings: SmokeSettings = {
   cloud,
   image: options.image,

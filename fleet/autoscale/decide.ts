@@ -67,11 +67,13 @@ class Shrinking {
     let to = from;
     let kept: string | undefined;
     for (let number = from; number > min; number--) {
-      const found = this.#nodes.filter(({ machine }) => machine?.pool === pool && machine.number === number);
-      const needed = this.#remove(found);
+      const [node, successor] = this.#nodes.filter(
+        ({ machine }) => machine?.pool === pool && machine.number === number,
+      );
+      const needed = node && !successor ? this.#remove(node) : "its machines are being replaced";
       kept ??= needed;
-      if (needed !== undefined) break;
-      const waiting = this.#wait(found[0]!);
+      if (node === undefined || needed !== undefined) break;
+      const waiting = this.#wait(node);
       kept ??= waiting;
       if (kept === undefined) to = number - 1;
     }
@@ -85,8 +87,7 @@ class Shrinking {
   }
 
   /** Returns why the machine is needed, if it is. */
-  #remove([node, successor]: readonly Node[]): string | undefined {
-    if (node === undefined || successor !== undefined) return "its machines are being replaced";
+  #remove(node: Node): string | undefined {
     const [blocker] = node.blockers;
     if (blocker !== undefined) return `node "${node.name}" must stay: ${blocker}`;
     const others = this.#nodes.filter((each) => each !== node);

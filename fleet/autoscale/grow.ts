@@ -100,7 +100,7 @@ function findNode(
     if (node !== undefined && count + added.length <= pool.max) return { node, added };
     reasons.push(
       node === undefined
-        ? `a new node of pool "${pool.name}" ${refusal(withRoom(next[0]!, pod, pools)) ?? ""}`
+        ? `a new node of pool "${pool.name}" ${refusal(withRoom(newNode(pool, count + 1, daemons), pod, pools)) ?? ""}`
         : `pool "${pool.name}" would exceed its maximum of ${pool.max}`,
     );
   }
@@ -143,7 +143,7 @@ function byPreference(left: Pool, right: Pool): number {
     [Number(labels[priceLabel]), allocatable?.["cpu"] ?? NaN, allocatable?.["memory"] ?? NaN].map((value) =>
       Number.isNaN(value) ? Number.MAX_VALUE : value,
     );
-  const differences = rank(left).map((value, index) => value - rank(right)[index]!);
+  const differences = rank(left).map((value, index) => value - (rank(right)[index] ?? 0));
   return differences.find((difference) => difference !== 0) ?? compareStrings(left.name, right.name);
 }
 

@@ -86,7 +86,7 @@ export class HetznerBalancers {
         status: report[`${listen_port}/${id}`] ?? "unknown",
       })),
     });
-    const targets = balancer.targets.map(({ since: _, ...target }) =>
+    const targets = balancer.targets.map((target) =>
       target.server
         ? { ...target, ...ofServer(target.server) }
         : { ...target, targets: this.#selected(balancer, target).map(ofServer) },
@@ -145,7 +145,7 @@ export class HetznerBalancers {
 
   #selected(
     { private_net: [own] }: Balancer,
-    { server, label_selector, use_private_ip }: Omit<Target, "since">,
+    { server, label_selector, use_private_ip }: Target,
   ): readonly Server[] {
     return this.#project.servers
       .filter((each) => (label_selector ? hasLabels(each, label_selector.selector) : each.id === server?.id))

@@ -34,7 +34,7 @@ export class HetznerServers {
     const project = this.#project;
     const request = body as unknown as Request;
     const { user_data: userData = "", networks: [network] = [] } = request;
-    const { enable_ipv4 = true, enable_ipv6 = true } = request.public_net ?? {};
+    const { enable_ipv4, enable_ipv6 } = request.public_net ?? { enable_ipv4: true, enable_ipv6: true };
     const keys = (request.ssh_keys ?? []).map((id) => String(project.find("ssh_keys", id)["public_key"]));
     const server = this.#validated(project.newItem("servers", body), request, enable_ipv4 || enable_ipv6);
     if (network === undefined)

@@ -27,7 +27,7 @@ export class OpenstackBalancers {
     const poolId = path[2] === "members" ? path[1] : undefined;
     const own = poolId === undefined ? path : path.slice(2);
     const [kind = "", id = ""] = own;
-    const before = this.#network.items.get(id);
+
     if (poolId !== undefined) query.set("pool_id", poolId);
     if (method === "GET" && poolId !== undefined) await this.#recordHealth(poolId);
     if (method === "POST")
@@ -35,10 +35,15 @@ export class OpenstackBalancers {
         ...(poolId && { pool_id: poolId }),
         ...(body[kind.slice(0, -1)] as Values),
       });
-    if (method === "DELETE" && before?.kind === "pools")
-      for (const each of this.#below(id)) this.#network.items.delete(each.id);
-    const answer = this.#network.answer(method, own, query, body);
-    if (method === "DELETE" && before?.kind === "loadbalancers") {
+    return method === "DELETE" ? this.#delete(kind, id) : this.#network.answer(method, own, query, body);
+  }
+
+  /** A pool takes its members and its monitor with it. */
+  async #delete(kind: string, id: string): Promise<Answer> {
+    const [before, query] = [this.#network.items.get(id), new URLSearchParams()];
+    if (kind === "pools") for (const each of this.#below(id)) this.#network.items.delete(each.id);
+    const answer = this.#network.answer("DELETE", [kind, id], query, {});
+    if (before?.kind === "loadbalancers") {
       this.#running.delete(id);
       this.#network.answer("DELETE", ["ports", String(before["vip_port_id"])], query, {});
       await this.#machines.end(id);
@@ -130,7 +135,7 @@ function checkNew(kind: string, given: Values, peers: readonly Item[]): void {
       409,
       `Another listener on this load balancer is already using port ${String(given["protocol_port"])}.`,
     );
-  if (kind === "pools" && given["listener_id"] && isTaken())
+  if (kind === "pools" && isTaken("listener_id"))
     throw fault(409, "The listener already has a default pool.");
   if (kind === "healthmonitors" && isTaken()) throw fault(409, "This pool already has a health monitor");
   if (kind === "healthmonitors" && given["url_path"] && !String(given["type"]).startsWith("HTTP"))
