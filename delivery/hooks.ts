@@ -61,7 +61,7 @@ export function helmReleaseIdOf(object: object): string {
   return `${annotationOf(object, "meta.helm.sh/release-namespace") ?? ""}/${helmReleaseOf(object)}`;
 }
 
-/** The name of the chart that a delete hook comes from; empty if it does not say. */
+/** The name of the chart that a hook comes from; empty if it does not say. */
 export function chartOf(object: object): string {
   return annotationOf(object, "keelson.dev/chart") ?? "";
 }

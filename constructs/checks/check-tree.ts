@@ -34,7 +34,7 @@ export function findInTree(scope: IConstruct): readonly Finding[] {
   return [
     ...findInObjects(scope, rendered),
     ...findInIncludes(scope, rendered),
-    ...duplicates(withoutDeleteHooks(objects, rendered)),
+    ...duplicates(objects, rendered),
     ...sharedFiles(objects),
     ...sharedNodePorts(rendered),
     ...objectRules.flatMap((rule) => rule(rendered, workloads)),
@@ -60,25 +60,18 @@ function isWithin(scope: IConstruct, { constructPath }: Finding): boolean {
   return `${constructPath}/`.startsWith(`${scope.node.path}/`);
 }
 
-/** Charts declare a hook once for each phase, and a delete hook is not applied together with the other objects. */
-function withoutDeleteHooks(
-  objects: readonly ApiObject[],
-  rendered: readonly Rendered[],
-): readonly ApiObject[] {
-  const hooks = rendered.filter(({ json }) => {
-    const annotation = (name: string): string => textAt(json, "metadata", "annotations", name);
-    return annotation("keelson.dev/chart") !== "" && !/install|upgrade/iu.test(annotation("helm.sh/hook"));
-  });
-  const skipped = new Set(hooks.map(({ object }) => object));
-  return objects.filter((object) => !skipped.has(object));
-}
-
-function duplicates(objects: readonly ApiObject[]): readonly Finding[] {
-  return collisions(objects, (object) => [identityOf(object)]).map(([first, second]) =>
-    findAt(second, "duplicate-object", "metadata.name", {
-      message: `${second.kind} "${second.name}" is also created by construct "${first.node.path}"`,
-      fix: "Give one of the objects a different name or namespace",
-    }),
+/** A hook that the "set" engine runs exists only for its phases, and charts declare one for each. */
+function duplicates(objects: readonly ApiObject[], rendered: readonly Rendered[]): readonly Finding[] {
+  const annotation = ({ json }: Rendered, name: string): string =>
+    textAt(json, "metadata", "annotations", name);
+  const hooks = rendered.filter((each) => annotation(each, "keelson.dev/chart") !== "");
+  const phases = new Map(hooks.map((each) => [each.object, annotation(each, "helm.sh/hook")]));
+  return collisions(objects, (object) => [identityOf(object) + (phases.get(object) ?? "")]).map(
+    ([first, second]) =>
+      findAt(second, "duplicate-object", "metadata.name", {
+        message: `${second.kind} "${second.name}" is also created by construct "${first.node.path}"`,
+        fix: "Give one of the objects a different name or namespace",
+      }),
   );
 }
 

@@ -183,7 +183,7 @@ export class Workload extends pulumi.ComponentResource {
         late,
         parent: this,
         renders: this.#renders,
-        runsDeleteHooks: this.#args.engine === "set",
+        runsHooksByPhase: this.#args.engine === "set",
       }),
     );
     const set = this.#args.clusterSet?.contextOf(this.#name, cluster);

@@ -98,6 +98,65 @@ describeLong("HelmChart, with the real helm", () => {
     assert.match(said, /delete hooks "Job\/wipe" will not run .*\[hook-skipped\]/u);
   });
 
+  it("renders upgrade hooks as an upgrade, and names what else would differ in one", () => {
+    const onUpgrade = (template: string): string => `{{- if .Release.IsUpgrade }}\n${template}{{- end }}\n`;
+    const chart = writeChart(folder, {
+      ...settings("state: {{ ternary `new` `existing` .Release.IsInstall }}"),
+      "templates/b.yaml": onUpgrade(hookTemplate("migrate", "pre-install,pre-upgrade")),
+      "templates/c.yaml": onUpgrade(hookTemplate("once-{{ randNumeric 9 }}", "post-upgrade")),
+    });
+
+    const { objects, said } = render({ chart });
+
+    assert.equal(objects.length, 2);
+    assert.equal(text(objects[0], "data.state"), "new");
+    assert.match(JSON.stringify(objects[1]), /"helm.sh\/hook":"pre-upgrade".*"name":"migrate"/u);
+    assert.match(said, /render "ConfigMap\/db", "Job\/once-\d+" differently .*\[upgrade-as-install\]/u);
+  });
+
+  it("has one version of a hook for each operation if the engine can run that", () => {
+    const template = hookTemplate("migrate", "post-install,pre-upgrade").replace(
+      "db:1",
+      "db:{{ .Release.IsUpgrade }}",
+    );
+    const chart = writeChart(folder, { "templates/b.yaml": template });
+    const summary = (object: object) =>
+      /hook":"(.*?)".*db:(\w+)/u.exec(JSON.stringify(object))?.slice(1).join(" ");
+
+    const byPhase = render({ chart }, (app) => {
+      useChartEngine(app, { ...cacheOnly(), runsHooksByPhase: true });
+    });
+    const plain = render({ chart });
+
+    assert.deepEqual(byPhase.objects.map(summary), ["post-install false", "pre-upgrade true"]);
+    assert.doesNotMatch(byPhase.said, /duplicate-object|upgrade-as-install/u);
+    assert.deepEqual(plain.objects.map(summary), ["post-install,pre-upgrade false"]);
+    assert.match(plain.said, /"Job\/migrate" differently/u);
+  });
+
+  it("installs a chart that fails to render as an upgrade, with a warning", () => {
+    const check = '{{ if .Release.IsUpgrade }}{{ fail "pass the password" }}{{ end }}';
+
+    const { objects, said } = render({ chart: writeChart(folder, settings(`a: b${check}`)) });
+
+    assert.equal(objects.length, 1);
+    assert.match(said, /pass the password.*\[upgrade-as-install\]/u);
+  });
+
+  for (const [title, call, expected] of [
+    ["another Secret", 'lookup "v1" "Secret" "vault" "login"', "Secret/vault/login"],
+    ["a list", 'lookup "apps/v1" "Deployment" "" ""', "Deployment"],
+    ["an unknown API", 'lookup "example.com/v1" "Base" "" "a"', "example.com/v1"],
+    ["its own object", 'lookup "v1" "ConfigMap" "shop" "db"', undefined],
+    ["nothing with these values", 'and false (lookup "v1" "Secret" "vault" "login")', undefined],
+  ] as const) {
+    it(`${expected === undefined ? "does not warn" : "warns"} if a chart looks up ${title}`, () => {
+      const { said } = render({ chart: writeChart(folder, settings(`a: x{{ empty (${call}) }}`)) });
+
+      assert.equal(/calls lookup for "(.*?)", and finds nothing/u.exec(said)?.[1], expected);
+    });
+  }
+
   it("passes text as it is", () => {
     const value = 'a: "b" #c\n\u0085\u2028\u007F{{ é😀 \\';
     const chart = writeChart(folder, settings("text: {{ .Values.value | b64enc }}"));
@@ -274,7 +333,7 @@ describeLong("HelmChart, with the real helm", () => {
       prepareTool: (name: string) => name,
       cacheFolder: join(folder, "cache"),
       renders: new Map(),
-      runsDeleteHooks: false,
+      runsHooksByPhase: false,
       complete: () => new Map(),
     };
   }

@@ -54,7 +54,7 @@ function checkOutputs({ object, json }: Rendered): readonly Finding[] {
 function checkHook({ object, json }: Rendered): readonly Finding[] {
   const phases = textAt(json, "metadata", "annotations", "helm.sh/hook");
   if (phases === "" || /(pre|post)-(install|upgrade)/i.test(phases)) return [];
-  // HelmChart marks the delete hooks that its Workload runs.
+  // HelmChart marks the hooks that its Workload runs.
   if (textAt(json, "metadata", "annotations", "keelson.dev/chart") !== "") return [];
   const outcome = canResolveLate(object)
     ? "which a Workload never runs"

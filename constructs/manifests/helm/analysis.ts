@@ -1,5 +1,8 @@
 import { KeelsonError } from "../../../errors.ts";
 import { apiVersionsOf } from "./api-versions.ts";
+import { mayMention } from "./chart-text.ts";
+import { findLookups, type Lookup } from "./lookups.ts";
+import { compareWithUpgrade, type UpgradeDifferences } from "./upgrade.ts";
 import { changedFields, type Fields, fieldsOf, listIds, unmatchedFields } from "./fields.ts";
 import { isFromCrdsFolder, type Release, type Rendering, template } from "./template.ts";
 import { fillValues, type LateInput, placeholder } from "./values.ts";
@@ -13,6 +16,8 @@ export interface Analysis extends Rendering {
   readonly generated: ReadonlySet<string>;
   /** The late values that each field depends on, by the field's ID. */
   readonly dependent: ReadonlyMap<string, readonly LateInput[]>;
+  readonly upgrade: UpgradeDifferences;
+  readonly lookups: readonly Lookup[];
 }
 
 /**
@@ -21,23 +26,29 @@ export interface Analysis extends Rendering {
  * @throws KeelsonError KEELSON_INVALID_CONSTRUCT if either decides which objects or fields exist
  */
 export function analyse(given: Release, values: unknown, inputs: readonly LateInput[]): Analysis {
-  const render = (release: Release, varied?: LateInput): Rendering =>
-    renderWithPlaceholders(release, values, inputs, varied);
+  const render: Render = (release, options) => renderWithPlaceholders(release, values, inputs, options);
   const trial = render(given);
   // `helm install` creates these CRDs before it renders the templates.
   const own = trial.objects
     .filter(isFromCrdsFolder)
     .flatMap(({ manifest }) => apiVersionsOf(manifest as object));
-  const release = { ...given, apiVersions: [...given.apiVersions, ...own] };
-  const first = own.length === 0 ? trial : render(release);
-  const fields = fieldsOf(first.objects, release.namespace);
-  const compare = (varied?: LateInput): readonly string[] => {
-    const other = fieldsOf(render(release, varied).objects, release.namespace);
-    const unmatched = unmatchedFields(fields, other);
-    if (unmatched.length > 0) throw shapeVaries(release, unmatched, varied);
-    return changedFields(fields, other);
-  };
-  const generated = new Set(compare());
+  const asInstall = { ...given, apiVersions: [...given.apiVersions, ...own] };
+  const install = sample(asInstall, own.length === 0 ? trial : render(asInstall), render);
+  const stated = fillValues(
+    values,
+    inputs,
+    inputs.map((input) => placeholder(input, "A")),
+  );
+  // A chart may render its values as templates.
+  const uses = (...words: readonly string[]): boolean =>
+    words.some((word) => JSON.stringify(stated).includes(word)) || mayMention(given.source, words);
+  const upgrade = uses("IsUpgrade", "IsInstall")
+    ? compareWithUpgrade(asInstall, install, () => render(asInstall, { isUpgrade: true }))
+    : { hooks: [], ignored: [] };
+  const release = { ...asInstall, upgradeHooks: upgrade.hooks };
+  const { compare, ...first } =
+    upgrade.hooks.length === 0 ? install : sample(release, render(release), render);
+  const { fields, generated } = first;
   const dependent = new Map<string, readonly LateInput[]>();
   for (const input of inputs) {
     const word = placeholder(input, "A");
@@ -48,20 +59,45 @@ export function analyse(given: Release, values: unknown, inputs: readonly LateIn
     if (ids.length === 0 && generated.size === 0) throw reachesNoField(release, input);
     for (const id of ids) dependent.set(id, [...(dependent.get(id) ?? []), input]);
   }
-  return { ...first, release, fields, generated, dependent };
+  const lookups = uses("lookup") ? findLookups(release, stated) : [];
+  return { ...first, release, dependent, upgrade, lookups };
+}
+
+interface RenderOptions {
+  /** The late value that gets its other placeholder. */
+  readonly varied?: LateInput | undefined;
+  readonly isUpgrade?: boolean;
+}
+
+type Render = (release: Release, options?: RenderOptions) => Rendering;
+
+interface Sample extends Rendering, Pick<Analysis, "fields" | "generated"> {
+  /** Renders the chart again, and returns the IDs of the fields that differ. */
+  readonly compare: (varied?: LateInput) => readonly string[];
+}
+
+function sample(release: Release, first: Rendering, render: Render): Sample {
+  const fields = fieldsOf(first.objects, release.namespace);
+  const compare = (varied?: LateInput): readonly string[] => {
+    const other = fieldsOf(render(release, { varied }).objects, release.namespace);
+    const unmatched = unmatchedFields(fields, other);
+    if (unmatched.length > 0) throw shapeVaries(release, unmatched, varied);
+    return changedFields(fields, other);
+  };
+  return { ...first, fields, generated: new Set(compare()), compare };
 }
 
 function renderWithPlaceholders(
   release: Release,
   values: unknown,
   inputs: readonly LateInput[],
-  varied: LateInput | undefined,
+  { varied, isUpgrade = false }: RenderOptions = {},
 ): Rendering {
-  if (inputs.length === 0) return template(release, values);
+  if (inputs.length === 0) return template(release, values, { isUpgrade });
   const words = inputs.map((input) => placeholder(input, input === varied ? "B" : "A"));
   try {
     // The chart's schema is applied to the real values later.
-    return template(release, fillValues(values, inputs, words), { checksSchema: false });
+    return template(release, fillValues(values, inputs, words), { checksSchema: false, isUpgrade });
   } catch (error) {
     if (!KeelsonError.is(error)) throw error;
     const names = listIds(inputs.map(({ name }) => name));

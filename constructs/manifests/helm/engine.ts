@@ -10,8 +10,8 @@ export interface ChartEngine {
   readonly cacheFolder: string;
   /** Deterministic renders by their inputs. The clusters of one app share this map. */
   readonly renders: Map<string, unknown>;
-  /** Whether it keeps delete hooks until their chart is removed, and runs them then. */
-  readonly runsDeleteHooks: boolean;
+  /** Whether it creates a hook only when its phase has come, which includes the delete hooks. */
+  readonly runsHooksByPhase: boolean;
   /** Returns a late value for each open field of a chart, by the field's ID. */
   readonly complete: (chart: OpenChart) => ReadonlyMap<string, Late<unknown>>;
 }

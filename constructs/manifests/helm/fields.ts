@@ -23,12 +23,7 @@ export function fieldsOf(
   const fields = new Map<string, Field>();
   const owners = new Set<string>();
   for (const { manifest } of objects) {
-    const { name = "", namespace } = manifest.metadata ?? {};
-    let owner = [
-      manifest.kind,
-      ...(namespace && namespace !== releaseNamespace ? [namespace] : []),
-      name,
-    ].join("/");
+    let owner = ownerOf(manifest, releaseNamespace);
     // Two API groups may have the same kind.
     while (owners.has(owner)) owner = `${manifest.apiVersion}/${owner}`;
     owners.add(owner);
@@ -36,6 +31,12 @@ export function fieldsOf(
       fields.set(id, { owner, manifest, path, value });
   }
   return fields;
+}
+
+/** The ID of an object, such as `Secret/db`. */
+export function ownerOf({ kind, metadata }: Manifest, releaseNamespace: string): string {
+  const { name = "", namespace } = metadata ?? {};
+  return [kind, ...(namespace && namespace !== releaseNamespace ? [namespace] : []), name].join("/");
 }
 
 /** The IDs of the fields that two renders both have, with different values. */

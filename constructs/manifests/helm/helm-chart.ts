@@ -8,12 +8,13 @@ import { addObjects } from "../add-objects.ts";
 import { analyse, type Analysis } from "./analysis.ts";
 import { apiVersionsAt } from "./api-versions.ts";
 import { openChart } from "./chart-source.ts";
+import { reportDifferences } from "./differences.ts";
 import { type ChartEngine, chartEngineOf } from "./engine.ts";
 import { listIds, withValue } from "./fields.ts";
 import { type ChartInputs, describeOpenChart } from "./open-chart.ts";
 import { checkProps, type HelmChartProps } from "./props.ts";
 import { findHelm } from "./run-helm.ts";
-import { type ChartObject, isDeleteHook, isFromCrdsFolder, type Release } from "./template.ts";
+import { type ChartObject, isFromCrdsFolder, phasesOf, type Release } from "./template.ts";
 import { findLateInputs } from "./values.ts";
 
 /**
@@ -79,7 +80,8 @@ export class HelmChart extends Construct {
       kubernetes: profileOf(this).kubernetes,
       apiVersions: [...new Set([...apiVersionsAt(this), ...(props.apiVersions ?? [])])],
       skipCrds: props.skipCrds ?? false,
-      hasDeleteHooks: engine?.runsDeleteHooks ?? false,
+      isRunByPhase: engine?.runsHooksByPhase ?? false,
+      upgradeHooks: [],
     };
   }
 }
@@ -110,20 +112,12 @@ function reportProblems(draft: Draft, analysis: Analysis, engine: ChartEngine | 
       fix: "Set them in the chart's values, or deploy the chart with a Workload from keelson/stacks, which keeps them",
     });
   }
-  // Helm runs tests only on request, and a rollback is an upgrade here, so nothing is missing without those hooks.
-  const all = [...analysis.objects.map(({ manifest }) => manifest), ...analysis.skipped];
-  const missed = analysis.release.hasDeleteHooks ? [] : all.filter(isDeleteHook);
-  if (missed.length === 0) return;
-  const names = missed.map(({ kind, metadata }) => `${kind}/${metadata?.name ?? ""}`);
-  draft.report("hook-skipped", "", {
-    message: `the delete hooks ${listIds(names)} will not run when the chart is removed`,
-    fix: 'Deploy the chart with a Workload that has engine: "set", or do the cleanup that its documentation describes',
-  });
+  reportDifferences(draft, analysis);
 }
 
 /** Adds what `helm install` adds to an object. */
 function asPartOf(
-  { name, namespace, hasDeleteHooks }: Release,
+  { name, namespace, isRunByPhase }: Release,
   object: ChartObject,
   manifest: Manifest,
 ): Manifest {
@@ -134,8 +128,8 @@ function asPartOf(
     ...(isCrd && { "helm.sh/resource-policy": "keep" }),
     ...metadata?.annotations,
     // The same chart under another release name is a rename, in which delete hooks must not run.
-    ...(hasDeleteHooks &&
-      isDeleteHook(manifest) && { "keelson.dev/chart": object.source.split("/")[0] ?? "" }),
+    ...(isRunByPhase &&
+      phasesOf(manifest) !== undefined && { "keelson.dev/chart": object.source.split("/")[0] ?? "" }),
     "meta.helm.sh/release-name": name,
     "meta.helm.sh/release-namespace": namespace,
   };

@@ -12,6 +12,8 @@ export interface HelmCommand {
   readonly args: readonly string[];
   /** @default - nothing */
   readonly input?: string;
+  /** More environment variables. @default {} */
+  readonly env?: Readonly<Record<string, string>>;
   /** What the user can do if helm fails. */
   readonly fix: string;
 }
@@ -60,14 +62,14 @@ function versionOnPath(): string {
   return version;
 }
 
-function run(program: string, { action, args, input = "", fix }: HelmCommand): string {
+function run(program: string, { action, args, env, input = "", fix }: HelmCommand): string {
   const { status, stdout, stderr, error } = spawnSync(program, args, {
     input,
     encoding: "utf8",
     timeout: timeoutMs,
     maxBuffer: maxOutputBytes,
     // In debug mode, helm's errors contain the rendered Secrets.
-    env: { ...process.env, HELM_DEBUG: "false" },
+    env: { ...process.env, ...env, HELM_DEBUG: "false" },
   });
   if (status === 0 && error === undefined) return stdout;
   if (error !== undefined && "code" in error && error.code === "ETIMEDOUT")

@@ -1,6 +1,7 @@
 import type { Manifest } from "../../core/manifest.ts";
 import { parseManifests } from "../parse/parse-manifests.ts";
 import type { ChartSource } from "./chart-source.ts";
+import { ownerOf, withValue } from "./fields.ts";
 import type { Helm } from "./run-helm.ts";
 
 /** Everything but the values that decides what a chart renders. */
@@ -15,7 +16,10 @@ export interface Release {
   readonly kubernetes: string;
   readonly apiVersions: readonly string[];
   readonly skipCrds: boolean;
-  readonly hasDeleteHooks: boolean;
+  /** Whether hooks are created only when they run. Then a chart may have delete hooks, and one hook for each phase. */
+  readonly isRunByPhase: boolean;
+  /** The IDs of the hooks that differ with `.Release.IsUpgrade`, such as `Job/migrate`. */
+  readonly upgradeHooks: readonly string[];
 }
 
 /** An object of a chart, and the line of helm's output for its template. */
@@ -29,9 +33,38 @@ export interface Rendering {
   readonly skipped: readonly Manifest[];
 }
 
-/** Renders a chart without contacting a cluster. The values travel by stdin. */
-export function template(release: Release, values: unknown, { checksSchema = true } = {}): Rendering {
-  const output = release.source.use((path) =>
+/** Renders a chart without contacting a cluster: as an installation, but for the release's `upgradeHooks`. */
+export function template(
+  release: Release,
+  values: unknown,
+  { checksSchema = true, isUpgrade = false } = {},
+): Rendering {
+  const render = (...flags: readonly string[]): readonly ChartObject[] =>
+    parseOutput(
+      runTemplate(release, values, [...flags, ...(checksSchema ? [] : ["--skip-schema-validation"])]),
+    );
+  const own = isUpgrade ? render("--is-upgrade") : render();
+  const all =
+    release.upgradeHooks.length === 0 ? own : withUpgradeHooks(release, own, render("--is-upgrade"));
+  const runs = release.isRunByPhase
+    ? /^(pre|post)-(install|upgrade|delete)$/u
+    : /^(pre|post)-(install|upgrade)$/u;
+  const isDeployed = (manifest: Manifest): boolean =>
+    phasesOf(manifest)?.some((phase) => runs.test(phase)) ?? true;
+  return {
+    objects: withoutRepeatedCrds(all.filter(({ manifest }) => isDeployed(manifest))),
+    skipped: all.map(({ manifest }) => manifest).filter((manifest) => !isDeployed(manifest)),
+  };
+}
+
+/** Runs `helm template`, and returns its output. The values travel by stdin. */
+export function runTemplate(
+  release: Release,
+  values: unknown,
+  flags: readonly string[],
+  env: Readonly<Record<string, string>> = {},
+): string {
+  return release.source.use((path) =>
     release.helm({
       action: `render chart "${release.path}"`,
       args: [
@@ -42,23 +75,14 @@ export function template(release: Release, values: unknown, { checksSchema = tru
         `--kube-version=${release.kubernetes}.0`,
         ...release.apiVersions.map((each) => `--api-versions=${each}`),
         release.skipCrds ? "--skip-crds" : "--include-crds",
-        ...(checksSchema ? [] : ["--skip-schema-validation"]),
+        ...flags,
         "--values=-",
       ],
+      env,
       input: valuesText(values),
       fix: "Correct the chart's values, or the template that the message names",
     }),
   );
-  const all = parseOutput(output);
-  const runs = release.hasDeleteHooks
-    ? /^(pre|post)-(install|upgrade|delete)$/u
-    : /^(pre|post)-(install|upgrade)$/u;
-  const isDeployed = (manifest: Manifest): boolean =>
-    phasesOf(manifest)?.some((phase) => runs.test(phase)) ?? true;
-  return {
-    objects: withoutRepeatedCrds(all.filter(({ manifest }) => isDeployed(manifest))),
-    skipped: all.map(({ manifest }) => manifest).filter((manifest) => !isDeployed(manifest)),
-  };
 }
 
 /** Whether an object comes from the `crds/` folder of the chart or of a subchart. */
@@ -75,6 +99,31 @@ export function phasesOf({ metadata }: Manifest): readonly string[] | undefined 
 /** Whether an object is a hook that Helm runs when it uninstalls the chart. */
 export function isDeleteHook(manifest: Manifest): boolean {
   return phasesOf(manifest)?.some((phase) => /^(pre|post)-delete$/u.test(phase)) ?? false;
+}
+
+export function isUpgradePhase(phase: string): boolean {
+  return phase === "pre-upgrade" || phase === "post-upgrade";
+}
+
+/** Each of the two versions of a hook keeps only the phases that it was rendered for. */
+function withUpgradeHooks(
+  { namespace, upgradeHooks }: Release,
+  install: readonly ChartObject[],
+  upgrade: readonly ChartObject[],
+): readonly ChartObject[] {
+  const differs = ({ manifest }: ChartObject): boolean =>
+    phasesOf(manifest) !== undefined &&
+    upgradeHooks.some((id) => `/${id}`.endsWith(`/${ownerOf(manifest, namespace)}`));
+  const limited = (object: ChartObject, isUpgrade: boolean): readonly ChartObject[] => {
+    const { manifest } = object;
+    const phases = phasesOf(manifest)?.filter((phase) => isUpgradePhase(phase) === isUpgrade) ?? [];
+    const changed = withValue(manifest, ["metadata", "annotations", "helm.sh/hook"], phases.join(","));
+    return phases.length === 0 ? [] : [{ ...object, manifest: changed as typeof manifest }];
+  };
+  return [
+    ...install.flatMap((object) => (differs(object) ? limited(object, false) : [object])),
+    ...upgrade.filter(differs).flatMap((object) => limited(object, true)),
+  ];
 }
 
 /** Helm reads JSON as YAML, which rejects some raw characters and takes others for line breaks. */

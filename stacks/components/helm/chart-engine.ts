@@ -9,7 +9,7 @@ import type { LateValues } from "../../objects/late-values.ts";
 import { type FieldValues, GeneratedSecrets } from "./generated-secrets.ts";
 
 /** Where the charts of an app are deployed. */
-export interface ChartTarget extends Pick<ChartEngine, "renders" | "runsDeleteHooks"> {
+export interface ChartTarget extends Pick<ChartEngine, "renders" | "runsHooksByPhase"> {
   readonly cluster: Cluster;
   readonly late: LateValues;
   readonly parent: pulumi.Resource;
@@ -21,7 +21,7 @@ export function chartEngine(target: ChartTarget): ChartEngine {
     prepareTool: (name) => (tools[name] ??= prepareToolNow(name)),
     cacheFolder: join(cacheDirectory(), "charts"),
     renders: target.renders,
-    runsDeleteHooks: target.runsDeleteHooks,
+    runsHooksByPhase: target.runsHooksByPhase,
     complete: (chart) => complete(chart, target),
   };
 }

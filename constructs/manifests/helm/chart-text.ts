@@ -1,0 +1,27 @@
+import { readdirSync, readFileSync, statSync } from "node:fs";
+import { join } from "node:path";
+import { gunzipSync } from "node:zlib";
+import type { ChartSource } from "./chart-source.ts";
+
+/** Whether a chart or one of its subcharts may contain one of these words. It saves renders for those that do not. */
+export function mayMention(source: ChartSource, words: readonly string[]): boolean {
+  const isIn = (path: string): boolean => {
+    if (statSync(path).isDirectory())
+      return readdirSync(path).some((name) => name !== ".git" && isIn(join(path, name)));
+    const content = readFileSync(path);
+    if (!content.subarray(0, gzipStart.length).equals(gzipStart))
+      return words.some((word) => content.includes(word));
+    const unpacked = gunzipSync(content, { maxOutputLength: maxUnpackedBytes });
+    // An archive inside an archive is not searched.
+    return [gzipStart, ...words].some((word) => unpacked.includes(word));
+  };
+  try {
+    return source.use(isIn);
+  } catch {
+    // Helm may ignore the file that cannot be read.
+    return true;
+  }
+}
+
+const gzipStart = Buffer.from([0x1f, 0x8b, 0x08]);
+const maxUnpackedBytes = 100 * 2 ** 20;
