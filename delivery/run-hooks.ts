@@ -109,7 +109,11 @@ function runsToCompletion({ apiVersion, kind }: KubeObject): boolean {
 }
 
 /** A delete policy never deletes a kind that holds data. Helm makes this exception only for CRDs. */
-async function deleteHook(session: Session, live: KubeObject, { timeoutMs }: HookOptions): Promise<void> {
+export async function deleteHook(
+  session: Session,
+  live: KubeObject,
+  { timeoutMs }: Pick<HookOptions, "timeoutMs">,
+): Promise<void> {
   if (isFoundation(live) || ["PersistentVolumeClaim", "PersistentVolume"].includes(live.kind)) return;
   await withRetries({
     what: `delete hook ${nameOf(live)} on cluster "${session.cluster}"`,

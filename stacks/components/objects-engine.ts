@@ -10,8 +10,9 @@ import type { GuardedObject } from "../provider/resources/deletion-guard.ts";
 import { providerKubeconfig } from "../cluster/kubernetes-provider.ts";
 import { type Cluster, crdDependencies } from "../cluster/cluster.ts";
 import { outlivesCluster } from "../cluster/traits.ts";
-import { ChartHooks } from "./helm/chart-hooks.ts";
+import { ChartHooks, type HookResource } from "./helm/chart-hooks.ts";
 import { isChartHook } from "./helm/hook-order.ts";
+import { takeOverFromHelm } from "./helm/live-objects.ts";
 import type { RenderedSet, SetRegistration } from "./set-engine.ts";
 import type { StartedRun } from "./started-run.ts";
 
@@ -44,9 +45,8 @@ export function registerObjects(
   for (const [index, object] of objects.entries()) {
     const name = logicalName(cluster, workload, object);
     const filled = run.reapplyIfUncertain(name, late.fill(object) as ObjectInputs);
-    let inputs = filled;
-    if (backendsOf(plan, index).length > 0) inputs = run.skipAwait(filled);
-    else if (isAwaitedClaim(object)) inputs = run.skipAwaitOfClaim(name, filled);
+    const skipsAwait = backendsOf(plan, index).length > 0 || isAwaitedClaim(object);
+    const inputs = skipsAwait ? run.skipAwait(name, filled) : filled;
     const crds = crdDependencies(cluster, [object]);
     const dependsOn =
       hooks === undefined
@@ -63,12 +63,15 @@ export function registerObjects(
       ...patience,
     };
     const hook = isChartHook(object) ? hooks?.resourceOf(name, object, inputs) : undefined;
-    made.push(hook === undefined ? new KubernetesObject(name, inputs, options) : undefined);
-    all.push(
-      hook?.then((due) => due && new KubernetesObject(name, due.inputs, { ...options, ...due.options })) ??
-        Promise.resolve(made[index]),
-    );
+    const register = (final: HookResource): KubernetesObject => {
+      const resource = new KubernetesObject(name, final.inputs, { ...options, ...final.options });
+      takeOverFromHelm(cluster, object, resource);
+      return resource;
+    };
+    made.push(hook === undefined ? register({ inputs, options }) : undefined);
+    all.push(hook?.then((due) => due && register(due)) ?? Promise.resolve(made[index]));
   }
+  void hooks?.cleanUp(existing(all));
   registerGuard(
     {
       workload,

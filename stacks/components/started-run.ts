@@ -1,9 +1,9 @@
 import { randomBytes } from "node:crypto";
 import * as pulumi from "@pulumi/pulumi";
 import { withoutWaiting } from "../objects/backends.ts";
-import { claimsStillAwaited } from "../objects/claims.ts";
 import { possiblyStaleObjects, type RunRecord } from "../objects/interrupted-run.ts";
 import { lastOutputs } from "../objects/last-outputs.ts";
+import { stillAwaited } from "../objects/still-awaited.ts";
 import { promiseOf } from "../sdk/promise-of.ts";
 
 /** The preview shows this for an object that is applied although the program has not changed it. */
@@ -20,13 +20,8 @@ export class StartedRun extends pulumi.ComponentResource {
   readonly lastCompleted: Promise<unknown>;
   readonly #doubtful: Promise<ReadonlySet<string>>;
   readonly #last: Promise<Partial<RunRecord>>;
-  /**
-   * False for a Workload whose Services were created without the skipAwait annotation: they are not updated just to add
-   * it.
-   */
-  readonly #skipsWaits: Promise<boolean>;
-  /** The claims that were applied without the skipAwait annotation, and that this run has no other reason to update. */
-  readonly #awaitedClaims: Promise<readonly string[]>;
+  /** The objects that were applied without the skipAwait annotation, and that this run has no other reason to update. */
+  readonly #awaited: Promise<readonly string[]>;
 
   constructor(name: string, objects: RunRecord["objects"], parent: pulumi.Resource) {
     super("keelson:index:StartedRun", name, {}, { parent });
@@ -34,23 +29,18 @@ export class StartedRun extends pulumi.ComponentResource {
     this.#last = last;
     const workload = lastOutputs(parent);
     this.lastCompleted = workload.then(({ run }) => run);
-    this.#skipsWaits = Promise.all([last, workload]).then(
-      ([{ skipsWaits }, { addresses }]) => skipsWaits === true || addresses === undefined,
-    );
     this.#doubtful = Promise.all([last, this.lastCompleted]).then(([last, finished]) =>
       possiblyStaleObjects(objects, { last, finished }),
     );
-    this.#awaitedClaims = Promise.all([last, this.#doubtful]).then(([last, doubtful]) =>
-      claimsStillAwaited(objects, last).filter((key) => !doubtful.has(key)),
+    this.#awaited = Promise.all([last, workload, this.#doubtful]).then(([last, { addresses }, doubtful]) =>
+      stillAwaited(objects, last, addresses !== undefined).filter((key) => !doubtful.has(key)),
     );
     const intent = this.#doubtful.then((doubtful): RunRecord => {
       // An object stays uncertain until a run has completed.
       const known = Object.entries(objects).map(([key, digest]) => [key, doubtful.has(key) ? "" : digest]);
       return { run: this.id, objects: Object.fromEntries(known) as RunRecord["objects"] };
     });
-    this.registerOutputs(
-      intent.then((all) => ({ ...all, skipsWaits: this.#skipsWaits, awaitedClaims: this.#awaitedClaims })),
-    );
+    this.registerOutputs(intent.then((all) => ({ ...all, awaited: this.#awaited })));
   }
 
   /**
@@ -62,17 +52,11 @@ export class StartedRun extends pulumi.ComponentResource {
     return { ...object, metadata: { ...object.metadata, selfLink } };
   }
 
-  /** Annotates a Service so that the provider does not wait for its endpoints. */
-  skipAwait<T extends { readonly metadata: object }>(service: T): T {
-    return annotateIf(this.#skipsWaits, service);
-  }
-
-  /** Annotates a PersistentVolumeClaim so that the provider does not wait for it, unless that would be its only change. */
-  skipAwaitOfClaim<T extends { readonly metadata: object }>(name: string, claim: T): T {
-    return annotateIf(
-      this.#awaitedClaims.then((awaited) => !awaited.includes(name)),
-      claim,
-    );
+  /** Annotates an object so that the provider does not wait for it, unless that would be its only change. */
+  skipAwait<T extends { readonly metadata: object }>(name: string, object: T): T {
+    const { annotations: own }: { readonly annotations?: object } = object.metadata;
+    const annotations = this.#awaited.then((awaited) => (awaited.includes(name) ? own : withoutWaiting(own)));
+    return { ...object, metadata: { ...object.metadata, annotations } };
   }
 
   /**
@@ -81,7 +65,7 @@ export class StartedRun extends pulumi.ComponentResource {
    */
   async waitForBackends(name: string, backends: readonly pulumi.Resource[]): Promise<void> {
     const isNew = (await this.#last).objects?.[name] === undefined;
-    if (isNew && (await this.#skipsWaits))
+    if (isNew && !(await this.#awaited).includes(name))
       await Promise.allSettled(backends.map(({ urn }) => promiseOf(urn)));
   }
 
@@ -92,10 +76,4 @@ export class StartedRun extends pulumi.ComponentResource {
     );
     return ended.every(({ status }) => status === "fulfilled") ? this.id : await this.lastCompleted;
   }
-}
-
-function annotateIf<T extends { readonly metadata: object }>(skipsAwait: Promise<boolean>, object: T): T {
-  const { annotations: own }: { readonly annotations?: object } = object.metadata;
-  const annotations = skipsAwait.then((skips) => (skips ? withoutWaiting(own) : own));
-  return { ...object, metadata: { ...object.metadata, annotations } };
 }

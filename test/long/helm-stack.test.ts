@@ -3,7 +3,7 @@ import { text } from "../../delivery/fields.ts";
 import type { KubeObject } from "../../kube/object.ts";
 import { ChartStack } from "../support/chart-stack.ts";
 import { dataTemplate, hookTemplate, writeChart } from "../support/charts.ts";
-import { runCommand, succeed } from "../support/command.ts";
+import { succeed } from "../support/command.ts";
 import { describeLong } from "../support/long.ts";
 import { findSecret } from "../support/secret-search.ts";
 
@@ -62,19 +62,15 @@ describeLong("HelmChart, with Pulumi and a real API server", () => {
 
     it(`adopts a Helm release with its password and checksum, with the "${engine}" engine`, async () => {
       const chart = writeChart(stack.folder, database);
-      succeed(
-        await runCommand("helm", ["install", "db", chart, "--kubeconfig", stack.server.kubeconfigPath], {}),
-      );
+      succeed(await stack.helm("install", "db", chart));
       const installed = await live();
 
       succeed(await up({ engine, chart }));
 
       assert.deepEqual(await live(), installed);
 
-      const changed = await up({ engine, chart, values: { host: "two" } });
-      // Only the "set" engine takes the fields over from Helm, as the migration guide says.
-      if (engine === "objects") assert.match(changed.output, /conflicts? with "helm"/u);
-      else assert.equal((await live()).url, `postgres://app:${installed.password}@two/db`, changed.output);
+      succeed(await up({ engine, chart, values: { host: "two" } }));
+      assert.equal((await live()).url, `postgres://app:${installed.password}@two/db`);
     });
   }
 
@@ -113,5 +109,45 @@ describeLong("HelmChart, with Pulumi and a real API server", () => {
     succeed(await up(changed));
     assert.deepEqual(stack.ran.splice(0), ["zero one", "migrate one"]);
     assert.equal(text(await settings(), "data.host"), "two");
+  });
+
+  it('replaces hooks that Helm has left, and follows hook-succeeded, with the "objects" engine', async () => {
+    const policy = {
+      "helm.sh/hook": "pre-install,pre-upgrade",
+      "helm.sh/hook-delete-policy": "hook-succeeded",
+    };
+    const script = { apiVersion: "v1", kind: "ConfigMap", metadata: { name: "script", annotations: policy } };
+    const templates = `${JSON.stringify(script)}\n${hookTemplate("migrate", "pre-install,pre-upgrade", 1)}`;
+    const program = {
+      engine: "objects",
+      chart: writeChart(stack.folder, { ...database, "templates/hooks.yaml": templates }),
+    } as const;
+    const findScript = () => stack.server.client.find("/api/v1/namespaces/default/configmaps/script");
+    succeed(await stack.helm("install", "db", program.chart));
+
+    succeed(await up(program));
+    assert.deepEqual(stack.ran.splice(0), ["migrate", "migrate one"]);
+    assert.equal(await findScript(), undefined);
+    succeed(await up(program, { flags: ["--refresh"] }));
+    assert.deepEqual(stack.ran, []);
+    const { output } = succeed(await up({ ...program, values: { host: "two" } }));
+
+    assert.match(output, /ConfigMap\/default\/script +created/u);
+    assert.deepEqual(stack.ran, ["migrate one"]);
+    assert.equal(await findScript(), undefined);
+  });
+
+  it('renders each hook for the operation in which it runs, with the "set" engine', async () => {
+    const templates = `{{- if .Release.IsUpgrade }}\n${hookTemplate("check", "pre-upgrade")}{{- else }}\n${hookTemplate("seed", "pre-install,pre-upgrade")}{{- end }}\n`;
+    const program = {
+      engine: "set",
+      chart: writeChart(stack.folder, { ...database, "templates/hooks.yaml": templates }),
+    } as const;
+
+    succeed(await up(program));
+    succeed(await up(program, { flags: ["--expect-no-changes"] }));
+    succeed(await up({ ...program, values: { host: "two" } }));
+
+    assert.deepEqual(stack.ran, ["seed", "check one"]);
   });
 });

@@ -6,7 +6,7 @@ import { text } from "../../delivery/fields.ts";
 import { hasStatus } from "../../kube/errors.ts";
 import type { KubeObject } from "../../kube/object.ts";
 import { type ChartProgram, useHelm } from "./charts.ts";
-import { type CommandResult, succeed } from "./command.ts";
+import { type CommandResult, runCommand, succeed } from "./command.ts";
 import { pulumiStack } from "./pulumi-cli.ts";
 import { type RealApiServer, startRealApiServer } from "./real-api-server.ts";
 
@@ -50,13 +50,20 @@ export class ChartStack {
 
   readonly destroy = (options: RunOptions = {}): Promise<CommandResult> => this.#run("destroy", options);
 
+  readonly helm = (...args: readonly string[]): Promise<CommandResult> =>
+    this.#withJobs(runCommand("helm", [...args, "--kubeconfig", this.server.kubeconfigPath], {}), "");
+
   readonly settings = (namespace = "default"): Promise<KubeObject | undefined> =>
     this.server.client.find<KubeObject>(`/api/v1/namespaces/${namespace}/configmaps/db`);
 
-  async #run(verb: string, { flags = [], failing = "", env }: RunOptions): Promise<CommandResult> {
+  #run(verb: string, { flags = [], failing = "", env }: RunOptions): Promise<CommandResult> {
     const command = this.#pulumi([verb, "--yes", ...flags], {
       env: { ...env, KEELSON_STATE: this.folder, TEST_KUBECONFIG: this.server.kubeconfigPath },
     });
+    return this.#withJobs(command, failing);
+  }
+
+  async #withJobs(command: Promise<CommandResult>, failing: string): Promise<CommandResult> {
     let result: CommandResult | undefined;
     while ((result = await Promise.race([command, setTimeout(300, undefined)])) === undefined) {
       await this.#runJobs(failing).catch((error: unknown) => {

@@ -1,5 +1,8 @@
 import type * as pulumi from "@pulumi/pulumi";
-import { helmReleaseOf, hookPhasesOf, isReleaseHook } from "../../../delivery/hooks.ts";
+import { hasDeletePolicy, helmReleaseOf, hookPhasesOf, isReleaseHook } from "../../../delivery/hooks.ts";
+import type { Cluster } from "../../cluster/cluster.ts";
+import { promiseOf } from "../../sdk/promise-of.ts";
+import { deleteHooks } from "./live-objects.ts";
 import { readStackState } from "../../guard/stack-state.ts";
 import type { ObjectInputs } from "../../objects/kubernetes-object.ts";
 import type { OrderedObject, Plan } from "../../objects/order.ts";
@@ -17,6 +20,9 @@ export class ChartHooks {
   /** The indexes of the objects that each object waits for. */
   readonly before: Promise<readonly (readonly number[])[]>;
   readonly #runs: Promise<ReadonlyMap<string, HookRun>>;
+  readonly #cluster: Cluster;
+  /** The hooks of this run that their delete policy removes afterwards. */
+  readonly #disposable: OrderedObject[] = [];
   readonly #stored: Promise<ReadonlySet<string>>;
 
   constructor(
@@ -25,6 +31,7 @@ export class ChartHooks {
     app: Omit<HookedRelease, "objects">,
     parent: pulumi.Resource,
   ) {
+    this.#cluster = app.cluster;
     const releases = new Set(plan.objects.filter(isChartHook).filter(isReleaseHook).map(helmReleaseOf));
     const runs = [...releases].map(async (release) => {
       const objects = plan.objects.filter((object) => helmReleaseOf(object) === release);
@@ -53,10 +60,13 @@ export class ChartHooks {
       return isStored ? { inputs, options: { ignoreChanges: ["metadata.namespace", "spec"] } } : undefined;
     const isDue = hookPhasesOf(hook).some((phase) => phase.endsWith(`-${run.operation}`));
     // The app may still need a Secret or ServiceAccount that an install hook has created.
-    if (hook.kind !== "Job" && hook.kind !== "Pod")
+    if (hook.kind !== "Job" && hook.kind !== "Pod" && !isDisposable(hook))
       return isDue || isStored ? { inputs, options: {} } : undefined;
-    // A refresh drops a Job that has expired. It must not run a second time.
+    // A refresh drops a hook that has expired or was deleted. It must not run a second time.
     if (!isDue || (run.isDone && !isStored)) return undefined;
+    // Helm leaves its hooks in the cluster, and a Job that has finished would not run again.
+    if (!isStored) await deleteHooks(this.#cluster, [hook]);
+    if (!run.isDone && isDisposable(hook)) this.#disposable.push(hook);
     const { annotations } = inputs.metadata as { readonly annotations?: object };
     const metadata = {
       ...inputs.metadata,
@@ -67,9 +77,26 @@ export class ChartHooks {
       options: {
         replaceOnChanges: [`metadata.annotations["${attemptAnnotation}"]`],
         deleteBeforeReplace: true,
+        // Applying a finished hook again after an interrupted run would recreate it if it is gone.
+        ignoreChanges: ["metadata.namespace", "metadata.selfLink"],
       },
     };
   }
+
+  /** Follows the delete policy `hook-succeeded` once all resources of the app have succeeded. */
+  async cleanUp(resources: Promise<readonly pulumi.Resource[]>): Promise<void> {
+    const [registered] = await Promise.allSettled([resources]);
+    if (registered.status === "rejected") return;
+    const ended = await Promise.allSettled(registered.value.map(({ urn }) => promiseOf(urn)));
+    if (ended.every(({ status }) => status === "fulfilled"))
+      await deleteHooks(this.#cluster, this.#disposable);
+  }
+}
+
+/** A delete policy never deletes a kind that holds data. */
+function isDisposable(hook: OrderedObject): boolean {
+  const holdsData = /^(Namespace|CustomResourceDefinition|PersistentVolume(Claim)?)$/u.test(hook.kind);
+  return hasDeletePolicy(hook, "hook-succeeded") && !holdsData;
 }
 
 const attemptAnnotation = "keelson.dev/hook-attempt";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import * as pulumi from "@pulumi/pulumi";
 import { WebService } from "../../../constructs/index.ts";
 import type { Chart } from "cdk8s";
-import { claimsStillAwaited } from "../../../stacks/objects/claims.ts";
+import { stillAwaited } from "../../../stacks/objects/still-awaited.ts";
 import { Workload } from "../../../stacks/components/workload.ts";
 import { backendsOf } from "../../../stacks/objects/backends.ts";
 import { type MockedEngine, mockEngine } from "../../support/mocked-engine.ts";
@@ -118,15 +118,34 @@ describe("a PersistentVolumeClaim", () => {
 
     assert.match(JSON.stringify(engine.find(name).inputs), /skipAwait/);
   });
+});
 
-  for (const [what, record, isAnnotated] of [
-    ["is not updated only to skip the wait", { objects: { [name]: "same" } }, false],
-    ["stays so in later runs", { objects: { [name]: "same" }, awaitedClaims: [name] }, false],
-    ["skips the wait with its next change", { objects: { [name]: "other" }, awaitedClaims: [name] }, true],
-    ["keeps skipping it afterwards", { objects: { [name]: "same" }, awaitedClaims: [] }, true],
+describe("stillAwaited", () => {
+  const [claim, service] = ["edge/shop/PersistentVolumeClaim/shop/data", "edge/shop/Service/shop/web"];
+  const objects = { [service]: "same", [claim]: "same" };
+
+  for (const [title, record, expected] of [
+    ["lists the Services of the first release, which recorded nothing", {}, [service]],
+    ["lists Services and claims of a release that awaited both", { objects }, [service, claim]],
+    ["reads the record of a release that awaited only claims", { objects, skipsWaits: true }, [claim]],
+    [
+      "reads the record of a release that listed the claims",
+      { objects, skipsWaits: true, awaitedClaims: [] },
+      [],
+    ],
+    ["keeps an object that has not changed", { objects, awaited: [claim] }, [claim]],
+    [
+      "drops an object with its next change",
+      { objects: { ...objects, [service]: "old" }, awaited: [service] },
+      [],
+    ],
   ] as const) {
-    it(`of an earlier release ${what}`, () => {
-      assert.deepEqual(claimsStillAwaited({ [name]: "same" }, record), isAnnotated ? [] : [name]);
+    it(title, () => {
+      assert.deepEqual(stillAwaited(objects, record, true), expected);
     });
   }
+
+  it("lists nothing for a new Workload", () => {
+    assert.deepEqual(stillAwaited(objects, {}, false), []);
+  });
 });
