@@ -66,7 +66,7 @@ function declareGroup<Args extends MachineArgs>(cloud: Cloud<Args>, args: Args, 
 }
 
 function countOf<Args extends MachineArgs>(cloud: Cloud<Args>, args: Args, group: HostGroup): number {
-  const { count = 1, size, price, spot = false } = args;
+  const { count = 1, size, price, spot = false, zones } = args;
   if (typeof count === "number") return count;
   const labels = {
     ...placementLabels(cloud.name, { size, spot, ...(price !== undefined && { price }) }),
@@ -74,7 +74,11 @@ function countOf<Args extends MachineArgs>(cloud: Cloud<Args>, args: Args, group
     "kubernetes.io/arch": isArm(cloud, args) ? "arm64" : "amd64",
     "kubernetes.io/os": "linux",
   };
-  return poolCount({ ...group, taints: group.taints ?? [] }, count, { size, labels });
+  return poolCount({ ...group, taints: group.taints ?? [] }, count, {
+    size,
+    labels,
+    ...(zones && { zones }),
+  });
 }
 
 function isArm(cloud: Pick<Cloud<never>, "isArm">, { size, arch }: Pick<Batch, "size" | "arch">): boolean {

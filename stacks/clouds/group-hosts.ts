@@ -6,7 +6,7 @@ import type { Bastion } from "./bastion.ts";
 import type { CloudGroup, MachineFactory } from "./cloud.ts";
 import { shapeDigest, type Sizing } from "./common.ts";
 import { bootedHost, type CloudMachine } from "./first-boot.ts";
-import { withMembers } from "./load-balancer.ts";
+import { groupBalancer } from "./members.ts";
 import type { CloudNetworkArgs } from "./network.ts";
 import { ResizeGate, SshKey } from "./resources.ts";
 import { limitSurge } from "./successions.ts";
@@ -81,9 +81,15 @@ export function declareHosts(
       labels,
       cloud,
     };
-    return { host, name, machine: isControlPlane ? machine : replacedWithMachine(machine), booted };
+    return {
+      host,
+      name,
+      nodeName: machine.nodeName,
+      machine: isControlPlane ? machine : replacedWithMachine(machine),
+      booted,
+    };
   });
-  if (factory.balancer) group.balancers[group.name] = withMembers(factory.balancer, made);
+  if (factory.balancer) group.balancers[group.name] = groupBalancer(group, factory.balancer, made);
   return Object.fromEntries(made.map(({ host, booted }) => [host, booted]));
 }
 

@@ -1,7 +1,6 @@
-import * as pulumi from "@pulumi/pulumi";
+import type * as pulumi from "@pulumi/pulumi";
 import { defaultApiPort } from "../../clusters/endpoint.ts";
 import { type ClientAddress as GatewayClientAddress, gatewayPorts } from "../../platform/gateway/entrance.ts";
-import type { DeclareLoadBalancer } from "../components/machines.ts";
 import type { CloudMachine } from "./first-boot.ts";
 import { dependingOn, flag, object, record, satisfying } from "../../validation/schema.ts";
 import { nonEmptyName } from "./schemas.ts";
@@ -125,34 +124,4 @@ export function poolListeners({
     isGateway: true,
   }));
   return gateway ? [...forGateway, ...own] : own;
-}
-
-/**
- * Each member depends on its node, so it receives traffic only after the node has joined, and none once its drain
- * starts.
- */
-export function withMembers(
-  { address, add, afterMembers }: CloudLoadBalancer,
-  members: readonly { readonly host: string; readonly name: string; readonly machine: CloudMachine }[],
-): DeclareLoadBalancer {
-  return (nodes) => {
-    const added = members.flatMap(({ host, name, machine }) =>
-      add(name, machine, [nodes[host] ?? []].flat()),
-    );
-    afterMembers?.(added);
-    // Unlike the id of a new member, its URN is known in a preview.
-    return pulumi.all([address, ...added.map(({ urn }) => urn)]).apply(([known = ""]) => {
-      if (!pulumi.runtime.isDryRun()) waitForHealthChecks();
-      return known;
-    });
-  };
-}
-
-/**
- * A new member receives traffic only after `retries` successful health checks, which the Pulumi providers do not wait
- * for.
- * Pulumi deletes the old members when the program exits, so this keeps it running for that long.
- */
-function waitForHealthChecks(): void {
-  setTimeout(() => undefined, (healthCheck.retries + 1) * healthCheck.interval * 1000);
 }

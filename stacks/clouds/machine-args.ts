@@ -16,7 +16,7 @@ export interface CommonArgs extends Omit<Sizing, "count">, NetworkArgs {
    * The number of machines. For a pool, `{ min, max }` lets `keelson autoscale` choose it.
    * @default 1
    */
-  readonly count?: number;
+  readonly count?: number | CountRange;
   /**
    * For a pool: how many machines it may have beyond `count` while its size, image or zones change. One `pulumi up` then
    * replaces the machines a few at a time.
@@ -73,11 +73,11 @@ const common: ArgumentSchemas<Omit<CommonArgs, "next">> = {
 };
 
 /** What the core reads of any cloud's arguments. */
-export type MachineArgs = Omit<CommonArgs, "count"> &
-  BalancerArgs & { readonly count?: number | CountRange; readonly spot?: boolean; readonly image?: string };
+export type MachineArgs = CommonArgs &
+  BalancerArgs & { readonly spot?: boolean; readonly image?: string; readonly zones?: readonly string[] };
 
 /** The largest number of machines that `count` allows. */
-export function maxCountOf({ count = 1 }: Pick<MachineArgs, "count">): number {
+function maxCountOf({ count = 1 }: Pick<CommonArgs, "count">): number {
   return typeof count === "number" ? count : count.max;
 }
 

@@ -8,12 +8,12 @@ import { mapValues } from "../sdk/map-values.ts";
 import type { HostArgs } from "../sdk/resources.ts";
 import { type BareMetalClusterArgs, bareMetalClusterSchema, type Pool } from "./bare-metal-args.ts";
 import { rejectUnknownArguments } from "./arguments.ts";
+import { declarePoolMembers, gatewayEntrance, type GroupBalancer } from "./cloud-balancers.ts";
 import { cloudIntegration } from "./cloud-integration.ts";
 import { publicKubeconfig, rejectAnnouncedAddresses } from "./cloud-network.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import {
   type CloudHost,
-  type DeclareLoadBalancer,
   type HostGroup,
   areCloudMachines,
   declareMachines,
@@ -67,7 +67,7 @@ export class BareMetalCluster extends pulumi.ComponentResource implements SshClu
     const disposable = hostsOf(given).every(areCloudMachines);
     this.cloud = disposable ? machines?.cloud : undefined;
     rejectAnnouncedAddresses({ name, cloud: this.cloud }, given.platform, given.controlPlane.endpoint);
-    const balancers: Record<string, DeclareLoadBalancer> = {};
+    const balancers: Record<string, GroupBalancer> = {};
     const serving = deferred<Awaited<HostGroup["serving"]>>();
     const integration = cloudIntegration(name, given.platform, this.cloud);
     const integrations = integrationsOf(given.platform);
@@ -80,7 +80,7 @@ export class BareMetalCluster extends pulumi.ComponentResource implements SshClu
       serving: serving.promise,
     });
     const { controlPlane: apiBalancer, ...poolBalancers } = balancers;
-    const apiAddress = apiBalancer?.({});
+    const apiAddress = apiBalancer?.declareMembers().address;
     rejectDuplicateHostNames(name, hostsOf(args));
     const { endpoint, hosts, kubelet, files, hooks, ...settings } = args.controlPlane;
     const cluster = declareCluster(this, name, args, {
@@ -94,18 +94,17 @@ export class BareMetalCluster extends pulumi.ComponentResource implements SshClu
       workers: allWorkers(name, args),
       settings,
       disposable,
+      entrance: gatewayEntrance(name, poolBalancers, given.platform),
       integration,
       ...(machines?.opensApi && { publish: (kubeconfig) => publicKubeconfig(kubeconfig, hosts, apiAddress) }),
       ...(endpoint === undefined ? {} : { endpoint }),
     });
+    const members = declarePoolMembers(poolBalancers, cluster);
+    serving.resolve(members.serving);
     this.name = name;
     this.labels = cluster.labels;
     this.kubeconfig = cluster.kubeconfig;
-    this.loadBalancers = {
-      ...(apiAddress && { controlPlane: apiAddress }),
-      ...mapValues(poolBalancers, (declareMembers) => declareMembers(cluster.workers)),
-    };
-    serving.resolve(mapValues(cluster.workers, (node) => [node]));
+    this.loadBalancers = { ...(apiAddress && { controlPlane: apiAddress }), ...members.addresses };
     this.certificates = cluster.certificates;
     this.#cluster = cluster;
     this.profile = cluster.profile;
@@ -114,7 +113,7 @@ export class BareMetalCluster extends pulumi.ComponentResource implements SshClu
     this.deletedWith = cluster.deletedWith;
     this.digestKey = cluster.digestKey;
     this.definitions = cluster.definitions;
-    this.gatewayAddress = cluster.gatewayAddress;
+    this.gatewayAddress = members.gatewayAddress ?? cluster.gatewayAddress;
     this.registerOutputs({ kubeconfig: this.kubeconfig, clusterId: this.clusterId });
   }
 

@@ -1,6 +1,7 @@
 import type * as pulumi from "@pulumi/pulumi";
 import type { Network, Taint } from "../../clusters/cluster.ts";
 import type { BareMetalHost } from "./bare-metal-args.ts";
+import type { GroupBalancer } from "./cloud-balancers.ts";
 import type { CloudIntegration } from "./cloud-integration.ts";
 import type { HostArgs } from "../sdk/resources.ts";
 
@@ -52,14 +53,8 @@ export interface HostGroup {
   /** The Pulumi parent of the machines. */
   readonly parent: pulumi.ComponentResource;
   /** A group that has a load balancer adds it here, under the group's name. */
-  readonly balancers: Record<string, DeclareLoadBalancer>;
+  readonly balancers: Record<string, GroupBalancer>;
 }
-
-/**
- * Declares the members of a cloud load balancer and returns its address. Each member depends on its host's entry in
- * `nodes`.
- */
-export type DeclareLoadBalancer = (nodes: Readonly<Record<string, pulumi.Resource>>) => pulumi.Output<string>;
 
 /** Cloud machines that are not declared yet. */
 export interface Machines {

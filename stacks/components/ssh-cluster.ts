@@ -34,6 +34,7 @@ import { declareIdentity } from "./adopt.ts";
 import { apiRoute } from "./api-route.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { type ClusterTraits, recordTraits } from "../cluster/traits.ts";
+import type { GroupBalancer, JoinedCluster } from "./cloud-balancers.ts";
 import type { CloudIntegration } from "./cloud-integration.ts";
 import { digestKeyOf } from "./digest-key.ts";
 import { adoptedClusterLookups } from "./cluster-lookups.ts";
@@ -57,6 +58,8 @@ export interface SshClusterHosts extends Pick<ClusterTraits, "machine"> {
   readonly disposable?: boolean;
   /** Set if an add-on uses the API of the hosts' cloud. @default - none */
   readonly integration?: CloudIntegration | undefined;
+  /** The cloud load balancer that leads to the gateway. @default - none */
+  readonly entrance?: GroupBalancer["entrance"];
   /** Converts the kubeconfig for clients outside the nodes' network. @default - it needs no conversion */
   readonly publish?: (kubeconfig: pulumi.Output<string>) => pulumi.Output<string>;
 }
@@ -87,7 +90,7 @@ export function declareCluster(
   name: string,
   args: SshClusterArgs,
   given: SshClusterHosts,
-): SshCluster & { readonly workers: Readonly<Record<string, WorkerNode>> } {
+): SshCluster & JoinedCluster {
   // Add-ons are planned first, because the nodes preload their images. The lookups run only when the add-ons are
   // rendered.
   const lookups = adoptedClusterLookups({
@@ -101,7 +104,8 @@ export function declareCluster(
     ...lookups,
     addressesInUse: addressesInUse(args, withoutLateWorkers(given)),
     freeAddresses: given.freeAddresses,
-    ...(given.integration && { cloud: given.integration.target() }),
+    cloud: given.integration?.target(),
+    entrance: given.entrance,
     selfManaged: { workerCount: Object.keys(given.workers).length, backup },
   });
 
@@ -139,9 +143,9 @@ export function declareCluster(
   recordTraits(cluster, { readCrd: lookups.lookUpCrd, ...pickDefined(given, ["machine"]) });
   if (api.ssh !== undefined && given.publish === undefined) recordTraits(cluster, { ssh: api.ssh });
 
-  const deployed = deployAddOns(parent, cluster, addOns, args.platform?.engine, nodes);
-  given.integration?.declareReleases({ parent, cluster, access, workloads: new Map(), nodes });
-  return Object.assign(cluster, { workers }, deployed);
+  const deployed = deployAddOns(parent, cluster, addOns, args.platform ?? {}, nodes);
+  given.integration?.declareReleases({ parent, cluster, access, workloads: deployed.workloads, nodes });
+  return Object.assign(cluster, { workers, access }, deployed);
 }
 
 /** The provider's resources for one cluster. */

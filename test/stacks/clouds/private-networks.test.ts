@@ -86,7 +86,7 @@ describe("a cluster on cloud machines", () => {
   });
 
   it("starts an autoscaled pool with its minimum", async () => {
-    await valueOf(declare({}, { count: { min: 2, max: 5 } as never }).provider.urn);
+    await valueOf(declare({}, { count: { min: 2, max: 5 } }).provider.urn);
 
     assert.equal(all("WorkerNode").length, 2);
   });
@@ -120,14 +120,8 @@ describe("a cluster on cloud machines", () => {
       /network.cidr: differs from the control plane's/,
     ],
     "a bastion for a pool only": [[{}, { bastion: true }], /bastion: differs from the control plane's/],
-    "an autoscaled control plane": [
-      [{ count: { min: 1, max: 3 } as never }],
-      /a control plane is not autoscaled/,
-    ],
-    "swapped bounds": [
-      [{}, { count: { min: 3, max: 1 } as never }],
-      /count.min: must not be greater than max/,
-    ],
+    "an autoscaled control plane": [[{ count: { min: 1, max: 3 } }], /a control plane is not autoscaled/],
+    "swapped bounds": [[{}, { count: { min: 3, max: 1 } }], /count.min: must not be greater than max/],
     "no spare machine": [[{}, { maxSurge: 0 }], /maxSurge: expected an integer of at least 1/],
     "maxSurge on the control plane": [[{ maxSurge: 1 }], /control plane machines are never replaced/],
   };
