@@ -16,7 +16,7 @@ export interface CommonArgs extends Omit<Sizing, "count">, NetworkArgs {
    * The number of machines. For a pool, `{ min, max }` lets `keelson autoscale` choose it.
    * @default 1
    */
-  readonly count?: number | CountRange;
+  readonly count?: number | Readonly<CountRange>;
   /**
    * For a pool: how many machines it may have beyond `count` while its size, image or zones change. One `pulumi up` then
    * replaces the machines a few at a time.

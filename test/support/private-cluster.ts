@@ -1,33 +1,28 @@
 import assert from "node:assert/strict";
-import { appAnswers, watchApp } from "../support/clouds/cloud-cluster.ts";
-import { CloudMachines } from "../support/clouds/cloud-machines.ts";
-import { CloudStack } from "../support/clouds/cloud-stack.ts";
-import { HetznerApi } from "../support/clouds/hetzner-api.ts";
-import { OpenstackApi } from "../support/clouds/openstack-api.ts";
-import { openstackPlugin } from "../support/clouds/openstack-plugin.ts";
-import { succeed } from "../support/command.ts";
-import { describeLong } from "../support/long.ts";
-import { skipWithoutLocalMachines } from "../support/skip.ts";
+import { appAnswers, watchApp } from "./clouds/cloud-cluster.ts";
+import { CloudMachines } from "./clouds/cloud-machines.ts";
+import { CloudStack } from "./clouds/cloud-stack.ts";
+import type { HetznerApi } from "./clouds/hetzner-api.ts";
+import type { OpenstackApi } from "./clouds/openstack-api.ts";
+import { succeed } from "./command.ts";
+import { describeLong } from "./long.ts";
+import { skipWithoutLocalMachines } from "./skip.ts";
 
-const clouds = {
-  hetzner: {
-    start: (machines: CloudMachines) => HetznerApi.start(machines),
-    env: () => Promise.resolve({}),
-    sizes: ["cx23", "cx33"],
-  },
-  openstack: {
-    start: (machines: CloudMachines) => OpenstackApi.start(machines),
-    env: async () => ({ PATH: await openstackPlugin() }),
-    sizes: ["m1.medium", "m1.large"],
-  },
-} as const;
+export interface EmulatedCloud {
+  readonly start: (machines: CloudMachines) => Promise<HetznerApi | OpenstackApi>;
+  /** What Pulumi needs besides the API's own variables. */
+  readonly env?: () => Promise<Readonly<Record<string, string>>>;
+  /** A small machine type and a larger one. */
+  readonly sizes: readonly [string, string];
+}
 
 interface Node {
   readonly metadata: { readonly name: string; readonly labels: Readonly<Record<string, string>> };
   readonly spec: { readonly providerID?: string };
 }
 
-for (const [cloud, { start, env, sizes }] of Object.entries(clouds)) {
+/** The tests of a cluster behind a bastion, whose pool is replaced node by node. */
+export function describePrivateCluster(cloud: string, { start, env, sizes }: EmulatedCloud): void {
   describeLong(`a private cluster on ${cloud}`, () => {
     const [small, large] = sizes;
     const machines = new CloudMachines(`p${cloud}`);
@@ -38,7 +33,7 @@ for (const [cloud, { start, env, sizes }] of Object.entries(clouds)) {
     before(async function () {
       skipWithoutLocalMachines(this);
       api = await start(machines);
-      stack = await CloudStack.open("test/e2e/programs/cloud-private", { ...api.env, ...(await env()) });
+      stack = await CloudStack.open("test/e2e/programs/cloud-private", { ...api.env, ...(await env?.()) });
       await stack.set({ cloud, controlPlaneSize: small, size: small });
     });
 
