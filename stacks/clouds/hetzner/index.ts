@@ -15,7 +15,6 @@ import { oncePerCluster } from "../common.ts";
 import { userDataOf } from "../first-boot.ts";
 import { hetznerBalancer } from "./load-balancer.ts";
 import { declareNetwork, labelsOf } from "./network.ts";
-import { maxCountOf } from "../machine-args.ts";
 import { checkedServerType } from "./resize.ts";
 import { anyInput, nonEmptyName } from "../schemas.ts";
 
@@ -78,11 +77,11 @@ function conflicts(args: HetznerArgs): readonly Problem[] {
   return [...exposedApi(args), ...undersizedLoadBalancer(args)];
 }
 
-function undersizedLoadBalancer(args: HetznerArgs): readonly Problem[] {
-  const { loadBalancer = false } = args;
+function undersizedLoadBalancer({ loadBalancer = false, count = 1 }: HetznerArgs): readonly Problem[] {
   if (loadBalancer === false) return [];
   const options = loadBalancer === true ? {} : loadBalancer;
-  if ((options.size ?? "lb11") !== "lb11" || (maxCountOf(args) <= 25 && poolListeners(options).length <= 5)) return [];
+  const most = typeof count === "number" ? count : count.max;
+  if ((options.size ?? "lb11") !== "lb11" || (most <= 25 && poolListeners(options).length <= 5)) return [];
   return [
     {
       ...invalid("loadBalancer", 'the type "lb11" supports at most 25 machines and 5 ports'),
