@@ -77,7 +77,7 @@ export type MachineArgs = CommonArgs &
   BalancerArgs & { readonly spot?: boolean; readonly image?: string; readonly zones?: readonly string[] };
 
 /** The largest number of machines that `count` allows. */
-function maxCountOf({ count = 1 }: Pick<CommonArgs, "count">): number {
+export function maxCountOf({ count = 1 }: Pick<CommonArgs, "count">): number {
   return typeof count === "number" ? count : count.max;
 }
 

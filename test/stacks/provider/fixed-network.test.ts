@@ -40,7 +40,7 @@ describe("the network of a control plane on cloud machines", () => {
     assert.rejects(change(existing, { ...existing, id: "vpc-2" }), /Restore network.id to "vpc-1"/));
 
   it("keeps its public addresses when a bastion is added", () =>
-    assert.rejects(change(undefined, { ...network, isPrivate: true }), /Set publicAddresses: true/));
+    assert.rejects(change(undefined, { ...network, isPrivate: true }), /Addresses: true on the control plane/));
 
   it("may be corrected until the control plane runs", () =>
     change(existing, { ...existing, id: "vpc-2" }, false));
