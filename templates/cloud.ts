@@ -1,6 +1,7 @@
 import { Config } from "@pulumi/pulumi";
 import { hetzner } from "keelson/clouds/hetzner";
-import { BareMetalCluster, Workload } from "keelson/stacks";
+import { Route } from "keelson/constructs";
+import { CloudCluster, Workload } from "keelson/stacks";
 import { shop } from "./shop.ts";
 
 const config = new Config();
@@ -8,12 +9,26 @@ const config = new Config();
 // ranges:
 // pulumi config set sshFrom 203.0.113.0/24,198.51.100.7/32
 const sshFrom = config.get("sshFrom")?.split(",");
-const servers = { size: config.get("size") ?? "cx23", openPorts: [30080], ...(sshFrom && { sshFrom }) };
+const servers = { size: config.get("size") ?? "cx23", ...(sshFrom && { sshFrom }) };
+const workers = { count: config.getNumber("workers") ?? 2, maxSurge: 1, loadBalancer: true };
 
-const edge = new BareMetalCluster("edge", {
+const edge = new CloudCluster("edge", {
   controlPlane: { hosts: hetzner(servers) },
-  pools: { general: { hosts: hetzner({ ...servers, count: config.getNumber("workers") ?? 2 }) } },
+  pools: { general: { hosts: hetzner({ ...servers, ...workers }) } },
+  // For certificates from Let's Encrypt, set certificates: { acme: { email: "ops@example.com" } }.
+  platform: { gateway: true, certificates: true, engine: "set", wait: true },
 });
-const app = new Workload("shop", { clusters: [edge], app: shop });
 
-export const addresses = app.addresses;
+const host = config.get("host") ?? "shop.example.com";
+new Workload("shop", {
+  clusters: [edge],
+  engine: "set",
+  set: { wait: true },
+  app: (chart) => {
+    shop(chart);
+    new Route(chart, "front", { host, tls: true, to: { name: "web", namespace: "shop", port: 80 } });
+  },
+});
+
+// Point the DNS record of the host here. Until then, test with: curl -k --resolve HOST:443:ADDRESS https://HOST/
+export const { gatewayAddress } = edge;

@@ -1,23 +1,29 @@
 import * as pulumi from "@pulumi/pulumi";
 import { hetzner } from "keelson/clouds/hetzner";
-import { WebService } from "keelson/constructs";
-import { BareMetalCluster, Workload } from "keelson/stacks";
+import { canary, Route, WebService } from "keelson/constructs";
+import { CloudCluster, Workload } from "keelson/stacks";
 
 const config = new pulumi.Config();
 const servers = { size: "cx23", sshFrom: config.require("sshFrom").split(",") };
-const workers = { size: config.get("size") ?? servers.size, count: config.getNumber("workers") ?? 1 };
-const loadBalancer = { ports: { 80: 30080 } };
+const count = config.getNumber("workers") ?? 2;
+const addOns = { gateway: true, certificates: true, storage: true, monitoring: true, rollouts: true };
 
-const edge = new BareMetalCluster("edge", {
+const edge = new CloudCluster("edge", {
   controlPlane: { hosts: hetzner(servers) },
-  pools: { general: { hosts: hetzner({ ...servers, ...workers, loadBalancer, surge: true }) } },
+  pools: { general: { hosts: hetzner({ ...servers, count, maxSurge: 1, loadBalancer: true }) } },
+  platform: { ...addOns, engine: "set", wait: true },
 });
 
 new Workload("shop", {
   clusters: [edge],
+  engine: "set",
+  set: { wait: true },
   app: (chart) => {
-    const image = "nginxinc/nginx-unprivileged:1.29";
-    new WebService(chart, "web", { image, port: 8080, expose: { nodePort: 30080 } });
+    const podinfo = { image: "ghcr.io/stefanprodan/podinfo:6.9.2", user: 100, port: 9898 } as const;
+    const env = { PODINFO_UNHEALTHY: config.get("broken") ?? "false" };
+    const rollout = canary({ steps: [25, 50], stepSeconds: 20 });
+    const web = new WebService(chart, "web", { ...podinfo, env, health: { ready: "/readyz" }, rollout });
+    new Route(chart, "front", { host: "shop.example.com", tls: true, to: web });
   },
 });
-export const { loadBalancers } = edge;
+export const { gatewayAddress } = edge;

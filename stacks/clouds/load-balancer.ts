@@ -92,7 +92,7 @@ export interface CloudLoadBalancer {
     dependsOn: pulumi.Resource[],
   ) => readonly pulumi.Resource[];
   /** Declares what must wait for all members, such as moving a floating address to a replacement load balancer. */
-  readonly afterMembers?: (members: pulumi.Resource[]) => void;
+  readonly afterMembers?: (members: pulumi.Resource[]) => readonly pulumi.Resource[];
 }
 
 /** Times are in seconds. Octavia requires the timeout to be below the interval. */

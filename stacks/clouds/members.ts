@@ -57,7 +57,7 @@ export function groupBalancer(
       const serving = new MemberWait(`${member.name}-serving`, { subject, seconds }, { parent });
       return { host: member.host, added, serving };
     });
-    balancer.afterMembers?.(declared.flatMap(({ added }) => added));
+    const attached = balancer.afterMembers?.(declared.flatMap(({ added }) => added)) ?? [];
     // Members that were added before the gateway was installed have failed their health checks until now.
     const dependsOn = cluster?.workloads.get("gateway");
     const started =
@@ -65,7 +65,7 @@ export function groupBalancer(
         ? [new MemberWait(`${plan.name}-gateway`, { subject: address, seconds }, { parent, dependsOn })]
         : [];
     // The address must not depend on a member: whatever uses it would be replaced with that member's machine.
-    const done = whenDone([...declared.map(({ serving }) => serving), ...started]);
+    const done = whenDone([...declared.map(({ serving }) => serving), ...attached, ...started]);
     return {
       address: address.apply((known) => done.then(() => known)),
       serving: Object.fromEntries(declared.map(({ host, added, serving }) => [host, [...added, serving]])),

@@ -20,19 +20,16 @@ export interface HetznerNetwork {
 /**
  * Declares the cluster's network, unless it exists. Hetzner has no NAT service, so the bastion is the NAT gateway of
  * servers without a public address.
- *
- * @throws KeelsonError KEELSON_INVALID_INPUT if such servers would have no route to the internet
  */
 export function declareNetwork(group: CloudGroup, zone: string): HetznerNetwork {
   const { cidr, existing } = group.network;
   // All subnets of a network are in one zone (docs.hetzner.com/cloud/networks/faq).
-  const own = ownNetwork(group, { "network zone": zone });
-  const place = own ?? existingPlace(group);
+  const place = ownNetwork(group, { "network zone": zone }) ?? existingPlace(group);
   if (group.publicAddresses) {
     const isNat = group.role === "bastion" && existing === undefined;
     return { ...place, egress: [], cloudConfig: isNat ? atEveryBoot(masquerade(cidr)) : {} };
   }
-  const egress = own === undefined ? [] : [natRoute(group, {})];
+  const egress = natRoute(group, {});
   return { ...place, egress, cloudConfig: atEveryBoot(routeThroughNetwork(cidr)) };
 }
 
@@ -71,19 +68,13 @@ function existingPlace({ cluster, network: { existing } }: CloudGroup): Place {
 }
 
 const natRoute = oncePerCluster((group: CloudGroup) => {
-  const { cluster, name, parent, bastion } = group;
+  const { cluster, parent, bastion } = group;
   const networkId = ownNetwork(group, {})?.networkId;
-  if (bastion === undefined || networkId === undefined)
-    throw new KeelsonError(
-      "KEELSON_INVALID_INPUT",
-      `Cannot declare "${name}" of cluster "${cluster}" without public addresses: Hetzner has no NAT service, so its servers could not download packages and images`,
-      {
-        fix: "Set bastion: true on the control plane's machines, which makes the bastion their NAT gateway. Or set network.id to a network that has a route to the internet",
-      },
-    );
+  // The owner of an existing network provides the route. In a new one, private servers always have a bastion.
+  if (bastion === undefined || networkId === undefined) return [];
   const route = { networkId, destination: "0.0.0.0/0", gateway: bastion.privateAddress };
   // A network can have only one route to a destination.
-  return new NetworkRoute(cluster, route, { parent, deleteBeforeReplace: true });
+  return [new NetworkRoute(cluster, route, { parent, deleteBeforeReplace: true })];
 });
 
 /** Runs a script as a service, because it must not hold up the boot. systemd would expand a dollar sign in it. */

@@ -4,6 +4,7 @@ import { Member } from "@pulumi/openstack/loadbalancer/member.js";
 import { Monitor } from "@pulumi/openstack/loadbalancer/monitor.js";
 import { Pool } from "@pulumi/openstack/loadbalancer/pool.js";
 import { FloatingIp } from "@pulumi/openstack/networking/floatingIp.js";
+import { FloatingIpAssociate } from "@pulumi/openstack/networking/floatingIpAssociate.js";
 import * as pulumi from "@pulumi/pulumi";
 import { type LoadBalancerPlan, type CloudLoadBalancer, healthCheck } from "../load-balancer.ts";
 
@@ -35,7 +36,8 @@ export function openstackBalancer(
     { ...where, tags, vipSubnetId: subnetId, ...(size !== undefined && { flavorId: size }) },
     { parent, dependsOn: links },
   );
-  const floating = { ...where, tags, pool, portId: balancer.vipPortId };
+  const description = pulumi.interpolate`The address of load balancer ${balancer.id}`;
+  const { address } = new FloatingIp(`${name}-balancer`, { ...where, tags, pool, description }, { parent });
   const { interval: delay, timeout, retries } = healthCheck;
   const probe = healthPath === undefined ? { type: "TCP" } : { type: "HTTPS", urlPath: healthPath };
   const tcp = { ...where, protocol: "TCP" };
@@ -57,13 +59,13 @@ export function openstackBalancer(
     );
     return { port, member: { ...where, poolId, protocolPort: to } };
   });
-  const [address, resolveAddress] = pulumi.deferredOutput<string>();
   return {
     address,
     // Amphorae connect from addresses of their own in the subnet, which change when Octavia replaces them.
     clientAddress: { by: "proxyProtocol", from: [cidr] },
     afterMembers: (dependsOn) => {
-      resolveAddress(new FloatingIp(`${name}-balancer`, floating, { parent, dependsOn }).address);
+      const link = { ...where, floatingIp: address, portId: balancer.vipPortId };
+      return [new FloatingIpAssociate(`${name}-balancer`, link, { parent, dependsOn })];
     },
     add: (machine, { privateAddress }, dependsOn) =>
       pools.map(

@@ -41,7 +41,7 @@ describe("the example", () => {
     pulumi.runtime.setAllConfig({});
   });
 
-  for (const [cloud, page] of Object.entries({ hetzner: "clouds", eks: "managed-clusters" })) {
+  for (const [cloud, page] of Object.entries({ hetzner: "cloud-load-balancers", eks: "managed-clusters" })) {
     it(`for ${cloud} is the program of its guide`, async () => {
       const read = (path: string): Promise<string> =>
         readFile(new URL(`../../../${path}`, import.meta.url), "utf8");
@@ -51,7 +51,7 @@ describe("the example", () => {
   }
 
   for (const [cloud, machine] of Object.entries(machines)) {
-    it(`for ${cloud} has at most 25 lines, and declares machines and the app as it is written`, async () => {
+    it(`for ${cloud} has at most 30 lines, and declares machines and the app as it is written`, async () => {
       const file = new URL(`../../../examples/${cloud}/index.ts`, import.meta.url);
       pulumi.runtime.setAllConfig({
         "project:sshFrom": "203.0.113.7/32,192.0.2.0/24",
@@ -60,7 +60,7 @@ describe("the example", () => {
 
       await import(file.href);
 
-      assert.ok((await readFile(file, "utf8")).trimEnd().split("\n").length <= 25);
+      assert.ok((await readFile(file, "utf8")).trimEnd().split("\n").length <= 30);
       await waitFor({
         what: "the app",
         deadlineMs: 10_000,
