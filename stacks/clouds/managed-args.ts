@@ -2,21 +2,27 @@ import type * as pulumi from "@pulumi/pulumi";
 import type { Taint } from "../../clusters/cluster.ts";
 import {
   anything,
+  dependingOn,
   flag,
   list,
   number,
   object,
   record,
+  refine,
+  satisfying,
   type Schema,
   type Schemas,
   text,
 } from "../../validation/schema.ts";
+import { isRecord } from "../../validation/is-record.ts";
+import { parseCidr } from "../../clusters/cidr.ts";
 import { invalid, problemsOf } from "../../validation/validate.ts";
 import type { Profile } from "../../clusters/profile.ts";
 import { labelProblems, taintProblems } from "../../clusters/settings/labels-and-taints.ts";
 import type { Problem } from "../../errors.ts";
 import { profileSchema } from "../components/profile-schema.ts";
 import type { Sizing } from "./common.ts";
+import type { CountRange } from "./pool-count.ts";
 import {
   type ArgumentSchemas,
   diskSize,
@@ -27,14 +33,19 @@ import {
 } from "./schemas.ts";
 
 /** The arguments that every managed cluster has. `Grant` is how its cloud specifies a permission. */
-export interface ManagedArgs<Grant = unknown> {
+export interface ManagedArgs<Grant = unknown, Pool extends ManagedPool = ManagedPool> {
   /**
    * The Kubernetes minor version, such as `1.35`. Raise it by one per run: the control plane is upgraded first, then
    * the pools.
    */
   readonly kubernetes: Profile["kubernetes"];
   /** The worker node pools, by name. */
-  readonly pools: Readonly<Record<string, ManagedPool>>;
+  readonly pools: Readonly<Record<string, Pool>>;
+  /**
+   * The IPv4 range of the nodes' network, if keelson creates it. It cannot be changed after the cluster is created.
+   * @default - "10.0.0.0/16", or on AKS a network that AKS creates
+   */
+  readonly cidr?: string;
   /** The IPv4 CIDR blocks that may reach the public API endpoint. @default - all addresses */
   readonly apiFrom?: readonly pulumi.Input<string>[];
   /**
@@ -50,7 +61,15 @@ export interface ManagedArgs<Grant = unknown> {
   readonly profile?: Omit<Profile, "kubernetes">;
 }
 
-export interface ManagedPool extends Sizing {
+export interface ManagedPool extends Omit<Sizing, "count"> {
+  /**
+   * The number of nodes, or the limits within which the cluster autoscaler keeps it. An update keeps the number that the
+   * autoscaler chose.
+   * @default 1
+   * @example
+   * count: { min: 2, max: 10 }
+   */
+  readonly count?: number | CountRange;
   /**
    * The node image: the AMI type on EKS, the image type on GKE, the OS SKU on AKS. @default - the cloud's standard
    * Linux for the architecture of `size`
@@ -73,10 +92,27 @@ export interface ManagedPool extends Sizing {
   readonly taints?: readonly Taint[];
 }
 
+/** The limits of a pool's `count`. They are equal for a fixed count. */
+export function rangeOf({ count = 1 }: Pick<ManagedPool, "count">): CountRange {
+  return typeof count === "number" ? { min: count, max: count } : count;
+}
+
+const nodeCount = number({ min: 0, whole: true });
+const nodeRange = refine(
+  object({ min: nodeCount, max: number({ min: 1, whole: true }) }, {}),
+  ({ min, max }) => (min <= max ? [] : [{ path: ["min"], message: `must not be greater than max (${max})` }]),
+);
+
+const cidr = satisfying('an IPv4 network from /8 to /24, such as "10.20.0.0/16"', (value) => {
+  const [address, length = 0] = (typeof value === "string" ? parseCidr(value) : undefined) ?? [];
+  return address?.kind() === "ipv4" && length >= 8 && length <= 24;
+});
+
 const pool: ArgumentSchemas<ManagedPool> = {
   required: sizingSchemas.required,
   optional: {
     ...sizingSchemas.optional,
+    count: dependingOn<unknown>((value) => (isRecord(value) ? nodeRange : nodeCount)),
     image: nonEmptyName,
     diskGib: diskSize(10),
     spot: flag,
@@ -98,6 +134,8 @@ const portableName = text(
 interface ServiceRules<Args> {
   /** The schemas of the arguments that it adds to `ManagedArgs`. */
   readonly schemas: OwnSchemas<Args, ManagedArgs>;
+  /** The schemas of the settings that it adds to `ManagedPool`. @default {} */
+  readonly pool?: Schemas;
   /** The schema of one permission in `identities`. */
   readonly grant: Schema;
   /** Checks rules across arguments. Runs only if all arguments match their schemas. */
@@ -112,11 +150,11 @@ export function managedValidator<Args extends ManagedArgs>(
 }
 
 function validateArgs<Args extends ManagedArgs>(
-  { schemas, grant, conflicts }: ServiceRules<Args>,
+  { schemas, pool: poolSchemas = {}, grant, conflicts }: ServiceRules<Args>,
   name: string,
   args: Args,
 ): readonly Problem[] {
-  const common = managedSchemas(grant);
+  const common = managedSchemas(grant, poolSchemas);
   const required: Schemas = { ...common.required, ...schemas.required };
   const optional: Schemas = { ...common.optional, ...schemas.optional };
   const malformed = [
@@ -136,14 +174,15 @@ function validateArgs<Args extends ManagedArgs>(
 }
 
 /** The schemas of `ManagedArgs`. `grant` is that of one permission in `identities`. */
-function managedSchemas(grant: Schema): ArgumentSchemas<ManagedArgs> {
+function managedSchemas(grant: Schema, poolSchemas: Schemas): ArgumentSchemas<ManagedArgs> {
   const account = text(/^[-a-z\d]+\/[-.a-z\d]+$/, '"namespace/serviceAccount"');
   return {
     required: {
       kubernetes: text(/^1\.\d+$/, 'a minor version such as "1.35"'),
-      pools: record(portableName, object(pool.required, pool.optional)),
+      pools: record(portableName, object(pool.required, { ...pool.optional, ...poolSchemas })),
     },
     optional: {
+      cidr,
       apiFrom: ipv4Ranges,
       privateApi: flag,
       identities: record(account, list(grant, { unique: true })),
@@ -164,9 +203,30 @@ function validateLabelsAndTaints({ pools }: ManagedArgs): readonly Problem[] {
 /** If no node accepts CoreDNS and the other system pods, the cloud waits for them until it times out. */
 export function requireUntaintedPool({ pools }: ManagedArgs): readonly Problem[] {
   const isThere = Object.values(pools).some(
-    ({ count = 1, taints = [] }) => count > 0 && taints.every(({ effect }) => effect === "PreferNoSchedule"),
+    ({ taints = [], ...size }) =>
+      rangeOf(size).min > 0 && taints.every(({ effect }) => effect === "PreferNoSchedule"),
   );
   return isThere
     ? []
-    : [invalid("pools", "system pods such as CoreDNS need at least one pool that has nodes and no taints")];
+    : [
+        invalid(
+          "pools",
+          "system pods such as CoreDNS need at least one pool that always has nodes and has no taints",
+        ),
+      ];
+}
+
+/** Rejects settings of the network that keelson creates, if the argument `own` names an existing one. */
+export function rejectWithExistingNetwork<Args extends ManagedArgs>(
+  args: Args,
+  own: keyof Args & string,
+  settings: readonly (keyof Args & string)[],
+): readonly Problem[] {
+  if (args[own] === undefined) return [];
+  return settings
+    .filter((key) => args[key] !== undefined)
+    .map((key) => ({
+      ...invalid(key, `applies only to a network that keelson creates, but ${own} names an existing one`),
+      fix: `Remove ${key} or ${own}`,
+    }));
 }

@@ -6,13 +6,14 @@ import type { Profile } from "../../clusters/profile.ts";
 import { type Problem, ProblemsError } from "../../errors.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { createKubernetesProvider } from "../cluster/kubernetes-provider.ts";
-import { placementLabels, type Owner } from "./common.ts";
+import { placementLabels } from "./common.ts";
 import { logCostEstimate } from "./cost.ts";
-import type { ManagedArgs, ManagedPool } from "./managed-args.ts";
+import { type ManagedArgs, type ManagedPool, rangeOf } from "./managed-args.ts";
+import { type FixedSettings, type GuardedOwner, requireSameSettings } from "./managed-fixed.ts";
 import { PoolDrain, SshKey } from "./resources.ts";
 
 /** What a managed Kubernetes service implements. */
-export interface ManagedService<Args> {
+export interface ManagedService<Args extends ManagedArgs> {
   /** The name of the component class. */
   readonly kind: string;
   readonly cloud: string;
@@ -21,23 +22,38 @@ export interface ManagedService<Args> {
   /** The node label that holds the cloud's name of the pool. */
   readonly poolLabel: string;
   readonly storage: NonNullable<Profile["storage"]>;
-  readonly declare: (owner: Owner, args: Args, pools: readonly NamedPool[]) => DeclaredCluster;
+  /** The arguments whose change would replace the cluster or fail halfway, each as text. */
+  readonly fixedSettings: (args: Args) => FixedSettings;
+  readonly declare: (
+    owner: ManagedOwner,
+    args: Args,
+    pools: readonly NamedPool<Args["pools"][string]>[],
+  ) => DeclaredCluster;
 }
 
+export type ManagedOwner = Required<GuardedOwner>;
+
 /** A pool with its defaults, and all labels of its nodes. */
-export type NamedPool = ManagedPool &
+export type NamedPool<Pool extends ManagedPool = ManagedPool> = Pool &
   Required<Pick<ManagedPool, "count" | "spot" | "surge" | "labels" | "taints">> & { readonly name: string };
 
 export interface DeclaredCluster {
   /** The cloud's cluster resource. */
   readonly resource: pulumi.CustomResource;
   readonly kubeconfig: pulumi.Output<string>;
-  /** The cloud's names of the pools, in the order of the arguments. */
-  readonly poolNames: readonly pulumi.Output<string>[];
+  readonly nodeGroups: readonly NodeGroup[];
   /** Node pools, add-ons and permissions. Apps wait for them, and they are deleted only after the apps. */
   readonly parts: readonly pulumi.Resource[];
   readonly identities: Readonly<Record<string, pulumi.Output<string>>>;
   readonly listPrice?: (size: string) => Promise<number>;
+}
+
+/** A pool of the cloud. It holds the nodes of a declared pool, or those in one of its zones. */
+export interface NodeGroup {
+  readonly pool: NamedPool;
+  readonly zone?: string | undefined;
+  /** Its name in the cloud. */
+  readonly name: pulumi.Output<string>;
 }
 
 /** Taint effects as the APIs of AWS and Google Cloud spell them. */
@@ -80,24 +96,34 @@ export abstract class ManagedCluster<Args extends ManagedArgs>
     const problems = service.validate(name, args);
     if (problems.length > 0) throw new ProblemsError(`declare ${service.kind} "${name}"`, problems);
     super(`keelson:index:${service.kind}`, name, {}, options);
-    const pools = poolsOf(service.cloud, args);
-    const { resource, kubeconfig, parts, poolNames, identities, listPrice } = service.declare(
-      { cluster: name, parent: this },
+    const pools = poolsOf(service.cloud, args.pools as Readonly<Record<string, Args["pools"][string]>>);
+    const fixed = service.fixedSettings(args);
+    const checked = requireSameSettings(this, `${service.kind} "${name}"`, fixed).then(() => []);
+    const { resource, kubeconfig, parts, nodeGroups, identities, listPrice } = service.declare(
+      { cluster: name, parent: this, checked },
       args,
       pools,
     );
-    for (const pool of pools)
-      logCostEstimate(this, pool.name, pool, listPrice && (() => listPrice(pool.size)));
+    for (const pool of pools) {
+      const { min, max } = rangeOf(pool);
+      const price = listPrice && (() => listPrice(pool.size));
+      if (min < max) logCostEstimate(this, `${pool.name} at least`, { ...pool, count: min }, price);
+      logCostEstimate(this, min < max ? `${pool.name} at most` : pool.name, { ...pool, count: max }, price);
+    }
     this.name = name;
     this.cloud = service.cloud;
     this.labels = args.labels ?? {};
     this.profile = { storage: service.storage, ...args.profile, kubernetes: args.kubernetes };
     this.kubeconfig = pulumi.secret(kubeconfig);
     const declared = pools.map(({ labels }) => labels[poolLabel] ?? "").toSorted();
-    for (const [index, pool] of poolNames.entries()) {
-      const { name: own = "", drain } = pools[index] ?? {};
+    for (const {
+      pool: { name: own, drain },
+      zone,
+      name: pool,
+    } of nodeGroups) {
       const nodes = { kubeconfig: this.kubeconfig, label: service.poolLabel, pool, pools: declared, drain };
-      new PoolDrain(`${name}-${own}`, nodes, { parent: this, deletedWith: resource });
+      const logicalName = zone === undefined ? `${name}-${own}` : `${name}-${own}-${zone}`;
+      new PoolDrain(logicalName, nodes, { parent: this, deletedWith: resource });
     }
     this.destroyedWith = resource;
     this.identities = identities;
@@ -107,7 +133,7 @@ export abstract class ManagedCluster<Args extends ManagedArgs>
       .apply(([id]) => `${name}-${digest(id).slice(0, 16)}`);
     // A random secret that does not change with the credentials.
     this.digestKey = pulumi.secret(new SshKey(`${name}-digests`, { parent: this }).privateKey.apply(digest));
-    this.registerOutputs({ kubeconfig: this.kubeconfig, clusterId: this.clusterId });
+    this.registerOutputs({ kubeconfig: this.kubeconfig, clusterId: this.clusterId, fixed });
   }
 
   get provider(): k8s.Provider {
@@ -117,10 +143,17 @@ export abstract class ManagedCluster<Args extends ManagedArgs>
   }
 }
 
-function poolsOf(cloud: string, { pools }: ManagedArgs): readonly NamedPool[] {
+function poolsOf<Pool extends ManagedPool>(
+  cloud: string,
+  pools: Readonly<Record<string, Pool>>,
+): readonly NamedPool<Pool>[] {
   return Object.entries(pools).map(([name, pool]) => {
     const { count = 1, spot = false, surge = 1, taints = [] } = pool;
-    const labels = { [poolLabel]: name, ...placementLabels(cloud, pool), ...pool.labels };
+    const labels = {
+      [poolLabel]: name,
+      ...placementLabels(cloud, { ...pool, count: rangeOf(pool).min }),
+      ...pool.labels,
+    };
     return { ...pool, name, count, spot, surge, taints, labels };
   });
 }

@@ -3,19 +3,24 @@ import { Assignment } from "@pulumi/azure/authorization/assignment.js";
 import { UserAssignedIdentity } from "@pulumi/azure/authorization/userAssignedIdentity.js";
 import { KubernetesCluster } from "@pulumi/azure/containerservice/kubernetesCluster.js";
 import { KubernetesClusterNodePool } from "@pulumi/azure/containerservice/kubernetesClusterNodePool.js";
-import type * as pulumi from "@pulumi/pulumi";
+import * as pulumi from "@pulumi/pulumi";
+import { overlaps, parseCidr } from "../../../clusters/cidr.ts";
+import type { Problem } from "../../../errors.ts";
+import { invalid } from "../../../validation/validate.ts";
 import { mapValues } from "../../sdk/map-values.ts";
 import {
   type AzureLocation,
+  azureSubnet,
   type ResourceGroupScope,
   locationSchemas,
   resourceGroup,
 } from "../azure/common.ts";
 import { type Owner, shapeDigest, shortened } from "../common.ts";
-import { type ManagedArgs, managedValidator } from "../managed-args.ts";
+import { type ManagedArgs, managedValidator, rejectWithExistingNetwork } from "../managed-args.ts";
 import {
   type DeclaredCluster,
   ManagedCluster,
+  type ManagedOwner,
   type NamedPool,
   type ManagedService,
 } from "../managed-cluster.ts";
@@ -73,6 +78,7 @@ const aks: ManagedService<AksClusterArgs> = {
       },
     },
     grant: object({ role: nonEmptyName, scope: anyInput }, {}),
+    conflicts: (args) => [...rejectWithExistingNetwork(args, "subnet", ["cidr"]), ...overlappingRanges(args)],
   }),
   poolLabel: "kubernetes.azure.com/agentpool",
   storage: {
@@ -80,19 +86,38 @@ const aks: ManagedService<AksClusterArgs> = {
     fast: { storageClass: "managed-csi-premium", expandable: true },
     shared: { storageClass: "azurefile-csi", accessModes: ["ReadWriteMany"], expandable: true },
   },
+  fixedSettings: ({ location, subnet = "", cidr = "", privateApi = false }) => ({
+    location,
+    subnet: pulumi.output(subnet).apply((id) => id.toLowerCase()),
+    cidr,
+    privateApi: String(privateApi),
+  }),
   declare,
 };
+
+/** AKS's default for Services, 10.0.0.0/16, overlaps most virtual networks. That for pods is its default. */
+const clusterRanges = { Service: "10.96.0.0/16", pod: "10.244.0.0/16" };
+
+function overlappingRanges({ cidr = "" }: AksClusterArgs): readonly Problem[] {
+  return Object.entries(clusterRanges).flatMap(([user, range]) => {
+    const [own, taken] = [parseCidr(cidr), parseCidr(range)];
+    return own && taken && overlaps(own, taken)
+      ? [invalid("cidr", `overlaps the ${user} range ${range}`)]
+      : [];
+  });
+}
 
 /** AKS names the node resource group MC_<group>_<cluster>_<location>, which must fit into a label of 63 characters. */
 const maxNameLength = 11;
 
-function declare(owner: Owner, args: AksClusterArgs, pools: readonly NamedPool[]): DeclaredCluster {
+function declare(owner: ManagedOwner, given: AksClusterArgs, pools: readonly NamedPool[]): DeclaredCluster {
   const { parent } = owner;
-  const place = resourceGroup(owner, args.location, shortened(owner.cluster, maxNameLength));
+  const place = resourceGroup(owner, given.location, shortened(owner.cluster, maxNameLength));
+  const args = given.cidr === undefined ? given : { ...given, subnet: azureSubnet(owner, place, given.cidr) };
   const cluster = declareControlPlane(owner, args, place);
-  const made = pools.map((pool) => declareNodePool(owner, args, cluster, pool));
-  const poolNames = made.map((pool) => pool.name);
-  const parts: pulumi.Resource[] = [...made];
+  const made = pools.map((pool) => ({ pool, resource: declareNodePool(owner, args, cluster, pool) }));
+  const nodeGroups = made.map(({ pool, resource }) => ({ pool, name: resource.name }));
+  const parts: pulumi.Resource[] = made.map(({ resource }) => resource);
   if (args.subnet !== undefined) {
     const principalId = cluster.identity.apply((identity) => identity?.principalId ?? "");
     parts.push(
@@ -117,11 +142,11 @@ function declare(owner: Owner, args: AksClusterArgs, pools: readonly NamedPool[]
     );
     return identity.clientId;
   });
-  return { resource: cluster, kubeconfig: cluster.kubeConfigRaw, parts, poolNames, identities };
+  return { resource: cluster, kubeconfig: cluster.kubeConfigRaw, parts, nodeGroups, identities };
 }
 
 function declareControlPlane(
-  { cluster: name, parent }: Owner,
+  { cluster: name, parent, checked }: ManagedOwner,
   args: AksClusterArgs,
   place: ResourceGroupScope,
 ): KubernetesCluster {
@@ -151,8 +176,7 @@ function declareControlPlane(
         networkPluginMode: "overlay",
         networkDataPlane: "cilium",
         networkPolicy: "cilium",
-        // AKS's default, 10.0.0.0/16, overlaps most virtual networks.
-        serviceCidr: "10.96.0.0/16",
+        serviceCidr: clusterRanges.Service,
         dnsServiceIp: "10.96.0.10",
       },
       oidcIssuerEnabled: true,
@@ -160,7 +184,7 @@ function declareControlPlane(
       privateClusterEnabled: privateApi,
       ...(apiFrom && { apiServerAccessProfile: { authorizedIpRanges: [...apiFrom] } }),
     },
-    { parent },
+    { parent, dependsOn: checked },
   );
 }
 
@@ -195,7 +219,10 @@ function declareNodePool(
       orchestratorVersion: cluster.kubernetesVersion,
       ...scheduling,
       vmSize: size,
-      nodeCount: count,
+      // Without `nodeCount`, a new pool starts with `minCount` nodes, and an update keeps the autoscaler's count.
+      ...(typeof count === "number"
+        ? { nodeCount: count }
+        : { autoScalingEnabled: true, minCount: count.min, maxCount: count.max }),
       osDiskSizeGb: diskGib,
       osSku: image,
       zones: [...zones],

@@ -1,11 +1,6 @@
-import { InternetGateway } from "@pulumi/aws/ec2/internetGateway.js";
-import { Route } from "@pulumi/aws/ec2/route.js";
-import { Subnet } from "@pulumi/aws/ec2/subnet.js";
-import { Vpc } from "@pulumi/aws/ec2/vpc.js";
 import { getProduct } from "@pulumi/aws/pricing/getProduct.js";
 import type * as pulumi from "@pulumi/pulumi";
 import { KeelsonError } from "../../../errors.ts";
-import { networkRange, type Owner, tagsOf } from "../common.ts";
 import type { Schema } from "../../../validation/schema.ts";
 import { zonesOf } from "../schemas.ts";
 
@@ -18,48 +13,20 @@ export function regionOf([zone = ""]: readonly string[]): string {
   return zone.slice(0, -1);
 }
 
-export interface AwsNetwork {
-  readonly vpcId: pulumi.Output<string>;
-  /** The ID of a zone's subnet, which is declared on first use. */
-  readonly subnetIn: (zone: string) => pulumi.Output<string>;
+/** The partition in the ARNs of a region. */
+export function partitionOf(region: string): string {
+  const prefixes = { "us-gov-": "aws-us-gov", "cn-": "aws-cn", "eusc-": "aws-eusc" };
+  return Object.entries(prefixes).find(([prefix]) => region.startsWith(prefix))?.[1] ?? "aws";
 }
 
-/**
- * A VPC whose machines reach the internet through public addresses, because a NAT gateway costs more than a small
- * cluster.
- */
-export function awsNetwork(owner: Owner, region: string): AwsNetwork {
-  const { cluster, parent } = owner;
-  const tags = { ...tagsOf(owner), Name: cluster };
-  const vpc = new Vpc(
-    cluster,
-    { region, tags, cidrBlock: networkRange, enableDnsHostnames: true },
-    { parent },
-  );
-  const gatewayId = new InternetGateway(cluster, { region, tags, vpcId: vpc.id }, { parent }).id;
-  const outward = {
-    region,
-    gatewayId,
-    routeTableId: vpc.mainRouteTableId,
-    destinationCidrBlock: "0.0.0.0/0",
-  };
-  const route = new Route(cluster, outward, { parent });
-  const subnets: Record<string, Subnet> = {};
-  const declare = (zone: string): Subnet =>
-    new Subnet(
-      `${cluster}-${zone}`,
-      {
-        region,
-        vpcId: vpc.id,
-        availabilityZone: zone,
-        mapPublicIpOnLaunch: true,
-        // The range depends only on the zone's letter, so that adding a zone does not change it.
-        cidrBlock: `10.0.${"abcdefgh".indexOf(zone.slice(-1)) * 32}.0/19`,
-        tags: { ...tags, "kubernetes.io/role/elb": "1" },
-      },
-      { parent, dependsOn: route },
-    );
-  return { vpcId: vpc.id, subnetIn: (zone) => (subnets[zone] ??= declare(zone)).id };
+/** Pulumi names a security group after its resource, and AWS rejects names that start with "sg-". */
+export function securityGroupName(name: string): { readonly namePrefix?: string } {
+  return /^sg(-|$)/i.test(name) ? { namePrefix: `keelson-${name}-` } : {};
+}
+
+/** The fields of a security group rule that select one TCP port. */
+export function tcpPort(port: number): { protocol: string; fromPort: number; toPort: number } {
+  return { protocol: "tcp", fromPort: port, toPort: port };
 }
 
 interface Product {

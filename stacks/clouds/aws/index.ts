@@ -2,17 +2,23 @@ import { Eip } from "@pulumi/aws/ec2/eip.js";
 import { Instance } from "@pulumi/aws/ec2/instance.js";
 import { PlacementGroup } from "@pulumi/aws/ec2/placementGroup.js";
 import { SecurityGroup } from "@pulumi/aws/ec2/securityGroup.js";
+import * as pulumi from "@pulumi/pulumi";
+import type { Problem } from "../../../errors.ts";
 import type { Hosts } from "../../components/machines.ts";
 import { perMachineType } from "../architecture.ts";
-import { awsNetwork, awsPrice, awsZones, regionOf } from "./common.ts";
+import { awsPrice, awsZones, regionOf, securityGroupName, tcpPort } from "./common.ts";
 import { amiFor, isGraviton } from "./image.ts";
+import { awsBalancer } from "./load-balancer.ts";
+import { awsNetwork, existingVpc, vpcRangeProblems } from "./network.ts";
 import { type CloudGroup, cloudMachines, type CommonArgs, type MachineFactory } from "../cloud-machines.ts";
 import { oncePerCluster, tagsOf } from "../common.ts";
 import { loginUser, userDataOf } from "../first-boot.ts";
+import { loadBalancerSchema } from "../load-balancer.ts";
+import { type UnsizedBalancerArgs, unsizedBalancerProblems } from "../unsized-balancer.ts";
 import { flag, text } from "../../../validation/schema.ts";
 import { diskSize } from "../schemas.ts";
 
-export interface AwsArgs extends CommonArgs {
+export interface AwsArgs extends CommonArgs, UnsizedBalancerArgs {
   /** Availability zones of one region, such as `["eu-central-1a"]`. Machines are assigned to them round-robin. */
   readonly zones: readonly string[];
   /**
@@ -30,7 +36,12 @@ export interface AwsArgs extends CommonArgs {
 
 const schemas = {
   required: { zones: awsZones(1) },
-  optional: { diskGib: diskSize(10), spot: flag, image: text(/^ami-[\da-f]+$/, "the ID of an AMI") },
+  optional: {
+    loadBalancer: loadBalancerSchema,
+    diskGib: diskSize(10),
+    spot: flag,
+    image: text(/^ami-[\da-f]+$/, "the ID of an AMI"),
+  },
 };
 
 /**
@@ -41,31 +52,55 @@ const schemas = {
  * controlPlane: { hosts: aws({ size: "m7i.large", zones: ["eu-central-1a"] }) }
  */
 export function aws(args: AwsArgs): Hosts {
-  return cloudMachines<AwsArgs>({ name: "aws", schemas, isArm: isGraviton, declareGroup }, args);
+  return cloudMachines<AwsArgs>({ name: "aws", schemas, conflicts, isArm: isGraviton, declareGroup }, args);
+}
+
+function conflicts(args: AwsArgs): readonly Problem[] {
+  const { id, cidr } = args.network ?? {};
+  return [
+    ...unsizedBalancerProblems(args),
+    ...(id === undefined ? vpcRangeProblems("network.cidr", cidr) : []),
+  ];
 }
 
 function declareGroup(
   group: CloudGroup,
   { zones, image, diskGib = 40, spot = false }: AwsArgs,
 ): MachineFactory {
-  const { parent } = group;
+  const { parent, publicAddresses } = group;
   const region = regionOf(zones);
   const tags = tagsOf(group);
-  const { vpcId, subnetIn, inside } = clusterNetwork(group, { region });
+  const { existing } = group.network;
+  const { network, inside } = clusterNetwork(group, { region });
+  const { vpcId, subnetIn } = existing === undefined ? network : existingVpc(existing);
   const name = `${group.cluster}-${group.name}`;
-  const ingress = group.ingressRules.map(({ port, from }) => ({
-    protocol: "tcp",
-    fromPort: port,
-    toPort: port,
-    cidrBlocks: from,
-  }));
-  const firewall = new SecurityGroup(name, { ...groupName(name), region, tags, vpcId, ingress }, { parent });
+  const balancer =
+    group.loadBalancer &&
+    awsBalancer(group.loadBalancer, {
+      parent,
+      region,
+      tags,
+      vpcId,
+      cidr: group.network.cidr,
+      subnets: zones.map((zone) => subnetIn(zone, "public")),
+    });
+  const ingress = [
+    ...group.ingressRules.map(({ port, from }) => ({ ...tcpPort(port), cidrBlocks: from })),
+    ...(balancer?.memberIngress ?? []),
+  ];
+  const firewall = new SecurityGroup(
+    name,
+    { ...securityGroupName(name), region, tags, vpcId, ingress },
+    { parent },
+  );
   // The "spread" strategy would allow only seven instances per zone.
   const racks = new PlacementGroup(
     name,
     { region, tags, strategy: "partition", partitionCount: 7 },
     { parent },
   );
+  // In an existing VPC, the program names the machines' subnets, whether they are public or not.
+  const tier = publicAddresses && existing === undefined ? "public" : "private";
   const amiOf = perMachineType((type, given) => amiFor({ parent, region }, type, given));
   const machine: MachineFactory["machine"] = ({
     name,
@@ -84,7 +119,9 @@ function declareGroup(
         instanceType: size,
         userData: userDataOf(keys),
         tags: { ...tags, Name: name },
-        subnetId: subnetIn(zone),
+        subnetId: subnetIn(zone, tier),
+        // The subnets that keelson creates have the right default.
+        ...(existing && { associatePublicIpAddress: publicAddresses }),
         vpcSecurityGroupIds: [inside.id, firewall.id],
         placementGroup: racks.name,
         rootBlockDevice: { volumeSize: diskGib, volumeType: "gp3", encrypted: true },
@@ -95,40 +132,42 @@ function declareGroup(
       {
         parent,
         dependsOn: after,
-        ignoreChanges: ["ami", "userData", "subnetId", "region", "placementGroup"],
+        ignoreChanges: creationOnlyProperties,
       },
     );
-    // A control plane host is stopped when it is resized, and would otherwise restart with another public address.
+    // A machine that is stopped for a resize would otherwise restart with another public address.
     const { publicIp } =
-      group.name === "controlPlane"
+      publicAddresses && group.role !== "pool"
         ? new Eip(name, { region, tags, domain: "vpc", instance: instance.id }, { parent })
         : instance;
     return {
       resource: instance,
       id: instance.id,
-      publicAddress: publicIp,
+      providerId: pulumi.interpolate`aws:///${instance.availabilityZone}/${instance.id}`,
+      publicAddress: publicAddresses ? publicIp : undefined,
       privateAddress: instance.privateIp,
     };
   };
   const listPrice = (size: string): Promise<number> => awsPrice(parent, region, size);
-  return { region, zones, user: loginUser, shape: { image, diskGib, spot }, listPrice, machine };
+  return { region, zones, user: loginUser, shape: { image, diskGib, spot }, listPrice, balancer, machine };
 }
 
-/** Pulumi names a security group after its resource, and AWS rejects names that start with "sg-". */
-function groupName(name: string): { readonly namePrefix?: string } {
-  return /^sg(-|$)/i.test(name) ? { namePrefix: `keelson-${name}-` } : {};
-}
+/** Changing any of these would replace or stop an existing machine. */
+const creationOnlyProperties = [
+  "ami",
+  "userData",
+  "subnetId",
+  "region",
+  "placementGroup",
+  "associatePublicIpAddress",
+];
 
-const clusterNetwork = oncePerCluster((group, { region }: { readonly region: string }) => {
-  const network = awsNetwork(group, region);
+const clusterNetwork = oncePerCluster((group: CloudGroup, { region }: { readonly region: string }) => {
+  const { cidr, existing } = group.network;
+  const network = existing ? existingVpc(existing) : awsNetwork(group, { region, cidr, large: "public" });
+  const { vpcId } = network;
   const all = { protocol: "-1", fromPort: 0, toPort: 0 };
   const traffic = { ingress: [{ ...all, self: true }], egress: [{ ...all, cidrBlocks: ["0.0.0.0/0"] }] };
-  const settings = {
-    ...groupName(group.cluster),
-    ...traffic,
-    region,
-    tags: tagsOf(group),
-    vpcId: network.vpcId,
-  };
-  return { ...network, inside: new SecurityGroup(group.cluster, settings, { parent: group.parent }) };
+  const settings = { ...securityGroupName(group.cluster), ...traffic, region, tags: tagsOf(group), vpcId };
+  return { network, inside: new SecurityGroup(group.cluster, settings, { parent: group.parent }) };
 });

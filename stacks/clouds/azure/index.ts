@@ -2,23 +2,21 @@ import {
   LinuxVirtualMachine,
   type LinuxVirtualMachineArgs,
 } from "@pulumi/azure/compute/linuxVirtualMachine.js";
-import { NetworkInterface } from "@pulumi/azure/network/networkInterface.js";
-import { NetworkInterfaceSecurityGroupAssociation as Guard } from "@pulumi/azure/network/networkInterfaceSecurityGroupAssociation.js";
-import { NetworkSecurityGroup } from "@pulumi/azure/network/networkSecurityGroup.js";
-import { PublicIp } from "@pulumi/azure/network/publicIp.js";
-import { Subnet } from "@pulumi/azure/network/subnet.js";
-import { VirtualNetwork } from "@pulumi/azure/network/virtualNetwork.js";
+import * as pulumi from "@pulumi/pulumi";
 import type { Hosts } from "../../components/machines.ts";
 import { archNamedIn, type MachineType, requireMatchingImage } from "../architecture.ts";
-import { type AzureLocation, type ResourceGroupScope, locationSchemas, resourceGroup } from "./common.ts";
+import { type AzureLocation, explicitName, locationSchemas } from "./common.ts";
+import { azureBalancer, balancerProblems } from "./load-balancer.ts";
+import { groupNetwork } from "./network.ts";
 import { type CloudGroup, cloudMachines, type CommonArgs, type MachineFactory } from "../cloud-machines.ts";
-import { networkRange, oncePerCluster } from "../common.ts";
+import { loadBalancerSchema } from "../load-balancer.ts";
+import type { UnsizedBalancerArgs } from "../unsized-balancer.ts";
 import { loginUser, userDataOf } from "../first-boot.ts";
 import { warnIfDiskSizeDiffers } from "../disk-size-warning.ts";
 import { flag, text } from "../../../validation/schema.ts";
 import { diskSize } from "../schemas.ts";
 
-export interface AzureArgs extends CommonArgs, AzureLocation {
+export interface AzureArgs extends CommonArgs, AzureLocation, UnsizedBalancerArgs {
   /**
    * An image with cloud-init: `publisher:offer:sku:version`, or a resource id.
    * @default - "Debian:debian-12:12-gen2:latest" or "Debian:debian-12:12-arm64:latest", by the architecture of `size`
@@ -36,6 +34,7 @@ const schemas = {
     ...locationSchemas.optional,
     diskGib: diskSize(30),
     spot: flag,
+    loadBalancer: loadBalancerSchema,
     image: text(/^(\/.+|[^:]+(:[^:]+){3})$/, '"publisher:offer:sku:version" or a resource ID'),
   },
 };
@@ -48,14 +47,17 @@ const schemas = {
  * controlPlane: { hosts: azure({ size: "Standard_D2s_v5", location: "westeurope" }) }
  */
 export function azure(args: AzureArgs): Hosts {
-  return cloudMachines<AzureArgs>({ name: "azure", schemas, isArm, declareGroup }, args);
+  return cloudMachines<AzureArgs>(
+    { name: "azure", schemas, conflicts: balancerProblems, isArm, declareGroup },
+    args,
+  );
 }
 
 function declareGroup(group: CloudGroup, args: AzureArgs): MachineFactory {
   const { location, zones = [], image, diskGib = 40, spot = false } = args;
   const { parent } = group;
-  const { place, subnetId } = clusterNetwork(group, { location });
-  const networkSecurityGroupId = declareFirewall(group, place).id;
+  const { place, connect } = groupNetwork(group, location);
+  const balancer = group.loadBalancer && azureBalancer(group.loadBalancer, { parent, place });
   const machine: MachineFactory["machine"] = ({
     name,
     zone,
@@ -67,23 +69,13 @@ function declareGroup(group: CloudGroup, args: AzureArgs): MachineFactory {
   }) => {
     // etcd needs a fast disk, and only sizes with an "s" support premium storage.
     const storageAccountType = /^Standard_[^_]*s/i.test(size) ? "Premium_LRS" : "StandardSSD_LRS";
-    const address = new PublicIp(
-      name,
-      { ...place, allocationMethod: "Static", sku: "Standard" },
-      { parent, ignoreChanges: ["zones"] },
-    );
-    const link = {
-      name: "primary",
-      subnetId,
-      privateIpAddressAllocation: "Dynamic",
-      publicIpAddressId: address.id,
-    };
-    const card = new NetworkInterface(name, { ...place, ipConfigurations: [link] }, { parent });
-    const guard = new Guard(name, { networkInterfaceId: card.id, networkSecurityGroupId }, { parent });
+    const { card, publicAddress, prerequisites } = connect(name, zone);
     const made = new LinuxVirtualMachine(
       name,
       {
         ...place,
+        // The name is also the host name, which has at most 64 characters.
+        ...explicitName(name, 64),
         ...sourceOf(imageOf({ size, arch }, own)),
         size,
         networkInterfaceIds: [card.id],
@@ -97,7 +89,7 @@ function declareGroup(group: CloudGroup, args: AzureArgs): MachineFactory {
       // A network interface can be attached to only one machine at a time.
       {
         parent,
-        dependsOn: [guard, ...after],
+        dependsOn: [...prerequisites, ...after],
         deleteBeforeReplace: true,
         ignoreChanges: creationOnlyProperties,
       },
@@ -106,7 +98,8 @@ function declareGroup(group: CloudGroup, args: AzureArgs): MachineFactory {
     return {
       resource: made,
       id: made.virtualMachineId,
-      publicAddress: address.ipAddress,
+      providerId: pulumi.interpolate`azure://${made.id}`,
+      publicAddress,
       privateAddress: card.privateIpAddress,
     };
   };
@@ -114,7 +107,7 @@ function declareGroup(group: CloudGroup, args: AzureArgs): MachineFactory {
   const named = zones.map((zone) => `${location}-${zone}`);
   // A worker's name also includes its size, so one image name can stand for the defaults of both architectures.
   const shape = { image: image ?? debian.amd64, diskGib, spot };
-  return { region: location, zones: named, user: loginUser, shape, machine };
+  return { region: location, zones: named, user: loginUser, shape, balancer, machine };
 }
 
 const debian = { amd64: "Debian:debian-12:12-gen2:latest", arm64: "Debian:debian-12:12-arm64:latest" };
@@ -138,38 +131,6 @@ const creationOnlyProperties = [
   ...["sourceImageReference", "sourceImageId", "osDisk", "customData", "adminSshKeys"],
   ...["zone", "location", "resourceGroupName", "networkInterfaceIds"],
 ];
-
-const clusterNetwork = oncePerCluster((group, { location }: { readonly location: string }) => {
-  const name = group.cluster;
-  const options = { parent: group.parent };
-  const place = resourceGroup(group, location);
-  const network = new VirtualNetwork(name, { ...place, addressSpaces: [networkRange] }, options);
-  const range = {
-    resourceGroupName: place.resourceGroupName,
-    virtualNetworkName: network.name,
-    addressPrefixes: [networkRange],
-  };
-  return { place, subnetId: new Subnet(name, range, options).id };
-});
-
-/** Azure's default rules allow traffic from the virtual network, and none from the internet. */
-function declareFirewall(
-  { cluster, name, parent, ingressRules }: CloudGroup,
-  place: ResourceGroupScope,
-): NetworkSecurityGroup {
-  const securityRules = ingressRules.map(({ port, from }, index) => ({
-    name: `tcp-${port}`,
-    priority: 100 + index,
-    direction: "Inbound",
-    access: "Allow",
-    protocol: "Tcp",
-    sourceAddressPrefixes: from,
-    sourcePortRange: "*",
-    destinationAddressPrefix: "*",
-    destinationPortRange: String(port),
-  }));
-  return new NetworkSecurityGroup(`${cluster}-${name}`, { ...place, securityRules }, { parent });
-}
 
 function sourceOf(image: string): Pick<LinuxVirtualMachineArgs, "sourceImageId" | "sourceImageReference"> {
   if (image.startsWith("/")) return { sourceImageId: image };

@@ -2,35 +2,26 @@ import { Addon, type AddonArgs } from "@pulumi/aws/eks/addon.js";
 import { Cluster } from "@pulumi/aws/eks/cluster.js";
 import { getAddonVersionOutput } from "@pulumi/aws/eks/getAddonVersion.js";
 import { getClusterAuthOutput } from "@pulumi/aws/eks/getClusterAuth.js";
-import { NodeGroup, type NodeGroupArgs } from "@pulumi/aws/eks/nodeGroup.js";
 import { PodIdentityAssociation } from "@pulumi/aws/eks/podIdentityAssociation.js";
 import type * as pulumi from "@pulumi/pulumi";
-import { list } from "../../../validation/schema.ts";
-import { invalid } from "../../../validation/validate.ts";
-import type { Problem } from "../../../errors.ts";
 import { mapValues } from "../../sdk/map-values.ts";
-import { awsNetwork, awsPrice, awsZones, regionOf } from "../aws/common.ts";
-import { amiTypeFor, type AwsScope } from "../aws/image.ts";
-import { type Owner, shortened, tagsOf } from "../common.ts";
-import { appRole, clusterRoles } from "./roles.ts";
-import { requireUntaintedPool, type ManagedArgs, managedValidator } from "../managed-args.ts";
+import { awsPrice, regionOf } from "../aws/common.ts";
+import { networkRange, type Owner, tagsOf } from "../common.ts";
 import {
   type DeclaredCluster,
-  taintEffects,
   ManagedCluster,
-  type NamedPool,
+  type ManagedOwner,
   type ManagedService,
+  type NamedPool,
 } from "../managed-cluster.ts";
-import { type LoginArgs, loginSchema, managedKubeconfig } from "../managed-login.ts";
-import { anyInput } from "../schemas.ts";
+import { managedKubeconfig } from "../managed-login.ts";
+import { type EksClusterArgs, type EksPool, validateEksArgs } from "./args.ts";
+import { autoscalerPermissions, installAutoscaler } from "./autoscaler.ts";
+import { declareNodeGroups } from "./node-groups.ts";
+import { appRole, clusterRoles } from "./roles.ts";
+import { eksSubnets } from "./subnets.ts";
 
-/** On EKS, `identities` lists the ARNs of IAM policies. */
-export interface EksClusterArgs extends ManagedArgs<pulumi.Input<string>>, LoginArgs {
-  /** Two or more availability zones of one region. They cannot be changed after the cluster is created. */
-  readonly zones: readonly string[];
-  /** The IDs of existing subnets in these zones. @default - a new VPC with a public subnet in each zone */
-  readonly subnets?: readonly pulumi.Input<string>[];
-}
+export type { AutoscalerArgs, EksClusterArgs, EksPool } from "./args.ts";
 
 /**
  * An Amazon EKS cluster with managed node groups, network policies, EBS volumes and Pod Identity.
@@ -46,31 +37,35 @@ export interface EksClusterArgs extends ManagedArgs<pulumi.Input<string>>, Login
 export class EksCluster extends ManagedCluster<EksClusterArgs> {
   constructor(name: string, args: EksClusterArgs, options?: pulumi.ComponentResourceOptions) {
     super(eks, name, args, options);
+    installAutoscaler(this, args, this.destroyedWith as Cluster);
   }
 }
 
 const eks: ManagedService<EksClusterArgs> = {
   kind: "EksCluster",
   cloud: "aws",
-  validate: managedValidator<EksClusterArgs>({
-    schemas: {
-      required: { zones: awsZones(2) },
-      optional: { login: loginSchema, subnets: list(anyInput, { min: 2, unique: true }) },
-    },
-    grant: anyInput,
-    conflicts: (args) => [...requireUntaintedPool(args), ...reservedLabels(args)],
-  }),
+  validate: validateEksArgs,
   poolLabel: "eks.amazonaws.com/nodegroup",
   storage: { standard: { storageClass: "ebs-csi-default-sc", expandable: true } },
+  fixedSettings: ({ zones, subnets, cidr = networkRange }) => ({
+    zones: zones.toSorted().join(", "),
+    // EKS can move to other subnets of its VPC.
+    subnets: subnets === undefined ? "" : "existing subnets",
+    cidr,
+  }),
   declare,
 };
 
-function declare(owner: Owner, args: EksClusterArgs, pools: readonly NamedPool[]): DeclaredCluster {
+function declare(
+  owner: ManagedOwner,
+  args: EksClusterArgs,
+  pools: readonly NamedPool<EksPool>[],
+): DeclaredCluster {
   const { cluster: name, parent } = owner;
   const region = regionOf(args.zones);
-  const subnetIds = [...(args.subnets ?? args.zones.map(awsNetwork(owner, region).subnetIn))];
+  const subnets = eksSubnets(owner, args);
   const roles = clusterRoles(owner, region);
-  const cluster = declareControlPlane(owner, args, subnetIds, roles.plane);
+  const cluster = declareControlPlane(owner, args, subnets.all, roles.plane);
   const within = { region, tags: tagsOf(owner), clusterName: cluster.name };
   const addon = (addonName: string, dependsOn: pulumi.Resource[], more: Partial<AddonArgs> = {}): Addon => {
     // EKS does not upgrade add-ons with the cluster.
@@ -90,15 +85,8 @@ function declare(owner: Owner, args: EksClusterArgs, pools: readonly NamedPool[]
     addon("kube-proxy", []),
     addon("eks-pod-identity-agent", []),
   ];
-  const nodes = { ...within, subnetIds, nodeRoleArn: roles.nodes, version: cluster.version };
-  const groups = pools.map(
-    (pool) =>
-      new NodeGroup(
-        shortened(`${name}-${pool.name}`, 55),
-        { ...nodes, ...nodeGroupArgs(pool, { parent, region }) },
-        { parent, dependsOn: agents },
-      ),
-  );
+  const nodeGroups = declareNodeGroups(owner, args, pools, { cluster, subnets, role: roles.nodes, agents });
+  const groups = nodeGroups.map(({ resource }) => resource);
   // These add-ons become healthy only when there are nodes.
   const services = [
     addon("coredns", groups),
@@ -122,14 +110,14 @@ function declare(owner: Owner, args: EksClusterArgs, pools: readonly NamedPool[]
     resource: cluster,
     kubeconfig: eksKubeconfig(owner, args, cluster),
     identities,
-    poolNames: groups.map((group) => group.nodeGroupName),
-    parts: [...groups, ...services, ...bound],
+    nodeGroups,
+    parts: [...groups, ...services, ...bound, ...autoscalerPermissions(owner, args, cluster, nodeGroups)],
     listPrice: (size) => awsPrice(parent, region, size),
   };
 }
 
 function declareControlPlane(
-  owner: Owner,
+  owner: ManagedOwner,
   args: EksClusterArgs,
   subnetIds: pulumi.Input<string>[],
   roleArn: pulumi.Input<string>,
@@ -150,35 +138,7 @@ function declareControlPlane(
       vpcConfig: { subnetIds, endpointPrivateAccess: true, ...outside },
       accessConfig: { authenticationMode: "API", bootstrapClusterCreatorAdminPermissions: true },
     },
-    { parent: owner.parent },
-  );
-}
-
-function nodeGroupArgs(
-  pool: NamedPool,
-  place: AwsScope,
-): Omit<NodeGroupArgs, "clusterName" | "nodeRoleArn" | "subnetIds"> {
-  const { size, count, spot, surge, diskGib, image, labels, taints } = pool;
-  return {
-    instanceTypes: [size],
-    amiType: amiTypeFor(place, size, image),
-    capacityType: spot ? "SPOT" : "ON_DEMAND",
-    diskSize: diskGib,
-    scalingConfig: { desiredSize: count, minSize: count, maxSize: Math.max(1, count) },
-    // EKS starts the new nodes before it removes the old ones, and rejects a value above the group's size.
-    updateConfig: { maxUnavailable: Math.min(surge, Math.max(1, count)) },
-    nodeRepairConfig: { enabled: true },
-    labels,
-    taints: taints.map((taint) => ({ ...taint, effect: taintEffects[taint.effect] })),
-  };
-}
-
-/** EKS would reject these labels only after it has created the control plane. */
-function reservedLabels({ pools }: EksClusterArgs): readonly Problem[] {
-  return Object.entries(pools).flatMap(([name, { labels = {} }]) =>
-    Object.keys(labels)
-      .filter((key) => /(^|\.)(kubernetes\.io|k8s\.io|eks\.amazonaws\.com)\//.test(key))
-      .map((key) => invalid(`pools.${name}.labels.${key}`, "EKS reserves this prefix")),
+    { parent: owner.parent, dependsOn: owner.checked },
   );
 }
 

@@ -1,6 +1,8 @@
 import { Role } from "@pulumi/aws/iam/role.js";
+import { RolePolicy } from "@pulumi/aws/iam/rolePolicy.js";
 import { RolePolicyAttachmentsExclusive } from "@pulumi/aws/iam/rolePolicyAttachmentsExclusive.js";
 import * as pulumi from "@pulumi/pulumi";
+import { partitionOf } from "../aws/common.ts";
 import { type Owner, shapeDigest, tagsOf } from "../common.ts";
 
 /** The ARNs of the IAM roles that an EKS cluster itself needs. */
@@ -8,7 +10,7 @@ export function clusterRoles(
   owner: Owner,
   region: string,
 ): Record<"plane" | "nodes" | "volumes", pulumi.Output<string>> {
-  const partition = region.startsWith("us-gov-") ? "aws-us-gov" : "aws";
+  const partition = partitionOf(region);
   const ofAws = (...names: string[]): string[] =>
     names.map((name) => `arn:${partition}:iam::aws:policy/${name}`);
   return {
@@ -38,6 +40,17 @@ export function appRole(
   );
 }
 
+/** The ARN of a role for pods that has one inline policy. It resolves once the role has the policy. */
+export function podRole(owner: Owner, purpose: string, policy: pulumi.Input<string>): pulumi.Output<string> {
+  const role = newRole(owner, purpose, "pods.eks");
+  const inline = new RolePolicy(
+    `${owner.cluster}-${purpose}`,
+    { role: role.name, policy },
+    { parent: owner.parent },
+  );
+  return pulumi.all([role.arn, inline.urn]).apply(([arn]) => arn);
+}
+
 /** Resolves once the role has its policies. */
 function declareRole(
   owner: Owner,
@@ -45,19 +58,21 @@ function declareRole(
   service: string,
   policies: readonly pulumi.Input<string>[],
 ): pulumi.Output<string> {
-  const name = `${owner.cluster}-${purpose}`;
-  const options = { parent: owner.parent };
+  const role = newRole(owner, purpose, service);
+  // One resource manages the whole list. With single attachments, reordering it would detach policies that were just
+  // attached. That resource detaches nothing when it is deleted, so the role has forceDetachPolicies.
+  const attached = new RolePolicyAttachmentsExclusive(
+    `${owner.cluster}-${purpose}`,
+    { roleName: role.name, policyArns: [...policies] },
+    { parent: owner.parent },
+  );
+  return pulumi.all([role.arn, attached.urn]).apply(([arn]) => arn);
+}
+
+function newRole(owner: Owner, purpose: string, service: string): Role {
   const Action = ["sts:AssumeRole", ...(service === "pods.eks" ? ["sts:TagSession"] : [])];
   const trust = { Effect: "Allow", Principal: { Service: `${service}.amazonaws.com` }, Action };
   const assumeRolePolicy = JSON.stringify({ Version: "2012-10-17", Statement: [trust] });
-  // One resource manages the whole list. With single attachments, reordering it would detach policies that were just
-  // attached.
-  // That resource detaches nothing when it is deleted, so the role has forceDetachPolicies.
-  const role = new Role(name, { assumeRolePolicy, forceDetachPolicies: true, tags: tagsOf(owner) }, options);
-  const attached = new RolePolicyAttachmentsExclusive(
-    name,
-    { roleName: role.name, policyArns: [...policies] },
-    options,
-  );
-  return pulumi.all([role.arn, attached.urn]).apply(([arn]) => arn);
+  const settings = { assumeRolePolicy, forceDetachPolicies: true, tags: tagsOf(owner) };
+  return new Role(`${owner.cluster}-${purpose}`, settings, { parent: owner.parent });
 }

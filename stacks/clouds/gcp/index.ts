@@ -1,18 +1,22 @@
 import { Address } from "@pulumi/gcp/compute/address.js";
-import { Firewall } from "@pulumi/gcp/compute/firewall.js";
 import { Instance } from "@pulumi/gcp/compute/instance.js";
+import * as pulumi from "@pulumi/pulumi";
 import type { Hosts } from "../../components/machines.ts";
 import { perMachineType } from "../architecture.ts";
 import { type CloudGroup, cloudMachines, type CommonArgs, type MachineFactory } from "../cloud-machines.ts";
-import { networkRange, oncePerCluster, tagsOf } from "../common.ts";
+import { tagsOf } from "../common.ts";
 import { loginUser, userDataOf } from "../first-boot.ts";
-import { gcpNetwork, gcpZones, regionOf } from "./common.ts";
+import { loadBalancerSchema } from "../load-balancer.ts";
+import { type UnsizedBalancerArgs, unsizedBalancerProblems } from "../unsized-balancer.ts";
+import { explicitName, gcpZones, regionOf } from "./common.ts";
+import { gcpBalancer } from "./load-balancer.ts";
+import { groupNetwork } from "./network.ts";
 import { gcpImage, isArm, ubuntu } from "./image.ts";
 import { warnIfDiskSizeDiffers } from "../disk-size-warning.ts";
 import { flag } from "../../../validation/schema.ts";
 import { diskSize, nonEmptyName } from "../schemas.ts";
 
-export interface GcpArgs extends CommonArgs {
+export interface GcpArgs extends CommonArgs, UnsizedBalancerArgs {
   /** Zones of one region, such as `["europe-west3-a"]`. Machines are assigned to them round-robin. */
   readonly zones: readonly string[];
   /**
@@ -28,7 +32,7 @@ export interface GcpArgs extends CommonArgs {
 
 const schemas = {
   required: { zones: gcpZones },
-  optional: { image: nonEmptyName, diskGib: diskSize(10), spot: flag },
+  optional: { image: nonEmptyName, diskGib: diskSize(10), spot: flag, loadBalancer: loadBalancerSchema },
 };
 
 /**
@@ -40,25 +44,22 @@ const schemas = {
  * controlPlane: { hosts: gcp({ size: "e2-standard-2", zones: ["europe-west3-a"] }) }
  */
 export function gcp(args: GcpArgs): Hosts {
-  return cloudMachines<GcpArgs>({ name: "gcp", schemas, isArm, declareGroup }, args);
+  return cloudMachines<GcpArgs>(
+    { name: "gcp", schemas, conflicts: unsizedBalancerProblems, isArm, declareGroup },
+    args,
+  );
 }
 
 function declareGroup(group: CloudGroup, args: GcpArgs): MachineFactory {
   const { zones, image, diskGib = 40, spot = false } = args;
-  const { parent } = group;
+  const { parent, publicAddresses } = group;
   const region = regionOf(zones);
   const labels = tagsOf(group);
-  const { network, subnetwork, inside } = clusterNetwork(group, { region });
-  const tag = `${group.cluster}-${group.name}`.toLowerCase();
-  const firewalls = group.ingressRules.map(({ port, from }) => {
-    const allows = [{ protocol: "tcp", ports: [String(port)] }];
-    return new Firewall(
-      `${tag}-${port}`,
-      { network, allows, sourceRanges: from, targetTags: [tag] },
-      { parent },
-    );
-  });
-  const isControlPlane = group.name === "controlPlane";
+  const network = groupNetwork(group, region);
+  const balancer =
+    group.loadBalancer && gcpBalancer(group.loadBalancer, { parent, region, zones, labels, network });
+  // A machine that is stopped for a resize would otherwise restart with another public address.
+  const hasStaticAddress = publicAddresses && group.role !== "pool";
   const imageOf = perMachineType((type, given) => gcpImage({ parent, zone: zones[0] ?? "" }, type, given));
   const machine: MachineFactory["machine"] = ({
     name,
@@ -69,15 +70,17 @@ function declareGroup(group: CloudGroup, args: GcpArgs): MachineFactory {
     keys,
     after,
   }) => {
-    // A control plane host is stopped when it is resized, and would otherwise restart with another public address.
-    const access = isControlPlane ? { natIp: new Address(name, { region, labels }, { parent }).address } : {};
+    const access = hasStaticAddress
+      ? { natIp: new Address(name, { ...explicitName(group, name), region, labels }, { parent }).address }
+      : {};
     const instance = new Instance(
       name,
       {
+        ...explicitName(group, name),
         zone,
         labels,
         machineType: size,
-        tags: [tag],
+        tags: network.tags,
         allowStoppingForUpdate: true,
         bootDisk: {
           initializeParams: {
@@ -86,16 +89,19 @@ function declareGroup(group: CloudGroup, args: GcpArgs): MachineFactory {
             ...(hasSlowDisk.test(size) && { type: "pd-balanced" }),
           },
         },
-        networkInterfaces: [{ subnetwork, accessConfigs: [access] }],
+        networkInterfaces: [
+          { subnetwork: network.subnetworkIn(zone), accessConfigs: publicAddresses ? [access] : [] },
+        ],
         metadata: { "user-data": userDataOf(keys, keepHostKey), "block-project-ssh-keys": "true" },
         ...(spot && { scheduling: spotScheduling }),
       },
       {
         parent,
-        dependsOn: [inside, ...firewalls, ...after],
-        ignoreChanges: ["bootDisk", "zone", "metadata"],
+        dependsOn: [...network.prerequisites, ...after],
+        // The provider would detach the disks of PersistentVolumes, because the program does not list them.
+        ignoreChanges: ["bootDisk", "zone", "metadata", "attachedDisks"],
         // An address can be attached to only one instance at a time.
-        deleteBeforeReplace: isControlPlane,
+        deleteBeforeReplace: hasStaticAddress,
       },
     );
     warnIfDiskSizeDiffers(
@@ -106,12 +112,22 @@ function declareGroup(group: CloudGroup, args: GcpArgs): MachineFactory {
     return {
       resource: instance,
       id: instance.instanceId,
-      publicAddress: instance.networkInterfaces.apply(([first]) => first?.accessConfigs?.[0]?.natIp ?? ""),
+      providerId: pulumi.interpolate`gce://${instance.project}/${instance.zone}/${instance.name}`,
+      publicAddress: publicAddresses
+        ? instance.networkInterfaces.apply(([first]) => first?.accessConfigs?.[0]?.natIp ?? "")
+        : undefined,
       privateAddress: instance.networkInterfaces.apply(([first]) => first?.networkIp ?? ""),
     };
   };
   // A worker's name also includes its size, so one image name can stand for the defaults of both architectures.
-  return { region, zones, user: loginUser, shape: { image: image ?? ubuntu.amd64, diskGib, spot }, machine };
+  return {
+    region,
+    zones,
+    user: loginUser,
+    shape: { image: image ?? ubuntu.amd64, diskGib, spot },
+    balancer,
+    machine,
+  };
 }
 
 /**
@@ -140,9 +156,3 @@ const spotScheduling = {
   automaticRestart: false,
   instanceTerminationAction: "DELETE",
 };
-
-const clusterNetwork = oncePerCluster((group, { region }: { readonly region: string }) => {
-  const made = gcpNetwork(group, region);
-  const rule = { network: made.network, allows: [{ protocol: "all" }], sourceRanges: [networkRange] };
-  return { ...made, inside: new Firewall(group.cluster, rule, { parent: group.parent }) };
-});

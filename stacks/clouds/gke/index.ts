@@ -8,13 +8,19 @@ import { flag, object, text } from "../../../validation/schema.ts";
 import { invalid } from "../../../validation/validate.ts";
 import type { Problem } from "../../../errors.ts";
 import { mapValues } from "../../sdk/map-values.ts";
-import { type Owner, shapeDigest, shortened, tagsOf } from "../common.ts";
-import { gcpNetwork, type GcpNetwork, gcpZones, regionOf } from "../gcp/common.ts";
-import { requireUntaintedPool, type ManagedArgs, managedValidator } from "../managed-args.ts";
+import { networkRange, type Owner, shapeDigest, shortened, tagsOf } from "../common.ts";
+import { cloudNat, gcpNetwork, type GcpNetwork, gcpZones, regionOf } from "../gcp/common.ts";
+import {
+  rejectWithExistingNetwork,
+  requireUntaintedPool,
+  type ManagedArgs,
+  managedValidator,
+} from "../managed-args.ts";
 import {
   type DeclaredCluster,
   taintEffects,
   ManagedCluster,
+  type ManagedOwner,
   type NamedPool,
   type ManagedService,
 } from "../managed-cluster.ts";
@@ -27,6 +33,11 @@ export interface GkeClusterArgs extends ManagedArgs<string>, LoginArgs {
   readonly zones: readonly string[];
   /** An existing subnetwork in that region. @default - a new network */
   readonly subnet?: GcpNetwork;
+  /**
+   * Whether the nodes have no public addresses. In a network that it creates, keelson then adds Cloud NAT.
+   * @default - the value of `privateApi`, without Cloud NAT
+   */
+  readonly privateNodes?: boolean;
   /**
    * Whether GKE taints arm64 nodes with `kubernetes.io/arch=arm64:NoSchedule`. Set it to false if your images are built for
    * arm64 too.
@@ -61,6 +72,7 @@ const gke: ManagedService<GkeClusterArgs> = {
       optional: {
         login: loginSchema,
         armTaint: flag,
+        privateNodes: flag,
         subnet: object({ network: anyInput, subnetwork: anyInput }, {}),
       },
     },
@@ -69,17 +81,23 @@ const gke: ManagedService<GkeClusterArgs> = {
       /(^|\/)roles\/(?!(owner|editor|viewer)$)./,
       'a predefined or custom role such as "roles/storage.objectViewer"',
     ),
-    conflicts: (args) => [...requireUntaintedPool(args), ...unevenPools(args)],
+    conflicts: (args) => [...requireUntaintedPool(args), ...unevenPools(args), ...networkProblems(args)],
   }),
   poolLabel: "cloud.google.com/gke-nodepool",
   storage: {
     standard: { storageClass: "standard-rwo", expandable: true },
     fast: { storageClass: "premium-rwo", expandable: true },
   },
+  fixedSettings: ({ zones, subnet, cidr = networkRange }) => ({
+    "the region of zones": regionOf(zones),
+    // The provider takes a name and a link of one subnetwork as equal.
+    subnet: pulumi.output(subnet?.subnetwork ?? "").apply((link) => link.split("/").at(-1) ?? ""),
+    cidr,
+  }),
   declare,
 };
 
-function declare(owner: Owner, args: GkeClusterArgs, pools: readonly NamedPool[]): DeclaredCluster {
+function declare(owner: ManagedOwner, args: GkeClusterArgs, pools: readonly NamedPool[]): DeclaredCluster {
   const { cluster: name, parent } = owner;
   // Nodes would otherwise use Compute Engine's default service account, which may be an editor of the project.
   const nodes = new Account(
@@ -91,17 +109,22 @@ function declare(owner: Owner, args: GkeClusterArgs, pools: readonly NamedPool[]
   const nodeRoles = ["roles/container.defaultNodeServiceAccount", "roles/artifactregistry.reader"].map(
     (role) => new IAMMember(`${name}/${role}`, { project, role, member: nodes.member }, { parent }),
   );
-  const cluster = declareControlPlane(owner, args, nodes, nodeRoles);
+  const region = regionOf(args.zones);
+  const network = args.subnet ?? gcpNetwork(owner, region, args.cidr ?? networkRange);
+  const nat =
+    args.privateNodes === true && args.subnet === undefined ? [cloudNat(owner, region, network)] : [];
+  const cluster = declareControlPlane(owner, args, { network, nodes, prerequisites: nodeRoles });
   // Pools set no version, because the release channel already upgrades them after the control plane.
   const within = { cluster: cluster.name, location: cluster.location };
-  const made = pools.map(
-    (pool) =>
-      new NodePool(
-        shortened(`${name}-${pool.name}`, 31),
-        { ...within, ...nodePoolArgs(pool, args, nodes) },
-        { parent },
-      ),
-  );
+  const made = pools.map((pool) => ({
+    pool,
+    resource: new NodePool(
+      shortened(`${name}-${pool.name}`, 31),
+      { ...within, ...nodePoolArgs(pool, args, nodes) },
+      // Another initial count would replace the pool.
+      { parent, dependsOn: nat, ignoreChanges: typeof pool.count === "number" ? [] : ["initialNodeCount"] },
+    ),
+  }));
   const granted: Readonly<Record<string, readonly string[]>> = args.identities ?? {};
   // The project comes from the cluster resource, because its workload identity pool exists only after its first
   // cluster.
@@ -131,29 +154,34 @@ function declare(owner: Owner, args: GkeClusterArgs, pools: readonly NamedPool[]
   return {
     resource: cluster,
     kubeconfig,
-    poolNames: made.map((pool) => pool.name),
-    parts: [...made, ...bound],
+    nodeGroups: made.map(({ pool, resource }) => ({ pool, name: resource.name })),
+    parts: [...made.map(({ resource }) => resource), ...bound],
     identities: mapValues(granted, (_, account) => memberOf(account)),
   };
 }
 
 function declareControlPlane(
-  owner: Owner,
+  owner: ManagedOwner,
   args: GkeClusterArgs,
-  nodes: Account,
-  dependsOn: pulumi.Resource[],
+  {
+    network,
+    nodes,
+    prerequisites,
+  }: { network: GcpNetwork; nodes: Account; prerequisites: pulumi.Resource[] },
 ): Cluster {
   const {
     kubernetes,
     zones,
     privateApi = false,
+    privateNodes = privateApi,
     apiFrom = privateApi ? privateRanges : ["0.0.0.0/0"],
   } = args;
   const location = regionOf(zones);
+  const dependsOn = owner.checked.then(() => prerequisites);
   return new Cluster(
     owner.cluster,
     {
-      ...(args.subnet ?? gcpNetwork(owner, location)),
+      ...network,
       location,
       nodeLocations: [...zones],
       resourceLabels: tagsOf(owner),
@@ -169,7 +197,7 @@ function declareControlPlane(
       datapathProvider: "ADVANCED_DATAPATH",
       workloadIdentityConfig: { workloadPool: pulumi.interpolate`${nodes.project}.svc.id.goog` },
       // These are always set, because an omitted field keeps its old value.
-      privateClusterConfig: { enablePrivateNodes: privateApi, enablePrivateEndpoint: privateApi },
+      privateClusterConfig: { enablePrivateNodes: privateNodes, enablePrivateEndpoint: privateApi },
       masterAuthorizedNetworksConfig: { cidrBlocks: apiFrom.map((cidrBlock) => ({ cidrBlock })) },
     },
     // After the default pool is removed, nodeConfig reads as another pool's, and that diff would replace the cluster.
@@ -181,13 +209,15 @@ const privateRanges = ["10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16"];
 
 function nodePoolArgs(
   pool: NamedPool,
-  { zones, armTaint }: GkeClusterArgs,
+  { zones, armTaint, privateNodes }: GkeClusterArgs,
   nodes: Account,
 ): Omit<NodePoolArgs, "cluster"> {
-  const { size, count, spot, surge, diskGib, image, labels, taints } = pool;
+  const { size, spot, surge, diskGib, image, labels, taints } = pool;
   return {
     nodeLocations: [...zones],
-    nodeCount: count / zones.length,
+    ...scaling(pool, zones.length),
+    // The cluster's setting is only the default for new pools.
+    ...(privateNodes !== undefined && { networkConfig: { enablePrivateNodes: privateNodes } }),
     upgradeSettings: { maxSurge: surge, maxUnavailable: 0 },
     // A release channel requires both settings.
     management: { autoRepair: true, autoUpgrade: true },
@@ -208,6 +238,31 @@ function nodePoolArgs(
   };
 }
 
+/** GKE counts nodes per zone, apart from the autoscaler's total limits. An omitted `nodeCount` keeps the current one. */
+function scaling(
+  { count, spot }: NamedPool,
+  zones: number,
+): Pick<NodePoolArgs, "nodeCount" | "initialNodeCount" | "autoscaling"> {
+  if (typeof count === "number") return { nodeCount: count / zones };
+  const { min, max } = count;
+  return {
+    initialNodeCount: Math.min(Math.ceil(min / zones), Math.floor(max / zones)),
+    autoscaling: {
+      totalMinNodeCount: min,
+      totalMaxNodeCount: max,
+      locationPolicy: spot ? "ANY" : "BALANCED",
+    },
+  };
+}
+
+function networkProblems(args: GkeClusterArgs): readonly Problem[] {
+  const isMixed = args.privateApi === true && args.privateNodes === false;
+  return [
+    ...rejectWithExistingNetwork(args, "subnet", ["cidr"]),
+    ...(isMixed ? [invalid("privateNodes", "must not be false with privateApi")] : []),
+  ];
+}
+
 /**
  * All clusters of a project share these IAM members. A condition that is always true makes each binding distinct, so
  * that one cluster can delete its own.
@@ -219,7 +274,7 @@ function clusterCondition(owner: Owner): { title: string; expression: string } {
 
 function unevenPools({ pools, zones }: GkeClusterArgs): readonly Problem[] {
   return Object.entries(pools).flatMap(([name, { count = 1 }]) =>
-    count % zones.length === 0
+    typeof count !== "number" || count % zones.length === 0
       ? []
       : [
           invalid(

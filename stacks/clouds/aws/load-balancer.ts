@@ -1,0 +1,112 @@
+import { SecurityGroup } from "@pulumi/aws/ec2/securityGroup.js";
+import { Listener } from "@pulumi/aws/lb/listener.js";
+import { LoadBalancer } from "@pulumi/aws/lb/loadBalancer.js";
+import { TargetGroup } from "@pulumi/aws/lb/targetGroup.js";
+import { TargetGroupAttachment } from "@pulumi/aws/lb/targetGroupAttachment.js";
+import type { ec2 } from "@pulumi/aws/types/input.js";
+import type * as pulumi from "@pulumi/pulumi";
+import { shortened } from "../common.ts";
+import type { CloudLoadBalancer, LoadBalancerPlan } from "../load-balancer.ts";
+import { securityGroupName, tcpPort } from "./common.ts";
+
+interface Place {
+  readonly parent: pulumi.Resource;
+  readonly region: string;
+  readonly tags: Record<string, string>;
+  readonly vpcId: pulumi.Input<string>;
+  readonly cidr: string;
+  /** A public subnet in each zone of the members. */
+  readonly subnets: pulumi.Input<string>[];
+}
+
+interface AwsBalancer extends CloudLoadBalancer {
+  /** The rules that the members' security group needs. */
+  readonly memberIngress: readonly ec2.SecurityGroupIngress[];
+}
+
+/** The fastest check that AWS allows. */
+const checkTimes = { interval: 5, timeout: 3, healthyThreshold: 2, unhealthyThreshold: 2 };
+
+/** An internet-facing Network Load Balancer. Its security group admits the clients, and the members admit only it. */
+export function awsBalancer(
+  { name, listeners, from = ["0.0.0.0/0"], healthPath }: LoadBalancerPlan,
+  { parent, region, tags, vpcId, cidr, subnets }: Place,
+): AwsBalancer {
+  const memberPorts = [...new Set(listeners.map(({ to }) => to))].map(tcpPort);
+  const firewall = new SecurityGroup(
+    `${name}.balancer`,
+    {
+      ...securityGroupName(name),
+      region,
+      tags,
+      vpcId,
+      ingress: listeners.map(({ port }) => ({ ...tcpPort(port), cidrBlocks: from })),
+      egress: memberPorts.map((port) => ({ ...port, cidrBlocks: ["0.0.0.0/0"] })),
+    },
+    { parent },
+  );
+  const balancer = new LoadBalancer(
+    balancerName(name),
+    {
+      region,
+      tags,
+      loadBalancerType: "network",
+      subnets,
+      securityGroups: [firewall.id],
+      enableCrossZoneLoadBalancing: true,
+    },
+    { parent },
+  );
+  const probe =
+    healthPath === undefined ? { protocol: "TCP" } : { protocol: "HTTPS", path: healthPath, matcher: "200" };
+  const targets = listeners.map(({ port, to, isGateway }) => {
+    const group = new TargetGroup(
+      balancerName(`${name}-${port}`),
+      {
+        region,
+        tags,
+        vpcId,
+        protocol: "TCP",
+        port: to,
+        healthCheck: { ...checkTimes, ...probe },
+        proxyProtocolV2: isGateway,
+        // With the client's source address, connections through different zones can collide on a member, and a member
+        // may not reach itself.
+        preserveClientIp: "false",
+        deregistrationDelay: 30,
+      },
+      { parent },
+    );
+    const defaultActions = [{ type: "forward", targetGroupArn: group.arn }];
+    const listener = new Listener(
+      `${name}-${port}`,
+      { region, tags, loadBalancerArn: balancer.arn, protocol: "TCP", port, defaultActions },
+      // A target group can belong to only one load balancer at a time.
+      { parent, deleteBeforeReplace: true },
+    );
+    return { port, targetGroupArn: group.arn, listener };
+  });
+  return {
+    address: balancer.dnsName,
+    hasHostname: true,
+    clientAddress: { by: "proxyProtocol", from: [cidr] },
+    // Registering a target takes minutes, and the provider does not wait for it.
+    settleSeconds: 180,
+    leaveSeconds: 120,
+    memberIngress: memberPorts.map((port) => ({ ...port, securityGroups: [firewall.id] })),
+    add: (member, { id }, dependsOn) =>
+      targets.map(
+        ({ port, targetGroupArn, listener }) =>
+          new TargetGroupAttachment(
+            `${member}-${port}`,
+            { region, targetGroupArn, targetId: id },
+            { parent, dependsOn: [listener, ...dependsOn] },
+          ),
+      ),
+  };
+}
+
+/** A name has at most 32 characters, of which Pulumi appends eight, and must not start with "internal-". */
+function balancerName(name: string): string {
+  return shortened(name.replace(/^(?=internal-)/, "k-"), 24);
+}
