@@ -39,7 +39,8 @@ export function gcpNetwork(
   ipCidrRange: string,
 ): GcpNetwork {
   const name = gcpName(cluster);
-  const network = new Network(name, { autoCreateSubnetworks: false }, { parent, dependsOn: checked ?? [] }).id;
+  const network = new Network(name, { autoCreateSubnetworks: false }, { parent, dependsOn: checked ?? [] })
+    .id;
   const range = { network, region, ipCidrRange, privateIpGoogleAccess: true };
   return { network, subnetwork: new Subnetwork(name, range, { parent }).id };
 }

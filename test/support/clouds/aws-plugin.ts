@@ -11,6 +11,7 @@ async function call(verb: string, body: Values): Promise<Values> {
   return answer;
 }
 
+/** `updates` are the properties that keelson sets and that are not ForceNew in terraform-provider-aws. */
 function kind(
   type: string,
   outputs: readonly string[] = [],
@@ -19,13 +20,13 @@ function kind(
   const made: Kind = {
     isNamed: true,
     outputs,
-    updates,
+    updates: ["tags", ...updates],
     create: async (inputs) => {
       const id = String(inputs["name"]);
       return { id, outputs: await call("put", { type, id, inputs }) };
     },
     update: (id, inputs) => call("put", { type, id, inputs }),
-    read: () => Promise.resolve({}),
+    read: (id) => call("read", { id }),
     async end(id) {
       await call("delete", { id });
     },
@@ -36,15 +37,32 @@ function kind(
 serveFakePlugin({
   version: "7.48.0",
   kinds: Object.fromEntries([
-    kind("ec2/vpc:Vpc", ["mainRouteTableId"]),
-    kind("ec2/internetGateway:InternetGateway"),
-    kind("ec2/route:Route"),
-    kind("ec2/subnet:Subnet"),
-    kind("iam/role:Role", ["arn"]),
-    kind("iam/rolePolicyAttachmentsExclusive:RolePolicyAttachmentsExclusive"),
-    kind("eks/cluster:Cluster", ["endpoint", "certificateAuthority"]),
-    kind("eks/nodeGroup:NodeGroup", ["nodeGroupName"], ["scalingConfig"]),
-    kind("eks/addon:Addon"),
+    kind("autoscaling/tag:Tag"),
+    kind("ec2/eip:Eip", ["allocationId"]),
+    kind("ec2/internetGateway:InternetGateway", [], ["vpcId"]),
+    kind(
+      "ec2/launchTemplate:LaunchTemplate",
+      ["latestVersion"],
+      ["instanceType", "blockDeviceMappings", "metadataOptions"],
+    ),
+    kind("ec2/natGateway:NatGateway"),
+    kind("ec2/route:Route", [], ["gatewayId", "natGatewayId"]),
+    kind("ec2/routeTable:RouteTable"),
+    kind("ec2/routeTableAssociation:RouteTableAssociation", [], ["routeTableId"]),
+    kind("ec2/subnet:Subnet", [], ["mapPublicIpOnLaunch"]),
+    kind("ec2/vpc:Vpc", ["mainRouteTableId"], ["enableDnsHostnames"]),
+    kind("iam/role:Role", ["arn"], ["assumeRolePolicy", "forceDetachPolicies"]),
+    kind("iam/rolePolicy:RolePolicy", [], ["policy"]),
+    kind("iam/rolePolicyAttachmentsExclusive:RolePolicyAttachmentsExclusive", [], ["policyArns"]),
+    kind("eks/addon:Addon", [], ["addonVersion", "configurationValues", "podIdentityAssociations"]),
+    kind("eks/cluster:Cluster", ["endpoint", "certificateAuthority"], ["version", "vpcConfig"]),
+    // Adding or removing a launch template is ForceNew too, so the service refuses such an update.
+    kind(
+      "eks/nodeGroup:NodeGroup",
+      ["nodeGroupName", "resources"],
+      ["labels", "launchTemplate", "nodeRepairConfig", "scalingConfig", "taints", "updateConfig", "version"],
+    ),
+    kind("eks/podIdentityAssociation:PodIdentityAssociation", [], ["roleArn"]),
   ]),
   invoke: (type, inputs) => call("invoke", { type, inputs }),
 });

@@ -1,11 +1,12 @@
 import assert from "node:assert/strict";
 import { type MockedEngine, mockEngine, type Registered } from "../mocked-engine.ts";
+import { refusalsOf } from "./provider-rules.ts";
 
 export const [publicIp, privateIp] = ["198.51.100.1", "10.0.0.5"];
 
 /** What the clouds and keelson's provider add to the inputs. */
-const outputs = {
-  "keelson:index:SshKey": { privateKey: "private key", publicKey: "public key" },
+export const cloudOutputs = {
+  "keelson:index:SshKey": { privateKey: "private key", publicKey: "public key", defaults: 1 },
   "keelson:index:AdminAccess": { kubeconfig: "lasting" },
   "keelson:index:ControlPlane": {
     kubeconfig: `clusters: [{ cluster: { server: "https://${privateIp}:6443" } }]`,
@@ -14,9 +15,16 @@ const outputs = {
   "hcloud:index/loadBalancer:LoadBalancer": { ipv4: "198.51.100.9" },
   "openstack:networking/port:Port": { allFixedIps: [privateIp] },
   "openstack:networking/floatingIp:FloatingIp": { address: publicIp },
-  "aws:ec2/instance:Instance": { publicIp: "198.51.100.2", privateIp },
+  "aws:ec2/instance:Instance": { publicIp: "198.51.100.2", privateIp, availabilityZone: "eu-central-1a" },
   "aws:ec2/eip:Eip": { publicIp },
-  "aws:eks/nodeGroup:NodeGroup": { nodeGroupName: "group" },
+  "aws:ec2/launchTemplate:LaunchTemplate": { latestVersion: 1 },
+  "aws:lb/loadBalancer:LoadBalancer": { dnsName: "balancer.invalid" },
+  "aws:eks/nodeGroup:NodeGroup": {
+    nodeGroupName: "group",
+    resources: [{ autoscalingGroups: [{ name: "asg" }] }],
+  },
+  "gcp:compute/address:Address": { address: publicIp },
+  "gcp:compute/globalAddress:GlobalAddress": { address: "198.51.100.9" },
   "gcp:container/nodePool:NodePool": { name: "pool" },
   "aws:iam/role:Role": { arn: "arn" },
   "aws:eks/cluster:Cluster": {
@@ -25,6 +33,8 @@ const outputs = {
     certificateAuthority: { data: "ca" },
   },
   "gcp:compute/instance:Instance": {
+    project: "acme",
+    name: "instance",
     networkInterfaces: [{ networkIp: privateIp, accessConfigs: [{ natIp: publicIp }] }],
   },
   "gcp:serviceaccount/account:Account": { project: "acme", email: "nodes@acme" },
@@ -58,10 +68,11 @@ export function mockedClouds(more: Readonly<Record<string, object>> = {}): {
 } {
   let engine: MockedEngine;
   beforeEach(async () => {
-    engine = await mockEngine({ remembered: { ...outputs, ...more } });
+    engine = await mockEngine({ remembered: { ...cloudOutputs, ...more } });
   });
   afterEach(() => {
     engine.close();
+    assert.deepEqual(engine.registered.flatMap(refusalsOf), [], "the providers must accept every resource");
   });
   const all = (type: string): readonly Registered[] =>
     engine.registered

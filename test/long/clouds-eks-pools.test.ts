@@ -1,0 +1,111 @@
+import assert from "node:assert/strict";
+import type { EksClusterArgs, EksPool } from "../../stacks/clouds/eks/index.ts";
+import { type ApiServer, startApiServer } from "../support/api-server.ts";
+import { CloudStack } from "../support/clouds/cloud-stack.ts";
+import { EksService } from "../support/clouds/eks-service.ts";
+import { type CommandResult, succeed } from "../support/command.ts";
+import { describeLong } from "../support/long.ts";
+
+const zones = ["eu-central-1a", "eu-central-1b"];
+
+/** What `AdminAccess` creates. */
+const resources = ["ServiceAccount", "Secret", "ClusterRoleBinding"].map((kind) => ({
+  kind,
+  name: `${kind.toLowerCase()}s`,
+  namespaced: !kind.startsWith("Cluster"),
+  verbs: ["get", "patch"],
+}));
+
+describeLong("an autoscaled EKS pool, with the real engine and a fake AWS plugin without machines", () => {
+  let api: ApiServer;
+  let eks: EksService;
+  let stack: CloudStack;
+  let pool: EksPool = { size: "m7i.large", count: { min: 1, max: 5 } };
+
+  before(async () => {
+    api = await startApiServer(() => ({ body: { resources, items: [], data: { token: btoa("token") } } }));
+    const certificateAuthority = { data: btoa(api.certificate) };
+    eks = new EksService({ endpoint: `https://127.0.0.1:${api.port}`, certificateAuthority });
+    stack = await CloudStack.open("test/e2e/programs/eks-pools", await eks.start());
+  });
+
+  after(async () => {
+    await eks.stop();
+    await api.stop();
+    await stack.forget();
+  });
+
+  function up(more: Partial<EksClusterArgs> = {}, ...flags: readonly string[]): Promise<CommandResult> {
+    const args = { kubernetes: "1.35", zones, autoscaler: false, pools: { general: pool }, ...more };
+    return stack.pulumi(
+      "up",
+      "--yes",
+      "--skip-preview",
+      "--config",
+      `cluster=${JSON.stringify(args)}`,
+      ...flags,
+    );
+  }
+  const groups = (): readonly string[] => Object.keys(eks.sizes);
+  const sizes = (): readonly number[] => Object.values(eks.sizes);
+
+  it("starts with its minimum, and keeps the autoscaler's size in an unchanged update", async () => {
+    succeed(await up());
+    assert.deepEqual(sizes(), [1]);
+    await eks.resize(groups()[0]!, 4);
+
+    succeed(await up({}, "--expect-no-changes"));
+
+    assert.deepEqual(sizes(), [4]);
+  });
+
+  it("keeps that size when its limits change, although the state has another", async () => {
+    const before = groups();
+    pool = { ...pool, count: { min: 2, max: 8 } };
+
+    succeed(await up());
+
+    assert.deepEqual([groups(), sizes()], [before, [4]]);
+  });
+
+  it("hands its size to its successors, in private subnets of each zone", async () => {
+    await eks.resize(groups()[0]!, 6);
+    pool = { ...pool, zones, rolling: true };
+
+    succeed(await up({ privateNodes: true }));
+
+    assert.deepEqual(sizes(), [3, 3]);
+  });
+
+  it("gets another instance type through its launch template", async () => {
+    const before = eks.sizes;
+    pool = { ...pool, size: "m7i.xlarge" };
+
+    succeed(await up({ privateNodes: true }));
+
+    assert.deepEqual(eks.sizes, before);
+    for (const id of groups())
+      assert.partialDeepStrictEqual(eks.made.get(id)?.inputs, { launchTemplate: { version: "2" } });
+  });
+
+  it("refuses another range before anything changes, and again in the next run", async () => {
+    const before = [...eks.made.keys()];
+
+    for (const attempt of ["first", "second"]) {
+      const { output } = await up({ privateNodes: true, cidr: "172.20.0.0/16" });
+
+      assert.match(
+        output,
+        /cidr: cannot be changed after the cluster is created. It was "10.0.0.0\/16"/,
+        attempt,
+      );
+    }
+    assert.deepEqual([...eks.made.keys()], before);
+  });
+
+  it("is destroyed completely", async () => {
+    succeed(await stack.pulumi("destroy", "--yes", "--skip-preview"));
+
+    assert.deepEqual([...eks.made.keys()], []);
+  });
+});
