@@ -9,7 +9,7 @@ import { bootedHost, type CloudMachine } from "./first-boot.ts";
 import { groupBalancer } from "./members.ts";
 import type { CloudNetworkArgs } from "./network.ts";
 import { ResizeGate, SshKey } from "./resources.ts";
-import { limitSurge } from "./successions.ts";
+import { declareSuccessorKey, successionsOf } from "./successions.ts";
 
 /** Identical machines. They have an `image` only if it differs from the group's. */
 export type Batch = Sizing &
@@ -44,14 +44,16 @@ export function declareHosts(
     ...slotOf(group, factory, { kind, index, ...settings }),
   }));
   const hosts = slots.map(({ host }) => host);
-  const late = maxSurge === undefined ? undefined : limitSurge(group, hosts, maxSurge);
+  const successions = maxSurge === undefined ? [] : successionsOf(group, hosts, maxSurge);
   let previous: pulumi.Resource[] = [];
   const made = slots.map(({ kind: { size, arch, isArm, image, facts }, host, zone }, index) => {
     const name = `${cluster}-${host}`;
     // A control plane host is resized in place. Its key resource rejects another architecture before the machine is
     // stopped.
     const fixed = isControlPlane && isArm ? ({ arch: "arm64" } as const) : {};
-    const keys = { user: factory.user, login, host: new SshKey(name, { parent }, fixed) };
+    const succession = successions.find((each) => each.name === host);
+    const hostKey = succession ? declareSuccessorKey(group, succession) : new SshKey(name, { parent }, fixed);
+    const keys = { user: factory.user, login, host: hostKey };
     const labels = labelsOf(group, {
       ...facts,
       "topology.kubernetes.io/region": factory.region,
@@ -73,7 +75,7 @@ export function declareHosts(
         .output(setsProviderId)
         .apply((isSet) => pulumi.output(isSet ? machine.providerId : undefined)),
       blockMetadata,
-      isLate: late?.has(host) === true,
+      isLate: succession !== undefined,
     };
     const booted: CloudHost = {
       ...bootedHost(name, machine, boot, { parent }),

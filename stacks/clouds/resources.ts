@@ -15,16 +15,18 @@ export class SshKey extends pulumi.CustomResource {
   declare readonly publicKey: pulumi.Output<string>;
   /** The version of keelson's defaults for cloud machines when the key was generated. Undefined in older states. */
   declare readonly defaults: pulumi.Output<number | undefined>;
+  /** The last `run` that the provider has seen. */
+  declare readonly run: pulumi.Output<string | undefined>;
 
   constructor(
     name: string,
     options?: pulumi.CustomResourceOptions,
-    fixed: { readonly arch?: "arm64"; readonly network?: pulumi.Inputs } = {},
+    fixed: { readonly arch?: "arm64"; readonly network?: pulumi.Inputs; readonly run?: string } = {},
   ) {
     super(
       "keelson:index:SshKey",
       name,
-      withOutputs({ name, ...fixed }, ["privateKey", "publicKey", "defaults"]),
+      withOutputs({ name, ...fixed }, ["privateKey", "publicKey", "defaults", "run"]),
       withProviderVersion(options),
     );
   }

@@ -1,21 +1,19 @@
+import { randomBytes } from "node:crypto";
 import type { HostGroup } from "../components/machines.ts";
 import { machineTypes, takeOver } from "../components/takeovers.ts";
 import { readStackStateSync } from "../guard/stack-state-sync.ts";
 import { unfinishedKey } from "../provider/state.ts";
+import { promiseOf } from "../sdk/promise-of.ts";
 import { machineNumber } from "../state/pool-counts.ts";
-import { planSuccessions } from "./surge-plan.ts";
+import { SshKey } from "./resources.ts";
+import { planSuccessions, type Succession } from "./surge-plan.ts";
 
-/**
- * Arranges that a pool's machines are replaced a few at a time. Call it before they are declared.
- *
- * @returns the hosts whose machines are created only after others have joined
- */
-export function limitSurge(
-  group: HostGroup,
+/** The machines of a pool that this run creates only after it has deleted old ones. They are named as hosts. */
+export function successionsOf(
+  { cluster, name: pool }: HostGroup,
   hosts: readonly string[],
   maxSurge: number,
-): ReadonlySet<string> {
-  const { cluster, name: pool, parent, serving } = group;
+): readonly Succession[] {
   const prefix = `${cluster}-`;
   const state = readStackStateSync();
   const joined = state.flatMap(({ type, name, outputs }) =>
@@ -27,11 +25,20 @@ export function limitSurge(
       ? []
       : [{ name: name.slice(prefix.length), number, hasJoined: joined.includes(name) }];
   });
-  const successions = planSuccessions(hosts, existing, maxSurge);
-  for (const { name, replaces, after } of successions)
-    takeOver(parent, prefix + name, {
-      replaces: prefix + replaces,
-      after: serving.then((byHost) => after.flatMap((host) => byHost[host] ?? [])),
-    });
-  return new Set(successions.map(({ name }) => name));
+  return planSuccessions(hosts, existing, maxSurge);
+}
+
+/** Declares the host key of such a machine, and makes the machine that is declared next replace the old one. */
+export function declareSuccessorKey({ cluster, parent, serving }: HostGroup, succession: Succession): SshKey {
+  const name = `${cluster}-${succession.name}`;
+  const run = randomBytes(6).toString("hex");
+  const key = new SshKey(name, { parent }, { run });
+  takeOver(parent, name, {
+    // A run with --target that skips the pool would only rename the old machine. It skips the key too.
+    replaces: promiseOf(key.run).then((seen) =>
+      seen === run ? `${cluster}-${succession.replaces}` : undefined,
+    ),
+    after: serving.then((byHost) => succession.after.flatMap((host) => byHost[host] ?? [])),
+  });
+  return key;
 }

@@ -61,7 +61,7 @@ export class BareMetalCluster extends pulumi.ComponentResource implements SshClu
       "keelson:index:BareMetalCluster",
       name,
       {},
-      pulumi.mergeOptions(options, { transformations: [applyTakeovers] }),
+      { ...options, transformations: [applyTakeovers, ...(options?.transformations ?? [])] },
     );
     const machines = machinesIn(given.controlPlane.hosts);
     const disposable = hostsOf(given).every(areCloudMachines);

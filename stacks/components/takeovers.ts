@@ -13,8 +13,8 @@ export const machineTypes: ReadonlySet<string> = new Set([
 ]);
 
 export interface Takeover {
-  /** The logical name of the machine to delete. */
-  readonly replaces: string;
+  /** The logical name of the machine to delete. Undefined if there is none after all. */
+  readonly replaces: Promise<string | undefined>;
   /** What must exist before it is deleted. */
   readonly after: Promise<pulumi.Resource[]>;
 }
@@ -31,7 +31,7 @@ export const applyTakeovers: pulumi.ResourceTransformation = ({ type, name, prop
   const takeover = machineTypes.has(type) && opts.parent && takeovers.get(opts.parent)?.get(name);
   if (!takeover) return undefined;
   const replacing: pulumi.CustomResourceOptions = {
-    aliases: [{ name: takeover.replaces }],
+    aliases: [{ name: takeover.replaces.then((old) => old ?? name) }],
     dependsOn: takeover.after,
     deleteBeforeReplace: true,
     // The user data always differs, because it has the host key.

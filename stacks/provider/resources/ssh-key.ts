@@ -12,29 +12,36 @@ export interface SshKeyInputs {
   readonly arch?: "arm64";
   /** For a cluster's login key: its control plane's network, which must not change. @default - the default network */
   readonly network?: FixedNetwork;
+  /** Returned as an output, from which a program learns that its run does not skip this key. */
+  readonly run?: string;
 }
 
 export interface SshKeyOutputs extends KeyPair {
   /** The version of keelson's defaults for cloud machines when the key was generated. Missing in older states. */
   readonly defaults: number;
+  readonly run: string;
 }
 
 /** An SSH user or host key. It is generated once, and no change to the program regenerates it. */
 export const sshKey: Resource<SshKeyInputs, SshKeyOutputs> = {
   type: "keelson:index:SshKey",
-  outputs: ["privateKey", "publicKey", "defaults"],
+  outputs: ["privateKey", "publicKey", "defaults", "run"],
   secretOutputs: ["privateKey"],
   refreshBeforeUpdate: false,
-  diff: { ignores: ([key]) => key !== "arch" && key !== "network" },
+  diff: {
+    ignores: ([key], kind) => key !== "arch" && key !== "network" && (key !== "run" || kind === "delete"),
+  },
   inputs: properties({ name: nonEmptyText }, { arch: oneOf("arm64") }),
   id: ({ name }) => name,
-  create: ({ operation }) =>
-    Promise.resolve({ outputs: { ...(!operation.preview && newKeyPair()), defaults: 1 } }),
-  update(call, { name, arch, network }, prior) {
+  create: ({ operation }, { run }) =>
+    Promise.resolve({
+      outputs: { ...(!operation.preview && newKeyPair()), defaults: 1, ...(run && { run }) },
+    }),
+  update(call, { name, arch, network, run }, prior) {
     assertSameNetwork(call, (prior.lastCompleted ?? prior.inputs).network, network);
     const before = (prior.lastCompleted ?? prior.inputs).arch ?? "amd64";
     const after = arch ?? "amd64";
-    if (before === after) return Promise.resolve({});
+    if (before === after) return Promise.resolve(run === undefined ? {} : { run });
     throw new KeelsonError(
       "KEELSON_INVALID_INPUT",
       `Cannot change the CPU architecture of control plane machine "${name}" from ${before} to ${after}: the operating system on its disk would not boot`,
