@@ -9,19 +9,29 @@ import { parseUrn, type StoredResource } from "./stack-state.ts";
 /** The types whose outputs are read. The others may be large. */
 const typesWithOutputs = [poolCountType, "keelson:index:WorkerNode", "aws:eks/nodeGroup:NodeGroup"];
 
+/** It uses only the SDK's gRPC stubs, which load in a fraction of the time that its runtime takes. */
 const script = `
-const [sdk, types, ...stackNames] = process.argv.slice(1);
-const { runtime } = require(sdk);
-const read = ([stackName, ...others]) =>
-  runtime.invoke("pulumi:pulumi:readStackResourceOutputs", { stackName })
-    .catch((error) => (others.length > 0 ? read(others) : Promise.reject(error)));
-read(stackNames).then(
-  (found) => {
-    const all = Object.entries(found?.outputs ?? {}).map(([urn, each]) => [urn, types.split(",").includes(each.type) ? each.outputs : {}]);
-    process.stdout.write(JSON.stringify(all), () => process.exit(0));
-  },
-  (error) => process.stderr.write(error.message, () => process.exit(1)),
-);`;
+const [sdk, address, types, ...stackNames] = process.argv.slice(1);
+const load = require("node:module").createRequire(sdk);
+const { Struct } = load("google-protobuf/google/protobuf/struct_pb");
+const { ResourceInvokeRequest } = load("./proto/resource_pb.js");
+const { ResourceMonitorClient } = load("./proto/resource_grpc_pb.js");
+const insecure = load("@grpc/grpc-js").credentials.createInsecure();
+const monitor = new ResourceMonitorClient(address, insecure, { "grpc.max_receive_message_length": -1 });
+const read = ([stackName, ...others]) => {
+  const request = new ResourceInvokeRequest();
+  request.setTok("pulumi:pulumi:readStackResourceOutputs");
+  request.setArgs(Struct.fromJavaScript({ stackName }));
+  monitor.invoke(request, (error, response) => {
+    const failure = error?.details ?? response.getFailuresList()[0]?.getReason();
+    if (failure !== undefined && others.length > 0) return read(others);
+    monitor.close();
+    if (failure !== undefined) return process.stderr.write(failure, () => process.exit(1));
+    const all = Object.entries(response.getReturn()?.toJavaScript().outputs ?? {});
+    process.stdout.write(JSON.stringify(all.map(([urn, each]) => [urn, types.split(",").includes(each.type) ? each.outputs : {}])));
+  });
+};
+read(stackNames);`;
 
 const timeoutMs = 120_000;
 
@@ -53,10 +63,8 @@ function askEngine(monitor: string): readonly StoredResource[] {
   const sdk = createRequire(import.meta.url).resolve("@pulumi/pulumi");
   const { status, stdout, stderr, error } = spawnSync(
     process.execPath,
-    ["--input-type=commonjs", "--eval", script, sdk, typesWithOutputs.join(), ...names],
+    ["--input-type=commonjs", "--eval", script, sdk, monitor, typesWithOutputs.join(), ...names],
     {
-      // An inline program of the Automation API does not have the address in its environment.
-      env: { ...process.env, PULUMI_NODEJS_MONITOR: monitor },
       encoding: "utf8",
       timeout: timeoutMs,
       maxBuffer: Infinity,
