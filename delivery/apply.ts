@@ -6,11 +6,11 @@ import { type DeliveryRules, prepareApply, type PreparedApply, rulesOf } from ".
 import { idOf } from "./object-id.ts";
 import type { Rules, Step } from "./plan.ts";
 import { findLive } from "./live-state.ts";
-import { operatorsOf } from "./operators.ts";
-import { type Dependencies, dependenciesOf, orderObjects, withImplied } from "./order.ts";
+import { type Dependencies, dependenciesOf, orderObjects, withOperators } from "./order.ts";
 import { poll } from "./poll.ts";
 import { runHooks } from "./run-hooks.ts";
 import { type Batch, scheduleBatches } from "./schedule.ts";
+import { OperatorGate } from "./wait-for-operators.ts";
 import { releaseFailedError, waitUntilReady } from "./wait-until-ready.ts";
 import { writeParent } from "./parent.ts";
 import { deleteHooksIn } from "./delete-hook-records.ts";
@@ -33,12 +33,12 @@ export interface ApplyOptions extends DeliveryRules, DeliveryOptions {
    */
   readonly patienceMs?: number;
   /**
-   * Whether to wait for operators before their custom resources are applied, and then until all objects are ready, Jobs
-   * have completed and canaries are promoted. An object that fails makes the apply fail.
+   * Whether to wait until all objects are ready, Jobs have completed and canaries are promoted. An object that fails
+   * makes the apply fail.
    * @default false
    */
   readonly wait?: boolean;
-  /** How long each Helm hook, and each wait of `wait`, may take. @default 600 */
+  /** How long each Helm hook, an operator's webhook, and each wait of `wait` may take. @default 600 */
   readonly timeoutSeconds?: number;
 }
 
@@ -81,7 +81,7 @@ export async function apply(
   const { inventory, manager } = rules;
   const owner = { inventory, manager };
   const wanted = release.objects.map(({ object }) => object);
-  const context = contextOf(wanted, rules, options);
+  const context = contextOf(session, wanted, rules, options);
   const batches = scheduleBatches(decision.steps, hooks.runs, context.needs);
   const scope = scopeOf(
     inventory,
@@ -123,12 +123,18 @@ interface ApplyContext {
   readonly timeoutMs: number;
   readonly waits: boolean;
   readonly needs: Dependencies;
+  readonly operators: OperatorGate;
 }
 
-function contextOf(objects: readonly KubeObject[], rules: Rules, options: ApplyOptions): ApplyContext {
+function contextOf(
+  session: Session,
+  objects: readonly KubeObject[],
+  rules: Rules,
+  options: ApplyOptions,
+): ApplyContext {
   const { patienceMs = 60_000, timeoutSeconds = 600, wait: waits = false } = options;
-  const needs = waits ? withImplied(objects, operatorsOf(objects)) : dependenciesOf;
-  return { rules, patienceMs, timeoutMs: 1000 * timeoutSeconds, waits, needs };
+  const waiting = { patienceMs, timeoutMs: 1000 * timeoutSeconds, waits, needs: withOperators(objects) };
+  return { ...waiting, rules, operators: new OperatorGate(session, objects, waiting) };
 }
 
 /** Creates the inventory's namespace first, if it is one of the set's own objects. */
@@ -157,7 +163,7 @@ async function applyBatches(
   const hooked = new Set<string>();
   for (const batch of batches) {
     const objects = "steps" in batch ? batch.steps.map(({ wanted }) => wanted) : batch.hooks;
-    for (const key of objects.flatMap(({ object }) => context.needs(object))) {
+    for (const key of objects.flatMap(({ object }) => dependenciesOf(object))) {
       const earlier = unverified.get(key);
       if (earlier !== undefined) await waitUntilCurrent(session, earlier, context);
       unverified.delete(key);
@@ -185,17 +191,20 @@ async function applyStages(
   const byObject = new Map(steps.map((step) => [step.wanted.object, step]));
   const applied: Applied[] = [];
   for (const stage of orderObjects([...byObject.keys()], context.needs)) {
-    const results = await parallel(
-      stage.objects.flatMap((object) => byObject.get(object) ?? []),
-      {
-        what: `apply objects to cluster "${session.cluster}"`,
-        where: ({ wanted }) => wanted.key,
-        limit: session.limit,
-        ...signalOf(session),
-      },
-      async (step) => applyOne(session, step, context),
-    );
-    applied.push(...results);
+    const staged = stage.objects.flatMap((object) => byObject.get(object) ?? []);
+    for await (const admitted of context.operators.admit(staged)) {
+      const results = await parallel(
+        admitted,
+        {
+          what: `apply objects to cluster "${session.cluster}"`,
+          where: ({ wanted }) => wanted.key,
+          limit: session.limit,
+          ...signalOf(session),
+        },
+        async (step) => applyOne(session, step, context),
+      );
+      applied.push(...results);
+    }
     for (const object of stage.awaited) {
       const { isUpToDate = false, live } = byObject.get(object) ?? {};
       const isReady = isUpToDate && live !== undefined && statusOf(live).status === "Current";

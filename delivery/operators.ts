@@ -3,21 +3,41 @@ import { isRecord } from "../validation/is-record.ts";
 import { text, valueAt, valueIn } from "./fields.ts";
 import { groupOf, keyOf } from "./object-id.ts";
 
-/**
- * Finds, for each custom resource whose CRD is among these objects, the keys of its operator: the workloads whose RBAC
- * permissions let them write its status, the admission webhooks for its API group, and the workloads that serve those.
- */
-export function operatorsOf(objects: readonly KubeObject[]): ReadonlyMap<string, readonly string[]> {
+/** The objects that must work before a custom resource is applied. */
+export interface Operator {
+  /** The workloads whose RBAC permissions let them write the resource's status. */
+  readonly controllers: readonly KubeObject[];
+  /** The admission webhooks for its API group, and the Services and workloads behind them and its conversion webhook. */
+  readonly webhooks: readonly KubeObject[];
+}
+
+/** Finds the operator of each custom resource whose CRD is among these objects, by the resource's key. */
+export function findOperators(objects: readonly KubeObject[]): ReadonlyMap<string, Operator> {
   const byKind = Map.groupBy(objects, ({ apiVersion, kind }) => `${groupOf(apiVersion)}/${kind}`);
   const all: Lookup = (...kinds) => kinds.flatMap((kind) => byKind.get(kind) ?? []);
   return new Map(
     all("apiextensions.k8s.io/CustomResourceDefinition").flatMap((crd) => {
       const resources = all(`${text(crd, "spec.group")}/${text(crd, "spec.names.kind")}`);
-      const keys =
-        resources.length === 0 ? [] : [...controllersOf(crd, all), ...webhooksOf(crd, all)].map(keyOf);
-      return resources.map((resource) => [keyOf(resource), keys] as const);
+      if (resources.length === 0) return [];
+      const operator = { controllers: controllersOf(crd, all), webhooks: [...new Set(webhooksOf(crd, all))] };
+      return resources.map((resource) => [keyOf(resource), operator] as const);
     }),
   );
+}
+
+/** Like `findOperators`, with the keys of each operator's objects. */
+export function operatorsOf(objects: readonly KubeObject[]): ReadonlyMap<string, readonly string[]> {
+  return new Map(
+    [...findOperators(objects)].map(([key, { controllers, webhooks }]) => [
+      key,
+      [...controllers, ...webhooks].map(keyOf),
+    ]),
+  );
+}
+
+/** Whether an object is of a kind that operators run as. */
+export function isOperatorWorkload({ apiVersion, kind }: KubeObject): boolean {
+  return workloadKinds.includes(`${groupOf(apiVersion)}/${kind}`);
 }
 
 /**
@@ -25,9 +45,7 @@ export function operatorsOf(objects: readonly KubeObject[]): ReadonlyMap<string,
  * resource that has one needs every workload.
  */
 export function finalizersOf(objects: readonly KubeObject[]): ReadonlyMap<string, readonly string[]> {
-  const workloads = objects
-    .map(keyOf)
-    .filter((key) => workloadKinds.some((kind) => key.startsWith(`${kind} `)));
+  const workloads = objects.filter(isOperatorWorkload).map(keyOf);
   const found = new Map(operatorsOf(objects));
   for (const object of objects) {
     const group = groupOf(object.apiVersion);
@@ -92,14 +110,15 @@ function backendsOf(reference: unknown, all: Lookup): readonly KubeObject[] {
     (each) => isLocal(each) && each.metadata.name === text(reference, "name"),
   );
   const selector = valueAt(service, "spec.selector");
-  if (!isRecord(selector)) return [];
-  return all(...workloadKinds).filter(
+  if (service === undefined || !isRecord(selector)) return [];
+  const workloads = all(...workloadKinds).filter(
     (workload) =>
       isLocal(workload) &&
       Object.entries(selector).every(
         ([name, value]) => valueIn(workload, ["spec", "template", "metadata", "labels", name]) === value,
       ),
   );
+  return [service, ...workloads];
 }
 
 function listAt(object: unknown, path: string): readonly unknown[] {

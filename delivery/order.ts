@@ -2,16 +2,16 @@ import { compareStrings } from "../validation/stable-json.ts";
 import type { Problem } from "../errors.ts";
 import type { KubeObject } from "../kube/object.ts";
 import { groupOf, idText, keyOf } from "./object-id.ts";
-import { finalizersOf } from "./operators.ts";
+import { finalizersOf, operatorsOf } from "./operators.ts";
 
 /** Objects that can be applied in parallel once all earlier stages are done. */
 export interface Stage {
   readonly objects: readonly KubeObject[];
-  /** The objects that must be Current before the next stage begins. */
+  /** The CRDs and declared dependencies, which must be Current before the next stage begins. */
   readonly awaited: readonly KubeObject[];
 }
 
-/** Returns the keys of the objects that must be ready before this one is applied. */
+/** Returns the keys of the objects that are applied before this one. */
 export type Dependencies = (object: KubeObject) => readonly string[];
 
 /** The annotation that lists, separated by commas, the objects that must be ready before this one is applied. */
@@ -28,7 +28,7 @@ export function orderObjects(
 ): readonly Stage[] {
   const byKey = new Map(objects.map((object) => [keyOf(object), object]));
   const places = placesOf(byKey, needs);
-  const needed = new Set(objects.flatMap((object) => needs(object)));
+  const needed = new Set(objects.flatMap((object) => dependenciesOf(object)));
   const stages = Map.groupBy(objects, (object) => places.get(keyOf(object)) ?? "");
   return [...stages]
     .sort(([left], [right]) => compareStrings(left, right))
@@ -46,6 +46,16 @@ export function deletionOrder(objects: readonly KubeObject[]): readonly (readonl
   return orderObjects(objects, withImplied(objects, finalizersOf(objects)))
     .map((stage) => stage.objects)
     .toReversed();
+}
+
+/**
+ * Adds to the declared dependencies that custom resources come after all operators of the app. They then share a stage,
+ * so one operator can be waited for while another one gets the resource that the first needs, such as a Certificate.
+ */
+export function withOperators(objects: readonly KubeObject[]): Dependencies {
+  const operated = [...operatorsOf(objects)].filter(([, keys]) => keys.length > 0);
+  const all = [...new Set(operated.flatMap(([, keys]) => keys))];
+  return withImplied(objects, new Map(operated.map(([key]) => [key, all])));
 }
 
 /** Adds implied dependencies, by key, to the declared ones. One that contradicts an existing dependency is left out. */

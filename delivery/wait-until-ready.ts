@@ -65,8 +65,21 @@ function readinessOf(
   // kstatus is content with a Job that runs and a Pod that has failed.
   if (key.startsWith("Pod ") && text(live, "status.phase") === "Failed")
     return { ...judgement, status: "Failed" };
-  const isRunning = isJob && judgement.status === "Current" && text(live, "status.completionTime") === "";
-  return isRunning ? { ...judgement, status: "InProgress" } : judgement;
+  const isRunning = isJob ? text(live, "status.completionTime") === "" : isRunningSparkJob(live);
+  return isRunning && judgement.status === "Current" ? { ...judgement, status: "InProgress" } : judgement;
+}
+
+/**
+ * A Spark job runs before it fails, so only its completion counts. A streaming application never completes: it restarts
+ * always, or has a health rule of its own.
+ */
+function isRunningSparkJob(live: KubeObject): boolean {
+  return (
+    keyOf(live).startsWith("sparkoperator.k8s.io/SparkApplication ") &&
+    text(live, "status.applicationState.state") === "RUNNING" &&
+    text(live, "spec.restartPolicy.type") !== "Always" &&
+    live.metadata.annotations?.["keelson.dev/ready-when"] === undefined
+  );
 }
 
 /** What the app itself pauses does not become ready. The annotation is the one that the "objects" engine honours. */

@@ -23,6 +23,7 @@ import { backendsOf } from "../objects/backends.ts";
 import { comparableDigest, type RunRecord } from "../objects/interrupted-run.ts";
 import type { KubernetesObject, ObjectInputs } from "../objects/kubernetes-object.ts";
 import { LateValues } from "../objects/late-values.ts";
+import { afterOperators } from "../objects/operator-order.ts";
 import type { OrderedObject } from "../objects/order.ts";
 import { describeDistinctFindings, describeWarnings, type Rendered, renderApp } from "../objects/render.ts";
 import { properties } from "../../validation/property-names.ts";
@@ -193,7 +194,10 @@ export class Workload extends pulumi.ComponentResource {
       namespace.create === false
         ? []
         : useWorkloadNamespace(app, namespaceObject(namespace.name, profile), podSecurity !== undefined);
-    return { cluster, isWanted, late, result: renderApp(app, late, extra), imports: importsIn(app) };
+    const rendered = renderApp(app, late, extra);
+    // A set finds its operators when it is applied.
+    const plan = this.#args.engine === "set" ? rendered.plan : afterOperators(rendered.plan);
+    return { cluster, isWanted, late, result: { ...rendered, plan }, imports: importsIn(app) };
   }
 
   /** Records the app's exports and imports in its ClusterSet, and returns the exports. */

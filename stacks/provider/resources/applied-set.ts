@@ -1,7 +1,6 @@
 import { pickDefined } from "../../../validation/pick-defined.ts";
 import { KeelsonError } from "../../../errors.ts";
 import { describeKept } from "../../../delivery/describe-losses.ts";
-import { formatPreviews } from "../../../delivery/format-previews.ts";
 import type {
   Adoption,
   ApplyOptions,
@@ -25,6 +24,7 @@ import type { Call, Drifting, Prior, Resource } from "../resource.ts";
 import { dnsLabel, nonEmptyText, properties } from "../schemas.ts";
 import { skippedDeleteHooks } from "../skipped-hooks.ts";
 import { requireOwnCluster } from "./own-cluster.ts";
+import { previewSet } from "./preview-set.ts";
 import { bulkVariable, reservedOutputs } from "./reserved-set.ts";
 import { awaitAddresses, readServices, type SetServices } from "./set-services.ts";
 
@@ -202,9 +202,8 @@ async function deliver(
       const skipDeleteHooks = skipped === true || [...skipped, ...(inputs.movedReleases ?? [])];
       const options = { ...optionsOf(call, inputs), skipDeleteHooks };
       if (call.operation.preview) {
-        const previews = await call.backend.delivery.preview(target, objects, options);
-        call.inform(`${cluster}: ${formatPreviews(previews)}`);
-        return { applied: release, objects: objects.length, pending: [] };
+        const isPreviewed = await previewSet(call, target, objects, options);
+        return isPreviewed ? { applied: release, objects: objects.length, pending: [] } : {};
       }
       const result = await call.backend.delivery.apply(target, objects, options);
       const read = (): Promise<SetServices> =>

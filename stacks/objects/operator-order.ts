@@ -1,0 +1,29 @@
+import { isHook } from "../../delivery/hooks.ts";
+import { keyOf } from "../../delivery/object-id.ts";
+import { operatorsOf } from "../../delivery/operators.ts";
+import type { KubeObject } from "../../kube/object.ts";
+import { type OrderedObject, type Plan, planOrder } from "./order.ts";
+
+/**
+ * Makes custom resources depend on their operator and its webhooks, so that Pulumi creates them afterwards and deletes
+ * them first. A resource that the program itself orders before or after a part of its operator is left as it is.
+ */
+export function afterOperators(plan: Plan<OrderedObject>): Plan<OrderedObject> {
+  const objects = plan.objects as readonly KubeObject[];
+  const operators = operatorsOf(objects.filter((object) => !isHook(object)));
+  if (operators.size === 0) return plan;
+  const keys = objects.map(keyOf);
+  const edges = plan.explicit.map((before) => new Set(before));
+  const reachable = (from: number): ReadonlySet<number> => {
+    const found = new Set([from]);
+    for (const index of found) for (const next of edges[index] ?? []) found.add(next);
+    return found;
+  };
+  for (const [key, parts] of operators) {
+    const resource = keys.indexOf(key);
+    const others = parts.map((part) => keys.indexOf(part));
+    const isOrdered = others.some((other) => reachable(other).has(resource) || edges[resource]?.has(other));
+    if (!isOrdered) for (const other of others) edges[resource]?.add(other);
+  }
+  return planOrder(plan.objects, edges);
+}

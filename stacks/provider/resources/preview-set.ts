@@ -1,0 +1,32 @@
+import { formatPreviews } from "../../../delivery/format-previews.ts";
+import type { ApplyOptions, KubeObject, TargetCluster } from "../../../delivery/index.ts";
+import { missingPrerequisites } from "../../../delivery/prerequisites.ts";
+import { openSession } from "../../../delivery/session.ts";
+import { isUnreachable } from "../../../delivery/unreachable.ts";
+import type { Call } from "../resource.ts";
+
+/**
+ * Reports what a release would change. Returns false after a warning if the cluster lacks a CRD or a namespace, because
+ * an earlier step of the same update may create it, and a failed preview would keep that step from running.
+ */
+export async function previewSet(
+  call: Call,
+  target: TargetCluster,
+  objects: readonly KubeObject[],
+  options: ApplyOptions,
+): Promise<boolean> {
+  try {
+    const previews = await call.backend.delivery.preview(target, objects, options);
+    call.inform(`${target.name}: ${formatPreviews(previews)}`);
+    return true;
+  } catch (error) {
+    if (isUnreachable(error)) throw error;
+    const session = openSession(target, [], options);
+    const missing = await missingPrerequisites(session, objects, options.inventory.namespace).catch(() => []);
+    if (missing.length === 0) throw error;
+    call.warn(
+      `${target.name}: cannot preview the app's changes, because the cluster lacks ${missing.join(", ")}. The update fails unless a resource in the Workload's dependsOn creates what is missing`,
+    );
+    return false;
+  }
+}
