@@ -1,10 +1,15 @@
 import assert from "node:assert/strict";
+import { writeFile } from "node:fs/promises";
+import { dirname, join } from "node:path";
 import { decide, type Decision } from "../../fleet/autoscale/decide.ts";
 import { readMemory, writeMemory } from "../../fleet/autoscale/memory.ts";
 import { type DeclaredPool, readCluster } from "../../fleet/autoscale/read-cluster.ts";
 import { machineNumber } from "../../stacks/state/pool-counts.ts";
+import { CloudStack } from "../support/clouds/cloud-stack.ts";
+import { succeed } from "../support/command.ts";
 import { describeLong } from "../support/long.ts";
 import { type RealApiServer, startRealApiServer } from "../support/real-api-server.ts";
+import { makeKey, startSshServer } from "../support/ssh-server.ts";
 
 const { signal } = new AbortController();
 const pods = "/api/v1/namespaces/default/pods";
@@ -16,6 +21,7 @@ const unschedulable = { conditions: [{ type: "PodScheduled", status: "False", re
 
 describeLong("the autoscaler's view of a real API server", () => {
   let server: RealApiServer;
+  let stopSsh: (() => Promise<void>) | undefined;
 
   const create = (path: string, body: object): Promise<unknown> =>
     server.client.request({ method: "POST", path, body });
@@ -66,7 +72,7 @@ describeLong("the autoscaler's view of a real API server", () => {
     });
   });
 
-  after(() => server.stop());
+  after(() => Promise.all([server.stop(), stopSsh?.()]));
 
   it("would remove a node whose pod fits elsewhere", async () => {
     assert.equal(await reason(), "1 node is not needed");
@@ -156,5 +162,44 @@ describeLong("the autoscaler's view of a real API server", () => {
         'default/no-claim: it waits for PersistentVolumeClaim "data"',
       ],
     );
+  });
+
+  it("is the basis on which the command updates a stack, except in a dry run", async () => {
+    const stack = await CloudStack.open("test/e2e/programs/pool-count", {});
+    const file = join(dirname(server.kubeconfigPath), "state.json");
+    await stack.up();
+    // The control plane's host only forwards to the API server.
+    const { publicKey, privateKey } = makeKey();
+    const ssh = await startSshServer({ authorized: [publicKey] });
+    stopSsh = ssh.stop;
+    const connection = { address: "127.0.0.1", port: ssh.port, user: "root", privateKey };
+    const endpoint = { mode: "address", host: "127.0.0.1", port: Number(new URL(server.access.url).port) };
+    const state = JSON.parse(succeed(await stack.pulumi("stack", "export")).stdout) as {
+      deployment: { resources: object[] };
+    };
+    const type = "keelson:index:ControlPlane";
+    const inputs = {
+      cluster: { name: "edge", endpoint },
+      identity: {},
+      hosts: { cp1: { nodeAddress: "127.0.0.1", connection } },
+    };
+    const outputs = { kubeconfig: server.kubeconfig };
+    state.deployment.resources.push({
+      urn: `urn:pulumi:test::pool-count::${type}::edge`,
+      type,
+      custom: false,
+      inputs,
+      outputs,
+    });
+    await writeFile(file, JSON.stringify(state));
+    succeed(await stack.pulumi("stack", "import", "--file", file));
+
+    const dry = succeed(await stack.keelson("autoscale", "--dry-run", "--json"));
+    const real = succeed(await stack.keelson("autoscale"));
+
+    assert.match(dry.stdout, /^{"type":"pool","cluster":"edge","pool":"general","from":1,"to":2,/);
+    assert.match(real.stdout, /^Pool edge\/general grows from 1 to 2: 2 Pending pods need a new node/);
+    assert.equal(await stack.output("count"), 2);
+    await stack.forget();
   });
 });
