@@ -19,14 +19,15 @@ export const imageKeys = Object.fromEntries(
   Object.keys(addOnImages).map((name) => [keyOf(name), name]),
 ) as Readonly<Record<keyof PlatformImages, AddOnImage>>;
 
-const pinnedName = text(
+/** The schema of an image that a program names. */
+export const pinnedImage = text(
   /^[a-z\d][\w.:/-]*(:(?!latest$)\w[\w.-]{0,127}|@sha256:[\da-f]{64})$/,
   'an image with a digest or a tag other than "latest", such as docker.io/library/traefik:v3.7.20',
 );
 
 export const imagesSchema = object(
   {},
-  Object.fromEntries(Object.keys(imageKeys).map((key) => [key, pinnedName])),
+  Object.fromEntries(Object.keys(imageKeys).map((key) => [key, pinnedImage])),
 );
 
 /** The full name of an add-on's image: the override if there is one, else the pinned official image. */

@@ -26,7 +26,7 @@ export interface AddOnArgs<Secret> {
    * loadBalancer: { addresses: ["10.0.0.240-10.0.0.250"] }
    * @see https://metallb.io/concepts/layer2/
    */
-  readonly loadBalancer?: boolean | LoadBalancerOptions;
+  readonly loadBalancer?: boolean | "cloud" | LoadBalancerOptions;
   /**
    * Installs a Gateway API implementation behind the load balancer. It routes external requests to the Services that a
    * `Route` names.
@@ -47,7 +47,7 @@ export interface AddOnArgs<Secret> {
    * machines, `"cloud"` installs the vendor's CSI driver, which creates a cloud disk for each volume.
    * @default false
    */
-  readonly storage?: boolean | StorageOptions;
+  readonly storage?: boolean | "cloud" | StorageOptions;
   /** Installs metrics-server, which `autoscale` and `kubectl top` need. @default false */
   readonly metrics?: boolean | KubeletAccess;
   /**

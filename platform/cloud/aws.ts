@@ -10,6 +10,7 @@ export const aws: Vendor = {
     repo: "https://kubernetes.github.io/cloud-provider-aws",
     chart: "aws-cloud-controller-manager",
     version: "0.0.11",
+    allow: [{ code: "target-missing", reason: "only the secure port needs that role, and it is turned off" }],
     values: ({ namespace, clusterName, kubernetes, podAnnotations }) => ({
       namespace,
       podAnnotations,
@@ -39,7 +40,6 @@ export const aws: Vendor = {
       controller: { ...onControlPlane, region, k8sTagClusterId: clusterName, replicaCount: 1 },
       node: {
         enableWindows: false,
-        priorityClassName: "system-node-critical",
         // In the host's network, the node plugin's health port would collide with the controller's.
         metadataSources: "kubernetes",
         affinity: {

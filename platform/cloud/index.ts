@@ -1,15 +1,14 @@
 import type { Chart } from "cdk8s";
 import type { StorageOffer } from "../../clusters/profile.ts";
-import { profileOf } from "../../constructs/core/profile.ts";
-import { HelmChart, type HelmChartProps, RawObject } from "../../constructs/index.ts";
+import { RawObject } from "../../constructs/index.ts";
 import { KeelsonError } from "../../errors.ts";
-import { isPlainObject } from "../../validation/is-record.ts";
 import { dependingOn, oneOf } from "../../validation/schema.ts";
 import type { AddOn, AddOnPlan, PlatformContext } from "../add-on.ts";
 import { defaultClassAnnotation } from "../storage/default-class.ts";
-import type { CloudAddOnKey, CloudChartOptions } from "./options.ts";
+import { install } from "./install.ts";
+import type { CloudAddOnKey } from "./options.ts";
 import type { CloudTarget } from "./target.ts";
-import { settingsSecret, type Vendor, type VendorChart } from "./vendor.ts";
+import type { Vendor } from "./vendor.ts";
 import { vendors } from "./vendors.ts";
 
 /** The name of the standard StorageClass, and the prefix of the others. */
@@ -26,10 +25,7 @@ export function orCloud<Options extends object>(key: CloudAddOnKey, own: AddOn<O
   };
 }
 
-function planCloud(
-  key: CloudAddOnKey,
-  context: PlatformContext & { readonly cloud?: CloudTarget | undefined },
-): AddOnPlan {
+function planCloud(key: CloudAddOnKey, context: PlatformContext): AddOnPlan {
   const { cloud: target } = context;
   const vendor = target && vendors[target.cloud];
   if (target === undefined || vendor === undefined) {
@@ -59,50 +55,6 @@ function planCloud(
       for (const each of classes) addStorageClass(chart, each, vendor.storage.driver, context);
     },
   };
-}
-
-function install(scope: Chart, key: CloudAddOnKey, vendor: VendorChart, target: CloudTarget): void {
-  const { data, digest } = target.settings(key);
-  const options = target.options[key] ?? {};
-  if (Object.keys(data).length > 0) {
-    const metadata = { name: settingsSecret };
-    new RawObject(scope, "settings", { apiVersion: "v1", kind: "Secret", metadata, stringData: data });
-  }
-  const values = vendor.values({
-    clusterName: target.clusterName,
-    region: target.region,
-    namespace: scope.namespace ?? "",
-    kubernetes: profileOf(scope).kubernetes,
-    podAnnotations: { "keelson.dev/settings-digest": digest },
-  });
-  const { objects } = new HelmChart(scope, vendor.chart, {
-    ...sourceOf(vendor, options),
-    values: merge(values, options.values ?? {}),
-  });
-  // A chart with invalid properties has no objects, and reports them itself.
-  if (objects.length > 0) vendor.patch?.(objects);
-}
-
-function sourceOf(
-  pinned: VendorChart,
-  { chart, repo, version }: CloudChartOptions,
-): Pick<HelmChartProps, "chart" | "repo" | "version"> {
-  if (chart === undefined)
-    return { chart: pinned.chart, repo: repo ?? pinned.repo, version: version ?? pinned.version };
-  const isRemote = repo !== undefined || (typeof chart === "string" && chart.startsWith("oci://"));
-  const wanted = version ?? (isRemote ? pinned.version : undefined);
-  return { chart, ...(repo !== undefined && { repo }), ...(wanted !== undefined && { version: wanted }) };
-}
-
-type Values = Readonly<Record<string, unknown>>;
-
-/** Merges as Helm merges values files. */
-function merge(base: Values, overrides: Values): Values {
-  const entries = Object.entries(overrides).map(([key, value]) => {
-    const former = base[key];
-    return [key, isPlainObject(former) && isPlainObject(value) ? merge(former, value) : value] as const;
-  });
-  return { ...base, ...Object.fromEntries(entries) };
 }
 
 interface CloudClass {

@@ -1,6 +1,11 @@
-import { JsonPatch } from "cdk8s";
-import { at, listAt } from "../../constructs/values/manifest-fields.ts";
-import { onControlPlane, onlyObject, releaseFor, settingsSecret, type Vendor } from "./vendor.ts";
+import {
+  onControlPlane,
+  onlyObject,
+  releaseFor,
+  replaceVolume,
+  settingsSecret,
+  type Vendor,
+} from "./vendor.ts";
 
 const source = { repo: "https://kubernetes.github.io/cloud-provider-openstack", version: "2.36.0" };
 
@@ -42,12 +47,7 @@ export const openstack: Vendor = {
     }),
     // The node plugin needs no credentials, but the chart would mount them on every node.
     patch: (objects) => {
-      const plugin = onlyObject(objects, "DaemonSet");
-      const volumes = listAt(plugin.toJson(), "spec", "template", "spec", "volumes");
-      const index = volumes.findIndex((volume) => at(volume, "name") === "cloud-config");
-      if (index === -1) return;
-      const empty = { name: "cloud-config", emptyDir: {} };
-      plugin.addJsonPatch(JsonPatch.replace(`/spec/template/spec/volumes/${index}`, empty));
+      replaceVolume(onlyObject(objects, "DaemonSet"), "cloud-config", { emptyDir: {} });
     },
   },
 };

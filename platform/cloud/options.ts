@@ -36,6 +36,8 @@ export interface CloudChartOptions {
   readonly version?: string;
   /** Values that are merged over keelson's. Lists are replaced. @default {} */
   readonly values?: Readonly<Record<string, unknown>>;
+  /** For Google, which publishes no charts: replaces images, by the names of their containers. @default {} */
+  readonly images?: Readonly<Record<string, `${string}:${string}`>>;
   /** Text that is appended to the controller's `cloud.conf`, if it has one. It overrides earlier lines. @default "" */
   readonly config?: string;
 }

@@ -1,12 +1,14 @@
 import { anything, anyText, object, record, text } from "../../validation/schema.ts";
 import { nonEmptyText, secretText } from "../common-options.ts";
+import { pinnedImage } from "../images.ts";
 
 // HelmChart validates the source of a chart.
 const chart = {
-  chart: anything,
+  chart: text(/./, "a path, a name or an oci:// reference", { secret: true }),
   repo: anything,
   version: anything,
   values: record(anyText, anything),
+  images: record(anyText, pinnedImage),
   config: anyText,
 };
 

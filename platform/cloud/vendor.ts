@@ -1,12 +1,14 @@
-import type { ApiObject } from "cdk8s";
-import type { Late } from "../../constructs/index.ts";
+import { type ApiObject, type Chart, JsonPatch } from "cdk8s";
+import type { Exception, Late } from "../../constructs/index.ts";
+import { at, listAt } from "../../constructs/values/manifest-fields.ts";
 import { KeelsonError } from "../../errors.ts";
+import type { ImageName } from "../images.ts";
 import type { CloudTarget } from "./target.ts";
 
 /** What keelson installs on one cloud. */
 export interface Vendor {
-  readonly loadBalancer: VendorChart;
-  readonly storage: VendorChart & {
+  readonly loadBalancer: VendorChart | VendorImages;
+  readonly storage: (VendorChart | VendorImages) & {
     /** The name of the CSI driver. */
     readonly driver: string;
     /** The parameters of the standard StorageClass. */
@@ -22,6 +24,17 @@ export interface VendorChart {
   readonly values: (install: Installation) => Readonly<Record<string, unknown>>;
   /** Changes what the chart has no value for. @default - nothing */
   readonly patch?: (objects: readonly ApiObject[]) => void;
+  /** Findings that are expected with these values. @default - none */
+  readonly allow?: readonly Exception[];
+  /** The namespace of its pods, if the chart ignores the release's. @default - the add-on's */
+  readonly namespace?: string;
+}
+
+/** A controller for which the vendor publishes images, but no chart. */
+export interface VendorImages {
+  /** By the name under which `platform.cloud` overrides them. */
+  readonly images: Readonly<Record<string, ImageName>>;
+  readonly render: (chart: Chart, image: (name: string) => ImageName, install: Installation) => void;
 }
 
 /** What the values of a chart depend on. */
@@ -61,4 +74,12 @@ export function onlyObject(objects: readonly ApiObject[], kind: string): ApiObje
     `Cannot configure the cloud's chart: it must render exactly one ${kind}`,
     { fix: "Check chart, version and values in platform.cloud" },
   );
+}
+
+/** Gives a volume in the pods of a Deployment or DaemonSet another source, if they have that volume. */
+export function replaceVolume(workload: ApiObject, name: string, source: object): void {
+  const volumes = listAt(workload.toJson(), "spec", "template", "spec", "volumes");
+  const index = volumes.findIndex((volume) => at(volume, "name") === name);
+  if (index !== -1)
+    workload.addJsonPatch(JsonPatch.replace(`/spec/template/spec/volumes/${index}`, { name, ...source }));
 }

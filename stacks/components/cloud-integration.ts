@@ -3,6 +3,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { apiPortOf } from "../../clusters/endpoint.ts";
 import { type Problem, ProblemsError } from "../../errors.ts";
 import { cloudStorageClass } from "../../platform/cloud/index.ts";
+import { inapplicableOptions } from "../../platform/cloud/install.ts";
 import type { CloudAddOnKey, CloudOptions } from "../../platform/cloud/options.ts";
 import { cloudSchema } from "../../platform/cloud/schema.ts";
 import type { CloudSettings, CloudTarget } from "../../platform/cloud/target.ts";
@@ -65,7 +66,7 @@ export function cloudIntegration(
 ): CloudIntegration | undefined {
   const enabled = addOnKeys.filter((key) => platform?.[key] === "cloud");
   const problems = validate(platform?.cloud, enabled, cloud);
-  if (problems.length > 0) throw new ProblemsError(`install the add-ons of cluster "${name}"`, problems);
+  if (problems.length > 0) throw invalidAddOns(name, problems);
   if (cloud === undefined || enabled.length === 0) return undefined;
   const options = platform?.cloud ?? {};
   const { clusterName = uniqueName(name) } = options;
@@ -78,7 +79,15 @@ export function cloudIntegration(
     options,
     provide: (given) => {
       account = given;
-      for (const key of enabled) settings.set(key, settingsOf(given.settings(key), options[key]?.config));
+      for (const key of enabled) {
+        const data = given.settings(key);
+        const { config } = options[key] ?? {};
+        if (config !== undefined && !("cloud.conf" in data))
+          throw invalidAddOns(name, [
+            unused(`platform.cloud.${key}.config`, "this controller has no cloud.conf"),
+          ]);
+        settings.set(key, settingsOf(data, config));
+      }
     },
     target: () =>
       account && {
@@ -111,7 +120,8 @@ function validate(
 ): readonly Problem[] {
   if (enabled.length === 0)
     return options === undefined ? [] : [unused("platform.cloud", 'no add-on is set to "cloud"')];
-  if (cloud === undefined || !(cloud in vendors)) {
+  const vendor = vendors[cloud ?? ""];
+  if (vendor === undefined) {
     const clouds = Object.keys(vendors).map((each) => `${each}()`);
     return enabled.map((key) => ({
       ...invalid(`platform.${key}`, `"cloud" needs all hosts to be machines of one of ${clouds.join(", ")}`),
@@ -130,8 +140,17 @@ function validate(
         ? [unused(`platform.cloud.${key}`, `platform.${key} is not "cloud"`)]
         : [],
     ),
+    ...enabled.flatMap((key) =>
+      inapplicableOptions(vendor[key], options?.[key]).map(([option, reason]) =>
+        unused(`platform.cloud.${key}.${option}`, reason),
+      ),
+    ),
     ...(cloud === "hetzner" && !isSet("token") ? [missingToken] : []),
   ];
+}
+
+function invalidAddOns(cluster: string, problems: readonly Problem[]): ProblemsError {
+  return new ProblemsError(`install the add-ons of cluster "${cluster}"`, problems);
 }
 
 function unused(where: string, reason: string): Problem {

@@ -8,6 +8,7 @@ import type { Hosts } from "../../components/machines.ts";
 import { perMachineType } from "../architecture.ts";
 import { awsPrice, awsZones, regionOf, securityGroupName, tcpPort } from "./common.ts";
 import { amiFor, isGraviton } from "./image.ts";
+import { integrateAws } from "./integration.ts";
 import { awsBalancer } from "./load-balancer.ts";
 import { awsNetwork, existingVpc, vpcRangeProblems } from "./network.ts";
 import { type CloudGroup, cloudMachines, type CommonArgs, type MachineFactory } from "../cloud-machines.ts";
@@ -73,6 +74,7 @@ function declareGroup(
   const { existing } = group.network;
   const { network, inside } = clusterNetwork(group, { region });
   const { vpcId, subnetIn } = existing === undefined ? network : existingVpc(existing);
+  const forAddOns = integrateAws(group, { region, vpcId });
   const name = `${group.cluster}-${group.name}`;
   const balancer =
     group.loadBalancer &&
@@ -118,11 +120,12 @@ function declareGroup(
         ami: amiOf({ size, arch }, own),
         instanceType: size,
         userData: userDataOf(keys),
-        tags: { ...tags, Name: name },
+        ...forAddOns.instance,
+        tags: { ...tags, ...forAddOns.tags, Name: name },
         subnetId: subnetIn(zone, tier),
         // The subnets that keelson creates have the right default.
         ...(existing && { associatePublicIpAddress: publicAddresses }),
-        vpcSecurityGroupIds: [inside.id, firewall.id],
+        vpcSecurityGroupIds: [inside.id, firewall.id, ...forAddOns.securityGroupIds],
         placementGroup: racks.name,
         rootBlockDevice: { volumeSize: diskGib, volumeType: "gp3", encrypted: true },
         // A hop limit of 1 keeps pods from reading the user data, which holds the SSH host key.

@@ -6,6 +6,7 @@ import * as pulumi from "@pulumi/pulumi";
 import type { Hosts } from "../../components/machines.ts";
 import { archNamedIn, type MachineType, requireMatchingImage } from "../architecture.ts";
 import { type AzureLocation, explicitName, locationSchemas } from "./common.ts";
+import { checkedName } from "../machine-names.ts";
 import { azureBalancer, balancerProblems } from "./load-balancer.ts";
 import { groupNetwork } from "./network.ts";
 import { type CloudGroup, cloudMachines, type CommonArgs, type MachineFactory } from "../cloud-machines.ts";
@@ -56,7 +57,7 @@ export function azure(args: AzureArgs): Hosts {
 function declareGroup(group: CloudGroup, args: AzureArgs): MachineFactory {
   const { location, zones = [], image, diskGib = 40, spot = false } = args;
   const { parent } = group;
-  const { place, connect } = groupNetwork(group, location);
+  const { place, connect, forAddOns } = groupNetwork(group, location, zones);
   const balancer = group.loadBalancer && azureBalancer(group.loadBalancer, { parent, place });
   const machine: MachineFactory["machine"] = ({
     name,
@@ -70,12 +71,15 @@ function declareGroup(group: CloudGroup, args: AzureArgs): MachineFactory {
     // etcd needs a fast disk, and only sizes with an "s" support premium storage.
     const storageAccountType = /^Standard_[^_]*s/i.test(size) ? "Premium_LRS" : "StandardSSD_LRS";
     const { card, publicAddress, prerequisites } = connect(name, zone);
+    const nodeName = forAddOns.nameOf(name);
     const made = new LinuxVirtualMachine(
       name,
       {
         ...place,
         // The name is also the host name, which has at most 64 characters.
         ...explicitName(name, 64),
+        ...(nodeName !== undefined && { name: nodeName }),
+        ...forAddOns.instance,
         ...sourceOf(imageOf({ size, arch }, own)),
         size,
         networkInterfaceIds: [card.id],
@@ -98,7 +102,7 @@ function declareGroup(group: CloudGroup, args: AzureArgs): MachineFactory {
     return {
       resource: made,
       id: made.virtualMachineId,
-      providerId: pulumi.interpolate`azure://${made.id}`,
+      providerId: checkedName(made.name, nodeName).apply(() => pulumi.interpolate`azure://${made.id}`),
       publicAddress,
       privateAddress: card.privateIpAddress,
     };
@@ -129,7 +133,7 @@ function imageOf({ size, arch = isArm(size) ? "arm64" : "amd64" }: MachineType, 
 /** Changing any of these would replace an existing machine and lose its data. */
 const creationOnlyProperties = [
   ...["sourceImageReference", "sourceImageId", "osDisk", "customData", "adminSshKeys"],
-  ...["zone", "location", "resourceGroupName", "networkInterfaceIds"],
+  ...["name", "zone", "location", "resourceGroupName", "networkInterfaceIds"],
 ];
 
 function sourceOf(image: string): Pick<LinuxVirtualMachineArgs, "sourceImageId" | "sourceImageReference"> {

@@ -11,6 +11,7 @@ import type * as pulumi from "@pulumi/pulumi";
 import type { CloudGroup } from "../cloud-machines.ts";
 import { oncePerCluster, type Owner } from "../common.ts";
 import { azureSubnet, explicitName, publicIp, resourceGroup, type ResourceGroupScope } from "./common.ts";
+import { integrateAzure, type MachineAdditions } from "./integration.ts";
 
 /** The name of the only IP configuration of a machine's network interface. */
 export const ipConfigurationName = "primary";
@@ -24,16 +25,23 @@ interface Connection {
 }
 
 interface GroupNetwork {
+  readonly forAddOns: MachineAdditions;
   readonly place: ResourceGroupScope;
   /** Declares the network interface of a machine. */
   readonly connect: (name: string, zone: string | undefined) => Connection;
 }
 
 /** Declares a group's security group, and the cluster's resource group, network and NAT when they are first needed. */
-export function groupNetwork(group: CloudGroup, location: string): GroupNetwork {
+export function groupNetwork(group: CloudGroup, location: string, zones: readonly string[]): GroupNetwork {
   const { parent, publicAddresses } = group;
   const { place, created, members } = clusterNetwork(group, { location });
-  const securityRules = [...openedPorts(group), ...(members === undefined ? [] : isolation(members))];
+  const subnetId = created?.subnetId ?? group.network.existing?.subnetIn(zones[0]) ?? "";
+  const forAddOns = integrateAzure(group, { place, subnetId });
+  const securityRules = [
+    ...openedPorts(group),
+    ...forAddOns.securityRules,
+    ...(members === undefined ? [] : isolation(members)),
+  ];
   const firewallName = `${group.cluster}-${group.name}`;
   const firewall = new NetworkSecurityGroup(
     firewallName,
@@ -63,7 +71,7 @@ export function groupNetwork(group: CloudGroup, location: string): GroupNetwork 
         : [new Membership(name, { networkInterfaceId, applicationSecurityGroupId: members }, { parent })];
     return { card, publicAddress: address?.ipAddress, prerequisites: [guard, ...membership, ...nat] };
   };
-  return { place, connect };
+  return { place, connect, forAddOns };
 }
 
 const clusterNetwork = oncePerCluster((group: CloudGroup, { location }: { readonly location: string }) => {

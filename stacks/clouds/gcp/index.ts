@@ -9,6 +9,8 @@ import { loginUser, userDataOf } from "../first-boot.ts";
 import { loadBalancerSchema } from "../load-balancer.ts";
 import { type UnsizedBalancerArgs, unsizedBalancerProblems } from "../unsized-balancer.ts";
 import { explicitName, gcpZones, regionOf } from "./common.ts";
+import { checkedName } from "../machine-names.ts";
+import { integrateGcp } from "./integration.ts";
 import { gcpBalancer } from "./load-balancer.ts";
 import { groupNetwork } from "./network.ts";
 import { gcpImage, isArm, ubuntu } from "./image.ts";
@@ -56,6 +58,8 @@ function declareGroup(group: CloudGroup, args: GcpArgs): MachineFactory {
   const region = regionOf(zones);
   const labels = tagsOf(group);
   const network = groupNetwork(group, region);
+  const subnetwork = network.subnetworkIn(zones[0] ?? "");
+  const forAddOns = integrateGcp(group, { region, network: network.id, subnetwork });
   const balancer =
     group.loadBalancer && gcpBalancer(group.loadBalancer, { parent, region, zones, labels, network });
   // A machine that is stopped for a resize would otherwise restart with another public address.
@@ -73,14 +77,19 @@ function declareGroup(group: CloudGroup, args: GcpArgs): MachineFactory {
     const access = hasStaticAddress
       ? { natIp: new Address(name, { ...explicitName(group, name), region, labels }, { parent }).address }
       : {};
+    const nodeName = forAddOns.nameOf(name);
+    // Another name would replace the machine.
+    const keepsName = group.role === "controlPlane" || nodeName !== undefined;
     const instance = new Instance(
       name,
       {
         ...explicitName(group, name),
+        ...(nodeName !== undefined && { name: nodeName }),
+        ...forAddOns.instance,
         zone,
         labels,
         machineType: size,
-        tags: network.tags,
+        tags: [...network.tags, ...forAddOns.tags],
         allowStoppingForUpdate: true,
         bootDisk: {
           initializeParams: {
@@ -99,7 +108,7 @@ function declareGroup(group: CloudGroup, args: GcpArgs): MachineFactory {
         parent,
         dependsOn: [...network.prerequisites, ...after],
         // The provider would detach the disks of PersistentVolumes, because the program does not list them.
-        ignoreChanges: ["bootDisk", "zone", "metadata", "attachedDisks"],
+        ignoreChanges: ["bootDisk", "zone", "metadata", "attachedDisks", ...(keepsName ? ["name"] : [])],
         // An address can be attached to only one instance at a time.
         deleteBeforeReplace: hasStaticAddress,
       },
@@ -112,7 +121,8 @@ function declareGroup(group: CloudGroup, args: GcpArgs): MachineFactory {
     return {
       resource: instance,
       id: instance.instanceId,
-      providerId: pulumi.interpolate`gce://${instance.project}/${instance.zone}/${instance.name}`,
+      providerId: pulumi.interpolate`gce://${instance.project}/${instance.zone}/${checkedName(instance.name, nodeName)}`,
+      ...(nodeName !== undefined && { nodeName }),
       publicAddress: publicAddresses
         ? instance.networkInterfaces.apply(([first]) => first?.accessConfigs?.[0]?.natIp ?? "")
         : undefined,

@@ -13,6 +13,7 @@ import { type CloudGroup, cloudMachines, type CommonArgs } from "../cloud-machin
 import type { IngressRule, MachineFactory } from "../cloud-machines.ts";
 import { oncePerCluster } from "../common.ts";
 import { userDataOf } from "../first-boot.ts";
+import { integrateHetzner } from "./integration.ts";
 import { hetznerBalancer } from "./load-balancer.ts";
 import { declareNetwork, labelsOf } from "./network.ts";
 import { checkedServerType } from "./resize.ts";
@@ -102,7 +103,8 @@ function exposedApi({ loadBalancer = false, apiFrom }: HetznerArgs): readonly Pr
 function declareGroup(group: CloudGroup, args: HetznerArgs): MachineFactory {
   const { location = "fsn1", image = "debian-12", surge = false, openPorts = [] } = args;
   const loginKey = loginKeyOf(group, {});
-  const { subnetId, egress, cloudConfig } = declareNetwork(group, networkZones[location]);
+  const { networkId, subnetId, egress, cloudConfig } = declareNetwork(group, networkZones[location]);
+  integrateHetzner(group, { location, networkId });
   const name = `${group.cluster}-${group.name}`;
   const options = { parent: group.parent };
   const labels = labelsOf(group);

@@ -12,6 +12,7 @@ import { type CloudGroup, cloudMachines, type CommonArgs, type MachineFactory } 
 import { type Owner, tagsOf } from "../common.ts";
 import { loginUser, userDataOf } from "../first-boot.ts";
 import { warnIfDiskSizeDiffers } from "../disk-size-warning.ts";
+import { integrateOpenstack } from "./integration.ts";
 import { openstackBalancer } from "./load-balancer.ts";
 import { declareFirewall } from "./firewall.ts";
 import { declareNetwork, type RegionArgs, tagListOf } from "./network.ts";
@@ -73,7 +74,8 @@ function declareGroup(group: CloudGroup, args: OpenstackArgs): MachineFactory {
   const { parent } = group;
   const marked = { ...where, tags: tagListOf(group) };
   const { firewall, opened } = declareFirewall(group, where);
-  const securityGroupIds = [inside.id, firewall.id];
+  const forServices = integrateOpenstack(group, network, zones[0]);
+  const securityGroupIds = [inside.id, firewall.id, ...forServices];
   const spread = new ServerGroup(
     `${group.cluster}-${group.name}`,
     { ...where, policies: antiAffinityPolicy() },
