@@ -1,0 +1,71 @@
+import { type ChildProcess, spawn } from "node:child_process";
+import { once } from "node:events";
+import { waitFor } from "../../../remote/wait.ts";
+
+export const region = "eu-central-1";
+
+/** The environment of an AWS SDK that has fixed credentials and never asks the metadata service. */
+export const sdkEnvironment = {
+  AWS_EC2_METADATA_DISABLED: "true",
+  AWS_ACCESS_KEY_ID: "testing",
+  AWS_SECRET_ACCESS_KEY: "testing",
+  AWS_REGION: region,
+};
+
+const versions = { ec2: "2016-11-15", iam: "2010-05-08", elb: "2012-06-01", elbv2: "2015-12-01" };
+
+/** moto, the emulation of AWS's APIs, on the loopback interface. */
+export class Moto {
+  readonly url: string;
+  readonly #child: ChildProcess;
+
+  private constructor(url: string, child: ChildProcess) {
+    this.url = url;
+    this.#child = child;
+  }
+
+  /** Undefined if `moto_server` is not on the PATH. */
+  static async start(): Promise<Moto | undefined> {
+    const env = { ...process.env, ...sdkEnvironment, MOTO_EC2_LOAD_DEFAULT_AMIS: "false" };
+    const child = spawn("moto_server", ["--host=127.0.0.1", "--port=0"], {
+      env,
+      stdio: ["ignore", "ignore", "pipe"],
+    });
+    if (child.pid === undefined) {
+      await once(child, "error");
+      return undefined;
+    }
+    let log = "";
+    child.stderr.on("data", (chunk: Buffer) => (log += chunk.toString()));
+    const url = await waitFor({
+      what: "moto to listen",
+      deadlineMs: 120_000,
+      probe: () => Promise.resolve(/http:\/\/127\.0\.0\.1:\d+/.exec(log)?.[0]),
+      diagnose: () => Promise.resolve(log),
+    });
+    return new Moto(url, child);
+  }
+
+  /** Calls an action of the query protocol, and returns a function that finds the values of an element in the answer. */
+  async call(
+    api: keyof typeof versions,
+    Action: string,
+    parameters: Readonly<Record<string, unknown>> = {},
+  ): Promise<(element: string) => readonly string[]> {
+    // moto reads the service and the region from the signature, and does not verify it.
+    const service = api.startsWith("elb") ? "elasticloadbalancing" : api;
+    const authorization = `AWS4-HMAC-SHA256 Credential=testing/20260101/${region}/${service}/aws4_request, SignedHeaders=host, Signature=0`;
+    const fields = Object.entries<unknown>({ Action, Version: versions[api], ...parameters });
+    const body = new URLSearchParams(fields.map(([key, value]): [string, string] => [key, String(value)]));
+    const response = await fetch(this.url, { method: "POST", headers: { authorization }, body });
+    const xml = await response.text();
+    if (!response.ok) throw new Error(`moto refused ${Action}: ${xml}`);
+    return (element) =>
+      [...xml.matchAll(new RegExp(`<${element}>([^<]*)<`, "g"))].map(([, value = ""]) => value);
+  }
+
+  async stop(): Promise<void> {
+    const ended = once(this.#child, "exit");
+    if (this.#child.kill()) await ended;
+  }
+}
