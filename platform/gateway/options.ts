@@ -16,8 +16,8 @@ export interface GatewayOptions {
   /** Whether keelson installs the Gateway API CRDs. Set it to false if something else manages them. @default true */
   readonly definitions?: boolean;
   /**
-   * On EKS: makes the load balancer pass on the client's address with the PROXY protocol. Requests fail for up to a
-   * minute when you change this on a running gateway. The other clouds need no setting.
+   * On EKS: makes the load balancer pass on the client's address with the PROXY protocol. Requests fail briefly
+   * when you change this on a running gateway. The other clouds need no setting.
    * @default false
    */
   readonly proxyProtocol?: boolean;

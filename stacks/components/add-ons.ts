@@ -95,10 +95,9 @@ export function deployAddOns(
   parent: pulumi.Resource,
   cluster: Cluster,
   plans: readonly AddOnPlan[],
-  given: PlatformArgs["engine"] | Pick<PlatformArgs, "engine" | "wait">,
+  { engine, wait = false }: Pick<PlatformArgs, "engine" | "wait">,
   nodes: readonly pulumi.Resource[] = [],
 ): DeployedAddOns {
-  const { engine, wait = false } = typeof given === "object" ? given : { engine: given };
   const definitions = new Map<string, pulumi.Resource>();
   const workloads = new Map<string, pulumi.Resource>();
   let gatewayAddress = pulumi.output<string | undefined>(undefined);
