@@ -5,7 +5,7 @@ import { KeelsonError } from "../../errors.ts";
 import { dependingOn, oneOf } from "../../validation/schema.ts";
 import type { AddOn, AddOnPlan, PlatformContext } from "../add-on.ts";
 import { defaultClassAnnotation } from "../storage/default-class.ts";
-import { install } from "./install.ts";
+import { install, type RenderContext } from "./install.ts";
 import type { CloudAddOnKey } from "./options.ts";
 import type { CloudTarget } from "./target.ts";
 import type { Vendor } from "./vendor.ts";
@@ -40,8 +40,8 @@ function planCloud(key: CloudAddOnKey, context: PlatformContext): AddOnPlan {
   // The kubelet pulls the vendors' images. Their pods use the host's network or devices.
   const common = { images: [], podSecurity: "privileged", apiGroups: [] } as const;
   if (key === "loadBalancer") {
-    const render = (chart: Chart): void => {
-      install(chart, key, vendor.loadBalancer, target);
+    const render = (chart: Chart, cluster?: RenderContext): void => {
+      install(chart, key, vendor.loadBalancer, { ...target, ...(cluster && { profile: cluster.profile }) });
     };
     return { ...common, name: "load-balancer", profile: {}, render };
   }

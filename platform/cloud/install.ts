@@ -1,5 +1,5 @@
 import type { Chart } from "cdk8s";
-import { profileOf } from "../../constructs/core/profile.ts";
+import type { Profile } from "../../clusters/profile.ts";
 import { HelmChart, type HelmChartProps, RawObject } from "../../constructs/index.ts";
 import { isPlainObject } from "../../validation/is-record.ts";
 import type { ImageName } from "../images.ts";
@@ -7,12 +7,17 @@ import type { CloudAddOnKey, CloudChartOptions } from "./options.ts";
 import type { CloudTarget } from "./target.ts";
 import { type Installation, settingsSecret, type VendorChart, type VendorImages } from "./vendor.ts";
 
+/** The second argument with which a Workload calls an add-on's `render`. */
+export interface RenderContext {
+  readonly profile: Profile;
+}
+
 /** Adds a vendor's controller and its Secret to an add-on. */
 export function install(
   scope: Chart,
   key: CloudAddOnKey,
   vendor: VendorChart | VendorImages,
-  target: CloudTarget,
+  target: CloudTarget & Partial<RenderContext>,
 ): void {
   const { data, digest } = target.settings(key);
   const options: CloudChartOptions = target.options[key] ?? {};
@@ -25,7 +30,7 @@ export function install(
     clusterName: target.clusterName,
     region: target.region,
     namespace,
-    kubernetes: profileOf(scope).kubernetes,
+    kubernetes: target.profile?.kubernetes,
     podAnnotations: { "keelson.dev/settings-digest": digest },
   };
   if ("images" in vendor) {

@@ -1,6 +1,5 @@
 import { type ApiObject, type Chart, JsonPatch } from "cdk8s";
 import type { Exception, Late } from "../../constructs/index.ts";
-import { at, listAt } from "../../constructs/values/manifest-fields.ts";
 import { KeelsonError } from "../../errors.ts";
 import type { ImageName } from "../images.ts";
 import type { CloudTarget } from "./target.ts";
@@ -40,8 +39,8 @@ export interface VendorImages {
 /** What the values of a chart depend on. */
 export interface Installation extends Pick<CloudTarget, "clusterName" | "region"> {
   readonly namespace: string;
-  /** The cluster's Kubernetes minor: `1.35`. */
-  readonly kubernetes: string;
+  /** The cluster's Kubernetes minor, such as `1.35`, if it is known. */
+  readonly kubernetes: string | undefined;
   /** For the pods that read the Secret, so that they restart when it changes. */
   readonly podAnnotations: Readonly<Record<string, Late<string>>>;
 }
@@ -56,9 +55,11 @@ export const onControlPlane = {
 } as const;
 
 /** The newest release that is not for a later Kubernetes minor, because a controller must not be newer than the API. */
-export function releaseFor(kubernetes: string, releases: readonly [string, ...string[]]): string {
+export function releaseFor(kubernetes: string | undefined, releases: readonly [string, ...string[]]): string {
   const minorOf = (version: string): number => Number(version.split(".")[1]);
-  return releases.findLast((release) => minorOf(release) <= minorOf(kubernetes)) ?? releases[0];
+  return (
+    releases.findLast((release) => minorOf(release) <= minorOf(kubernetes ?? releases[0])) ?? releases[0]
+  );
 }
 
 /**
@@ -76,10 +77,16 @@ export function onlyObject(objects: readonly ApiObject[], kind: string): ApiObje
   );
 }
 
+interface PodVolumes {
+  readonly volumes?: readonly { readonly name: string }[];
+}
+
 /** Gives a volume in the pods of a Deployment or DaemonSet another source, if they have that volume. */
 export function replaceVolume(workload: ApiObject, name: string, source: object): void {
-  const volumes = listAt(workload.toJson(), "spec", "template", "spec", "volumes");
-  const index = volumes.findIndex((volume) => at(volume, "name") === name);
+  const { spec } = workload.toJson() as {
+    readonly spec?: { readonly template?: { readonly spec?: PodVolumes } };
+  };
+  const index = (spec?.template?.spec?.volumes ?? []).findIndex((volume) => volume.name === name);
   if (index !== -1)
     workload.addJsonPatch(JsonPatch.replace(`/spec/template/spec/volumes/${index}`, { name, ...source }));
 }

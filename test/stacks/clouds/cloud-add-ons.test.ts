@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { defaultKubernetes } from "../../../clusters/kubernetes-versions.ts";
 import { valueAt } from "../../../delivery/fields.ts";
 import { waitFor } from "../../../remote/wait.ts";
 import { aws } from "../../../stacks/clouds/aws/index.ts";
@@ -224,6 +225,13 @@ describe('add-ons that are set to "cloud"', () => {
     assert.partialDeepStrictEqual(podOf("Deployment", "load-balancer"), {
       volumes: [{ name: "etc-kubernetes", secret }],
     });
+  });
+
+  it("runs no controller that is newer than the cluster's API", async () => {
+    await deploy(clouds.azure);
+
+    const values = JSON.stringify(named("ConfigMap", "edge-load-balancer/")?.inputs);
+    assert.ok(values.includes(`v${defaultKubernetes.replace(/\d+$/, "")}`), values);
   });
 
   const own = (): Hosts => ({ cp1: { address: "10.0.0.11" } });
