@@ -1,5 +1,5 @@
 import type { KubeObject } from "../kube/object.ts";
-import { text, valueIn } from "./fields.ts";
+import { conditionsOf, text, valueIn } from "./fields.ts";
 import { appliedAt } from "./health-rules.ts";
 import { canaryIntervalMs, type Judgement } from "./status-rules.ts";
 
@@ -17,14 +17,28 @@ export function canaryVerdict(
   if (!["Initialized", "Succeeded", "Failed"].includes(phase))
     return { status: "InProgress", message: `its analysis is in phase ${phase || "Initializing"}` };
   const changed = Math.max(0, ...members.filter((each) => isWatched(canary, each)).map(appliedAt));
-  if (changed > Date.parse(text(canary, "status.lastTransitionTime"))) {
-    return waitedMs < 2 * canaryIntervalMs(canary)
-      ? { status: "InProgress", message: "Flagger has not noticed the new version yet" }
-      : { status: "Current", message: "the change needs no analysis" };
+  if (changed > phaseSince(canary)) {
+    if (waitedMs < 2 * canaryIntervalMs(canary))
+      return { status: "InProgress", message: "Flagger has not noticed the new version yet" };
+    // After a return to the promoted version, the phase stays Failed.
+    if (
+      phase !== "Failed" ||
+      text(canary, "status.lastAppliedSpec") === text(canary, "status.lastPromotedSpec")
+    )
+      return { status: "Current", message: "the change needs no analysis" };
   }
   return phase === "Failed"
     ? { status: "Failed", message: "its analysis failed, and Flagger has rolled the new version back" }
     : { status: "Current", message: "the version has been promoted" };
+}
+
+/**
+ * When a Canary entered its phase. While it is Failed, Flagger renews `status.lastTransitionTime` in every interval
+ * (`shouldAdvance` in pkg/controller/scheduler.go), but not the condition.
+ */
+function phaseSince(canary: KubeObject): number {
+  const promoted = conditionsOf(canary)?.find((each) => text(each, "type") === "Promoted");
+  return Date.parse(text(promoted, "lastUpdateTime") || text(canary, "status.lastTransitionTime"));
 }
 
 /** Whether a change of this object starts an analysis: it is the target, or a ConfigMap or Secret that the target uses. */

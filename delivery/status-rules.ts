@@ -59,10 +59,11 @@ export function startupTimeoutMs(object: KubeObject): number {
   return 1000 * (integer(object, "spec.progressDeadlineSeconds") ?? 600) + 2 * canaryIntervalMs(object);
 }
 
-/** How often Flagger checks a Canary. */
+/** How often Flagger checks a Canary. It reads a duration such as `1m30s`, and raises it to 10 seconds. */
 export function canaryIntervalMs(object: KubeObject): number {
-  const [, count = "60", unit] = /^(\d+)([sm])$/u.exec(text(object, "spec.analysis.interval")) ?? [];
-  return Number(count) * (unit === "m" ? 60_000 : 1000);
+  const interval = text(object, "spec.analysis.interval") || "1m";
+  const [whole, minutes = "0", seconds = "0"] = /^(?:(\d+)m)?(?:(\d+)s)?$/u.exec(interval) ?? [];
+  return whole === undefined ? 60_000 : 1000 * Math.max(10, 60 * Number(minutes) + Number(seconds));
 }
 
 function always(): Judgement {
