@@ -50,11 +50,15 @@ export function parseNode({ metadata, spec = {}, status = {} }: RawNode): NodeFa
     labels: metadata.labels ?? {},
     taints: (spec.taints ?? []).map(({ key, value, effect }) => ({ key, ...(value && { value }), effect })),
     annotations: metadata.annotations ?? {},
-    ...(spec.providerID && { providerId: spec.providerID }),
+    ...providerIdOf(spec),
     ...heartbeatOf(condition),
     ...containerdOf(status),
     kubeletVersion: (status.nodeInfo?.kubeletVersion ?? "").replace(/^v/, ""),
   };
+}
+
+function providerIdOf({ providerID }: NonNullable<RawNode["spec"]>): Pick<NodeFacts, "providerId"> {
+  return providerID ? { providerId: providerID } : {};
 }
 
 function heartbeatOf(

@@ -127,7 +127,7 @@ function slotOf(
  * is deleted before a machine that is replaced.
  */
 function replacedWithMachine(machine: CloudMachine): CloudMachine {
-  const privateAddress = pulumi.all([machine.privateAddress, machine.id]).apply(([address = ""]) => address);
+  const privateAddress = pulumi.all([machine.privateAddress, machine.id]).apply(([address]) => address);
   return { ...machine, privateAddress };
 }
 

@@ -22,9 +22,16 @@ export function loginOf(group: HostGroup, cloud: string, access: GroupAccess): C
 
 const declareOnce = oncePerCluster(
   ({ cluster, parent, access }: HostGroup & { readonly access: GroupAccess }): ClusterLogin => {
-    const { cidr = networkRange, id } = access.network;
+    const { cidr = networkRange, id, subnet, subnets } = access.network;
     const isDefault = cidr === networkRange && id === undefined && access.publicAddresses;
-    const network = { cluster, cidr, id, isExisting: id !== undefined, isPrivate: !access.publicAddresses };
+    const network = {
+      cluster,
+      cidr,
+      id,
+      subnets: { ...subnets, any: subnet },
+      isExisting: id !== undefined,
+      isPrivate: !access.publicAddresses,
+    };
     const key = new SshKey(`${cluster}-login`, { parent }, isDefault ? {} : { network });
     // A promise, because a preview treats an output that an older state lacks as unknown.
     return { key, hasCurrentDefaults: promiseOf(key.defaults).then((version) => version !== undefined) };

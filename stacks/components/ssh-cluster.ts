@@ -236,7 +236,7 @@ function declareResources(
 
   const workers = declareInWaves(
     hosts.workers,
-    (key, { isLate: _, ...worker }, previousWave: readonly WorkerNode[]) =>
+    (key, worker, previousWave: readonly WorkerNode[]) =>
       new WorkerNode(
         `${name}-${key}`,
         { ...access, caCertificate, artifacts: controlPlane.artifacts, name: key, ...worker },

@@ -9,6 +9,8 @@ export interface FixedNetwork {
   readonly isExisting: boolean;
   /** The ID of an existing network. A preview may not know it. */
   readonly id?: string;
+  /** The existing subnets by zone, and under `any` the one for all other zones. */
+  readonly subnets?: Readonly<Record<string, string>>;
   readonly isPrivate: boolean;
 }
 
@@ -18,26 +20,37 @@ export interface FixedNetwork {
  * @throws KeelsonError KEELSON_INVALID_INPUT
  */
 export function assertSameNetwork(call: Call, before?: FixedNetwork, after?: FixedNetwork): void {
-  const cluster = (before ?? after)?.cluster;
+  const { cluster = "" } = before ?? after ?? {};
   const isRunning = call
     .recorded(controlPlane)
     .some(({ inputs, outputs }) => inputs.cluster.name === cluster && outputs.kubeconfig !== undefined);
-  if (!isRunning) return;
-  const reject = (what: string, fix: string): never => {
-    const message = `Cannot change ${what} of cluster "${cluster}": its control plane machines hold its data and cannot move`;
-    throw new KeelsonError("KEELSON_INVALID_INPUT", message, { fix: `${fix}, or create a new cluster` });
-  };
-  const wasPrivate = before?.isPrivate === true;
-  if (wasPrivate !== (after?.isPrivate === true))
-    reject(
-      "publicAddresses",
-      `Set publicAddresses: ${wasPrivate ? "false" : "true"} on the control plane's machines`,
-    );
-  const isUnknown = before?.isExisting === true && after?.isExisting === true && after.id === undefined;
-  // Only keelson's own networks are changed by their range.
-  const [was, wanted] = [before, after].map((each) =>
-    each?.isExisting ? each.id : (each?.cidr ?? "10.0.0.0/16"),
+  const usual = { cluster, cidr: "10.0.0.0/16", isExisting: false, isPrivate: false };
+  const change = firstChange(before ?? usual, after ?? usual);
+  if (!isRunning || change === undefined) return;
+  const [what, fix] = change;
+  throw new KeelsonError(
+    "KEELSON_INVALID_INPUT",
+    `Cannot change ${what} of cluster "${cluster}": its control plane machines hold its data and cannot move`,
+    { fix: `${fix}, or create a new cluster` },
   );
-  if (was !== wanted && !isUnknown)
-    reject("the network", `Restore network.${before?.isExisting ? "id" : "cidr"} to "${was}"`);
+}
+
+function firstChange(
+  before: FixedNetwork,
+  after: FixedNetwork,
+): readonly [what: string, fix: string] | undefined {
+  const { isPrivate, isExisting, id = "", cidr, subnets = {} } = before;
+  if (isPrivate !== after.isPrivate)
+    return ["publicAddresses", `Set publicAddresses: ${String(!isPrivate)} on the control plane's machines`];
+  if (!isExisting) {
+    const isSame = !after.isExisting && after.cidr === cidr;
+    return isSame ? undefined : ["the network", `Restore network.cidr to "${cidr}", without network.id`];
+  }
+  // A preview may not know the new values.
+  const differs = (was: string, wanted = was): boolean => was !== wanted;
+  if (!after.isExisting || differs(id, after.id)) return ["the network", `Restore network.id to "${id}"`];
+  const moved = Object.entries(subnets).find(([zone, subnet]) => differs(subnet, after.subnets?.[zone]));
+  return (
+    moved && ["the control plane's subnet", `Restore "${moved[1]}", and give the pools subnets of their own`]
+  );
 }

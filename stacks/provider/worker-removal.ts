@@ -19,12 +19,7 @@ export async function previewWorkerRemovals(
   { hosts, identity, joining = [] }: ClusterHostsInputs,
   before: ClusterHostsInputs,
 ): Promise<void> {
-  const joined = call
-    .recorded(workerNode)
-    .flatMap(({ inputs }) =>
-      inputs.clusterId === before.clusterId && before.joining?.includes(inputs.name) ? inputs : [],
-    );
-  const former = { ...before.hosts, ...Object.fromEntries(joined.map(({ name, host }) => [name, host])) };
+  const { hosts: former, leaving } = withJoinedWorkers(call, before);
   const removed = Object.entries(former).filter(
     ([name, { role, nodeAddress }]) =>
       role === "worker" && !(name in hosts) && !joining.includes(name) && !isAddressInUse(hosts, nodeAddress),
@@ -34,10 +29,10 @@ export async function previewWorkerRemovals(
       ? undefined
       : await createAdminAccess(call, { ...before, ...(identity && { identity }) });
   if (access === undefined) return;
-  const { clusterId = "", caCertificate = "", leaving = {} } = before;
+  const { clusterId = "", caCertificate = "" } = before;
   const problems: Problem[] = [];
   for (const [name, host] of removed) {
-    const { drain } = leaving[name] ?? joined.find((each) => each.name === name) ?? {};
+    const { drain } = leaving[name] ?? {};
     const request = {
       cluster: clusterOrPlaceholder(before.cluster),
       clusterId,
@@ -52,6 +47,20 @@ export async function previewWorkerRemovals(
   const names = removed.map(([name]) => `"${name}"`).join(", ");
   if (problems.length > 0)
     throw new ProblemsError(`remove ${names} from cluster "${before.cluster.name}"`, problems);
+}
+
+/** The hosts of the last run, with those of its `joining` that have a WorkerNode by now. */
+function withJoinedWorkers(
+  call: Call,
+  { clusterId, hosts, leaving, joining = [] }: ClusterHostsInputs,
+): Required<Pick<ClusterHostsInputs, "hosts" | "leaving">> {
+  const joined = call
+    .recorded(workerNode)
+    .flatMap(({ inputs }) => (inputs.clusterId === clusterId && joining.includes(inputs.name) ? inputs : []));
+  return {
+    hosts: { ...hosts, ...Object.fromEntries(joined.map(({ name, host }) => [name, host])) },
+    leaving: { ...leaving, ...Object.fromEntries(joined.map((worker) => [worker.name, worker])) },
+  };
 }
 
 /**

@@ -55,12 +55,12 @@ export const clusterHosts: Resource<ClusterHostsInputs, ClusterHostsOutputs> = {
   refreshBeforeUpdate: false,
   diff: {
     ignores: (parts, kind, before, stored) =>
-      (kind === "add" && hasJoined(parts, stored)) ||
+      addsJoinedWorker(parts, kind, stored) ||
       // Older keelson versions stored the default if the program set no version.
       (parts.join() === "cluster,kubernetes" && before === unrecordedKubernetes) ||
       (isConnection(parts) && parts.at(-1) !== "hostKey") ||
       // The state of older keelson versions has no generations.
-      (parts.length === 1 && parts[0] === "generations" && kind === "add") ||
+      (parts.join() === "generations" && kind === "add") ||
       isControlPlaneSetting(parts) ||
       isHook(parts) ||
       isRestoreFinished(parts, kind) ||
@@ -113,9 +113,13 @@ export const clusterHosts: Resource<ClusterHostsInputs, ClusterHostsOutputs> = {
   },
 };
 
-/** Whether a change names a worker of the last run's `joining`. Its WorkerNode has run the preflight checks. */
-function hasJoined([head, name, ...rest]: Change["parts"], stored: Value): boolean {
-  if ((head !== "hosts" && head !== "generations") || rest.length > 0) return false;
+/** Whether a change adds a worker of the last run's `joining`. Its WorkerNode has run the preflight checks. */
+function addsJoinedWorker(
+  [head, name, ...rest]: Change["parts"],
+  kind: Change["kind"],
+  stored: Value,
+): boolean {
+  if (kind !== "add" || (head !== "hosts" && head !== "generations") || rest.length > 0) return false;
   return (reveal(stored) as ClusterHostsInputs).joining?.includes(String(name)) === true;
 }
 

@@ -39,8 +39,17 @@ describe("the network of a control plane on cloud machines", () => {
   it("keeps its ID", () =>
     assert.rejects(change(existing, { ...existing, id: "vpc-2" }), /Restore network.id to "vpc-1"/));
 
+  it("keeps its subnet", () =>
+    assert.rejects(
+      change({ ...existing, subnets: { any: "subnet-1" } }, { ...existing, subnets: { any: "subnet-2" } }),
+      /Restore "subnet-1"/,
+    ));
+
   it("keeps its public addresses when a bastion is added", () =>
-    assert.rejects(change(undefined, { ...network, isPrivate: true }), /Addresses: true on the control plane/));
+    assert.rejects(
+      change(undefined, { ...network, isPrivate: true }),
+      /Addresses: true on the control plane/,
+    ));
 
   it("may be corrected until the control plane runs", () =>
     change(existing, { ...existing, id: "vpc-2" }, false));
