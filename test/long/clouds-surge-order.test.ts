@@ -50,11 +50,11 @@ describeLong("a pool with maxSurge, with the real Pulumi engine and simulated no
     nodes.onEvent = (event, host) => {
       if (event === "leave" && host.startsWith("general-1")) throw new Error("a pod cannot be evicted");
     };
-    assert.match((await up("--config", "size=cx43")).output, /a pod cannot be evicted/);
+    assert.match((await up("--config", "maxSurge=1", "--config", "size=cx43")).output, /a pod cannot be evicted/);
     assert.equal(nodes.names.length, 4);
 
     // As `keelson fleet up` does. It must not rename the old machine.
-    await stack.up("--target", "**:ClusterServices::edge");
+    await stack.up("--target", "**:AppliedSet::**");
 
     nodes.onEvent = (event, host) => {
       if (event === "leave" && host.startsWith("general-2")) api.isFull = true;
