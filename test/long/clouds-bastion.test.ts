@@ -1,0 +1,68 @@
+import assert from "node:assert/strict";
+import { CloudStack } from "../support/clouds/cloud-stack.ts";
+import { HetznerApi } from "../support/clouds/hetzner-api.ts";
+import { LoopbackMachines } from "../support/clouds/loopback-machines.ts";
+import { succeed } from "../support/command.ts";
+import { describeLong } from "../support/long.ts";
+import { SimulatedNodes } from "../support/simulated-nodes/nodes.ts";
+import { skipBecause } from "../support/skip.ts";
+
+describeLong("machines behind a bastion, with the real Pulumi engine and simulated nodes", () => {
+  const cidr = "172.20.0.0/16";
+  let api: HetznerApi;
+  let nodes: SimulatedNodes;
+  let stack: CloudStack;
+
+  before(async function () {
+    if (process.getuid?.() !== 0) skipBecause(this, "needs root, for port 22 of the loopback");
+    api = await HetznerApi.start(new LoopbackMachines());
+    nodes = new SimulatedNodes((host) => api.server(`edge-${host}`).address);
+    stack = await CloudStack.open("test/e2e/programs/cloud-surge", { ...api.env, ...(await nodes.start()) });
+  });
+
+  after(async () => {
+    await stack.forget();
+    nodes.stop();
+    await api.stop();
+  });
+
+  it("are previewed and boot without public addresses, and then have no changes", async () => {
+    const settings = ["bastion=true", `cidr=${cidr}`, "count=1"].flatMap((each) => ["--config", each]);
+
+    succeed(await stack.pulumi("up", "--yes", ...settings));
+
+    const servers = ["bastion", "cp1", "general-1"].map((name) => api.server(`edge-${name}`));
+    assert.deepEqual(
+      servers.map(({ isPublic }) => isPublic),
+      [true, false, false],
+    );
+    for (const { privateAddress } of servers) assert.ok(privateAddress.startsWith(cidr.slice(0, 7)));
+    succeed(await stack.pulumi("preview", "--expect-no-changes"));
+  });
+
+  it("are reached by keelson ssh", async () => {
+    assert.match(succeed(await stack.keelson("ssh", "cp1", "echo", "inside")).stdout, /^inside$/m);
+  });
+
+  it("get a new bastion if the cloud has lost it", async () => {
+    const { id } = api.server("edge-cp1");
+    await api.lose("edge-bastion");
+
+    await stack.up("--refresh");
+
+    assert.equal(api.server("edge-cp1").id, id);
+    succeed(await stack.keelson("ssh", "cp1", "true"));
+  });
+
+  it("keep their network", async () => {
+    const { output } = await stack.pulumi("preview", "--config", `cidr=${cidr.replace("/16", "/17")}`);
+
+    assert.match(output, /Cannot change the network of cluster "edge"/);
+  });
+
+  it("leave nothing behind that costs money", async () => {
+    succeed(await stack.pulumi("destroy", "--yes", "--skip-preview"));
+
+    assert.deepEqual(api.list(), []);
+  });
+});
