@@ -36,7 +36,7 @@ export async function waitForInitializedWorkers(request: InitializationRequest):
       error.code,
       `Cannot drain node "${nodeName}": the cloud controller has not removed the taint ${uninitializedTaint} from ${waiting.join(", ")}; this node was not changed`,
       {
-        fix: "Check the logs of the cloud controller in kube-system, then run the same command again. If this run also turns the controller on, do that first, in a run that replaces no machine",
+        fix: "Check the logs of the cloud controller, then run the same command again",
         cause: error,
       },
     );

@@ -17,19 +17,20 @@ describeLong("machines behind a bastion, with the real Pulumi engine and simulat
     if (process.getuid?.() !== 0) skipBecause(this, "needs root, for port 22 of the loopback");
     api = await HetznerApi.start(new LoopbackMachines());
     nodes = new SimulatedNodes((host) => api.server(`edge-${host}`).address);
-    stack = await CloudStack.open("test/e2e/programs/cloud-surge", { ...api.env, ...(await nodes.start()) });
+    stack = await CloudStack.open("test/e2e/programs/cloud-bastion", {
+      ...api.env,
+      ...(await nodes.start()),
+    });
   });
 
   after(async () => {
-    await stack.forget();
     nodes.stop();
     await api.stop();
+    await stack.forget();
   });
 
   it("are previewed and boot without public addresses, and then have no changes", async () => {
-    const settings = ["bastion=true", `cidr=${cidr}`, "count=1"].flatMap((each) => ["--config", each]);
-
-    succeed(await stack.pulumi("up", "--yes", ...settings));
+    succeed(await stack.pulumi("up", "--yes", "--config", `cidr=${cidr}`));
 
     const servers = ["bastion", "cp1", "general-1"].map((name) => api.server(`edge-${name}`));
     assert.deepEqual(

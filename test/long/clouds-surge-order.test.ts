@@ -30,9 +30,9 @@ describeLong("a pool with maxSurge, with the real Pulumi engine and simulated no
 
   after(async () => {
     await watched?.end();
-    await stack.forget();
     nodes.stop();
     await api.stop();
+    await stack.forget();
   });
 
   it("is replaced node by node in one run, with one spare machine", async () => {
@@ -50,7 +50,10 @@ describeLong("a pool with maxSurge, with the real Pulumi engine and simulated no
     nodes.onEvent = (event, host) => {
       if (event === "leave" && host.startsWith("general-1")) throw new Error("a pod cannot be evicted");
     };
-    assert.match((await up("--config", "maxSurge=1", "--config", "size=cx43")).output, /a pod cannot be evicted/);
+    assert.match(
+      (await up("--config", "maxSurge=1", "--config", "size=cx43")).output,
+      /a pod cannot be evicted/,
+    );
     assert.equal(nodes.names.length, 4);
 
     // As `keelson fleet up` does. It must not rename the old machine.

@@ -38,8 +38,8 @@ export function describePrivateCluster(cloud: string, { start, env, sizes }: Emu
     });
 
     after(async () => {
-      await stack.forget();
       await api.stop();
+      await stack.forget();
     });
 
     it("is created through its bastion, in the chosen range, and serves an app", async () => {

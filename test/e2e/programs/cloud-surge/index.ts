@@ -4,22 +4,17 @@ import { BareMetalCluster, CloudCluster } from "../../../../stacks/index.ts";
 
 const config = new pulumi.Config();
 const maxSurge = config.getNumber("maxSurge");
-const cidr = config.get("cidr");
 const servers = { size: "cx23", sshFrom: ["127.0.0.0/8"] };
-const plane = {
-  ...(config.getBoolean("bastion") === true && { bastion: true as const }),
-  ...(cidr !== undefined && { network: { cidr } }),
-};
 const workers = {
   size: config.get("size") ?? servers.size,
-  count: config.getNumber("count") ?? 3,
+  count: 3,
   surge: true,
   ...(maxSurge !== undefined && { maxSurge }),
   loadBalancer: { ports: { 8080: 30_080 } },
 };
 
 const edge = new (maxSurge === undefined ? BareMetalCluster : CloudCluster)("edge", {
-  controlPlane: { hosts: hetzner({ ...servers, ...plane }) },
+  controlPlane: { hosts: hetzner(servers) },
   pools: { general: { hosts: hetzner({ ...servers, ...workers }) } },
 });
 export const { loadBalancers } = edge;
