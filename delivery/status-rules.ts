@@ -121,6 +121,10 @@ function deployment({ object, conditions }: RuleInput): Judgement {
   return (
     tooFew("pods", existing, wanted) ??
     tooFew("updated pods", updated, wanted) ??
+    // A rolling update keeps the old pods until the new ones are available.
+    (existing > wanted && available < existing
+      ? inProgress("its new pods are not available yet")
+      : undefined) ??
     tooMany(existing, wanted) ??
     tooFew("available pods", available, updated) ??
     tooFew("ready pods", count("status.readyReplicas"), wanted) ??

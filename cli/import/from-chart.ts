@@ -1,5 +1,4 @@
-import { findHelm } from "../../constructs/manifests/helm/run-helm.ts";
-import { parseManifests } from "../../constructs/manifests/parse/parse-manifests.ts";
+import { findHelm, parseManifests } from "../../constructs/manifests/readers.ts";
 import { KeelsonError } from "../../errors.ts";
 import { prepareToolNow } from "../../toolchain/on-demand.ts";
 import { defaultKubernetes } from "../../toolchain/versions.ts";

@@ -1,7 +1,6 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import type { ParsedObject } from "../../constructs/manifests/parse/parse-manifests.ts";
-import { readManifests } from "../../constructs/manifests/read-manifests.ts";
+import { type ParsedObject, readManifests } from "../../constructs/manifests/readers.ts";
 import { KeelsonError } from "../../errors.ts";
 import { prepareToolNow } from "../../toolchain/on-demand.ts";
 import type { FoundObject } from "./crds.ts";

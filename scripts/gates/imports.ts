@@ -65,6 +65,7 @@ const onlyPackages: Readonly<Record<string, readonly string[]>> = {
 const ownPackages: Readonly<Record<string, readonly string[]>> = {
   "constructs/synthesis/app.ts": ["node:fs"],
   "constructs/manifests/": ["yaml", "node:child_process", "node:fs", "node:os", "node:path", "node:url"],
+  "constructs/manifests/helm/": ["node:worker_threads", "node:zlib"],
 };
 
 /** Top-level folders whose subfolders must also import one way. */
@@ -100,6 +101,7 @@ function checkFileImport(path: string, { specifier, typeOnly }: SourceImport): s
   if (isExempt(path, target)) return undefined;
   const [from, to] = [partOf(path), partOf(target)];
   if ([path, target].some((file) => file.startsWith(common))) return checkValidationImport(path, target);
+  if (from === "cli" && to === "constructs") return checkConstructImport(target);
   const allowed = mayImport[from];
   if (from === to || allowed === undefined) return undefined;
   if (to === "constructs" && allowed.includes(to)) return checkConstructImport(target);

@@ -4,6 +4,8 @@ import { exportedEntryPoints } from "./entry-points.ts";
 const internal = [
   "values/late",
   "manifests/helm/engine",
+  "manifests/readers",
+  "core/patch/merge-patch",
   "core/workload-namespace",
   "networking/cluster-set/names",
 ];

@@ -7,6 +7,7 @@ import { PulumiRunner } from "../../stacks/pulumi-cli/runner.ts";
 import { openState } from "../../stacks/state/state-folder.ts";
 import { resolvePulumi } from "../../toolchain/index.ts";
 import { NpmRegistry } from "../support/npm-registry.ts";
+import { widgetDefinition } from "../support/objects.ts";
 import { PackedLibrary, type Peer } from "../support/packed-library.ts";
 
 const root = join(import.meta.dirname, "../..");
@@ -170,6 +171,16 @@ describe("The npm package", function () {
       /Based on cluster versions and capacities that were read at 2026-11-30T10:00:00Z\nSaved the plan in fleet\.lock\.json$/m,
     );
     assert.match(await readFile(join(home, "fleet.lock.json"), "utf8"), /"eu1": 6/);
+  });
+
+  it("generates constructs from a CRD with keelson import", async () => {
+    const home = await project("operator", { type: "module" });
+    await writeFile(join(home, "crd.json"), JSON.stringify(widgetDefinition()));
+
+    const keelson = join(home, "node_modules/keelson/dist/cli/main.js");
+    const { stdout } = await run(process.execPath, [keelson, "import", "crd.json"], { cwd: home });
+
+    assert.match(stdout, /Widget/);
   });
 
   it("creates a project with npm create from a registry", async () => {

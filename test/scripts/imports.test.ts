@@ -47,6 +47,12 @@ describe("checkImports()", () => {
       'import "../cidr.ts";',
       /may import only errors\.ts/,
     ],
+    [
+      "the CLI importing a file of the constructs that the package lacks",
+      "cli/a.ts",
+      'import "../constructs/core/profile.ts";',
+      /does not ship/,
+    ],
     ["stacks importing cli", "stacks/a.ts", 'import "../cli/b.ts";', /stacks may import/],
     ["the product importing its tests", "kube/a.ts", 'import "../test/support/b.ts";', /kube may import/],
     [
