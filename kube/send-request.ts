@@ -2,6 +2,7 @@ import type { IncomingMessage } from "node:http";
 import { request as httpsRequest } from "node:https";
 import { KeelsonError } from "../errors.ts";
 import { scaled } from "../remote/timeout-scale.ts";
+import { yamlSafeJson } from "../validation/yaml-safe-json.ts";
 import type { Access } from "./access.ts";
 import type { KubeRequest, Method } from "./request.ts";
 import type { Credentials } from "./credentials.ts";
@@ -36,7 +37,7 @@ export function sendRequest<Answer>(context: RequestContext, request: KubeReques
   const { access, agent, headers, connectingMs, report } = context;
   const { method = "GET", path, query, body, contentType = "application/json" } = request;
   const search = query === undefined ? "" : `?${new URLSearchParams(query).toString()}`;
-  const payload = body === undefined ? undefined : Buffer.from(JSON.stringify(body));
+  const payload = body === undefined ? undefined : Buffer.from(yamlSafeJson(body));
   return new Promise((resolve, reject) => {
     const fail = (error: Error): void => {
       reject(unavailable(request, context, error));

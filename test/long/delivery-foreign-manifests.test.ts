@@ -17,6 +17,14 @@ describeLong("Other people's manifests on a real API server", () => {
     app = await newApp();
   });
 
+  it("keeps characters that YAML rejects or takes for line breaks", async () => {
+    const object = configMap("text", { text: "a\u007F\u0085\u0092 \u2028 \uFFFFb" });
+
+    await app.apply([object]);
+
+    assert.deepEqual((await app.find(object))?.["data"], object["data"]);
+  });
+
   it("follows a dependency on a ClusterRole that cdk8s gave a namespace", async () => {
     const role = {
       apiVersion: `${rbac}/v1`,

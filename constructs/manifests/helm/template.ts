@@ -1,3 +1,4 @@
+import { yamlSafeJson } from "../../../validation/yaml-safe-json.ts";
 import type { Manifest } from "../../core/manifest.ts";
 import { parseManifests } from "../parse/parse-manifests.ts";
 import type { ChartSource } from "./chart-source.ts";
@@ -79,7 +80,7 @@ export function runTemplate(
         "--values=-",
       ],
       env,
-      input: valuesText(values),
+      input: yamlSafeJson(values),
       fix: "Correct the chart's values, or the template that the message names",
     }),
   );
@@ -124,14 +125,6 @@ function withUpgradeHooks(
     ...install.flatMap((object) => (differs(object) ? limited(object, false) : [object])),
     ...upgrade.filter(differs).flatMap((object) => limited(object, true)),
   ];
-}
-
-/** Helm reads JSON as YAML, which rejects some raw characters and takes others for line breaks. */
-function valuesText(values: unknown): string {
-  return JSON.stringify(values).replace(
-    /[\u007F-\u009F\u2028\u2029\uFEFF\uFFFE\uFFFF]/gu,
-    (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`,
-  );
 }
 
 /** Helm starts the output of each file with a comment that names it. */
