@@ -167,9 +167,14 @@ async function planAdoption(session: Session, step: Step, rules: Rules): Promise
   if (rules.adopt === "never")
     return foreign('it already exists, was not applied by this app, and adopt is "never"');
   const fields = (await wouldChange(session, step, rules)).map(({ path }) => path);
-  return fields.length === 0
-    ? { step }
-    : foreign(`it already exists, was not applied by this app, and differs in ${fields.join(", ")}`);
+  if (fields.length === 0) return { step };
+  const helmRelease = live?.metadata.annotations?.["meta.helm.sh/release-name"];
+  return foreign(
+    `it already exists, was not applied by this app, and differs in ${fields.join(", ")}`,
+    helmRelease === undefined
+      ? 'Rename the object, or set adopt: "always" to overwrite the existing one'
+      : `To adopt Helm release "${helmRelease}", first deploy the chart version and values that it has now. Or set adopt: "always" to overwrite it`,
+  );
 }
 
 /** What applying would change in a live object, apart from keelson's own label and annotation. */

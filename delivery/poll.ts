@@ -1,5 +1,7 @@
 import type { KeelsonError } from "../errors.ts";
+import { type KubeObject, nameOf } from "../kube/object.ts";
 import { waitFor } from "../remote/wait.ts";
+import { explainPods } from "./explain-pods.ts";
 import { type Session, signalOf } from "./session.ts";
 import { isUnreachable } from "./unreachable.ts";
 
@@ -12,6 +14,8 @@ export interface Poll {
   readonly deadlineMs: number;
   /** Returns the reasons to keep waiting. */
   readonly check: () => Promise<readonly string[]>;
+  /** The objects that are waited for. The pods of those that a reason names explain a slow wait. @default [] */
+  readonly objects?: readonly KubeObject[];
 }
 
 /**
@@ -19,7 +23,7 @@ export interface Poll {
  *
  * @throws KeelsonError KEELSON_TIMEOUT with the last reasons, KEELSON_API_UNAVAILABLE; the errors of the check
  */
-export async function poll(session: Session, { what, deadlineMs, check }: Poll): Promise<void> {
+export async function poll(session: Session, { what, deadlineMs, check, objects = [] }: Poll): Promise<void> {
   let reasons: readonly string[] = [];
   let lastResponse = performance.now();
   const outage: { error?: KeelsonError } = {};
@@ -40,7 +44,13 @@ export async function poll(session: Session, { what, deadlineMs, check }: Poll):
     deadlineMs,
     ...signalOf(session),
     probe,
-    diagnose: () => Promise.resolve(session.mask(reasons.slice(0, 5).join("; "))),
+    diagnose: async (signal) => {
+      const shown = reasons.slice(0, 5);
+      const named = objects.filter((object) =>
+        shown.some((reason) => reason.startsWith(`${nameOf(object)}:`)),
+      );
+      return session.mask([...shown, ...(await explainPods(session, named, signal))].join("; "));
+    },
     onWaiting: (why) => {
       session.emit({ type: "waiting", why });
     },

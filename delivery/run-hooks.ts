@@ -84,11 +84,14 @@ async function waitForResult(
   await poll(session, {
     what: `hook ${nameOf(hook)} to finish`,
     deadlineMs: timeoutMs,
+    objects: [hook],
     check: async () => {
       const live = await findSameObject(session, hook);
       const result = live === undefined ? { problem: "it was deleted before it finished" } : resultOf(live);
       problem = result?.problem;
-      return result === undefined ? [`the hook has not finished, see \`${describeCommand(hook)}\``] : [];
+      return result === undefined
+        ? [`${nameOf(hook)}: it has not finished, see \`${describeCommand(hook)}\``]
+        : [];
     },
   });
   return problem;

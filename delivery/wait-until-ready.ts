@@ -25,6 +25,7 @@ export async function waitUntilReady(
   await poll(session, {
     what: `app "${inventory.namespace}/${inventory.name}" to become ready`,
     deadlineMs: timeoutMs,
+    objects: awaited,
     check: async () => {
       const { members } = await readSet(session, inventory);
       return awaited.flatMap((object) => {

@@ -3,7 +3,7 @@ import type { KubeClient } from "./client.ts";
 /** The API path of the pods in kube-system. */
 export const systemPodsPath = "/api/v1/namespaces/kube-system/pods";
 
-/** A pod of kube-system that is not ready. */
+/** A pod that is not ready. */
 export interface UnreadyPod {
   readonly name: string;
   /** The container that is the cause, if one has been started. */
@@ -14,21 +14,36 @@ export interface UnreadyPod {
   readonly description: string;
 }
 
-/** The pods of kube-system that are not ready, on one node or on all, each with its node, its container and the failing probe. */
+/** Which pods are examined. */
+export interface PodScope {
+  /** @default "kube-system" */
+  readonly namespace?: string;
+  /** @default - all nodes */
+  readonly node?: string;
+  /** @default - all pods */
+  readonly labelSelector?: string;
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** The pods that are not ready, each with its node, its container and the failing probe. */
 export async function unreadyPods(
-  client: KubeClient,
-  { node, signal }: { readonly node?: string; readonly signal?: AbortSignal | undefined },
+  client: Pick<KubeClient, "request">,
+  { namespace = "kube-system", node, labelSelector, signal }: PodScope,
 ): Promise<readonly UnreadyPod[]> {
-  const list = async <Item>(path: string, fieldSelector?: string): Promise<readonly Item[]> => {
-    const request = { path, ...(fieldSelector && { query: { fieldSelector } }), ...(signal && { signal }) };
+  const list = async <Item>(plural: string, query: Record<string, string>): Promise<readonly Item[]> => {
+    const path = `/api/v1/namespaces/${encodeURIComponent(namespace)}/${plural}`;
+    const request = { path, query, ...(signal && { signal }) };
     return (await client.request<{ readonly items: readonly Item[] }>(request)).items;
   };
-  const all = await list<Pod>(systemPodsPath, node && `spec.nodeName=${node}`);
+  const all = await list<Pod>("pods", {
+    ...(node && { fieldSelector: `spec.nodeName=${node}` }),
+    ...(labelSelector && { labelSelector }),
+  });
   const pods = all.filter(isUnready);
   if (pods.length === 0) return [];
-  const warnings = await list<Event>("/api/v1/namespaces/kube-system/events", "type=Warning");
+  const warnings = await list<Event>("events", { fieldSelector: "type=Warning" });
   const sorted = warnings.toSorted((left, right) => timeOf(left).localeCompare(timeOf(right)));
-  const found = pods.map((pod) => explain(pod, sorted));
+  const found = pods.map((pod) => explain(pod, namespace, sorted));
   // Pods with a failing container come first. A pending pod is more often an effect than the cause.
   return found.toSorted((left, right) => Number(!left.container) - Number(!right.container));
 }
@@ -88,11 +103,11 @@ function isUnready({ status: { phase, conditions = [] } = {} }: Pod): boolean {
   );
 }
 
-function explain(pod: Pod, warnings: readonly Event[]): UnreadyPod {
+function explain(pod: Pod, namespace: string, warnings: readonly Event[]): UnreadyPod {
   const { metadata, spec = {}, status = {} } = pod;
   const { name, uid } = metadata;
   const own = warnings.filter(({ involvedObject }) => involvedObject.uid === uid);
-  const place = `pod kube-system/${name} ${spec.nodeName === undefined ? "(not scheduled)" : `on node ${spec.nodeName}`}`;
+  const place = `pod ${namespace}/${name} ${spec.nodeName === undefined ? "(not scheduled)" : `on node ${spec.nodeName}`}`;
   const cause = [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])].find(isCause);
   if (cause === undefined) {
     const state = status.phase === "Running" ? "it is not ready" : "it has not started";

@@ -41,6 +41,39 @@ describeLong("Waiting for readiness on a real API server", () => {
     assert.equal(await app.find(configMap("old")), undefined);
   });
 
+  it("names the pod that holds up a rollout, and the cause", async () => {
+    const web = deployment();
+    const { metadata, spec } = (web["spec"] as { template: { metadata: object; spec: object } }).template;
+    const pod = {
+      apiVersion: "v1",
+      kind: "Pod",
+      metadata: { ...metadata, name: "web-new", namespace: "shop" },
+      spec,
+    };
+    const waiting = { reason: "ImagePullBackOff", message: "not found" };
+    const container = {
+      name: "web",
+      image: "web:1",
+      imageID: "",
+      ready: false,
+      restartCount: 0,
+      state: { waiting },
+    };
+    const account = {
+      apiVersion: "v1",
+      kind: "ServiceAccount",
+      metadata: { name: "default", namespace: "shop" },
+    };
+    await app.apply([account, web, pod]);
+    await app.report(pod, { containerStatuses: [container] });
+    await app.report(web, { ...rolledOut(1), replicas: 3 });
+
+    await assert.rejects(
+      app.apply([web], { wait: true, timeoutSeconds: 2 }),
+      /web: its new pods are not available yet; pod .*\/web-new .*ImagePullBackOff \(not found\)/u,
+    );
+  });
+
   it("waits for a Job to complete, and fails with it", async () => {
     await withControllers(app, () => app.apply([job("good")], { wait: true }));
 

@@ -131,6 +131,7 @@ export class DeliveredApp {
     const within = `/namespaces/${this.namespace}`;
     const collections: Readonly<Record<string, string>> = {
       ConfigMap: `/api/v1${within}/configmaps`,
+      Pod: `/api/v1${within}/pods`,
       Service: `/api/v1${within}/services`,
       "batch/Job": `/apis/batch/v1${within}/jobs`,
       "flagger.app/Canary": `/apis/flagger.app/v1${within}/canaries`,

@@ -1,0 +1,38 @@
+import { KeelsonError } from "../errors.ts";
+import type { KubeObject } from "../kube/object.ts";
+import { unreadyPods } from "../kube/unready-pods.ts";
+import { isRecord } from "../validation/is-record.ts";
+import { valueAt } from "./fields.ts";
+import type { Session } from "./session.ts";
+
+/**
+ * Describes one unready pod of each workload, because a workload's own status does not say that an image is missing or
+ * a probe fails. Pods that cannot be read, for example because of RBAC, are left out.
+ */
+export async function explainPods(
+  { client }: Session,
+  workloads: readonly KubeObject[],
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  const explain = async (workload: KubeObject): Promise<readonly string[]> => {
+    const { namespace } = workload.metadata;
+    const labelSelector = podSelectorOf(workload);
+    if (namespace === undefined || labelSelector === "") return [];
+    try {
+      const pods = await unreadyPods(client, { namespace, labelSelector, signal });
+      return pods.slice(0, 1).map(({ description }) => description);
+    } catch (error) {
+      if (KeelsonError.is(error)) return [];
+      throw error;
+    }
+  };
+  return (await Promise.all(workloads.map(explain))).flat();
+}
+
+function podSelectorOf(workload: KubeObject): string {
+  if (workload.kind === "Job") return `batch.kubernetes.io/job-name=${workload.metadata.name}`;
+  const labels = valueAt(workload, "spec.template.metadata.labels");
+  return Object.entries(isRecord(labels) ? labels : {})
+    .map(([key, value]) => `${key}=${String(value)}`)
+    .join(",");
+}
