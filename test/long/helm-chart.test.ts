@@ -63,7 +63,7 @@ describeLong("HelmChart, with the real helm", () => {
       names: { kind: "Base", plural: "bases" },
       versions,
     };
-    const metadata = { name: "bases.example.com" };
+    const metadata = { name: "bases.example.com", annotations: { "helm.sh/hook": "crd-install" } };
     const crd = { apiVersion: "apiextensions.k8s.io/v1", kind: "CustomResourceDefinition", metadata, spec };
     const has = (api: string): string => `{{ .Capabilities.APIVersions.Has "${api}" }}`;
     const apis = ["policy/v1/PodDisruptionBudget", "example.com/v1/Base", "cert-manager.io/v1"]
@@ -80,6 +80,8 @@ describeLong("HelmChart, with the real helm", () => {
       ["", "shop"],
     );
     assert.match(JSON.stringify(objects[0]), /"helm.sh\/resource-policy":"keep"/u);
+    assert.doesNotMatch(JSON.stringify(objects[0]), /helm.sh\/hook|managed-by/u);
+    assert.match(JSON.stringify(objects[1]), /"app.kubernetes.io\/managed-by":"Helm"/u);
     assert.equal(text(objects[1], "data.seen"), "db shop 34 true true false");
   });
 
@@ -156,6 +158,14 @@ describeLong("HelmChart, with the real helm", () => {
       assert.equal(/calls lookup for "(.*?)", and finds nothing/u.exec(said)?.[1], expected);
     });
   }
+
+  it("passes values whose JSON fills Helm's read buffer exactly", () => {
+    const chart = writeChart(folder, settings('size: "{{ .Values.x | default `` | len }}"'));
+
+    const { objects } = render({ chart, values: { x: "a".repeat(4096 - '{"x":""}'.length) } });
+
+    assert.equal(text(objects[0], "data.size"), "4088");
+  });
 
   it("passes text as it is", () => {
     const value = 'a: "b" #c\n\u0085\u2028\u007F{{ é😀 \\';

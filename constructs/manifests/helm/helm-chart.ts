@@ -133,5 +133,12 @@ function asPartOf(
     "meta.helm.sh/release-name": name,
     "meta.helm.sh/release-namespace": namespace,
   };
-  return { ...manifest, metadata: { ...metadata, namespace: metadata?.namespace || namespace, annotations } };
+  const labels = !isCrd &&
+    phasesOf(manifest) === undefined && {
+      labels: { ...metadata?.labels, "app.kubernetes.io/managed-by": "Helm" },
+    };
+  return {
+    ...manifest,
+    metadata: { ...metadata, ...labels, namespace: metadata?.namespace || namespace, annotations },
+  };
 }

@@ -80,7 +80,8 @@ export function runTemplate(
         "--values=-",
       ],
       env,
-      input: yamlSafeJson(values),
+      // Helm 4 ignores a last line without a line feed if its length is a multiple of 4096 bytes.
+      input: `${yamlSafeJson(values)}\n`,
       fix: "Correct the chart's values, or the template that the message names",
     }),
   );
@@ -133,7 +134,18 @@ function parseOutput(output: string): readonly ChartObject[] {
   const files = parts.flatMap((source, index) =>
     index % 2 === 0 ? parseManifests(parts[index + 1] ?? "", source) : [],
   );
-  return [...parseManifests(before, "the output of helm"), ...files];
+  return [...parseManifests(before, "the output of helm"), ...files.map(withoutCrdHook)];
+}
+
+/** Helm installs everything in `crds/`, although some charts still mark those files as hooks for Helm 2. */
+function withoutCrdHook(object: ChartObject): ChartObject {
+  const { manifest } = object;
+  if (!isFromCrdsFolder(object) || phasesOf(manifest) === undefined) return object;
+  const others = Object.entries((manifest as Manifest).metadata?.annotations ?? {}).filter(
+    ([name]) => name !== "helm.sh/hook",
+  );
+  const changed = withValue(manifest, ["metadata", "annotations"], Object.fromEntries(others));
+  return { ...object, manifest: changed as typeof manifest };
 }
 
 /** Subcharts often ship the same CRD. Helm installs the first one. */
