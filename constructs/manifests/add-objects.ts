@@ -7,6 +7,7 @@ import { PlainObject } from "../core/plain-object.ts";
 import { profileOf } from "../core/profile.ts";
 import { setOrigin } from "../core/third-party.ts";
 import { textAt } from "../values/manifest-fields.ts";
+import { withoutCaPlaceholders } from "./ca-bundles.ts";
 import { fillNulls } from "./nulls.ts";
 
 interface Typed {
@@ -23,7 +24,7 @@ export function addObjects(scope: Construct, manifests: readonly Typed[]): reado
     const { apiVersion, kind } = manifest;
     const builtIn = catalogue.find(apiVersion, kind);
     const id = freeId(scope, manifest);
-    const filled = fillNulls(manifest, builtIn?.type);
+    const filled = fillNulls(withoutCaPlaceholders(manifest), builtIn?.type);
     const object = new PlainObject(scope, id, () => filled);
     setOrigin(object, "");
     const { namespace } = object.metadata;

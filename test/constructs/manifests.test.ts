@@ -241,6 +241,38 @@ describe("Manifests", () => {
     read({ path: file(documents(...selecting)) }).expectFindings("target-missing", "selects-nothing");
   });
 
+  it("leaves out the placeholder for a CA that an operator injects, and keeps a real CA", () => {
+    const webhooks = ["", "Cg==", "Y2E="].map((caBundle, at) => ({
+      name: `hook-${at}.example.com`,
+      admissionReviewVersions: ["v1"],
+      sideEffects: "None",
+      clientConfig: { url: "https://example.com", caBundle },
+    }));
+    const metadata = { name: "v1.example.com" };
+    const spec = { groupPriorityMinimum: 1, versionPriority: 1 };
+    const path = file(
+      documents(
+        {
+          apiVersion: "admissionregistration.k8s.io/v1",
+          kind: "MutatingWebhookConfiguration",
+          metadata,
+          webhooks,
+        },
+        {
+          apiVersion: "apiregistration.k8s.io/v1",
+          kind: "APIService",
+          metadata,
+          spec: { ...spec, caBundle: "" },
+        },
+      ),
+    );
+
+    const { objects } = read({ path });
+
+    assert.equal(objects.length, 2);
+    assert.deepEqual(JSON.stringify(objects).match(/"caBundle":"[^"]*"/g), ['"caBundle":"Y2E="']);
+  });
+
   it("knows the Roles that Kubernetes creates", () => {
     const binding = (namespace: string): string =>
       documents({
