@@ -1,4 +1,6 @@
-import { findHelm, parseManifests } from "../../constructs/manifests/readers.ts";
+import { readdirSync } from "node:fs";
+import { join } from "node:path";
+import { findHelm, parseManifests, withTemporaryFolder } from "../../constructs/manifests/readers.ts";
 import { KeelsonError } from "../../errors.ts";
 import { prepareToolNow } from "../../toolchain/on-demand.ts";
 import { defaultKubernetes } from "../../toolchain/versions.ts";
@@ -20,22 +22,30 @@ export function readChart(source: ChartSource): readonly FoundObject[] {
   }
   const isUrl = repo.includes("://");
   const helm = findHelm({ prepareTool: prepareToolNow });
-  const output = helm({
-    action: `render chart "${chart}"`,
-    args: [
-      "template",
-      "--include-crds",
-      "--skip-tests",
-      `--kube-version=${defaultKubernetes}`,
-      ...(isUrl ? [`--repo=${repo}`] : []),
-      ...(version === undefined ? [] : [`--version=${version}`]),
-      ...(plainHttp ? ["--plain-http"] : []),
-      ...values.map((file) => `--values=${file}`),
-      ...set.map((value) => `--set=${value}`),
-      "--",
-      isUrl || repo === "" ? chart : `${repo}/${chart}`,
-    ],
-    fix: "Check --chart, --repo and --version, and pass the values that the chart requires with --set or --values",
+  const run = (...args: readonly string[]): string =>
+    helm({
+      action: `render chart "${chart}"`,
+      args,
+      fix: "Check --chart, --repo and --version, and pass the values that the chart requires with --set or --values",
+    });
+  const remote = [
+    ...(version === undefined ? [] : [`--version=${version}`]),
+    ...(plainHttp ? ["--plain-http"] : []),
+  ];
+  const template = [
+    "template",
+    "--include-crds",
+    "--skip-tests",
+    `--kube-version=${defaultKubernetes}`,
+    ...values.map((file) => `--values=${file}`),
+    ...set.map((value) => `--set=${value}`),
+  ];
+  const output = withTemporaryFolder((folder) => {
+    if (repo === "") return run(...template, ...remote, "--", chart);
+    // `helm template` can prefer a local folder of the same name to the repository, and `helm pull` does not.
+    const reference = isUrl ? [`--repo=${repo}`, "--", chart] : ["--", `${repo}/${chart}`];
+    run("pull", `--destination=${folder}`, ...remote, ...reference);
+    return run(...template, "--", join(folder, readdirSync(folder)[0] ?? ""));
   });
   // Before the first document, Helm reports what it pulled from a registry.
   const start = output.search(/^---$/m);
