@@ -1,3 +1,4 @@
+import { existsSync } from "node:fs";
 import { basename, dirname, extname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { KeelsonError } from "../../errors.ts";
@@ -33,6 +34,15 @@ export function readManifests(
   const path = !isFolder(given) && kustomizationNames.includes(basename(given)) ? dirname(given) : given;
   if (!isFolder(path)) return readFiles([path], `"${path}"`);
   if (kustomizationIn(path) !== undefined) return readKustomization(path, prepareTool);
+  if (existsSync(join(path, "Chart.yaml"))) {
+    throw new KeelsonError(
+      "KEELSON_INVALID_INPUT",
+      `Cannot read "${path}" as manifests: it is a Helm chart`,
+      {
+        fix: "Use HelmChart from keelson/constructs",
+      },
+    );
+  }
   const files = filesIn(path, recursive);
   if (files.length > 0) return readFiles(files, `"${path}"`);
   throw new KeelsonError(

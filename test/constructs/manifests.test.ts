@@ -128,6 +128,7 @@ describe("Manifests", () => {
       () => ({ path: tree({ "kustomization.yaml": "resources: [b.yaml]", "b.yaml": "a: 'b" }) }),
       /b\.yaml", line 1: a quote/,
     ],
+    "a Helm chart": [() => ({ path: tree({ "Chart.yaml": "name: a" }) }), /Use HelmChart/],
     "a remote URL": [() => ({ path: "https://example.invalid/a.yaml" }), /Download the file/],
     "a misspelled property": [() => ({ path: tree(good), recursve: true }), /\[unknown-property\]/],
     "no properties": [() => undefined as never, /\[invalid-value\]/],
