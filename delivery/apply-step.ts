@@ -8,6 +8,7 @@ import { preserveIgnoredFields } from "./ignored-fields.ts";
 import { ownMetadataPaths, type Rules, type Step } from "./plan.ts";
 import { findLive } from "./live-state.ts";
 import { dropManagers, installers } from "./field-managers.ts";
+import { formerSetManagers } from "./former-sets.ts";
 import { ConflictError } from "./send.ts";
 import { sendOver } from "./send-over.ts";
 import type { Action, Session } from "./session.ts";
@@ -34,7 +35,8 @@ export async function applyStep(session: Session, step: Step, options: StepOptio
   }
   const current = await waitIfTerminating(session, step, options.patienceMs);
   const { live, after } = await sendStep(session, current, options.rules);
-  if (step.isAdopted) await dropManagers(session, after, installers);
+  if (step.isAdopted && live !== undefined)
+    await dropManagers(session, after, [...installers, ...formerSetManagers(live, options.rules.manager)]);
   const changes = diffObjects(live, after, { ignore: ownMetadataPaths });
   const action = actionOf(live, after, {
     wasApplied: isApplied(live, step),

@@ -3,6 +3,7 @@ import { type KubeObject, nameOf } from "../kube/object.ts";
 import { isRecord } from "../validation/is-record.ts";
 import { dropManagers } from "./field-managers.ts";
 import { text, valueAt, without } from "./fields.ts";
+import { formerSetManagers } from "./former-sets.ts";
 import { withRetries } from "./retry.ts";
 import { ConflictError, RefusedError, sendObject, type SendOptions } from "./send.ts";
 import { type Session, signalOf } from "./session.ts";
@@ -29,21 +30,20 @@ export async function sendOver(
     return await sendObject(session, object, options);
   } catch (error) {
     if (live === undefined) throw error;
-    if (!isOnlyFormerOwners(error)) {
+    const former = [...formerManagers, ...formerSetManagers(live, options.manager)];
+    if (!isConflictOnlyWith(former, error)) {
       if (!needsUpdate(error, object, options)) throw error;
       const updated = await update(session, { object, live, error }, options);
       if (options.dryRun === true) return updated;
     }
     const after = await sendOver(session, { object, live: undefined }, { ...options, force: true });
-    if (options.dryRun !== true) await dropManagers(session, after, formerManagers);
+    if (options.dryRun !== true) await dropManagers(session, after, former);
     return after;
   }
 }
 
-function isOnlyFormerOwners(error: unknown): boolean {
-  return (
-    error instanceof ConflictError && error.conflicts.every(({ owner }) => formerManagers.includes(owner))
-  );
+function isConflictOnlyWith(managers: readonly string[], error: unknown): boolean {
+  return error instanceof ConflictError && error.conflicts.every(({ owner }) => managers.includes(owner));
 }
 
 /** The API server reports conflicts before it validates, so the update overrides no owner that the apply would not. */

@@ -25,6 +25,17 @@ describeLong("Other people's manifests on a real API server", () => {
     assert.deepEqual((await app.find(object))?.["data"], object["data"]);
   });
 
+  it("changes and removes the fields of an object after its app was renamed", async () => {
+    const inventory = { name: "renamed", namespace: app.namespace };
+    const settings = configMap("settings", { a: "1", b: "1" });
+    await app.apply([settings]);
+    await app.apply([settings], { inventory, adopt: "always" });
+
+    await app.apply([configMap("settings", { a: "2" })], { inventory });
+
+    assert.deepEqual((await app.find(settings))?.["data"], { a: "2" });
+  });
+
   it("follows a dependency on a ClusterRole that cdk8s gave a namespace", async () => {
     const role = {
       apiVersion: `${rbac}/v1`,
