@@ -121,11 +121,7 @@ function deployment({ object, conditions }: RuleInput): Judgement {
   return (
     tooFew("pods", existing, wanted) ??
     tooFew("updated pods", updated, wanted) ??
-    // A rolling update keeps the old pods until the new ones are available.
-    (existing > wanted && available < existing
-      ? inProgress("its new pods are not available yet")
-      : undefined) ??
-    tooMany(existing, wanted) ??
+    surplusOf({ existing, available }, wanted) ??
     tooFew("available pods", available, updated) ??
     tooFew("ready pods", count("status.readyReplicas"), wanted) ??
     (isRolledOut(object, progress) ? undefined : inProgress("its new pods are not available yet")) ??
@@ -143,6 +139,12 @@ function isRolledOut(object: KubeObject, progress: readonly Field[]): boolean {
       (each) => text(each, "status") === "True" && text(each, "reason") === "NewReplicaSetAvailable",
     )
   );
+}
+
+/** A rolling update keeps the old pods until the new ones are available. */
+function surplusOf(pods: { existing: number; available: number }, wanted: number): Judgement | undefined {
+  const isStalled = pods.existing > wanted && pods.available < pods.existing;
+  return isStalled ? inProgress("its new pods are not available yet") : tooMany(pods.existing, wanted);
 }
 
 function replicaSet({ object, conditions }: RuleInput): Judgement {

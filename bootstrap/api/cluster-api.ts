@@ -73,7 +73,11 @@ export function clusterApi(client: KubeClient, signal: AbortSignal): ClusterApi 
         contentType: "application/merge-patch+json",
         body: {
           metadata: { labels, annotations },
-          spec: { ...(taints && { taints }), ...(uncordon && { unschedulable: null }), ...(providerId && { providerID: providerId }) },
+          spec: {
+            ...(taints && { taints }),
+            ...(uncordon && { unschedulable: null }),
+            ...(providerId && { providerID: providerId }),
+          },
         },
         signal,
       });

@@ -60,30 +60,35 @@ function classify({ volumes, claims, pods }: Storage, driver: string, isRetained
   const claimsByUid = new Map(claims.map((claim) => [claim.metadata.uid, claim]));
   const own = volumes.filter(({ spec }) => spec.csi?.driver === driver);
   for (const volume of own) {
-    const { csi, claimRef } = volume.spec;
-    const claim = claimRef?.uid === undefined ? undefined : claimsByUid.get(claimRef.uid);
-    const owner =
-      claimRef === undefined
-        ? `PersistentVolume ${volume.metadata.name}`
-        : `PersistentVolumeClaim ${claimRef.namespace}/${claimRef.name}`;
-    const name = `${csi?.volumeHandle ?? ""} of ${owner}`;
+    const uid = volume.spec.claimRef?.uid;
+    const claim = uid === undefined ? undefined : claimsByUid.get(uid);
+    const name = describeVolume(volume);
     if (isRetained(volume) || (claim !== undefined && isRetained(claim)) || !isReclaimed(volume, driver))
       kept.push(name);
     else doomed.push({ name, object: volume, paths: claim === undefined ? [] : pathsOf(claim, pods) });
   }
   // The driver would go on trying to create the volumes of these claims.
   const served = new Set(own.map(({ spec }) => spec.claimRef?.uid));
-  for (const claim of claims) {
-    const { namespace = "", name, uid, annotations = {} } = claim.metadata;
-    const isPending = annotations[provisionerAnnotation] === driver && claim.spec.volumeName === undefined;
-    if (isPending && !served.has(uid) && !isRetained(claim))
-      doomed.push({
-        name: `PersistentVolumeClaim ${namespace}/${name}`,
-        object: claim,
-        paths: pathsOf(claim, pods),
-      });
-  }
-  return { doomed, kept };
+  const pending = claims
+    .filter((claim) => isPending(claim, driver) && !served.has(claim.metadata.uid) && !isRetained(claim))
+    .map((claim) => ({
+      name: `PersistentVolumeClaim ${claim.metadata.namespace ?? ""}/${claim.metadata.name}`,
+      object: claim,
+      paths: pathsOf(claim, pods),
+    }));
+  return { doomed: [...doomed, ...pending], kept };
+}
+
+function describeVolume({ metadata, spec: { csi, claimRef } }: Volume): string {
+  const owner =
+    claimRef === undefined
+      ? `PersistentVolume ${metadata.name}`
+      : `PersistentVolumeClaim ${claimRef.namespace}/${claimRef.name}`;
+  return `${csi?.volumeHandle ?? ""} of ${owner}`;
+}
+
+function isPending({ metadata, spec }: Claim, driver: string): boolean {
+  return metadata.annotations?.[provisionerAnnotation] === driver && spec.volumeName === undefined;
 }
 
 const provisionerAnnotation = "volume.kubernetes.io/storage-provisioner";

@@ -101,14 +101,18 @@ function checkFileImport(path: string, { specifier, typeOnly }: SourceImport): s
   if (isExempt(path, target)) return undefined;
   const [from, to] = [partOf(path), partOf(target)];
   if ([path, target].some((file) => file.startsWith(common))) return checkValidationImport(path, target);
-  if (from === "cli" && to === "constructs") return checkConstructImport(target);
+  if (to === "constructs" && shipsWithConstructs(from)) return checkConstructImport(target);
   const allowed = mayImport[from];
   if (from === to || allowed === undefined) return undefined;
-  if (to === "constructs" && allowed.includes(to)) return checkConstructImport(target);
   if (allowed.includes(to)) return undefined;
   if (typesOnly[from] === target)
     return typeOnly ? undefined : "only its types may be imported, use import type";
   return `${from} may import ${allowed.length === 0 ? "nothing" : allowed.join(", ")}`;
+}
+
+/** Whether a folder is in the package and uses the constructs, of which only the entry points exist there. */
+function shipsWithConstructs(folder: string): boolean {
+  return folder === "cli" || (mayImport[folder] ?? []).includes("constructs");
 }
 
 function isExempt(path: string, target: string): boolean {

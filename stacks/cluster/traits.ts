@@ -51,7 +51,13 @@ export function outlivesCluster(object: OrderedObject, cluster: Identified): boo
   };
   if (isLoadBalancerService(object))
     return !(hasMetalLb || hasCloudController) || spec?.loadBalancerClass !== undefined;
-  if (object.kind !== "PersistentVolumeClaim") return false;
-  const { storageClassName: name = cloudStorageClass } = spec ?? {};
-  return cloudStorageClass === undefined || typeof name !== "string" || !name.startsWith(cloudStorageClass);
+  return (
+    object.kind === "PersistentVolumeClaim" && !isOfCloudDriver(spec?.storageClassName, cloudStorageClass)
+  );
+}
+
+/** The cluster releases the volumes of its own cloud driver itself. */
+function isOfCloudDriver(className: unknown, cloudClass: string | undefined): boolean {
+  const name = className ?? cloudClass;
+  return cloudClass !== undefined && typeof name === "string" && name.startsWith(cloudClass);
 }

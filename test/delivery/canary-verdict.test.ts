@@ -23,7 +23,7 @@ function failedCanary(lastAppliedSpec: string, interval = "1m"): KubeObject {
 }
 
 function verdict(canary: KubeObject, appliedInMinute: number, waitedMs: number): string {
-  const managedFields = [{ manager: "keelson", operation: "Apply", time: at(appliedInMinute) }];
+  const managedFields = [{ manager: "keelson", operation: "Apply" as const, time: at(appliedInMinute) }];
   const metadata = { name: "web", namespace: "shop", managedFields };
   return canaryVerdict(canary, [{ apiVersion: "apps/v1", kind: "Deployment", metadata }], waitedMs).status;
 }

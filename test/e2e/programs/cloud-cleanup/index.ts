@@ -58,7 +58,7 @@ const cluster: Cluster = {
   profile: { ...addOnProfile(plans), kubernetes: "1.35" },
   deletedWith: machines,
 };
-const { workloads } = deployAddOns(parent, cluster, plans, engine, [machines]);
+const { workloads } = deployAddOns(parent, cluster, plans, { engine }, [machines]);
 const endpoint = completeEndpoint({ address: "127.0.0.1", port: apiPort }, { cp1: "127.0.0.1" });
 integration?.declareReleases({
   parent,
