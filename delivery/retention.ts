@@ -17,7 +17,11 @@ const keepAnnotations = {
 
 /** Whether an object is annotated to stay in the cluster when its app no longer has it. */
 export function isKept(object: object, marks: Readonly<Record<string, string>> = keepAnnotations): boolean {
-  return Object.entries(marks).some(([name, value]) => annotationOf(object, name) === value);
+  return Object.entries(marks).some(([name, value]) => {
+    const found = annotationOf(object, name);
+    // Helm ignores case and surrounding spaces.
+    return typeof found === "string" && found.trim().toLowerCase() === value;
+  });
 }
 
 /** Whether an object itself consents to the deletion of its data. */
