@@ -1,6 +1,7 @@
 import { type Problem, ProblemsError } from "../errors.ts";
 import type { KubeObject } from "../kube/object.ts";
 import { type Inventory, partOfLabel, setId } from "./apply-set.ts";
+import { recordIn } from "./delete-hook-records.ts";
 import type { DesiredObject, Release } from "./desired.ts";
 import { releaseDigest } from "./digest.ts";
 import { helmReleaseOf, type HookPhase, hooksOf, isHook } from "./hooks.ts";
@@ -51,11 +52,13 @@ export async function planHooks(
   for (const [name, hooks] of Map.groupBy(release.hooks, ({ object }) => helmReleaseOf(object))) {
     // Hooks that name no release belong to the whole app.
     const own = release.objects.filter(({ object }) => name === "" || helmReleaseOf(object) === name);
-    const digest = releaseDigest([...own, ...hooks].map((each) => each.digest));
+    // A corrected delete hook must not repeat a migration.
+    const deployed = own.filter(({ object }) => recordIn(object) === undefined);
+    const digest = releaseDigest([...deployed, ...hooks].map((each) => each.digest));
     finished.set(name, digest);
     const recorded = started.get(name);
     if (recorded === digest || seen.record.release === release.digestWithHooks) continue;
-    const exists = own.some(
+    const exists = deployed.some(
       ({ key, object }) => !isFoundation(object) && (seen.members.has(key) || seen.others.has(key)),
     );
     const action = recorded === installing || (recorded === undefined && !exists) ? "install" : "upgrade";

@@ -134,7 +134,8 @@ function whyMoved(
       recordIn(each) &&
       !seen.members.has(keyOf(each)),
   );
-  if (successor !== undefined) return `the chart is renamed to "${helmReleaseIdOf(successor)}"`;
+  if (successor !== undefined)
+    return `the chart is renamed or moved to release "${helmReleaseOf(successor)}"`;
   const keys = new Set(wanted.map(keyOf));
   const moved = live.find((object) => {
     const set = object.metadata.labels?.[partOfLabel] ?? setId(inventory);
@@ -190,7 +191,7 @@ function refusal(secret: KubeObject, losses: readonly Loss[]): Problem {
   const [first = "", ...others] = new Set(losses.map(({ data }) => data));
   return {
     code: "KEELSON_REMOVAL_REFUSED",
-    where: `Helm release ${helmReleaseIdOf(secret)}`,
+    where: `Helm release ${helmReleaseOf(secret)}`,
     message: `its delete hooks could destroy ${first}${others.length === 0 ? "" : ` and ${others.length} more`}`,
     fix: `To run them, set allowRemoval: true, and run \`pulumi up\` with it before you remove a whole Workload. ${skipFix(secret)}`,
   };

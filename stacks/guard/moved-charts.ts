@@ -3,24 +3,31 @@ import { chartOf, helmReleaseIdOf, isDeleteHook } from "../../delivery/hooks.ts"
 import { dropDeleteHooks } from "../../delivery/remove.ts";
 import * as pulumi from "@pulumi/pulumi";
 import { declaredAccess, inventoryOf, withClusterSession } from "./access.ts";
+import { type ChartRelease, matchMoves, releaseNameOf } from "./match-moves.ts";
 import type { DeclaredApp, ProgramRun } from "./program-run.ts";
 import type { StoredApp } from "./stored-apps.ts";
 
 /** The names of the Helm releases that a stored app loses while another app on its cluster gains the same chart. */
 export async function movedReleases(run: ProgramRun, from: StoredApp): Promise<readonly string[]> {
   if (from.charts.length === 0) return [];
-  const staying = new Set(run.declaredAs(from.label).flatMap(({ objects }) => objects.map(helmReleaseIdOf)));
-  const gained = new Set<string>();
+  const lostBy = ({ label, charts }: StoredApp): readonly ChartRelease[] => {
+    const staying = new Set(run.declaredAs(label).flatMap(({ objects }) => objects.map(helmReleaseIdOf)));
+    return charts.filter(({ id }) => !staying.has(id));
+  };
+  if (lostBy(from).length === 0) return [];
+  const gained: ChartRelease[] = [];
   for (const app of run.declared.filter(
     ({ cluster, label }) => cluster.name === from.cluster && label !== from.label,
   )) {
     const had = (await run.storedAs(app.label)).flatMap(({ charts }) => charts.map(({ id }) => id));
-    for (const hook of app.objects.filter(isDeleteHook))
-      if (!had.includes(helmReleaseIdOf(hook))) gained.add(chartOf(hook));
+    const has = app.objects
+      .filter(isDeleteHook)
+      .map((hook) => ({ id: helmReleaseIdOf(hook), chart: chartOf(hook) }));
+    gained.push(...has.filter(({ id }) => !had.includes(id)));
   }
-  return from.charts
-    .filter(({ id, chart }) => !staying.has(id) && gained.has(chart))
-    .map(({ id }) => id.slice(id.indexOf("/") + 1));
+  const lost = (await run.stored).filter(({ cluster }) => cluster === from.cluster).flatMap(lostBy);
+  const moved = matchMoves(lost, gained);
+  return from.charts.filter((each) => moved.has(each)).map(releaseNameOf);
 }
 
 /**

@@ -5,6 +5,7 @@ import type { KubeObject } from "../../kube/object.ts";
 import type { RecordedAccess } from "../../fleet/store/stack-records.ts";
 import { retainsClaims } from "../objects/keep.ts";
 import type { SetTarget } from "../provider/resources/applied-set.ts";
+import type { ChartRelease } from "./match-moves.ts";
 import type { StoredResource } from "./stack-state.ts";
 
 /** A Workload on one cluster, as recorded in the stack's state. */
@@ -26,8 +27,8 @@ export interface StoredApp {
   /** Older keelson versions recorded no target. */
   readonly set: { readonly urn: string; readonly target: SetTarget | undefined } | undefined;
   readonly guard: string | undefined;
-  /** The charts of its set that have delete hooks. `id` is the release's `<namespace>/<name>`. */
-  readonly charts: readonly { readonly id: string; readonly chart: string }[];
+  /** The charts of its set that have delete hooks. */
+  readonly charts: readonly ChartRelease[];
 }
 
 /** An object of the engine "objects". */

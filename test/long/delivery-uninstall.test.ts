@@ -87,6 +87,15 @@ describeLong("Helm delete hooks on a real API server", () => {
     assert.deepEqual(await leftBehind(), ["rest", "inventory"]);
   });
 
+  it("does not run upgrade hooks if only a delete hook changes", async () => {
+    const objects = [configMap("settings"), hook(job("migrate"), "pre-upgrade")];
+    await apply(chart({ objects }));
+
+    await apply(chart({ objects, pre: "db:2" }));
+
+    assert.deepEqual(log, []);
+  });
+
   it("first deletes what depends on the chart", async () => {
     const after = { "config.kubernetes.io/depends-on": `/namespaces/${app.namespace}/ConfigMap/settings` };
     await apply([...chart(), annotated(configMap("user"), after)]);
@@ -158,6 +167,17 @@ describeLong("Helm delete hooks on a real API server", () => {
     await assert.rejects(removeApp({ keepData: true }), /could destroy example.org\/Widget .*theirs/u);
 
     assert.deepEqual(log, []);
+  });
+
+  it("lets the app that has adopted the chart from another one change it", async () => {
+    const inventory = { ...app.inventory, name: "next" };
+    await apply(chart());
+    await apply(chart(), { inventory, adopt: "always" });
+    await removeApp();
+
+    await apply(chart({ objects: [configMap("settings", { mode: "lax" })] }), { inventory });
+
+    assert.deepEqual((await app.find(configMap("settings")))?.["data"], { mode: "lax" });
   });
 
   const cases: Readonly<Record<string, readonly [() => Promise<unknown>, RegExp]>> = {

@@ -191,6 +191,12 @@ describeLong("HelmChart, with the real helm", () => {
       /values.a: .*late-outside-stack/u,
     ],
     [
+      "a repository in the chart's name",
+      {},
+      { chart: "bitnami/redis", version: "1.0.0" },
+      /repo: "bitnami", chart: "redis"/u,
+    ],
+    [
       "a bare Output",
       secret("a: b"),
       { values: { a: pulumi.output("b") } },

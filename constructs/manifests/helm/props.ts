@@ -1,3 +1,4 @@
+import { existsSync } from "node:fs";
 import { anything, anyText, flag, list, record, refine, text } from "../../../validation/schema.ts";
 import { check, checkIsObject, objectLiteral } from "../../core/check.ts";
 import { checkExceptions } from "../../core/check-exceptions.ts";
@@ -92,6 +93,11 @@ const schema = refine(fields, (value) => {
   if (props.repo !== undefined && !/^\w[-.\w]*$/u.test(props.chart))
     return [{ path: ["chart"], message: 'with "repo", expected only the name of a chart' }];
   if (isRemote(props) === (props.version !== undefined)) return [];
+  const [, repo, chart] = /^(\w[-.\w]*)\/(\w[-.\w]*)$/u.exec(props.chart) ?? [];
+  if (chart !== undefined && !existsSync(props.chart)) {
+    const message = `is read as a local path; for a repository from \`helm repo add\`, set repo: "${repo}", chart: "${chart}"`;
+    return [{ path: ["chart"], message }];
+  }
   const message = isRemote(props)
     ? "is required for a chart from a repository or registry"
     : 'does not apply to a local chart; for a chart from a repository, also set "repo"';

@@ -73,8 +73,12 @@ function textsOf({ samples: [one, other], isOpaque }: Candidate): Samples | unde
   return !isOpaque && typeof one === "string" && typeof other === "string" ? [one, other] : undefined;
 }
 
+/** A generation is `<entry of the object>/<entry of the field>`. Removing an entry keeps the value. */
 function isRegenerated({ kept, generation }: Candidate): boolean {
-  return kept !== undefined && kept.generation !== generation;
+  if (kept === undefined || kept.generation === generation || generation === "/") return false;
+  const keepsOwn = generation.startsWith("/") && kept.generation.endsWith(generation);
+  const keepsObjects = generation.endsWith("/") && kept.generation.startsWith(generation);
+  return !keepsOwn && !keepsObjects;
 }
 
 function earlierValue({ kept, live }: Candidate): unknown {

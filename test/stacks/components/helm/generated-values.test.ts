@@ -30,6 +30,13 @@ describe("keepGenerated", () => {
       ["Fresh1", url("Fresh1")],
     ],
     [
+      "keeps a value whose entries in regenerate are removed",
+      ["/", "1/", "/2"].map((generation) =>
+        field(generation, bare, { kept: { ...kept, generation: "1/2" }, generation }),
+      ),
+      ["Kept", "Kept", "Kept"],
+    ],
+    [
       "ignores a replaced value that the cluster still has",
       [field("a", bare, { kept: { ...kept, replaced: "Old" }, live: "Old" })],
       ["Kept"],
