@@ -16,8 +16,13 @@ import type { StoredApp } from "./stored-apps.ts";
  */
 export function checkAtExit(): void {
   if (process.env["PULUMI_NODEJS_MONITOR"] === undefined) return;
+  // After an error, the exit code is still 0 here. Pulumi deletes nothing then, and undeclared apps are not removed ones.
+  let hasFailed = false;
+  for (const event of ["uncaughtException", "unhandledRejection"])
+    process.on(event, () => (hasFailed = true));
   process.once("beforeExit", (exitCode) => {
-    if (exitCode === 0 && pulumi.runtime.getStackResource() !== undefined) void checkRemovedApps();
+    if (exitCode === 0 && !hasFailed && pulumi.runtime.getStackResource() !== undefined)
+      void checkRemovedApps();
   });
 }
 

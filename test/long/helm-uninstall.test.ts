@@ -50,6 +50,13 @@ describeLong("The delete hooks of a HelmChart, with Pulumi and a real API server
     });
   }
 
+  it("are not announced for a Workload that a failing program did not reach", async () => {
+    const { output } = await up({ ...program, workloads: { Invalid: {}, shop: {} } });
+
+    assert.match(output, /must be a DNS label/u);
+    assert.doesNotMatch(output, /runs as a pre-delete hook/u);
+  });
+
   it("do not run while the chart moves between Workloads and namespaces", async () => {
     const moves: readonly NonNullable<ChartProgram["workloads"]>[] = [
       { store: {} },
