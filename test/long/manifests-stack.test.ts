@@ -12,6 +12,10 @@ const configuration = join(import.meta.dirname, "../e2e/programs/manifests/Pulum
 
 const files = {
   "namespace.yaml": "apiVersion: v1\nkind: Namespace\nmetadata: {name: shop, labels: {team: a}}",
+  "claim.yaml": `apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: {name: data, annotations: {pulumi.com/skipAwait: "true"}}
+spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}`,
   "settings.yaml":
     "apiVersion: v1\nkind: ConfigMapList\nitems:\n- metadata: {name: settings}\n  data: {day: 2024-03-05, title: }",
 };
@@ -42,6 +46,7 @@ describeLong("Manifests, with Pulumi and a real API server", () => {
 
       assert.notEqual(exitCode, 0);
       assert.match(output, /settings\.yaml" contains no objects/);
+      assert.doesNotMatch(output, /PersistentVolumeClaim|allowRemoval/);
       const path = "/api/v1/namespaces/shop";
       const settings = await server.client.find<{ data: object }>(`${path}/configmaps/settings`);
       assert.deepEqual(settings?.data, { day: "2024-03-05", title: "" });
