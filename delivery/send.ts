@@ -1,9 +1,13 @@
 import { KeelsonError } from "../errors.ts";
 import { hasStatus, KubeError } from "../kube/errors.ts";
 import { nameOf, type KubeObject } from "../kube/object.ts";
+import { scaled } from "../remote/timeout-scale.ts";
 import { keyOf } from "./object-id.ts";
 import { withRetries } from "./retry.ts";
 import { type Session, signalOf } from "./session.ts";
+
+/** The API server's own limit. A large CRD or a slow webhook can take most of it. */
+const applyTimeoutMs = 60_000;
 
 /** A field that another field manager has set to a different value. */
 export interface FieldConflict {
@@ -78,6 +82,7 @@ export async function sendObject(
       },
       contentType: "application/apply-patch+yaml",
       body: object,
+      timeoutMs: scaled(applyTimeoutMs),
       onWarning: (message) => {
         session.emit({ type: "warning", object: keyOf(object), message: session.mask(message) });
       },
