@@ -19,7 +19,7 @@ export function orCloud<Options extends object>(key: CloudAddOnKey, own: AddOn<O
   const isCloud = (options: unknown): boolean => options === "cloud";
   return {
     ...own,
-    schema: dependingOn((value) => (typeof value === "string" ? oneOf("cloud") : own.schema)),
+    schema: dependingOn((value) => (isCloud(value) ? oneOf("cloud") : own.schema)),
     validate: (options, scope) => (isCloud(options) ? [] : (own.validate?.(options, scope) ?? [])),
     plan: (options, context) => (isCloud(options) ? planCloud(key, context) : own.plan(options, context)),
   };

@@ -17,7 +17,8 @@ const read = (path: string): string => readFileSync(new URL(`../../${path}`, imp
 describe("The add-on registry", () => {
   it("has an entry for every folder of platform/", () => {
     const folders = readdirSync(new URL("../../platform/", import.meta.url), { withFileTypes: true })
-      .filter((entry) => entry.isDirectory())
+      // cloud/ has the vendors' variants of two other add-ons.
+      .filter((entry) => entry.isDirectory() && entry.name !== "cloud")
       .map(({ name }) => name.replaceAll("-", ""));
 
     assert.deepEqual(
