@@ -16,14 +16,26 @@ import type { StoredApp } from "./stored-apps.ts";
  */
 export function checkAtExit(): void {
   if (process.env["PULUMI_NODEJS_MONITOR"] === undefined) return;
-  // After an error, the exit code is still 0 here. Pulumi deletes nothing then, and undeclared apps are not removed ones.
-  let hasFailed = false;
-  for (const event of ["uncaughtException", "unhandledRejection"])
-    process.on(event, () => (hasFailed = true));
+  const hasFailed = watchForFailure();
   process.once("beforeExit", (exitCode) => {
-    if (exitCode === 0 && !hasFailed && pulumi.runtime.getStackResource() !== undefined)
-      void checkRemovedApps();
+    if (exitCode !== 0 || hasFailed() || pulumi.runtime.getStackResource() === undefined) return;
+    void checkRemovedApps();
   });
+}
+
+/**
+ * A program that throws has not declared all its apps, and Pulumi deletes nothing after it. The SDK catches the error
+ * and sets the exit code only after `beforeExit`.
+ */
+function watchForFailure(): () => boolean {
+  let hasFailed = false;
+  const note = (): void => {
+    hasFailed = true;
+  };
+  process.on("uncaughtExceptionMonitor", note);
+  // The only listener would keep Node from ending a process that the SDK does not run.
+  if (process.listenerCount("unhandledRejection") > 0) process.on("unhandledRejection", note);
+  return () => hasFailed;
 }
 
 /** Checks the stored apps that a finished program did not declare. Rejects if deleting them lacks consent. */
