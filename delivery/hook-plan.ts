@@ -8,6 +8,7 @@ import { helmReleaseOf, type HookPhase, hooksOf, isHook } from "./hooks.ts";
 import { findAllLive, type LiveState } from "./live-state.ts";
 import { keyOf } from "./object-id.ts";
 import { isFoundation } from "./order.ts";
+import { isKept } from "./retention.ts";
 import type { Session } from "./session.ts";
 
 /** The hooks of one phase, in the order in which they run. */
@@ -59,7 +60,7 @@ export async function planHooks(
     const recorded = started.get(name);
     if (recorded === digest || seen.record.release === release.digestWithHooks) continue;
     const exists = deployed.some(
-      ({ key, object }) => !isFoundation(object) && (seen.members.has(key) || seen.others.has(key)),
+      ({ key, object }) => !outlivesRelease(object) && (seen.members.has(key) || seen.others.has(key)),
     );
     const action = recorded === installing || (recorded === undefined && !exists) ? "install" : "upgrade";
     if (action === "install") started.set(name, installing);
@@ -73,6 +74,11 @@ export async function planHooks(
   const problems = (await findAllLive(session, due)).flatMap((live) => foreignProblems(live, inventory));
   if (problems.length > 0) throw new ProblemsError(`apply objects to cluster "${session.cluster}"`, problems);
   return { runs, started, finished };
+}
+
+/** What an uninstall may leave in the cluster does not show that the release is installed. */
+function outlivesRelease(object: KubeObject): boolean {
+  return isFoundation(object) || isKept(object) || /^PersistentVolume(Claim)?$/u.test(object.kind);
 }
 
 /** The hooks of one phase. */

@@ -97,7 +97,7 @@ export async function dropDeleteHooks(
 ): Promise<readonly string[]> {
   const seen = await readSet(session, inventory);
   const own = [...seen.members.values()].filter((member) => releases.includes(helmReleaseOf(member)));
-  const input = { inventory, seen, leftovers: leftoversOf(own, []), wanted: [], skipDeleteHooks: true };
+  const input = { inventory, seen, leftovers: leftoversOf(own, []), wanted: [], skipDeleteHooks: releases };
   const plan = await planUninstalls(session, input);
   await dropSkippedHooks(session, plan, { inventory, manager: defaultManager(inventory), patienceMs: 0 });
   return plan.skipped.map(({ warning }) => warning);

@@ -101,8 +101,9 @@ async function decide(
   input: UninstallInput,
 ): Promise<string | readonly Problem[]> {
   const { skipDeleteHooks: skip = false, allowRemoval = false } = input;
-  if (skip === true || (skip !== false && skip.includes(helmReleaseOf(secret))))
-    return "this run moves the chart, rolls it back, or was told to skip them";
+  if (skip === true) return "the whole app is moved or rolled back";
+  if (skip !== false && skip.includes(helmReleaseOf(secret)))
+    return "another Workload gains the chart, or you have asked to skip them";
   const live = await findAllLive(session, record.objects);
   const isStarted = appliedDigest(secret) === uninstalling;
   const reason =

@@ -45,8 +45,7 @@ export function registerObjects(
   for (const [index, object] of objects.entries()) {
     const name = logicalName(cluster, workload, object);
     const filled = run.reapplyIfUncertain(name, late.fill(object) as ObjectInputs);
-    const skipsAwait = backendsOf(plan, index).length > 0 || isAwaitedClaim(object);
-    const inputs = skipsAwait ? run.skipAwait(name, filled) : filled;
+    const inputs = skipsAwait(plan, index, object) ? run.skipAwait(name, filled) : filled;
     const crds = crdDependencies(cluster, [object]);
     const dependsOn =
       hooks === undefined
@@ -89,6 +88,10 @@ export function registerObjects(
 export function logicalName(cluster: Cluster, workload: string, { kind, metadata }: OrderedObject): string {
   const namespace = metadata.namespace === undefined ? [] : [metadata.namespace];
   return [cluster.name, workload, kind, ...namespace, metadata.name].join("/");
+}
+
+function skipsAwait(plan: RenderedSet["plan"], index: number, object: OrderedObject): boolean {
+  return backendsOf(plan, index).length > 0 || isAwaitedClaim(object);
 }
 
 function optionsOf(object: OrderedObject, cluster: Cluster): pulumi.CustomResourceOptions {

@@ -50,8 +50,8 @@ export interface SetOptions {
   /** The same as the Workload's own `allowRemoval`. @default false */
   readonly allowRemoval?: boolean;
   /**
-   * Whether `pulumi up` waits until all objects are ready, Jobs have completed and canaries are promoted. An
-   * unreachable cluster still causes only a warning.
+   * Whether `pulumi up` waits until all objects are ready, Jobs have completed and canaries are promoted. A
+   * cluster that is unreachable from the start still causes only a warning.
    * @default false
    */
   readonly wait?: boolean;

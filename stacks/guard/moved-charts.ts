@@ -41,12 +41,22 @@ export async function dropMovedHooks(
 ): Promise<void> {
   if (pulumi.runtime.isDryRun() || app.set === undefined) return;
   for (const from of stored) {
-    const releases = await movedReleases(run, from);
-    const access = releases.length === 0 ? undefined : await declaredAccess(app);
-    if (access === undefined) continue;
-    const warnings = await withClusterSession(access, (session) =>
-      dropDeleteHooks(session, inventoryOf(from), releases),
-    );
-    for (const warning of warnings) await pulumi.log.warn(`${from.label}: ${warning}`, app.parent);
+    // An app that is declared after an `await` may be the first to gain a chart, so only real moves are remembered.
+    if ((await movedReleases(run, from)).length === 0) continue;
+    const dropping = dropped.get(from) ?? drop(run, app, from);
+    dropped.set(from, dropping);
+    await dropping;
   }
+}
+
+const dropped = new WeakMap<StoredApp, Promise<void>>();
+
+async function drop(run: ProgramRun, app: DeclaredApp, from: StoredApp): Promise<void> {
+  const releases = await movedReleases(run, from);
+  const access = await declaredAccess(app);
+  if (access === undefined) return;
+  const warnings = await withClusterSession(access, (session) =>
+    dropDeleteHooks(session, inventoryOf(from), releases),
+  );
+  for (const warning of warnings) await pulumi.log.warn(`${from.label}: ${warning}`);
 }

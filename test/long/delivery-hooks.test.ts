@@ -74,6 +74,14 @@ describeLong("Helm hooks on a real API server", () => {
     assert.deepEqual(await release([configMap("settings"), hook(job("seed"), "post-install")]), ["seed"]);
   });
 
+  it("installs a release again of which only a kept object is left", async () => {
+    const objects = [...chart("1"), annotated(configMap("kept"), { "helm.sh/resource-policy": "keep" })];
+    await release(objects);
+    await remove(app.cluster, { inventory: app.inventory });
+
+    assert.deepEqual((await release(objects)).slice(0, 2), ["seed", "migrate"]);
+  });
+
   it("does not repeat hooks that succeeded before the wait for readiness failed", async () => {
     const objects = [deployment(), hook(job("seed"), "post-install")];
     await assert.rejects(

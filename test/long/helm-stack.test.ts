@@ -129,7 +129,7 @@ describeLong("HelmChart, with Pulumi and a real API server", () => {
     assert.deepEqual(stack.ran.splice(0), ["migrate", "migrate one"]);
     assert.equal(await findScript(), undefined);
     succeed(await up(program, { flags: ["--refresh"] }));
-    assert.deepEqual(stack.ran, []);
+    assert.deepEqual([stack.ran, await findScript()], [[], undefined]);
     const { output } = succeed(await up({ ...program, values: { host: "two" } }));
 
     assert.match(output, /ConfigMap\/default\/script +created/u);

@@ -93,7 +93,7 @@ const schema = refine(fields, (value) => {
   if (props.repo !== undefined && !/^\w[-.\w]*$/u.test(props.chart))
     return [{ path: ["chart"], message: 'with "repo", expected only the name of a chart' }];
   if (isRemote(props) === (props.version !== undefined)) return [];
-  const [, repo, chart] = /^(\w[-.\w]*)\/(\w[-.\w]*)$/u.exec(props.chart) ?? [];
+  const [, repo = "", chart] = /^(\w[-.\w]*)\/(\w[-.\w]*)$/u.exec(props.chart) ?? [];
   if (chart !== undefined && !existsSync(props.chart)) {
     const message = `is read as a local path; for a repository from \`helm repo add\`, set repo: "${repo}", chart: "${chart}"`;
     return [{ path: ["chart"], message }];

@@ -2,7 +2,8 @@ import type * as pulumi from "@pulumi/pulumi";
 import { hasDeletePolicy, helmReleaseOf, hookPhasesOf, isReleaseHook } from "../../../delivery/hooks.ts";
 import type { Cluster } from "../../cluster/cluster.ts";
 import { promiseOf } from "../../sdk/promise-of.ts";
-import { deleteHooks } from "./live-objects.ts";
+import { deleteHooks, readLive } from "./live-objects.ts";
+import { ignoreUnreachable } from "../../guard/access.ts";
 import { readStackState } from "../../guard/stack-state.ts";
 import type { ObjectInputs } from "../../objects/kubernetes-object.ts";
 import type { OrderedObject, Plan } from "../../objects/order.ts";
@@ -60,10 +61,18 @@ export class ChartHooks {
       return isStored ? { inputs, options: { ignoreChanges: ["metadata.namespace", "spec"] } } : undefined;
     const isDue = hookPhasesOf(hook).some((phase) => phase.endsWith(`-${run.operation}`));
     // The app may still need a Secret or ServiceAccount that an install hook has created.
-    if (hook.kind !== "Job" && hook.kind !== "Pod" && !isDisposable(hook))
-      return isDue || isStored ? { inputs, options: {} } : undefined;
-    // A refresh drops a hook that has expired or was deleted. It must not run a second time.
-    if (!isDue || (run.isDone && !isStored)) return undefined;
+    if (!isShortLived(hook)) return isDue || isStored ? { inputs, options: {} } : undefined;
+    return isDue ? this.#attemptOf(hook, inputs, run, isStored) : undefined;
+  }
+
+  /** The resource of a hook that is created again for each install or upgrade. */
+  async #attemptOf(
+    hook: OrderedObject,
+    inputs: ObjectInputs,
+    run: HookRun,
+    isStored: boolean,
+  ): Promise<HookResource | undefined> {
+    if (run.isDone && (!isStored || (await this.#isGone(hook)))) return undefined;
     // Helm leaves its hooks in the cluster, and a Job that has finished would not run again.
     if (!isStored) await deleteHooks(this.#cluster, [hook]);
     if (!run.isDone && isDisposable(hook)) this.#disposable.push(hook);
@@ -83,6 +92,15 @@ export class ChartHooks {
     };
   }
 
+  /**
+   * A finished hook that has expired or was deleted must not run a second time. The stored state cannot tell, because
+   * `pulumi up --refresh` drops such a hook without the program seeing that.
+   */
+  async #isGone(hook: OrderedObject): Promise<boolean> {
+    const found = await readLive(this.#cluster, [hook]).catch(ignoreUnreachable);
+    return found?.length === 1 && found[0] === undefined;
+  }
+
   /** Follows the delete policy `hook-succeeded` once all resources of the app have succeeded. */
   async cleanUp(resources: Promise<readonly pulumi.Resource[]>): Promise<void> {
     const [registered] = await Promise.allSettled([resources]);
@@ -91,6 +109,10 @@ export class ChartHooks {
     if (ended.every(({ status }) => status === "fulfilled"))
       await deleteHooks(this.#cluster, this.#disposable);
   }
+}
+
+function isShortLived(hook: OrderedObject): boolean {
+  return hook.kind === "Job" || hook.kind === "Pod" || isDisposable(hook);
 }
 
 /** A delete policy never deletes a kind that holds data. */

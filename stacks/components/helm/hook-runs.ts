@@ -68,7 +68,9 @@ async function decide(
 async function isInstalled(cluster: Cluster, objects: readonly OrderedObject[]): Promise<boolean> {
   const signs = objects.filter(
     (object) =>
-      !isHook(object) && !isKept(object) && !/^(Namespace|CustomResourceDefinition)$/u.test(object.kind),
+      !isHook(object) &&
+      !isKept(object) &&
+      !/^(Namespace|CustomResourceDefinition|PersistentVolume(Claim)?)$/u.test(object.kind),
   );
   return (await readLive(cluster, signs)).some((found) => found !== undefined);
 }

@@ -194,13 +194,19 @@ async function deliver(
     );
     return {};
   }
+  const progress = { hasBegun: false };
   try {
     return await onCluster(call, inputs, async (target, store) => {
       if (isUnrecorded && (await hasNoInventory(call, target, inputs))) return reservedOutputs(cluster);
       const objects = await store.get(release, { signal: call.operation.signal });
       const skipped = await skippedDeleteHooks(store, { ...inputs, release });
       const skipDeleteHooks = skipped === true || [...skipped, ...(inputs.movedReleases ?? [])];
-      const options = { ...optionsOf(call, inputs), skipDeleteHooks };
+      const report = progressReporter(call, inputs);
+      const onEvent = (event: DeliveryEvent): void => {
+        progress.hasBegun ||= event.type === "begins";
+        report(event);
+      };
+      const options = { ...optionsOf(call, inputs), skipDeleteHooks, onEvent };
       if (call.operation.preview) {
         const isPreviewed = await previewSet(call, target, objects, options);
         return isPreviewed ? { applied: release, objects: objects.length, pending: [] } : {};
@@ -214,7 +220,8 @@ async function deliver(
       return { applied: release, version: result.release, objects: objects.length, services, pending: [] };
     });
   } catch (error) {
-    if (!isUnreachable(error)) throw error;
+    // The release may be why the cluster has stopped responding, and `wait` promises that the app is ready.
+    if (!isUnreachable(error) || (inputs.wait === true && progress.hasBegun)) throw error;
     const [why = ""] = error.message.split("\n");
     call.warn(`Cluster "${cluster}" is unreachable, so the next run will apply its release: ${why}`);
     return call.operation.preview ? {} : { pending: [pendingRelease(inputs)] };
@@ -305,7 +312,6 @@ function optionsOf(call: Call, inputs: AppliedSetInputs): ApplyOptions {
     ...(allowRemoval !== undefined && { allowRemoval }),
     ...pickDefined(inputs, ["wait", "timeoutSeconds"]),
     signal: call.operation.signal,
-    onEvent: progressReporter(call, inputs),
   };
 }
 

@@ -188,6 +188,19 @@ describe("An applied set", () => {
     assert.equal((outputs as ValueRecord)["applied"], first);
   });
 
+  it("fails with wait only if the cluster stops responding once the release has begun", async () => {
+    const { delivery } = harness.world;
+    const waiting = { ...inputs(), wait: true };
+    delivery.silent.add("edge");
+    await harness.create(type, waiting);
+    delivery.comeBack();
+    delivery.onChange = () => {
+      throw new KeelsonError("KEELSON_API_UNAVAILABLE", "Cannot apply: no answer");
+    };
+
+    await assert.rejects(harness.create(type, waiting), /KEELSON_API_UNAVAILABLE/);
+  });
+
   it("is not saved if it fails before the cluster is changed", async () => {
     const missing = `sha256:${"3".repeat(64)}`;
 
