@@ -51,7 +51,7 @@ export const dnsLabel = text(
 export const counter = number({ min: 0, whole: true });
 
 /** An object whose properties keelson itself has generated. */
-export const anyObject = properties({});
+export const anyObject = resourceInputs({});
 
 const port = number({ min: 1, max: 65535, whole: true });
 const version = text(/^\d+\.\d+\.\d+$/, `a full version without "v", such as "${defaultKubernetes}"`);
@@ -64,12 +64,12 @@ const proxyUrl = text(proxyPattern, 'a proxy URL such as "http://proxy.example.o
 const noProxyEntry = text(directPattern, "a host name, an IP address or a CIDR range", { secret: true });
 
 const endpoint = allOf(
-  properties({ mode: oneOf("address", "vip", "external", "nodeLocal"), host: nonEmptyText, port }),
+  resourceInputs({ mode: oneOf("address", "vip", "external", "nodeLocal"), host: nonEmptyText, port }),
   rule(endpointSyntaxProblems, ["mode", "host"]),
 );
 
 const network = allOf(
-  properties(
+  resourceInputs(
     {
       cni: oneOf("canal", "none"),
       podCidr: nonEmptyText,
@@ -83,7 +83,7 @@ const network = allOf(
 
 const clusterSettings = {
   extraImages: list(oneOf(...extraImageNames)),
-  proxy: properties({}, { http: proxyUrl, https: proxyUrl, noProxy: list(noProxyEntry) }),
+  proxy: resourceInputs({}, { http: proxyUrl, https: proxyUrl, noProxy: list(noProxyEntry) }),
   registries: rule(registryProblems),
   artifacts: rule(artifactProblems),
   images: rule(imageProblems),
@@ -93,20 +93,20 @@ const clusterSettings = {
 };
 
 /** The `cluster` input that all resources of a cluster have. */
-export const clusterSchema = properties(
+export const clusterSchema = resourceInputs(
   { name: dnsLabel, kubernetes: version, endpoint, network },
   clusterSettings,
 );
 
 /** The same for a cluster that keeps its running version if the program sets none. */
-export const unversionedClusterSchema = properties(
+export const unversionedClusterSchema = resourceInputs(
   { name: dnsLabel, endpoint, network },
   { kubernetes: version, ...clusterSettings },
 );
 
 /** The SSH settings of a host. */
 export const connectionSchema: Schema = allOf(
-  properties(
+  resourceInputs(
     { address: nonEmptyText },
     {
       port,
@@ -132,7 +132,7 @@ export const connectionSchema: Schema = allOf(
 );
 
 /** One host. */
-export const hostSchema = properties(
+export const hostSchema = resourceInputs(
   {
     role: oneOf("controlPlane", "worker"),
     nodeName,
@@ -160,7 +160,7 @@ export const hostsSchema = allOf(record(dnsLabel, hostSchema), refine(anything, 
  * An object that may have further properties: the components have already rejected names that users misspelled. A property
  * that is null counts as absent, as it does for Pulumi. Nulls deeper inside a setting are validated as they are.
  */
-export function properties(required: Schemas, optional: Schemas = {}): Schema {
+export function resourceInputs(required: Schemas, optional: Schemas = {}): Schema {
   const schema = object(required, optional, { open: true, secret: true });
   return refine(anything, (value) => violationsOf(schema, withoutNulls(value)));
 }

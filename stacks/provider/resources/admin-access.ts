@@ -5,7 +5,7 @@ import { hasStatus } from "../../../kube/errors.ts";
 import { waitFor } from "../../../remote/wait.ts";
 import { buildKubeconfig, type ManagedApi } from "../managed-kubeconfig.ts";
 import type { Call, Resource } from "../resource.ts";
-import { nonEmptyText, properties } from "../schemas.ts";
+import { nonEmptyText, resourceInputs } from "../schemas.ts";
 
 export interface AdminAccessInputs extends ManagedApi {
   /** The cloud's short-lived token, which differs in every run. */
@@ -26,7 +26,7 @@ export const adminAccess: Resource<AdminAccessInputs, AdminAccessOutputs> = {
   secretOutputs: ["kubeconfig"],
   refreshBeforeUpdate: true,
   diff: { ignores: ([head]) => head === "token" },
-  inputs: properties({
+  inputs: resourceInputs({
     name: nonEmptyText,
     server: nonEmptyText,
     authority: nonEmptyText,

@@ -2,7 +2,7 @@ import { parse, stringify } from "yaml";
 import { apiServerName } from "../../../bootstrap/api/api-names.ts";
 import { KeelsonError } from "../../../errors.ts";
 import type { Resource } from "../resource.ts";
-import { nonEmptyText, properties } from "../schemas.ts";
+import { nonEmptyText, resourceInputs } from "../schemas.ts";
 
 export interface ApiProxyInputs {
   /** Unknown in the preview of a new cluster. */
@@ -26,7 +26,7 @@ export const apiProxy: Resource<ApiProxyInputs, ApiProxyOutputs> = {
   secretOutputs: ["kubeconfig"],
   refreshBeforeUpdate: true,
   diff: {},
-  inputs: properties({ kubeconfig: nonEmptyText, proxyUrl: nonEmptyText }),
+  inputs: resourceInputs({ kubeconfig: nonEmptyText, proxyUrl: nonEmptyText }),
   id: () => "proxy",
   create: (_call, inputs) => Promise.resolve({ outputs: throughProxy(inputs) }),
   update: (_call, inputs) => Promise.resolve(throughProxy(inputs)),

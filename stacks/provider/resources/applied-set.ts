@@ -21,7 +21,7 @@ import { assertApiMachineRunning } from "../../state/absent-machines.ts";
 import { readAccess } from "../../../fleet/store/stack-records.ts";
 import { unfinishedKey } from "../state.ts";
 import type { Call, Drifting, Prior, Resource } from "../resource.ts";
-import { dnsLabel, nonEmptyText, properties } from "../schemas.ts";
+import { dnsLabel, nonEmptyText, resourceInputs } from "../schemas.ts";
 import { skippedDeleteHooks } from "../skipped-hooks.ts";
 import { requireOwnCluster } from "./own-cluster.ts";
 import { previewSet } from "./preview-set.ts";
@@ -104,7 +104,7 @@ export const appliedSet: Resource<AppliedSetInputs, AppliedSetOutputs> = {
     ignores: ([head]) => ignoredInputs.has(String(head)),
     replaces: ([head]) => head === "clusterId" || head === "inventory",
   },
-  inputs: properties(
+  inputs: resourceInputs(
     {
       cluster: nonEmptyText,
       clusterId: nonEmptyText,
@@ -113,7 +113,7 @@ export const appliedSet: Resource<AppliedSetInputs, AppliedSetOutputs> = {
         const message = referenceProblem(reference);
         return message === undefined ? [] : [{ message }];
       }),
-      inventory: properties({ name: dnsLabel, namespace: dnsLabel }),
+      inventory: resourceInputs({ name: dnsLabel, namespace: dnsLabel }),
     },
     {
       stack: nonEmptyText,

@@ -10,7 +10,7 @@ import type { KubeClient } from "../../../kube/client.ts";
 import type { KubeObject } from "../../../kube/object.ts";
 import { deletesUnreachable } from "../consent.ts";
 import type { Call, Resource } from "../resource.ts";
-import { anyObject, nonEmptyText, properties } from "../schemas.ts";
+import { anyObject, nonEmptyText, resourceInputs } from "../schemas.ts";
 import { clusterServices } from "./cluster-services.ts";
 
 export interface CloudCleanupInputs {
@@ -29,7 +29,7 @@ const common = {
   secretOutputs: [],
   refreshBeforeUpdate: false,
   diff: {},
-  inputs: properties(
+  inputs: resourceInputs(
     { cluster: anyObject, clusterId: nonEmptyText, kubeconfig: nonEmptyText },
     { ssh: anyObject, driver: nonEmptyText },
   ),

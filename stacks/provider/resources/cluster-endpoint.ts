@@ -7,7 +7,7 @@ import {
   toReachableHosts,
 } from "../hosts.ts";
 import type { Call, Resource } from "../resource.ts";
-import { clusterSchema, hostsSchema, nonEmptyText, properties } from "../schemas.ts";
+import { clusterSchema, hostsSchema, nonEmptyText, resourceInputs } from "../schemas.ts";
 import type { ClusterServicesInputs } from "./cluster-services.ts";
 
 export interface ClusterEndpointInputs extends ClusterServicesInputs {
@@ -28,7 +28,7 @@ export const clusterEndpoint: Resource<ClusterEndpointInputs, object> = {
       !(head === "cluster" && (next === "endpoint" || next === "controlPlane")),
     replaces: ([head]) => head === "clusterId",
   },
-  inputs: properties({
+  inputs: resourceInputs({
     cluster: clusterSchema,
     controlPlane: hostsSchema,
     hosts: hostsSchema,

@@ -16,7 +16,13 @@ import { withLeaseForDeletion, previewWorkerRemovals, checkUpgradeDrains } from 
 import { type Pins, pinsOf, withPins } from "../host-key-pins.ts";
 import { assertNotRenamedCluster } from "../renamed-cluster.ts";
 import type { Call, Prior, Resource } from "../resource.ts";
-import { anyObject, hostsSchema, nonEmptyText, properties, unversionedClusterSchema } from "../schemas.ts";
+import {
+  anyObject,
+  hostsSchema,
+  nonEmptyText,
+  resourceInputs,
+  unversionedClusterSchema,
+} from "../schemas.ts";
 import type { Change } from "../changes.ts";
 import { reveal, type Value } from "../values.ts";
 import type { ClusterHostsInputs } from "./cluster-hosts-inputs.ts";
@@ -68,7 +74,7 @@ export const clusterHosts: Resource<ClusterHostsInputs, ClusterHostsOutputs> = {
       ignoredInputs.has(parts[0]),
     replaces: (parts) => parts[0] === "clusterId",
   },
-  inputs: properties(
+  inputs: resourceInputs(
     { cluster: unversionedClusterSchema, hosts: hostsSchema, clusterId: nonEmptyText },
     { identity: anyObject, leaving: anyObject, generations: anyObject },
   ),

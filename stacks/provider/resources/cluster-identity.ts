@@ -11,7 +11,7 @@ import {
   type UnversionedCluster,
 } from "../hosts.ts";
 import type { Call, Resource } from "../resource.ts";
-import { anyObject, counter, dnsLabel, properties } from "../schemas.ts";
+import { anyObject, counter, dnsLabel, resourceInputs } from "../schemas.ts";
 
 export interface ClusterIdentityInputs {
   readonly name: string;
@@ -51,7 +51,7 @@ export const clusterIdentity: Resource<ClusterIdentityInputs, ClusterIdentityOut
   secretOutputs: ["identity"],
   refreshBeforeUpdate: true,
   diff: { ignores: ([head], kind) => !updatingInputs.has(head) || kind === "delete" },
-  inputs: properties({ name: dnsLabel }, { generation: counter, adopted: anyObject, recover: anyObject }),
+  inputs: resourceInputs({ name: dnsLabel }, { generation: counter, adopted: anyObject, recover: anyObject }),
   id: ({ name }) => name,
   async create(call, inputs) {
     assertNoOtherRecovery(inputs);

@@ -9,7 +9,7 @@ import {
   previewsRestore,
 } from "../hosts.ts";
 import type { Call, Drifting, Resource } from "../resource.ts";
-import { clusterSchema, hostsSchema, nonEmptyText, properties } from "../schemas.ts";
+import { clusterSchema, hostsSchema, nonEmptyText, resourceInputs } from "../schemas.ts";
 import { isControlPlaneSetting, isRestoreFinished } from "../diff-rules.ts";
 
 export interface ClusterServicesInputs extends RestoreMarker {
@@ -36,7 +36,7 @@ export const clusterServices: Resource<ClusterServicesInputs, ClusterServicesOut
       isRestoreFinished(parts, kind),
     replaces: (parts) => parts[0] === "clusterId",
   },
-  inputs: properties({
+  inputs: resourceInputs({
     cluster: clusterSchema,
     controlPlane: hostsSchema,
     clusterId: nonEmptyText,

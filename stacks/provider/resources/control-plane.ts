@@ -27,7 +27,7 @@ import {
   hostSchema,
   hostsSchema,
   nonEmptyText,
-  properties,
+  resourceInputs,
 } from "../schemas.ts";
 import { isConnection, isHook, isRestoreFinished } from "../diff-rules.ts";
 
@@ -77,11 +77,11 @@ export const controlPlane: Resource<ControlPlaneInputs, ControlPlaneOutputs> = {
       isKeyGenerationRemoved(parts, kind),
     replaces: (parts) => parts[0] === "clusterId",
   },
-  inputs: properties(
+  inputs: resourceInputs(
     { cluster: clusterSchema, hosts: hostsSchema, clusterId: nonEmptyText, identity: anyObject },
     {
       ahead: record(anyText, hostSchema),
-      restore: properties({}, { snapshot: nonEmptyText }),
+      restore: resourceInputs({}, { snapshot: nonEmptyText }),
       keyGeneration: counter,
     },
   ),

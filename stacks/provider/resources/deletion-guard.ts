@@ -17,7 +17,7 @@ import { flag, list } from "../../../validation/schema.ts";
 import { assertApiMachineRunning } from "../../state/absent-machines.ts";
 import { deletesUnreachable, redeclareToAllowRemoval } from "../consent.ts";
 import type { Call, Resource } from "../resource.ts";
-import { nonEmptyText, properties } from "../schemas.ts";
+import { nonEmptyText, resourceInputs } from "../schemas.ts";
 import { skippedDeleteHooks } from "../skipped-hooks.ts";
 import { appliedSet } from "./applied-set.ts";
 
@@ -67,9 +67,9 @@ export const deletionGuard: Resource<DeletionGuardInputs, DeletionGuardOutputs> 
   // A set, which is always read, must know that it has a guard even if Pulumi skips deleting that.
   refreshes: ({ set }) => set !== undefined,
   diff: { replaces: ([head]) => head === "set" },
-  inputs: properties(
+  inputs: resourceInputs(
     { cluster: nonEmptyText, clusterId: nonEmptyText, kubeconfig: nonEmptyText, allowRemoval: flag },
-    { objects: list(properties({ apiVersion: nonEmptyText, kind: nonEmptyText, name: nonEmptyText })) },
+    { objects: list(resourceInputs({ apiVersion: nonEmptyText, kind: nonEmptyText, name: nonEmptyText })) },
   ),
   id: () => "guard",
   create: (_call, inputs) => Promise.resolve({ outputs: pickDefined(inputs, outputs) }),

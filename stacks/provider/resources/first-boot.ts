@@ -3,7 +3,7 @@ import { KeelsonError } from "../../../errors.ts";
 import type { Connection } from "../../../remote/runner.ts";
 import { waitFor } from "../../../remote/wait.ts";
 import type { Call, Resource } from "../resource.ts";
-import { connectionSchema, nonEmptyText, properties } from "../schemas.ts";
+import { connectionSchema, nonEmptyText, resourceInputs } from "../schemas.ts";
 
 export interface FirstBootInputs {
   /** The cloud's ID of the machine. Like its address, it is unknown in the preview of a new machine. */
@@ -36,7 +36,7 @@ export const firstBoot: Resource<FirstBootInputs, FirstBootOutputs> = {
       (head === "size" && kind === "add"),
     replaces: ([head]) => head === "machine",
   },
-  inputs: properties({ machine: nonEmptyText, connection: connectionSchema }, { size: nonEmptyText }),
+  inputs: resourceInputs({ machine: nonEmptyText, connection: connectionSchema }, { size: nonEmptyText }),
   id: ({ machine = "" }) => machine,
   create: async (call, inputs) => ({ outputs: await waitForBoot(call, inputs) }),
   update: (call, inputs) => waitForBoot(call, inputs),

@@ -1,6 +1,6 @@
 import type { Machine, MachineStatus } from "../../../machines/driver.ts";
 import type { Call, Drifting, Resource } from "../resource.ts";
-import { dnsLabel, properties } from "../schemas.ts";
+import { dnsLabel, resourceInputs } from "../schemas.ts";
 
 export interface LocalMachineInputs {
   readonly name: string;
@@ -26,7 +26,7 @@ export const localMachine: Resource<LocalMachineInputs, LocalMachineOutputs> = {
   secretOutputs: ["privateKey"],
   refreshBeforeUpdate: true,
   diff: { replaces: () => true },
-  inputs: properties({ name: dnsLabel, fleet: dnsLabel }),
+  inputs: resourceInputs({ name: dnsLabel, fleet: dnsLabel }),
   id: ({ name }) => name,
   async create(call, inputs) {
     return { outputs: { starts: 1, ...(await createMachine(call, inputs, "create the machine")) } };

@@ -7,7 +7,7 @@ import { withTimeoutScale } from "../../../remote/timeout-scale.ts";
 import { number } from "../../../validation/schema.ts";
 import { clusterAccessOf, clusterOrPlaceholder, type HostRecord } from "../hosts.ts";
 import type { Call, Resource } from "../resource.ts";
-import { clusterSchema, hostsSchema, nonEmptyText, properties } from "../schemas.ts";
+import { clusterSchema, hostsSchema, nonEmptyText, resourceInputs } from "../schemas.ts";
 
 export interface MemberWaitInputs {
   /** The IDs of what is waited for. The wait is repeated when they change. Unknown in the preview of a new machine. */
@@ -37,11 +37,11 @@ export const memberWait: Resource<MemberWaitInputs, object> = {
   secretOutputs: [],
   refreshBeforeUpdate: false,
   diff: { ignores: ([head]) => head !== "subject", replaces: ([head]) => head === "subject" },
-  inputs: properties(
+  inputs: resourceInputs(
     { subject: nonEmptyText, seconds },
     {
       leaveSeconds: seconds,
-      proxy: properties({
+      proxy: resourceInputs({
         nodeName: nonEmptyText,
         cluster: clusterSchema,
         kubeconfig: nonEmptyText,

@@ -7,7 +7,7 @@ import { type KubeClient, kubeClient } from "../../../kube/client.ts";
 import { cordon, drain } from "../../../kube/drain.ts";
 import { waitFor } from "../../../remote/wait.ts";
 import type { Call, Resource } from "../resource.ts";
-import { nonEmptyText, properties } from "../schemas.ts";
+import { nonEmptyText, resourceInputs } from "../schemas.ts";
 
 export interface PoolDrainInputs {
   /** Unknown in the preview of a new cluster. */
@@ -35,7 +35,7 @@ export const poolDrain: Resource<PoolDrainInputs, object> = {
     ignores: (parts, kind) => parts.join() === "pools" && kind === "add",
     replaces: ([head]) => head === "pool",
   },
-  inputs: properties({ kubeconfig: nonEmptyText, label: nonEmptyText, pool: nonEmptyText }),
+  inputs: resourceInputs({ kubeconfig: nonEmptyText, label: nonEmptyText, pool: nonEmptyText }),
   id: ({ pool = "" }) => pool,
   async create(call, inputs) {
     if (call.operation.preview) await previewRemovals(call, inputs, call.existing?.id);

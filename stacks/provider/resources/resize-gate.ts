@@ -3,7 +3,7 @@ import { instanceTypeLabel } from "../../../fleet/clusters/node-labels.ts";
 import { withTimeoutScale } from "../../../remote/timeout-scale.ts";
 import { toReachableHosts } from "../hosts.ts";
 import type { Call, Resource } from "../resource.ts";
-import { nonEmptyText, properties } from "../schemas.ts";
+import { nonEmptyText, resourceInputs } from "../schemas.ts";
 import { controlPlane, type ControlPlaneInputs } from "./control-plane.ts";
 
 export interface ResizeGateInputs {
@@ -24,7 +24,7 @@ export const resizeGate: Resource<ResizeGateInputs, object> = {
   secretOutputs: [],
   refreshBeforeUpdate: false,
   diff: { ignores: ([head]) => head !== "size" },
-  inputs: properties({ cluster: nonEmptyText, host: nonEmptyText, size: nonEmptyText }),
+  inputs: resourceInputs({ cluster: nonEmptyText, host: nonEmptyText, size: nonEmptyText }),
   id: ({ cluster, host }) => `${cluster}/${host}`,
   async create(call, inputs) {
     // In a stack of an older keelson version, the gates are created while the machines already exist.

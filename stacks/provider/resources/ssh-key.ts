@@ -3,7 +3,7 @@ import { newKeyPair, type KeyPair } from "../../../remote/new-key.ts";
 import { oneOf } from "../../../validation/schema.ts";
 import { assertSameNetwork, type FixedNetwork } from "../fixed-network.ts";
 import type { Resource } from "../resource.ts";
-import { nonEmptyText, properties } from "../schemas.ts";
+import { nonEmptyText, resourceInputs } from "../schemas.ts";
 
 export interface SshKeyInputs {
   /** What the key is for. */
@@ -31,7 +31,7 @@ export const sshKey: Resource<SshKeyInputs, SshKeyOutputs> = {
   diff: {
     ignores: ([key], kind) => key !== "arch" && key !== "network" && (key !== "run" || kind === "delete"),
   },
-  inputs: properties({ name: nonEmptyText }, { arch: oneOf("arm64") }),
+  inputs: resourceInputs({ name: nonEmptyText }, { arch: oneOf("arm64") }),
   id: ({ name }) => name,
   create: ({ operation }, { run }) =>
     Promise.resolve({

@@ -23,7 +23,7 @@ import {
 } from "../hosts.ts";
 import { ownsMachine } from "../machine-owner.ts";
 import type { Call, Drifting, Resource } from "../resource.ts";
-import { clusterSchema, counter, hostSchema, hostsSchema, nonEmptyText, properties } from "../schemas.ts";
+import { clusterSchema, counter, hostSchema, hostsSchema, nonEmptyText, resourceInputs } from "../schemas.ts";
 import { isConnection, isControlPlaneSetting, isHook, isRestoreFinished } from "../diff-rules.ts";
 
 export interface WorkerNodeInputs extends RestoreMarker {
@@ -90,7 +90,7 @@ export const workerNode: Resource<WorkerNodeInputs, WorkerNodeOutputs> = {
     replaces: ([head, next]) =>
       head === "clusterId" || head === "generation" || (head === "host" && next === "nodeName"),
   },
-  inputs: properties(
+  inputs: resourceInputs(
     {
       cluster: clusterSchema,
       controlPlane: hostsSchema,
@@ -103,8 +103,8 @@ export const workerNode: Resource<WorkerNodeInputs, WorkerNodeOutputs> = {
     {
       generation: dependingOn<unknown>((value) => (typeof value === "string" ? anyText : counter)),
       maxUnavailable: number({ min: 1, max: 1000, whole: true }),
-      soak: properties({}, { seconds: upToOneDay }),
-      drain: properties({}, { timeoutSeconds: upToOneDay }),
+      soak: resourceInputs({}, { seconds: upToOneDay }),
+      drain: resourceInputs({}, { timeoutSeconds: upToOneDay }),
     },
   ),
   id: ({ clusterId = "", host }) => `${clusterId}/${host.nodeName}`,
