@@ -1,5 +1,5 @@
 import { openClient, openOperation, type Operation } from "../../bootstrap/index.ts";
-import { apiPortOf } from "../../clusters/endpoint.ts";
+import { accessTo } from "../stack/access.ts";
 import { KeelsonError } from "../../errors.ts";
 import { decide, type Decision } from "../../fleet/autoscale/decide.ts";
 import { readMemory, writeMemory } from "../../fleet/autoscale/memory.ts";
@@ -62,7 +62,7 @@ async function decideFor(
     throw new KeelsonError("KEELSON_API_UNAVAILABLE", message, { fix: "Run `pulumi up`" });
   }
   const { signal } = operation;
-  const access = { kubeconfig, controlPlane: known.hosts, apiPort: apiPortOf(known.cluster.endpoint) };
+  const access = accessTo(known, kubeconfig);
   const client = await openClient(operation, access);
   try {
     const { unneededSince, samples: remembered } = await readMemory(client, signal);

@@ -6,7 +6,7 @@ import {
   pendingClusterServices,
   pendingControlPlane,
 } from "../../bootstrap/index.ts";
-import { apiPortOf } from "../../clusters/endpoint.ts";
+import { accessTo } from "../stack/access.ts";
 import { KeelsonError, type Problem, ProblemsError } from "../../errors.ts";
 import type { KubeClient } from "../../kube/client.ts";
 import { diagnoseNode } from "../../kube/node-diagnosis.ts";
@@ -39,7 +39,7 @@ export async function checkCluster(given: Operation, known: StackCluster): Promi
       { code: "KEELSON_API_UNAVAILABLE", where: cluster.name, message, fix: "Run `pulumi up`" },
     ];
   }
-  const access = { kubeconfig, controlPlane: hosts, apiPort: apiPortOf(cluster.endpoint) };
+  const access = accessTo({ cluster, hosts }, kubeconfig);
   found.push(...(await problemsOf(cluster.name, () => checkNodes(operation, known, access))));
   // While a host, a component or the API server is down, drift would only distract from that.
   const isDown = failing.length > 0 || found.some(({ code }) => unreachableCodes.has(code));

@@ -1,5 +1,5 @@
 import { openClient } from "../../bootstrap/index.ts";
-import { apiPortOf } from "../../clusters/endpoint.ts";
+import { accessTo } from "../stack/access.ts";
 import { KeelsonError } from "../../errors.ts";
 import { type KubeClient, kubeClient } from "../../kube/client.ts";
 import { chooseCluster } from "../stack/clusters.ts";
@@ -27,7 +27,7 @@ export async function readStackCrds(
     const message = `Cannot list the CRDs of cluster "${cluster.name}": the cluster has not been created yet`;
     throw new KeelsonError("KEELSON_API_UNAVAILABLE", message, { fix: "Run `pulumi up` to create it" });
   }
-  const access = { kubeconfig, controlPlane: hosts, apiPort: apiPortOf(cluster.endpoint) };
+  const access = accessTo({ cluster, hosts }, kubeconfig);
   return withPool(async (pool) => listCrds(await openClient({ pool }, access), signal));
 }
 

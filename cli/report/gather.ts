@@ -1,5 +1,5 @@
 import { listSnapshots, openClient, type Operation } from "../../bootstrap/index.ts";
-import { apiPortOf } from "../../clusters/endpoint.ts";
+import { accessTo } from "../stack/access.ts";
 import { emptyLock } from "../../fleet/lock/lock.ts";
 import { completeBackup } from "../../clusters/settings/backup.ts";
 import type { Rollout } from "../../fleet/waves/rollout.ts";
@@ -36,7 +36,7 @@ async function nodesOf(
   { cluster, kubeconfig, hosts }: StackCluster,
 ): Promise<readonly NodeRow[] | undefined> {
   if (kubeconfig === undefined) return undefined;
-  const access = { kubeconfig, controlPlane: hosts, apiPort: apiPortOf(cluster.endpoint) };
+  const access = accessTo({ cluster, hosts }, kubeconfig);
   const client = await openClient(operation, access);
   try {
     const { signal } = operation;

@@ -1,6 +1,6 @@
 import { openClient, openOperation } from "../../bootstrap/index.ts";
 import { isRecord } from "../../validation/is-record.ts";
-import { apiPortOf } from "../../clusters/endpoint.ts";
+import { accessTo } from "./access.ts";
 import type { KubeClient } from "../../kube/client.ts";
 import { hasStatus } from "../../kube/errors.ts";
 import type { KubeObject } from "../../kube/object.ts";
@@ -65,7 +65,7 @@ async function dropFormerManagers(
     ({ type }) => type.startsWith("kubernetes:") && !type.endsWith("Patch"),
   );
   await withPool(async (pool) => {
-    const access = { kubeconfig, controlPlane: hosts, apiPort: apiPortOf(cluster.endpoint) };
+    const access = accessTo({ cluster, hosts }, kubeconfig);
     const client = await openClient(openOperation({ pool, signal }), access);
     const paths = new ResourcePaths(client);
     try {

@@ -1,0 +1,11 @@
+import type { ClusterAccess } from "../../bootstrap/host/operation.ts";
+import { apiPortOf } from "../../clusters/endpoint.ts";
+import type { StackCluster } from "./clusters.ts";
+
+/** How to reach the API of a stack's cluster through its control plane hosts. */
+export function accessTo(
+  { cluster, hosts }: Pick<StackCluster, "cluster" | "hosts">,
+  kubeconfig: string,
+): ClusterAccess {
+  return { kubeconfig, controlPlane: hosts, apiPort: apiPortOf(cluster.endpoint) };
+}
