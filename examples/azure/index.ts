@@ -15,6 +15,8 @@ const edge = new BareMetalCluster("edge", {
 
 const shop = new Workload("shop", {
   clusters: [edge],
+  engine: "set",
+  set: { wait: true },
   app: (chart) => {
     const image = "nginxinc/nginx-unprivileged:1.29";
     new WebService(chart, "web", { image, port: 8080, expose: { nodePort: 30080 } });
