@@ -44,8 +44,17 @@ export function orderObjects(
 /** The reverse of the apply order, so that no object is deleted before those that depend on it, as on their operator. */
 export function deletionOrder(objects: readonly KubeObject[]): readonly (readonly KubeObject[])[] {
   return orderObjects(objects, withImplied(objects, finalizersOf(objects)))
-    .map((stage) => stage.objects)
-    .toReversed();
+    .toReversed()
+    .flatMap(({ objects: stage }) => [
+      stage.filter(isAggregated),
+      stage.filter((each) => !isAggregated(each)),
+    ])
+    .filter((group) => group.length > 0);
+}
+
+/** Deleting one of its parts makes Kubernetes apply such a role again, which recreates it if it was just deleted too. */
+function isAggregated(object: KubeObject): boolean {
+  return object.kind === "ClusterRole" && object["aggregationRule"] !== undefined;
 }
 
 /**
