@@ -2,6 +2,7 @@ import { type Problem, ProblemsError } from "../errors.ts";
 import type { KubeObject } from "../kube/object.ts";
 import { parallel } from "../remote/parallel.ts";
 import { isRecord } from "../validation/is-record.ts";
+import { isAggregatedRole } from "./aggregated-role.ts";
 import { type Inventory, partOfLabel, setId } from "./apply-set.ts";
 import { deleteHookSecrets } from "./delete-hook-records.ts";
 import { digestAnnotation, objectDigest, releaseDigest } from "./digest.ts";
@@ -105,8 +106,7 @@ function markObject(object: KubeObject, inventory: Inventory, made: ReadonlySet<
 
 /** The rules of an aggregated ClusterRole belong to its controller, although charts often declare an empty list. */
 function withoutAggregatedRules(object: KubeObject): KubeObject {
-  const isAggregated = object.kind === "ClusterRole" && isRecord(object["aggregationRule"]);
-  return isAggregated ? (omit(object, "rules") as KubeObject) : object;
+  return isAggregatedRole(object) ? (omit(object, "rules") as KubeObject) : object;
 }
 
 /**

@@ -1,6 +1,7 @@
 import { compareStrings } from "../validation/stable-json.ts";
 import type { Problem } from "../errors.ts";
 import type { KubeObject } from "../kube/object.ts";
+import { isAggregatedRole } from "./aggregated-role.ts";
 import { groupOf, idText, keyOf } from "./object-id.ts";
 import { finalizersOf, operatorsOf } from "./operators.ts";
 
@@ -41,20 +42,18 @@ export function orderObjects(
     });
 }
 
-/** The reverse of the apply order, so that no object is deleted before those that depend on it, as on their operator. */
+/**
+ * The reverse of the apply order, so that no object is deleted before those that depend on it, as on their operator.
+ * An aggregated ClusterRole goes before its parts, because deleting a part makes Kubernetes apply that role again.
+ */
 export function deletionOrder(objects: readonly KubeObject[]): readonly (readonly KubeObject[])[] {
   return orderObjects(objects, withImplied(objects, finalizersOf(objects)))
     .toReversed()
     .flatMap(({ objects: stage }) => [
-      stage.filter(isAggregated),
-      stage.filter((each) => !isAggregated(each)),
+      stage.filter(isAggregatedRole),
+      stage.filter((each) => !isAggregatedRole(each)),
     ])
     .filter((group) => group.length > 0);
-}
-
-/** Deleting one of its parts makes Kubernetes apply such a role again, which recreates it if it was just deleted too. */
-function isAggregated(object: KubeObject): boolean {
-  return object.kind === "ClusterRole" && object["aggregationRule"] !== undefined;
 }
 
 /**
