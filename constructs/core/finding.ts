@@ -33,6 +33,7 @@ export const findingCodes = {
   "timeout-ignored": "warning",
   "rollout-undersized": "warning",
   "store-missing": "error",
+  "operator-missing": "error",
   "cluster-set-missing": "error",
   "route-unsupported": "error",
   "patch-target-missing": "error",
