@@ -1,3 +1,4 @@
+import type { ConfigValue } from "../config/source.ts";
 import { checkHostName } from "../core/names.ts";
 import type { Draft } from "../core/draft.ts";
 import type { Late } from "../values/late.ts";
@@ -42,6 +43,8 @@ export interface CallerReference {
   readonly name: string;
   /** Undefined if the namespace is chosen when the manifests are applied. */
   readonly namespace: string | undefined;
+  /** The labels that select its pods, if an operator creates them. @default - `app.kubernetes.io/name` is `name` */
+  readonly podSelector?: Readonly<Record<string, string>>;
 }
 
 /** A workload with a Service that other constructs can connect or route to. */
@@ -54,6 +57,10 @@ export interface AppReference extends CallerReference {
   readonly servicePorts?: Readonly<Record<string, number>>;
   /** The URL scheme of the main port, such as `http`. @default - unknown */
   readonly scheme?: string | undefined;
+  /** Returns more variables for `uses`, such as credentials. `prefix` is the start of their names. @default - none */
+  readonly variables?: (prefix: string) => Readonly<Record<string, string | ConfigValue>>;
+  /** Allows ingress from a client in the NetworkPolicy of its pods. @default - the policy is managed elsewhere */
+  readonly allowFrom?: (peer: Caller, ports?: readonly number[]) => void;
 }
 
 /** Selects pods that are deployed outside this app, by namespace and label. */
@@ -86,6 +93,10 @@ export interface ExternalHost {
 export interface NodePorts {
   /** The CIDRs of the nodes. */
   readonly nodes: readonly (string | Late<string>)[];
+}
+
+export function isWorkload(peer: Peer | NodePorts): peer is AppReference {
+  return typeof peer === "object" && "name" in peer;
 }
 
 export function isHost(peer: unknown): peer is ExternalHost {

@@ -95,7 +95,8 @@ function selectPeer(peer: Caller | Peer, own: string | undefined): NetworkPolicy
   if (isHost(peer)) return undefined;
   if ("cidr" in peer) return { ipBlock: { cidr: peer.cidr } };
   const app = "name" in peer ? peer.name : peer.app;
-  const pods = app === undefined ? {} : { podSelector: { matchLabels: { [nameLabel]: app } } };
+  const given = "name" in peer ? peer.podSelector : undefined;
+  const pods = app === undefined ? {} : { podSelector: { matchLabels: given ?? { [nameLabel]: app } } };
   if ("name" in peer && (peer.namespace ?? own) === own) return pods;
   return {
     namespaceSelector: { matchLabels: { "kubernetes.io/metadata.name": String(peer.namespace) } },

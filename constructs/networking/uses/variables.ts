@@ -1,7 +1,7 @@
 import type { ConfigValue } from "../../config/source.ts";
 import { isLate, type Late } from "../../values/late.ts";
 import type { Dependency, Uses } from "./props.ts";
-import { isImported, wellFormedDependencies, resolve } from "./resolve.ts";
+import { isExternal, isImported, portOf, resolve, wellFormedDependencies } from "./resolve.ts";
 
 /** An environment variable generated from `uses`. */
 export interface UsedVariable {
@@ -32,7 +32,7 @@ function variablesOf(name: string, dependency: Dependency): readonly UsedVariabl
     "service" in dependency || "host" in dependency || isImported(dependency) ? dependency : {};
   const url =
     scheme === undefined ? undefined : urlOf(scheme, isLate(host) ? `$(${prefix}_HOST)` : host, port);
-  return [
+  const asked = [
     { fieldPath, name: `${prefix}_HOST`, value: host },
     { fieldPath, name: `${prefix}_PORT`, value: String(port) },
     ...(url === undefined ? [] : [{ fieldPath, name: `${prefix}_URL`, value: `${url}${path}` }]),
@@ -42,6 +42,11 @@ function variablesOf(name: string, dependency: Dependency): readonly UsedVariabl
       value,
     })),
   ];
+  if (isExternal(dependency) || isImported(dependency)) return asked;
+  const offered = Object.entries(portOf(dependency).service.variables?.(prefix) ?? {})
+    .map(([key, value]) => ({ fieldPath, name: `${prefix}_${variableName(key)}`, value }))
+    .filter((variable) => !asked.some(({ name }) => name === variable.name));
+  return [...asked, ...offered];
 }
 
 /** Builds a URL, omitting the scheme's default port. */
