@@ -27,6 +27,7 @@ export const findingCodes = {
   "host-unrestricted": "warning",
   "metrics-unscraped": "warning",
   "gateway-missing": "error",
+  "mesh-missing": "error",
   "issuer-missing": "error",
   "rollout-unsupported": "error",
   "part-missing": "warning",
