@@ -43,10 +43,38 @@ const sampleImages = {
   },
 } satisfies Readonly<Record<string, PinnedImage>>;
 
-/** The images of the add-ons, which `platform/<add-on>/upstream.ts` pins, and of the sample apps. */
+/** The tunnel from the API servers of a `HostedCluster` to its nodes. */
+const hostedImages = {
+  "konnectivity-server": konnectivity("server"),
+  "konnectivity-agent": konnectivity("agent"),
+};
+
+/** The images of the add-ons, which `platform/<add-on>/upstream.ts` pins, of the sample apps and of hosted clusters. */
 export const platformImages: Readonly<
-  Record<keyof typeof addOnImages | keyof typeof sampleImages, PinnedImage>
+  Record<keyof typeof addOnImages | keyof typeof sampleImages | keyof typeof hostedImages, PinnedImage>
 > = {
   ...addOnImages,
   ...sampleImages,
+  ...hostedImages,
 };
+
+function konnectivity(side: "server" | "agent"): PinnedImage {
+  const commands = "sigs.k8s.io/apiserver-network-proxy/cmd";
+  return {
+    repository: `registry.k8s.io/kas-network-proxy/proxy-${side}`,
+    tag: "v0.36.0",
+    dockerfile: {
+      releases: ["0.36.0"],
+      source: `kubernetes-sigs/apiserver-network-proxy artifacts/images/${side}-build.Dockerfile`,
+      ...startsAt(`proxy-${side}`),
+      user: "65532",
+    },
+    build: {
+      module: "konnectivity",
+      version: "0.36.0",
+      packages: { "proxy-server": `${commands}/server`, "proxy-agent": `${commands}/agent` },
+      go: "1.26.2",
+      minutes: 2,
+    },
+  };
+}
