@@ -13,6 +13,8 @@ const servers = { size: config.get("size") ?? "cx23", ...(sshFrom && { sshFrom }
 const workers = { count: config.getNumber("workers") ?? 2, maxSurge: 1, loadBalancer: true };
 
 const edge = new CloudCluster("edge", {
+  // Encrypts Secrets and writes an audit log. To check the result, run: npx keelson doctor --cis
+  hardening: "cis",
   controlPlane: { hosts: hetzner(servers) },
   pools: { general: { hosts: hetzner({ ...servers, ...workers }) } },
   // For certificates from Let's Encrypt, set certificates: { acme: { email: "ops@example.com" } }.

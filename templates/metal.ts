@@ -5,6 +5,8 @@ import { shop } from "./shop.ts";
 const config = new Config();
 const edge = new BareMetalCluster("edge", {
   ssh: { user: config.get("sshUser") ?? "root", privateKey: config.requireSecret("sshKey") },
+  // Encrypts Secrets and writes an audit log. To check the result, run: npx keelson doctor --cis
+  hardening: "cis",
   controlPlane: {
     hosts: {
       cp1: { address: "10.0.0.11" },

@@ -55,6 +55,14 @@ describe("keelson init", () => {
     assert.equal((await read("index.ts")).match(/(?<=address: ")[^"]+/g)?.join(""), "abcdef");
   });
 
+  for (const template of ["metal", "ha", "cloud"]) {
+    it(`hardens the cluster of "${template}"`, async () => {
+      await init("-t", template);
+
+      assert.match(await read("index.ts"), /^ {2}hardening: "cis",$/m);
+    });
+  }
+
   for (const [template, jobs] of [
     ["cloud", "preview,up,drift"],
     ["fleet", "preview,release,approve,drift"],
