@@ -1,6 +1,6 @@
 import { KeelsonError } from "../../errors.ts";
 import type { KubeClient } from "../../kube/client.ts";
-import { hasStatus } from "../../kube/errors.ts";
+import { hasStatus, type KubeError } from "../../kube/errors.ts";
 import { parallel } from "../../remote/parallel.ts";
 import { command } from "../../remote/quote.ts";
 import type { Runner } from "../../remote/runner.ts";
@@ -92,5 +92,25 @@ async function rewrite(client: KubeClient, path: string, signal: AbortSignal): P
     await client.request({ ...patch, path, accept: metadataOf("PartialObjectMetadata"), signal });
   } catch (error) {
     if (!hasStatus(error, 404)) throw error;
+    // The API server also answers 404 to an update in a namespace that was deleted by force.
+    if (await exists(client, path, signal)) throw orphanError(path, error);
   }
+}
+
+async function exists(client: KubeClient, path: string, signal: AbortSignal): Promise<boolean> {
+  try {
+    await client.request({ path, accept: metadataOf("PartialObjectMetadata"), signal });
+    return true;
+  } catch (error) {
+    if (hasStatus(error, 404)) return false;
+    throw error;
+  }
+}
+
+function orphanError(path: string, cause: KubeError): KeelsonError {
+  const [namespace, , name] = path.split("/").slice(-3);
+  return new KeelsonError("KEELSON_API_REFUSED", `Cannot rewrite Secret "${name}": ${cause.serverMessage}`, {
+    fix: `The Secret has outlived its namespace. Run \`kubectl create namespace ${namespace}\`, then run the same command again. To remove what is left there, delete that namespace afterwards`,
+    cause,
+  });
 }

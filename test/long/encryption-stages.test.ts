@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
+import { inspect } from "node:util";
 import { stepScript } from "../../bootstrap/control-plane/maintain-etcd.ts";
 import { secretsKeyOf } from "../../bootstrap/encryption/keys.ts";
 import { requireRewritten, rewriteSecrets } from "../../bootstrap/encryption/rewrite-secrets.ts";
@@ -112,6 +113,26 @@ describe("two real API servers whose encryption changes in stages", function () 
   it("rotate the key", () => changeTo(second));
 
   it("decrypt every Secret again", () => changeTo(plain));
+
+  it("name a Secret whose namespace was deleted by force, and rewrite it once that exists again", async () => {
+    const { client } = servers.all[0] ?? assert.fail();
+    const [namespaces, body] = ["/api/v1/namespaces", { metadata: { name: "stuck" } }];
+    const rewriteAll = (): Promise<void> => rewriteSecrets(client, { signal, log: () => undefined });
+    await client.request({ method: "POST", path: namespaces, body });
+    await client.request({ method: "POST", path: `${namespaces}/stuck/secrets`, body });
+    const deleting = await client.request<object>({ method: "DELETE", path: `${namespaces}/stuck` });
+    await client.request({
+      method: "PUT",
+      path: `${namespaces}/stuck/finalize`,
+      body: { ...deleting, spec: {} },
+    });
+    await assert.rejects(client.request({ path: `${namespaces}/stuck` }), { status: 404 });
+
+    await assert.rejects(rewriteAll(), (error) => inspect(error).includes("kubectl create namespace stuck"));
+
+    await client.request({ method: "POST", path: namespaces, body });
+    await rewriteAll();
+  });
 
   it("do not take an etcd that fails to answer for one without Secrets", async () => {
     const runner = servers.etcd.runner("cp1");
