@@ -34,15 +34,18 @@ export function expandCluster(
   const named = Object.entries({ ...filesByFlag(cluster), ...more }).filter(([flag]) => !(flag in own));
   if (named.length === 0 && hardening === undefined) return { cluster, files: {} };
   const flags = {
-    ...(hardening && apiServerFlags(own)),
+    ...(hardening && apiServerFlags),
     ...Object.fromEntries(named.map(([flag, { path }]) => [flag, path])),
   };
   const volumes = [
     ...(named.length > 0 ? [volume("keelson-config", paths.apiServerConfig, true)] : []),
     ...(hardening && !("audit-log-path" in own) ? [volume("keelson-audit", paths.auditLogs, false)] : []),
   ];
+  const apiServer = hardening
+    ? { ...controlPlane.apiServer, extraArgs: { ...own, "enable-admission-plugins": admissionPlugins(own) } }
+    : controlPlane.apiServer;
   const settings = {
-    apiServer: withDefaults(controlPlane.apiServer, flags, volumes),
+    apiServer: withDefaults(apiServer, flags, volumes),
     ...(hardening && {
       controllerManager: withDefaults(controlPlane.controllerManager, controllerManagerFlags),
       scheduler: withDefaults(controlPlane.scheduler, commonFlags),
@@ -89,23 +92,25 @@ const commonFlags: Flags = {
 
 const controllerManagerFlags: Flags = { ...commonFlags, "terminated-pod-gc-threshold": 1000 };
 
-function apiServerFlags(own: Flags): Flags {
+const apiServerFlags: Flags = {
+  ...commonFlags,
+  "audit-log-path": `${paths.auditLogs}/audit.log`,
+  "audit-log-maxage": 30,
+  "audit-log-maxbackup": 10,
+  "audit-log-maxsize": 100,
+  "service-account-extend-token-expiration": false,
+};
+
+/** The program's own plugins are added to the list. Replacing it would silently turn off NodeRestriction. */
+function admissionPlugins(own: Flags): string {
+  const listed = (flag: string): string[] => flagValues(own[flag] ?? []).flatMap((list) => list.split(","));
   // The API server does not start if a plugin is both enabled and disabled, or lacks its configuration.
-  const disabled = flagValues(own["disable-admission-plugins"] ?? []).flatMap((list) => list.split(","));
   const plugins = [
     "NodeRestriction",
     "DenyServiceExternalIPs",
     ...("admission-control-config-file" in own ? [] : ["EventRateLimit"]),
-  ];
-  return {
-    ...commonFlags,
-    "audit-log-path": `${paths.auditLogs}/audit.log`,
-    "audit-log-maxage": 30,
-    "audit-log-maxbackup": 10,
-    "audit-log-maxsize": 100,
-    "enable-admission-plugins": plugins.filter((name) => !disabled.includes(name)).join(),
-    "service-account-extend-token-expiration": false,
-  };
+  ].filter((name) => !listed("disable-admission-plugins").includes(name));
+  return [...new Set([...plugins, ...listed("enable-admission-plugins")])].filter(Boolean).join();
 }
 
 function filesByFlag({ hardening, oidc, controlPlane }: Cluster): Record<string, GeneratedFile> {

@@ -73,6 +73,15 @@ describe("hardening", () => {
     assert.equal(expandedWith({ extraArgs }).flags["enable-admission-plugins"], "NodeRestriction");
   });
 
+  it("adds the program's admission plugins to its own", () => {
+    const extraArgs = { "enable-admission-plugins": "AlwaysPullImages,NodeRestriction" };
+
+    assert.equal(
+      expandedWith({ extraArgs }).flags["enable-admission-plugins"],
+      "NodeRestriction,DenyServiceExternalIPs,EventRateLimit,AlwaysPullImages",
+    );
+  });
+
   it("gives oidc alone only its file, under a path that changes with it", () => {
     const { flags, volumes } = expandedWith({}, { ...cluster, oidc });
     const other = expandedWith({}, { ...cluster, oidc: { ...oidc, clientId: "other" } });
