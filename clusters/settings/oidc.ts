@@ -38,9 +38,9 @@ export interface OidcSettings {
   readonly usernamePrefix?: string;
   /** Precedes every group name, so that no token can claim a built-in one. It ends in a colon. @default "oidc:" */
   readonly groupsPrefix?: string;
-  /** Claims that every user's token must have, such as `{ hd: "example.com" }`. @default {} */
+  /** Claims that every user's token must have, such as `{ organization: "acme" }`. @default {} */
   readonly requiredClaims?: RequiredClaims;
-  /** The scopes that kubelogin requests in addition to `openid`. @default ["profile", "email", "groups"] */
+  /** The scopes that kubelogin requests in addition to `openid`. Dex and Okta also need "groups". @default ["profile", "email"] */
   readonly scopes?: readonly string[];
   /** The CI jobs that may authenticate with their own token, by name. Each is in the group `ci:<name>`. @default {} */
   readonly ci?: Readonly<Record<string, OidcJob>>;
@@ -70,7 +70,7 @@ export const oidcDefaults = {
   groupsClaim: "groups",
   usernamePrefix: "oidc:",
   groupsPrefix: "oidc:",
-  scopes: ["profile", "email", "groups"],
+  scopes: ["profile", "email"],
 } as const;
 
 /** What constructs need to know of the settings. */

@@ -49,7 +49,14 @@ describeLong("OIDC on a hardened cluster, with the issuer on the machines' netwo
     const ci = {
       shop: { issuer: url, ca, audience: "ha", claims: { project_path: "acme/shop" }, role: "view" },
     };
-    const oidc = { issuer: url, ca, clientId: clientIds.cluster, groups: { ops: "cluster-admin" }, ci };
+    const oidc = {
+      issuer: url,
+      ca,
+      clientId: clientIds.cluster,
+      scopes: ["email", "groups"],
+      groups: { ops: "cluster-admin" },
+      ci,
+    };
     await stack.up(settingsOf(stack));
     lab = { stack, issuer, oidc, admin: await workstation(folder, await stack.kubeconfig(), {}) };
   });

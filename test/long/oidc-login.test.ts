@@ -39,6 +39,7 @@ describeLong("OIDC with kubelogin, oidc-provider and a real API server", () => {
     oidc = {
       issuer: people.url,
       clientId: clientIds.cluster,
+      scopes: ["email", "groups"],
       ca: people.ca,
       groups: { ops: "cluster-admin", auditors: "view", support: "view" },
       ci: {
