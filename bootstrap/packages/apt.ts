@@ -23,6 +23,7 @@ export const apt: PackageManager = {
 
 /**
  * apt with a flat repository in a tar archive as its only source. The host's own sources and package lists stay as they are.
+ * It lacks the packages that depend on a library which it upgrades, so apt must not resolve that by removing them.
  * The repository is not signed, because the archive's checksum was verified. `folder` is removed after the installation.
  */
 export function aptFromArchive(archive: string, folder: string): PackageManager {
@@ -38,9 +39,13 @@ export function aptFromArchive(archive: string, folder: string): PackageManager 
   const prepare = `${command`rm -rf ${repository} && mkdir -p ${`${repository}/lists/partial`} && tar -xmf ${archive} -C ${repository} &&
 echo ${`deb [trusted=yes] file:${repository} ./`} >${`${repository}/sources.list`}`} && ${get} ${command`${options}`} update || exit`;
   const script = (names: readonly string[], more: readonly string[]): string =>
-    `${prepare}${installScript(names, [...options, ...more], "install || exit")}`;
+    `${prepare}${installScript(names, [...options, "--no-remove", ...more], "install || exit")}`;
   return {
     ...apt,
+    failures: {
+      ...apt.failures,
+      conflicting: /Packages need to be removed|held broken packages|Unmet dependencies/,
+    },
     install: (names) => `trap ${quote(command`rm -rf ${folder}`)} EXIT\n${script(names, [])}`,
     repair: (names) => script(names, repairing),
   };

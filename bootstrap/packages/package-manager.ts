@@ -18,6 +18,12 @@ export interface PackageManager {
   readonly install: (names: readonly string[]) => string;
   /** A shell script that reinstalls what an interrupted installation of these packages may have damaged. */
   readonly repair: (names: readonly string[]) => string;
-  /** Output which shows that another process held the lock, or that a package was unavailable. */
-  readonly failures: { readonly locked: RegExp; readonly unavailable: RegExp };
+  /** The output that shows each cause of a failure. */
+  readonly failures: {
+    /** Another process held the lock. */
+    readonly locked: RegExp;
+    readonly unavailable: RegExp;
+    /** An air-gap bundle's packages do not fit the installed ones. */
+    readonly conflicting?: RegExp;
+  };
 }

@@ -124,6 +124,13 @@ function classify(error: CommandError, { failures }: PackageManager, names: read
   if (locked !== undefined) {
     return new KeelsonError("KEELSON_LOCKED", `${what}: ${locked}`, { cause: error });
   }
+  const conflict = failures.conflicting && line(failures.conflicting);
+  if (conflict !== undefined) {
+    const message = `${what}: the bundle's packages do not fit the versions on this host (${conflict})`;
+    const fix =
+      "Preinstall the packages, or bring the host and the computer that creates the bundle to the same patch level";
+    return new KeelsonError("KEELSON_HOST_NO_PACKAGES", message, { fix, cause: error });
+  }
   const unavailable = line(failures.unavailable);
   if (unavailable === undefined) return error;
   return new KeelsonError("KEELSON_HOST_NO_PACKAGES", `${what}: ${unavailable}`, { cause: error });
