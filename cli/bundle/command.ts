@@ -35,7 +35,9 @@ export async function runPush(args: PushArguments, print: Print, signal: AbortSi
   };
   await pushImages(await verified(args, signal), target, onPushed, { onProgress, signal });
   const url = target.prefix === "" ? target.origin : `${target.origin}/v2/${target.prefix}`;
-  print(`For nodes to pull from there, set: registries: { _default: { mirrors: [{ url: "${url}" }] } }`);
+  const mirror = [`url: "${url}"`, ...(["auth", "ca"] as const).filter((key) => key in target)].join(", ");
+  print(`For nodes to pull from there, set: registries: { _default: { mirrors: [{ ${mirror} }] } }`);
+  print("Add the same mirror to every other entry of registries, because _default does not apply to those.");
 }
 
 async function verified({ file, key }: VerifyArguments, signal: AbortSignal): Promise<AirGapBundle> {

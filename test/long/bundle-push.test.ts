@@ -88,7 +88,7 @@ describe("keelson bundle push, to Debian's docker-registry", () => {
     });
   }
 
-  it("pushes tags and digests to where the printed mirror serves them, and uploads no blob twice", async () => {
+  it("pushes tags and digests to where the printed mirror serves them, and uploads nothing twice", async () => {
     const { host, log } = await startRegistry();
 
     const { stdout } = succeed(await push(`http://${host}/edge`));
@@ -101,6 +101,9 @@ describe("keelson bundle push, to Debian's docker-registry", () => {
     assert.equal((await pullWhole(pinned, toolchain)).length, 7);
     succeed(await push(`http://${host}/edge`));
     assert.equal(log.filter((line) => line.includes('"POST ')).length, 8);
+    const manifests = log.flatMap((line) => /"PUT \S+\/manifests\/\S+/.exec(line) ?? []);
+    assert.ok(manifests.length > 0);
+    assert.deepEqual(manifests, [...new Set(manifests)]);
   });
 
   it("logs in at a token service over TLS, and names the fix for a wrong password or an unknown CA", async () => {
@@ -134,8 +137,9 @@ describe("keelson bundle push, to Debian's docker-registry", () => {
       await push(login),
       await push(`${login} --ca ${root}/both.pem`, file, "not the password"),
     ];
-    succeed(await push(`${login} --ca ${root}/both.pem`));
+    const { stdout } = succeed(await push(`${login} --ca ${root}/both.pem`));
 
+    assert.ok(stdout.includes(`{ url: "https://${host}", auth, ca }`));
     assert.match(untrusted.output, /Cannot push image .* is not trusted.*--ca/s);
     assert.match(wrong.output, /Cannot push image .*401.*--password-stdin/s);
     assert.ok(!wrong.output.includes("not the password"));

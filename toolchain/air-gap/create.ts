@@ -58,11 +58,12 @@ export async function createAirGapBundle(
   const staging = resolve(cache, "air-gap", "staging");
   const work = async (): ReturnType<typeof createAirGapBundle> => {
     await mkdir(staging, { recursive: true });
+    // These are small, and fail if apt's sources lack an architecture.
+    const packages = await packagesOf(order, staging, toolchain);
     const images = new ImageCollection();
     const { hosts, files } = await collectHosts(order, images, options, makers);
     // Another run's pull would delete these layers from the cache's own folder for blobs.
     await images.pull(order.images, architectures, { ...toolchain, cache: staging });
-    const packages = await packagesOf(order, staging, toolchain);
     progress("Adding Node, Pulumi, the project and its npm packages");
     const archives = [
       await gzipped(tools.entries, join(staging, "tools.tar.gz"), signal),

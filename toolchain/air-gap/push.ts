@@ -64,7 +64,7 @@ export async function pushImages(
     await push(bundle, destination, target, toolchain).catch((cause: unknown) => {
       if (!(cause instanceof DownloadError)) throw cause;
       throw new DownloadError(`push image "${name}" to "${target.origin}"`, cause.state, {
-        fix: "Check the address, and that the user may push there. Pass --username and --password-stdin to log in, --ca for a private CA, or an http:// address for a registry without TLS",
+        fix: `Check the address, and that the user may push to "${repository}". Harbor needs a project in the address, and Amazon ECR needs the repository to exist. Pass --username and --password-stdin to log in, --ca for a private CA, or an http:// address for a registry without TLS`,
       });
     });
     onPushed(name, `${new URL(target.origin).host}/${repository}:${tag}`);
@@ -110,8 +110,12 @@ async function push(
         });
       done += blob.size;
       if (blob.isManifest) {
-        const reference = blob.digest === root.digest ? tag : blob.digest;
-        await downloader.status(`${base}/manifests/${reference}`, { ...access, ...put(blob.mediaType) });
+        const url = `${base}/manifests/${blob.digest === root.digest ? tag : blob.digest}`;
+        const head = { ...access, method: "HEAD", headers: { accept: blob.mediaType } } as const;
+        const { headers } = await downloader.status(url, head, [404]);
+        // Harbor refuses to write an immutable tag again, even with the same digest.
+        if (headers["docker-content-digest"] !== blob.digest)
+          await downloader.status(url, { ...access, ...put(blob.mediaType) });
         continue;
       }
       const found = await downloader.status(
