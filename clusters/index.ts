@@ -72,6 +72,7 @@ export type {
   GatewayProfile,
   IngressProfile,
   MonitoringProfile,
+  TracesProfile,
   NodePool,
   PodSecurityLevel,
   Profile,

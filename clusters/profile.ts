@@ -34,6 +34,8 @@ export interface Profile {
   readonly secrets?: SecretsProfile;
   /** The Prometheus that scrapes applications. @default - none */
   readonly monitoring?: MonitoringProfile;
+  /** The OpenTelemetry collector that receives the spans of applications. @default - none */
+  readonly traces?: TracesProfile;
   /**
    * How Services are exported to the other clusters of a ClusterSet: by a Multi-Cluster Services API controller (`mcs`),
    * or by NodePorts and records that keelson adds to CoreDNS (`nodePort`). @default - they are not exported
@@ -112,6 +114,18 @@ export interface MonitoringProfile {
   readonly labels: Readonly<Record<string, string>>;
   /** How Prometheus discovers pods: by Prometheus Operator monitors or by pod annotations. @default "monitors" */
   readonly finds?: "monitors" | "annotations";
+}
+
+/** An OpenTelemetry collector, or another OTLP receiver. */
+export interface TracesProfile {
+  /** The base URL of its OTLP/HTTP receiver, such as `http://collector.otel:4318`. */
+  readonly endpoint: string;
+  /** The URL of its OTLP/gRPC receiver, such as `http://collector.otel:4317`. @default - none */
+  readonly grpcEndpoint?: string;
+  /** The namespace of its pods, which NetworkPolicies must allow egress to. @default - it is outside the cluster */
+  readonly namespace?: string;
+  /** The fraction of new traces that workloads record, unless they set their own. @default 1 */
+  readonly sample?: number;
 }
 
 /** The mechanism that exports a Service to the other clusters of a ClusterSet. */

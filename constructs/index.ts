@@ -91,6 +91,7 @@ export type {
   PodProps,
   SideContainer,
   Spread,
+  Traces,
   User,
 } from "./workloads/pod/props.ts";
 export type { NodePort, WebServicePatch, WebServiceProps } from "./workloads/web-service/props.ts";
@@ -166,6 +167,7 @@ export type {
   GatewayProfile,
   IngressProfile,
   MonitoringProfile,
+  TracesProfile,
   NodePool,
   PodSecurityLevel,
   Profile,

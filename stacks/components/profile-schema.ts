@@ -6,6 +6,7 @@ import type {
   NodePool,
   Profile,
   StorageOffer,
+  TracesProfile,
 } from "../../clusters/profile.ts";
 import { eachEntry, properties } from "../../validation/property-names.ts";
 
@@ -33,6 +34,7 @@ export const profileSchema = properties<Profile>(
     lacks: true,
     ingress: properties<IngressProfile>({ className: true, namespace: true, issuer: true }),
     monitoring: properties<MonitoringProfile>({ namespace: true, labels: true, finds: true }),
+    traces: properties<TracesProfile>({ endpoint: true, grpcEndpoint: true, namespace: true, sample: true }),
     storage: eachEntry(properties<StorageOffer>({ storageClass: true, accessModes: true, expandable: true })),
     nodes: eachEntry(
       properties<NodePool>({

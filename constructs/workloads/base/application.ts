@@ -28,6 +28,7 @@ import { canResolveLate, isLate } from "../../values/late.ts";
 import { checkPod } from "../pod/check.ts";
 import { usesOf, variablesOf } from "../pod/env.ts";
 import type { Ports } from "../pod/probes.ts";
+import { checkCollectorEgress, planSpanExport, type SpanExport } from "../pod/traces.ts";
 import { checkRbac } from "../rbac/check.ts";
 import { apiServerPeer } from "../rbac/api-server-egress.ts";
 import type { ImportedService } from "../../networking/uses/props.ts";
@@ -59,6 +60,7 @@ export abstract class Application extends Construct implements CallerReference {
   readonly #from: AllowedPeer<Caller>[];
   readonly #to: AllowedPeer<Peer | NodePorts>[] | undefined;
   readonly #scrapers: AllowedPeer<Caller>[] = [];
+  readonly #spans: SpanExport | undefined;
 
   protected constructor(scope: Construct, id: string, plan: Blueprint) {
     super(scope, id);
@@ -79,6 +81,8 @@ export abstract class Application extends Construct implements CallerReference {
       checkLabelName(draft, name === undefined ? "id" : "name", identity.name, plan.longestName);
     }
     checkPlan(draft, plan, this.#profile);
+    this.#spans = planSpanExport(draft, plan.props, identity, this.#profile.traces);
+    if (this.#spans !== undefined) this.allowTo(this.#spans.peer);
     checkRbac(draft, plan.props.rights, { minor: this.#profile.kubernetes, namespace: this.namespace });
     if (plan.isExported) checkExport(draft, this.#profile, this.name, this.namespace);
     addExceptions(this, externalClaimExceptions(plan.props));
@@ -147,7 +151,8 @@ export abstract class Application extends Construct implements CallerReference {
    */
   #scrape(identity: Identity, scraped: ScrapedPort | undefined): Pick<Context, "pods" | "podMonitor"> {
     const { ports } = this;
-    if (scraped === undefined) return { pods: { ports, annotations: {} }, podMonitor: undefined };
+    const env = this.#spans?.env ?? {};
+    if (scraped === undefined) return { pods: { ports, env, annotations: {} }, podMonitor: undefined };
     const { monitoring } = this.#profile;
     const isNew = scraped.name === "metrics" && !Object.values(ports).includes(scraped.number);
     const all = isNew ? { ...ports, metrics: scraped.number } : ports;
@@ -157,7 +162,7 @@ export abstract class Application extends Construct implements CallerReference {
     const isAnnotated = monitoring?.finds === "annotations";
     const isMonitored = monitoring !== undefined && !isAnnotated;
     return {
-      pods: { ports: all, annotations: isAnnotated ? scrapeAnnotations(scraped) : {} },
+      pods: { ports: all, env, annotations: isAnnotated ? scrapeAnnotations(scraped) : {} },
       podMonitor: isMonitored ? () => podMonitorOf(identity, scraped, monitoring) : undefined,
     };
   }
@@ -203,6 +208,7 @@ export abstract class Application extends Construct implements CallerReference {
     checkConfigReferences(late, this.#plan.props, this.namespace);
     checkClaims(late, this.#plan.props, { profile: profileOf(this), namespace: this.namespace });
     if (this.#to !== undefined) checkUnrestrictedEgress(late, this.#plan.props, this.#profile);
+    if (this.#to !== undefined && this.#spans !== undefined) checkCollectorEgress(late, this.#spans);
     this.#findImports(late);
     for (const [fieldPath, value] of variablesOf(this.#plan.props)) {
       if (!isLate(value) || canResolveLate(this)) continue;

@@ -41,7 +41,7 @@ export function deploymentObjects(
 }
 
 function deploymentOf(
-  { draft, identity, profile, pods: { ports, annotations } }: Context,
+  { draft, identity, profile, pods: { ports, annotations, env } }: Context,
   props: DeploymentProps & Scale,
   pods: Pick<PodPlan, "probes" | "drains" | "spread">,
 ): Deployment {
@@ -55,6 +55,7 @@ function deploymentOf(
       path: deploymentPodPath,
       ports,
       annotations,
+      env,
       // Grouping by pod-template-hash keeps old pods from skewing the spread during a rolling update.
       spread: { given: props.spread, countBy: ["pod-template-hash"] },
       ...pods,

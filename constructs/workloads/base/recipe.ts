@@ -8,7 +8,7 @@ import type { NetworkPolicy } from "../../kubernetes/types.ts";
 import type { Ports } from "../pod/probes.ts";
 import { withDefaults } from "./defaults.ts";
 import type { Metrics } from "./metrics.ts";
-import type { PodProps } from "../pod/props.ts";
+import type { Env, PodProps } from "../pod/props.ts";
 
 /** Properties shared by all workloads. */
 export interface ApplicationProps extends PodProps {
@@ -66,11 +66,13 @@ export interface Context {
   readonly networkPolicy: () => NetworkPolicy;
   /** The cluster profile. It is final at synthesis, and usually set earlier. */
   readonly profile: () => Profile;
-  /** What the pod template needs for metrics scraping. */
+  /** What the pod template needs for metrics and traces. */
   readonly pods: {
     /** The main container's ports, including the metrics port. */
     readonly ports: Ports;
     readonly annotations: Readonly<Record<string, string>>;
+    /** Additional variables for the main container. */
+    readonly env: Env;
   };
   /** Undefined unless the cluster discovers targets through PodMonitors. */
   readonly podMonitor: Render | undefined;

@@ -36,6 +36,7 @@ export const podProperties: Readonly<Record<keyof PodProps, true>> = {
   priority: true,
   nodes: true,
   shutdownSeconds: true,
+  traces: true,
   name: true,
   allow: true,
 };

@@ -5,7 +5,7 @@ import { type ConfigSource, isConfigValue } from "../../config/source.ts";
 import { containerOf, type ContainerPlan } from "./container.ts";
 import { digestOf } from "./env.ts";
 import { type Ports, probesOf } from "./probes.ts";
-import type { PodProps, SideContainer, Spread } from "./props.ts";
+import type { Env, PodProps, SideContainer, Spread } from "./props.ts";
 import { claimVolumesOf, mountsOf } from "../../storage/mounts.ts";
 import { nodesOf, spreadOf } from "./scheduling.ts";
 
@@ -19,6 +19,8 @@ export interface PodPlan {
   readonly ports: Ports;
   /** Pod annotations, in addition to the config hashes. @default - none */
   readonly annotations?: Readonly<Record<string, string>>;
+  /** Variables for the main container, which its own `env` overrides. */
+  readonly env: Env;
   /** The main container's probes. */
   readonly probes: Pick<Container, "readinessProbe" | "livenessProbe" | "startupProbe">;
   /**
@@ -133,11 +135,18 @@ function mainContainer(plan: PodPlan, props: PodProps): Container {
       : { sleep: { seconds: drainSeconds } };
   const leave = { lifecycle: { preStop } };
   return {
-    ...containerOf(own, props),
+    ...containerOf(own, withVariables(props, plan.env)),
     ...plan.probes,
     ...(plan.drains !== false &&
       draft.withDefault(path, undefined, leave, "load balancers remove the pod before it receives SIGTERM")),
   };
+}
+
+/** The added variables come first, so that the container's own can refer to them with $(NAME). */
+function withVariables(props: PodProps, added: Env): PodProps {
+  const { env = {} } = props;
+  const missing = Object.entries(added).filter(([name]) => !Object.hasOwn(env, name));
+  return missing.length === 0 ? props : { ...props, env: { ...Object.fromEntries(missing), ...env } };
 }
 
 type Group = "sidecars" | "init" | "containers";

@@ -139,6 +139,14 @@ export interface PodProps extends ContainerProps {
    */
   readonly shutdownSeconds?: number;
   /**
+   * Points the main container's OpenTelemetry SDK at the cluster's collector with the `OTEL_*` variables, and allows
+   * egress to the collector. The application must include the SDK.
+   *
+   * @default false
+   * @see https://opentelemetry.io/docs/specs/otel/configuration/sdk-environment-variables/
+   */
+  readonly traces?: boolean | Traces;
+  /**
    * The name of the Kubernetes objects. Set it to keep the name stable when you rename or move the construct.
    *
    * @default - the construct ids below the chart, joined with `-`
@@ -170,6 +178,19 @@ export interface Nodes {
  * Pending (`"required"`), or not at all (`"none"`).
  */
 export type Spread = "preferred" | "required" | "none";
+
+/** How a workload exports OpenTelemetry spans. */
+export interface Traces {
+  /**
+   * The fraction of the traces that start in this workload to record, from 0 to 1. A request that is already part of a
+   * trace is recorded if its caller recorded it.
+   *
+   * @default - the profile's `traces.sample`, or else 1
+   */
+  readonly sample?: number;
+  /** The OTLP transport of the application's exporter. @default "http/protobuf" */
+  readonly protocol?: "http/protobuf" | "grpc";
+}
 
 /**
  * Environment variables by name. A value is a string, a late value, a Downward API field, or a key of a `Config` or
