@@ -1,5 +1,5 @@
 import type { Chart } from "cdk8s";
-import type { GatewayImplementation, PodSecurityLevel, Profile } from "../clusters/profile.ts";
+import type { GatewayImplementation, PodSecurityLevel, Profile, TracesProfile } from "../clusters/profile.ts";
 import type { Late } from "../constructs/index.ts";
 import type { Problem } from "../errors.ts";
 import type { ExtraImage } from "../toolchain/image-recipes.ts";
@@ -68,6 +68,8 @@ export interface PlatformCluster extends TrafficSource {
 export interface PlatformContext extends PlatformCluster {
   readonly hasLoadBalancer: boolean;
   readonly hasMonitoring: boolean;
+  /** The collector of the traces add-on, if that is enabled. */
+  readonly traces: TracesProfile | undefined;
   /** The implementation that serves the gateway's address, if there is a gateway. */
   readonly gateway: GatewayImplementation;
   /** The full name of an image, after the overrides of `platform.images`. */

@@ -2,6 +2,7 @@ import type { AddOn, AddOnPlan, PlatformCluster, PlatformContext } from "./add-o
 import { defaultImplementation } from "./gateway/options.ts";
 import { imageName, imageOverride, type PlatformImages } from "./images.ts";
 import { type AddOnArgs, type AddOnKey, addOns } from "./registry.ts";
+import { collectorProfile } from "./traces/index.ts";
 
 /** The add-ons of a platform, and the settings that apply to all of them. */
 export interface PlatformSpec<Secret = unknown> extends AddOnArgs<Secret> {
@@ -40,6 +41,7 @@ export function planAddOns(spec: PlatformSpec, cluster: PlatformCluster): readon
     image: (image) => imageName(image, spec.images),
     gateway: implementation,
     hasMonitoring: Boolean(spec.monitoring),
+    traces: spec.traces ? collectorProfile(spec.traces === true ? {} : spec.traces) : undefined,
     hasLoadBalancer: Boolean(spec.loadBalancer),
   };
   return enabledAddOns(spec).map(({ key, addOn, options }) => {

@@ -14,6 +14,8 @@ import type { MonitoringOptions } from "./monitoring/options.ts";
 import { rollouts } from "./rollouts/index.ts";
 import { storage } from "./storage/index.ts";
 import type { StorageOptions } from "./storage/options.ts";
+import { traces } from "./traces/index.ts";
+import type { TracesOptions } from "./traces/options.ts";
 
 /** The add-ons that a program can enable. `Secret` is the type in which it passes secret strings. */
 export interface AddOnArgs<Secret> {
@@ -59,6 +61,14 @@ export interface AddOnArgs<Secret> {
   /** Installs VictoriaLogs, which stores the logs of all pods and makes them searchable. @default false */
   readonly logs?: boolean | DatabaseOptions;
   /**
+   * Installs Jaeger, which receives the OpenTelemetry spans of the gateway and of workloads with `traces`. It keeps the
+   * newest traces in memory, or forwards them to `endpoint`.
+   * @default false
+   * @example
+   * traces: { sample: 0.1, endpoint: "https://otlp.example.com", headers: { Authorization: token } }
+   */
+  readonly traces?: boolean | TracesOptions<Secret>;
+  /**
    * Installs Flagger, which runs the `canary()` and `blueGreen()` rollouts of services. It requires `gateway` and
    * `monitoring`.
    * @default false
@@ -77,5 +87,6 @@ export const addOns: { readonly [Key in AddOnKey]: AddOn<Extract<AddOnArgs<unkno
   metrics,
   monitoring,
   logs,
+  traces,
   rollouts,
 };

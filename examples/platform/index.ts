@@ -11,6 +11,7 @@ const lab = new LocalCluster("lab", {
     metrics: true,
     monitoring: true,
     logs: true,
+    traces: true,
     rollouts: true,
   },
 });

@@ -16,6 +16,7 @@ describe("The add-ons of a platform", () => {
     metrics: true,
     monitoring: true,
     logs: true,
+    traces: true,
     rollouts: true,
   };
   const plans = planAddOns({ ...all, loadBalancer: true }, smallCluster);

@@ -22,6 +22,7 @@ function everyAddOn(images: PlatformImages = {}): readonly AddOnPlan[] {
     metrics: true,
     monitoring: true,
     logs: true,
+    traces: true,
     rollouts: true,
     gateway: { next: "contour" },
     certificates: { acme: { email: "ops@example.com" } },
