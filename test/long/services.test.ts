@@ -1,0 +1,14 @@
+import { describeLong } from "../support/long.ts";
+import { ServicesLab } from "../support/services-lab.ts";
+import { describeTraces } from "../support/traces-cases.ts";
+
+/** The tests of each scenario in test/e2e/programs/services/. TEST_SCENARIOS=a,b selects some of them. */
+const suites: Readonly<Record<string, (lab: ServicesLab) => void>> = {
+  traces: describeTraces,
+};
+
+describeLong("Services behind one gateway", () => {
+  const names = process.env["TEST_SCENARIOS"]?.split(",") ?? Object.keys(suites);
+  const lab = new ServicesLab(names);
+  for (const name of names) suites[name]?.(lab);
+});
