@@ -43,7 +43,7 @@ export interface Profile {
   readonly clusterSet?: ClusterSetImplementation;
   /** The cluster's DNS domain. @default "cluster.local" */
   readonly dnsDomain?: string;
-  /** The service mesh that injects sidecars. @default - none */
+  /** The service mesh that is installed. It provides `mtls` and `resilience`, and NetworkPolicies allow its ports. @default - none */
   readonly mesh?: "istio" | "linkerd";
 }
 
@@ -62,6 +62,8 @@ export interface GatewayProfile {
   readonly className?: string;
   /** The implementation whose custom resources provide features that the Gateway API lacks. @default - none */
   readonly implementation?: GatewayImplementation;
+  /** The proxies' port for each WebService with `resilience`, by `<namespace>/<name>`. The gateway add-on sets it. @default - none */
+  readonly services?: Readonly<Record<string, number>>;
   /** During a migration, the Gateway that will replace this one. Routes are rendered for both. @default - none */
   readonly next?: Omit<GatewayProfile, "next">;
 }

@@ -27,6 +27,7 @@ export const profileSchema = properties<Profile>(
       proxies: true,
       className: true,
       implementation: true,
+      services: true,
       next: true,
     }),
     certificates: properties<CertificatesProfile>({ issuer: true, httpChallenge: true }),
