@@ -116,6 +116,11 @@ export interface MonitoringProfile {
   readonly labels: Readonly<Record<string, string>>;
   /** How Prometheus discovers pods: by Prometheus Operator monitors or by pod annotations. @default "monitors" */
   readonly finds?: "monitors" | "annotations";
+  /**
+   * Whether it loads rules and dashboards from labelled ConfigMaps, as the monitoring add-on does. Otherwise rules are
+   * rendered as PrometheusRules. @default false
+   */
+  readonly loadsConfigMaps?: boolean;
 }
 
 /** An OpenTelemetry collector, or another OTLP receiver. */

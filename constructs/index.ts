@@ -175,3 +175,7 @@ export type {
   StorageIntent,
   StorageOffer,
 } from "../clusters/profile.ts";
+export type { WorkloadAlert, WorkloadAlerts } from "./monitoring/alerts.ts";
+export { Dashboard, type DashboardPanel, type DashboardProps } from "./monitoring/dashboard.ts";
+export type { Query } from "./monitoring/query.ts";
+export type { LatencyObjective, Slo, SloObjectives } from "./monitoring/slo.ts";

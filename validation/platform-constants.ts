@@ -18,3 +18,14 @@ export const gatewayNamespace = "keelson-gateway";
 
 /** Kubernetes' label for a node that gets no load balancer traffic. The gateway's DaemonSet leaves such a node. */
 export const noLoadBalancerLabel = "node.kubernetes.io/exclude-from-external-load-balancers";
+
+/** The upper bounds of the gateway's latency histogram. An SLO can count only the requests below one of them. */
+export const latencyBucketsMs = [
+  10, 25, 50, 100, 200, 250, 300, 500, 1000, 2500, 5000, 10_000, 60_000,
+] as const;
+
+/** The ConfigMaps that the monitoring add-on loads from all namespaces: a label, and the data key for each of its values. */
+export const monitoringConfigMaps = {
+  label: "keelson.dev/monitoring",
+  keys: { rules: "rules.yaml", dashboard: "dashboard.json" },
+} as const;

@@ -34,8 +34,13 @@ export const profileSchema = properties<Profile>(
     rollouts: properties<Profile["rollouts"]>({ namespace: true }),
     lacks: true,
     ingress: properties<IngressProfile>({ className: true, namespace: true, issuer: true }),
-    monitoring: properties<MonitoringProfile>({ namespace: true, labels: true, finds: true }),
     traces: properties<TracesProfile>({ endpoint: true, grpcEndpoint: true, namespace: true, sample: true }),
+    monitoring: properties<MonitoringProfile>({
+      namespace: true,
+      labels: true,
+      finds: true,
+      loadsConfigMaps: true,
+    }),
     storage: eachEntry(properties<StorageOffer>({ storageClass: true, accessModes: true, expandable: true })),
     nodes: eachEntry(
       properties<NodePool>({

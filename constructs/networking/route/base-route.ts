@@ -24,6 +24,8 @@ export interface RouteKind<Rule> {
   readonly checkPlan?: (draft: Draft, plan: RoutePlan<Rule>, profile: Profile) => void;
   /** Called only after validation, so the profile has a gateway or an ingress controller. */
   readonly render: (plan: RoutePlan<Rule>, profile: Profile) => RouteObjects;
+  /** Adds the monitoring of a valid route. */
+  readonly observe?: (route: Construct, draft: Draft, plan: RoutePlan<Rule>) => void;
 }
 
 interface CommonRouteProps<Rule> {
@@ -55,7 +57,7 @@ export abstract class BaseRoute<
     reportDraft(this, draft, () => objects.findLost());
     if (draft.hasErrors) return;
     const rules = props.rules ?? [{ to: props.to } as Rule];
-    const hosts = typeof props.host === "string" ? [props.host] : props.host;
+    const hosts = [props.host].flat();
     const plan = { name, labels, namespace, hosts, rules, tls: props.tls ?? false };
     // The next gateway's profile keeps `next`, which signals that a gateway migration is in progress.
     const next = profile.gateway?.next;
@@ -68,6 +70,7 @@ export abstract class BaseRoute<
     this.#relate(made, rules);
     this.#grant(plan, how.kind);
     for (const proxies of new Set(profiles.map(proxyNamespaceOf))) this.#open(rules, proxies);
+    how.observe?.(this, draft, plan);
   }
 
   /** Orders the objects, so that a route is applied only after the objects it refers to. */

@@ -4,6 +4,7 @@ import type { Exception } from "../../core/finding.ts";
 import type { Patch } from "../../core/patch/user-patch.ts";
 import type { Ingress } from "../../kubernetes/types.ts";
 import type { GRPCRoute, HTTPRoute } from "../../kubernetes/types-custom.ts";
+import type { Slo } from "../../monitoring/slo.ts";
 
 /** Properties of a `Route`: a host, and either `to` or `rules`. */
 export type RouteProps = RouteOptions & Targets<RouteRule>;
@@ -12,6 +13,8 @@ export type RouteProps = RouteOptions & Targets<RouteRule>;
 export interface RouteOptions extends CommonOptions {
   /** Timeouts, retries, circuit breaking and rate limiting at the gateway. @default - the gateway's defaults */
   readonly resilience?: Resilience;
+  /** Availability and latency objectives, with alerts when their error budgets burn too fast. @default - none */
+  readonly slo?: Slo;
   /** Patches the rendered objects, for fields that have no property. @default - no patches */
   readonly patch?: RoutePatch;
 }

@@ -5,6 +5,7 @@ import { checkGrpcRule, checkHttpRule, checkIngress, checkRoute } from "./check.
 import { checkPaths } from "./check-path.ts";
 import { checkProxy, needsProxy } from "./contour.ts";
 import { httpObjects } from "./http-objects.ts";
+import { observeRoute } from "./observe.ts";
 import type { GrpcRouteProps, GrpcRouteRule, RouteProps, RouteRule } from "./props.ts";
 import { grpcRouteOf } from "./render.ts";
 import { checkResilience } from "./resilience.ts";
@@ -32,7 +33,7 @@ export class Route extends BaseRoute<RouteRule> {
           (path, rule) => {
             checkHttpRule(draft, path, rule);
           },
-          ["resilience"],
+          ["resilience", "slo"],
         );
         if (draft.hasErrors) return;
         checkRouteSupport(draft, profile, namespace, targetsIn(props));
@@ -51,6 +52,9 @@ export class Route extends BaseRoute<RouteRule> {
         for (const released of rolloutBackends(plan.rules)) checkRolloutBackend(draft, released, route);
       },
       render: (plan, profile) => httpObjects(plan, profile, props.resilience),
+      observe: (route, draft, plan) => {
+        observeRoute(route, draft, plan, props.slo);
+      },
     });
   }
 }

@@ -24,6 +24,7 @@ import { checkPatches, PatchedObject } from "../../core/manifest.ts";
 import { addAllowedPeer, type AllowedPeer } from "../../networking/network-policy-rules.ts";
 import { profileOf } from "../../core/profile.ts";
 import type { NetworkPolicy } from "../../kubernetes/types.ts";
+import { addAlerts } from "../../monitoring/alerts.ts";
 import { canResolveLate, isLate } from "../../values/late.ts";
 import { checkPod } from "../pod/check.ts";
 import { usesOf, variablesOf } from "../pod/env.ts";
@@ -89,6 +90,7 @@ export abstract class Application extends Construct implements CallerReference {
     reportDraft(this, draft, () => this.#checkAtSynthesis());
     if (draft.hasErrors) return;
     this.#build(draft, identity);
+    addAlerts(this, draft, identity, plan.props.alerts);
     this.ports = podPortsOf(this.#objects, plan.ports);
     this.servicePorts = servicePortsOf(this.#objects, this.ports, plan.servicePorts);
     this.port = Object.values(this.ports)[0];

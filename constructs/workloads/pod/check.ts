@@ -37,6 +37,7 @@ export const podProperties: Readonly<Record<keyof PodProps, true>> = {
   nodes: true,
   shutdownSeconds: true,
   traces: true,
+  alerts: true,
   name: true,
   allow: true,
 };

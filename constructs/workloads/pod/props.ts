@@ -1,3 +1,4 @@
+import type { WorkloadAlerts } from "../../monitoring/alerts.ts";
 import type { ConfigSource, ConfigValue } from "../../config/source.ts";
 import type { Exception } from "../../core/finding.ts";
 import type { Size, SizeName } from "../../core/size.ts";
@@ -138,6 +139,8 @@ export interface PodProps extends ContainerProps {
    * @see https://kubernetes.io/docs/concepts/workloads/pods/pod-lifecycle/#pod-termination
    */
   readonly shutdownSeconds?: number;
+  /** Prometheus alerting rules by name, which are deployed and removed with the workload. @default - none */
+  readonly alerts?: WorkloadAlerts;
   /**
    * Points the main container's OpenTelemetry SDK at the cluster's collector with the `OTEL_*` variables, and allows
    * egress to the collector. The application must include the SDK.

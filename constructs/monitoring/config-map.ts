@@ -1,0 +1,18 @@
+import { monitoringConfigMaps } from "../../validation/platform-constants.ts";
+import type { Identity } from "../core/identity.ts";
+import type { ConfigMap } from "../kubernetes/types.ts";
+
+/** Renders a ConfigMap that the monitoring add-on loads. */
+export function loadedConfigMap(
+  { name, labels }: Pick<Identity, "name" | "labels">,
+  kind: keyof typeof monitoringConfigMaps.keys,
+  content: object,
+): ConfigMap {
+  const { label, keys } = monitoringConfigMaps;
+  return {
+    apiVersion: "v1",
+    kind: "ConfigMap",
+    metadata: { name, labels: { ...labels, [label]: kind } },
+    data: { [keys[kind]]: JSON.stringify(content, undefined, 2) },
+  };
+}
