@@ -50,7 +50,7 @@ export function jaegerConfig(options: TracesOptions<unknown>, host = ""): object
 
 type Components = Readonly<Record<"extensions" | "processors" | "exporters", object>>;
 
-/** There is no memory_limiter here. Only a new trace evicts an old one, so a full store would refuse spans for ever. */
+/** There is no memory_limiter here. Only a new trace evicts an old one, so a full store would refuse spans forever. */
 function storing(options: TracesOptions<unknown>, host: string): Components {
   const { maxTraces = memoryOf(options) * tracesPerMebibyte } = options;
   return {
@@ -72,7 +72,11 @@ function storing(options: TracesOptions<unknown>, host: string): Components {
 /** While the endpoint is down, spans are queued and retried until the memory_limiter refuses new ones. */
 function forwarding(options: TracesOptions<unknown>): Components {
   const names = Object.keys(options.headers ?? {});
-  const headers = Object.fromEntries(names.map((name, index) => [name, `\${env:${headerVariable(index)}}`]));
+  // A lone reference is parsed as YAML, and a number such as a tenant ID would then be rejected. Followed by a second,
+  // empty reference, it remains a string.
+  const headers = Object.fromEntries(
+    names.map((name, index) => [name, `\${env:${headerVariable(index)}}\${env:UNSET:-}`]),
+  );
   return {
     extensions: {},
     processors: {
