@@ -1,8 +1,8 @@
 import type { Chart } from "cdk8s";
 import type { Profile } from "../../clusters/profile.ts";
-import { HelmChart, type HelmChartProps, RawObject } from "../../constructs/index.ts";
-import { isPlainObject } from "../../validation/is-record.ts";
+import { HelmChart, RawObject } from "../../constructs/index.ts";
 import type { ImageName } from "../images.ts";
+import { chartProps } from "../upstream-chart.ts";
 import type { CloudAddOnKey, CloudChartOptions } from "./options.ts";
 import type { CloudTarget } from "./target.ts";
 import { type Installation, settingsSecret, type VendorChart, type VendorImages } from "./vendor.ts";
@@ -38,10 +38,8 @@ export function install(
     vendor.render(scope, (name) => images[name] as ImageName, installation);
     return;
   }
-  const values = merge(vendor.values(installation), options.values ?? {});
   const { objects } = new HelmChart(scope, vendor.chart, {
-    ...sourceOf(vendor, options),
-    values,
+    ...chartProps(vendor, vendor.values(installation), options),
     allow: vendor.allow ?? [],
   });
   // A chart with invalid properties has no objects, and reports them itself.
@@ -64,26 +62,4 @@ export function inapplicableOptions(
       .filter((name) => !known.includes(name))
       .map((name) => [`images.${name}`, `the containers are ${known.join(", ")}`] as const),
   ];
-}
-
-function sourceOf(
-  pinned: VendorChart,
-  { chart, repo, version }: CloudChartOptions,
-): Pick<HelmChartProps, "chart" | "repo" | "version"> {
-  if (chart === undefined)
-    return { chart: pinned.chart, repo: repo ?? pinned.repo, version: version ?? pinned.version };
-  const isRemote = repo !== undefined || chart.startsWith("oci://");
-  const wanted = version ?? (isRemote ? pinned.version : undefined);
-  return { chart, ...(repo !== undefined && { repo }), ...(wanted !== undefined && { version: wanted }) };
-}
-
-type Values = Readonly<Record<string, unknown>>;
-
-/** Merges as Helm merges values files. */
-function merge(base: Values, overrides: Values): Values {
-  const entries = Object.entries(overrides).map(([key, value]) => {
-    const former = base[key];
-    return [key, isPlainObject(former) && isPlainObject(value) ? merge(former, value) : value] as const;
-  });
-  return { ...base, ...Object.fromEntries(entries) };
 }

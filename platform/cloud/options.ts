@@ -1,3 +1,5 @@
+import type { ChartOptions } from "../upstream-chart.ts";
+
 /** The keys of the add-ons that can be set to `"cloud"`. */
 export type CloudAddOnKey = "storage" | "loadBalancer";
 
@@ -27,15 +29,7 @@ export interface CloudOptions<Secret = unknown> {
 }
 
 /** Changes how the vendor's chart is installed. */
-export interface CloudChartOptions {
-  /** A local folder or archive, an `oci://` reference, or a chart in `repo`, as for `HelmChart`. @default - the vendor's */
-  readonly chart?: string;
-  /** Another chart repository, such as a mirror. @default - the vendor's, unless `chart` is set */
-  readonly repo?: string;
-  /** Another version of the chart. @default - the version that this keelson release pins */
-  readonly version?: string;
-  /** Values that are merged over keelson's. Lists are replaced. @default {} */
-  readonly values?: Readonly<Record<string, unknown>>;
+export interface CloudChartOptions extends ChartOptions {
   /** For Google, which publishes no charts: replaces images, by the names of their containers. @default {} */
   readonly images?: Readonly<Record<string, `${string}:${string}`>>;
   /** Text that is appended to the controller's `cloud.conf`, if it has one. It overrides earlier lines. @default "" */

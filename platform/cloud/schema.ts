@@ -1,13 +1,10 @@
-import { anything, anyText, object, record, text } from "../../validation/schema.ts";
+import { anyText, object, record, text } from "../../validation/schema.ts";
 import { nonEmptyText, secretText } from "../common-options.ts";
 import { pinnedImage } from "../images.ts";
+import { chartProperties } from "../upstream-chart.ts";
 
-// HelmChart validates the source of a chart.
 const chart = {
-  chart: text(/./, "a path, a name or an oci:// reference", { secret: true }),
-  repo: anything,
-  version: anything,
-  values: record(anyText, anything),
+  ...chartProperties,
   images: record(anyText, pinnedImage),
   config: anyText,
 };
