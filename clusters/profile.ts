@@ -26,6 +26,11 @@ export interface Profile {
   readonly certificates?: CertificatesProfile;
   /** The namespace of the Flagger MetricTemplates that canary analysis uses. @default - Flagger is not installed */
   readonly rollouts?: { readonly namespace: string };
+  /**
+   * The namespace of the CloudNativePG operator, and whether its Barman Cloud plugin is installed for backups.
+   * @default - the operator is not installed
+   */
+  readonly postgres?: { readonly namespace: string; readonly backups?: boolean };
   /** How the API server names the groups of OIDC tokens. A `Tenant` binds its groups with this prefix too. @default - no OIDC */
   readonly oidc?: { readonly groupsPrefix: string };
   /** Capabilities that the cluster is known to lack. Objects that need one get a warning. @default [] */

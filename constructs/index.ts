@@ -121,6 +121,16 @@ export type {
   TenantProps,
 } from "./tenant/props.ts";
 export { Tenant } from "./tenant/tenant.ts";
+export { Postgres } from "./postgres/postgres.ts";
+export type {
+  PostgresArchive,
+  PostgresBackup,
+  PostgresBucketAccess,
+  PostgresPatch,
+  PostgresProps,
+  PostgresRestore,
+  PostgresVersion,
+} from "./postgres/props.ts";
 export type {
   MountedVolume,
   OwnVolume,

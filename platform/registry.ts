@@ -11,6 +11,7 @@ import { logs } from "./logs/index.ts";
 import { metrics } from "./metrics/index.ts";
 import { monitoring } from "./monitoring/index.ts";
 import type { MonitoringOptions } from "./monitoring/options.ts";
+import { postgres, type PostgresOptions } from "./postgres/index.ts";
 import { rollouts } from "./rollouts/index.ts";
 import { storage } from "./storage/index.ts";
 import type { StorageOptions } from "./storage/options.ts";
@@ -74,6 +75,13 @@ export interface AddOnArgs<Secret> {
    * @default false
    */
   readonly rollouts?: boolean;
+  /**
+   * Installs CloudNativePG, which runs the databases of `Postgres` constructs, and its backup plugin. The plugin requires
+   * `certificates`.
+   * @default false
+   * @see https://cloudnative-pg.io/docs/
+   */
+  readonly postgres?: boolean | PostgresOptions;
 }
 
 export type AddOnKey = keyof AddOnArgs<unknown>;
@@ -89,4 +97,5 @@ export const addOns: { readonly [Key in AddOnKey]: AddOn<Extract<AddOnArgs<unkno
   logs,
   traces,
   rollouts,
+  postgres,
 };

@@ -34,7 +34,8 @@ interface StorageAmount {
   readonly accessMode?: AccessMode;
 }
 
-type StorageChoice =
+/** A portable class or the name of a StorageClass, but not both. */
+export type StorageChoice =
   | {
       /**
        * A portable class such as `"fast"` or `"shared"`, which the cluster profile maps to a StorageClass.

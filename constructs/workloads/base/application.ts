@@ -12,6 +12,7 @@ import {
   type Caller,
   type CallerReference,
   checkPeers,
+  isWorkload,
   type NodePorts,
   type Peer,
 } from "../../networking/access.ts";
@@ -181,12 +182,12 @@ export abstract class Application extends Construct implements CallerReference {
 
   #updatePeerPolicies(): void {
     for (const { peer } of this.#from) if (peer instanceof Application) peer.allowTo(this as AppReference);
-    for (const { peer } of this.#to ?? []) if (peer instanceof Application) peer.allowFrom(this);
+    for (const { peer } of this.#to ?? []) if (isWorkload(peer)) peer.allowFrom?.(this);
     for (const [, dependency] of usesOf(this.#plan.props)) {
       if (isImported(dependency)) this.#openImport(dependency);
       for (const { peer, ports } of resolve(dependency).peers) {
         this.allowTo(peer, ports);
-        if (peer instanceof Application) peer.allowFrom(this, ports);
+        if (isWorkload(peer)) peer.allowFrom?.(this, ports);
       }
     }
   }

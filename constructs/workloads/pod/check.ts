@@ -215,7 +215,8 @@ function findFileName(draft: Draft, path: string, { keys = [], objectName }: Con
   });
 }
 
-function checkNodes(draft: Draft, nodes: unknown): void {
+/** Validates `nodes`. */
+export function checkNodes(draft: Draft, nodes: unknown): void {
   if (nodes === undefined || !checkIsObject(draft, "nodes", nodes, "{ labels, tolerate }")) return;
   const { labels = {}, tolerate = [] } = nodes as Readonly<Record<string, unknown>>;
   checkProperties(draft, "nodes", nodes, ["labels", "tolerate"]);

@@ -1,0 +1,114 @@
+import type { Draft } from "../core/draft.ts";
+import type { Identity } from "../core/identity.ts";
+import { retentionAnnotations } from "../storage/claim.ts";
+import { digestOf } from "../values/digest.ts";
+import { isLate } from "../values/late.ts";
+import type { OperatorResource, PostgresArchive, PostgresBackup, PostgresProps } from "./props.ts";
+
+/** The name under which the operator knows the Barman Cloud plugin. */
+const plugin = "barman-cloud.cloudnative-pg.io";
+
+export const credentialKeys = {
+  accessKeyId: "AWS_ACCESS_KEY_ID",
+  secretAccessKey: "AWS_SECRET_ACCESS_KEY",
+} as const;
+
+/** Returns where a database writes its backups, or undefined if it has none. */
+export function archiveOf(name: string, props: PostgresProps): PostgresArchive | undefined {
+  if (props.backup === undefined) return undefined;
+  const { to, folder = defaultFolder(name, props), credentials, endpoint, region } = props.backup;
+  return {
+    url: to,
+    folder,
+    credentials,
+    ...(endpoint !== undefined && { endpoint }),
+    ...(region !== undefined && { region }),
+  };
+}
+
+/** Returns the backups from which a database is restored, or undefined if there are none. */
+export function sourceOf({ restore }: PostgresProps): PostgresArchive | undefined {
+  return restore && ("archive" in restore.from ? restore.from.archive : restore.from);
+}
+
+/** Returns the Cluster's reference to the ObjectStore of `backup` or `restore`. */
+export function pluginOf(name: string, use: "backup" | "restore", { folder }: PostgresArchive): object {
+  return { name: plugin, parameters: { barmanObjectName: `${name}-${use}`, serverName: folder } };
+}
+
+/** Renders the ObjectStore of `backup` or `restore`. A retained Cluster still needs it, so it is retained too. */
+export function objectStoreOf(
+  { name, labels }: Identity,
+  use: "backup" | "restore",
+  { url, endpoint, region, credentials }: PostgresArchive,
+  { whenDeleted, keepDays }: Pick<PostgresProps, "whenDeleted"> & Pick<PostgresBackup, "keepDays">,
+): OperatorResource {
+  const s3Credentials =
+    credentials === "iam"
+      ? { inheritFromIAMRole: true }
+      : Object.fromEntries(
+          Object.entries(credentialKeys).map(([field, key]) => [
+            field,
+            { name: credentials.objectName, key },
+          ]),
+        );
+  return {
+    apiVersion: "barmancloud.cnpg.io/v1",
+    kind: "ObjectStore",
+    metadata: { name: `${name}-${use}`, labels, ...retentionAnnotations(whenDeleted) },
+    spec: {
+      configuration: {
+        destinationPath: url,
+        ...(endpoint !== undefined && { endpointURL: endpoint }),
+        s3Credentials,
+        wal: { compression: "gzip", maxParallel: 4 },
+        data: { compression: "gzip" },
+      },
+      ...(keepDays !== undefined && { retentionPolicy: `${keepDays}d` }),
+      ...(region !== undefined && {
+        instanceSidecarConfiguration: { env: [{ name: "AWS_DEFAULT_REGION", value: region }] },
+      }),
+    },
+  };
+}
+
+/** Renders the schedule of base backups. */
+export function scheduledBackupOf(
+  draft: Draft,
+  { name, labels }: Identity,
+  { url, folder }: PostgresArchive,
+  backup: PostgresBackup,
+): OperatorResource {
+  const schedule = draft.withDefault(
+    "backup.schedule",
+    backup.schedule,
+    "0 2 * * *",
+    "one base backup a night",
+  );
+  return {
+    apiVersion: "postgresql.cnpg.io/v1",
+    kind: "ScheduledBackup",
+    // WAL is useless without a base backup next to it. Each archive gets a new schedule, which takes one at once.
+    metadata: { name: `${name}-${nameDigest([url, folder])}`, labels },
+    spec: {
+      cluster: { name },
+      // The operator's cron expressions start with the seconds.
+      schedule: schedule.startsWith("@") ? schedule : `0 ${schedule.trim()}`,
+      immediate: true,
+      backupOwnerReference: "cluster",
+      method: "plugin",
+      pluginConfiguration: { name: plugin },
+    },
+  };
+}
+
+/** A major upgrade and a restore each start a new WAL history, which must not be mixed with an earlier one. */
+function defaultFolder(name: string, props: PostgresProps): string {
+  const source = sourceOf(props);
+  const suffix = source === undefined ? "" : `-${nameDigest([source.folder, props.restore?.at])}`;
+  return `${name}-pg${props.version}${suffix}`;
+}
+
+function nameDigest(values: readonly unknown[]): string {
+  return digestOf(values.map((value) => (isLate(value) ? null : value)));
+}

@@ -1,0 +1,79 @@
+import type { IConstruct } from "constructs";
+import type { Draft } from "../core/draft.ts";
+import { canResolveLate, isLate } from "../values/late.ts";
+import { archiveOf, credentialKeys, sourceOf } from "./backup.ts";
+import { defaultDatabase } from "./cluster.ts";
+import type { PostgresArchive, PostgresProps } from "./props.ts";
+
+/** Reports a restore that cannot succeed, or that would write into the backups that it reads. */
+export function checkRestore(draft: Draft, name: string, props: PostgresProps): void {
+  if (props.restore === undefined) return;
+  const { from } = props.restore;
+  const source = sourceOf(props);
+  if (source === undefined) {
+    draft.report("invalid-value", "restore.from", {
+      message: "the database to restore from has no backups",
+      fix: "Give it a valid backup property, and deploy that first",
+    });
+    return;
+  }
+  if ("version" in from && from.version !== props.version) {
+    draft.report("invalid-value", "version", {
+      message: `a backup of PostgreSQL ${String(from.version)} cannot be restored by version ${props.version}`,
+      fix: `Use version ${String(from.version)}. To upgrade afterwards, remove restore and raise the version`,
+    });
+  }
+  if ("database" in from && from.database !== (props.database ?? defaultDatabase)) {
+    draft.report("invalid-value", "database", {
+      message: `the backup has the database "${String(from.database)}", so apps would connect to a new, empty one`,
+      fix: `Set database: "${String(from.database)}"`,
+    });
+  }
+  const own = archiveOf(name, props);
+  if (own === undefined || !isSameArchive(own, source)) return;
+  draft.report("invalid-value", "backup.folder", {
+    message: `the restored database would write into "${own.folder}", which holds the backups that it is restored from`,
+    fix: "Remove backup.folder, or name an unused folder",
+  });
+}
+
+/** Reports credentials that the pods cannot read, and late values that nothing resolves. */
+export function checkBuckets(
+  draft: Draft,
+  construct: IConstruct & { readonly namespace: string | undefined },
+  props: PostgresProps,
+): void {
+  const buckets = [
+    ["backup", props.backup],
+    ["restore.from", sourceOf(props)],
+  ] as const;
+  for (const [path, bucket] of buckets) {
+    if (bucket === undefined) continue;
+    for (const [property, value] of Object.entries(bucket)) {
+      if (!isLate(value) || canResolveLate(construct)) continue;
+      draft.report("late-outside-stack", `${path}.${property}`, {
+        message: "this value comes from late(), so it is known only when Pulumi deploys the app",
+        fix: "Pass a plain value, or deploy the construct with a Workload from keelson/stacks",
+      });
+    }
+    if (bucket.credentials === "iam") continue;
+    const { objectName, keys, namespace = construct.namespace } = bucket.credentials;
+    const missing = Object.values(credentialKeys).filter((key) => keys?.includes(key) === false);
+    if (missing.length > 0) {
+      draft.report("config-unreadable", `${path}.credentials`, {
+        message: `Secret "${objectName}" has no key ${missing.join(" and no key ")}`,
+        fix: `Use a Secret with the keys ${Object.values(credentialKeys).join(" and ")}`,
+      });
+    }
+    if (namespace === construct.namespace) continue;
+    draft.report("config-unreadable", `${path}.credentials`, {
+      message: `Secret "${objectName}" is in namespace "${String(namespace)}", but the database can read Secrets only from its own`,
+      fix: "Create the Secret in a chart with the database's namespace. To restore across namespaces, use from: { url, folder, credentials }",
+    });
+  }
+}
+
+function isSameArchive(one: PostgresArchive, other: PostgresArchive): boolean {
+  const urlOf = ({ url }: PostgresArchive): unknown => (isLate(url) ? url : url.replace(/\/+$/, ""));
+  return urlOf(one) === urlOf(other) && one.endpoint === other.endpoint && one.folder === other.folder;
+}

@@ -1,0 +1,146 @@
+import type { Profile } from "../../clusters/profile.ts";
+import { anything, dependingOn, list, oneOf, record, satisfying, text } from "../../validation/schema.ts";
+import { isConfigSource } from "../config/source.ts";
+import { checkExceptions } from "../core/check-exceptions.ts";
+import { check, integer, objectLiteral } from "../core/check.ts";
+import type { Draft } from "../core/draft.ts";
+import { checkSize } from "../core/size.ts";
+import { checkPeers } from "../networking/access.ts";
+import { checkRequest } from "../storage/check.ts";
+import { checkStorageOffered, storageFor } from "../storage/storage.ts";
+import { isPlainObject } from "../values/json.ts";
+import { isLate } from "../values/late.ts";
+import { checkImage } from "../workloads/pod/check-image.ts";
+import { checkNodes, checkSpread } from "../workloads/pod/check.ts";
+import { isSchedule } from "../workloads/scheduled-job/schedule.ts";
+import { defaultInstances, releases } from "./cluster.ts";
+import { checkParameters } from "./parameters.ts";
+import type { PostgresProps } from "./props.ts";
+
+/** Validates each property. Returns false if they are too malformed to be read. */
+export function checkPostgres(draft: Draft, props: PostgresProps): boolean {
+  if (!check(draft, "", props, schema)) return false;
+  const { image, version, resources, instances = defaultInstances } = props;
+  checkExceptions(draft, props.allow ?? []);
+  checkRequest(draft, "", props);
+  if (resources !== undefined) checkSize(draft, "resources", resources);
+  checkSpread(draft, props.spread);
+  checkNodes(draft, props.nodes);
+  checkPeers(draft, "from", props.access?.from ?? []);
+  if (image !== undefined) checkImage(draft, "image", image);
+  if (draft.hasErrors) return false;
+  checkParameters(draft, props, instances);
+  if (image !== undefined && !new RegExp(`^[^@]+:${version}(?!\\d)[^/:@]*(@|$)`).test(image)) {
+    draft.report("invalid-value", "image", {
+      message: `the tag of "${image}" does not start with ${version}, and CloudNativePG reads the version from it`,
+      fix: `Use a tag such as "${releases[version]}", or change version`,
+    });
+  }
+  if (instances === 1) {
+    draft.report("single-replica", "instances", {
+      message: "with one instance, every node failure or drain causes downtime",
+      fix: "Use three instances, or suppress this finding with the construct's `allow` property",
+    });
+  }
+  return true;
+}
+
+/** Reports what the database needs and the cluster lacks. */
+export function checkCluster(draft: Draft, props: PostgresProps, profile: Profile): void {
+  const needsPlugin = (["backup", "restore"] as const).find((property) => props[property] !== undefined);
+  if (profile.postgres === undefined) {
+    draft.report("operator-missing", "", {
+      message: "the database needs the CloudNativePG operator, but the cluster profile does not have it",
+      fix: `Add postgres: true to the cluster's platform. For your own operator, add postgres: { namespace: "cnpg-system", backups: true } to the cluster's \`profile\` property (or useProfile)`,
+    });
+  } else if (needsPlugin !== undefined && profile.postgres.backups !== true) {
+    draft.report("operator-missing", needsPlugin, {
+      message: "backups need CloudNativePG's Barman Cloud plugin, but the cluster profile does not have it",
+      fix: "Remove backups: false from platform.postgres. If you installed the plugin yourself, set postgres.backups to true in the profile",
+    });
+  }
+  checkStorageOffered(draft, "", profile, props);
+  if (profile.lacks?.includes("storage") === true && storageFor(profile, props).storageClass === undefined) {
+    draft.report("part-missing", "size", {
+      message:
+        "the database's PersistentVolumeClaims will stay Pending, because the cluster has no storage add-on",
+      fix: "Add storage to the cluster's platform, or set storageClass",
+    });
+  }
+}
+
+// A URL can contain a password, so messages do not quote it.
+const urlOf = (pattern: RegExp, expected: string): ReturnType<typeof satisfying> =>
+  satisfying(expected, (url) => (isLate(url) ? !url.secret : typeof url === "string" && pattern.test(url)), {
+    secret: true,
+  });
+
+const bucket = urlOf(
+  /^s3:\/\/[a-z\d][a-z\d.-]+[a-z\d](\/\S*)?$/,
+  'a URL such as "s3://backups/shop", or late()',
+);
+const folder = text(/^\w[\w.-]*$/, 'a folder name without "/", such as "db-pg17"');
+const credentials = satisfying(
+  'a Secret, a SecretRef, a StoredSecret or "iam"',
+  (value) => value === "iam" || (isConfigSource(value) && value.kind === "secret"),
+  { secret: true },
+);
+const service = {
+  endpoint: urlOf(/^https?:\/\/[^\s/@]+(\/\S*)?$/, "an http(s) URL without credentials, or late()"),
+  region: text(/^[\w-]+$/, 'a region such as "eu-central-1"'),
+};
+
+const archive = objectLiteral({ url: bucket, folder, credentials }, service);
+const database = satisfying(
+  "a Postgres, or { url, folder, credentials }",
+  (value) => typeof value === "object" && value !== null && "archive" in value,
+  { secret: true },
+);
+
+const schema = objectLiteral(
+  { version: oneOf(...Object.keys(releases).map(Number)) },
+  {
+    instances: integer(1, 25),
+    database: text(
+      /^(?!(postgres|template[01]|streaming_replica|public|none)$|pg_|cnpg_)[a-z_][a-z\d_]{0,62}$/,
+      "a name of lower-case letters, digits and underscores that PostgreSQL does not reserve",
+    ),
+    parameters: record(
+      text(/^[a-z_][\w$]*(\.[a-z_][\w$]*)?$/i, "the name of a PostgreSQL setting"),
+      satisfying(
+        "a string, a number or a boolean",
+        (value) => typeof value === "string" || typeof value === "boolean" || Number.isFinite(value),
+      ),
+    ),
+    backup: objectLiteral(
+      { to: bucket, credentials },
+      {
+        ...service,
+        folder,
+        keepDays: integer(1, 3650),
+        schedule: satisfying('a cron expression with five fields, such as "0 2 * * *"', isSchedule),
+      },
+    ),
+    restore: objectLiteral(
+      {
+        from: dependingOn<unknown>((from) =>
+          isPlainObject(from) && !("archive" in from) ? archive : database,
+        ),
+      },
+      { at: satisfying('a time with its zone, such as "2026-12-01T10:00:00Z"', isTime) },
+    ),
+    access: objectLiteral({}, { from: list(anything) }),
+    ...Object.fromEntries(
+      "size class storageClass whenDeleted resources image spread nodes name allow patch"
+        .split(" ")
+        .map((property) => [property, anything]),
+    ),
+  },
+);
+
+function isTime(value: unknown): boolean {
+  const pattern = /^(\d{4}-\d\d-\d\d)T([01]\d|2[0-3]):\d\d:\d\d(\.\d{1,6})?(Z|[+-]\d\d:\d\d)$/;
+  const [time, day = ""] = (typeof value === "string" ? pattern.exec(value) : null) ?? [];
+  // Date accepts February 30.
+  return time !== undefined && !Number.isNaN(Date.parse(time)) && new Date(day).toISOString().startsWith(day);
+}

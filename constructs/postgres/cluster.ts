@@ -1,0 +1,106 @@
+import type { Profile } from "../../clusters/profile.ts";
+import type { Draft } from "../core/draft.ts";
+import type { Identity } from "../core/identity.ts";
+import { resourcesOf } from "../core/size.ts";
+import { retentionAnnotations } from "../storage/claim.ts";
+import { storageFor } from "../storage/storage.ts";
+import { scrapeAnnotations } from "../workloads/base/metrics.ts";
+import { nodesOf } from "../workloads/pod/scheduling.ts";
+import { archiveOf, pluginOf, sourceOf } from "./backup.ts";
+import { metricsPort } from "./network.ts";
+import { defaultResources, parametersOf } from "./parameters.ts";
+import type { OperatorResource, PostgresProps, PostgresVersion } from "./props.ts";
+
+/** The release that each major version runs. */
+export const releases: Readonly<Record<PostgresVersion, string>> = {
+  14: "14.24",
+  15: "15.19",
+  16: "16.15",
+  17: "17.11",
+  18: "18.6",
+};
+
+export const defaultInstances = 3;
+export const defaultDatabase = "app";
+
+/** Records the defaults, and returns the function that renders CloudNativePG's Cluster for a profile. */
+export function clusterOf(
+  draft: Draft,
+  { name, labels }: Identity,
+  props: PostgresProps,
+): (profile: Profile) => OperatorResource {
+  const instances = draft.withDefault(
+    "instances",
+    props.instances,
+    defaultInstances,
+    "one instance can fail",
+  );
+  const whenDeleted = draft.withDefault("whenDeleted", props.whenDeleted, "Retain" as const, kept);
+  const resources = draft.withDefault(
+    "resources",
+    props.resources,
+    defaultResources,
+    "enough for a small database",
+  );
+  const standardImage = `ghcr.io/cloudnative-pg/postgresql:${releases[props.version]}-standard-trixie`;
+  const imageName = draft.withDefault("image", props.image, standardImage, "the release that keelson pins");
+  const spread = draft.withDefault("spread", props.spread, "preferred" as const, "does not block scheduling");
+  const archive = archiveOf(name, props);
+  return (profile) => {
+    const { storageClass } = storageFor(profile, props);
+    return {
+      apiVersion: "postgresql.cnpg.io/v1",
+      kind: "Cluster",
+      metadata: { name, labels, ...retentionAnnotations(whenDeleted) },
+      spec: {
+        instances,
+        imageName,
+        inheritedMetadata: {
+          annotations: {
+            // This protects the claims once the app no longer declares the Cluster. The operator never removes an
+            // annotation from a claim, so "Delete" overwrites it.
+            "helm.sh/resource-policy": whenDeleted === "Retain" ? "keep" : "delete",
+            ...(profile.monitoring?.finds === "annotations" && scrapeAnnotations(metricsPort)),
+          },
+        },
+        storage: { size: props.size, ...(storageClass !== undefined && { storageClass }) },
+        resources: resourcesOf(resources),
+        affinity: {
+          ...(spread === "none"
+            ? { enablePodAntiAffinity: false }
+            : { podAntiAffinityType: spread, topologyKey: "kubernetes.io/hostname" }),
+          ...nodesOf(props.nodes ?? {}),
+        },
+        // Without a replica to switch over to, the primary's PodDisruptionBudget would block every drain.
+        enablePDB: instances > 1,
+        postgresql: { parameters: parametersOf(props), ...replicationOf(instances) },
+        ...bootstrapOf(name, props),
+        ...(archive && { plugins: [{ ...pluginOf(name, "backup", archive), isWALArchiver: true }] }),
+      },
+    };
+  };
+}
+
+const kept = "the data survives if the construct is removed by mistake";
+
+/** With only one replica, requiring it would stop all writes whenever either instance restarts. */
+function replicationOf(instances: number): object {
+  if (instances === 1) return {};
+  const durability =
+    instances === 2 ? { dataDurability: "preferred" } : { dataDurability: "required", failoverQuorum: true };
+  // The operator fails over only if one of the remaining replicas must have every commit.
+  return { synchronous: { method: "any", number: Math.floor(instances / 2), ...durability } };
+}
+
+function bootstrapOf(name: string, props: PostgresProps): object {
+  const { database = defaultDatabase } = props;
+  const application = { database, owner: database };
+  const source = sourceOf(props);
+  if (source === undefined) return { bootstrap: { initdb: { ...application, dataChecksums: true } } };
+  const at = props.restore?.at;
+  const target = at === undefined ? {} : { recoveryTarget: { targetTime: at } };
+  return {
+    bootstrap: { recovery: { source: "origin", ...application, ...target } },
+    externalClusters: [{ name: "origin", plugin: pluginOf(name, "restore", source) }],
+  };
+}

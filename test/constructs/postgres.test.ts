@@ -1,0 +1,318 @@
+import assert from "node:assert/strict";
+import { Chart } from "cdk8s";
+import type { Profile } from "../../clusters/profile.ts";
+import {
+  Postgres,
+  type PostgresProps,
+  Secret,
+  SecretRef,
+  findingsOf,
+  useProfile,
+  Worker,
+} from "../../constructs/index.ts";
+import { render } from "../../constructs/testing/index.ts";
+import { lateValue } from "../../constructs/values/late.ts";
+import { at, listAt } from "../../constructs/values/manifest-fields.ts";
+import { newChart } from "../support/constructs.ts";
+
+type Changes = Partial<Omit<PostgresProps, "storageClass">>;
+
+const profile: Profile = { kubernetes: "1.35", postgres: { namespace: "cnpg", backups: true } };
+const base = { version: 17, size: "20Gi" } as const;
+const credentials = new SecretRef("s3");
+const backup = { to: "s3://backups/shop", credentials } as const;
+const image = "ghcr.io/acme/mailer:1.4.2";
+
+function rendered(app: (chart: Chart) => void, more: Partial<Profile> = {}) {
+  const { objects, findings } = render(app, { namespace: "shop", profile: { ...profile, ...more } });
+  const all = (kind: string) => objects.filter((each) => each.kind === kind);
+  const find = (kind: string, name = "db") => all(kind).find(({ metadata }) => metadata.name === name);
+  return { objects, findings, all, find };
+}
+
+function database(props: Changes = {}, more: Partial<Profile> = {}) {
+  return rendered((chart) => new Postgres(chart, "db", { ...base, ...props }), more);
+}
+
+function findingsFor(app: (chart: Chart) => void, own: Profile = profile): readonly string[] {
+  const chart = newChart();
+  useProfile(chart.node.root, own);
+  app(chart);
+  return findingsOf(chart.node.root).map(({ code, fieldPath }) => `${code} ${fieldPath}`);
+}
+
+const ports = (...numbers: number[]) => numbers.map((port) => ({ port, protocol: "TCP" }));
+const pods = (matchLabels: object) => ({ podSelector: { matchLabels } });
+const namespace = (name: string) => ({
+  namespaceSelector: { matchLabels: { "kubernetes.io/metadata.name": name } },
+});
+const fromSecret = (key: string) => ({ valueFrom: { secretKeyRef: { name: "db-app", key } } });
+
+describe("Postgres", () => {
+  const replication = {
+    1: undefined,
+    2: { method: "any", number: 1, dataDurability: "preferred" },
+    3: { method: "any", number: 1, dataDurability: "required", failoverQuorum: true },
+    5: { method: "any", number: 2, dataDurability: "required", failoverQuorum: true },
+  };
+  for (const [count, synchronous] of Object.entries(replication)) {
+    it(`chooses the replication and the disruption budget for ${count} instances`, () => {
+      const cluster = database({ instances: Number(count) }).find("Cluster");
+
+      assert.deepEqual(at(cluster, "spec", "postgresql", "synchronous"), synchronous);
+      assert.equal(at(cluster, "spec", "enablePDB"), count !== "1");
+    });
+  }
+
+  it("sizes shared_buffers by the memory, and writes settings as text", () => {
+    const cluster = database({ resources: "large", parameters: { max_connections: 200, jit: false } }).find(
+      "Cluster",
+    );
+
+    assert.deepEqual(at(cluster, "spec", "postgresql", "parameters"), {
+      shared_buffers: "512MB",
+      max_connections: "200",
+      jit: "off",
+    });
+  });
+
+  it("takes the StorageClass from the profile", () => {
+    const cluster = database({ class: "fast" }, { storage: { fast: "nvme" } }).find("Cluster");
+
+    assert.deepEqual(at(cluster, "spec", "storage"), { size: "20Gi", storageClass: "nvme" });
+  });
+
+  for (const [whenDeleted, kinds] of [
+    ["Retain", ["Cluster", "NetworkPolicy", "ObjectStore"]],
+    ["Delete", []],
+  ] as const) {
+    it(`keeps ${kinds.length} objects with whenDeleted "${whenDeleted}", and marks the claims alike`, () => {
+      const { objects, find } = database({ backup, ...(whenDeleted === "Delete" && { whenDeleted }) });
+
+      const isKept = (metadata: unknown) => at(metadata, "annotations", "helm.sh/resource-policy") === "keep";
+      const kept = objects.filter(({ metadata }) => isKept(metadata)).map(({ kind }) => kind);
+      assert.deepEqual(kept.toSorted(), kinds);
+      assert.equal(isKept(at(find("Cluster"), "spec", "inheritedMetadata")), whenDeleted === "Retain");
+    });
+  }
+
+  describe("in uses", () => {
+    const app = (chart: Chart): void => {
+      const db = new Postgres(chart, "db", { ...base, database: "shop" });
+      new Worker(chart, "mailer", { image, uses: { db }, access: { to: [] } });
+      new Worker(chart, "reports", { image, uses: { copy: db.readOnly } });
+      new Worker(chart, "stranger", { image });
+    };
+    const envOf = (deployment: unknown) =>
+      listAt(listAt(at(deployment, "spec", "template", "spec"), "containers")[0], "env");
+
+    it("gives the address and the operator's credentials", () => {
+      const { find, findings } = rendered(app);
+
+      assert.deepEqual(envOf(find("Deployment", "mailer")), [
+        { name: "DB_HOST", value: "db-rw.shop" },
+        { name: "DB_PORT", value: "5432" },
+        { name: "DB_NAME", value: "shop" },
+        { name: "DB_USER", value: "shop" },
+        { name: "DB_PASSWORD", ...fromSecret("password") },
+        { name: "DB_URL", ...fromSecret("uri") },
+      ]);
+      assert.deepEqual(findings, []);
+    });
+
+    it("builds the URL of the replicas from the password before it", () => {
+      assert.deepEqual(envOf(rendered(app).find("Deployment", "reports")).slice(-2), [
+        { name: "COPY_PASSWORD", ...fromSecret("password") },
+        { name: "COPY_URL", value: "postgresql://shop:$(COPY_PASSWORD)@db-ro.shop:5432/shop" },
+      ]);
+    });
+
+    it("admits only the instances, the operator, the clients and Prometheus", () => {
+      const { find } = rendered(app, { monitoring: { namespace: "watch", labels: {} } });
+
+      const instances = pods({ "cnpg.io/cluster": "db" });
+      const clients = ["mailer", "reports"].map((name) => pods({ "app.kubernetes.io/name": name }));
+      assert.deepEqual(at(find("NetworkPolicy"), "spec", "ingress"), [
+        { ports: ports(5432, 8000), from: [instances, namespace("cnpg")] },
+        { ports: ports(5432), from: clients },
+        { ports: ports(9187), from: [namespace("watch")] },
+      ]);
+      assert.deepEqual(listAt(at(find("NetworkPolicy", "mailer"), "spec"), "egress").at(-1), {
+        to: [instances],
+        ports: ports(5432),
+      });
+    });
+
+    it("reports a client in another namespace, which cannot read the password", () => {
+      const found = findingsFor((chart) => {
+        const db = new Postgres(chart, "db", base);
+        new Worker(new Chart(chart.node.root, "other", { namespace: "other" }), "mailer", {
+          image,
+          uses: { db },
+        });
+      });
+
+      assert.deepEqual(new Set(found), new Set(["config-unreadable uses.db"]));
+    });
+  });
+
+  describe("monitoring", () => {
+    const monitoring = { namespace: "watch", labels: { release: "prom" } };
+
+    it("selects the instances, but not the Jobs, with a PodMonitor", () => {
+      const monitor = database({}, { monitoring }).find("PodMonitor");
+
+      assert.deepEqual(at(monitor, "spec", "selector", "matchLabels"), {
+        "cnpg.io/cluster": "db",
+        "cnpg.io/podRole": "instance",
+      });
+    });
+
+    it("annotates the pods for a Prometheus without the operator", () => {
+      const { find } = database({}, { monitoring: { ...monitoring, finds: "annotations" } });
+
+      assert.equal(
+        at(find("Cluster"), "spec", "inheritedMetadata", "annotations", "prometheus.io/port"),
+        "9187",
+      );
+      assert.equal(find("PodMonitor"), undefined);
+    });
+  });
+
+  describe("backups", () => {
+    const folderOf = (cluster: unknown) =>
+      at(listAt(at(cluster, "spec"), "plugins")[0], "parameters", "serverName");
+    const from = { url: backup.to, folder: "db-pg17", credentials } as const;
+
+    it("adds the seconds to the schedule, and expires old backups", () => {
+      const { all, find } = database({ backup: { ...backup, schedule: "30 4 * * sun", keepDays: 7 } });
+
+      assert.equal(at(all("ScheduledBackup")[0], "spec", "schedule"), "0 30 4 * * sun");
+      assert.equal(at(find("ObjectStore", "db-backup"), "spec", "retentionPolicy"), "7d");
+    });
+
+    it("starts a new folder and a base backup for each major version and each restore", () => {
+      const variants: readonly Changes[] = [
+        {},
+        { version: 18 },
+        { restore: { from } },
+        { restore: { from, at: "2026-12-01T10:00:00Z" } },
+        { restore: { from, at: "2026-12-01T11:00:00Z" } },
+      ];
+
+      const results = variants.map((props) => database({ backup, ...props }));
+
+      const folders = results.map(({ find }) => folderOf(find("Cluster")));
+      assert.equal(folders[0], "db-pg17");
+      assert.equal(new Set(folders).size, variants.length);
+      assert.equal(
+        new Set(results.map(({ all }) => all("ScheduledBackup")[0]?.metadata.name)).size,
+        variants.length,
+      );
+    });
+
+    it("restores another database to a point in time, through a store that deletes nothing", () => {
+      const { find } = rendered((chart) => {
+        const db = new Postgres(chart, "db", { ...base, backup });
+        new Postgres(chart, "copy", { ...base, restore: { from: db, at: "2026-12-01T10:00:00Z" } });
+      });
+
+      const spec = at(find("Cluster", "copy"), "spec");
+      assert.deepEqual(at(spec, "bootstrap", "recovery", "recoveryTarget"), {
+        targetTime: "2026-12-01T10:00:00Z",
+      });
+      assert.deepEqual(at(listAt(spec, "externalClusters")[0], "plugin", "parameters"), {
+        barmanObjectName: "copy-restore",
+        serverName: folderOf(find("Cluster")),
+      });
+      assert.deepEqual(at(find("ObjectStore", "copy-restore"), "spec"), {
+        configuration: at(find("ObjectStore", "db-backup"), "spec", "configuration"),
+      });
+    });
+  });
+
+  describe("findings", () => {
+    const from = { url: backup.to, folder: "old", credentials } as const;
+    const late = lateValue("s3://backups", { secret: false });
+    const rows: readonly (readonly [expected: string, props: object])[] = [
+      ["invalid-value version", { version: 13 }],
+      ["invalid-value size", { size: undefined }],
+      ["unknown-property replicas", { replicas: 3 }],
+      ["invalid-value instances", { instances: 0 }],
+      ["single-replica instances", { instances: 1 }],
+      ["invalid-name name", { name: "a".repeat(51) }],
+      ["invalid-value database", { database: "postgres" }],
+      ["invalid-value resources", { resources: "huge" }],
+      ["invalid-value image", { image: "example.com:17/postgresql:171" }],
+      ["invalid-value image", { image: `example.com/postgresql@sha256:17${"a".repeat(62)}` }],
+      ["storage-unserved class", { class: "fast" }],
+      ["invalid-value parameters.archive_command", { parameters: { archive_command: "true" } }],
+      ["invalid-value parameters.shared_buffers", { parameters: { shared_buffers: "1GB" } }],
+      ["invalid-value parameters.shared_buffers", { parameters: { shared_buffers: 4096 } }],
+      ["invalid-value parameters.max_wal_size", { parameters: { max_wal_size: "64MB" } }],
+      ["invalid-value parameters.wal_level", { parameters: { wal_level: "minimal" } }],
+      ["invalid-value parameters.wal_log_hints", { parameters: { wal_log_hints: false } }],
+      ["invalid-value backup.to", { backup: { ...backup, to: "backups" } }],
+      ["late-outside-stack backup.to", { backup: { ...backup, to: late } }],
+      [
+        "invalid-value backup.endpoint",
+        { backup: { ...backup, endpoint: "https://me:word@s3.example.com" } },
+      ],
+      ["invalid-value backup.schedule", { backup: { ...backup, schedule: "0 0 2 * * *" } }],
+      ["invalid-value backup.credentials", { backup: { ...backup, credentials: "s3" } }],
+      ["invalid-value backup.folder", { backup: { ...backup, folder: "old" }, restore: { from } }],
+      ["invalid-value restore.at", { restore: { from, at: "2026-12-01T10:00:00" } }],
+      ["invalid-value restore.at", { restore: { from, at: "2026-02-30T10:00:00Z" } }],
+      ["invalid-value restore.from", { restore: { from: "db" } }],
+      ["invalid-value restore.from.folder", { restore: { from: { ...from, folder: "a/b" } } }],
+      ["patch-target-missing patch.objectStore", { patch: { objectStore: { spec: {} } } }],
+    ];
+    for (const [index, [expected, props]] of rows.entries()) {
+      it(`reports ${expected} (row ${index + 1})`, () => {
+        assert.deepEqual(
+          findingsFor((chart) => new Postgres(chart, "db", { ...base, ...props })),
+          [expected],
+        );
+      });
+    }
+
+    const sources: readonly (readonly [string, Changes])[] = [
+      ["restore.from", {}],
+      ["version", { backup, version: 16 }],
+      ["database", { backup, database: "shop" }],
+    ];
+    for (const [path, props] of sources) {
+      it(`reports a restore whose ${path} does not fit the source`, () => {
+        const found = findingsFor((chart) => {
+          const db = new Postgres(chart, "db", { ...base, ...props });
+          new Postgres(chart, "copy", { ...base, restore: { from: db } });
+        });
+
+        assert.deepEqual(found, [`invalid-value ${path}`]);
+      });
+    }
+
+    it("reports credentials that lack a key", () => {
+      const found = findingsFor((chart) => {
+        const secret = new Secret(chart, "s3", { data: { AWS_ACCESS_KEY_ID: "id" } });
+        new Postgres(chart, "db", { ...base, backup: { ...backup, credentials: secret } });
+      });
+
+      assert.deepEqual(found, ["config-unreadable backup.credentials"]);
+    });
+
+    const clusters: readonly (readonly [string, Profile])[] = [
+      ["operator-missing ", { kubernetes: "1.35" }],
+      ["operator-missing backup", { kubernetes: "1.35", postgres: { namespace: "cnpg" } }],
+      ["part-missing size", { ...profile, lacks: ["storage"] }],
+    ];
+    for (const [expected, own] of clusters) {
+      it(`names what the cluster lacks: ${expected}`, () => {
+        assert.deepEqual(
+          findingsFor((chart) => new Postgres(chart, "db", { ...base, backup }), own),
+          [expected],
+        );
+      });
+    }
+  });
+});
