@@ -4,8 +4,9 @@ import type {
   NetworkPolicyPeer,
   NetworkPolicyPort,
 } from "../kubernetes/types.ts";
-import { type Caller, isHost, type NodePorts, type Peer } from "./access.ts";
+import { type Caller, isHost, isWorkload, type NodePorts, type Peer } from "./access.ts";
 import { nameLabel } from "../core/identity.ts";
+import { trafficMarkOf } from "./mesh/marks.ts";
 
 /** A peer, and the destination ports allowed for it. */
 export interface AllowedPeer<P> {
@@ -51,13 +52,21 @@ export function egressRules(
   own: string | undefined,
 ): readonly NetworkPolicyEgressRule[] {
   if (openings.some(({ peer }) => peer === "anywhere")) return [{}];
-  const rules = openings.map(({ peer, ports }): NetworkPolicyEgressRule => {
+  const rules = openings.flatMap(withGatewayPort).map(({ peer, ports }): NetworkPolicyEgressRule => {
     if (typeof peer === "object" && "nodes" in peer) return nodePortRule(peer);
     const open = ports ?? portsOf(peer);
     const to = selectPeer(peer, own);
     return { ...(to && { to: [to] }), ...(open && { ports: tcp(open) }) };
   });
   return [dns, ...rules];
+}
+
+/** Egress to a service's main port includes the gateway's port for that service, if it has one. */
+function withGatewayPort(opening: AllowedPeer<Peer | NodePorts>): readonly AllowedPeer<Peer | NodePorts>[] {
+  const { peer, ports } = opening;
+  const gateway = trafficMarkOf(peer)?.gatewayPort;
+  if (gateway === undefined || !isWorkload(peer) || ports?.includes(peer.port) === false) return [opening];
+  return [opening, { peer: gateway.proxies, ports: [gateway.port] }];
 }
 
 /**
@@ -104,7 +113,8 @@ function selectPeer(peer: Caller | Peer, own: string | undefined): NetworkPolicy
   };
 }
 
-function portsOf(peer: Peer): readonly number[] | undefined {
+/** Returns the ports that egress to a peer is limited to, or undefined for all ports. */
+export function portsOf(peer: Peer): readonly number[] | undefined {
   if (typeof peer === "string") return undefined;
   if ("name" in peer) return peer.ports === undefined ? [peer.port] : Object.values(peer.ports);
   if (isHost(peer)) return peer.ports ?? [443];

@@ -2,6 +2,7 @@ import type { AppReference, Peer } from "../access.ts";
 import { isPlainObject } from "../../values/json.ts";
 import { isLate, type Late } from "../../values/late.ts";
 import { clusterSetHost } from "../cluster-set/names.ts";
+import { trafficMarkOf } from "../mesh/marks.ts";
 import type { Dependency, ExternalService, ImportedService, UsedPort } from "./props.ts";
 
 /** A dependency's address, and the NetworkPolicy peers needed to reach it. */
@@ -16,6 +17,16 @@ export interface Resolved {
 export function resolve(dependency: Dependency): Resolved {
   if (isImported(dependency)) return resolveImported(dependency);
   return isExternal(dependency) ? resolveExternal(dependency) : resolveWorkload(portOf(dependency));
+}
+
+/** Like `resolve`, but for a client, which reaches a service with `resilience` at the gateway if there is no mesh. */
+export function resolveForClient(dependency: Dependency): Resolved {
+  const direct = resolve(dependency);
+  if (isImported(dependency) || isExternal(dependency)) return direct;
+  const { service } = portOf(dependency);
+  const gateway = trafficMarkOf(service)?.gatewayPort;
+  const isMainPort = direct.peers.some(({ ports }) => ports.includes(service.port));
+  return gateway && isMainPort ? { ...direct, host: gateway.host, port: gateway.port } : direct;
 }
 
 /** Returns the well-formed dependencies. Validation reports the others. */

@@ -1,7 +1,7 @@
 import type { ConfigValue } from "../../config/source.ts";
 import { isLate, type Late } from "../../values/late.ts";
 import type { Dependency, Uses } from "./props.ts";
-import { isExternal, isImported, portOf, resolve, wellFormedDependencies } from "./resolve.ts";
+import { isExternal, isImported, portOf, resolveForClient, wellFormedDependencies } from "./resolve.ts";
 
 /** An environment variable generated from `uses`. */
 export interface UsedVariable {
@@ -27,7 +27,7 @@ export function variableName(name: string): string {
 function variablesOf(name: string, dependency: Dependency): readonly UsedVariable[] {
   const fieldPath = `uses.${name}`;
   const prefix = variableName(name);
-  const { host, port, scheme } = resolve(dependency);
+  const { host, port, scheme } = resolveForClient(dependency);
   const { path = "", values = {} } =
     "service" in dependency || "host" in dependency || isImported(dependency) ? dependency : {};
   const url =
@@ -42,11 +42,18 @@ function variablesOf(name: string, dependency: Dependency): readonly UsedVariabl
       value,
     })),
   ];
-  if (isExternal(dependency) || isImported(dependency)) return asked;
-  const offered = Object.entries(portOf(dependency).service.variables?.(prefix) ?? {})
+  const offered = Object.entries(offeredValues(dependency, prefix))
     .map(([key, value]) => ({ fieldPath, name: `${prefix}_${variableName(key)}`, value }))
     .filter((variable) => !asked.some(({ name }) => name === variable.name));
   return [...asked, ...offered];
+}
+
+function offeredValues(
+  dependency: Dependency,
+  prefix: string,
+): Readonly<Record<string, string | ConfigValue>> {
+  if (isExternal(dependency) || isImported(dependency)) return {};
+  return portOf(dependency).service.variables?.(prefix) ?? {};
 }
 
 /** Builds a URL, omitting the scheme's default port. */

@@ -1,0 +1,25 @@
+/**
+ * Timeouts, retries and circuit breaking for HTTP requests from other workloads to a service's main port. The cluster's
+ * service mesh applies them, or else its gateway.
+ *
+ * @example
+ * resilience: { timeoutSeconds: 2, retries: 2, circuitBreaker: { errorPercent: 50 } }
+ */
+export interface ServiceResilience {
+  /** How long to wait for a response before returning 504. Such a request is not retried. @default - no timeout */
+  readonly timeoutSeconds?: number;
+  /**
+   * How many times to retry an idempotent request (GET, HEAD, OPTIONS, PUT or DELETE) after a broken connection, a 502
+   * or a 503. From 0 to 10.
+   *
+   * @default 2
+   */
+  readonly retries?: number;
+  /**
+   * Stops sending requests for `pauseSeconds` (default 10) once more than `errorPercent` of the responses are 5xx. A
+   * mesh counts consecutive errors of each pod instead: 5 for 50 percent.
+   *
+   * @default - no circuit breaker
+   */
+  readonly circuitBreaker?: { readonly errorPercent: number; readonly pauseSeconds?: number };
+}
