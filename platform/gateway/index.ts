@@ -29,18 +29,25 @@ export function sharedGateway(
 export const gateway: AddOn<GatewayOptions> = { schema: gatewaySchema, validate: validateGateway, plan };
 
 function plan(
-  { definitions: installsCrds = true, next, proxyProtocol = false }: GatewayOptions,
+  { definitions: installsCrds = true, next, proxyProtocol = false, services = {} }: GatewayOptions,
   context: PlatformContext,
 ): AddOnPlan {
   const byService = { [gatewayServiceName]: proxies[context.gateway], ...(next && { next: proxies[next] }) };
   const exposure = exposureOf(context, proxyProtocol);
   const running = Object.values(byService);
+  const internalPorts = Object.values(services).toSorted((a, b) => a - b);
   return {
     name,
     images: running.flatMap(({ images }) => images),
     podSecurity: "restricted",
     apiGroups: [group, ...running.map((proxy) => proxy.group)],
-    profile: { gateway: { ...gatewayProfile(context.gateway), ...(next && { next: gatewayProfile(next) }) } },
+    profile: {
+      gateway: {
+        ...gatewayProfile(context.gateway),
+        ...(next && { next: gatewayProfile(next) }),
+        ...(internalPorts.length > 0 && { services }),
+      },
+    },
     gatewayService: gatewayServiceName,
     render: (chart) => {
       if (installsCrds) addCrds(chart, crds, context);
@@ -50,7 +57,7 @@ function plan(
       // A chart puts custom resources into its namespace, but a GatewayClass is cluster-scoped.
       const classes = new Chart(chart.node.root, "classes");
       for (const [service, proxy] of Object.entries(byService)) {
-        const pods = proxy.add(chart, context, exposure);
+        const pods = proxy.add(chart, context, exposure, internalPorts);
         const controller = exposure.pool ? runOnEveryNode(pods) : pods.node.tryFindChild("deployment");
         // Contour exits unless its CRDs exist.
         controller?.node.addDependency(...defined);

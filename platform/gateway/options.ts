@@ -1,6 +1,6 @@
 import type { GatewayImplementation } from "../../clusters/profile.ts";
 import type { Problem } from "../../errors.ts";
-import { flag, object, oneOf } from "../../validation/schema.ts";
+import { flag, number, object, oneOf, record, text } from "../../validation/schema.ts";
 import { invalid } from "../../validation/validate.ts";
 import { requireAddOn, type ValidationScope } from "../add-on.ts";
 
@@ -21,21 +21,36 @@ export interface GatewayOptions {
    * @default false
    */
   readonly proxyProtocol?: boolean;
+  /**
+   * Assigns a port of the Traefik proxies to each WebService with `resilience`, by `<namespace>/<name>`. The ports range
+   * from 9000 to 9999, and are reachable only inside the cluster. A cluster with a service mesh needs none.
+   * @default - none
+   * @example
+   * services: { "shop/api": 9001 }
+   */
+  readonly services?: Readonly<Record<string, number>>;
 }
 
 export const defaultImplementation: GatewayImplementation = "traefik";
 
 const proxy = oneOf("traefik", "contour");
+const services = record(
+  text(
+    /^[a-z0-9][a-z0-9-]{0,62}\/[a-z][a-z0-9-]{0,62}$/,
+    'a namespace and a service name, such as "shop/api"',
+  ),
+  number({ min: 9000, max: 9999, whole: true }),
+);
 export const gatewaySchema = object(
   {},
-  { definitions: flag, implementation: proxy, next: proxy, proxyProtocol: flag },
+  { definitions: flag, implementation: proxy, next: proxy, proxyProtocol: flag, services },
 );
 
 export function validateGateway(
-  { implementation = defaultImplementation, next, proxyProtocol = false }: GatewayOptions,
+  { implementation = defaultImplementation, next, proxyProtocol = false, services = {} }: GatewayOptions,
   scope: ValidationScope,
 ): readonly Problem[] {
-  const problems: Problem[] = [];
+  const problems = [...validateServices(services, [implementation, next].includes("traefik"), scope)];
   if (scope.isSelfManaged && scope.entrance === undefined) {
     const fix =
       "On cloud machines, add loadBalancer: true to the machines of a pool. On other hosts, add platform.loadBalancer. If something else assigns load balancer addresses, use new Platform(cluster, { gateway: true })";
@@ -53,4 +68,28 @@ export function validateGateway(
     });
   }
   return problems;
+}
+
+function validateServices(
+  services: Readonly<Record<string, number>>,
+  hasTraefik: boolean,
+  { where }: ValidationScope,
+): readonly Problem[] {
+  const entries = Object.entries(services);
+  if (entries.length > 0 && !hasTraefik) {
+    const problem = invalid(
+      `${where}.services`,
+      "this option needs Traefik, but the gateway runs only Contour",
+    );
+    return [{ ...problem, fix: 'Remove it and use a service mesh, or set implementation: "traefik"' }];
+  }
+  return entries.flatMap(([service, port]) => {
+    const [owner] = entries.find(([, other]) => other === port) ?? [];
+    if (owner === service) return [];
+    const problem = invalid(
+      `${where}.services.${service}`,
+      `port ${port} is already assigned to "${String(owner)}"`,
+    );
+    return [{ ...problem, fix: "Give each service its own port, or its clients could call the other one" }];
+  });
 }

@@ -16,8 +16,13 @@ export interface GatewayProxy {
   /** The API group of the proxy's own CRDs. */
   readonly group: string;
   readonly crds: string;
-  /** Adds the proxy's pods, which have the ports `http` and `https`. */
-  readonly add: (chart: Chart, context: PlatformContext, exposure: Exposure) => WebService;
+  /** Adds the proxy's pods, which have the ports `http` and `https`. `internalPorts` are those of `gateway.services`. */
+  readonly add: (
+    chart: Chart,
+    context: PlatformContext,
+    exposure: Exposure,
+    internalPorts: readonly number[],
+  ) => WebService;
   readonly metrics: ProxyMetrics;
 }
 

@@ -1,9 +1,11 @@
 import type { Chart } from "cdk8s";
+import type { TracesProfile } from "../../clusters/profile.ts";
 import { Config, WebService } from "../../constructs/index.ts";
-import { unreachablePods } from "../../validation/platform-constants.ts";
+import { latencyBucketsMs, unreachablePods } from "../../validation/platform-constants.ts";
 import type { PlatformContext } from "../add-on.ts";
 import { gatewayServiceName } from "./entrance.ts";
 import { type Exposure, exposedPods } from "./exposure.ts";
+import { addInternalService, internalArgs, internalPortsPatch } from "./internal-ports.ts";
 import { type GatewayProxy, proxyRbacRules } from "./proxy.ts";
 import { crds } from "./traefik-crds.ts";
 
@@ -30,8 +32,13 @@ export const traefik: GatewayProxy = {
   },
 };
 
-function add(chart: Chart, context: PlatformContext, exposure: Exposure): WebService {
-  const { hasMonitoring } = context;
+function add(
+  chart: Chart,
+  context: PlatformContext,
+  exposure: Exposure,
+  internalPorts: readonly number[],
+): WebService {
+  const { hasMonitoring, traces } = context;
   const { attempts, initialInterval } = unreachablePods;
   const defaults = { http: { middlewares: { reach: { retry: { attempts, initialInterval } } } } };
   const { address, proxyFrom = [] } = exposure;
@@ -40,11 +47,16 @@ function add(chart: Chart, context: PlatformContext, exposure: Exposure): WebSer
     ...(address && { PUBLIC_ADDRESS: address.value }),
     ...Object.fromEntries(proxyFrom.map((range, index) => [`PROXY_FROM_${index}`, range])),
   };
-  return new WebService(chart, "traefik", {
+  const proxy = new WebService(chart, "traefik", {
     image: context.image("traefik"),
     user: 65_532,
     size: { cpu: "100m", memory: "256Mi" },
-    args: [...argsOf(chart.namespace ?? "", exposure), ...(hasMonitoring ? metricsArgs : [])],
+    args: [
+      ...argsOf(chart.namespace ?? "", exposure),
+      ...internalArgs(internalPorts),
+      ...(hasMonitoring ? metricsArgs : []),
+      ...(traces ? tracingArgs(traces) : []),
+    ],
     ...(Object.keys(env).length > 0 && { env }),
     files: {
       "/etc/gateway": new Config(chart, "defaults", { data: { "defaults.yaml": JSON.stringify(defaults) } }),
@@ -53,9 +65,18 @@ function add(chart: Chart, context: PlatformContext, exposure: Exposure): WebSer
     ports: { https: 443 },
     health: { ready: { http: "/ping", port: health }, live: "tcp" },
     ...(hasMonitoring && { metrics: { port: health, intervalSeconds: 5 } }),
-    rights: proxyRbacRules(traefik.group),
-    ...exposedPods("traefik", exposure, { pod: { securityContext } }),
+    // With tracing, Traefik reads its own pod to label the spans.
+    rights: [
+      ...proxyRbacRules(traefik.group),
+      ...(traces ? [{ verbs: ["get"], resources: ["pods"] } as const] : []),
+    ],
+    ...exposedPods("traefik", exposure, {
+      pod: { securityContext },
+      ...internalPortsPatch(internalPorts),
+    }),
   });
+  addInternalService(proxy, internalPorts);
+  return proxy;
 }
 
 function argsOf(namespace: string, { address, proxyFrom }: Exposure): readonly string[] {
@@ -95,8 +116,18 @@ function argsOf(namespace: string, { address, proxyFrom }: Exposure): readonly s
 const metricsArgs = [
   "--metrics.prometheus=true",
   "--metrics.prometheus.entrypoint=health",
-  "--metrics.prometheus.buckets=0.01,0.025,0.05,0.1,0.25,0.5,1,2.5,5,10,60",
+  // SLOs are measured per router.
+  "--metrics.prometheus.addrouterslabels=true",
+  `--metrics.prometheus.buckets=${latencyBucketsMs.map((ms) => ms / 1000).join(",")}`,
 ];
+
+function tracingArgs({ endpoint, sample = 1 }: TracesProfile): readonly string[] {
+  return [
+    "--tracing.servicename=gateway",
+    `--tracing.samplerate=${sample}`,
+    `--tracing.otlp.http.endpoint=${endpoint}/v1/traces`,
+  ];
+}
 
 // Lets the non-root proxy listen on ports 80 and 443.
 const securityContext = { sysctls: [{ name: "net.ipv4.ip_unprivileged_port_start", value: "0" }] };
