@@ -157,6 +157,7 @@ export type {
   RouteRule,
   Targets,
 } from "./networking/route/props.ts";
+export type { ServiceResilience } from "./networking/mesh/props.ts";
 export { GrpcRoute, Route } from "./networking/route/route.ts";
 export { type ClusterSetContext, useClusterSet } from "./networking/cluster-set/cluster-set.ts";
 export type { ClusterSetService } from "./networking/cluster-set/names.ts";

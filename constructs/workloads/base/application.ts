@@ -23,6 +23,7 @@ import { explain, reportDraft } from "../../checks/findings.ts";
 import { type Identity, identify } from "../../core/identity.ts";
 import { checkPatches, PatchedObject } from "../../core/manifest.ts";
 import { addAllowedPeer, type AllowedPeer } from "../../networking/network-policy-rules.ts";
+import { Traffic } from "../../networking/mesh/traffic.ts";
 import { profileOf } from "../../core/profile.ts";
 import type { NetworkPolicy } from "../../kubernetes/types.ts";
 import { addAlerts } from "../../monitoring/alerts.ts";
@@ -40,7 +41,7 @@ import { checkClaims, externalClaimExceptions } from "../../storage/check-claims
 import { checkConfigReferences, checkUnrestrictedEgress } from "./synthesis-checks.ts";
 import { checkMetrics, podMonitorOf, scrapeAnnotations, type ScrapedPort, scrapedPort } from "./metrics.ts";
 import type { ApplicationProps, Blueprint, Context } from "./recipe.ts";
-import { podPortsOf, servicePortsOf } from "./service-ports.ts";
+import { podPortsOf, serviceAccountOf, servicePortsOf } from "./service-ports.ts";
 
 /** The base class of all workloads: WebService, Worker, StatefulService, Job, ScheduledJob and NodeAgent. */
 export abstract class Application extends Construct implements CallerReference {
@@ -62,6 +63,7 @@ export abstract class Application extends Construct implements CallerReference {
   readonly #from: AllowedPeer<Caller>[];
   readonly #to: AllowedPeer<Peer | NodePorts>[] | undefined;
   readonly #scrapers: AllowedPeer<Caller>[] = [];
+  readonly #traffic: Traffic;
   readonly #spans: SpanExport | undefined;
 
   protected constructor(scope: Construct, id: string, plan: Blueprint) {
@@ -87,6 +89,7 @@ export abstract class Application extends Construct implements CallerReference {
     if (this.#spans !== undefined) this.allowTo(this.#spans.peer);
     checkRbac(draft, plan.props.rights, { minor: this.#profile.kubernetes, namespace: this.namespace });
     if (plan.isExported) checkExport(draft, this.#profile, this.name, this.namespace);
+    this.#traffic = this.#planTraffic(draft);
     addExceptions(this, externalClaimExceptions(plan.props));
     reportDraft(this, draft, () => this.#checkAtSynthesis());
     if (draft.hasErrors) return;
@@ -95,6 +98,7 @@ export abstract class Application extends Construct implements CallerReference {
     this.ports = podPortsOf(this.#objects, plan.ports);
     this.servicePorts = servicePortsOf(this.#objects, this.ports, plan.servicePorts);
     this.port = Object.values(this.ports)[0];
+    this.#traffic.addObjects(identity, serviceAccountOf(this.#objects) ?? identity.name);
     this.#updatePeerPolicies();
   }
 
@@ -125,6 +129,22 @@ export abstract class Application extends Construct implements CallerReference {
     return explain(this);
   }
 
+  #planTraffic(draft: Draft): Traffic {
+    const { props, properties, isExposed } = this.#plan;
+    return new Traffic(this, draft, {
+      profile: this.#profile,
+      mtls: props.mtls,
+      resilience: properties.includes("resilience") ? props.resilience : undefined,
+      isExposed,
+      servers: () => [
+        ...(props.access?.to ?? []),
+        ...usesOf(props).flatMap(([, used]) => resolve(used).peers.map(({ peer }) => peer)),
+      ],
+      callers: () => [...this.#self, ...this.#from],
+      scrapers: () => this.#scrapers,
+    });
+  }
+
   #build(draft: Draft, identity: Identity): void {
     const { ports, patches } = this.#plan;
     const networkPolicy = (): NetworkPolicy => networkPolicyOf(identity, this.#connections, this);
@@ -143,7 +163,8 @@ export abstract class Application extends Construct implements CallerReference {
     }
     for (const [object, render] of Object.entries(objects)) {
       if (render === undefined) continue;
-      const made = new PatchedObject(this, object, render, patches.get(object) ?? []);
+      const annotated = object === "service" ? () => this.#traffic.annotate(render()) : render;
+      const made = new PatchedObject(this, object, annotated, patches.get(object) ?? []);
       this.#objects.push(made);
     }
   }
@@ -155,7 +176,8 @@ export abstract class Application extends Construct implements CallerReference {
   #scrape(identity: Identity, scraped: ScrapedPort | undefined): Pick<Context, "pods" | "podMonitor"> {
     const { ports } = this;
     const env = this.#spans?.env ?? {};
-    if (scraped === undefined) return { pods: { ports, env, annotations: {} }, podMonitor: undefined };
+    const { labels = {}, annotations = {} } = this.#traffic.pods;
+    if (scraped === undefined) return { pods: { ports, env, labels, annotations }, podMonitor: undefined };
     const { monitoring } = this.#profile;
     const isNew = scraped.name === "metrics" && !Object.values(ports).includes(scraped.number);
     const all = isNew ? { ...ports, metrics: scraped.number } : ports;
@@ -165,19 +187,27 @@ export abstract class Application extends Construct implements CallerReference {
     const isAnnotated = monitoring?.finds === "annotations";
     const isMonitored = monitoring !== undefined && !isAnnotated;
     return {
-      pods: { ports: all, env, annotations: isAnnotated ? scrapeAnnotations(scraped) : {} },
+      pods: {
+        ports: all,
+        env,
+        labels,
+        annotations: { ...annotations, ...(isAnnotated && scrapeAnnotations(scraped)) },
+      },
       podMonitor: isMonitored ? () => podMonitorOf(identity, scraped, monitoring) : undefined,
     };
   }
 
   get #connections(): Connections {
-    const { isExposed, isGroup } = this.#plan;
-    const self = isGroup ? [{ peer: this as AppReference }] : [];
     return {
-      isExposed,
-      from: [...self, ...this.#from, ...this.#scrapers],
-      to: this.#to && [...self, ...this.#to],
+      isExposed: this.#plan.isExposed,
+      from: this.#traffic.ingress,
+      to: this.#to && this.#traffic.egress([...this.#self, ...this.#to]),
     };
+  }
+
+  /** The workload as its own peer, if its pods connect to each other. */
+  get #self(): readonly AllowedPeer<AppReference>[] {
+    return this.#plan.isGroup ? [{ peer: this as AppReference }] : [];
   }
 
   #updatePeerPolicies(): void {
@@ -213,6 +243,7 @@ export abstract class Application extends Construct implements CallerReference {
     if (this.#to !== undefined) checkUnrestrictedEgress(late, this.#plan.props, this.#profile);
     if (this.#to !== undefined && this.#spans !== undefined) checkCollectorEgress(late, this.#spans);
     this.#findImports(late);
+    this.#traffic.checkCallers(late);
     for (const [fieldPath, value] of variablesOf(this.#plan.props)) {
       if (!isLate(value) || canResolveLate(this)) continue;
       late.report("late-outside-stack", fieldPath, {

@@ -6,7 +6,7 @@ import { isPlainObject } from "../../values/json.ts";
 /** Default properties for the workloads of an app or chart. See `useDefaults`. */
 export interface Defaults extends Pick<
   PodProps,
-  "user" | "size" | "env" | "priority" | "nodes" | "shutdownSeconds" | "traces"
+  "user" | "size" | "env" | "priority" | "nodes" | "shutdownSeconds" | "traces" | "mtls"
 > {
   /** Applies to WebService, StatefulService and Worker. */
   readonly spread?: Spread;
@@ -27,6 +27,7 @@ const known: Readonly<Record<keyof Defaults, true>> = {
   nodes: true,
   shutdownSeconds: true,
   traces: true,
+  mtls: true,
   spread: true,
   health: true,
   replicas: true,

@@ -41,7 +41,7 @@ export function deploymentObjects(
 }
 
 function deploymentOf(
-  { draft, identity, profile, pods: { ports, annotations, env } }: Context,
+  { draft, identity, profile, pods: { ports, labels, annotations, env } }: Context,
   props: DeploymentProps & Scale,
   pods: Pick<PodPlan, "probes" | "drains" | "spread">,
 ): Deployment {
@@ -54,6 +54,7 @@ function deploymentOf(
       identity,
       path: deploymentPodPath,
       ports,
+      labels,
       annotations,
       env,
       // Grouping by pod-template-hash keeps old pods from skewing the spread during a rolling update.

@@ -1,6 +1,7 @@
 import type { IConstruct } from "constructs";
 import type { Profile } from "../../../clusters/profile.ts";
 import type { Access } from "../../networking/access.ts";
+import type { ServiceResilience } from "../../networking/mesh/props.ts";
 import type { Draft } from "../../core/draft.ts";
 import type { Identity } from "../../core/identity.ts";
 import type { Manifest, UserPatch } from "../../core/manifest.ts";
@@ -16,6 +17,8 @@ export interface ApplicationProps extends PodProps {
   readonly access?: Partial<Access>;
   /** The Prometheus metrics endpoint. @default - not scraped */
   readonly metrics?: Metrics;
+  /** Timeouts, retries and circuit breaking for requests from other workloads. @default - none */
+  readonly resilience?: ServiceResilience;
   /** Patches the rendered objects, for fields that have no property. @default - no patches */
   readonly patch?: object;
 }
@@ -66,10 +69,11 @@ export interface Context {
   readonly networkPolicy: () => NetworkPolicy;
   /** The cluster profile. It is final at synthesis, and usually set earlier. */
   readonly profile: () => Profile;
-  /** What the pod template needs for metrics and traces. */
+  /** What the pod template needs for metrics, traces and the service mesh. */
   readonly pods: {
     /** The main container's ports, including the metrics port. */
     readonly ports: Ports;
+    readonly labels: Readonly<Record<string, string>>;
     readonly annotations: Readonly<Record<string, string>>;
     /** Additional variables for the main container. */
     readonly env: Env;

@@ -10,13 +10,19 @@ interface WorkloadObject {
 
 /** Returns the main container's ports by name, after patches. */
 export function podPortsOf(objects: readonly WorkloadObject[], ports: Ports): Ports {
-  const pods = objects.map(({ patched }) => podPartOf({ ...patched })).find((part) => part !== undefined);
+  const pods = patchedPodsOf(objects);
   const given = listAt(listAt(pods?.spec, "containers")[0], "ports");
   const found = Object.entries(ports).map(([name, number]) => {
     const port = given.find((each) => each["name"] === name);
     return [name, numberAt(port, "containerPort") ?? number] as const;
   });
   return Object.fromEntries(found);
+}
+
+/** Returns the name of the pods' ServiceAccount, or undefined if the pods have no patches. */
+export function serviceAccountOf(objects: readonly WorkloadObject[]): string | undefined {
+  const pods = patchedPodsOf(objects);
+  return pods && textOf(pods.spec["serviceAccountName"], "default");
 }
 
 /**
@@ -35,4 +41,8 @@ export function servicePortsOf(objects: readonly WorkloadObject[], ports: Ports,
     return [name, numberAt(entry, "port") ?? standard[name] ?? number] as const;
   });
   return Object.fromEntries(found);
+}
+
+function patchedPodsOf(objects: readonly WorkloadObject[]): ReturnType<typeof podPartOf> {
+  return objects.map(({ patched }) => podPartOf({ ...patched })).find((part) => part !== undefined);
 }

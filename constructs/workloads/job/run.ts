@@ -40,7 +40,7 @@ export function checkRun(draft: Draft, props: RunProps): void {
 }
 
 /** Renders a JobSpec. `path` is its field path for `explain()`, such as `job.spec`. */
-export function jobSpecOf({ draft, identity, ports, pods }: Context, props: RunProps, path: string): JobSpec {
+export function jobSpecOf({ draft, identity, pods }: Context, props: RunProps, path: string): JobSpec {
   const { timeoutSeconds, completions = 1, parallelism } = props;
   const isDisrupted = [
     { action: "Ignore", onPodConditions: [{ type: "DisruptionTarget", status: "True" }] },
@@ -72,8 +72,7 @@ export function jobSpecOf({ draft, identity, ports, pods }: Context, props: RunP
         draft,
         identity,
         path: `${path}.template.spec`,
-        ports,
-        env: pods.env,
+        ...pods,
         probes: {},
         drains: false,
         extra: { restartPolicy: "Never" },

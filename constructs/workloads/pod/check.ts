@@ -36,6 +36,7 @@ export const podProperties: Readonly<Record<keyof PodProps, true>> = {
   priority: true,
   nodes: true,
   shutdownSeconds: true,
+  mtls: true,
   traces: true,
   alerts: true,
   name: true,

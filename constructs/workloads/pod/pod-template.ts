@@ -17,6 +17,8 @@ export interface PodPlan {
   readonly path: string;
   /** The main container's ports by name, the main port first. */
   readonly ports: Ports;
+  /** Pod labels, in addition to the recommended ones. @default - none */
+  readonly labels?: Readonly<Record<string, string>>;
   /** Pod annotations, in addition to the config hashes. @default - none */
   readonly annotations?: Readonly<Record<string, string>>;
   /** Variables for the main container, which its own `env` overrides. */
@@ -47,7 +49,10 @@ export function podTemplateOf(plan: PodPlan, props: PodProps): PodTemplateSpec {
   const annotations = { ...plan.annotations, ...digestOf(props) };
   const hasAny = Object.keys(annotations).length > 0;
   return {
-    metadata: { labels: podLabels(plan.identity, props), ...(hasAny && { annotations }) },
+    metadata: {
+      labels: { ...podLabels(plan.identity, props), ...plan.labels },
+      ...(hasAny && { annotations }),
+    },
     spec: podOf(plan, props),
   };
 }

@@ -139,6 +139,13 @@ export interface PodProps extends ContainerProps {
    * @see https://kubernetes.io/docs/concepts/workloads/pods/pod-lifecycle/#pod-termination
    */
   readonly shutdownSeconds?: number;
+  /**
+   * Adds the service mesh's proxy to the pods, and accepts only mutual TLS from the clients that `uses` and `access`
+   * allow. The cluster profile must name a `mesh`.
+   *
+   * @default false
+   */
+  readonly mtls?: boolean;
   /** Prometheus alerting rules by name, which are deployed and removed with the workload. @default - none */
   readonly alerts?: WorkloadAlerts;
   /**

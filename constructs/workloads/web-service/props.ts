@@ -2,6 +2,7 @@ import type { DeploymentProps } from "../base/deployment.ts";
 import type { Scale } from "../base/scale.ts";
 import type { Metrics } from "../base/metrics.ts";
 import type { Access } from "../../networking/access.ts";
+import type { ServiceResilience } from "../../networking/mesh/props.ts";
 import type { Patch } from "../../core/patch/user-patch.ts";
 import type {
   Container,
@@ -61,6 +62,13 @@ export interface WebServiceOptions extends DeploymentProps {
    * @default - a rolling update without analysis
    */
   readonly rollout?: Rollout;
+  /**
+   * Timeouts, retries and circuit breaking for requests from other workloads. It needs a service mesh, or a port in the
+   * platform's `gateway.services`. A Route has its own `resilience` for requests from outside.
+   *
+   * @default - none
+   */
+  readonly resilience?: ServiceResilience;
   /** Patches the rendered objects, for fields that have no property. @default - no patches */
   readonly patch?: WebServicePatch;
 }

@@ -32,6 +32,7 @@ export const webService: Recipe<WebServiceProps> = {
     access: true,
     metrics: true,
     rollout: true,
+    resilience: true,
     patch: true,
   },
   patches: {

@@ -4,7 +4,7 @@ import { blueprint } from "../base/recipe.ts";
 import type { AppReference } from "../../networking/access.ts";
 import { allow } from "../../core/exceptions.ts";
 import type { Rollout } from "../../networking/rollout/rollout.ts";
-import { hostOf } from "../../networking/uses/resolve.ts";
+import { resolveForClient } from "../../networking/uses/resolve.ts";
 import { urlOf } from "../../networking/uses/variables.ts";
 import type { WebServiceProps } from "./props.ts";
 import { webService } from "./recipe.ts";
@@ -38,8 +38,9 @@ export class WebService extends Application implements AppReference {
     if (service) allow(service, { code: "selects-nothing", reason: "Flagger creates the primary pods" });
   }
 
-  /** The Service's in-cluster URL, such as `http://web.shop`. */
+  /** The Service's in-cluster URL, such as `http://web.shop`, or that of its gateway port if `resilience` uses one. */
   get url(): string {
-    return urlOf(this.scheme ?? "tcp", hostOf(this), Object.values(this.servicePorts)[0] ?? this.port);
+    const { host, port } = resolveForClient(this);
+    return urlOf(this.scheme ?? "tcp", host as string, port);
   }
 }
