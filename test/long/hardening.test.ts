@@ -34,6 +34,8 @@ describe("a running cluster of three control plane hosts and two workers that is
   let planes = ["cp1", "cp2", "cp3"];
   let workers = ["w1", "w2"];
   let more: Partial<Settings> = {};
+  /** The second runs that found more to do after an update. The later steps do not depend on them. */
+  const unfinished: string[] = [];
 
   before(async function () {
     skipWithoutLocalMachines(this);
@@ -62,7 +64,11 @@ describe("a running cluster of three control plane hosts and two workers that is
   async function change(changes: Partial<Settings> = {}): Promise<void> {
     more = { ...more, ...changes };
     await stack.up(settings());
-    await stack.up(settings(), "--expect-no-changes");
+    const again = await stack.pulumi(
+      ["up", "--yes", "--skip-preview", "--diff", "--expect-no-changes"],
+      settings(),
+    );
+    if (again.exitCode !== 0) unfinished.push(`${JSON.stringify(more)}\n${again.output}`);
   }
 
   const cis = async (): Promise<string> =>
@@ -180,5 +186,9 @@ describe("a running cluster of three control plane hosts and two workers that is
     await change();
 
     await assertStored(["database", "snapshot"]);
+  });
+
+  it("had nothing left to do after any update", () => {
+    assert.equal(unfinished.join("\n"), "");
   });
 });
