@@ -21,8 +21,8 @@ const kinds = {
 export function toFailures(problems: readonly CheckProblem[]): CheckFailure[] {
   return problems.map(({ path, reason }) => {
     const failure = new providerMessages.CheckFailure();
-    failure.setProperty(path);
-    failure.setReason(reason);
+    // Given a nested path as the property, Pulumi would print that its value is nil.
+    failure.setReason(`${path} ${reason}`);
     return failure;
   });
 }

@@ -128,7 +128,7 @@ export class Harness {
     request.setUrn(urnOf(type));
     request.setNews(toStruct(inputs));
     const response = await this.call<InstanceType<typeof messages.CheckResponse>>("check", request);
-    return response.getFailuresList().map((failure) => `${failure.getProperty()} ${failure.getReason()}`);
+    return response.getFailuresList().map((failure) => failure.getReason());
   }
 
   async diff(
