@@ -195,6 +195,10 @@ function classify(error: NodeJS.ErrnoException, route: string, idleTimeout: numb
   const message = causes.map((cause) => cause.message).join(", ");
   if (causes.every(({ syscall }) => syscall === "connect" || syscall === "getaddrinfo"))
     return new RequestError("connect", `no connection to ${route} (${message})`);
+  if (/^ERR_SSL_(WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG)$/.test(error.code ?? "")) {
+    const fix = "If the server has no TLS, start its address with http://";
+    return new RequestError("rejected", `${route} does not answer with TLS`, fix);
+  }
   if (!/CERT|UNABLE_TO_VERIFY|UND_ERR_PRX_TLS/.test(error.code ?? ""))
     return new RequestError("broken", `the connection to ${route} broke (${message})`);
   const fix =

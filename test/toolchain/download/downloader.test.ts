@@ -38,6 +38,12 @@ describe("Downloader", () => {
     await rm(directory, { recursive: true });
   });
 
+  it("does not retry a server that has no TLS", async () => {
+    const url = `${server.url.replace("http:", "https:")}/file`;
+
+    await assert.rejects(downloader.bytes(url, {}), { message: /does not answer with TLS$/, fix: /http:/ });
+  });
+
   /** Sends half of the file and, once that is on the disk, cuts the connection, as often as told. */
   function cut(times: number): void {
     const half = 5000;
