@@ -114,7 +114,7 @@ function readFile(path: string): KubeconfigData {
     if (KeelsonError.is(error)) throw error;
     const { code = "unknown error" } = error as NodeJS.ErrnoException;
     if (!/[/\\.]/u.test(path) || path.length > longestPath)
-      throw invalidKubeconfig("it is neither a kubeconfig nor a path", fixes.give);
+      throw invalidKubeconfig("it is neither a kubeconfig nor the path of an existing file", fixes.give);
     const why = code === "ENOENT" ? "the file does not exist" : code;
     // A value that is not clearly a path may be a secret, so it is not shown.
     const name = /^(?:[~./\\]|[A-Za-z]:[\\/])|\.(?:ya?ml|json|conf|config|kubeconfig)$/u.test(path)

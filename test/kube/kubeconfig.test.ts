@@ -127,7 +127,7 @@ describe("A kubeconfig", () => {
       "~/no-such-folder/config",
       /"~\/no-such-folder\/config": the file does not exist/,
     ],
-    ["is a token", "the-token-of-dev", /neither a kubeconfig nor a path/],
+    ["is a token", "the-token-of-dev", /neither a kubeconfig nor the path of an existing file/],
     [
       "has no current context",
       config.replace("current-context: dev", ""),
