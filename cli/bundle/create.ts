@@ -35,6 +35,7 @@ export async function runCreate(
   const os = await packageSystem(args.os);
   const project = await readProject(resolve(args.directory));
   const root = packageRoot(project.directory);
+  const included = args.include.map((each) => requireExisting(resolve(project.directory, each)));
   const options = { onProgress, signal, downloader: new Downloader() };
   const { stack, config } = await readStack(args, signal);
   const folder = await mkdtemp(join(tmpdir(), "keelson-bundle-"));
@@ -46,7 +47,6 @@ export async function runCreate(
     const tools = await collectTools(root, needs.packages, options);
     const charts = existsSync(join(folder, "charts")) ? folderEntries(join(folder, "charts"), "charts") : [];
     // The program may just have written charts.lock.json.
-    const included = args.include.map((each) => resolve(project.directory, each));
     const { entries, omitted } = await projectFiles(root, included, settings(options));
     const { digest, contents } = await createAirGapBundle(
       { path, key },
@@ -74,6 +74,13 @@ async function requireWritable(path: string): Promise<void> {
   await access(dirname(path), constants.W_OK).catch((cause: unknown) => {
     const message = `Cannot write bundle "${path}": its folder does not exist or is not writable`;
     throw new KeelsonError("KEELSON_INVALID_INPUT", message, { cause });
+  });
+}
+
+function requireExisting(path: string): string {
+  if (existsSync(path)) return path;
+  throw new KeelsonError("KEELSON_INVALID_INPUT", `Cannot include "${path}": it does not exist`, {
+    fix: "Pass --include a path relative to the folder of Pulumi.yaml",
   });
 }
 

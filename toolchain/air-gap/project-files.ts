@@ -1,3 +1,4 @@
+import { createPrivateKey } from "node:crypto";
 import { existsSync, lstatSync, readdirSync, readlinkSync, realpathSync } from "node:fs";
 import { basename, dirname, isAbsolute, join, relative, resolve } from "node:path";
 import { KeelsonError } from "../../errors.ts";
@@ -87,12 +88,25 @@ export function contains(folder: string, path: string): boolean {
   return path === folder || path.startsWith(`${folder}/`);
 }
 
-const credentials = /^\.(env(\..*)?|envrc|npmrc|netrc|pulumi|ssh|kube|aws)$|kubeconfig(\.ya?ml)?$/;
+const credentials =
+  /^\.(env(\..*)?|envrc|npmrc|netrc|pulumi|ssh|kube|aws)$|kubeconfig(\.ya?ml)?$|\.(p12|pfx)$/;
 
 function isKeyOrBundle(path: string): boolean {
   const head = headOf(path);
   const isKey = /^-----BEGIN [A-Z ]*PRIVATE KEY-----\r?$/m.test(head.toString("latin1"));
-  return startsAsBundle(head) || (isKey && !/\.[cm]?[jt]s$/.test(path));
+  return startsAsBundle(head) || isDerKey(head) || (isKey && !/\.[cm]?[jt]s$/.test(path));
+}
+
+function isDerKey(key: Buffer): boolean {
+  const sequenceTag = 0x30;
+  if (key[0] !== sequenceTag) return false;
+  return (["pkcs8", "pkcs1", "sec1"] as const).some((type) => {
+    try {
+      return createPrivateKey({ key, format: "der", type }).type === "private";
+    } catch {
+      return false;
+    }
+  });
 }
 
 /** Absolute paths; none outside a repository. */

@@ -16,6 +16,11 @@ export function parseSigningKey(pem: string): KeyObject {
 /** @throws KeelsonError KEELSON_INVALID_INPUT unless it is a public key of a supported type */
 export function parsePublicKey(pem: string): KeyObject {
   const fix = "Pass the output of `openssl pkey -in key.pem -pubout`";
+  // Node would derive the public key, and so encourage handing out the private one.
+  if (pem.includes("PRIVATE KEY-----"))
+    throw new KeelsonError("KEELSON_INVALID_INPUT", "Cannot use the public key: it is a private key", {
+      fix,
+    });
   return parse(() => createPublicKey(pem), "public key", fix);
 }
 

@@ -142,6 +142,12 @@ describe("verifying an air-gap bundle", () => {
     );
   });
 
+  it("refuses a private key in place of the public one", () => {
+    const pem = samples.keys.key.export({ type: "pkcs8", format: "pem" }).toString();
+
+    assert.throws(() => parsePublicKey(pem), /it is a private key/);
+  });
+
   it("has sizes above 8 GiB that tar reads", () => {
     const input = header({ kind: "file", path: "big", from: "", size: 2 ** 37 + 1 });
 

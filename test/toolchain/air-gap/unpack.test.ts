@@ -22,6 +22,7 @@ describe("the project and tools of an air-gap bundle", () => {
         ),
       ),
       "keys/signing": key,
+      "keys/signing.der": samples.keys.key.export({ type: "pkcs8", format: "der" }),
       "public.pem": samples.keys.publicKey,
       "node_modules/ssh/fixture.pem": key,
       "node_modules/keelson/.keelson/cache": "",
@@ -31,7 +32,15 @@ describe("the project and tools of an air-gap bundle", () => {
 
     const { entries, omitted } = await projectFiles(root, [join(root, "dist/a.js")], toolchain);
 
-    assert.deepEqual(omitted, [".env", "dist/b.js", "edge.kubeconfig", "keys/signing", "old.tar", "run.log"]);
+    assert.deepEqual(omitted, [
+      ".env",
+      "dist/b.js",
+      "edge.kubeconfig",
+      "keys/signing",
+      "keys/signing.der",
+      "old.tar",
+      "run.log",
+    ]);
     assert.deepEqual(
       entries.flatMap(({ kind, path }) => (kind === "file" ? path.replace("project/", "") : [])),
       [
