@@ -2,6 +2,7 @@ import type { Problem } from "../errors.ts";
 import type { KubeObject } from "../kube/object.ts";
 import { anyText, object as objectSchema, text as pattern } from "../validation/schema.ts";
 import { conditionsOf, type Field, integer, text, valueAt } from "./fields.ts";
+import { refineFlinkStatus } from "./flink-status.ts";
 import { groupOf, keyOf } from "./object-id.ts";
 import type { Judgement } from "./status-rules.ts";
 
@@ -38,12 +39,15 @@ const reactionMs = 30_000;
 interface Tests extends Pick<HealthRule, "ready" | "failed"> {
   /** The field or the condition that says what is wrong, as in `status.error` or `condition=NotReady`. */
   readonly detail?: string;
+  /** Corrects the verdict of the tests, where one field does not tell enough. */
+  readonly refine?: (object: KubeObject, verdict: Judgement) => Judgement;
 }
 
 const flink: Tests = {
   ready: "status.lifecycleState=STABLE|SUSPENDED",
   failed: "status.lifecycleState=FAILED|ROLLED_BACK",
   detail: "status.error",
+  refine: refineFlinkStatus,
 };
 
 /** Strimzi reports an error by replacing the condition Ready with NotReady. It also does so for errors that pass. */
@@ -127,6 +131,11 @@ export function statusByRule(object: KubeObject, now: Date): Judgement | undefin
   if (tests === undefined) return undefined;
   if (isStatusOutdated(object, now))
     return { status: "InProgress", message: "its operator has not reacted to the latest change yet" };
+  const verdict = verdictOf(object, tests);
+  return tests.refine?.(object, verdict) ?? verdict;
+}
+
+function verdictOf(object: KubeObject, tests: Tests): Judgement {
   const detail = detailOf(object, tests.detail);
   const explain = (found: string): string => (detail === "" ? found : `${found}: ${detail}`);
   const failure = tests.failed === undefined ? undefined : evaluate(object, tests.failed);
