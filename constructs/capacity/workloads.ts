@@ -4,7 +4,7 @@ import {
   namespaceOf,
   numberAt,
   type Part,
-  podPartOf,
+  podPartsOf,
   textAt,
 } from "../values/manifest-fields.ts";
 import type { Rendered } from "../core/rendered.ts";
@@ -35,15 +35,14 @@ export interface Workload {
 /** Finds the objects that run pods. */
 export function workloadsIn(rendered: readonly Rendered[]): readonly Workload[] {
   const autoscalers = rendered.filter(({ json }) => json["kind"] === "HorizontalPodAutoscaler");
-  return rendered.flatMap((each) => {
-    const kind = String(each.json["kind"]);
-    const pods = podPartOf(each.json);
-    const counts = podCounts[kind];
-    if (pods === undefined || counts === undefined) return [];
-    const autoscaler = autoscalers.find((scaler) => isTarget(scaler, each));
-    const most = numberAt(autoscaler?.json, "spec", "maxReplicas") ?? counts.most(each.json);
-    return [
-      {
+  return rendered.flatMap((each) =>
+    podPartsOf(each.json).map((pods) => {
+      const kind = String(each.json["kind"]);
+      const counts = podCounts[kind];
+      const autoscaler = autoscalers.find((scaler) => isTarget(scaler, each));
+      const most =
+        numberAt(autoscaler?.json, "spec", "maxReplicas") ?? counts?.most(each.json) ?? pods.count ?? 1;
+      return {
         rendered: each,
         kind,
         name: nameOf(each),
@@ -53,11 +52,11 @@ export function workloadsIn(rendered: readonly Rendered[]): readonly Workload[] 
         path: pods.path,
         minPods: autoscaler === undefined ? most : (numberAt(autoscaler.json, "spec", "minReplicas") ?? 1),
         maxPods: most,
-        surge: counts.surge?.(each.json, most) ?? 0,
+        surge: counts?.surge?.(each.json, most) ?? 0,
         autoscaler,
-      },
-    ];
-  });
+      };
+    }),
+  );
 }
 
 /** Computes a kind's number of concurrent pods without an autoscaler, and its surge during an update. */

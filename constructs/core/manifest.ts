@@ -3,6 +3,7 @@ import type { Construct } from "constructs";
 import type { ObjectMeta } from "../kubernetes/types.ts";
 import { KeelsonError } from "../../errors.ts";
 import { catalogueOf } from "./catalogue/catalogue.ts";
+import { podTemplatesType } from "./catalogue/operator-kinds.ts";
 import type { Draft } from "./draft.ts";
 import { findAt } from "./exceptions.ts";
 import type { Finding } from "./finding.ts";
@@ -84,7 +85,8 @@ export class PatchedObject {
   #steps(): readonly Step[] {
     if (this.#patches.length === 0) return [];
     const base = this.#render();
-    const type = catalogueOf(profileOf(this.#scope).kubernetes).find(base.apiVersion, base.kind)?.type;
+    const catalogue = catalogueOf(profileOf(this.#scope).kubernetes);
+    const type = catalogue.find(base.apiVersion, base.kind)?.type ?? podTemplatesType({ ...base }, catalogue);
     let current: unknown = base;
     return this.#patches.map((patch) => {
       try {

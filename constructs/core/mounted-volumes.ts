@@ -1,5 +1,5 @@
 import { isPlainObject } from "../values/json.ts";
-import { listAt, type Part, podPartOf, textAt } from "../values/manifest-fields.ts";
+import { listAt, type Part, type PodPart, podPartsOf, textAt } from "../values/manifest-fields.ts";
 
 /**
  * Restores the volumes that containers still mount after a merge patch replaced `volumes`. The API server rejects a
@@ -7,8 +7,15 @@ import { listAt, type Part, podPartOf, textAt } from "../values/manifest-fields.
  */
 export function keepMountedVolumes(before: unknown, after: unknown): unknown {
   if (!isPlainObject(before) || !isPlainObject(after)) return after;
-  const [old, pods] = [podPartOf(before)?.spec, podPartOf(after)];
-  if (old === undefined || pods === undefined || !Array.isArray(pods.spec["volumes"])) return after;
+  const old = podPartsOf(before);
+  return podPartsOf(after).reduce<Part>(
+    (object, pods) => restoreVolumes(object, pods, old.find(({ path }) => path === pods.path)?.spec),
+    after,
+  );
+}
+
+function restoreVolumes(after: Part, pods: PodPart, old: Part | undefined): Part {
+  if (old === undefined || !Array.isArray(pods.spec["volumes"])) return after;
   const mounted = ["initContainers", "containers"].flatMap((group) =>
     listAt(pods.spec, group).flatMap((container) =>
       listAt(container, "volumeMounts").map((mount) => textAt(mount, "name")),

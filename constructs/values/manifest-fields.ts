@@ -55,19 +55,63 @@ export interface PodPart {
   readonly spec: Part;
   /** The field path of the pod spec, such as `spec.template.spec`. */
   readonly path: string;
+  /** How many pods an operator creates from the template. Undefined for built-in kinds. */
+  readonly count?: number;
 }
 
 /** Returns the pod template of a workload or Pod, or undefined for other kinds. */
 export function podPartOf(json: Part): PodPart | undefined {
-  const maker = podMakers[String(json["kind"])];
-  if (maker === undefined || maker.group !== groupOf(json)) return undefined;
-  const template = at(json, ...maker.template);
+  return podPartsOf(json)[0];
+}
+
+/** Like `podPartOf`, with both pod templates of a custom resource that `SparkJob` or `FlinkJob` rendered. */
+export function podPartsOf(json: Part): readonly PodPart[] {
+  const kind = String(json["kind"]);
+  const maker = podMakers[kind];
+  if (maker !== undefined) return maker.group === groupOf(json) ? [podsAt(json, maker.template)] : [];
+  // Other people's templates may be fragments, which the operator completes from other fields.
+  return (operatorPods.get(`${groupOf(json)}/${kind}`)?.(json) ?? []).filter(
+    ({ labels }) => labels["app.kubernetes.io/managed-by"] === "keelson",
+  );
+}
+
+function podsAt(json: Part, path: readonly string[]): PodPart {
+  const template = at(json, ...path);
   return {
     labels: partAt(template, "metadata", "labels"),
     spec: partAt(template, "spec"),
-    path: [...maker.template, "spec"].join("."),
+    path: [...path, "spec"].join("."),
   };
 }
+
+const operatorPods = new Map<string, (json: Part) => readonly PodPart[]>([
+  [
+    "sparkoperator.k8s.io/SparkApplication",
+    (json) => [
+      { ...podsAt(json, ["spec", "driver", "template"]), count: 1 },
+      {
+        ...podsAt(json, ["spec", "executor", "template"]),
+        count: numberAt(json, "spec", "executor", "instances") ?? 1,
+      },
+    ],
+  ],
+  [
+    "flink.apache.org/FlinkDeployment",
+    (json) => {
+      const slots = Number(textAt(json, "spec", "flinkConfiguration", "taskmanager.numberOfTaskSlots")) || 1;
+      return [
+        {
+          ...podsAt(json, ["spec", "jobManager", "podTemplate"]),
+          count: numberAt(json, "spec", "jobManager", "replicas") ?? 1,
+        },
+        {
+          ...podsAt(json, ["spec", "taskManager", "podTemplate"]),
+          count: Math.ceil((numberAt(json, "spec", "job", "parallelism") ?? 1) / slots),
+        },
+      ];
+    },
+  ],
+]);
 
 /** The API group of each kind that runs pods, and the path to its pod template. */
 const podMakers: Readonly<Record<string, { readonly group: string; readonly template: readonly string[] }>> =

@@ -125,6 +125,8 @@ const groups: Readonly<Record<string, string>> = {
   PodMonitor: "monitoring.coreos.com",
   ServiceMonitor: "monitoring.coreos.com",
   ExternalSecret: "external-secrets.io",
+  FlinkDeployment: "flink.apache.org",
+  SparkApplication: "sparkoperator.k8s.io",
   Canary: "flagger.app",
   HTTPProxy: "projectcontour.io",
   ServersTransport: "traefik.io",

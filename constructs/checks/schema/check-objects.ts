@@ -1,6 +1,7 @@
 import type { IConstruct } from "constructs";
 import { minors } from "../../kubernetes/schema.ts";
 import { type Catalogue, catalogueOf, type KindSchema, lifecycleOf } from "../../core/catalogue/catalogue.ts";
+import { podTemplatesType } from "../../core/catalogue/operator-kinds.ts";
 import type { CustomKind } from "./read-crd.ts";
 import { suggest } from "../../values/suggest.ts";
 import type { Problem } from "./problem.ts";
@@ -40,7 +41,7 @@ class ObjectCheck {
     // The built-in CRDs are parsed only if the app has a custom resource.
     const custom = own ? undefined : (this.#custom.get(this.#name) ?? wellKnownKind(...this.#api));
     const schema = own ?? (custom?.served === true ? custom : undefined);
-    if (schema === undefined) return [this.#findUnknown()];
+    if (schema === undefined) return [this.#findUnknown(), ...this.#findInPodTemplates()];
     // Charts write "" for a value that is not set, and the API server replaces it with the default in most fields.
     const allowsEmpty = own !== undefined && isThirdParty(this.#rendered.object);
     const problems = validate(this.#rendered.json, schema.type)
@@ -61,6 +62,13 @@ class ObjectCheck {
 
   #find(code: FindingCode, fieldPath: string, flaw: FindingText): Finding {
     return findAt(this.#rendered.object, code, fieldPath, flaw);
+  }
+
+  #findInPodTemplates(): readonly Finding[] {
+    const { json } = this.#rendered;
+    const type = podTemplatesType(json, this.#catalogue);
+    const problems = type === undefined ? [] : validate(json, type);
+    return problems.map((problem) => this.#find(problem.code, problem.path, problem));
   }
 
   // Messages quote the invalid value, and they end up in logs.
