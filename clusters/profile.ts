@@ -31,6 +31,10 @@ export interface Profile {
    * @default - the operator is not installed
    */
   readonly postgres?: { readonly namespace: string; readonly backups?: boolean };
+  /** Where Kubeflow's Spark operator runs. @default - it is not installed */
+  readonly spark?: { readonly namespace: string };
+  /** Where the Flink Kubernetes Operator runs. The NetworkPolicies of jobs admit that namespace. @default - it is not installed */
+  readonly flink?: { readonly namespace: string };
   /** How the API server names the groups of OIDC tokens. A `Tenant` binds its groups with this prefix too. @default - no OIDC */
   readonly oidc?: { readonly groupsPrefix: string };
   /** Capabilities that the cluster is known to lack. Objects that need one get a warning. @default [] */

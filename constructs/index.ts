@@ -120,6 +120,11 @@ export type {
   TenantPatch,
   TenantProps,
 } from "./tenant/props.ts";
+export { FlinkJob } from "./data-jobs/flink/flink-job.ts";
+export type { FlinkJobPatch, FlinkJobProps, FlinkState } from "./data-jobs/flink/props.ts";
+export type { JvmSize } from "./data-jobs/pods.ts";
+export type { SparkJobPatch, SparkJobProps } from "./data-jobs/spark/props.ts";
+export { SparkJob } from "./data-jobs/spark/spark-job.ts";
 export { Tenant } from "./tenant/tenant.ts";
 export { Postgres } from "./postgres/postgres.ts";
 export type {

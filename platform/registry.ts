@@ -13,6 +13,7 @@ import { monitoring } from "./monitoring/index.ts";
 import type { MonitoringOptions } from "./monitoring/options.ts";
 import { postgres, type PostgresOptions } from "./postgres/index.ts";
 import { rollouts } from "./rollouts/index.ts";
+import { spark } from "./spark/index.ts";
 import { storage } from "./storage/index.ts";
 import type { StorageOptions } from "./storage/options.ts";
 import { traces } from "./traces/index.ts";
@@ -82,6 +83,8 @@ export interface AddOnArgs<Secret> {
    * @see https://cloudnative-pg.io/docs/
    */
   readonly postgres?: boolean | PostgresOptions;
+  /** Installs Kubeflow's Spark operator, which runs each `SparkJob`. @default false */
+  readonly spark?: boolean;
 }
 
 export type AddOnKey = keyof AddOnArgs<unknown>;
@@ -98,4 +101,5 @@ export const addOns: { readonly [Key in AddOnKey]: AddOn<Extract<AddOnArgs<unkno
   traces,
   rollouts,
   postgres,
+  spark,
 };

@@ -33,6 +33,8 @@ export const profileSchema = properties<Profile>(
     certificates: properties<CertificatesProfile>({ issuer: true, httpChallenge: true }),
     rollouts: properties<Profile["rollouts"]>({ namespace: true }),
     postgres: properties<Profile["postgres"]>({ namespace: true, backups: true }),
+    spark: properties<Profile["spark"]>({ namespace: true }),
+    flink: properties<Profile["flink"]>({ namespace: true }),
     lacks: true,
     ingress: properties<IngressProfile>({ className: true, namespace: true, issuer: true }),
     traces: properties<TracesProfile>({ endpoint: true, grpcEndpoint: true, namespace: true, sample: true }),

@@ -24,6 +24,7 @@ function everyAddOn(images: PlatformImages = {}): readonly AddOnPlan[] {
     logs: true,
     traces: true,
     rollouts: true,
+    spark: true,
     gateway: { next: "contour" },
     certificates: { acme: { email: "ops@example.com" } },
   } as const;
