@@ -18,6 +18,7 @@ describe("The add-ons of a platform", () => {
     logs: true,
     traces: true,
     rollouts: true,
+    spark: true,
   };
   const plans = planAddOns({ ...all, loadBalancer: true }, smallCluster);
   const others = planAddOns(
