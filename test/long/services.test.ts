@@ -1,13 +1,17 @@
 import { describeLong } from "../support/long.ts";
+import { describeResilience } from "../support/resilience-cases.ts";
 import { ServicesLab } from "../support/services-lab.ts";
 import { describeTraces } from "../support/traces-cases.ts";
 
 /** The tests of each scenario in test/e2e/programs/services/. TEST_SCENARIOS=a,b selects some of them. */
 const suites: Readonly<Record<string, (lab: ServicesLab) => void>> = {
   traces: describeTraces,
+  resilience: describeResilience,
 };
 
-describeLong("Services behind one gateway", () => {
+describeLong("Services behind one gateway", function () {
+  // The scenarios are independent, so one failure must not skip the others.
+  this.bail(false);
   const names = process.env["TEST_SCENARIOS"]?.split(",") ?? Object.keys(suites);
   const lab = new ServicesLab(names);
   for (const name of names) suites[name]?.(lab);

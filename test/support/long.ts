@@ -12,12 +12,12 @@ export function itLong(title: string, body: Mocha.AsyncFunc): void {
 }
 
 /** `itLong` for a whole group. */
-export function describeLong(title: string, body: () => void): void {
+export function describeLong(title: string, body: (this: Mocha.Suite) => void): void {
   describe(title, function () {
     if (!isLongRun) {
       skipWith(this, reason);
       this.pending = true;
     }
-    body();
+    body.call(this);
   });
 }
