@@ -147,6 +147,11 @@ export function dependingOn<T>(choose: (value: unknown) => Schema<T>): Schema<T>
   );
 }
 
+/** Builds a schema when it is first used. Building a large one takes a millisecond, which every import would pay. */
+export function onDemand<T>(build: () => Schema<T>): Schema<T> {
+  return z.lazy(build);
+}
+
 /** Validates plain objects and arrays, and accepts anything else, such as a Pulumi Output or a class instance. */
 export function ifPlain<T>(schema: Schema<T>): Schema {
   return dependingOn((value) => (Array.isArray(value) || isPlainObject(value) ? schema : anything));

@@ -3,7 +3,7 @@ import { Construct } from "constructs";
 import { check, checkProperties, checkIsObject, integer, show } from "../core/check.ts";
 import { checkDataKey } from "../core/names.ts";
 import { checkExceptions } from "../core/check-exceptions.ts";
-import { anything, object } from "../../validation/schema.ts";
+import { anything, object, onDemand } from "../../validation/schema.ts";
 import type { SecretsProfile } from "../../clusters/profile.ts";
 import { digestOf } from "../values/digest.ts";
 import { Draft } from "../core/draft.ts";
@@ -104,16 +104,18 @@ export class StoredSecret extends Construct implements ConfigSource {
   }
 }
 
-const storedSecretSchema = object(
-  {},
-  {
-    keys: anything,
-    revision: anything,
-    refreshSeconds: integer(1, 31_536_000),
-    name: anything,
-    allow: anything,
-    patch: anything,
-  },
+const storedSecretSchema = onDemand(() =>
+  object(
+    {},
+    {
+      keys: anything,
+      revision: anything,
+      refreshSeconds: integer(1, 31_536_000),
+      name: anything,
+      allow: anything,
+      patch: anything,
+    },
+  ),
 );
 
 function checkStored(draft: Draft, props: StoredSecretProps, secrets: SecretsProfile | undefined): void {

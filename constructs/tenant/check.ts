@@ -1,7 +1,7 @@
 import { check, checkIsObject, objectLiteral, integer, show } from "../core/check.ts";
 import { checkLabelName } from "../core/names.ts";
 import { checkExceptions } from "../core/check-exceptions.ts";
-import { anything, object, oneOf, satisfying } from "../../validation/schema.ts";
+import { anything, object, onDemand, oneOf, satisfying, type Schemas } from "../../validation/schema.ts";
 import { at, partAt, textOf } from "../values/manifest-fields.ts";
 import type { Draft } from "../core/draft.ts";
 import { isPlainObject } from "../values/json.ts";
@@ -16,9 +16,11 @@ const cpu = satisfying(
 );
 const count = integer(0, 1_000_000);
 const deviceCount = integer(0, 1000);
-const containerAmounts = objectLiteral({}, { cpu, memory: storageSize, ephemeralStorage: storageSize });
+const containerAmounts = onDemand(() =>
+  objectLiteral({}, { cpu, memory: storageSize, ephemeralStorage: storageSize }),
+);
 
-const namespaceRules = {
+const namespaceRules = (): Schemas => ({
   quota: objectLiteral(
     {},
     {
@@ -42,8 +44,8 @@ const namespaceRules = {
   ),
   podSecurity: oneOf("restricted", "baseline", "privileged"),
   labels: anything,
-};
-const namespaceSchema = objectLiteral({}, namespaceRules);
+});
+const namespaceSchema = onDemand(() => objectLiteral({}, namespaceRules()));
 
 const groupNames = satisfying(
   'a non-empty array of group names such as ["shop-developers"]',
@@ -52,16 +54,18 @@ const groupNames = satisfying(
     names.length > 0 &&
     names.every((name) => typeof name === "string" && name !== ""),
 );
-const tenantSchema = object(
-  {},
-  {
-    ...namespaceRules,
-    namespaces: anything,
-    groups: objectLiteral({}, { view: groupNames, edit: groupNames, admin: groupNames }),
-    name: anything,
-    allow: anything,
-    patch: anything,
-  },
+const tenantSchema = onDemand(() =>
+  object(
+    {},
+    {
+      ...namespaceRules(),
+      namespaces: anything,
+      groups: objectLiteral({}, { view: groupNames, edit: groupNames, admin: groupNames }),
+      name: anything,
+      allow: anything,
+      patch: anything,
+    },
+  ),
 );
 
 export function checkTenant(draft: Draft, props: TenantProps): void {

@@ -2,7 +2,7 @@ import { randomUUID } from "node:crypto";
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { KeelsonError } from "../../../errors.ts";
-import { anyText, object, oneOf, record, text } from "../../../validation/schema.ts";
+import { anyText, object, onDemand, oneOf, record, text } from "../../../validation/schema.ts";
 import { compareStrings } from "../../../validation/stable-json.ts";
 import { parse } from "../../../validation/validate.ts";
 
@@ -38,9 +38,11 @@ export function writeAtomically(path: string, content: string | Uint8Array): voi
   }
 }
 
-const schema = object(
-  { version: oneOf(1), charts: record(anyText, text(/^sha256:[0-9a-f]{64}$/u, "a SHA-256 digest")) },
-  {},
+const schema = onDemand(() =>
+  object(
+    { version: oneOf(1), charts: record(anyText, text(/^sha256:[0-9a-f]{64}$/u, "a SHA-256 digest")) },
+    {},
+  ),
 );
 
 function readJson(path: string): unknown {

@@ -1,5 +1,5 @@
 import { existsSync } from "node:fs";
-import { anything, anyText, flag, list, record, refine, text } from "../../../validation/schema.ts";
+import { anyText, anything, flag, list, onDemand, record, refine, text } from "../../../validation/schema.ts";
 import { check, checkIsObject, objectLiteral } from "../../core/check.ts";
 import { checkExceptions } from "../../core/check-exceptions.ts";
 import type { Draft } from "../../core/draft.ts";
@@ -61,31 +61,33 @@ const releaseName = text(
 );
 
 // A URL must not hold a password, because helm gets it as an argument and the lock file records it.
-const fields = objectLiteral(
-  {
-    chart: text(
-      /^(oci:\/\/[^\s/@]+\/[^\s:@]+|(?!.*:\/\/).+)$/u,
-      'a path, the name of a chart in "repo", or an oci:// reference without credentials, tag or digest',
-      { secret: true },
-    ),
-  },
-  {
-    version: text(/^v?\d+\.\d+\.\d+([-+][-+.\w]+)?$/u, 'an exact version such as "1.2.3"'),
-    repo: text(
-      /^(https?:\/\/[^\s/@]+(\/[^\s?]*)?|\w[-.\w]*)$/u,
-      "an http(s) URL without credentials, or the name of a repository from `helm repo add`",
-      { secret: true },
-    ),
-    values: anything,
-    releaseName,
-    namespace: text(/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/u, "a namespace name"),
-    apiVersions: list(text(/^\w[-./\w]*$/u, 'an API such as "monitoring.coreos.com/v1"')),
-    skipCrds: flag,
-    plainHttp: flag,
-    lockFile: text(/./u, "a path"),
-    regenerate: record(anyText, anyText),
-    allow: anything,
-  },
+const fields = onDemand(() =>
+  objectLiteral(
+    {
+      chart: text(
+        /^(oci:\/\/[^\s/@]+\/[^\s:@]+|(?!.*:\/\/).+)$/u,
+        'a path, the name of a chart in "repo", or an oci:// reference without credentials, tag or digest',
+        { secret: true },
+      ),
+    },
+    {
+      version: text(/^v?\d+\.\d+\.\d+([-+][-+.\w]+)?$/u, 'an exact version such as "1.2.3"'),
+      repo: text(
+        /^(https?:\/\/[^\s/@]+(\/[^\s?]*)?|\w[-.\w]*)$/u,
+        "an http(s) URL without credentials, or the name of a repository from `helm repo add`",
+        { secret: true },
+      ),
+      values: anything,
+      releaseName,
+      namespace: text(/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/u, "a namespace name"),
+      apiVersions: list(text(/^\w[-./\w]*$/u, 'an API such as "monitoring.coreos.com/v1"')),
+      skipCrds: flag,
+      plainHttp: flag,
+      lockFile: text(/./u, "a path"),
+      regenerate: record(anyText, anyText),
+      allow: anything,
+    },
+  ),
 );
 
 const schema = refine(fields, (value) => {

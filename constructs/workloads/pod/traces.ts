@@ -1,5 +1,5 @@
 import type { TracesProfile } from "../../../clusters/profile.ts";
-import { dependingOn, number, object, oneOf, satisfying } from "../../../validation/schema.ts";
+import { dependingOn, number, object, onDemand, oneOf, satisfying } from "../../../validation/schema.ts";
 import { check } from "../../core/check.ts";
 import type { Draft } from "../../core/draft.ts";
 import { type Identity, versionOf } from "../../core/identity.ts";
@@ -14,9 +14,8 @@ export interface SpanExport {
   readonly peer: Peer;
 }
 
-const optionsSchema = object(
-  {},
-  { sample: number({ min: 0, max: 1 }), protocol: oneOf("http/protobuf", "grpc") },
+const optionsSchema = onDemand(() =>
+  object({}, { sample: number({ min: 0, max: 1 }), protocol: oneOf("http/protobuf", "grpc") }),
 );
 const flagSchema = satisfying(
   "true, false or an object such as { sample: 0.1 }",
