@@ -1,5 +1,5 @@
 import type { Profile } from "../../clusters/profile.ts";
-import { anything, dependingOn, list, oneOf, record, satisfying, text } from "../../validation/schema.ts";
+import { anything, anyText, dependingOn, list, oneOf, record, satisfying, text } from "../../validation/schema.ts";
 import { isConfigSource } from "../config/source.ts";
 import { checkExceptions } from "../core/check-exceptions.ts";
 import { check, integer, objectLiteral } from "../core/check.ts";
@@ -129,6 +129,7 @@ const schema = objectLiteral(
       },
       { at: satisfying('a time with its zone, such as "2026-12-01T10:00:00Z"', isTime) },
     ),
+    alerts: record(anyText, anything),
     access: objectLiteral({}, { from: list(anything) }),
     ...Object.fromEntries(
       "size class storageClass whenDeleted resources image spread nodes name allow patch"

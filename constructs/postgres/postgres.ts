@@ -14,6 +14,7 @@ import { addAllowedPeer, type AllowedPeer } from "../networking/network-policy-r
 import { hostOf } from "../networking/uses/resolve.ts";
 import { Application } from "../workloads/base/application.ts";
 import { podMonitorOf } from "../workloads/base/metrics.ts";
+import { addPostgresAlerts } from "./alerts.ts";
 import { archiveOf, objectStoreOf, scheduledBackupOf, sourceOf } from "./backup.ts";
 import { checkBuckets, checkRestore } from "./check-backup.ts";
 import { checkCluster, checkPostgres } from "./check.ts";
@@ -78,6 +79,7 @@ export class Postgres extends Construct implements AppReference {
       if (peer instanceof Application) peer.allowTo(this);
     }
     this.#build(draft, identity, props, objects);
+    addPostgresAlerts(this, draft, identity, props);
   }
 
   /** References one key of the Secret that the operator generates for the database's owner, for use in `env`. */

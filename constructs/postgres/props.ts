@@ -4,6 +4,7 @@ import type { Patch } from "../core/patch/user-patch.ts";
 import type { Size, SizeName } from "../core/size.ts";
 import type { PodMonitor } from "../kubernetes/types-custom.ts";
 import type { NetworkPolicy } from "../kubernetes/types.ts";
+import type { WorkloadAlert } from "../monitoring/alerts.ts";
 import type { Access } from "../networking/access.ts";
 import type { StorageChoice, StorageSize, WhenDeleted } from "../storage/props.ts";
 import type { Late } from "../values/late.ts";
@@ -37,6 +38,12 @@ interface PostgresOptions {
   readonly whenDeleted?: WhenDeleted;
   /** Clients that the NetworkPolicy allows besides the workloads that name the database in `uses`. @default - none */
   readonly access?: Pick<Access, "from">;
+  /**
+   * More alerts, by name. The name of a standard alert replaces it, and `false` removes it.
+   *
+   * @default - with monitoring, alerts on the primary, the replicas and the backups
+   */
+  readonly alerts?: Readonly<Record<string, WorkloadAlert | false>>;
   /**
    * An image that meets CloudNativePG's requirements. Its tag must start with `version`.
    *

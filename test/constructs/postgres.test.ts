@@ -168,6 +168,29 @@ describe("Postgres", () => {
       });
     });
 
+    const rulesOf = (props: Changes) => {
+      const spec = at(database(props, { monitoring }).find("PrometheusRule", "db-alerts"), "spec");
+      const rules = listAt(listAt(spec, "groups")[0], "rules");
+      return Object.fromEntries(rules.map(({ alert, expr }) => [String(alert), expr]));
+    };
+
+    it("alerts only on the parts that the database has", () => {
+      assert.deepEqual(Object.keys(rulesOf({ instances: 1 })), ["PostgresDown"]);
+      assert.deepEqual(Object.keys(rulesOf({ instances: 1, backup })), [
+        "PostgresDown",
+        "PostgresArchivingFailed",
+        "PostgresBackupFailed",
+      ]);
+    });
+
+    it("removes a standard alert, and gives the program's own the matchers of the instances", () => {
+      const Busy = { when: (own: string) => `backends{${own}} > 90`, summary: "Busy" };
+
+      const rules = rulesOf({ instances: 1, alerts: { PostgresDown: false, Busy } });
+
+      assert.deepEqual(rules, { Busy: 'backends{namespace="shop",pod=~"db-[0-9]+"} > 90' });
+    });
+
     it("annotates the pods for a Prometheus without the operator", () => {
       const { find } = database({}, { monitoring: { ...monitoring, finds: "annotations" } });
 
@@ -265,6 +288,8 @@ describe("Postgres", () => {
       ["invalid-value restore.at", { restore: { from, at: "2026-02-30T10:00:00Z" } }],
       ["invalid-value restore.from", { restore: { from: "db" } }],
       ["invalid-value restore.from.folder", { restore: { from: { ...from, folder: "a/b" } } }],
+      ["part-missing alerts", { alerts: { Busy: { when: "up", summary: "Busy" } } }],
+      ["invalid-value alerts.Busy", { alerts: { Busy: null } }],
       ["patch-target-missing patch.objectStore", { patch: { objectStore: { spec: {} } } }],
     ];
     for (const [index, [expected, props]] of rows.entries()) {
