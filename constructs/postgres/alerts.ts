@@ -27,13 +27,19 @@ export function addPostgresAlerts(
   addAlerts(scope, draft, identity, Object.fromEntries(all));
 }
 
-function standardAlerts(pods: string, { backup, instances = defaultInstances }: PostgresProps): WorkloadAlerts {
+function standardAlerts(
+  pods: string,
+  { backup, instances = defaultInstances }: PostgresProps,
+): WorkloadAlerts {
   const replication = (name: string): string => `cnpg_pg_replication_${name}{${pods}}`;
   const archiver = (name: string): string => `cnpg_pg_stat_archiver_last_${name}_time{${pods}}`;
   const backups = (name: string): string =>
     `max(barman_cloud_cloudnative_pg_io_last_${name}_backup_timestamp{${pods}})`;
   return {
-    PostgresDown: { when: `absent(${replication("in_recovery")} == 0)`, summary: "The database has no primary" },
+    PostgresDown: {
+      when: `absent(${replication("in_recovery")} == 0)`,
+      summary: "The database has no primary",
+    },
     ...(instances > 1 && {
       PostgresReplicaMissing: {
         when: `max(${replication("streaming_replicas")}) < ${instances - 1}`,

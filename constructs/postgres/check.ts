@@ -1,5 +1,14 @@
 import type { Profile } from "../../clusters/profile.ts";
-import { anything, anyText, dependingOn, list, oneOf, record, satisfying, text } from "../../validation/schema.ts";
+import {
+  anything,
+  anyText,
+  dependingOn,
+  list,
+  oneOf,
+  record,
+  satisfying,
+  text,
+} from "../../validation/schema.ts";
 import { isConfigSource } from "../config/source.ts";
 import { checkExceptions } from "../core/check-exceptions.ts";
 import { check, integer, objectLiteral } from "../core/check.ts";

@@ -3,6 +3,7 @@ import type { Draft } from "../core/draft.ts";
 import type { Identity } from "../core/identity.ts";
 import { resourcesOf } from "../core/size.ts";
 import { retentionAnnotations } from "../storage/claim.ts";
+import type { WhenDeleted } from "../storage/props.ts";
 import { storageFor } from "../storage/storage.ts";
 import { scrapeAnnotations } from "../workloads/base/metrics.ts";
 import { nodesOf } from "../workloads/pod/scheduling.ts";
@@ -55,14 +56,7 @@ export function clusterOf(
       spec: {
         instances,
         imageName,
-        inheritedMetadata: {
-          annotations: {
-            // This protects the claims once the app no longer declares the Cluster. The operator never removes an
-            // annotation from a claim, so "Delete" overwrites it.
-            "helm.sh/resource-policy": whenDeleted === "Retain" ? "keep" : "delete",
-            ...(profile.monitoring?.finds === "annotations" && scrapeAnnotations(metricsPort)),
-          },
-        },
+        inheritedMetadata: inheritedMetadataOf(whenDeleted, profile),
         storage: { size: props.size, ...(storageClass !== undefined && { storageClass }) },
         resources: resourcesOf(resources),
         affinity: {
@@ -82,6 +76,23 @@ export function clusterOf(
 }
 
 const kept = "the data survives if the construct is removed by mistake";
+
+/** The operator copies this to the pods, claims and Services. */
+function inheritedMetadataOf(whenDeleted: WhenDeleted, { monitoring, mesh }: Profile): object {
+  return {
+    annotations: {
+      // This protects the claims once the app no longer declares the Cluster. The operator never removes an annotation
+      // from a claim, so "Delete" overwrites it.
+      "helm.sh/resource-policy": whenDeleted === "Retain" ? "keep" : "delete",
+      ...(monitoring?.finds === "annotations" && scrapeAnnotations(metricsPort)),
+      ...(mesh === "linkerd" && { "linkerd.io/inject": "disabled" }),
+    },
+    // The instances have their own TLS, and the NetworkPolicy does not open a mesh's tunnel port.
+    ...(mesh === "istio" && {
+      labels: { "sidecar.istio.io/inject": "false", "istio.io/dataplane-mode": "none" },
+    }),
+  };
+}
 
 /** With only one replica, requiring it would stop all writes whenever either instance restarts. */
 function replicationOf(instances: number): object {

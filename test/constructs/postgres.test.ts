@@ -96,6 +96,15 @@ describe("Postgres", () => {
     });
   }
 
+  for (const [mesh, path, value] of [
+    ["istio", ["labels", "istio.io/dataplane-mode"], "none"],
+    ["linkerd", ["annotations", "linkerd.io/inject"], "disabled"],
+  ] as const) {
+    it(`keeps the instances out of ${mesh}, whose tunnel the NetworkPolicy would block`, () => {
+      assert.equal(at(database({}, { mesh }).find("Cluster"), "spec", "inheritedMetadata", ...path), value);
+    });
+  }
+
   describe("in uses", () => {
     const app = (chart: Chart): void => {
       const db = new Postgres(chart, "db", { ...base, database: "shop" });
