@@ -1,9 +1,10 @@
 import type { Profile } from "../../clusters/profile.ts";
 import {
-  anything,
   anyText,
+  anything,
   dependingOn,
   list,
+  onDemand,
   oneOf,
   record,
   satisfying,
@@ -99,53 +100,55 @@ const service = {
   region: text(/^[\w-]+$/, 'a region such as "eu-central-1"'),
 };
 
-const archive = objectLiteral({ url: bucket, folder, credentials }, service);
+const archive = onDemand(() => objectLiteral({ url: bucket, folder, credentials }, service));
 const database = satisfying(
   "a Postgres, or { url, folder, credentials }",
   (value) => typeof value === "object" && value !== null && "archive" in value,
   { secret: true },
 );
 
-const schema = objectLiteral(
-  { version: oneOf(...Object.keys(releases).map(Number)) },
-  {
-    instances: integer(1, 25),
-    database: text(
-      /^(?!(postgres|template[01]|streaming_replica|public|none)$|pg_|cnpg_)[a-z_][a-z\d_]{0,62}$/,
-      "a name of lower-case letters, digits and underscores that PostgreSQL does not reserve",
-    ),
-    parameters: record(
-      text(/^[a-z_][\w$]*(\.[a-z_][\w$]*)?$/i, "the name of a PostgreSQL setting"),
-      satisfying(
-        "a string, a number or a boolean",
-        (value) => typeof value === "string" || typeof value === "boolean" || Number.isFinite(value),
+const schema = onDemand(() =>
+  objectLiteral(
+    { version: oneOf(...Object.keys(releases).map(Number)) },
+    {
+      instances: integer(1, 25),
+      database: text(
+        /^(?!(postgres|template[01]|streaming_replica|public|none)$|pg_|cnpg_)[a-z_][a-z\d_]{0,62}$/,
+        "a name of lower-case letters, digits and underscores that PostgreSQL does not reserve",
       ),
-    ),
-    backup: objectLiteral(
-      { to: bucket, credentials },
-      {
-        ...service,
-        folder,
-        keepDays: integer(1, 3650),
-        schedule: satisfying('a cron expression with five fields, such as "0 2 * * *"', isSchedule),
-      },
-    ),
-    restore: objectLiteral(
-      {
-        from: dependingOn<unknown>((from) =>
-          isPlainObject(from) && !("archive" in from) ? archive : database,
+      parameters: record(
+        text(/^[a-z_][\w$]*(\.[a-z_][\w$]*)?$/i, "the name of a PostgreSQL setting"),
+        satisfying(
+          "a string, a number or a boolean",
+          (value) => typeof value === "string" || typeof value === "boolean" || Number.isFinite(value),
         ),
-      },
-      { at: satisfying('a time with its zone, such as "2026-12-01T10:00:00Z"', isTime) },
-    ),
-    alerts: record(anyText, anything),
-    access: objectLiteral({}, { from: list(anything) }),
-    ...Object.fromEntries(
-      "size class storageClass whenDeleted resources image spread nodes name allow patch"
-        .split(" ")
-        .map((property) => [property, anything]),
-    ),
-  },
+      ),
+      backup: objectLiteral(
+        { to: bucket, credentials },
+        {
+          ...service,
+          folder,
+          keepDays: integer(1, 3650),
+          schedule: satisfying('a cron expression with five fields, such as "0 2 * * *"', isSchedule),
+        },
+      ),
+      restore: objectLiteral(
+        {
+          from: dependingOn<unknown>((from) =>
+            isPlainObject(from) && !("archive" in from) ? archive : database,
+          ),
+        },
+        { at: satisfying('a time with its zone, such as "2026-12-01T10:00:00Z"', isTime) },
+      ),
+      alerts: record(anyText, anything),
+      access: objectLiteral({}, { from: list(anything) }),
+      ...Object.fromEntries(
+        "size class storageClass whenDeleted resources image spread nodes name allow patch"
+          .split(" ")
+          .map((property) => [property, anything]),
+      ),
+    },
+  ),
 );
 
 function isTime(value: unknown): boolean {
