@@ -59,7 +59,9 @@ export function artifactOf(name: string, { tag, build }: PinnedImage): AnyArtifa
   }
   const { version, condaForge, ...goBuild } = build;
   const files = Object.keys(goBuild.packages);
-  return { name: goBuild.module, version, target, files, ...(condaForge && { condaForge }), build: goBuild };
+  // A module with one folder per version, such as Kubernetes', holds the binaries of several artifacts.
+  const artifact = goBuild.module.includes("/") ? name : goBuild.module;
+  return { name: artifact, version, target, files, ...(condaForge && { condaForge }), build: goBuild };
 }
 
 /** The release that a tag stands for: `1.38.9` for `distroless-v1.38.9`. */

@@ -4,8 +4,16 @@ import type { PlatformContext } from "../add-on.ts";
 import { smallContainer, singleReplica } from "../presets.ts";
 import type { MonitoringOptions } from "./options.ts";
 import { standardAlerts } from "./alerts.ts";
+import { listConfigMaps, loadedFolder, withLoader } from "./loader.ts";
 
 type Options = MonitoringOptions<unknown>;
+
+/** An outage raises both alerts of an SLO. */
+const fastBurnMutesSlow = {
+  source_matchers: ["alertname=ErrorBudgetBurnFast"],
+  target_matchers: ["alertname=ErrorBudgetBurnSlow"],
+  equal: ["namespace", "route", "slo"],
+};
 
 /** Adds vmalert, which evaluates the alerting rules, and Alertmanager, which sends the notifications. */
 export function addAlerting(
@@ -33,13 +41,18 @@ export function addAlerting(
     ...common,
     args: [
       "-rule=/etc/rules/rules.yaml",
+      `-rule=${loadedFolder}/*.yaml`,
+      "-configCheckInterval=10s",
       "-evaluationInterval=30s",
       "-rule.evalDelay=2s",
       // vmalert also stores the state of pending alerts in the database, so that it survives a restart.
       ...["datasource", "remoteWrite", "remoteRead"].map((use) => `-${use}.url=${database}`),
       `-notifier.url=${alertmanager.url}`,
     ],
-    files: { "/etc/rules": new Config(chart, "alert-rules", { data }) },
+    ...withLoader(chart, { kind: "rules", vmalert: "/vmalert-prod" }, context, {
+      "/etc/rules": new Config(chart, "alert-rules", { data }),
+    }),
+    rights: [listConfigMaps],
     port: 8880,
     health: { ready: "/health" },
   });
@@ -61,7 +74,12 @@ function receiversOf(
     name: "default",
     ...(webhook !== undefined && { webhook_configs: [{ url_file: "/etc/alerts/webhook" }] }),
   };
-  const config = { route: { receiver: receiver.name, group_by: ["alertname"] }, receivers: [receiver] };
+  const config = {
+    // An alert that joins an existing group is sent up to five minutes later, so each app and objective has its own.
+    route: { receiver: receiver.name, group_by: ["alertname", "namespace", "app", "route", "slo"] },
+    receivers: [receiver],
+    inhibit_rules: [fastBurnMutesSlow],
+  };
   return {
     "config.yaml": alertmanager === undefined ? JSON.stringify(config) : secret(alertmanager),
     ...(webhook !== undefined && { webhook: secret(webhook) }),

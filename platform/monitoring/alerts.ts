@@ -51,6 +51,12 @@ export const standardAlerts: Readonly<Record<string, Alert>> = {
     severity: "warning",
     summary: "The metrics of {{ $labels.instance }} ({{ $labels.job }}) cannot be read",
   },
+  RuleFailing: {
+    when: "increase(vmalert_execution_errors_total[5m]) > 0",
+    forMinutes: 10,
+    severity: "warning",
+    summary: "A rule cannot be evaluated. The log of pod {{ $labels.namespace }}/{{ $labels.pod }} names it",
+  },
   RolloutFailed: {
     // Flagger keeps reporting the failure after the program has been reverted to the serving version.
     when: "flagger_canary_status > 1 and changes(flagger_canary_status[1h]) > 0",

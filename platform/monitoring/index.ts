@@ -6,6 +6,7 @@ import { type MonitoringOptions, monitoringSchema, validateMonitoring } from "./
 import { addAlerting } from "./alerting.ts";
 import { dashboard } from "./dashboard.ts";
 import { addBackupExporter, addNodeExporter, addObjectExporter } from "./exporters.ts";
+import { listConfigMaps, loadedFolder, withLoader } from "./loader.ts";
 import { scrapeConfig } from "./scrape.ts";
 
 const name = "monitoring";
@@ -32,6 +33,7 @@ function plan(options: MonitoringOptions<unknown>, context: PlatformContext): Ad
     "alertmanager",
     "node-exporter",
     "kube-state-metrics",
+    "kubectl",
   ] as const;
   return {
     name,
@@ -39,7 +41,7 @@ function plan(options: MonitoringOptions<unknown>, context: PlatformContext): Ad
     // node-exporter mounts the node's file systems.
     podSecurity: "privileged",
     apiGroups: [],
-    profile: { monitoring: { namespace, labels: {}, finds: "annotations" } },
+    profile: { monitoring: { namespace, labels: {}, finds: "annotations", loadsConfigMaps: true } },
     render: (chart) => {
       addDatabase(chart, options, context);
       addAlerting(chart, options, metricsUrl, context);
@@ -62,22 +64,29 @@ function addDatabase(chart: Chart, options: MonitoringOptions<unknown>, context:
     "-promscrape.maxScrapeSize=64MiB",
     // A pod is discovered once for each of its ports.
     "-promscrape.suppressDuplicateScrapeTargetErrors",
-    "-vmui.customDashboardsPath=/etc/metrics",
+    `-vmui.customDashboardsPath=${loadedFolder}`,
     "-vmalert.proxyURL=http://rules",
     // Canary analysis needs the last few seconds, which queries omit by default.
     "-search.latencyOffset=2s",
     "-memory.allowedPercent=40",
   ];
   const clients = [namespaceOf({ name: "rollouts" })];
+  const port = 8428;
+  const task = {
+    kind: "dashboard",
+    database: `http://127.0.0.1:${port}`,
+    cluster: "/etc/metrics/cluster.json",
+  } as const;
   new WebService(chart, "metrics", {
-    ...victoriaDatabase(context.image("victoria-metrics"), options, { port: 8428, args, clients }),
-    files: { "/etc/metrics": new Config(chart, "settings", { data }) },
+    ...victoriaDatabase(context.image("victoria-metrics"), options, { port, args, clients }),
+    ...withLoader(chart, task, context, { "/etc/metrics": new Config(chart, "settings", { data }) }),
     metrics: {},
     rights: [
       { verbs: read, resources: ["pods", "nodes"], scope: "cluster" },
       { verbs: read, resources: ["services", "endpointslices.discovery.k8s.io"], scope: "cluster" },
       { verbs: ["get"], resources: ["nodes/metrics"] },
       { verbs: ["get"], urls: ["/metrics"] },
+      listConfigMaps,
     ],
   });
 }

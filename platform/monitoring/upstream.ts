@@ -1,8 +1,10 @@
+import { kubernetesBuild } from "../../toolchain/kubernetes.ts";
 import { startsAt } from "../../toolchain/pinned-image.ts";
 import { type Upstream, victoriaDockerfile } from "../upstream.ts";
 
 const tag = "v1.153.0";
 const releases = ["1.153.0"];
+const kubectl = "1.35.12";
 const apps = "github.com/VictoriaMetrics/VictoriaMetrics/app";
 const build = {
   module: "victoria-metrics",
@@ -23,8 +25,23 @@ export const upstream: Upstream = {
     vmalert: {
       repository: "docker.io/victoriametrics/vmalert",
       tag,
-      dockerfile: victoriaDockerfile("Metrics", "vmalert", releases),
+      dockerfile: {
+        ...victoriaDockerfile("Metrics", "vmalert", releases),
+        // For the loader. The image is based on Alpine.
+        tools: ["sh", "busybox", "awk", "cat", "cp", "mkdir", "mv", "rm", "sleep", "wget"],
+      },
       build,
+    },
+    // It only runs `kubectl proxy`, which works with any version of the API server.
+    kubectl: {
+      repository: "registry.k8s.io/kubectl",
+      tag: `v${kubectl}`,
+      dockerfile: {
+        releases: ["1.35"],
+        source: "kubernetes/kubernetes build/server-image/kubectl/Dockerfile",
+        ...startsAt("bin/kubectl"),
+      },
+      build: { version: kubectl, ...kubernetesBuild(kubectl, ["kubectl"], 0.3) },
     },
     alertmanager: {
       repository: "quay.io/prometheus/alertmanager",
