@@ -16,7 +16,11 @@ const suffixes: Readonly<Record<string, string>> = {
   DaemonSet: `-${random}`,
   Job: `(-[0-9]+)?-${random}`,
   CronJob: `-[0-9]{8}(-[0-9]+)?-${random}`,
+  SparkApplication: "-(driver|[0-9a-f]+-exec-[0-9]+)",
+  FlinkDeployment: `-([${generated}]{6,10}-${random}|taskmanager-[0-9]+-[0-9]+)`,
 };
+const apiGroups = ["apps", "batch", "sparkoperator.k8s.io", "flink.apache.org"];
+const kindsWithWholeNames = ["StatefulSet", "SparkApplication", "FlinkDeployment"];
 
 /**
  * PromQL label matchers for the pods of the controllers in a scope, or undefined if it has none. Pods are selected by
@@ -27,9 +31,7 @@ export function podSelector(scope: Construct): string | undefined {
   const patterns = scope.node
     .findAll()
     .filter((each) => ApiObject.isApiObject(each))
-    .filter(
-      ({ apiGroup, metadata }) => ["apps", "batch"].includes(apiGroup) && metadata.namespace === namespace,
-    )
+    .filter(({ apiGroup, metadata }) => apiGroups.includes(apiGroup) && metadata.namespace === namespace)
     .flatMap(({ kind, name }) => patternOf(kind, name) ?? []);
   return patterns.length === 0 ? undefined : `namespace="${namespace}",pod=~"${patterns.join("|")}"`;
 }
@@ -37,7 +39,7 @@ export function podSelector(scope: Construct): string | undefined {
 function patternOf(kind: string, name: string): string | undefined {
   const suffix = suffixes[kind];
   if (suffix === undefined) return undefined;
-  const mayBeCut = kind !== "StatefulSet" && name.length + longestInfix > longestPrefix;
+  const mayBeCut = !kindsWithWholeNames.includes(kind) && name.length + longestInfix > longestPrefix;
   const prefix = (mayBeCut ? name.slice(0, longestPrefix) : name).replaceAll(".", "[.]");
   return mayBeCut ? `${prefix}(-p[a-z]*)?[-0-9${generated}]{5,}` : `${prefix}${suffix}`;
 }

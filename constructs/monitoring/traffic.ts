@@ -22,7 +22,7 @@ export interface Traffic {
   readonly slo: SloObjectives;
 }
 
-const trafficMark = Symbol.for("keelson.traffic");
+const trafficMark = Symbol.for("keelson.route-metrics");
 
 /** Records a route's traffic for dashboards. */
 export function setTraffic(route: IConstruct, traffic: Traffic): void {
