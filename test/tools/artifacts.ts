@@ -1,5 +1,6 @@
 import { type Artifact, localTarget } from "../../toolchain/artifact.ts";
 import { apiServerArtifact, apiServerVersions, checkerArtifact, checkers } from "./checkers.ts";
+import { slothArtifact } from "./sloth.ts";
 import { sparkOperatorArtifact } from "./spark-operator.ts";
 
 /** Pulumi's OpenStack plugin, reduced to the resources that keelson declares. */
@@ -34,5 +35,6 @@ export function testArtifacts(): readonly Artifact[] {
     awsControllerArtifact(),
     sparkOperatorArtifact(),
     kubeloginArtifact(),
+    slothArtifact(),
   ];
 }
