@@ -1,6 +1,6 @@
 import { Chart } from "cdk8s";
 import type { Construct } from "constructs";
-import { oneOf, record, text } from "../../validation/schema.ts";
+import { onDemand, oneOf, record, text } from "../../validation/schema.ts";
 import { check, checkIsObject, integer, objectLiteral } from "../core/check.ts";
 import type { Draft } from "../core/draft.ts";
 import type { Identity } from "../core/identity.ts";
@@ -32,14 +32,16 @@ export interface WorkloadAlert {
 /** A workload's alerts by name. */
 export type WorkloadAlerts = Readonly<Record<string, WorkloadAlert>>;
 
-const alertsSchema = record(
-  text(/^[A-Za-z_]\w*$/, 'an alert name such as "QueueLong"'),
-  objectLiteral(
-    {
-      when: querySchema,
-      summary: text(/^(?=.*\S)(?!.*\{\{(?!.*\}\}))/s, 'a text that is not empty and closes each "{{"'),
-    },
-    { forMinutes: integer(0, 10_080), severity: oneOf("critical", "warning") },
+const alertsSchema = onDemand(() =>
+  record(
+    text(/^[A-Za-z_]\w*$/, 'an alert name such as "QueueLong"'),
+    objectLiteral(
+      {
+        when: querySchema,
+        summary: text(/^(?=.*\S)(?!.*\{\{(?!.*\}\}))/s, 'a text that is not empty and closes each "{{"'),
+      },
+      { forMinutes: integer(0, 10_080), severity: oneOf("critical", "warning") },
+    ),
   ),
 );
 

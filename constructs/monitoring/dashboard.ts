@@ -1,6 +1,6 @@
 import { Chart } from "cdk8s";
 import { Construct } from "constructs";
-import { anyText, record, text } from "../../validation/schema.ts";
+import { anyText, onDemand, record, text } from "../../validation/schema.ts";
 import { reportDraft } from "../checks/findings.ts";
 import { check, checkIsObject, checkProperties, objectLiteral } from "../core/check.ts";
 import { checkExceptions } from "../core/check-exceptions.ts";
@@ -38,7 +38,9 @@ export interface DashboardPanel {
   readonly unit?: string;
 }
 
-const panelsSchema = record(text(/\S/, "a title"), objectLiteral({ query: querySchema }, { unit: anyText }));
+const panelsSchema = onDemand(() =>
+  record(text(/\S/, "a title"), objectLiteral({ query: querySchema }, { unit: anyText })),
+);
 
 /**
  * A dashboard in the monitoring add-on for all routes and workloads in its scope, whether they are created before or

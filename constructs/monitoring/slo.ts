@@ -1,5 +1,5 @@
 import { latencyBucketsMs } from "../../validation/platform-constants.ts";
-import { oneOf, satisfying } from "../../validation/schema.ts";
+import { onDemand, oneOf, satisfying } from "../../validation/schema.ts";
 import { check, checkIsObject, objectLiteral } from "../core/check.ts";
 import type { Draft } from "../core/draft.ts";
 
@@ -36,9 +36,11 @@ const percent = satisfying(
   (value) => typeof value === "number" && value >= 90 && value < 100,
 );
 
-const sloSchema = objectLiteral(
-  {},
-  { availability: percent, latency: objectLiteral({ percent, underMs: oneOf(...latencyBucketsMs) }, {}) },
+const sloSchema = onDemand(() =>
+  objectLiteral(
+    {},
+    { availability: percent, latency: objectLiteral({ percent, underMs: oneOf(...latencyBucketsMs) }, {}) },
+  ),
 );
 
 /** Validates `slo`. Returns true if it is valid. */
