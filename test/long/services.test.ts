@@ -1,12 +1,14 @@
 import { describeLong } from "../support/long.ts";
 import { describeResilience } from "../support/resilience-cases.ts";
 import { ServicesLab } from "../support/services-lab.ts";
+import { describeSlo } from "../support/slo-cases.ts";
 import { describeTraces } from "../support/traces-cases.ts";
 
 /** The tests of each scenario in test/e2e/programs/services/. TEST_SCENARIOS=a,b selects some of them. */
 const suites: Readonly<Record<string, (lab: ServicesLab) => void>> = {
   traces: describeTraces,
   resilience: describeResilience,
+  slo: describeSlo,
 };
 
 describeLong("Services behind one gateway", function () {
