@@ -1,4 +1,4 @@
-import { flag, oneOf, text } from "../../../validation/schema.ts";
+import { flag, onDemand, oneOf, text } from "../../../validation/schema.ts";
 import { check, integer, someProperties } from "../../core/check.ts";
 import type { Engine } from "../data-job.ts";
 import { checkJvmSize } from "../pods.ts";
@@ -6,18 +6,20 @@ import { flinkDeploymentOf, metricsPort } from "./flink-deployment.ts";
 import type { FlinkJobProps } from "./props.ts";
 import { checkState } from "./state.ts";
 
-const schema = someProperties(
-  {
-    version: text(/^(1\.(1[7-9]|20)|[2-9]\.\d+)$/, 'a minor version of Flink from 1.17 on, such as "1.20"'),
-    jar: text(/^\/\S+\.jar$/, 'the absolute path of a JAR, such as "/app/clicks.jar"'),
-  },
-  {
-    parallelism: integer(1, 32_768),
-    slots: integer(1, 1024),
-    upgrade: oneOf("savepoint", "last-state", "stateless"),
-    restoreFrom: text(/^[a-z][a-z\d+.-]*:\/\S+$/, "the URL of a savepoint or checkpoint"),
-    suspend: flag,
-  },
+const schema = onDemand(() =>
+  someProperties(
+    {
+      version: text(/^(1\.(1[7-9]|20)|[2-9]\.\d+)$/, 'a minor version of Flink from 1.17 on, such as "1.20"'),
+      jar: text(/^\/\S+\.jar$/, 'the absolute path of a JAR, such as "/app/clicks.jar"'),
+    },
+    {
+      parallelism: integer(1, 32_768),
+      slots: integer(1, 1024),
+      upgrade: oneOf("savepoint", "last-state", "stateless"),
+      restoreFrom: text(/^[a-z][a-z\d+.-]*:\/\S+$/, "the URL of a savepoint or checkpoint"),
+      suspend: flag,
+    },
+  ),
 );
 
 export const flink: Engine<FlinkJobProps> = {

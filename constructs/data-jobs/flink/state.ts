@@ -1,22 +1,24 @@
 import { isConfigSource } from "../../config/source.ts";
 import { check, integer, objectLiteral } from "../../core/check.ts";
 import type { Draft } from "../../core/draft.ts";
-import { satisfying, text } from "../../../validation/schema.ts";
+import { onDemand, satisfying, text } from "../../../validation/schema.ts";
 import { isPlainObject } from "../../values/json.ts";
 import type { FlinkJobProps, FlinkState } from "./props.ts";
 
-const schema = objectLiteral(
-  // A URL with credentials in it is refused, and not quoted.
-  {
-    url: text(/^[a-z][a-z\d+.-]*:\/\/(?![^/]*:[^/]*@)\S+$/, 'a URL such as "s3://state/clicks"', {
-      secret: true,
-    }),
-  },
-  {
-    endpoint: text(/^https?:\/\/[^\s/@]+\/?$/, 'a URL such as "https://s3.example.com"', { secret: true }),
-    credentials: satisfying("a Secret, SecretRef or StoredSecret", isConfigSource, { secret: true }),
-    checkpointSeconds: integer(1, 86_400),
-  },
+const schema = onDemand(() =>
+  objectLiteral(
+    // A URL with credentials in it is refused, and not quoted.
+    {
+      url: text(/^[a-z][a-z\d+.-]*:\/\/(?![^/]*:[^/]*@)\S+$/, 'a URL such as "s3://state/clicks"', {
+        secret: true,
+      }),
+    },
+    {
+      endpoint: text(/^https?:\/\/[^\s/@]+\/?$/, 'a URL such as "https://s3.example.com"', { secret: true }),
+      credentials: satisfying("a Secret, SecretRef or StoredSecret", isConfigSource, { secret: true }),
+      checkpointSeconds: integer(1, 86_400),
+    },
+  ),
 );
 
 /** Validates `state`, and the properties that need it. */

@@ -1,18 +1,20 @@
-import { dependingOn, oneOf, text } from "../../../validation/schema.ts";
+import { dependingOn, onDemand, oneOf, text } from "../../../validation/schema.ts";
 import { check, integer, someProperties } from "../../core/check.ts";
 import type { Engine } from "../data-job.ts";
 import { checkJvmSize } from "../pods.ts";
 import type { SparkJobProps } from "./props.ts";
 import { sparkApplicationOf } from "./spark-application.ts";
 
-const schema = someProperties(
-  { main: text(/^(\/|[a-z][a-z\d+.-]*:\/\/)\S+$/, 'an absolute path or a URL, such as "/app/report.py"') },
-  {
-    executors: integer(1, 10_000),
-    retries: dependingOn<unknown>((value) =>
-      typeof value === "string" ? oneOf("always") : integer(0, 1000),
-    ),
-  },
+const schema = onDemand(() =>
+  someProperties(
+    { main: text(/^(\/|[a-z][a-z\d+.-]*:\/\/)\S+$/, 'an absolute path or a URL, such as "/app/report.py"') },
+    {
+      executors: integer(1, 10_000),
+      retries: dependingOn<unknown>((value) =>
+        typeof value === "string" ? oneOf("always") : integer(0, 1000),
+      ),
+    },
+  ),
 );
 
 export const spark: Engine<SparkJobProps> = {
