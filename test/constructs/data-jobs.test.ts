@@ -74,6 +74,22 @@ for (const [kind, job] of [
       assert.deepEqual(egress.at(-2)?.["ports"], [{ port: 8080, protocol: "TCP" }]);
     });
 
+    it("gives both pods the mesh's proxy if the job uses a service with mtls", () => {
+      const add = (chart: Chart): void => {
+        const api = new WebService(chart, "api", { image, port: 8080, health: { ready: "/" }, mtls: true });
+        job(chart, { uses: { api } });
+      };
+
+      const app = render(add, { profile: { ...profile, mesh: "istio" } });
+
+      assert.deepEqual(findings(app), []);
+      assert.deepEqual(
+        podPartsOf(app.get(kind)).map(({ labels }) => labels["sidecar.istio.io/inject"]),
+        ["true", "true"],
+      );
+      assert.match(JSON.stringify(app.get("AuthorizationPolicy")), /\/sa\/job"/);
+    });
+
     it("keeps the API server reachable when egress is restricted", () => {
       const app = rendered((chart) => job(chart, { access: { to: [] } }));
 

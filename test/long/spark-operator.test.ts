@@ -3,14 +3,12 @@ import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import ts from "typescript";
 import { conditionsOf, text, valueAt } from "../../delivery/fields.ts";
-import { localMachines } from "../../machines/index.ts";
-import { SshPool } from "../../remote/pool.ts";
 import type { SparkProgram } from "../e2e/programs/spark/index.ts";
 import { type CommandResult, succeed } from "../support/command.ts";
 import { keelsonImport, newProject, writeFiles } from "../support/imported-crds.ts";
 import { describeLong } from "../support/long.ts";
-import { PodLab } from "../support/pod-lab.ts";
 import { pulumiStack } from "../support/pulumi-cli.ts";
+import { SingleNodeLab } from "../support/single-node-lab.ts";
 import { resolveSparkImages, sparkImages, sparkVersion } from "../tools/spark-images.ts";
 import { sparkOperatorChart } from "../tools/spark-operator.ts";
 
@@ -37,8 +35,7 @@ const configuration = join(import.meta.dirname, "../e2e/programs/spark/Pulumi.te
 const inSpark = "--namespace=spark";
 
 describeLong("Kubeflow's Spark operator, from its own chart and with imported constructs", () => {
-  // The cluster has a stack of its own. Destroying it with the apps would not delete their objects one by one.
-  const lab = new PodLab("one-cluster", "spark");
+  const lab = new SingleNodeLab("spark");
   const stack = pulumiStack("spark", "test");
   let project = "";
   let chart = "";
@@ -51,20 +48,7 @@ describeLong("Kubeflow's Spark operator, from its own chart and with imported co
     writeFiles(project, { "jobs.ts": jobs, "misspelled.ts": jobs.replace("instances", "instanzes") });
     await keelsonImport("--chart", chart, "--output", join(project, "imports"));
 
-    succeed(await lab.pulumi(["up", "--yes", "--skip-preview"], { env: { TEST_WORKERS: "0" } }));
-    await lab.connect();
-    succeed(await lab.kubectl("taint", "node", "cp1", "node-role.kubernetes.io/control-plane-"));
-    const [machine] = await localMachines().list(lab.fleet);
-    const found = await localMachines().inspect(machine ?? "");
-    assert.ok(found);
-    const pool = new SshPool();
-    try {
-      const runner = pool.get("cp1", found.machine);
-      await runner.upload(archive.path, "/var/tmp/spark.tar", { sha256: archive.sha256 });
-      await runner.run("ctr -n k8s.io images import --local /var/tmp/spark.tar && rm /var/tmp/spark.tar");
-    } finally {
-      await pool.close();
-    }
+    await lab.start([archive]);
 
     await rm(configuration, { force: true });
     succeed(await stack(["stack", "init"]));
