@@ -108,7 +108,7 @@ async function exists(client: KubeClient, path: string, signal: AbortSignal): Pr
 }
 
 function orphanError(path: string, cause: KubeError): KeelsonError {
-  const [namespace, , name] = path.split("/").slice(-3);
+  const [namespace = "", , name = ""] = path.split("/").slice(-3);
   return new KeelsonError("KEELSON_API_REFUSED", `Cannot rewrite Secret "${name}": ${cause.serverMessage}`, {
     fix: `The Secret has outlived its namespace. Run \`kubectl create namespace ${namespace}\`, then run the same command again. To remove what is left there, delete that namespace afterwards`,
     cause,

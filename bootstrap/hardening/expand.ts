@@ -41,12 +41,11 @@ export function expandCluster(
     ...(named.length > 0 ? [volume("keelson-config", paths.apiServerConfig, true)] : []),
     ...(hardening && !("audit-log-path" in own) ? [volume("keelson-audit", paths.auditLogs, false)] : []),
   ];
-  const apiServer = hardening
-    ? { ...controlPlane.apiServer, extraArgs: { ...own, "enable-admission-plugins": admissionPlugins(own) } }
-    : controlPlane.apiServer;
+  const apiServer = withDefaults(controlPlane.apiServer, flags, volumes);
   const settings = {
-    apiServer: withDefaults(apiServer, flags, volumes),
+    apiServer,
     ...(hardening && {
+      apiServer: withAdmissionPlugins(apiServer, own),
       controllerManager: withDefaults(controlPlane.controllerManager, controllerManagerFlags),
       scheduler: withDefaults(controlPlane.scheduler, commonFlags),
     }),
@@ -102,7 +101,7 @@ const apiServerFlags: Flags = {
 };
 
 /** The program's own plugins are added to the list. Replacing it would silently turn off NodeRestriction. */
-function admissionPlugins(own: Flags): string {
+function withAdmissionPlugins(settings: ComponentSettings, own: Flags): ComponentSettings {
   const listed = (flag: string): string[] => flagValues(own[flag] ?? []).flatMap((list) => list.split(","));
   // The API server does not start if a plugin is both enabled and disabled, or lacks its configuration.
   const plugins = [
@@ -110,7 +109,8 @@ function admissionPlugins(own: Flags): string {
     "DenyServiceExternalIPs",
     ...("admission-control-config-file" in own ? [] : ["EventRateLimit"]),
   ].filter((name) => !listed("disable-admission-plugins").includes(name));
-  return [...new Set([...plugins, ...listed("enable-admission-plugins")])].filter(Boolean).join();
+  const all = [...new Set([...plugins, ...listed("enable-admission-plugins")])].filter(Boolean).join();
+  return { ...settings, extraArgs: { ...settings.extraArgs, "enable-admission-plugins": all } };
 }
 
 function filesByFlag({ hardening, oidc, controlPlane }: Cluster): Record<string, GeneratedFile> {
