@@ -1,5 +1,5 @@
 import { createPublicKey } from "node:crypto";
-import { existsSync } from "node:fs";
+import { existsSync, statSync } from "node:fs";
 import { access, constants, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
@@ -10,6 +10,7 @@ import { collectTools } from "../../toolchain/air-gap/collect-tools.ts";
 import { createAirGapBundle } from "../../toolchain/air-gap/create.ts";
 import type { ProgramNeeds } from "../../toolchain/air-gap/needs.ts";
 import { folderEntries, packageRoot, projectFiles } from "../../toolchain/air-gap/project-files.ts";
+import { headOf, startsAsBundle } from "../../toolchain/air-gap/read.ts";
 import { parsePublicKey, parseSigningKey } from "../../toolchain/air-gap/signature.ts";
 import { Downloader } from "../../toolchain/download/downloader.ts";
 import { resolve as resolveTool } from "../../toolchain/resolve.ts";
@@ -75,6 +76,15 @@ async function requireWritable(path: string): Promise<void> {
     const message = `Cannot write bundle "${path}": its folder does not exist or is not writable`;
     throw new KeelsonError("KEELSON_INVALID_INPUT", message, { cause });
   });
+  const found = statSync(path, { throwIfNoEntry: false });
+  if (found === undefined || (found.isFile() && (found.size === 0 || startsAsBundle(headOf(path))))) return;
+  throw new KeelsonError(
+    "KEELSON_INVALID_INPUT",
+    `Cannot write bundle "${path}": it exists, and is not a bundle`,
+    {
+      fix: "Name a new file, or an earlier bundle to replace",
+    },
+  );
 }
 
 function requireExisting(path: string): string {

@@ -9,9 +9,11 @@ import { collectedNeeds, type ImageUse, type ProgramNeeds } from "../../toolchai
 import { settings } from "../../toolchain/settings.ts";
 import { releaseOf } from "../../toolchain/versions.ts";
 import { pickDefined } from "../../validation/pick-defined.ts";
+import { problemsOf } from "../../validation/validate.ts";
 import { asRunError } from "../guard/problems.ts";
 import { imagesOf } from "../objects/images.ts";
 import type { OrderedObject } from "../objects/order.ts";
+import { clusterSettingsSchema } from "../provider/schemas.ts";
 import type { SshClusterArgs } from "./ssh-cluster-args.ts";
 
 /** A cluster that is installed from an air-gap bundle. */
@@ -36,15 +38,21 @@ const runs = new WeakMap<object, Map<string, BundledCluster>>();
  */
 export function withAirGapBundle(name: string, args: SshClusterArgs): SshClusterArgs {
   const [source, needs] = [args.artifacts?.bundle, collectedNeeds()];
-  if (needs !== undefined) reportCluster(needs, name, args);
+  if (needs !== undefined) {
+    requireValidSettings(name, args);
+    reportCluster(needs, name, args);
+  }
   if (source === undefined) return args;
   const problems = artifactProblems(args.artifacts);
   if (problems.length > 0) throw new ProblemsError(`declare cluster "${name}"`, problems);
   const cluster = { source, uses: [...ownImages(name, args)] };
   bundledClusters().set(name, cluster);
   if (needs !== undefined) return args;
+  const verified = verify(name, cluster, args).catch(asRunError).catch(keepMessage);
+  // It may be rejected before Pulumi starts to wait.
+  verified.catch(() => undefined);
   // Pulumi waits for a promise anywhere in a resource's inputs.
-  const digest = verify(name, cluster, args).catch(asRunError).catch(keepMessage) as unknown as string;
+  const digest = verified as unknown as string;
   const bundle = {
     ...pickDefined(source, ["preloadImages"]),
     file: source.file,
@@ -113,6 +121,14 @@ function ownImages(name: string, { artifacts, images = {} }: SshClusterArgs): re
     ),
     ...listed.map((image) => ({ image, where: `${name}/artifacts.bundle.images` })),
   ];
+}
+
+/** The provider checks these, but `keelson bundle create` runs none, and a mistake would show only behind the air gap. */
+function requireValidSettings(name: string, args: SshClusterArgs): void {
+  const settings = pickDefined(args, ["hardening", "oidc", "extraImages", "images", "timeoutScale"]);
+  const isUnresolved = (value: unknown): boolean => pulumi.Output.isInstance(value);
+  const problems = problemsOf(clusterSettingsSchema, settings, "", { isUnresolved });
+  if (problems.length > 0) throw new ProblemsError(`declare cluster "${name}"`, problems);
 }
 
 function reportCluster(needs: ProgramNeeds, name: string, args: SshClusterArgs): void {

@@ -97,6 +97,9 @@ const clusterSettings = {
   cloudProvider: oneOf("external"),
 };
 
+/** The optional part of the `cluster` input. */
+export const clusterSettingsSchema = resourceInputs({}, clusterSettings);
+
 /** The `cluster` input that all resources of a cluster have. */
 export const clusterSchema = resourceInputs(
   { name: dnsLabel, kubernetes: version, endpoint, network },

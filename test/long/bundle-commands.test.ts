@@ -76,6 +76,15 @@ describe("An air-gap bundle on a computer with nothing installed and no network"
     assert.match(await readFile(join(home, "edge/project/charts.lock.json"), "utf8"), /db@1\.0\.0/);
   });
 
+  it("is not written over another file, nor with a missing --include", async () => {
+    const over = await project.run("keelson bundle create key.pem --sign key.pem --stack prod");
+    const missing = await project.run("keelson bundle create b.tar --sign key.pem --stack prod --include no");
+
+    assert.match(over.output, /it exists, and is not a bundle/);
+    assert.match(await readFile(join(project.path, "key.pem"), "utf8"), /^-----BEGIN PRIVATE KEY/);
+    assert.match(missing.output, /Cannot include ".*no": it does not exist/);
+  });
+
   const up = "pulumi up --yes --skip-preview --non-interactive --stack prod";
   const flip = "printf '\\377\\0\\377' | dd of=edge.tar bs=1 seek=300000000 conv=notrunc";
   const otherKey = "openssl ecparam -name prime256v1 -genkey | openssl pkey -pubout >public.pem";
@@ -104,6 +113,7 @@ describe("An air-gap bundle on a computer with nothing installed and no network"
       assert.notEqual(exitCode, 0);
       assert.match(output, message);
       assert.match(output, /^ +error: Cannot /m);
+      assert.doesNotMatch(output, /PromiseRejectionHandledWarning/);
       assert.match(output, /dialled: \[\]\n$/);
     });
   }

@@ -82,6 +82,16 @@ describe("What keelson bundle create finds in a program", () => {
     assert.ok(packages.includes("random"));
   });
 
+  it("is nothing if a cluster has settings that the provider would refuse", async () => {
+    const program = `new BareMetalCluster("edge", {
+      controlPlane: { hosts: { cp1: { address: "10.0.0.11" } } },
+      hardening: "CIS",
+      oidc: { issuer: "http://id.example.com", clientId: "edge" },
+    });`;
+
+    await assert.rejects(needsOf(project(program)), { message: /hardening[^]*oidc\.issuer/ });
+  });
+
   it("is nothing if the program fails, whose output is shown without the stack's secrets", async () => {
     const failing = needsOf(project('throw new Error(`no login with ${config.require("token")}`);'), {
       "shop:token": { value: "the secret token", secret: true },

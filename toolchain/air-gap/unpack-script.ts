@@ -39,7 +39,7 @@ trap 'rm -rf "$draft"' EXIT
 trap 'exit 130' HUP INT TERM
 
 for sum in ${archives.map(hexOf).join(" ")}; do
-  tar -xOf "$bundle" "blobs/sha256/$sum" >"$draft/archive"
+  tar -xOf "$bundle" "blobs/sha256/$sum" >"$draft/archive" || fail "Cannot read bundle \\"$1\\": it is incomplete. Copy it again"
   found=$(openssl dgst -sha256 <"$draft/archive")
   [ "\${found##* }" = "$sum" ] || fail "Cannot use bundle \\"$1\\": the blob sha256:$sum is damaged or was changed"
   tar -xzmf "$draft/archive" -C "$draft"
