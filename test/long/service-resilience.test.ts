@@ -142,12 +142,14 @@ describeLong("resilience between services, with the real Traefik and an API serv
     assert.equal(statuses.filter((status) => status === 502).length, 10);
   });
 
+  // The responses are chunked, for which Traefik alone would turn a retried error into a 200.
   const attempts = {
-    "GET 503": 3,
+    "GET 502": 3,
+    "GET 503": 1,
     "DELETE 502": 3,
     "GET 500": 1,
     "GET 504": 1,
-    "POST 503": 1,
+    "POST 502": 1,
     "PATCH 502": 1,
   };
   for (const [row, expected] of Object.entries(attempts)) {
@@ -159,6 +161,10 @@ describeLong("resilience between services, with the real Traefik and an API serv
       assert.equal(seen.get(path), expected);
     });
   }
+
+  it("passes on the body of an error that it does not retry", async () => {
+    assert.deepEqual(await call("api", "/status/503"), [503, "0"]);
+  });
 
   it("passes on bodies of any size, also as a stream", async () => {
     for (const method of ["PUT", "POST", "DELETE"]) {

@@ -9,8 +9,8 @@ export interface ServiceResilience {
   /** How long to wait for a response before returning 504. Such a request is not retried. @default - no timeout */
   readonly timeoutSeconds?: number;
   /**
-   * How many times to retry an idempotent request (GET, HEAD, OPTIONS, PUT or DELETE) after a broken connection, a 502
-   * or a 503. From 0 to 10.
+   * How many times to retry an idempotent request (GET, HEAD, OPTIONS, PUT or DELETE) after a broken connection or a
+   * 502. A mesh also retries a 503. From 0 to 10.
    *
    * @default 2
    */

@@ -1,3 +1,4 @@
+import { onDemand } from "../../../validation/schema.ts";
 import { integer, objectLiteral } from "../../core/check.ts";
 import type { Draft } from "../../core/draft.ts";
 import type { ServiceResilience } from "./props.ts";
@@ -9,19 +10,21 @@ export interface ResiliencePolicy {
   readonly circuitBreaker: { readonly errorPercent: number; readonly pauseSeconds: number } | undefined;
 }
 
-export const resilienceSchema = objectLiteral(
-  {},
-  {
-    timeoutSeconds: integer(1, 86_400),
-    retries: integer(0, 10),
-    circuitBreaker: objectLiteral({ errorPercent: integer(1, 99) }, { pauseSeconds: integer(1, 3600) }),
-  },
+export const resilienceSchema = onDemand(() =>
+  objectLiteral(
+    {},
+    {
+      timeoutSeconds: integer(1, 86_400),
+      retries: integer(0, 10),
+      circuitBreaker: objectLiteral({ errorPercent: integer(1, 99) }, { pauseSeconds: integer(1, 3600) }),
+    },
+  ),
 );
 
 /** @see https://www.rfc-editor.org/rfc/rfc9110#name-idempotent-methods */
 export const idempotentMethods = ["GET", "HEAD", "OPTIONS", "PUT", "DELETE"] as const;
 
-/** A 504 is left out, so that a retry never multiplies the timeout or the load on a slow service. */
+/** The statuses that a mesh retries. Retrying a 504 would multiply the load on a slow service. */
 export const retriedStatuses = ["502", "503"] as const;
 
 /** Applies the defaults to a valid `resilience`. */

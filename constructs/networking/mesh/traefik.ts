@@ -6,7 +6,7 @@ import type { Caller } from "../access.ts";
 import { ingressRules } from "../network-policy-rules.ts";
 import type { GatewayPort } from "./gateway-port.ts";
 import type { MeshObjects } from "./mesh.ts";
-import { idempotentMethods, type ResiliencePolicy, retriedStatuses } from "./resilience.ts";
+import { idempotentMethods, type ResiliencePolicy } from "./resilience.ts";
 
 const apiVersion = "traefik.io/v1alpha1";
 
@@ -30,18 +30,18 @@ export function traefikObjects(
   });
   const middlewares = Object.entries(middlewaresOf(policy));
   const services = [{ name, port: ports.service, serversTransport: `${name}-internal` }];
-  const routeOf = (match: string, priority: number, without?: string): object => ({
+  const routeOf = (match: string, priority: number, without: readonly string[] = []): object => ({
     kind: "Rule",
     match,
     priority,
     middlewares: middlewares
-      .filter(([id]) => id !== without)
+      .filter(([id]) => !without.includes(id))
       .map(([id]) => ({ name: `${name}-internal-${id}` })),
     services,
   });
   const routes = [
     ...(policy.retries === 0 ? [] : [routeOf(repeatable(), 2)]),
-    routeOf("PathPrefix(`/`)", 1, "retry"),
+    routeOf("PathPrefix(`/`)", 1, ["retry", "discard"]),
   ];
   const forwardingTimeouts = {
     dialTimeout: unreachablePods.dialTimeout,
@@ -89,6 +89,8 @@ export function gatewayPolicyOf(
 /** Returns the middlewares in the order that a request passes through them. The breaker counts requests, not attempts. */
 function middlewaresOf({ circuitBreaker, retries }: ResiliencePolicy): Readonly<Record<string, object>> {
   const { attempts, initialInterval } = unreachablePods;
+  // A broken connection is a 502. A 503 is not retried, because `discard` would drop its body and its Retry-After.
+  const status = ["502"];
   return {
     ...(circuitBreaker && {
       breaker: {
@@ -103,11 +105,14 @@ function middlewaresOf({ circuitBreaker, retries }: ResiliencePolicy): Readonly<
         retry: {
           attempts: retries + 1,
           initialInterval,
-          status: retriedStatuses,
+          status,
           maxRequestBodyBytes: 10 ** bodyDigits,
           disableRetryOnNetworkError: true,
         },
       },
+      // If a response that it retries has a chunked body, Traefik sends the client the status 200 (traefik/traefik#13874).
+      // An empty error page replaces that body.
+      discard: { errors: { status, service: { kind: "TraefikService", name: "noop@internal" } } },
     }),
     // Traefik may pick a dead pod several times in a row, so failed connections must not use up `retries`.
     reach: { retry: { attempts, initialInterval } },
