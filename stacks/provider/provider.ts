@@ -10,7 +10,7 @@ import { waitAtMost, InFlight } from "./in-flight.ts";
 import { migrate, migrateState, withFormatVersion } from "./state-migrations.ts";
 import type { EngineLog } from "./progress.ts";
 import type { AnyResource, Prior } from "./resource.ts";
-import { mergeOutputs, type ResourceState, unfinishedKey } from "./state.ts";
+import { mergeOutputs, type ResourceState, markedValues, triedInputs } from "./state.ts";
 import { isValueRecord, unwrapSecret, reveal, type Value, type ValueRecord } from "./values.ts";
 import type { ProviderBackend } from "./backend.ts";
 import { withClusterTimeouts } from "./cluster-timeouts.ts";
@@ -105,7 +105,7 @@ export class Provider {
     const resource = this.#resource(target.urn);
     const stored = migrateState(resource, state);
     const inputs = migrate(resource, "inputs", news);
-    const values = [inputs, stored.inputs, stored.outputs];
+    const values = [inputs, ...markedValues(stored)];
     const call = this.#open(target, preview ? "preview" : "work", values);
     try {
       const changed = await withClusterTimeouts(inputs, () =>
@@ -130,7 +130,7 @@ export class Provider {
     const stored = migrateState(resource, state);
     if (!isValueRecord(stored.inputs) || Object.keys(stored.inputs).length === 0)
       throw cannotImport(resource.type);
-    const call = this.#open(target, "read", [stored.inputs, stored.outputs]);
+    const call = this.#open(target, "read", markedValues(stored));
     try {
       const found = await withClusterTimeouts(stored.inputs, () =>
         readLeniently(resource, call, priorOf(resource, stored)),
@@ -153,7 +153,7 @@ export class Provider {
     const resource = this.#resource(target.urn);
     const stored = migrateState(resource, state);
     this.#existing.set(target.urn, priorOf(resource, stored));
-    const call = this.#open(target, "work", [stored.inputs, stored.outputs]);
+    const call = this.#open(target, "work", markedValues(stored));
     try {
       await withClusterTimeouts(stored.inputs, () => resource.delete(call, priorOf(resource, stored)));
     } catch (error) {
@@ -261,8 +261,7 @@ export class Provider {
  */
 function priorOf(resource: AnyResource, stored: ResourceState): Prior<unknown, Record<string, unknown>> {
   const outputs: ValueRecord = isValueRecord(stored.outputs) ? stored.outputs : {};
-  const unfinished = unwrapSecret(outputs[unfinishedKey]);
-  const tried = isValueRecord(unfinished) ? unwrapSecret(unfinished["inputs"]) : undefined;
+  const tried = triedInputs(outputs);
   return {
     id: stored.id,
     inputs: reveal(tried === undefined ? stored.inputs : migrate(resource, "inputs", tried)),

@@ -1,5 +1,14 @@
 import type { AnyResource } from "./resource.ts";
-import { isValueRecord, Secret, toValue, unknown, type Value, type ValueRecord } from "./values.ts";
+import {
+  isValueRecord,
+  Secret,
+  secretTexts,
+  toValue,
+  unknown,
+  unwrapSecret,
+  type Value,
+  type ValueRecord,
+} from "./values.ts";
 
 /** A resource in Pulumi's state. */
 export interface ResourceState {
@@ -48,6 +57,23 @@ export function mergeOutputs(resource: AnyResource, update: OutputUpdate): Value
 function store({ reason, inputs }: Unfinished): Value {
   const [firstLine = ""] = reason.split("\n");
   return inputs === undefined ? { reason: firstLine } : { reason: firstLine, inputs: new Secret(inputs) };
+}
+
+/**
+ * The values of a resource in which to look for secrets to mask. The inputs of a failed update count by their own marks,
+ * or a resumed run would mask every new setting. If they have none, all of them count.
+ */
+export function markedValues({ inputs, outputs }: ResourceState): readonly Value[] {
+  if (!isValueRecord(outputs)) return [inputs, outputs];
+  const { [unfinishedKey]: _unfinished, ...others } = outputs;
+  const tried = triedInputs(outputs) ?? null;
+  return secretTexts(tried).length > 0 ? [inputs, others, tried] : [inputs, outputs];
+}
+
+/** The inputs of a failed update, if these outputs have them. */
+export function triedInputs(outputs: ValueRecord): Value | undefined {
+  const unfinished = unwrapSecret(outputs[unfinishedKey]);
+  return isValueRecord(unfinished) ? unwrapSecret(unfinished["inputs"]) : undefined;
 }
 
 function mark(resource: AnyResource, name: string, value: Value): Value {

@@ -275,6 +275,28 @@ describe("the provider", () => {
     });
   });
 
+  describe("after a failed update", () => {
+    it("masks only the secrets among its inputs", async () => {
+      const state = await made("WorkerNode", worker());
+      const changed = worker({
+        labels: { tier: "a-new-label" },
+        files: { "/etc/t": { content: new Secret("a-new-token") } },
+      });
+      const fail = (): never => {
+        throw new Error("a-new-label and a-new-token");
+      };
+      harness.world.onChange = fail;
+      const { answer } = await failureOf(harness.update("WorkerNode", state, changed));
+      harness.stop();
+      harness = await Harness.start();
+      harness.world.bootstrap.pendingWorker = fail;
+
+      await harness.read("WorkerNode", { ...state, outputs: answer.outputs });
+
+      assert.match(harness.logs.map(({ message }) => message).join("\n"), /a-new-label and \[secret\]/);
+    });
+  });
+
   describe("for hosts", () => {
     it("reads only the hosts that an update adds", async () => {
       const state = await made("ClusterHosts", clusterHosts());
