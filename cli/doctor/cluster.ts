@@ -13,6 +13,7 @@ import { diagnoseNode } from "../../kube/node-diagnosis.ts";
 import { describePods, unreadyPods } from "../../kube/unready-pods.ts";
 import type { StackCluster } from "../stack/clusters.ts";
 import { checkComponents } from "./components.ts";
+import { checkIssuers } from "./oidc.ts";
 import { recordedBundles } from "./recorded-bundles.ts";
 import { checkVolumes } from "./volumes.ts";
 import { problemOfWarning } from "./warnings.ts";
@@ -40,7 +41,7 @@ export async function checkCluster(given: Operation, known: StackCluster): Promi
     ];
   }
   const access = accessTo({ cluster, hosts }, kubeconfig);
-  found.push(...(await problemsOf(cluster.name, () => checkNodes(operation, known, access))));
+  found.push(...(await problemsOf(cluster.name, () => checkThroughApi(operation, known, access))));
   // While a host, a component or the API server is down, drift would only distract from that.
   const isDown = failing.length > 0 || found.some(({ code }) => unreachableCodes.has(code));
   if (!isDown) found.push(...(await problemsOf(cluster.name, () => checkDrift(operation, known, access))));
@@ -82,9 +83,9 @@ async function checkHosts(
   });
 }
 
-async function checkNodes(
+async function checkThroughApi(
   operation: Operation,
-  { hosts, workers }: StackCluster,
+  { cluster, hosts, workers }: StackCluster,
   access: ClusterAccess,
 ): Promise<readonly Problem[]> {
   const client = await openClient(operation, access);
@@ -96,7 +97,12 @@ async function checkNodes(
         return message === undefined ? [] : [{ code: "KEELSON_NODE_NOT_READY", where: name, message, fix }];
       }),
     );
-    return [...found.flat(), ...(await checkVolumes(client, operation.signal))];
+    const { signal } = operation;
+    return [
+      ...found.flat(),
+      ...(await checkVolumes(client, signal)),
+      ...(await checkIssuers(client, cluster, signal)),
+    ];
   } finally {
     client.close();
   }

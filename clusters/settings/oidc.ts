@@ -93,7 +93,7 @@ export function oidcProblems(settings: OidcSettings | undefined): readonly Probl
 // Printable characters only, for which a JSON string is also a CEL string.
 const name = text(/^[^\p{C}\s]([^\p{C}]*[^\p{C}\s])?$/u, "a non-empty string without surrounding spaces");
 
-const issuer = satisfying<string>(
+const httpsUrl = satisfying<string>(
   'an https URL without credentials, query or fragment, such as "https://id.example.com"',
   (value) =>
     typeof value === "string" &&
@@ -101,6 +101,12 @@ const issuer = satisfying<string>(
     value.startsWith("https") &&
     URL.canParse(value),
   { secret: true },
+);
+
+const issuer = refine(httpsUrl, (url) =>
+  url.endsWith("/.well-known/openid-configuration")
+    ? [{ message: 'leave out "/.well-known/openid-configuration", which the API server adds' }]
+    : [],
 );
 
 // The text is copied into kubeconfigs that are handed out, so it must not hold a private key as well.

@@ -3,6 +3,7 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { App, Chart } from "cdk8s";
+import { checkIssuers } from "../../cli/doctor/oidc.ts";
 import { oidcProfile, type OidcSettings } from "../../clusters/settings/oidc.ts";
 import { Tenant, useProfile } from "../../constructs/index.ts";
 import { applyObjects } from "../../kube/apply.ts";
@@ -219,13 +220,18 @@ describeLong("OIDC with kubelogin, oidc-provider and a real API server", () => {
     const token = people.token({ aud: clientIds.cluster, sub: "ada", email: "ada@example.com" });
     await people.stop();
     const restarted = await startOidcServer(folder, oidc);
+    const issuerProblems = () =>
+      checkIssuers(restarted.client, { name: "edge", oidc }, new AbortController().signal);
 
     try {
       for (const { client } of [server, restarted]) await client.request({ path: "/api/v1/secrets" });
       assert.equal(await restarted.whoIs(token), 401);
+      const [problem, ...more] = await issuerProblems();
+      assert.deepEqual([problem?.message.includes(people.url), more], [true, []]);
       await people.restart();
       const probe = async () => (await restarted.whoIs(token)) !== 401 || undefined;
       await waitFor({ what: "the API server to discover the issuer", deadlineMs: 120_000, probe });
+      assert.deepEqual(await issuerProblems(), []);
     } finally {
       await restarted.stop();
     }

@@ -53,6 +53,7 @@ describe("oidc settings", () => {
     ["the prefix of CI jobs", { ...people, groupsPrefix: "ci:" }, "groupsPrefix"],
     ["a group that has the prefix", { ...people, groups: { "oidc:ops": "view" } }, "groups.oidc:ops"],
     ["a role that is a path", { ...people, groups: { ops: "../view" } }, "groups.ops"],
+    ["a discovery URL", { ...people, issuer: "https://id.test/.well-known/openid-configuration" }, "issuer"],
     ["two scopes in one", { ...people, scopes: ["email,groups"] }, "scopes[0]"],
     ["a job without claims", withJob({ issuer: "https://git.example.com", claims: {} }), "ci.shop.claims"],
     ["anybody's main branch", withJob({ claims: { ref: "refs/heads/main" } }), "ci.shop.claims"],
