@@ -1,8 +1,8 @@
 import { createPublicKey } from "node:crypto";
 import { existsSync, statSync } from "node:fs";
-import { access, constants, mkdtemp, rm } from "node:fs/promises";
+import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { dirname, join, resolve } from "node:path";
+import { join, resolve } from "node:path";
 import { installablePackages, packageManagers } from "../../bootstrap/packages/managers.ts";
 import { KeelsonError } from "../../errors.ts";
 import { packageSystem } from "../../toolchain/air-gap/collect-packages.ts";
@@ -17,6 +17,7 @@ import { resolve as resolveTool } from "../../toolchain/resolve.ts";
 import { settings, type ToolchainOptions } from "../../toolchain/settings.ts";
 import { releaseOf } from "../../toolchain/versions.ts";
 import { preparePulumi } from "../stack/prepare-pulumi.ts";
+import { requireWritableFolder } from "../writable-folder.ts";
 import type { CreateArguments } from "./options.ts";
 import { readPem } from "./read-pem.ts";
 import { programNeeds, type ProgramRun, readProject } from "./run-program.ts";
@@ -72,10 +73,7 @@ export async function runCreate(
 }
 
 async function requireWritable(path: string): Promise<void> {
-  await access(dirname(path), constants.W_OK).catch((cause: unknown) => {
-    const message = `Cannot write bundle "${path}": its folder does not exist or is not writable`;
-    throw new KeelsonError("KEELSON_INVALID_INPUT", message, { cause });
-  });
+  await requireWritableFolder(path, "bundle");
   const found = statSync(path, { throwIfNoEntry: false });
   if (found === undefined || (found.isFile() && (found.size === 0 || startsAsBundle(headOf(path))))) return;
   throw new KeelsonError(

@@ -20,7 +20,7 @@ export async function runCis(args: DoctorArguments, signal: AbortSignal): Promis
     return check([{ name, hosts: [], connect: () => kubeClient({ kubeconfig, ...choice }) }], json, signal);
   }
   const { exported } = await openStack(args, signal);
-  return withPool((pool) => check(choose(targetsIn(exported, pool, signal), cluster), json, signal));
+  return withPool((pool) => check(chooseTargets(targetsIn(exported, pool, signal), cluster), json, signal));
 }
 
 async function check(targets: readonly Target[], json: boolean, signal: AbortSignal): Promise<number> {
@@ -36,7 +36,7 @@ async function check(targets: readonly Target[], json: boolean, signal: AbortSig
 }
 
 /** With nothing to check, exit code 0 would look like a pass. */
-function choose(targets: readonly Target[], name: string | undefined): readonly Target[] {
+export function chooseTargets(targets: readonly Target[], name: string | undefined): readonly Target[] {
   const chosen = targets.filter((target) => name === undefined || target.name === name);
   if (chosen.length > 0) return chosen;
   if (name === undefined || targets.length === 0)
@@ -44,7 +44,7 @@ function choose(targets: readonly Target[], name: string | undefined): readonly 
       "KEELSON_INVALID_INPUT",
       "Cannot check the CIS controls: the stack has no clusters",
       {
-        fix: "Select another stack with --stack, run `pulumi up` first, or pass --kubeconfig",
+        fix: "Select another stack with --stack, run `pulumi up` first, or use `keelson doctor --cis --kubeconfig`",
       },
     );
   const names = targets.map((target) => `"${target.name}"`).join(", ");

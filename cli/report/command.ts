@@ -2,11 +2,13 @@ import { writeFile } from "node:fs/promises";
 import { resolve } from "node:path";
 import { openOperation } from "../../bootstrap/index.ts";
 import { parallel } from "../../remote/parallel.ts";
+import { chooseTargets } from "../cis/command.ts";
 import { inspect } from "../cis/inspect.ts";
 import { targetsIn } from "../cis/targets.ts";
 import { checkCluster } from "../doctor/cluster.ts";
 import { openStack } from "../stack/open-stack.ts";
 import { withPool } from "../stack/with-pool.ts";
+import { requireWritableFolder } from "../writable-folder.ts";
 import { appRows } from "./apps.ts";
 import { clusterRow, lastRollouts } from "./gather.ts";
 import type { ReportArguments } from "./options.ts";
@@ -14,6 +16,8 @@ import { reportPage } from "./page.ts";
 
 /** `keelson report`: inspects a stack without changing it and writes an HTML report. */
 export async function runReport(args: ReportArguments, signal: AbortSignal): Promise<void> {
+  const path = resolve(args.output);
+  await requireWritableFolder(path, "the report");
   const { clusters, exported, name } = await openStack(args, signal);
   await withPool(async (pool) => {
     const operation = openOperation({ pool, signal });
@@ -24,7 +28,7 @@ export async function runReport(args: ReportArguments, signal: AbortSignal): Pro
       })),
     );
     const cis = await parallel(
-      args.cis ? targetsIn(exported, pool, signal) : [],
+      args.cis ? chooseTargets(targetsIn(exported, pool, signal), undefined) : [],
       { what: "check the CIS controls", where: (target) => target.name, limit: 4, signal },
       (target) => inspect(target, signal),
     );
@@ -37,7 +41,6 @@ export async function runReport(args: ReportArguments, signal: AbortSignal): Pro
       apps: await appRows(exported, new Map(examined.map(({ row }) => [row.name, row.kubernetes])), signal),
       rollouts: await lastRollouts(name, signal),
     });
-    const path = resolve(args.output);
     await writeFile(path, page);
     process.stdout.write(`${path}\n`);
   });

@@ -36,5 +36,5 @@ svg .way { fill: none; stroke: var(--soft); stroke-width: 1.5 }
 details { margin-top: 1rem }
 summary { cursor: pointer }
 code { font: .9em ui-monospace, monospace; overflow-wrap: anywhere }
-@media print { body { max-width: none; padding: 0 } .wide { overflow: visible } h2 { break-after: avoid } tr, li { break-inside: avoid } }
+@media print { ::details-content { content-visibility: visible } body { max-width: none; padding: 0 } .wide { overflow: visible } h2 { break-after: avoid } tr, li { break-inside: avoid } }
 `;

@@ -35,15 +35,18 @@ describeLong("The CIS controls of an ExistingCluster, with Pulumi and a real API
       const keelson = (...words: readonly string[]): ReturnType<typeof runCommand> =>
         runCommand(process.execPath, ["cli/main.ts", ...words, "--cis", "-C", project, "-s", "cis"], { env });
       succeed(await pulumi(["stack", "init"], { env }));
-      const empty = await keelson("doctor");
-      succeed(await pulumi(["up", "--yes", "--skip-preview"], { env }));
       const file = join(tree({}), "report.html");
+      const empty = [await keelson("doctor"), await keelson("report", "-o", file)];
+      succeed(await pulumi(["up", "--yes", "--skip-preview"], { env }));
 
       const results = parseResults(succeed(await keelson("doctor", "--json")).stdout);
+      assert.match((await keelson("report", "-o", `${file}/in`)).output, /its folder does not exist/);
       succeed(await keelson("report", "-o", file));
 
-      assert.equal(empty.exitCode, 1);
-      assert.match(empty.output, /the stack has no clusters/);
+      for (const { exitCode, output } of empty) {
+        assert.equal(exitCode, 1);
+        assert.match(output, /the stack has no clusters/);
+      }
       assert.ok(idsWith("skipped", results).includes("1.2.15"));
       assert.ok(idsWith("manual", results).includes("5.1.3"));
       const page = await readFile(file, "utf8");

@@ -35,15 +35,14 @@ export function grantsOf(objects: ApiObjects): readonly Grant[] {
   });
 }
 
-/** Reviews who has one of the verbs on the resources, or on any resource. */
-export function whoCan(verbs: readonly string[], on?: Resources): Check {
-  const allows = (rule: Rule): boolean =>
-    rule.resources !== undefined && verbs.some((verb) => matches(rule.verbs, verb)) && covers(rule, on);
+/** Reviews who has one of the verbs on any of the resources. */
+export function whoCan(verbs: readonly string[], ...targets: readonly Resources[]): Check {
+  const allows = (rule: Rule, { metadata }: Binding): boolean =>
+    verbs.some((verb) => matches(rule.verbs, verb)) &&
+    targets.some((on) => covers(rule, on) && !(on.isClusterScoped && metadata.namespace));
   return onCluster(({ objects }) =>
     reviewGrants(
-      grantsOf(objects).filter(
-        ({ binding, rules }) => !(on?.isClusterScoped && binding.metadata.namespace) && rules.some(allows),
-      ),
+      grantsOf(objects).filter(({ binding, rules }) => rules.some((rule) => allows(rule, binding))),
     ),
   );
 }
@@ -80,8 +79,7 @@ function isComponent({ kind, name, namespace }: Subject): boolean {
   return name === "system:masters" || name.startsWith("system:kube-");
 }
 
-function covers({ apiGroups = [], resources = [] }: Rule, on: Resources | undefined): boolean {
-  if (on === undefined) return true;
+function covers({ apiGroups = [], resources = [] }: Rule, on: Resources): boolean {
   return (
     matches(apiGroups, on.group) &&
     on.resources.some((name) => matches(resources, name) || resources.includes(name.replace(/^.*\//, "*/")))

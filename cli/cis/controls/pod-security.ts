@@ -107,7 +107,7 @@ export const podSecurity: readonly Control[] = [
 ];
 
 function enforce(level: string): string {
-  return `Label the namespaces with pod-security.kubernetes.io/enforce=${level}, except those whose pods need this`;
+  return `Label any namespace that is listed with pod-security.kubernetes.io/enforce=${level}, unless its pods need this. Running pods are not evicted, so replace those that are listed`;
 }
 
 /** A container's own security context overrides the pod's, field by field. */

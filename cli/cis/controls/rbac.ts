@@ -76,7 +76,11 @@ export const rbac: readonly Control[] = [
   {
     id: "5.1.8",
     title: "Only those who need it can bind, escalate or impersonate",
-    check: whoCan(["bind", "escalate", "impersonate"]),
+    check: whoCan(
+      ["bind", "escalate", "impersonate"],
+      { group: "rbac.authorization.k8s.io", resources: ["roles", "clusterroles"] },
+      { group: "", resources: ["users", "groups", "serviceaccounts"] },
+    ),
     fix: unbind,
   },
   {

@@ -49,7 +49,7 @@ export const workloads: readonly Control[] = [
     id: "5.6.2",
     title: "Pods run with a seccomp profile",
     check: onCluster(seccompProfiles),
-    fix: "Set `kubelet.seccompDefault`, or the seccomp profile RuntimeDefault on the pods",
+    fix: "Set `kubelet.seccompDefault`, or the seccomp profile RuntimeDefault on the pods. Neither affects a privileged container",
   },
   {
     id: "5.6.3",

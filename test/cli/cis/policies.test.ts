@@ -53,6 +53,7 @@ describe("The CIS controls on RBAC", () => {
     ["ignores Secrets of another API group", grant(everybody, rule("list", "secrets", "example.com")), {}],
     ["sees who creates pods", grant(ann, rule("create", "pods")), { "5.1.4": "manual" }],
     ["sees who impersonates", grant(ann, rule("impersonate", "users")), { "5.1.8": "manual" }],
+    ["ignores impersonation of other resources", grant(ann, rule("impersonate", "nodes/log")), {}],
     ["sees who creates volumes", grant(ann, rule("create", "persistentvolumes")), { "5.1.9": "manual" }],
     [
       "ignores a RoleBinding for cluster-scoped resources",
