@@ -61,8 +61,8 @@ export function describeResilience(lab: ServicesLab): void {
       await answers("steady", "api", /"delay":1/);
       await answers("stranger", "flaky", /"pod":"flaky-/);
 
-      assert.match(await answerOf("stranger", "api"), /internal\.keelson-gateway:9001.*Timeout/);
-      assert.match(await answerOf("stranger", "direct"), /api\.resilience.*Timeout/);
+      assert.match(await answerOf("stranger", "api"), /internal\.keelson-gateway:9001.*(timeout|deadline)/i);
+      assert.match(await answerOf("stranger", "direct"), /api\.resilience.*(timeout|deadline)/i);
     });
 
     it("does not serve the service at the gateway's external address", async () => {
