@@ -51,8 +51,7 @@ function plan(options: PostgresOptions, context: PlatformContext): AddOnPlan {
     profile: { postgres: { namespace: namespaceOf({ name }), backups } },
     render: (chart) => {
       addOperator(chart, options, context);
-      if (backups)
-        new HelmChart(chart, pluginChart.chart, chartProps(pluginChart, { resources }, options.plugin));
+      if (backups) addPlugin(chart, options);
     },
   };
 }
@@ -77,4 +76,16 @@ function addOperator(chart: Chart, options: PostgresOptions, { lookUpCrd }: Plat
   // The look-up warns about a CRD without this annotation, which another installation of the operator has created.
   const isOwn = lookUpCrd?.(crd, () => "true") ?? "true";
   objects.find((each) => each.name === crd)?.metadata.addAnnotation("keelson.dev/defined", isOwn as string);
+}
+
+function addPlugin(chart: Chart, options: PostgresOptions): void {
+  new HelmChart(chart, pluginChart.chart, {
+    ...chartProps(pluginChart, { resources }, options.plugin),
+    allow: [
+      {
+        code: "unchecked-kind",
+        reason: "the CRDs of its Certificates and its Issuer come with cert-manager",
+      },
+    ],
+  });
 }
