@@ -40,6 +40,15 @@ export interface Cluster {
   readonly timeoutScale?: number;
   /** With "external", new nodes are tainted until a cloud controller manager initializes them. @default - none */
   readonly cloudProvider?: "external";
+  /** Set if the control plane runs as pods in a namespace of another cluster. @default - it has hosts of its own */
+  readonly hosted?: Hosting;
+}
+
+/** Where a hosted control plane runs. */
+export interface Hosting {
+  /** The name of the host cluster. */
+  readonly on: string;
+  readonly namespace: string;
 }
 
 /** The optional properties of `Cluster`. */

@@ -1,5 +1,6 @@
 import { randomBytes } from "node:crypto";
-import { defaultApiPort } from "../../clusters/endpoint.ts";
+import type { Cluster } from "../../clusters/cluster.ts";
+import { apiPortOf, defaultApiPort } from "../../clusters/endpoint.ts";
 import { KeelsonError } from "../../errors.ts";
 import { kubeClient } from "../../kube/client.ts";
 import type { KubeClient, KubeClientOptions } from "../../kube/client.ts";
@@ -49,13 +50,23 @@ const tokenSecretsPath = "/api/v1/namespaces/kube-system/secrets";
  */
 export function openClient(
   { pool }: Pick<Operation, "pool">,
-  { kubeconfig, controlPlane, apiPort = defaultApiPort }: TunnelAccess,
+  { kubeconfig, controlPlane, apiPort = defaultApiPort, isDirect = false }: TunnelAccess,
   options: Pick<KubeClientOptions, "maxWaiting"> = {},
 ): Promise<KubeClient> {
+  if (isDirect) return kubeClient({ kubeconfig, ...options });
   const dials = controlPlane.flatMap(({ name, connection, nodeAddress }) =>
     connection === undefined ? [] : [() => pool.get(name, connection).dial(nodeAddress, apiPort)],
   );
   return kubeClient({ kubeconfig, dials, serverName: apiServerName, ...options });
+}
+
+/** How to reach a cluster's API: through these control plane hosts, or directly if the control plane is hosted. */
+export function accessThrough(
+  { endpoint, hosted }: Pick<Cluster, "endpoint" | "hosted">,
+  kubeconfig: string,
+  controlPlane: readonly ReachableHost[],
+): ClusterAccess {
+  return { kubeconfig, controlPlane, apiPort: apiPortOf(endpoint), ...(hosted && { isDirect: true }) };
 }
 
 /** Implements `ClusterApi` with a client. */

@@ -33,6 +33,20 @@ export interface BackupScript extends Retention {
   readonly copies: CompleteBackup["copies"];
   /** Where the script and its key are. @default "/etc/keelson/backup" */
   readonly home?: string;
+  /** @default - the host's own etcd member */
+  readonly source?: SnapshotSource;
+}
+
+/** The parts of the script that depend on where the control plane runs, as shell code. */
+export interface SnapshotSource {
+  /** Defines `etcd`, which runs etcdctl, and `kube`, which runs kubectl in the namespace of the backup's ConfigMap. */
+  readonly clients: string;
+  /** Defines `turn`, which prints the host's position in the order, starting at 0, or nothing if it cannot take a snapshot. */
+  readonly turn: string;
+  /** Copies the cluster's keys into the folder `pki`. */
+  readonly copyKeys: string;
+  /** Prints the Kubernetes version that runs. */
+  readonly version: string;
 }
 
 /**
@@ -46,30 +60,28 @@ export interface BackupScript extends Retention {
  * host takes over if the one before it fails.
  */
 export function backupScript(wanted: BackupScript): string {
-  const { home = paths.backup } = wanted;
+  const { home = paths.backup, source = ownMember(wanted) } = wanted;
   return `#!/bin/sh
 # Written by keelson: takes a snapshot of etcd.
 set -u
 umask 077
 export LC_ALL=C HOME=/root PATH=${paths.binaries}:/usr/local/sbin:/usr/sbin:/usr/bin:/sbin:/bin
 now=$(date +%s)
-${etcdctl}
-kube() { kubectl --kubeconfig ${paths.adminConf} --request-timeout=10s -n kube-system "$@"; }
+${source.clients}
 ${encryptionFunctions(".")}
 . ${home}/places
 fail() { echo "$*" >&2; exit 1; }
-${turnPart(wanted)}
-${takePart(wanted)}
+${source.turn}
+${duePart(wanted)}
+${takePart(wanted, source)}
 ${copyPart(wanted)}
 ${mainPart(wanted)}`;
 }
 
-/**
- * `turn` prints the host's position in the order, starting at 0, or nothing if etcd is down or the host does not vote.
- */
-function turnPart({ everySeconds, home = paths.backup }: BackupScript): string {
+/** A host has no turn if etcd is down or its member does not vote. */
+function ownMember({ everySeconds }: BackupScript): SnapshotSource {
   const every = String(everySeconds);
-  return `turn() {
+  const turn = `turn() {
 own=$(etcd endpoint status --write-out=fields 2>/dev/null | sed -n 's/^"MemberID" : //p')
 etcd endpoint status --cluster --write-out=fields 2>/dev/null | awk '
 $1 == "\\"MemberID\\"" { id = $3 "" }
@@ -77,8 +89,20 @@ $1 == "\\"Leader\\"" { leader = $3 "" }
 $1 == "\\"IsLearner\\"" && $3 == "false" { print (id == leader ? "leader" : "follower"), id }' | sort | awk -v own="$own" -v round=$((now / ${every})) '
 { kind[NR] = $1; if ($2 "" == own "") place = NR }
 END { if (place) print (kind[place] == "leader" ? NR - 1 : (place - 1 + round) % (NR - 1)) }'
+}`;
+  return {
+    clients: `${etcdctl}
+kube() { kubectl --kubeconfig ${paths.adminConf} --request-timeout=10s -n kube-system "$@"; }`,
+    turn,
+    copyKeys: `for f in ${identityPaths.join(" ")}; do cp "$f" "pki/$(echo "\${f#${paths.pki}/}" | tr / -)"; done
+${encryptionPart}`,
+    version: runningVersion,
+  };
 }
-key_digest() { digest <${home}/key | hex | cut -c 1-16; }
+
+function duePart({ everySeconds, home = paths.backup }: BackupScript): string {
+  const every = String(everySeconds);
+  return `key_digest() { digest <${home}/key | hex | cut -c 1-16; }
 is_due() {
 place=$(turn)
 [ -n "$place" ] || return 1
@@ -97,7 +121,10 @@ has_record=$last
  * The key is copied, because a rotation may replace it meanwhile. `about.json` comes last in the archive, so its
  * presence proves that the archive is complete. An etcd snapshot is a member's database file followed by its digest.
  */
-function takePart({ clusterId, nodeName, kubernetes, folder, home = paths.backup }: BackupScript): string {
+function takePart(
+  { clusterId, nodeName, kubernetes, folder, home = paths.backup }: BackupScript,
+  source: SnapshotSource,
+): string {
   const about = { version: format, clusterId, host: nodeName };
   return `take() {
 set -e
@@ -118,9 +145,8 @@ else etcd --command-timeout=1800s snapshot save snapshot.db >/dev/null; fi
 status=$(etcdutl snapshot status snapshot.db --write-out=json)
 etcdutl snapshot restore snapshot.db --data-dir rehearsal
 rm -rf rehearsal
-for f in ${identityPaths.join(" ")}; do cp "$f" "pki/$(echo "\${f#${paths.pki}/}" | tr / -)"; done
-${encryptionPart}
-version=$(${runningVersion})
+${source.copyKeys}
+version=$(${source.version})
 version=\${version:-${kubernetes}}
 echo '${JSON.stringify(about).slice(0, -1)},"kubernetes":"'$version'","taken":'$now',"etcd":'"$status"'}' >about.json
 tar -c snapshot.db pki about.json | gzip -1 | seal sealed "$version"

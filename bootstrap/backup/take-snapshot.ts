@@ -11,6 +11,7 @@ import { paths } from "../host/paths.ts";
 import { backupScript } from "./script.ts";
 import { destinationName, destinationsFile } from "./destinations.ts";
 import { encryptionKeyFile } from "./encryption.ts";
+import { hostedSourceNow, noSnapshotHosts } from "./hosted-source.ts";
 import type { HeldSnapshot } from "./list-snapshots.ts";
 import { snapshotsOn } from "./snapshots.ts";
 import { ifReachable } from "../host/if-reachable.ts";
@@ -18,7 +19,7 @@ import { chooseSurvivor } from "./survivor.ts";
 import { rewordScriptOutput } from "../host/script-output.ts";
 
 /** A temporary copy of the script on tmpfs, so that this works whether or not scheduled backups are configured. */
-const home = `${paths.run}/backup`;
+const ownHome = `${paths.run}/backup`;
 
 /**
  * Takes an etcd snapshot now, on a follower if there is one. Without quorum, the snapshot is made from the surviving
@@ -42,11 +43,25 @@ export async function takeSnapshot(
   const { signal } = operation;
   const { cluster, identity } = request;
   const { clusterId } = identity;
-  const { host, runner, mode } = await chooseHost(operation, request);
+  const { hosted } = cluster;
+  const { host, runner, mode } = await (hosted ? firstReachable : chooseHost)(operation, request);
+  const home = hosted ? `${ownHome}-${clusterId}` : ownHome;
   const settings = completeBackup(cluster.controlPlane?.backup ?? {});
   const { kubernetes } = cluster;
-  const script = backupScript({ clusterId, nodeName: host.nodeName, kubernetes, ...settings, home });
-  const secrets = [encryptionKeyFile(identity, home), destinationsFile(settings.copies, home)];
+  const source = hosted && (await hostedSourceNow(hosted, { identity, runner, home, signal }));
+  const script = backupScript({
+    clusterId,
+    nodeName: host.nodeName,
+    kubernetes,
+    ...settings,
+    home,
+    ...source?.script,
+  });
+  const secrets = [
+    encryptionKeyFile(identity, home),
+    destinationsFile(settings.copies, home),
+    ...(source?.files ?? []),
+  ];
   try {
     for (const { path, content } of secrets) await runner.write(path, content, { mode: 0o600, signal });
     await runner.write(`${home}/run`, script, { mode: 0o700, signal });
@@ -78,6 +93,23 @@ export async function takeSnapshot(
 interface SnapshotHost {
   readonly host: ReachableHost;
   readonly runner: Runner;
+}
+
+/** Any control plane host of the host cluster can take the snapshot of a hosted cluster. */
+async function firstReachable(
+  { pool, signal }: Operation,
+  { cluster, hosts }: Parameters<typeof takeSnapshot>[1],
+): ReturnType<typeof chooseHost> {
+  if (hosts.length === 0) throw noSnapshotHosts(cluster);
+  for (const host of hosts) {
+    const runner = host.connection && pool.get(host.name, host.connection);
+    if (runner && (await ifReachable(runner, signal, () => Promise.resolve(true))))
+      return { host, runner, mode: "now" };
+  }
+  throw new KeelsonError(
+    "KEELSON_HOST_UNREACHABLE",
+    `Cannot take a snapshot of cluster "${cluster.name}": no control plane host of its host cluster is reachable`,
+  );
 }
 
 async function chooseHost(

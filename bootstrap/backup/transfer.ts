@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { mkdtemp, open, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { command } from "../../remote/quote.ts";
 import type { Runner } from "../../remote/runner.ts";
 import { paths } from "../host/paths.ts";
@@ -37,7 +37,8 @@ export async function fetchSnapshot(
   local: string,
   signal: AbortSignal,
 ): Promise<string> {
-  const part = `${paths.run}/part`;
+  // The snapshots of several hosted clusters may be downloaded from one host at the same time.
+  const part = `${paths.run}/part-${basename(path)}`;
   const hash = createHash("sha256");
   const file = await open(local, "wx", 0o600);
   try {

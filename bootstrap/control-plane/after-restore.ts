@@ -3,11 +3,13 @@ import { ownerAnnotation } from "../api/node-settings.ts";
 import { listNodes } from "../drain/nodes.ts";
 import type { ControlPlaneContext } from "./context.ts";
 
+type Restored = Pick<ControlPlaneContext, "request" | "client" | "api" | "operation">;
+
 /**
  * Deletes the leader election Leases of a snapshot. Their holders are gone, and the new instances would wait for them
  * to expire.
  */
-export async function deleteLeaderLeases(context: ControlPlaneContext): Promise<void> {
+export async function deleteLeaderLeases(context: Restored): Promise<void> {
   for (const name of ["kube-controller-manager", "kube-scheduler"])
     await deleteIfPresent(context, `/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/${name}`, {});
 }
@@ -23,7 +25,7 @@ export async function removeStaleNodes({
   client,
   api,
   operation,
-}: ControlPlaneContext): Promise<readonly string[]> {
+}: Restored): Promise<readonly string[]> {
   const { identity, hosts, ahead, leavingNodes = [] } = request;
   // A caller that passes no workers may still have some.
   if (ahead === undefined) return [];
@@ -72,7 +74,7 @@ export async function restartNodeDaemons(
 }
 
 async function deleteIfPresent(
-  { client, operation: { signal } }: ControlPlaneContext,
+  { client, operation: { signal } }: Restored,
   path: string,
   query: Readonly<Record<string, string>>,
 ): Promise<void> {

@@ -11,7 +11,7 @@ const maxConcurrency = 16;
  * reports them.
  */
 export async function forEachWorker(
-  { operation, request }: ControlPlaneContext,
+  { operation, request }: Pick<ControlPlaneContext, "operation" | "request">,
   what: string,
   work: (operation: Operation, worker: Omit<WorkerRequest, "access">) => Promise<void>,
 ): Promise<void> {

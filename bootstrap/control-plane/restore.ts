@@ -100,8 +100,9 @@ function unreadableSecrets(snapshot: string, host: string): KeelsonError {
   );
 }
 
-async function transferSnapshot(
-  { cluster }: Request,
+/** Copies an encrypted snapshot from wherever it is to the host that restores it. */
+export async function transferSnapshot(
+  { cluster }: Pick<Request, "cluster">,
   { name, path, on }: FoundSnapshot,
   { host, runner }: { readonly host: string; readonly runner: Runner },
   signal: AbortSignal,

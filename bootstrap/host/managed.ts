@@ -41,6 +41,9 @@ export const cloudSetupUnits = ["nm-cloud-setup.timer", "nm-cloud-setup.service"
 /** The timer that takes etcd snapshots on control plane hosts. */
 export const backupTimer = "keelson-backup.timer";
 
+/** The timer with which those hosts take the snapshots of hosted clusters. */
+export const hostedBackupTimer = "keelson-hosted-backups.timer";
+
 /** The files that the backup timer needs. */
 export const backupFiles: readonly string[] = [
   ...["run", "key", "places"].map((name) => `${paths.backup}/${name}`),

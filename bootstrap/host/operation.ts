@@ -175,6 +175,8 @@ export interface ClusterAccess {
   readonly controlPlane: readonly ReachableHost[];
   /** The port on which the API servers listen. @default 6443 */
   readonly apiPort?: number;
+  /** True for a hosted control plane, which has no hosts and is reached at its kubeconfig's address. @default false */
+  readonly isDirect?: boolean;
 }
 
 /** Applies the CNI, CoreDNS and kube-proxy, and waits until they are ready. */

@@ -76,6 +76,10 @@ export const paths = {
   backup: "/etc/keelson/backup",
   /** A snapshot that is being restored. */
   restore: "/var/lib/keelson/restore",
+  /** One folder like `backup` for each hosted cluster whose snapshots this host takes. */
+  hostedBackups: "/etc/keelson/hosted-backups",
+  hostedBackupTimer: "/etc/systemd/system/keelson-hosted-backups.timer",
+  hostedBackupUnit: "/etc/systemd/system/keelson-hosted-backups.service",
   backupTimer: "/etc/systemd/system/keelson-backup.timer",
   backupUnit: "/etc/systemd/system/keelson-backup.service",
   needrestart: "/etc/needrestart/conf.d/keelson.conf",

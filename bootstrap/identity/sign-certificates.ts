@@ -1,5 +1,6 @@
 import "reflect-metadata";
 import { createPrivateKey, randomBytes, webcrypto } from "node:crypto";
+import { isIP } from "node:net";
 import * as x509 from "@peculiar/x509";
 import type { KeyPair } from "../../clusters/identity.ts";
 
@@ -59,13 +60,25 @@ export async function crossSignCa(next: KeyPair, former: KeyPair): Promise<strin
 
 /** Signs a client certificate for a subject such as `CN=name,O=group`. */
 export function signClient(ca: KeyPair, subject: string, days: number): Promise<Signed> {
-  return sign(ca, { subject, days, usage: x509.ExtendedKeyUsage.clientAuth });
+  return sign(ca, { subject, days, usages: [x509.ExtendedKeyUsage.clientAuth] });
 }
 
 /** Signs a kubelet's serving certificate, valid for a year. */
 export function signServing(ca: KeyPair, names: ServingNames): Promise<Signed> {
-  const usage = x509.ExtendedKeyUsage.serverAuth;
-  return sign(ca, { subject: nodeSubject(names), days: 365, usage, extensions: [subjectAltNames(names)] });
+  const usages = [x509.ExtendedKeyUsage.serverAuth];
+  return sign(ca, { subject: nodeSubject(names), days: 365, usages, extensions: [subjectAltNames(names)] });
+}
+
+/** Signs the certificate of a server that is also the client of its peers, valid for a year. */
+export function signPeer(ca: KeyPair, subject: string, names: readonly string[]): Promise<Signed> {
+  const usages = [x509.ExtendedKeyUsage.serverAuth, x509.ExtendedKeyUsage.clientAuth];
+  return sign(ca, { subject, days: 365, usages, extensions: [alternativeNames(names)] });
+}
+
+/** Signs a server's certificate for DNS names and IP addresses, valid for a year. */
+export function signServer(ca: KeyPair, subject: string, names: readonly string[]): Promise<Signed> {
+  const usages = [x509.ExtendedKeyUsage.serverAuth];
+  return sign(ca, { subject, days: 365, usages, extensions: [alternativeNames(names)] });
 }
 
 /** Creates a key and a certificate signing request for a kubelet's serving certificate. */
@@ -98,18 +111,24 @@ function subjectAltNames({ nodeName, nodeAddress }: ServingNames): x509.Extensio
   ]);
 }
 
+function alternativeNames(names: readonly string[]): x509.Extension {
+  return new x509.SubjectAlternativeNameExtension(
+    names.map((value) => ({ type: isIP(value) === 0 ? "dns" : "ip", value })),
+  );
+}
+
 type Signed = KeyPair & { readonly expires: Date };
 
 interface CertificateOptions {
   readonly subject: string;
   readonly days: number;
-  readonly usage: x509.ExtendedKeyUsage;
+  readonly usages: readonly x509.ExtendedKeyUsage[];
   readonly extensions?: readonly x509.Extension[];
 }
 
 async function sign(
   ca: KeyPair,
-  { subject, days, usage, extensions = [] }: CertificateOptions,
+  { subject, days, usages, extensions = [] }: CertificateOptions,
 ): Promise<Signed> {
   const issuer = new x509.X509Certificate(ca.certificate);
   const keys = await webcrypto.subtle.generateKey(ALGORITHM, true, ["sign", "verify"]);
@@ -126,7 +145,7 @@ async function sign(
         x509.KeyUsageFlags.digitalSignature | x509.KeyUsageFlags.keyEncipherment,
         true,
       ),
-      new x509.ExtendedKeyUsageExtension([usage]),
+      new x509.ExtendedKeyUsageExtension([...usages]),
       ...extensions,
       await x509.AuthorityKeyIdentifierExtension.create(issuer),
     ],

@@ -27,15 +27,18 @@ const revisionsPerSecond = 100_000;
 export function seedEtcd({ host: { nodeName, nodeAddress }, snapshot, generation }: SeedView): string {
   const url = `https://${hostAndPort({ host: nodeAddress, port: 2380 })}`;
   const source = snapshot ? `${paths.restore}/snapshot.db` : seedPath;
-  const bumpRevision = snapshot
-    ? ` --mark-compacted --bump-revision $((${String(generation * revisionsPerSecond)} - $(${command`etcdutl snapshot status ${source} --write-out=json`} | sed 's/.*"revision":\\([0-9]*\\).*/\\1/')))`
-    : "";
+  const bumpRevision = snapshot ? ` ${revisionFlags(source, generation)}` : "";
   return `if ${command`[ ! -e ${paths.etcdData}/member ]`}; then
 ${command`mkdir -p -m 700 ${paths.etcdData} && rm -rf ${seedDraft}`}
 ${command`etcdutl snapshot restore ${source} --name ${nodeName} --initial-cluster ${nodeName}=${url} --initial-advertise-peer-urls ${url} --initial-cluster-token ${`keelson-${String(generation)}`} --data-dir ${seedDraft}`}${bumpRevision}
 ${command`mv ${seedDraft}/member ${paths.etcdData}/member && rmdir ${seedDraft}`}
 fi
 ${command`rm -rf ${snapshot ? paths.restore : seedPath}`}`;
+}
+
+/** The flags of `etcdutl snapshot restore` that start the data of a generation at its revision. */
+export function revisionFlags(source: string, generation: number): string {
+  return `--mark-compacted --bump-revision $((${String(generation * revisionsPerSecond)} - $(${command`etcdutl snapshot status ${source} --write-out=json`} | sed 's/.*"revision":\\([0-9]*\\).*/\\1/')))`;
 }
 
 /** The output of `etcdctl snapshot save` for a new etcd: 20 KiB, nearly all zeros. */

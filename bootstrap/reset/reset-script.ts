@@ -6,6 +6,7 @@ import { restorePreexisting } from "../host-files/preexisting.ts";
 import {
   backupTimer,
   balancerUnit,
+  hostedBackupTimer,
   kubeadmFiles,
   metadataUnit,
   nodeAllowlistUnit,
@@ -30,6 +31,7 @@ export function resetScript(role: "controlPlane" | "worker"): string {
   return `
 systemctl disable --quiet --now kubelet.service
 systemctl disable --quiet --now ${balancerUnit.name} ${virtualAddressUnit.name} ${nodeAllowlistUnit.name} ${backupTimer}
+[ ! -e ${paths.hostedBackupTimer} ] || { systemctl disable --quiet --now ${hostedBackupTimer}; rm -f ${paths.hostedBackupTimer} ${paths.hostedBackupUnit}; }
 scopes=$(for c in ${containers}/*/; do c=\${c%/}; [ ! -d "$c" ] || echo "cri-containerd-\${c##*/}.scope"; done)
 systemctl kill --signal=KILL $scopes
 systemctl stop $scopes

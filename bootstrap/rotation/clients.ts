@@ -1,8 +1,7 @@
 import { parse, stringify } from "yaml";
 import type { KubeClient } from "../../kube/client.ts";
 import { parallel } from "../../remote/parallel.ts";
-import { apiPortOf } from "../../clusters/endpoint.ts";
-import { clusterApi, openClient } from "../api/cluster-api.ts";
+import { accessThrough, clusterApi, openClient } from "../api/cluster-api.ts";
 import { kubernetesYaml } from "../host/kubernetes-yaml.ts";
 import type { ApplyControlPlane, Operation, ReachableHost } from "../host/operation.ts";
 import { mintKubeconfig } from "../identity/identity.ts";
@@ -60,7 +59,7 @@ export async function finishRotation(operation: Operation, request: Request): Pr
 
 async function clientOf(operation: Operation, { cluster, identity, hosts }: Request): Promise<KubeClient> {
   const { kubeconfig } = await mintKubeconfig(identity, cluster);
-  return openClient(operation, { kubeconfig, controlPlane: hosts, apiPort: apiPortOf(cluster.endpoint) });
+  return openClient(operation, accessThrough(cluster, kubeconfig, hosts));
 }
 
 async function onHosts(

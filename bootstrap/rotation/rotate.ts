@@ -5,7 +5,7 @@ import { waitForTokenReload, updateClients, finishRotation } from "./clients.ts"
 import { withKeys } from "../identity/component-keys.ts";
 import { readInstalledCas } from "./installed-cas.ts";
 import { currentRotation, duePasses, identityAt, passOf } from "./passes.ts";
-import type { Pass } from "./passes.ts";
+import type { InstalledCa, Pass } from "./passes.ts";
 
 type Request = Parameters<ApplyControlPlane>[1];
 
@@ -23,14 +23,16 @@ const laterPassIntents: Readonly<Record<Pass, string>> = {
  * own, so that everybody can get the new kubeconfig before the old one stops working.
  *
  * @param apply - Applies the control plane with the identity of one pass.
+ * @param inPods - The CA of a hosted control plane, which no host has.
  * @throws ProblemsError with each unreachable host, which the rotation would lock out
  */
 export async function rotate(
   operation: Operation,
   request: Request,
   apply: ApplyControlPlane,
+  inPods: readonly InstalledCa[] = [],
 ): Promise<ControlPlaneState> {
-  const { identity, passes } = await planRotation(operation, request);
+  const { identity, passes } = await planRotation(operation, request, inPods);
   // After a finished rotation only the control plane is applied, since new workers get the current CAs anyway.
   const isMoving = passes[0] !== 3;
   const intents: Intent[] = [];
@@ -76,8 +78,10 @@ export async function rotate(
 async function planRotation(
   operation: Operation,
   { cluster, identity: all, hosts, ahead = [], restore, keepsFormer = false }: Request,
+  inPods: readonly InstalledCa[],
 ): Promise<{ readonly identity: Identity; readonly passes: readonly Pass[] }> {
-  const { held, unreachable } = await readInstalledCas(operation, [...hosts, ...ahead]);
+  const { held: onHosts, unreachable } = await readInstalledCas(operation, [...hosts, ...ahead]);
+  const held = [...onHosts, ...inPods];
   const identity = currentRotation(all, held);
   const found = held.map((each) => passOf(identity, each));
   const passes = duePasses(found, keepsFormer || restore !== undefined);

@@ -9,7 +9,7 @@ import { openClient } from "../api/cluster-api.ts";
 import type { ApplyClusterServices, Operation, PendingWork } from "../host/operation.ts";
 import { listPending } from "../plan/pending.ts";
 import { withManagedMetadata } from "./drift.ts";
-import { unreadyWorkloads, diagnoseWorkloads, restartCrashed } from "./readiness.ts";
+import { hasReachableNode, unreadyWorkloads, diagnoseWorkloads, restartCrashed } from "./readiness.ts";
 import { checkImageOverrides } from "./image-check.ts";
 import { clusterServicesOf } from "./index.ts";
 import { withActiveEndpoint } from "./kubeadm-config-maps.ts";
@@ -46,7 +46,11 @@ export async function reconcileClusterServices(
   client: KubeClient,
   cluster: Cluster,
 ): Promise<void> {
-  const plans = await plan(client, await servicesOf(operation, cluster), operation.signal);
+  const services = await servicesOf(operation, cluster);
+  // The workers of a hosted cluster join, or are repaired, only after this.
+  const hasNoNode = cluster.hosted !== undefined && !(await hasReachableNode(client, operation.signal));
+  const awaited = hasNoNode ? services.map((service) => ({ ...service, gates: [] })) : services;
+  const plans = await plan(client, awaited, operation.signal);
   for (const { intent } of plans) operation.onIntent({ host: cluster.name, what: intent });
   if (operation.preview || plans.length === 0) return;
   await checkImageOverrides(operation, client, { cluster, changed: plans.flatMap(({ changed }) => changed) });

@@ -3,6 +3,7 @@ import type { KubeObject } from "../../kube/object.ts";
 import type { Bundle } from "../../toolchain/bundle/bundle.ts";
 import { canalObjects } from "./canal.ts";
 import { coreDnsObjects, earlierCoreDnsDeployment } from "./coredns.ts";
+import { konnectivityObjects } from "./konnectivity.ts";
 import { kubeProxyObjects } from "./kube-proxy.ts";
 import { serviceInputs } from "./object.ts";
 import type { ClusterService } from "./object.ts";
@@ -11,13 +12,16 @@ import type { ClusterService } from "./object.ts";
 export function clusterServicesOf(cluster: Cluster, bundle: Bundle): readonly ClusterService[] {
   const inputs = serviceInputs(cluster, bundle);
   const hasNetwork = cluster.network.cni !== "none";
+  // A hosted cluster has no control plane node on which CoreDNS could always run.
+  const waitsForDns = hasNetwork && cluster.hosted === undefined;
   return [
     ...(hasNetwork ? [service("the Canal CNI", canalObjects(inputs))] : []),
     service("kube-proxy", kubeProxyObjects(inputs)),
     {
-      ...service("CoreDNS", coreDnsObjects(inputs), hasNetwork),
+      ...service("CoreDNS", coreDnsObjects(inputs), waitsForDns),
       earlierForms: [earlierCoreDnsDeployment(inputs)],
     },
+    ...(cluster.hosted ? [service("the Konnectivity agent", konnectivityObjects(inputs))] : []),
   ];
 }
 

@@ -47,15 +47,26 @@ interface Node {
   };
 }
 
-/** A running kubelet without a CNI reports Ready=False. The node controller sets Unknown for an unreachable one. */
+/** Whether any node's kubelet runs, so that a DaemonSet can become ready. */
+export async function hasReachableNode(client: KubeClient, signal: AbortSignal): Promise<boolean> {
+  return !(await nodesOf(client, signal)).every(isLost);
+}
+
 async function countLost(client: KubeClient, signal: AbortSignal): Promise<number> {
+  return (await nodesOf(client, signal)).filter(isLost).length;
+}
+
+/** A running kubelet without a CNI reports Ready=False. The node controller sets Unknown for an unreachable one. */
+function isLost({ status: { conditions = [] } = {} }: Node): boolean {
+  return conditions.some(({ type, status }) => type === "Ready" && status === "Unknown");
+}
+
+async function nodesOf(client: KubeClient, signal: AbortSignal): Promise<readonly Node[]> {
   const { items } = await client.request<{ readonly items: readonly Node[] }>({
     path: "/api/v1/nodes",
     signal,
   });
-  const isLost = ({ status: { conditions = [] } = {} }: Node): boolean =>
-    conditions.some(({ type, status }) => type === "Ready" && status === "Unknown");
-  return items.filter(isLost).length;
+  return items;
 }
 
 /** A workload's API path. */
@@ -100,14 +111,16 @@ export async function restartCrashed(client: KubeClient, signal: AbortSignal): P
   );
 }
 
-async function lastLogLines(
+/** The end of the log of a pod's failing container, as a part of a diagnosis. Empty if there is none. */
+export async function lastLogLines(
   client: KubeClient,
   pod: UnreadyPod | undefined,
   signal: AbortSignal,
+  podsPath = systemPodsPath,
 ): Promise<readonly string[]> {
   if (pod?.container === undefined) return [];
   const { name, container } = pod;
-  const path = `${systemPodsPath}/${name}/log`;
+  const path = `${podsPath}/${name}/log`;
   try {
     const text = await client.request<unknown>({
       path,

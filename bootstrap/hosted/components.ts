@@ -1,0 +1,242 @@
+// The API server, the controller manager and the scheduler of a hosted cluster, with the flags that kubeadm gives them.
+import { defaultApiPort } from "../../clusters/endpoint.ts";
+import { type ComponentKey, components, type FlagValue } from "../../clusters/settings/control-plane.ts";
+import { extraImageRecipe } from "../../toolchain/image-recipes.ts";
+import { apiServerName, apiServerNames } from "../api/api-names.ts";
+import { expandCluster } from "../hardening/expand.ts";
+import { paths } from "../host/paths.ts";
+import { certificatesIn } from "../identity/bundle.ts";
+import { konnectivity } from "../services/konnectivity.ts";
+import { stockArgs } from "../static-pods/kubeadm-args.ts";
+import type { HostedLeaf } from "./certificates.ts";
+import type { HostedRequest } from "./context.ts";
+import {
+  argumentsOf,
+  type Component,
+  containerOf,
+  deploymentOf,
+  disruptionBudgetOf,
+  type Files,
+  filesMount,
+  filesVolume,
+  podTemplate,
+  probesOf,
+  resourcesOf,
+  secretOf,
+} from "./pod.ts";
+
+type Flags = Readonly<Record<string, FlagValue>>;
+
+/** The certificates of a component. */
+export function leavesOf({ cluster }: HostedRequest, key: ComponentKey): readonly HostedLeaf[] {
+  if (key !== "apiServer") return [client(shortName(key), `system:${components[key]}`)];
+  const service = `${apiServerName}.default`;
+  const inCluster = [apiServerName, service, `${service}.svc`, `${service}.svc.${cluster.network.dnsDomain}`];
+  const names = [...new Set([...apiServerNames(cluster, []), ...inCluster, components.apiServer])];
+  return [
+    { path: "pki/apiserver", signer: "ca", subject: "CN=kube-apiserver", names },
+    client("apiserver-kubelet-client", "kube-apiserver-kubelet-client"),
+    { ...client("apiserver-etcd-client", "kube-apiserver-etcd-client"), signer: "etcdCa" },
+    { ...client("front-proxy-client", "front-proxy-client"), signer: "frontProxyCa" },
+    client(tunnel, konnectivity.server),
+  ];
+}
+
+/** A component's objects. Each gets only the keys that it needs. Pure. */
+export function componentOf(request: HostedRequest, key: ComponentKey, leaves: Files): Component {
+  const { cluster, pods } = request;
+  const { namespace } = cluster.hosted;
+  const name = components[key];
+  const own = (key === "apiServer" ? apiServer : controller)(request, key);
+  const { files: extraFiles = {}, resources } = pods[key] ?? {};
+  const { extraArgs } = cluster.controlPlane?.[key] ?? {};
+  const files = {
+    ...Object.fromEntries(Object.entries(extraFiles).map(([file, text]) => [`config/${file}`, text])),
+    ...own.files,
+    ...leaves,
+  };
+  const secret = secretOf(name, namespace, files);
+  const stock = stockArgs({ cluster, host: { nodeAddress: cluster.endpoint.host } }, key);
+  const command = [`/usr/local/bin/${name}`, ...argumentsOf({ ...stock, ...own.flags, ...extraArgs })];
+  const { port, ready, live, requests } = serving[key];
+  const main = {
+    ...containerOf(name, `registry.k8s.io/${name}:v${cluster.kubernetes}`, command),
+    resources: resourcesOf(requests, resources),
+    ...probesOf({ port, scheme: "HTTPS" }, { ready, live }),
+    volumeMounts: [filesMount(), ...(key === "apiServer" ? [socketMount] : [])],
+  };
+  const volumes = [filesVolume("files", secret, Object.keys(files))];
+  const spec =
+    key === "apiServer"
+      ? {
+          containers: [main, tunnelContainer(pods.replicas)],
+          volumes: [...volumes, filesVolume(tunnel, secret, tunnelFiles), { name: "socket", emptyDir: {} }],
+        }
+      : { containers: [main], volumes };
+  const deployment = deploymentOf(name, namespace, pods.replicas, podTemplate(name, pods, spec));
+  return { name, objects: [disruptionBudgetOf(name, namespace), secret, deployment] };
+}
+
+const serving = {
+  // An API server that has lost etcd recovers without a restart.
+  apiServer: {
+    port: defaultApiPort,
+    ready: "/readyz",
+    live: "/livez?exclude=etcd",
+    requests: { cpu: "100m", memory: "320Mi" },
+  },
+  controllerManager: {
+    port: 10257,
+    ready: "/healthz",
+    live: "/healthz",
+    requests: { cpu: "50m", memory: "80Mi" },
+  },
+  scheduler: { port: 10259, ready: "/readyz", live: "/livez", requests: { cpu: "20m", memory: "40Mi" } },
+} as const;
+
+interface Settings {
+  readonly flags: Flags;
+  readonly files: Files;
+}
+
+function apiServer({ cluster, identity }: HostedRequest): Settings {
+  const { cluster: expanded, files: generated } = expandCluster(cluster);
+  const inConfig = (path: string): string => path.replace(paths.apiServerConfig, "config");
+  const { extraArgs = {} } = expanded.controlPlane?.apiServer ?? {};
+  const ofOidc = Object.entries(extraArgs).flatMap(([flag, path]) =>
+    typeof path === "string" && path in generated ? [[flag, inKubernetes(inConfig(path))] as const] : [],
+  );
+  return {
+    flags: {
+      ...Object.fromEntries(ofOidc),
+      "etcd-servers": "https://etcd:2379",
+      "egress-selector-config-file": inKubernetes("egress-selector.json"),
+      "kubelet-certificate-authority": inKubernetes("pki/ca.crt"),
+      // All replicas advertise one address, which each of them would withdraw when it stops.
+      "endpoint-reconciler-type": "none",
+      // The load balancer needs a moment to stop sending connections.
+      "shutdown-delay-duration": "3s",
+      "shutdown-watch-termination-grace-period": "2s",
+    },
+    files: {
+      ...Object.fromEntries(Object.entries(generated).map(([path, file]) => [inConfig(path), file.content])),
+      "egress-selector.json": JSON.stringify(egressSelector),
+      [`${tunnel}.conf`]: kubeconfigOf(tunnel, "127.0.0.1"),
+      "pki/ca.crt": identity.ca.certificate,
+      "pki/front-proxy-ca.crt": identity.frontProxyCa.certificate,
+      "pki/etcd/ca.crt": identity.etcdCa.certificate,
+      "pki/sa.pub": identity.serviceAccount.publicKey,
+      "pki/sa.key": identity.serviceAccount.privateKey,
+    },
+  };
+}
+
+function controller({ identity }: HostedRequest, key: ComponentKey): Settings {
+  const name = shortName(key);
+  const flags = { "bind-address": "0.0.0.0" };
+  const files = {
+    [`${name}.conf`]: kubeconfigOf(name, components.apiServer),
+    "pki/ca.crt": identity.ca.certificate,
+  };
+  if (key === "scheduler") return { flags, files };
+  return {
+    flags: {
+      ...flags,
+      // It cannot sign with a bundle of CAs.
+      "cluster-signing-cert-file": paths.issuingCa,
+      // With the default it throttles itself for five seconds at its start.
+      "kube-api-burst": 250,
+      // It would create the default folder, on a read-only file system.
+      "flex-volume-plugin-dir": inKubernetes("pki"),
+    },
+    files: {
+      ...files,
+      "pki/ca.key": identity.ca.privateKey,
+      "pki/issuing-ca.crt": certificatesIn(identity.ca.certificate)[0] ?? "",
+      "pki/front-proxy-ca.crt": identity.frontProxyCa.certificate,
+      "pki/sa.key": identity.serviceAccount.privateKey,
+    },
+  };
+}
+
+const tunnel = "konnectivity-server";
+const socketMount = { name: "socket", mountPath: "/run/konnectivity" };
+const socket = `${socketMount.mountPath}/socket`;
+const tunnelFiles = [
+  `${tunnel}.conf`,
+  "pki/ca.crt",
+  ...["apiserver", tunnel].flatMap((name) => [`pki/${name}.crt`, `pki/${name}.key`]),
+];
+
+/** Requests to kubelets, webhooks and aggregated APIs leave from the hosted cluster's nodes, never from the pod. */
+const egressSelector = {
+  apiVersion: "apiserver.k8s.io/v1beta1",
+  kind: "EgressSelectorConfiguration",
+  egressSelections: [
+    { name: "cluster", connection: { proxyProtocol: "GRPC", transport: { uds: { udsName: socket } } } },
+  ],
+};
+
+/** It has no readiness probe: it is ready only with an agent, and agents connect only to ready pods. */
+function tunnelContainer(replicas: number): object {
+  const healthPort = 8134;
+  const flags = {
+    mode: "grpc",
+    "uds-name": socket,
+    "server-port": 0,
+    "server-count": replicas,
+    "agent-port": konnectivity.port,
+    "health-port": healthPort,
+    "keepalive-time": "60s",
+    "cluster-cert": inKubernetes("pki/apiserver.crt"),
+    "cluster-key": inKubernetes("pki/apiserver.key"),
+    kubeconfig: inKubernetes(`${tunnel}.conf`),
+    // Each agent's token is reviewed every few seconds.
+    "kubeconfig-qps": 100,
+    "kubeconfig-burst": 200,
+    "agent-namespace": "kube-system",
+    "agent-service-account": konnectivity.agent,
+    "authentication-audience": konnectivity.server,
+    "proxy-strategies": "destHost,default",
+  };
+  return {
+    ...containerOf(tunnel, extraImageRecipe(tunnel).name, ["/proxy-server", ...argumentsOf(flags)]),
+    resources: resourcesOf({ cpu: "10m", memory: "30Mi" }),
+    livenessProbe: {
+      httpGet: { port: healthPort, path: "/healthz" },
+      initialDelaySeconds: 30,
+      timeoutSeconds: 15,
+    },
+    // Its API server still takes requests during its shutdown delay.
+    lifecycle: { preStop: { sleep: { seconds: 4 } } },
+    volumeMounts: [filesMount(tunnel), socketMount],
+  };
+}
+
+function client(file: string, user: string): HostedLeaf {
+  return { path: `pki/${file}`, signer: "ca", subject: `CN=${user}` };
+}
+
+function shortName(key: ComponentKey): string {
+  return components[key].replace("kube-", "");
+}
+
+function inKubernetes(path: string): string {
+  return `${paths.kubernetes}/${path}`;
+}
+
+function kubeconfigOf(name: string, host: string): string {
+  const server = `https://${host}:${String(defaultApiPort)}`;
+  const user = {
+    "client-certificate": inKubernetes(`pki/${name}.crt`),
+    "client-key": inKubernetes(`pki/${name}.key`),
+  };
+  return JSON.stringify({
+    apiVersion: "v1",
+    kind: "Config",
+    clusters: [{ name, cluster: { server, "certificate-authority": inKubernetes("pki/ca.crt") } }],
+    users: [{ name, user }],
+    contexts: [{ name, context: { cluster: name, user: name } }],
+    "current-context": name,
+  });
+}

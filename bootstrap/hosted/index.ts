@@ -1,0 +1,4 @@
+export { removeBackups } from "./backup-timer.ts";
+export { hostClusterProblems } from "./check-host-cluster.ts";
+export { applyHostedControlPlane, pendingHostedControlPlane } from "./control-plane.ts";
+export { applyHostedEndpoint, deleteHostedNamespace } from "./endpoint.ts";

@@ -1,0 +1,92 @@
+import { compareVersions, upgradePath } from "../../clusters/kubernetes-versions.ts";
+import { KeelsonError } from "../../errors.ts";
+import type { HostedRequest } from "./context.ts";
+import type { EtcdRecord, VolumeTemplate } from "./etcd.ts";
+import type { Observed } from "./observe.ts";
+
+/**
+ * Decides which data etcd runs with: that which it has, or a new generation for a new or restored cluster. Pure.
+ *
+ * @param now - In seconds since 1970.
+ * @throws KeelsonError if the namespace holds another cluster, the data is gone, or the number of members changes
+ */
+export function planRecord(
+  request: HostedRequest,
+  { record }: Pick<Observed, "record">,
+  now: number,
+): EtcdRecord {
+  const { cluster, identity, pods, restore } = request;
+  const { clusterId } = identity;
+  const { members = record?.members ?? (pods.replicas === 1 ? 1 : 3) } = pods.etcd ?? {};
+  if (record === undefined) requireNewCluster(request);
+  else requireOwnData(request, record);
+  if (record === undefined || restore !== undefined) {
+    const generation = Math.max(now, (record?.generation ?? 0) + 1);
+    return { clusterId, generation, members, state: restore === undefined ? "new" : "existing" };
+  }
+  if (members === record.members) return record;
+  throw new KeelsonError(
+    "KEELSON_NOT_SUPPORTED",
+    `Cannot change etcd of cluster "${cluster.name}" from ${String(record.members)} to ${String(members)} members while it runs`,
+    {
+      fix: `Run \`keelson snapshot ${cluster.name}\`, then \`keelson restore ${cluster.name}\` with the new number`,
+    },
+  );
+}
+
+/** The volumes of etcd's StatefulSet: those that it has, or else the program's. Pure. */
+export function planVolumes(
+  { pods }: HostedRequest,
+  { template }: Pick<Observed, "template">,
+): VolumeTemplate {
+  return template ?? { size: pods.etcd?.size ?? "8Gi", storageClass: pods.etcd?.storageClass };
+}
+
+/**
+ * The versions that the control plane passes through, ending with the program's. Pure.
+ *
+ * @throws KeelsonError KEELSON_NOT_SUPPORTED for a downgrade, or an upgrade that has no path
+ */
+export function planVersions(
+  { cluster, restore }: HostedRequest,
+  { versions }: Pick<Observed, "versions">,
+): readonly string[] {
+  const { name, kubernetes } = cluster;
+  const [oldest = kubernetes, newest = kubernetes] = [versions[0], versions.at(-1)];
+  if (restore !== undefined) return [kubernetes];
+  if (compareVersions(newest, kubernetes) > 0)
+    throw new KeelsonError(
+      "KEELSON_NOT_SUPPORTED",
+      `Cannot downgrade cluster "${name}" from Kubernetes ${newest} to ${kubernetes}: older API servers may not be able to read what newer ones stored in etcd`,
+      {
+        fix: `Set kubernetes to ${newest}. To roll back an upgrade, restore the snapshot taken before it with \`keelson restore ${name} SNAPSHOT\``,
+      },
+    );
+  const path = upgradePath(oldest, kubernetes);
+  // A resumed upgrade must not take a component back to an earlier patch.
+  if (!("why" in path)) return path.map((step) => (compareVersions(step, newest) < 0 ? newest : step));
+  const message = `Cannot upgrade cluster "${name}" from Kubernetes ${oldest} to ${kubernetes} ${path.why}`;
+  throw new KeelsonError("KEELSON_NOT_SUPPORTED", message, { fix: path.fix });
+}
+
+/** An empty API would tell the kubelets to stop every pod. */
+function requireNewCluster({ cluster, identity, exists, allowNewCluster, restore }: HostedRequest): void {
+  const hasRun = exists === true || identity.recovery?.isRecovered === true;
+  if (!hasRun || allowNewCluster === true || restore !== undefined) return;
+  const { on, namespace } = cluster.hosted;
+  throw new KeelsonError(
+    "KEELSON_CLUSTER_MAY_EXIST",
+    `Cannot start cluster "${cluster.name}": namespace "${namespace}" of cluster "${on}" no longer has its etcd data`,
+    {
+      fix: `Run \`keelson restore ${cluster.name}\`. To start with an empty cluster instead, set allowNewCluster: true`,
+    },
+  );
+}
+
+function requireOwnData({ cluster, identity }: HostedRequest, { clusterId }: EtcdRecord): void {
+  if (clusterId === identity.clusterId) return;
+  throw new KeelsonError(
+    "KEELSON_IDENTITY_MISMATCH",
+    `Cannot update cluster "${cluster.name}" (ID ${identity.clusterId}): namespace "${cluster.hosted.namespace}" holds the data of another cluster (ID ${clusterId})`,
+  );
+}

@@ -1,0 +1,215 @@
+import { KeelsonError } from "../../errors.ts";
+import type { KubeObject } from "../../kube/object.ts";
+import { command, quote } from "../../remote/quote.ts";
+import type { Runner } from "../../remote/runner.ts";
+import { waitFor } from "../../remote/wait.ts";
+import { extraImageRecipe } from "../../toolchain/image-recipes.ts";
+import { components } from "../../clusters/settings/control-plane.ts";
+import { canRun, findSnapshot, type FoundSnapshot, wrongVersion } from "../backup/find-snapshot.ts";
+import { hostedKubectl, noSnapshotHosts } from "../backup/hosted-source.ts";
+import { openSnapshot } from "../backup/open-snapshot.ts";
+import { transferSnapshot } from "../control-plane/restore.ts";
+import { ifReachable } from "../host/if-reachable.ts";
+import type { ReachableHost, Restore } from "../host/operation.ts";
+import { paths } from "../host/paths.ts";
+import { revisionFlags } from "../kubeadm/etcd-seed.ts";
+import { withHostLock } from "../lease/host-lock.ts";
+import { withManagedMetadata } from "../services/drift.ts";
+import { applyChanged } from "./changes.ts";
+import { type HostedNamespace, type HostedRequest, listIn, pathIn } from "./context.ts";
+import {
+  claimOf,
+  etcdClaims,
+  type EtcdRecord,
+  memberNames,
+  membershipFlags,
+  recordObject,
+  type VolumeTemplate,
+} from "./etcd.ts";
+import { inTurn } from "./in-turn.ts";
+import { argumentsOf, containerOf, metadataOf, nameLabel, podTemplate, resourcesOf } from "./pod.ts";
+import { diagnose, stopComponent, waitUntilGone } from "./roll-out.ts";
+
+/** The data that a restore creates, and that which it replaces. */
+export interface RestorePlan {
+  readonly restore: Restore;
+  readonly record: EtcdRecord;
+  readonly former: EtcdRecord | undefined;
+  readonly template: VolumeTemplate;
+}
+
+const helper = "restore";
+
+/**
+ * Puts a snapshot's data on etcd's volumes, and leaves the control plane stopped. A control plane host of the host
+ * cluster opens the snapshot before anything is stopped. The new data gets a folder of its own, and one write to the
+ * record switches to it, so the former data is intact if the restore is interrupted.
+ *
+ * @throws KeelsonError KEELSON_SNAPSHOT_UNUSABLE
+ */
+export async function restoreVolumes(
+  place: HostedNamespace,
+  request: HostedRequest,
+  plan: RestorePlan,
+): Promise<void> {
+  const { operation } = place;
+  const { signal } = operation;
+  const { cluster, identity, fullIdentity = identity, on } = request;
+  const hosts = on.access.controlPlane;
+  if (hosts.length === 0) throw noSnapshotHosts(cluster);
+  const snapshot = await findSnapshot(operation, {
+    cluster,
+    identity: fullIdentity,
+    hosts,
+    restore: plan.restore,
+  });
+  const what = `stop the control plane, and replace etcd's data with snapshot "${snapshot.name}"`;
+  operation.onIntent({ host: cluster.name, what });
+  if (operation.preview) return;
+  const { host, runner } = await chooseHost(place, hosts, snapshot);
+  const work = async (): Promise<void> => {
+    try {
+      await prepareMembers({ place, request, plan, runner }, host, snapshot);
+      await replaceData({ place, request, plan, runner });
+    } finally {
+      await runner.run(command`rm -rf ${paths.restore}`).catch(() => undefined);
+    }
+  };
+  await inTurn(host, () => withHostLock(runner, signal, work));
+}
+
+/** Deletes the pods of a restore. Those of an interrupted one would keep etcd from attaching its volumes. */
+export async function deleteRestorePods(place: HostedNamespace): Promise<void> {
+  const query = { labelSelector: `${nameLabel}=${helper}` };
+  if (place.operation.preview || (await listIn(place, "pods", query)).length === 0) return;
+  await place.client?.request({
+    method: "DELETE",
+    path: pathIn(place, "pods"),
+    query,
+    signal: place.operation.signal,
+  });
+  await waitUntilGone(place, helper);
+}
+
+interface Work {
+  readonly place: HostedNamespace;
+  readonly request: HostedRequest;
+  readonly plan: RestorePlan;
+  readonly runner: Runner;
+}
+
+async function chooseHost(
+  { operation: { pool, signal }, name }: HostedNamespace,
+  hosts: readonly ReachableHost[],
+  { on }: FoundSnapshot,
+): Promise<{ readonly host: ReachableHost; readonly runner: Runner }> {
+  const holderFirst = hosts.toSorted(
+    (left, right) => Number(right.name === on?.host) - Number(left.name === on?.host),
+  );
+  for (const host of holderFirst) {
+    const runner = host.connection && pool.get(host.name, host.connection);
+    if (runner && (await ifReachable(runner, signal, () => Promise.resolve(true)))) return { host, runner };
+  }
+  throw new KeelsonError(
+    "KEELSON_HOST_UNREACHABLE",
+    `Cannot restore cluster "${name}": no control plane host of its host cluster is reachable`,
+  );
+}
+
+/** Decrypts the snapshot, and creates each member's data folder from it on the host. */
+async function prepareMembers(
+  { place, request, plan, runner }: Work,
+  host: ReachableHost,
+  snapshot: FoundSnapshot,
+): Promise<void> {
+  const { signal } = place.operation;
+  const { record } = plan;
+  const log = (line: string): void => {
+    place.operation.log(place.name, line);
+  };
+  await runner.run(command`rm -rf ${paths.restore} && mkdir -p -m 700 ${paths.restore}`, { signal });
+  await transferSnapshot(request, snapshot, { host: host.name, runner }, signal);
+  const { kubernetes } = await openSnapshot({ runner, signal, log }, snapshot);
+  if (!canRun(request.cluster, kubernetes)) throw wrongVersion(request.cluster, snapshot.name, kubernetes);
+  const lines = memberNames(record.members).map((member) => {
+    const flags = argumentsOf({
+      ...membershipFlags(member, record),
+      "data-dir": `${member}/${String(record.generation)}`,
+    });
+    return `${command`etcdutl snapshot restore snapshot.db ${flags}`} ${revisionFlags("snapshot.db", record.generation)} </dev/null`;
+  });
+  await runner.run("sh -s", { stdin: [scriptStart, ...lines, ""].join("\n"), signal });
+}
+
+const scriptStart = `set -e\numask 077\nexport HOME=/root PATH=${paths.binaries}:$PATH\ncd ${paths.restore}`;
+
+async function replaceData({ place, request, plan, runner }: Work): Promise<void> {
+  const { client, namespace } = place;
+  const { signal } = place.operation;
+  const { record, template } = plan;
+  const members = memberNames(record.members);
+  // The API servers stop before etcd, or they would wait for it.
+  await Promise.all(Object.values(components).map((name) => stopComponent(place, name)));
+  await stopComponent(place, "etcd");
+  await deleteRestorePods(place);
+  const claims = etcdClaims(request, record.members, template).map(withManagedMetadata);
+  await applyChanged(client, claims, signal);
+  await startPods(
+    place,
+    members.map((member) => helperPod(request, member)),
+  );
+  const script = [
+    scriptStart,
+    hostedKubectl(request.cluster.hosted),
+    ...members.map((member) => copyLines(member, plan)),
+  ];
+  await runner.run("sh -s", { stdin: `${script.join("\n")}\n`, signal });
+  await deleteRestorePods(place);
+  await applyChanged(client, [withManagedMetadata(recordObject(namespace, record))], signal);
+}
+
+async function startPods(place: HostedNamespace, pods: readonly KubeObject[]): Promise<void> {
+  const { client, operation } = place;
+  const { signal } = operation;
+  const query = { labelSelector: `${nameLabel}=${helper}`, fieldSelector: "status.phase=Running" };
+  await applyChanged(client, pods, signal);
+  await waitFor({
+    what: `the pods that restore etcd's volumes in namespace "${place.namespace}" to start`,
+    deadlineMs: 300_000,
+    longestPauseMs: 500,
+    signal,
+    probe: async () => (await listIn(place, "pods", query)).length === pods.length || undefined,
+    diagnose: () => diagnose(place, helper),
+    onWaiting: (why) => {
+      operation.log(place.name, why);
+    },
+  });
+}
+
+/** The data of generations before the former one is deleted. The copy is compared, because a stream may end early. */
+function copyLines(member: string, { record, former }: RestorePlan): string {
+  const folder = String(record.generation);
+  const sums = `sha256sum ${folder}/member/snap/* ${folder}/member/wal/*.wal`;
+  const inPod = `set -e; cd ${paths.etcdData}
+for old in [0-9]*; do [ "$old" = ${String(former?.generation ?? 0)} ] || rm -rf "$old"; done
+busybox tar -xz; busybox sync; busybox ${sums}`;
+  return `cd ${paths.restore}/${member}
+copied=$(tar -c ${folder} | gzip -1 | kube exec -i ${helper}-${member} -- sh -c ${quote(inPod)})
+[ "$copied" = "$(${sums})" ] || { echo "the copy on the volume of ${member} is incomplete" >&2; exit 1; }`;
+}
+
+/** etcd's image has no shell and no tar. */
+function helperPod({ cluster, pods }: HostedRequest, member: string): KubeObject {
+  const container = {
+    ...containerOf(helper, extraImageRecipe("busybox").name, ["sleep", "86400"]),
+    resources: resourcesOf({ cpu: "10m", memory: "16Mi" }),
+    volumeMounts: [{ name: "data", mountPath: paths.etcdData }],
+  };
+  const { spec } = podTemplate(helper, pods, {
+    terminationGracePeriodSeconds: 1,
+    containers: [container],
+    volumes: [{ name: "data", persistentVolumeClaim: { claimName: claimOf(member) } }],
+  });
+  const metadata = metadataOf(helper, cluster.hosted.namespace, `${helper}-${member}`);
+  return { apiVersion: "v1", kind: "Pod", metadata, spec };
+}

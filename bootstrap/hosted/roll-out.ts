@@ -1,0 +1,146 @@
+import { hasStatus } from "../../kube/errors.ts";
+import { type KubeObject, nameOf } from "../../kube/object.ts";
+import { describePods, unreadyPods } from "../../kube/unready-pods.ts";
+import { waitFor } from "../../remote/wait.ts";
+import { lastLogLines } from "../services/readiness.ts";
+import { applyChanged, changedObjects } from "./changes.ts";
+import { type HostedNamespace, listIn, pathIn } from "./context.ts";
+import { isRolledOut, type Workload } from "./observe.ts";
+import { type Component, nameLabel } from "./pod.ts";
+
+/** A component to bring to its desired state. */
+export interface RollOut extends Component {
+  /** Undefined if it does not run yet. */
+  readonly live: Workload | undefined;
+  /** What a change is for, such as a version or renewed certificates. Empty if that is not known. */
+  readonly reasons: readonly string[];
+}
+
+/**
+ * Applies the objects of a component that differ, and waits until its new pods are ready.
+ *
+ * @returns whether the component was serving, so that a preview can ask it
+ * @throws KeelsonError KEELSON_TIMEOUT with the state of the pods and their last log lines
+ */
+export async function rollOut(
+  place: HostedNamespace,
+  { name, objects, live, reasons }: RollOut,
+): Promise<boolean> {
+  const { operation, client } = place;
+  const { signal } = operation;
+  const changed = await changedObjects(live && client, objects, signal);
+  const isServing = (live?.status?.readyReplicas ?? 0) > 0;
+  const isRestarted = changed.some(({ kind }) => kind === objects.at(-1)?.kind);
+  const waits = isRestarted || live === undefined || !isSettled(live);
+  if (!waits && !isRolledOut(live))
+    operation.onWarning?.({
+      host: place.name,
+      message: `${name} lacks a replica: ${await diagnose(place, name)}`,
+    });
+  if (changed.length === 0 && !waits) return isServing;
+  const intent = { host: place.name, what: describe(name, live, changed, reasons) };
+  operation.onIntent(intent, name);
+  if (operation.preview) return isServing;
+  await applyChanged(client, changed, signal);
+  if (waits) await waitForComponent(place, name, isRestarted ? isRolledOut : isSettled);
+  operation.onDone?.(intent);
+  return isServing;
+}
+
+/** Stops a component, and waits until its pods are gone. */
+export async function stopComponent(place: HostedNamespace, name: string): Promise<void> {
+  const { client, operation } = place;
+  const { signal } = operation;
+  const body = { spec: { replicas: 0 } };
+  await client
+    ?.request({
+      method: "PATCH",
+      path: pathOf(place, name),
+      contentType: "application/merge-patch+json",
+      body,
+      signal,
+    })
+    .catch((error: unknown) => {
+      if (!hasStatus(error, 404)) throw error;
+    });
+  await waitUntilGone(place, name);
+}
+
+/** Waits until a component has no pods. */
+export async function waitUntilGone(place: HostedNamespace, name: string): Promise<void> {
+  await waitFor({
+    what: `the ${name} pods in namespace "${place.namespace}" to stop`,
+    deadlineMs: 180_000,
+    longestPauseMs: 500,
+    signal: place.operation.signal,
+    probe: async () =>
+      (await listIn(place, "pods", { labelSelector: `${nameLabel}=${name}` })).length === 0 || undefined,
+    diagnose: () =>
+      Promise.resolve("a pod on a lost node of the host cluster stops only once that node is removed"),
+  });
+}
+
+/** Why a component's pods are not ready, in one line. */
+export async function diagnose(place: HostedNamespace, name: string): Promise<string> {
+  const { client, namespace, operation } = place;
+  const { signal } = operation;
+  if (client === undefined) return "";
+  const pods = await unreadyPods(client, { namespace, labelSelector: `${nameLabel}=${name}`, signal });
+  const logs = await lastLogLines(client, pods[0], signal, pathIn(place, "pods"));
+  // A pod that a quota refuses does not exist, and one that waits for its volume does not say why.
+  const events = await listIn<Event>(place, "events", { fieldSelector: "type=Warning" });
+  const others = events.filter(
+    ({ involvedObject }) => involvedObject.kind !== "Pod" && involvedObject.name.includes(name),
+  );
+  return [...describePods(pods), ...logs, ...others.slice(-1).map(({ message }) => message)].join("; ");
+}
+
+interface Event {
+  readonly message: string;
+  readonly involvedObject: { readonly kind: string; readonly name: string };
+}
+
+/** No rollout is under way, and a pod serves. A member of etcd is ready only with a quorum. */
+function isSettled({ metadata, spec, status = {} }: Workload): boolean {
+  const { observedGeneration, replicas, updatedReplicas, readyReplicas = 0 } = status;
+  const isCurrent = observedGeneration === metadata.generation && replicas === spec.replicas;
+  return isCurrent && updatedReplicas === replicas && readyReplicas > 0;
+}
+
+function describe(
+  name: string,
+  live: Workload | undefined,
+  changed: readonly KubeObject[],
+  reasons: readonly string[],
+): string {
+  if (live === undefined || live.spec.replicas === 0) return `start ${name}`;
+  if (changed.length === 0) return `wait until ${name} is ready`;
+  return `update ${name}: ${(reasons.length > 0 ? reasons : changed.map(nameOf)).join(", ")}`;
+}
+
+async function waitForComponent(
+  place: HostedNamespace,
+  name: string,
+  isDone: (workload: Workload) => boolean,
+): Promise<void> {
+  const { client, operation } = place;
+  const { signal } = operation;
+  await waitFor({
+    what: `${name} in namespace "${place.namespace}" to be ready`,
+    deadlineMs: 300_000,
+    longestPauseMs: 250,
+    signal,
+    probe: async () => {
+      const live = await client?.find<Workload>(pathOf(place, name), { signal });
+      return (live && isDone(live)) || undefined;
+    },
+    diagnose: (within) => diagnose({ ...place, operation: { ...operation, signal: within } }, name),
+    onWaiting: (why) => {
+      operation.log(place.name, why);
+    },
+  });
+}
+
+function pathOf(place: HostedNamespace, name: string): string {
+  return `${pathIn(place, name === "etcd" ? "statefulsets" : "deployments")}/${name}`;
+}

@@ -1,0 +1,106 @@
+import { unknownEndpoint, hostAndPort } from "../../clusters/endpoint.ts";
+import { minorOf } from "../../clusters/kubernetes-versions.ts";
+import { KeelsonError } from "../../errors.ts";
+import { kubeClient, type KubeClient } from "../../kube/client.ts";
+import { nameOf } from "../../kube/object.ts";
+import { waitFor } from "../../remote/wait.ts";
+import { clusterApi } from "../api/cluster-api.ts";
+import { deleteLeaderLeases, removeStaleNodes } from "../control-plane/after-restore.ts";
+import type { Operation } from "../host/operation.ts";
+import { mintKubeconfig } from "../identity/identity.ts";
+import { removedApis } from "../upgrade/removed-apis.ts";
+import { applyChanged, changedObjects } from "./changes.ts";
+import type { HostedRequest } from "./context.ts";
+import { joinObjects } from "./join-objects.ts";
+
+/**
+ * Waits until the hosted API answers at its load balancer, gives it what workers need to join, and cleans up after a
+ * restore.
+ *
+ * @param wasServing - Whether an API server ran before this run. A preview asks only such a one.
+ */
+export async function prepareApi(
+  operation: Operation,
+  request: HostedRequest,
+  wasServing: boolean,
+): Promise<void> {
+  const { cluster, identity, restore } = request;
+  const { signal, preview } = operation;
+  if (preview && (!wasServing || restore !== undefined || cluster.endpoint.host === unknownEndpoint)) {
+    operation.onIntent({ host: cluster.name, what: "let workers join with kubeadm" });
+    return;
+  }
+  await withApi(request, async (client) => {
+    if (!preview) await waitForApi(operation, request, client);
+    const changed = await changedObjects(client, joinObjects(cluster, identity.ca.certificate), signal);
+    const what = wasServing ? `update ${changed.map(nameOf).join(", ")}` : "let workers join with kubeadm";
+    if (changed.length > 0) operation.onIntent({ host: cluster.name, what });
+    if (preview) return;
+    await applyChanged(client, changed, signal);
+    if (restore === undefined) return;
+    const context = { operation, request, client, api: clusterApi(client, signal) };
+    await deleteLeaderLeases(context);
+    await removeStaleNodes(context);
+  }).catch((error: unknown) => {
+    // The previewed run may be the one that brings the load balancer back.
+    if (!preview || !KeelsonError.is(error) || error.code !== "KEELSON_API_UNAVAILABLE") throw error;
+    operation.onSilence?.(error.message);
+  });
+}
+
+/** Warns if clients still request APIs that the program's Kubernetes version no longer serves. */
+export async function warnOfRemovedApis(
+  { signal, onWarning }: Operation,
+  request: HostedRequest,
+): Promise<void> {
+  const { name, kubernetes } = request.cluster;
+  const read = (client: KubeClient): Promise<string> =>
+    client.request({ path: "/metrics", accept: "text/plain", signal });
+  const metrics = await withApi(request, read).catch((error: unknown) => {
+    if (!KeelsonError.is(error) || error.code === "KEELSON_ABORTED") throw error;
+    return "";
+  });
+  const removed = removedApis(metrics, kubernetes);
+  if (removed.length === 0) return;
+  const message = `clients still request ${removed.join(", ")}, which Kubernetes ${minorOf(kubernetes)} no longer serves. Move these clients to a newer API version, or they will fail after the upgrade`;
+  onWarning?.({ host: name, message });
+}
+
+/** The admin kubeconfig has no permissions before its binding exists, so this uses a certificate that is never stored. */
+async function withApi<Result>(
+  { cluster, identity }: HostedRequest,
+  work: (client: KubeClient) => Promise<Result>,
+): Promise<Result> {
+  const user = { user: "keelson-bootstrap", group: "system:masters", days: 1 };
+  const { kubeconfig } = await mintKubeconfig(identity, cluster, user);
+  const client = await kubeClient({ kubeconfig, maxWaiting: 8, connectingMs: 5000 });
+  try {
+    return await work(client);
+  } finally {
+    client.close();
+  }
+}
+
+async function waitForApi(
+  { signal, log }: Operation,
+  { cluster }: HostedRequest,
+  client: KubeClient,
+): Promise<void> {
+  await waitFor({
+    what: `the API of cluster "${cluster.name}" to answer at its load balancer ${hostAndPort(cluster.endpoint)}, which this computer must be able to reach`,
+    deadlineMs: 180_000,
+    longestPauseMs: 250,
+    signal,
+    // The API server creates its namespaces a moment after it is ready.
+    probe: async (within) => {
+      const names = ["default", "kube-system", "kube-public"];
+      const all = await Promise.all(
+        names.map((name) => client.find(`/api/v1/namespaces/${name}`, { signal: within })),
+      );
+      return all.includes(undefined) ? undefined : true;
+    },
+    onWaiting: (why) => {
+      log(cluster.name, why);
+    },
+  });
+}
