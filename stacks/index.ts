@@ -8,6 +8,7 @@ export { CloudCluster, type CloudClusterArgs } from "./components/cloud-cluster.
 export type { Cluster } from "./cluster/cluster.ts";
 export { ClusterSet, type ClusterSetArgs } from "./components/cluster-set.ts";
 export { ExistingCluster, type ExistingClusterArgs } from "./components/existing-cluster.ts";
+export { HostedCluster, type HostedClusterArgs } from "./components/hosted-cluster.ts";
 export { LocalCluster, type LocalClusterArgs } from "./components/local-cluster.ts";
 export { oidcKubeconfig, type OidcKubeconfigOptions } from "./cluster/oidc-kubeconfig.ts";
 export { Platform, type PlatformArgs } from "./components/platform.ts";

@@ -3,7 +3,7 @@ import { join, resolve } from "node:path";
 import { fetchSnapshot, listSnapshots, openOperation } from "../../bootstrap/index.ts";
 import type { Operation } from "../../bootstrap/index.ts";
 import { alignColumns } from "../terminal-text.ts";
-import { chooseCluster } from "../stack/clusters.ts";
+import { chooseCluster, snapshotHosts } from "../stack/clusters.ts";
 import { openStack, type OpenStack } from "../stack/open-stack.ts";
 import { withPool } from "../stack/with-pool.ts";
 import { requireConfirmable } from "./confirmation.ts";
@@ -41,9 +41,10 @@ const commands: Readonly<Record<BackupArguments["command"], (session: Session) =
 };
 
 async function snapshot({ args, clusters, signal }: Session): Promise<number> {
-  const { cluster, identity, hosts } = chooseCluster(clusters, args.cluster);
+  const known = chooseCluster(clusters, args.cluster);
+  const { cluster, identity } = known;
   return withHosts(signal, async (operation) => {
-    const taken = await takeOrExplain(operation, { cluster, identity, hosts });
+    const taken = await takeOrExplain(operation, { cluster, identity, hosts: snapshotHosts(known) });
     // Scripts read the snapshot's path from stdout.
     for (const place of taken.copiedTo)
       process.stderr.write(`Copied the snapshot to ${place}, and verified the copy.\n`);
@@ -63,8 +64,8 @@ async function snapshots({ args, clusters, signal }: Session): Promise<number> {
   if (args.verify) return withHosts(signal, (operation) => verifyClusters(operation, chosen, args));
   return withHosts(signal, async (operation) => {
     const lists = await Promise.all(
-      chosen.map(async ({ cluster, identity: { clusterId }, hosts }) => {
-        const found = await listSnapshots(operation, { cluster, clusterId, hosts });
+      chosen.map(async ({ cluster, identity: { clusterId }, ...known }) => {
+        const found = await listSnapshots(operation, { cluster, clusterId, hosts: snapshotHosts(known) });
         return found.map((each) => ({ ...each, cluster: cluster.name }));
       }),
     );

@@ -3,7 +3,7 @@ import { destinationName } from "../../bootstrap/backup/destinations.ts";
 import { listSnapshots, type Operation, verifySnapshot } from "../../bootstrap/index.ts";
 import { completeBackup } from "../../clusters/settings/backup.ts";
 import { printable } from "../../remote/printable.ts";
-import type { StackCluster } from "../stack/clusters.ts";
+import { snapshotHosts, type StackCluster } from "../stack/clusters.ts";
 
 /** The outcome for one host or destination. */
 export interface VerificationResult {
@@ -34,8 +34,9 @@ export async function verifyClusters(
 /** Verifies the latest snapshot of each location, one at a time, to spare the hosts' disks. */
 export async function* verifyCluster(
   operation: Operation,
-  { cluster, identity, hosts }: Pick<StackCluster, "cluster" | "identity" | "hosts">,
+  { cluster, identity, ...known }: Pick<StackCluster, "cluster" | "identity" | "hosts" | "hosting">,
 ): AsyncGenerator<VerificationResult> {
+  const hosts = snapshotHosts(known);
   const unreadable: string[] = [];
   const listing = { ...operation, onSilence: (why: string) => void unreadable.push(why) };
   const found = await listSnapshots(listing, { cluster, clusterId: identity.clusterId, hosts });

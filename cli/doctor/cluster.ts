@@ -5,6 +5,7 @@ import {
   type Operation,
   pendingClusterServices,
   pendingControlPlane,
+  type PendingWork,
 } from "../../bootstrap/index.ts";
 import { accessTo } from "../stack/access.ts";
 import { KeelsonError, type Problem, ProblemsError } from "../../errors.ts";
@@ -30,7 +31,9 @@ export async function checkCluster(given: Operation, known: StackCluster): Promi
   };
   const [found, failing] = await Promise.all([
     problemsOf(cluster.name, () => checkHosts(operation, known)),
-    problemsOf(cluster.name, () => checkComponents(operation, hosts)),
+    problemsOf(cluster.name, () =>
+      cluster.hosted ? checkHostedPods(operation, known) : checkComponents(operation, hosts),
+    ),
   ]);
   found.push(...failing);
   if (kubeconfig === undefined) {
@@ -110,11 +113,12 @@ async function checkThroughApi(
 
 async function checkDrift(
   operation: Operation,
-  { cluster, identity, hosts }: StackCluster,
+  known: StackCluster,
   access: ClusterAccess,
 ): Promise<readonly Problem[]> {
+  const { cluster } = known;
   const pending = await Promise.all([
-    pendingControlPlane(operation, { cluster, identity, hosts, exists: true }),
+    pendingOfControlPlane(operation, known),
     pendingClusterServices(operation, { cluster, access }),
   ]);
   const steps = pending
@@ -127,6 +131,34 @@ async function checkDrift(
   return ofAddOns.length === 0
     ? steps
     : [...(await checkSystemPods(operation, cluster.name, access)), ...steps];
+}
+
+async function pendingOfControlPlane(
+  operation: Operation,
+  { cluster, identity, hosts, hosting }: StackCluster,
+): Promise<PendingWork> {
+  const request = { cluster, identity, hosts, exists: true };
+  const { hosted } = cluster;
+  if (hosted === undefined || hosting === undefined) return pendingControlPlane(operation, request);
+  const { pendingHostedControlPlane } = await import("../../bootstrap/hosted/index.ts");
+  return pendingHostedControlPlane(operation, { ...request, ...hosting, cluster: { ...cluster, hosted } });
+}
+
+/** The pods of a hosted control plane, as the host cluster sees them. */
+async function checkHostedPods(
+  operation: Operation,
+  { cluster, hosting }: StackCluster,
+): Promise<readonly Problem[]> {
+  if (cluster.hosted === undefined || hosting === undefined) return [];
+  const { on, namespace } = cluster.hosted;
+  const client = await openClient(operation, hosting.on.access);
+  try {
+    const fix = `Read the pod's log on cluster "${on}" with \`kubectl logs --namespace ${namespace} POD\``;
+    const pods = describePods(await unreadyPods(client, { namespace, signal: operation.signal }));
+    return pods.map((message) => ({ code: "KEELSON_NODE_NOT_READY", where: cluster.name, message, fix }));
+  } finally {
+    client.close();
+  }
 }
 
 async function checkSystemPods(

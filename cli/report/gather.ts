@@ -6,7 +6,7 @@ import type { Rollout } from "../../fleet/waves/rollout.ts";
 import { KeelsonError } from "../../errors.ts";
 import { openReleases, storeReference } from "../../stacks/state/releases.ts";
 import { RolloutRecords } from "../../fleet/store/rollout-records.ts";
-import type { StackCluster } from "../stack/clusters.ts";
+import { snapshotHosts, type StackCluster } from "../stack/clusters.ts";
 import type { ClusterRow, NodeRow } from "./report.ts";
 
 /** Describes a cluster from the stack state and its API server. */
@@ -61,10 +61,11 @@ async function nodesOf(
 
 async function backupOf(
   operation: Operation,
-  { cluster, identity: { clusterId }, hosts }: StackCluster,
+  { cluster, identity: { clusterId }, ...known }: StackCluster,
 ): Promise<ClusterRow["backup"]> {
   const settings = cluster.controlPlane?.backup;
   if (settings === undefined) return undefined;
+  const hosts = snapshotHosts(known);
   const found = await listSnapshots(operation, { cluster, clusterId, hosts }).catch((error: unknown) => {
     // A failing host is already listed among the report's problems.
     if (KeelsonError.is(error) && error.code !== "KEELSON_ABORTED") return [];

@@ -1,5 +1,5 @@
+import { accessThrough } from "../../bootstrap/api/cluster-api.ts";
 import type { ClusterAccess } from "../../bootstrap/host/operation.ts";
-import { apiPortOf } from "../../clusters/endpoint.ts";
 import type { StackCluster } from "./clusters.ts";
 
 /** How to reach the API of a stack's cluster through its control plane hosts. */
@@ -7,5 +7,5 @@ export function accessTo(
   { cluster, hosts }: Pick<StackCluster, "cluster" | "hosts">,
   kubeconfig: string,
 ): ClusterAccess {
-  return { kubeconfig, controlPlane: hosts, apiPort: apiPortOf(cluster.endpoint) };
+  return accessThrough(cluster, kubeconfig, hosts);
 }

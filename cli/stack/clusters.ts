@@ -1,9 +1,11 @@
+import type { HostedRequest } from "../../bootstrap/hosted/context.ts";
 import type { ReachableHost } from "../../bootstrap/index.ts";
 import { isRecord } from "../../validation/is-record.ts";
 import { compareStrings } from "../../validation/stable-json.ts";
 import type { Cluster } from "../../clusters/cluster.ts";
 import type { Identity } from "../../clusters/identity.ts";
 import { KeelsonError } from "../../errors.ts";
+import { hostClusterOf } from "../../stacks/provider/host-cluster.ts";
 import { clusterOrPlaceholder, toReachableHosts, toReachableHost } from "../../stacks/provider/hosts.ts";
 import type { CertificateExpiry } from "../../stacks/provider/certificate-expiry.ts";
 import type {
@@ -29,6 +31,16 @@ export interface StackCluster {
   /** The control-plane hosts. */
   readonly hosts: readonly ReachableHost[];
   readonly workers: readonly ReachableHost[];
+  /** For a hosted cluster, which has no control-plane hosts: its host cluster and its pods. */
+  readonly hosting?: Pick<HostedRequest, "on" | "pods">;
+}
+
+/** The hosts that take and keep a cluster's snapshots: its own control-plane hosts, or those of its host cluster. */
+export function snapshotHosts({
+  hosts,
+  hosting,
+}: Pick<StackCluster, "hosts" | "hosting">): readonly ReachableHost[] {
+  return hosting?.on.access.controlPlane ?? hosts;
 }
 
 /** The clusters that keelson manages in the output of `pulumi stack export --show-secrets`. */
@@ -39,7 +51,7 @@ export function clustersIn(exported: string): readonly StackCluster[] {
   );
   const found = resources.flatMap(({ type, inputs, outputs }): readonly StackCluster[] => {
     if (type !== "keelson:index:ControlPlane") return [];
-    const { cluster, identity, hosts } = inputs as ControlPlaneInputs;
+    const { cluster, identity, hosts, on, pods } = inputs as ControlPlaneInputs;
     if (!identity) return [];
     const own = workers.filter((worker) => worker.cluster.name === cluster.name);
     const { kubeconfig, certificates, artifacts } = (outputs ?? {}) as Partial<ControlPlaneOutputs>;
@@ -51,6 +63,7 @@ export function clustersIn(exported: string): readonly StackCluster[] {
         kubeconfig,
         certificates,
         hosts: toReachableHosts(hosts),
+        ...(on && pods && { hosting: { on: hostClusterOf(on), pods } }),
         ...(artifacts && { artifacts }),
         ...(extraImages && { extraImages }),
         workers: own.map(({ name, host }) => toReachableHost(name, host)),

@@ -4,7 +4,9 @@ import type { SshRoute } from "../../fleet/store/stack-records.ts";
 import type { KnownMachine } from "../../machines/absence.ts";
 import type { CrdLookup } from "../../platform/crds.ts";
 import { isLoadBalancerService } from "../../delivery/load-balancer.ts";
+import type { Origin } from "../../toolchain/settings.ts";
 import type { OrderedObject } from "../objects/order.ts";
+import type { ClusterArgs, HostRecordArgs } from "../sdk/resources.ts";
 import type { Cluster } from "./cluster.ts";
 
 /** What keelson's components know of a cluster beyond its public interface. */
@@ -25,6 +27,19 @@ export interface ClusterTraits {
   readonly readCrd?: CrdLookup;
   /** Whose tokens its API servers accept. @default - keelson has not configured OIDC */
   readonly oidc?: OidcSettings;
+  /** @default - keelson does not bootstrap it */
+  readonly managed?: ManagedHosts;
+}
+
+/** The hosts of a cluster that keelson bootstraps, with their pinned SSH host keys. */
+export interface ManagedHosts {
+  /** The component that has its nodes and its own add-ons. */
+  readonly component: pulumi.Resource;
+  readonly cluster: ClusterArgs;
+  readonly controlPlane: HostRecordArgs;
+  readonly hosts: HostRecordArgs;
+  /** Where its binaries and images come from. Undefined in a preview that creates it. */
+  readonly origin: () => Promise<Origin | undefined>;
 }
 
 type Identified = Pick<Cluster, "clusterId">;

@@ -135,10 +135,28 @@ const hosts = eachEntry(
   }),
 );
 
+/** The arguments that describe a cluster's workers. */
+export const workerProperties = {
+  ssh,
+  pools: eachEntry(
+    properties<Pool>({
+      hosts,
+      drain: drainSchema,
+      maxUnavailable: true,
+      labels: true,
+      taints: true,
+      kubelet: true,
+      files: true,
+      hooks: true,
+    }),
+  ),
+  rollout: properties<PoolRollout>({ waves: true, soakSeconds: true, windows: true }),
+};
+
 export const bareMetalClusterSchema = properties<BareMetalClusterArgs>(
   {
     ...sshClusterProperties,
-    ssh,
+    ...workerProperties,
     controlPlane: properties<ControlPlaneArgs>({
       ...controlPlaneProperties,
       kubelet: true,
@@ -147,19 +165,6 @@ export const bareMetalClusterSchema = properties<BareMetalClusterArgs>(
       endpoint: properties<EndpointSpec>({ vip: true, external: true, address: true, port: true }),
       hosts,
     }),
-    pools: eachEntry(
-      properties<Pool>({
-        hosts,
-        drain: drainSchema,
-        maxUnavailable: true,
-        labels: true,
-        taints: true,
-        kubelet: true,
-        files: true,
-        hooks: true,
-      }),
-    ),
-    rollout: properties<PoolRollout>({ waves: true, soakSeconds: true, windows: true }),
   },
   { instead: { workers: '"pools"', nodes: '"pools"', version: '"kubernetes"' } },
 );

@@ -1,12 +1,7 @@
 import type * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
-import { defaultNetwork } from "../../clusters/define-cluster.ts";
 import type { Profile } from "../../clusters/profile.ts";
-import { KeelsonError } from "../../errors.ts";
-import { poolLabel } from "../../bootstrap/api/node-settings.ts";
-import { mapValues } from "../sdk/map-values.ts";
-import type { HostArgs } from "../sdk/resources.ts";
-import { type BareMetalClusterArgs, bareMetalClusterSchema, type Pool } from "./bare-metal-args.ts";
+import { type BareMetalClusterArgs, bareMetalClusterSchema } from "./bare-metal-args.ts";
 import { rejectUnknownArguments } from "./arguments.ts";
 import {
   declarePoolMembers,
@@ -18,17 +13,18 @@ import { cloudIntegration } from "./cloud-integration.ts";
 import { publicKubeconfig, rejectAnnouncedAddresses } from "./cloud-network.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import {
-  type CloudHost,
-  type HostGroup,
-  areCloudMachines,
-  declareMachines,
-  type Hosts,
-  integrationsOf,
-  machinesIn,
-} from "./machines.ts";
+  allWorkers,
+  deferred,
+  hostsOf,
+  mapHosts,
+  publicAddresses,
+  rejectDuplicateHostNames,
+  toHostArgs,
+  withMachines,
+} from "./host-groups.ts";
+import { type HostGroup, areCloudMachines, integrationsOf, machinesIn } from "./machines.ts";
 import { applyTakeovers } from "./takeovers.ts";
-import { wavePositions } from "./pool-waves.ts";
-import { declareCluster, type SshCluster, type SshWorker } from "./ssh-cluster.ts";
+import { declareCluster, type SshCluster } from "./ssh-cluster.ts";
 
 export type { BareMetalClusterArgs, BareMetalHost, Pool } from "./bare-metal-args.ts";
 
@@ -132,135 +128,4 @@ export class BareMetalCluster extends pulumi.ComponentResource implements SshClu
   get provider(): k8s.Provider {
     return this.#cluster.provider;
   }
-}
-
-function allWorkers(name: string, args: BareMetalClusterArgs): Record<string, SshWorker> {
-  const { pools = {}, rollout } = args;
-  const positions = wavePositions(name, Object.keys(pools), rollout);
-  const workers = Object.entries(pools).map(([key, pool]) =>
-    mapValues(workersOf(args, key, pool), (worker) => ({ ...worker, ...positions[key] })),
-  );
-  return Object.assign({}, ...workers) as Record<string, SshWorker>;
-}
-
-/** Declares the cluster's cloud machines, and returns the arguments with them in place of their placeholders. */
-function withMachines(
-  args: BareMetalClusterArgs,
-  shared: Omit<HostGroup, "name" | "hostName" | "ranges">,
-): BareMetalClusterArgs {
-  const { podCidr, serviceCidr } = { ...defaultNetwork, ...args.network };
-  const declared = <Group extends Pick<Pool, "hosts" | "labels" | "taints">>(
-    group: Group,
-    name: string,
-  ): Group => ({
-    ...group,
-    hosts: declareMachines(group.hosts, {
-      ...shared,
-      name,
-      ranges: { podCidr, serviceCidr },
-      labels: group.labels,
-      taints: group.taints,
-    }),
-  });
-  const controlPlane = declared(args.controlPlane, "controlPlane");
-  const named = { ...args, controlPlane, pools: mapValues(args.pools ?? {}, declared) };
-  if (Object.keys(publicAddresses(named)).length === 0) return named;
-  return {
-    // Unless the program names an endpoint, the API has a private address that only the nodes can reach.
-    ...(typeof controlPlane.endpoint !== "object" && { apiAccess: "ssh" }),
-    ...named,
-    network: { nodePortAddresses: ["0.0.0.0/0"], ...args.network },
-  };
-}
-
-/** The hosts of the control plane and of each pool. */
-function hostsOf({ controlPlane, pools = {} }: BareMetalClusterArgs): readonly Hosts[] {
-  return [controlPlane, ...Object.values(pools)].map(({ hosts }) => hosts);
-}
-
-/** The public addresses of the nodes that have one, by node name. */
-function publicAddresses(args: BareMetalClusterArgs): Record<string, pulumi.Output<string>> {
-  const found = hostsOf(args)
-    .flatMap((hosts) => Object.entries(hosts))
-    .flatMap(([key, { nodeName = key, publicAddress }]) =>
-      publicAddress === undefined ? [] : [[nodeName, pulumi.output(publicAddress)] as const],
-    );
-  return Object.fromEntries(found);
-}
-
-function workersOf(args: BareMetalClusterArgs, name: string, pool: Pool): Record<string, SshWorker> {
-  const labels = { [poolLabel]: name, ...pool.labels };
-  return mapHosts(pool.hosts, (key, host) => {
-    const { generation, drain = pool.drain, cloud } = host;
-    return {
-      host: toHostArgs(args, key, host, { ...pool, labels }),
-      ...(cloud?.isLate && { isLate: true }),
-      ...(generation === undefined ? {} : { generation }),
-      ...(drain === undefined ? {} : { drain }),
-      ...(pool.maxUnavailable === undefined ? {} : { maxUnavailable: maxUnavailableCount(pool) }),
-    };
-  });
-}
-
-/** Converts a percentage to a count. The provider validates any other value with the WorkerNode. */
-function maxUnavailableCount({ maxUnavailable = 1, hosts }: Pool): number {
-  const [, share] = /^(\d+(?:\.\d+)?)%$/.exec(String(maxUnavailable)) ?? [];
-  if (share === undefined) return Number(maxUnavailable);
-  return Math.max(1, Math.floor((Object.keys(hosts).length * Math.min(Number(share), 100)) / 100));
-}
-
-function toHostArgs(args: BareMetalClusterArgs, key: string, host: CloudHost, pool: Partial<Pool>): HostArgs {
-  const isControlPlane = key in args.controlPlane.hosts;
-  return {
-    role: isControlPlane ? "controlPlane" : "worker",
-    nodeName: host.nodeName ?? key,
-    nodeAddress: host.nodeAddress ?? host.address,
-    labels: { ...pool.labels, ...host.labels },
-    taints: [...(pool.taints ?? []), ...(host.taints ?? [])],
-    ...merged("kubelet", pool, host),
-    ...merged("files", pool, host),
-    ...merged("hooks", pool, host),
-    ...(host.mirror === undefined ? {} : { mirror: host.mirror }),
-    // The kubelet's own setting takes precedence.
-    ...(host.cloud &&
-      { ...pool.kubelet, ...host.kubelet }.providerID === undefined && { providerId: host.cloud.providerId }),
-    ...(host.cloud && { blockMetadata: host.cloud.blockMetadata }),
-    connection: { ...args.ssh, address: host.address, ...host.ssh },
-  };
-}
-
-type Settings = Partial<Pick<Pool, "kubelet" | "files" | "hooks">>;
-
-/**
- * Merges a setting of the pool with the host's, which wins key by key. The result is empty if neither has the setting.
- */
-function merged(key: keyof Settings, pool: Settings, host: Settings): Settings {
-  return pool[key] || host[key] ? { [key]: { ...pool[key], ...host[key] } } : {};
-}
-
-function mapHosts<Result>(
-  hosts: Hosts,
-  convert: (key: string, host: CloudHost) => Result,
-): Record<string, Result> {
-  return Object.fromEntries(Object.entries(hosts).map(([key, host]) => [key, convert(key, host)]));
-}
-
-function deferred<Value>(): { readonly promise: Promise<Value>; readonly resolve: (value: Value) => void } {
-  let resolve: (value: Value) => void = () => undefined;
-  const promise = new Promise<Value>((settle) => {
-    resolve = settle;
-  });
-  return { promise, resolve };
-}
-
-function rejectDuplicateHostNames(cluster: string, groups: readonly Hosts[]): void {
-  const names = groups.flatMap((hosts) => Object.keys(hosts));
-  const shared = names.filter((name, index) => names.indexOf(name) !== index);
-  if (shared.length === 0) return;
-  const list = [...new Set(shared)].map((name) => `"${name}"`).join(", ");
-  throw new KeelsonError(
-    "KEELSON_INVALID_INPUT",
-    `Cannot declare cluster "${cluster}": more than one host is named ${list}`,
-    { fix: "Give each host a key that is unique across the control plane and all pools" },
-  );
 }

@@ -1,5 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
-import type { Network } from "../../clusters/cluster.ts";
+import type { Hosting, Network } from "../../clusters/cluster.ts";
 import { pickDefined } from "../../validation/pick-defined.ts";
 import { completeEndpoint } from "../../clusters/endpoint.ts";
 import type { EndpointSpec } from "../../clusters/endpoint.ts";
@@ -10,6 +10,7 @@ import { oidcProfile } from "../../clusters/settings/oidc.ts";
 import type { SshClusterArgs } from "./ssh-cluster-args.ts";
 import type { Profile } from "../../clusters/profile.ts";
 import type { AddOnPlan } from "../../platform/add-on.ts";
+import type { ExtraImage } from "../../toolchain/image-recipes.ts";
 import { mapValues } from "../sdk/map-values.ts";
 import { promiseOf } from "../sdk/promise-of.ts";
 import {
@@ -64,6 +65,12 @@ export interface SshClusterHosts extends Pick<ClusterTraits, "machine"> {
   readonly entrance?: GroupBalancer["entrance"];
   /** Converts the kubeconfig for clients outside the nodes' network. @default - it needs no conversion */
   readonly publish?: (kubeconfig: pulumi.Output<string>) => pulumi.Output<string>;
+  /** Set if the control plane runs as pods on another cluster. `controlPlane` is then empty. */
+  readonly hosted?: Required<Pick<ControlPlaneArgs, "on" | "pods">> & {
+    readonly hosting: Hosting;
+    /** The hosts that keep its snapshots. */
+    readonly snapshotHosts: HostRecordArgs;
+  };
 }
 
 export interface SshWorker extends WorkerRemovalArgs, WavePosition {
@@ -101,7 +108,8 @@ export function declareCluster(
     kubeconfig: () =>
       args.platform?.engine === "set" && !api.isBehindBastion ? cluster.kubeconfig : api.kubeconfig(),
   });
-  const backup = given.settings?.backup;
+  // The record of a hosted cluster's snapshots is on its host cluster, where its own alerts cannot see it.
+  const backup = given.hosted ? undefined : given.settings?.backup;
   const addOns = planPlatform(name, args.platform ?? {}, {
     ...lookups,
     addressesInUse: addressesInUse(args, withoutLateWorkers(given)),
@@ -112,12 +120,7 @@ export function declareCluster(
   });
 
   const hosts = args.hooks === undefined ? given : withHooks(args.hooks, given);
-  const resources = declareResources(
-    parent,
-    name,
-    withAirGapBundle(name, withAddOnImages(args, addOns)),
-    hosts,
-  );
+  const resources = declareResources(parent, name, withArtifacts(name, args, given, addOns), hosts);
   const { identity, preflight, controlPlane, workers, nodes, spec, access } = resources;
   recordNodes(name, nodes);
 
@@ -150,6 +153,13 @@ export function declareCluster(
   };
   recordTraits(cluster, {
     readCrd: lookups.lookUpCrd,
+    managed: {
+      component: parent,
+      cluster: spec,
+      controlPlane: resources.hosts.controlPlane,
+      hosts: allHosts(withoutLateWorkers(resources.hosts)),
+      origin: async () => (await promiseOf(controlPlane.artifacts))?.origin,
+    },
     ...pickDefined(args, ["oidc"]),
     ...pickDefined(given, ["machine"]),
   });
@@ -192,7 +202,7 @@ function declareResources(
 
   const identity = declareIdentity(
     parent,
-    { cluster: requested, hosts: given.controlPlane },
+    { cluster: requested, hosts: given.hosted?.snapshotHosts ?? given.controlPlane },
     args.keyGeneration,
     restore,
   );
@@ -227,10 +237,11 @@ function declareResources(
   const controlPlane = new ControlPlane(
     name,
     {
-      cluster: spec,
+      cluster: withImages(spec, controlPlaneImages(given)),
       clusterId,
       identity: identity.identity,
       hosts: hosts.controlPlane,
+      ...(given.hosted && pickDefined(given.hosted, ["on", "pods"])),
       ahead: mapValues(withoutLateWorkers(hosts).workers, ({ host }) => host),
       ...startupOptions(args, restore),
     },
@@ -256,11 +267,13 @@ function declareResources(
       ),
   );
   const nodes = [services, ...Object.keys(early.workers).flatMap((key) => workers[key] ?? [])];
-  new ClusterEndpoint(
-    name,
-    { ...access, hosts: allHosts(hosts) },
-    after(services, ...Object.values(workers)),
-  );
+  // The address of a hosted control plane never changes.
+  if (given.hosted === undefined)
+    new ClusterEndpoint(
+      name,
+      { ...access, hosts: allHosts(hosts) },
+      after(services, ...Object.values(workers)),
+    );
 
   return { spec, hosts, identity, preflight, controlPlane, workers, nodes, access };
 }
@@ -274,10 +287,35 @@ function withoutLateWorkers(hosts: SshClusterHosts): SshClusterHosts {
   return { ...hosts, workers: Object.fromEntries(early) };
 }
 
-/** Nodes preload the add-ons' images, from whichever origin they get their other images. */
-function withAddOnImages(args: SshClusterArgs, addOns: readonly AddOnPlan[]): SshClusterArgs {
-  const images = new Set([...(args.extraImages ?? []), ...addOns.flatMap((addOn) => addOn.images)]);
+/**
+ * Nodes preload the add-ons' images, from whichever origin they get their other images. An air-gap bundle must also have
+ * those of a hosted control plane.
+ */
+function withArtifacts(
+  name: string,
+  args: SshClusterArgs,
+  hosts: SshClusterHosts,
+  addOns: readonly AddOnPlan[],
+): SshClusterArgs {
+  const agent = hosts.hosted ? (["konnectivity-agent"] as const) : [];
+  const ofNodes = withImages(args, [...addOns.flatMap((addOn) => addOn.images), ...agent]);
+  const bundled = withAirGapBundle(name, withImages(ofNodes, controlPlaneImages(hosts)));
+  return { ...bundled, ...pickDefined(ofNodes, ["extraImages"]) };
+}
+
+function withImages<Args extends Pick<SshClusterArgs, "extraImages">>(
+  args: Args,
+  more: readonly ExtraImage[],
+): Args {
+  const images = new Set([...(args.extraImages ?? []), ...more]);
   return images.size === 0 ? args : { ...args, extraImages: [...images] };
+}
+
+/** The images that a hosted control plane needs on its host cluster, besides those of Kubernetes. */
+function controlPlaneImages({ hosted }: SshClusterHosts): readonly ExtraImage[] {
+  if (hosted === undefined) return [];
+  const restores = Object.keys(hosted.snapshotHosts).length > 0;
+  return ["konnectivity-server", ...(restores ? (["busybox"] as const) : [])];
 }
 
 function addressesInUse({ network }: SshClusterArgs, hosts: SshClusterHosts): AddressesInUse {
@@ -385,6 +423,7 @@ function describeCluster(
     network: { ...defaultNetwork, ...network },
     ...(settings && Object.keys(settings).length > 0 && { controlPlane: settings }),
     ...pickDefined(args, ["hardening", "oidc", "extraImages", "artifacts", "images", "timeoutScale"]),
+    ...(hosts.hosted && { hosted: hosts.hosted.hosting }),
     ...(hosts.integration?.loadBalancer && { cloudProvider: "external" }),
     ...(proxy && { proxy: secretProxy(proxy) }),
     ...(registries && { registries: mapValues(registries, secretRegistry) }),

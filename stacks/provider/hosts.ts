@@ -1,7 +1,8 @@
+import { accessThrough } from "../../bootstrap/api/cluster-api.ts";
 import type { ClusterAccess, ReachableHost } from "../../bootstrap/host/operation.ts";
 import { type Cluster, optionalSettings, type Taint } from "../../clusters/cluster.ts";
 import { pickDefined } from "../../validation/pick-defined.ts";
-import { apiPortOf, defaultApiPort, unknownEndpoint } from "../../clusters/endpoint.ts";
+import { defaultApiPort, unknownEndpoint } from "../../clusters/endpoint.ts";
 import type { Endpoint } from "../../clusters/endpoint.ts";
 import type { Identity } from "../../clusters/identity.ts";
 import { defaultKubernetes } from "../../clusters/kubernetes-versions.ts";
@@ -63,7 +64,7 @@ export function clusterOrPlaceholder(cluster: Partial<Cluster> & Pick<Cluster, "
     name,
     kubernetes,
     network,
-    ...pickDefined(cluster, optionalSettings),
+    ...pickDefined(cluster, [...optionalSettings, "hosted"]),
     endpoint: endpointOrPlaceholder(cluster.endpoint),
   };
 }
@@ -85,11 +86,11 @@ function endpointOrPlaceholder({ mode = "address", host, port, peers }: Partial<
 
 /** How bootstrap reaches a cluster's API. */
 export function clusterAccessOf(
-  { endpoint }: Cluster,
+  cluster: Cluster,
   kubeconfig: string,
   controlPlane: HostRecord,
 ): ClusterAccess {
-  return { kubeconfig, controlPlane: toReachableHosts(controlPlane), apiPort: apiPortOf(endpoint) };
+  return accessThrough(cluster, kubeconfig, toReachableHosts(controlPlane));
 }
 
 /** The cluster's identity, or a throwaway one for the preview of a new cluster. */

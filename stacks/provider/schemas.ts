@@ -95,6 +95,7 @@ const clusterSettings = {
   hardening: rule(hardeningProblems),
   oidc: rule(oidcProblems),
   cloudProvider: oneOf("external"),
+  hosted: resourceInputs({ on: nonEmptyText, namespace: dnsLabel }),
 };
 
 /** The optional part of the `cluster` input. */

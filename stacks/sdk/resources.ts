@@ -1,12 +1,14 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { Cluster, Taint } from "../../clusters/cluster.ts";
 import type { Restore, Soak, WorkerRequest } from "../../bootstrap/host/operation.ts";
+import type { HostNeeds } from "../../bootstrap/hosted/check-host-cluster.ts";
 import type { Endpoint } from "../../clusters/endpoint.ts";
 import type { Proxy } from "../../clusters/proxy.ts";
 import type { Identity } from "../../clusters/identity.ts";
 import type { ControlPlaneSettings } from "../../clusters/settings/control-plane.ts";
 import type { Registries } from "../../clusters/settings/registries.ts";
 import type { Hooks } from "../../clusters/settings/hooks.ts";
+import type { HostedPods, HostedService } from "../../clusters/settings/hosted.ts";
 import type { HostFiles } from "../../clusters/settings/host-files.ts";
 import type { KubeletSettings } from "../../clusters/settings/kubelet.ts";
 import type { DrainPolicy } from "../../kube/drain-blockers.ts";
@@ -220,6 +222,45 @@ export interface ControlPlaneArgs {
   readonly restore?: RestoreArgs;
   /** Triggers the update for a rotated identity. */
   readonly keyGeneration?: number;
+  /** For a hosted control plane, which has no `hosts`: the host cluster. */
+  readonly on?: HostClusterArgs;
+  readonly pods?: HostedPods<pulumi.Input<string>>;
+}
+
+/** The cluster on which a hosted control plane runs. */
+export interface HostClusterArgs {
+  readonly clusterId: pulumi.Input<string>;
+  readonly kubeconfig: pulumi.Input<string>;
+  /** Set if keelson bootstraps it. */
+  readonly managed?: {
+    readonly cluster: Partial<ClusterArgs>;
+    readonly controlPlane: HostRecordArgs;
+    /** The nodes that cannot pull images. */
+    readonly preloaded?: Promise<HostRecordArgs>;
+  };
+}
+
+export interface HostedEndpointArgs {
+  readonly cluster: Pick<Cluster, "name" | "hosted" | "timeoutScale">;
+  readonly on: HostClusterArgs;
+  /** @default - the load balancer chooses one */
+  readonly address?: pulumi.Input<string>;
+  readonly service: HostedService;
+  /** What to look for in the host cluster before anything is created. */
+  readonly needs: HostNeeds;
+  /** The run in which the cluster is restored. */
+  readonly restored?: string;
+}
+
+/** The namespace of a hosted control plane, with the load balancer of its API. Deleting it deletes the cluster's data. */
+export class HostedEndpoint extends pulumi.CustomResource {
+  /** The IPv4 address of the API. */
+  declare readonly ip: pulumi.Output<string>;
+
+  constructor(name: string, args: HostedEndpointArgs, options?: pulumi.CustomResourceOptions) {
+    const inputs = { ...args, on: hostClusterWithSecrets(args.on) };
+    super("keelson:index:HostedEndpoint", name, withOutputs(inputs, ["ip"]), withProviderVersion(options));
+  }
 }
 
 /** All control plane hosts of a cluster, managed as one resource. */
@@ -237,6 +278,7 @@ export class ControlPlane extends pulumi.CustomResource {
       ...args,
       hosts: hostsWithSecrets(args.hosts),
       ahead: hostsWithSecrets(args.ahead ?? {}),
+      ...(args.on && { on: hostClusterWithSecrets(args.on) }),
       identity: pulumi.secret(args.identity),
     };
     super(
@@ -361,6 +403,15 @@ export function withProviderVersion(
 /** Pulumi makes a property of a resource an Output only if it is named among the inputs. */
 export function withOutputs(inputs: object, names: readonly string[]): pulumi.Inputs {
   return { ...Object.fromEntries(names.map((name) => [name, undefined])), ...inputs };
+}
+
+function hostClusterWithSecrets({ clusterId, kubeconfig, managed }: HostClusterArgs): pulumi.Inputs {
+  const hosts = managed && {
+    ...managed,
+    controlPlane: hostsWithSecrets(managed.controlPlane),
+    preloaded: managed.preloaded?.then(hostsWithSecrets),
+  };
+  return { clusterId, kubeconfig: pulumi.secret(kubeconfig), managed: hosts };
 }
 
 function hostsWithSecrets(hosts: HostRecordArgs): pulumi.Inputs {

@@ -1,15 +1,24 @@
 import { isDeepStrictEqual } from "node:util";
 import type { ApplyControlPlane, ReachableHost, Restore } from "../../../bootstrap/host/operation.ts";
+import type { HostedRequest } from "../../../bootstrap/hosted/context.ts";
 import type { HeldCluster } from "../../../bootstrap/lease/run-leases.ts";
 import type { Cluster } from "../../../clusters/cluster.ts";
 import { pickDefined } from "../../../validation/pick-defined.ts";
 import type { Identity } from "../../../clusters/identity.ts";
+import type { HostedPods } from "../../../clusters/settings/hosted.ts";
 import type { ArtifactRecord } from "../../../toolchain/bundle/bundle.ts";
 import { anyText, record } from "../../../validation/schema.ts";
 import { withArtifacts } from "../artifacts.ts";
+import type { Bootstrap } from "../backend.ts";
 import type { Change } from "../changes.ts";
 import { type CertificateExpiry, ExpiryWatch, warnOfExpiry } from "../certificate-expiry.ts";
 import { withClusterLease } from "../cluster-lease.ts";
+import {
+  type HostClusterInputs,
+  hostClusterOf,
+  hostClusterSchema,
+  isHostClusterAccess,
+} from "../host-cluster.ts";
 import {
   type HostRecord,
   clusterAccessOf,
@@ -45,6 +54,9 @@ export interface ControlPlaneInputs {
   readonly restore?: Restore & { readonly run: string };
   /** Triggers the update for a rotated `identity`, whose changes Diff ignores. */
   readonly keyGeneration?: number;
+  /** For a hosted control plane, which has no `hosts`: the host cluster. */
+  readonly on?: HostClusterInputs;
+  readonly pods?: HostedPods;
 }
 
 export interface ControlPlaneOutputs extends Drifting {
@@ -62,7 +74,7 @@ export interface ControlPlaneOutputs extends Drifting {
 const ignoredInputs = new Set(["identity", "allowNewCluster", "ahead"]);
 const renewBeforeMs = 60 * 24 * 60 * 60 * 1000;
 
-/** All control plane hosts of a cluster, managed as one resource. */
+/** All control plane hosts of a cluster, or all pods of a hosted control plane, managed as one resource. */
 export const controlPlane: Resource<ControlPlaneInputs, ControlPlaneOutputs> = {
   type: "keelson:index:ControlPlane",
   outputs: ["kubeconfig", "caCertificate", "expires", "certificates", "artifacts", "pending"],
@@ -72,6 +84,7 @@ export const controlPlane: Resource<ControlPlaneInputs, ControlPlaneOutputs> = {
     ignores: (parts, kind) =>
       isConnection(parts) ||
       isHook(parts) ||
+      isHostClusterAccess(parts) ||
       (ignoredInputs.has(String(parts[0])) && !getsRecoveryKey(parts, kind)) ||
       isRestoreFinished(parts, kind) ||
       isKeyGenerationRemoved(parts, kind),
@@ -83,6 +96,8 @@ export const controlPlane: Resource<ControlPlaneInputs, ControlPlaneOutputs> = {
       ahead: record(anyText, hostSchema),
       restore: resourceInputs({}, { snapshot: nonEmptyText }),
       keyGeneration: counter,
+      on: hostClusterSchema,
+      pods: anyObject,
     },
   ),
   id: ({ clusterId = "" }) => clusterId,
@@ -122,9 +137,9 @@ export const controlPlane: Resource<ControlPlaneInputs, ControlPlaneOutputs> = {
     };
     const request = { ...(await requestOf(call, inputs)), ...before, ...knownAdmin(prior) };
     const watch = new ExpiryWatch(call);
-    const found = await call.backend.bootstrap.pendingControlPlane(watch.operation, request);
+    const found = await (await operationsOf(call, inputs)).pendingControlPlane(watch.operation, request);
     if (found === undefined) return "unchanged";
-    const certificates = watch.collect(request.identity, Object.keys(inputs.hosts), outputs.certificates);
+    const certificates = watch.collect(request.identity, certificateHolders(inputs), outputs.certificates);
     warnOfExpiry(call, certificates);
     const artifacts = withArtifacts(outputs.artifacts, call.usedArtifacts());
     const pending = [...found, ...renewal(inputs.cluster.name, outputs.expires)];
@@ -206,17 +221,41 @@ async function apply(
   inputs: ControlPlaneInputs,
   before: Pick<Parameters<ApplyControlPlane>[1], "exists" | "removed" | "keepsFormer" | "leavingNodes">,
 ): Promise<Partial<ControlPlaneOutputs>> {
-  const { operation, backend } = call;
+  const { operation } = call;
   const { restore } = inputs;
   const request = { ...(await requestOf(call, inputs)), ...before, ...(restore && { restore }) };
   const watch = new ExpiryWatch(call);
-  const state = await backend.bootstrap.applyControlPlane(watch.operation, request);
+  const state = await (await operationsOf(call, inputs)).applyControlPlane(watch.operation, request);
   if (operation.preview) return {};
   for (const line of state.left ?? []) call.warn(line);
   const { kubeconfig, caCertificate, expires } = state;
-  const certificates = watch.collect(request.identity, Object.keys(inputs.hosts));
+  const certificates = watch.collect(request.identity, certificateHolders(inputs));
   const artifacts = call.usedArtifacts();
   return { kubeconfig, caCertificate, expires, certificates, pending: [], ...(artifacts && { artifacts }) };
+}
+
+/** The code for hosted control planes is loaded on demand. */
+async function operationsOf(
+  { backend }: Call,
+  { cluster: { hosted }, on, pods }: ControlPlaneInputs,
+): Promise<Pick<Bootstrap, "applyControlPlane" | "pendingControlPlane">> {
+  if (hosted === undefined || on === undefined || pods === undefined) return backend.bootstrap;
+  const { applyHostedControlPlane, pendingHostedControlPlane } =
+    await import("../../../bootstrap/hosted/index.ts");
+  const complete = (request: Parameters<ApplyControlPlane>[1]): HostedRequest => ({
+    ...request,
+    cluster: { ...request.cluster, hosted },
+    on: hostClusterOf(on),
+    pods,
+  });
+  return {
+    applyControlPlane: (operation, request) => applyHostedControlPlane(operation, complete(request)),
+    pendingControlPlane: (operation, request) => pendingHostedControlPlane(operation, complete(request)),
+  };
+}
+
+function certificateHolders({ cluster: { hosted }, hosts }: ControlPlaneInputs): readonly string[] {
+  return hosted ? [hosted.on] : Object.keys(hosts);
 }
 
 async function requestOf(

@@ -10,6 +10,7 @@ import { clusterServices } from "./cluster-services.ts";
 import { controlPlane } from "./control-plane.ts";
 import { deletionGuard } from "./deletion-guard.ts";
 import { firstBoot } from "./first-boot.ts";
+import { hostedEndpoint } from "./hosted-endpoint.ts";
 import { localMachine } from "./local-machine.ts";
 import { memberWait } from "./member-wait.ts";
 import { poolDrain } from "./pool-drain.ts";
@@ -26,6 +27,7 @@ export const resources: readonly AnyResource[] = [
   anyResource(clusterServices),
   anyResource(workerNode),
   anyResource(clusterEndpoint),
+  anyResource(hostedEndpoint),
   anyResource(apiProxy),
   anyResource(appliedSet),
   anyResource(deletionGuard),

@@ -1,0 +1,155 @@
+// Turns the control plane hosts and the pools of a program into the hosts of a cluster's resources.
+import * as pulumi from "@pulumi/pulumi";
+import { poolLabel } from "../../bootstrap/api/node-settings.ts";
+import { defaultNetwork } from "../../clusters/define-cluster.ts";
+import { KeelsonError } from "../../errors.ts";
+import { mapValues } from "../sdk/map-values.ts";
+import type { HostArgs } from "../sdk/resources.ts";
+import type { BareMetalClusterArgs, Pool } from "./bare-metal-args.ts";
+import { type CloudHost, declareMachines, type HostGroup, type Hosts } from "./machines.ts";
+import { wavePositions } from "./pool-waves.ts";
+import type { SshWorker } from "./ssh-cluster.ts";
+
+/** The workers of all pools, each with its place in the order of an upgrade. */
+export function allWorkers(name: string, args: BareMetalClusterArgs): Record<string, SshWorker> {
+  const { pools = {}, rollout } = args;
+  const positions = wavePositions(name, Object.keys(pools), rollout);
+  const workers = Object.entries(pools).map(([key, pool]) =>
+    mapValues(workersOf(args, key, pool), (worker) => ({ ...worker, ...positions[key] })),
+  );
+  return Object.assign({}, ...workers) as Record<string, SshWorker>;
+}
+
+/** Declares the cluster's cloud machines, and returns the arguments with them in place of their placeholders. */
+export function withMachines(
+  args: BareMetalClusterArgs,
+  shared: Omit<HostGroup, "name" | "hostName" | "ranges">,
+): BareMetalClusterArgs {
+  const { podCidr, serviceCidr } = { ...defaultNetwork, ...args.network };
+  const declared = <Group extends Pick<Pool, "hosts" | "labels" | "taints">>(
+    group: Group,
+    name: string,
+  ): Group => ({
+    ...group,
+    hosts: declareMachines(group.hosts, {
+      ...shared,
+      name,
+      ranges: { podCidr, serviceCidr },
+      labels: group.labels,
+      taints: group.taints,
+    }),
+  });
+  const controlPlane = declared(args.controlPlane, "controlPlane");
+  const named = { ...args, controlPlane, pools: mapValues(args.pools ?? {}, declared) };
+  if (Object.keys(publicAddresses(named)).length === 0) return named;
+  return {
+    // Unless the program names an endpoint, the API has a private address that only the nodes can reach.
+    ...(typeof controlPlane.endpoint !== "object" && { apiAccess: "ssh" }),
+    ...named,
+    network: { nodePortAddresses: ["0.0.0.0/0"], ...args.network },
+  };
+}
+
+/** The hosts of the control plane and of each pool. */
+export function hostsOf({ controlPlane, pools = {} }: BareMetalClusterArgs): readonly Hosts[] {
+  return [controlPlane, ...Object.values(pools)].map(({ hosts }) => hosts);
+}
+
+/** The public addresses of the nodes that have one, by node name. */
+export function publicAddresses(args: BareMetalClusterArgs): Record<string, pulumi.Output<string>> {
+  const found = hostsOf(args)
+    .flatMap((hosts) => Object.entries(hosts))
+    .flatMap(([key, { nodeName = key, publicAddress }]) =>
+      publicAddress === undefined ? [] : [[nodeName, pulumi.output(publicAddress)] as const],
+    );
+  return Object.fromEntries(found);
+}
+
+function workersOf(args: BareMetalClusterArgs, name: string, pool: Pool): Record<string, SshWorker> {
+  const labels = { [poolLabel]: name, ...pool.labels };
+  return mapHosts(pool.hosts, (key, host) => {
+    const { generation, drain = pool.drain, cloud } = host;
+    return {
+      host: toHostArgs(args, key, host, { ...pool, labels }),
+      ...(cloud?.isLate && { isLate: true }),
+      ...(generation === undefined ? {} : { generation }),
+      ...(drain === undefined ? {} : { drain }),
+      ...(pool.maxUnavailable === undefined ? {} : { maxUnavailable: maxUnavailableCount(pool) }),
+    };
+  });
+}
+
+/** Converts a percentage to a count. The provider validates any other value with the WorkerNode. */
+function maxUnavailableCount({ maxUnavailable = 1, hosts }: Pool): number {
+  const [, share] = /^(\d+(?:\.\d+)?)%$/.exec(String(maxUnavailable)) ?? [];
+  if (share === undefined) return Number(maxUnavailable);
+  return Math.max(1, Math.floor((Object.keys(hosts).length * Math.min(Number(share), 100)) / 100));
+}
+
+/** A host as a resource's input, with the settings of its pool or of the control plane. */
+export function toHostArgs(
+  args: BareMetalClusterArgs,
+  key: string,
+  host: CloudHost,
+  pool: Partial<Pool>,
+): HostArgs {
+  const isControlPlane = key in args.controlPlane.hosts;
+  return {
+    role: isControlPlane ? "controlPlane" : "worker",
+    nodeName: host.nodeName ?? key,
+    nodeAddress: host.nodeAddress ?? host.address,
+    labels: { ...pool.labels, ...host.labels },
+    taints: [...(pool.taints ?? []), ...(host.taints ?? [])],
+    ...merged("kubelet", pool, host),
+    ...merged("files", pool, host),
+    ...merged("hooks", pool, host),
+    ...(host.mirror === undefined ? {} : { mirror: host.mirror }),
+    // The kubelet's own setting takes precedence.
+    ...(host.cloud &&
+      { ...pool.kubelet, ...host.kubelet }.providerID === undefined && { providerId: host.cloud.providerId }),
+    ...(host.cloud && { blockMetadata: host.cloud.blockMetadata }),
+    connection: { ...args.ssh, address: host.address, ...host.ssh },
+  };
+}
+
+type Settings = Partial<Pick<Pool, "kubelet" | "files" | "hooks">>;
+
+/**
+ * Merges a setting of the pool with the host's, which wins key by key. The result is empty if neither has the setting.
+ */
+function merged(key: keyof Settings, pool: Settings, host: Settings): Settings {
+  return pool[key] || host[key] ? { [key]: { ...pool[key], ...host[key] } } : {};
+}
+
+/** Converts each host, and keeps its name. */
+export function mapHosts<Result>(
+  hosts: Hosts,
+  convert: (key: string, host: CloudHost) => Result,
+): Record<string, Result> {
+  return Object.fromEntries(Object.entries(hosts).map(([key, host]) => [key, convert(key, host)]));
+}
+
+/** A promise that its creator resolves later. */
+export function deferred<Value>(): {
+  readonly promise: Promise<Value>;
+  readonly resolve: (value: Value) => void;
+} {
+  let resolve: (value: Value) => void = () => undefined;
+  const promise = new Promise<Value>((settle) => {
+    resolve = settle;
+  });
+  return { promise, resolve };
+}
+
+/** @throws KeelsonError KEELSON_INVALID_INPUT if two groups have a host of the same name */
+export function rejectDuplicateHostNames(cluster: string, groups: readonly Hosts[]): void {
+  const names = groups.flatMap((hosts) => Object.keys(hosts));
+  const shared = names.filter((name, index) => names.indexOf(name) !== index);
+  if (shared.length === 0) return;
+  const list = [...new Set(shared)].map((name) => `"${name}"`).join(", ");
+  throw new KeelsonError(
+    "KEELSON_INVALID_INPUT",
+    `Cannot declare cluster "${cluster}": more than one host is named ${list}`,
+    { fix: "Give each host a key that is unique across the control plane and all pools" },
+  );
+}

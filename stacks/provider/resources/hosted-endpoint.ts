@@ -1,0 +1,138 @@
+import { openClient } from "../../../bootstrap/api/cluster-api.ts";
+import type { Operation } from "../../../bootstrap/host/operation.ts";
+import type { HostNeeds } from "../../../bootstrap/hosted/check-host-cluster.ts";
+import { listPending } from "../../../bootstrap/plan/pending.ts";
+import type { Cluster, Hosting } from "../../../clusters/cluster.ts";
+import { hostedAddressProblems, type HostedService } from "../../../clusters/settings/hosted.ts";
+import { KeelsonError, ProblemsError } from "../../../errors.ts";
+import type { KubeClient } from "../../../kube/client.ts";
+import { isRestoreFinished } from "../diff-rules.ts";
+import {
+  type HostClusterInputs,
+  hostClusterOf,
+  hostClusterSchema,
+  isHostClusterAccess,
+} from "../host-cluster.ts";
+import type { RestoreMarker } from "../hosts.ts";
+import type { Call, Drifting, Prior, Resource } from "../resource.ts";
+import { anyObject, dnsLabel, nonEmptyText, resourceInputs } from "../schemas.ts";
+
+export interface HostedEndpointInputs extends RestoreMarker {
+  readonly cluster: Pick<Cluster, "name" | "timeoutScale"> & { readonly hosted: Hosting };
+  readonly on: HostClusterInputs;
+  /** @default - the load balancer chooses one */
+  readonly address?: string;
+  readonly service: HostedService;
+  readonly needs: HostNeeds;
+}
+
+export interface HostedEndpointOutputs extends Drifting {
+  /** The IPv4 address of the API. */
+  readonly ip: string;
+}
+
+/** Loaded on demand: most stacks have no hosted cluster. */
+const hosted = () => import("../../../bootstrap/hosted/index.ts");
+
+/**
+ * The namespace of a hosted control plane, with the load balancer of its API. It comes first, because the workers'
+ * preflight checks need the address. Deleting it deletes the control plane and its data.
+ */
+export const hostedEndpoint: Resource<HostedEndpointInputs, HostedEndpointOutputs> = {
+  type: "keelson:index:HostedEndpoint",
+  outputs: ["ip", "pending"],
+  secretOutputs: [],
+  refreshBeforeUpdate: true,
+  diff: {
+    ignores: (parts, kind) =>
+      isHostClusterAccess(parts) ||
+      parts[1] === "managed" ||
+      parts[0] === "needs" ||
+      isRestoreFinished(parts, kind),
+  },
+  inputs: resourceInputs(
+    {
+      cluster: resourceInputs({ name: dnsLabel, hosted: anyObject }),
+      on: hostClusterSchema,
+      service: anyObject,
+    },
+    { address: nonEmptyText, needs: anyObject },
+  ),
+  id: ({ cluster: { hosted } }) => `${hosted.on}/${hosted.namespace}`,
+  async create(call, inputs) {
+    await requireSuitableHost(call, inputs);
+    return { outputs: await apply(call.operation, inputs, { mayHoldData: inputs.restored !== undefined }) };
+  },
+  update({ operation }, inputs, prior) {
+    requireSamePlace(inputs, prior);
+    return apply(operation, inputs, { mayHoldData: true, current: prior.outputs.ip });
+  },
+  async read({ operation }, { inputs, lastCompleted = inputs, outputs }) {
+    const pending = await listPending(operation, inputs.cluster.name, (quiet) =>
+      apply(quiet, lastCompleted, { mayHoldData: true, current: outputs.ip }),
+    );
+    return pending === undefined ? "unchanged" : { pending };
+  },
+  async delete({ operation }, { inputs, lastCompleted = inputs }) {
+    const { cluster, on } = lastCompleted;
+    const { namespace } = cluster.hosted;
+    const { deleteHostedNamespace, removeBackups } = await hosted();
+    await removeBackups(operation, hostClusterOf(on).access.controlPlane, namespace);
+    await withHost(operation, on, (client) =>
+      deleteHostedNamespace({ operation, client, name: cluster.name, namespace }),
+    );
+  },
+};
+
+async function apply(
+  operation: Operation,
+  { cluster, on, address, service }: HostedEndpointInputs,
+  before: { readonly mayHoldData: boolean; readonly current?: string | undefined },
+): Promise<Partial<HostedEndpointOutputs>> {
+  const problems = address === undefined ? [] : hostedAddressProblems(address);
+  if (problems.length > 0) throw new ProblemsError(`declare cluster "${cluster.name}"`, problems);
+  const { applyHostedEndpoint } = await hosted();
+  const request = { ...cluster.hosted, name: cluster.name, address, service, ...before };
+  const ip = await withHost(operation, on, (client) => applyHostedEndpoint(operation, client, request));
+  return { pending: [], ...(ip !== undefined && { ip }) };
+}
+
+async function requireSuitableHost(
+  { operation }: Call,
+  { cluster, on, needs }: HostedEndpointInputs,
+): Promise<void> {
+  const { hostClusterProblems } = await hosted();
+  const problems = await withHost(operation, on, async (client) =>
+    client ? hostClusterProblems(client, { ...needs, on: cluster.hosted.on }, operation.signal) : [],
+  );
+  if (problems.length > 0) throw new ProblemsError(`host cluster "${cluster.name}"`, problems);
+}
+
+function requireSamePlace(
+  { cluster, on }: HostedEndpointInputs,
+  { inputs, lastCompleted: before = inputs }: Prior<HostedEndpointInputs, HostedEndpointOutputs>,
+): void {
+  const { on: host, namespace } = before.cluster.hosted;
+  // An unknown ID in a preview belongs to a cluster that does not exist yet.
+  if (on.clusterId === before.on.clusterId && cluster.hosted.namespace === namespace) return;
+  throw new KeelsonError(
+    "KEELSON_NOT_SUPPORTED",
+    `Cannot move the control plane of cluster "${cluster.name}": its data is in namespace "${namespace}" of cluster "${host}" (ID ${before.on.clusterId ?? "unknown"})`,
+    { fix: "Restore on and namespace to their former values" },
+  );
+}
+
+async function withHost<Result>(
+  operation: Operation,
+  on: HostClusterInputs,
+  work: (client: KubeClient | undefined) => Promise<Result>,
+): Promise<Result> {
+  const { access } = hostClusterOf(on);
+  const client =
+    access.kubeconfig === "" ? undefined : await openClient(operation, access, { maxWaiting: 4 });
+  try {
+    return await work(client);
+  } finally {
+    client?.close();
+  }
+}
