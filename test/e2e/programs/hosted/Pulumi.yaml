@@ -1,0 +1,12 @@
+name: hosted
+description: Hosted clusters on a LocalCluster, as a test describes them in TEST_PROGRAM
+runtime:
+  name: nodejs
+  options:
+    typescript: false
+    nodeargs: --conditions=keelson-source
+main: index.ts
+plugins:
+  providers:
+    - name: keelson
+      path: ../../../support/provider/bin

@@ -1,0 +1,311 @@
+import assert from "node:assert/strict";
+import { setTimeout as pause } from "node:timers/promises";
+import { parse } from "yaml";
+import { applyObjects } from "../../kube/apply.ts";
+import { kubeClient, type KubeClient } from "../../kube/client.ts";
+import { nthAddress } from "../../machines/free-subnet.ts";
+import { waitFor } from "../../remote/wait.ts";
+import { extraImageRecipe } from "../../toolchain/image-recipes.ts";
+import { succeed } from "../support/command.ts";
+import { HostedLab } from "../support/hosted/hosted-lab.ts";
+import { checkedRequest, denial, startWebhook } from "../support/hosted/webhook.ts";
+import { describeLong } from "../support/long.ts";
+import { skipWithoutLocalMachines } from "../support/skip.ts";
+
+const upgraded = "1.36.3";
+const web = ["--namespace=shop", "deployment/web"];
+
+describeLong("Two hosted clusters on a LocalCluster, with one worker each", function () {
+  // The first run builds Konnectivity and another Kubernetes version.
+  this.timeout(2_400_000);
+  const lab = new HostedLab("test");
+  const kubectl = async (cluster: string, ...args: readonly string[]): Promise<string> =>
+    succeed(await lab.kubectl(cluster, ...args)).stdout.trim();
+  const workerOf = (cluster: string): string => lab.cluster(cluster).workers[0]!.nodeAddress;
+  const podsOf = (cluster: string, namespace: string): Promise<string> =>
+    kubectl(cluster, "get", "pods", `--namespace=${namespace}`, "--output=jsonpath={.items[*].metadata.uid}");
+
+  before(async function () {
+    skipWithoutLocalMachines(this);
+    await lab.open();
+  });
+
+  afterEach(async function () {
+    if (this.currentTest?.state === "failed") console.log(await lab.describe());
+  });
+
+  after(() => lab.close());
+
+  async function withClient<Result>(
+    kubeconfig: string | object,
+    work: (client: KubeClient) => Promise<Result>,
+  ): Promise<Result> {
+    const client = await kubeClient({ kubeconfig });
+    return work(client).finally(() => {
+      client.close();
+    });
+  }
+
+  async function appStatus(cluster: string): Promise<number | string> {
+    try {
+      const response = await fetch(`http://${workerOf(cluster)}:30080/`, {
+        signal: AbortSignal.timeout(10_000),
+      });
+      await response.arrayBuffer();
+      return response.status;
+    } catch (error) {
+      return String((error as Error).cause ?? error);
+    }
+  }
+
+  /** The node port opens, and the agent connects, a moment after the pods are ready. */
+  async function waitUntilServing(cluster: string): Promise<void> {
+    let said = "";
+    await waitFor({
+      what: `the app and the logs of ${cluster}`,
+      deadlineMs: 180_000,
+      probe: async () => {
+        const [status, logs] = [await appStatus(cluster), await lab.kubectl(cluster, "logs", ...web)];
+        said = `${status}, ${logs.output}`;
+        return (status === 200 && logs.exitCode === 0) || undefined;
+      },
+      diagnose: () => Promise.resolve(said),
+    });
+  }
+
+  it("are created with their host cluster in one update, and run a Workload", async () => {
+    const { output } = await lab.up({ tenants: { red: {}, blue: {} } });
+
+    assert.match(output, /start kube-apiserver/);
+    for (const name of ["red", "blue"]) {
+      await waitUntilServing(name);
+      assert.equal(await kubectl(name, "get", "nodes", "--output=name"), "node/w1");
+    }
+  });
+
+  it("serve kubectl logs and kubectl exec", async () => {
+    for (const name of ["red", "blue"]) {
+      assert.match(await kubectl(name, "logs", ...web), /Starting podinfo/);
+      assert.equal(await kubectl(name, "exec", ...web, "--", "echo", name), name);
+    }
+  });
+
+  it("call an admission webhook at an address that only their own nodes can reach", async () => {
+    const address = nthAddress(`${workerOf("red")}/24`, 1);
+    const webhook = await startWebhook(address);
+    const metadata = { name: "webhook", namespace: "default" };
+    const objects = [
+      { apiVersion: "v1", kind: "Service", metadata, spec: { ports: [{ name: "https", port: 443 }] } },
+      {
+        apiVersion: "discovery.k8s.io/v1",
+        kind: "EndpointSlice",
+        metadata: { ...metadata, labels: { "kubernetes.io/service-name": metadata.name } },
+        addressType: "IPv4",
+        endpoints: [{ addresses: [address] }],
+        ports: [{ name: "https", port: webhook.port }],
+      },
+      webhook.configuration({ service: metadata }),
+    ];
+    let answer = "";
+
+    await withClient(lab.cluster("red").kubeconfig!, async (client) => {
+      await applyObjects(client, objects, { fieldManager: "test" });
+      await waitFor({
+        what: "the webhook's denial",
+        deadlineMs: 120_000,
+        probe: async () =>
+          (answer = await client.request(checkedRequest).then(() => "accepted", String)).includes(denial) ||
+          undefined,
+        diagnose: () => Promise.resolve(answer),
+      });
+    }).finally(webhook.close);
+
+    assert.deepEqual([...new Set(webhook.callers)], [workerOf("red")]);
+  });
+
+  it("reject each other's certificates and tokens", async () => {
+    const [red, blue] = ["red", "blue"].map(
+      (name) => parse(lab.cluster(name).kubeconfig!) as { users: [{ name: string; user: object }] },
+    );
+    const token = await kubectl("blue", "create", "token", "default");
+    const [{ name, user }] = blue!.users;
+    const readAs = (config: object, credentials: object): Promise<unknown> =>
+      withClient({ ...config, users: [{ name, user: credentials }] }, (client) =>
+        client.request({ path: "/api" }),
+      );
+
+    for (const credentials of [user, { token }]) {
+      await readAs(blue!, credentials);
+      await assert.rejects(readAs(red!, credentials), { status: 401 });
+    }
+  });
+
+  it("keep the other's pods from etcd, on its workers and on the host cluster", async () => {
+    const addressOf = (component: string): Promise<string> =>
+      kubectl(
+        "edge",
+        "get",
+        "pods",
+        "--namespace=hosted-red",
+        `--selector=app.kubernetes.io/name=${component}`,
+        "--output=jsonpath={.items[0].status.podIP}",
+      );
+    const [etcd, api, balancer] = [
+      await addressOf("etcd"),
+      await addressOf("kube-apiserver"),
+      lab.cluster("red").cluster.endpoint.host,
+    ];
+    for (const [cluster, namespace] of [
+      ["edge", "hosted-blue"],
+      ["blue", "default"],
+    ] as const) {
+      await withClient(lab.cluster(cluster).kubeconfig!, (client) =>
+        applyObjects(client, [probePod(namespace)], { fieldManager: "test" }),
+      );
+      await kubectl(
+        cluster,
+        "wait",
+        `--namespace=${namespace}`,
+        "pod/probe",
+        "--for=condition=Ready",
+        "--timeout=120s",
+      );
+    }
+    const connects = async (
+      cluster: string,
+      namespace: string,
+      host: string,
+      port: number,
+    ): Promise<string> => {
+      const script = `if busybox nc -w 3 ${host} ${port} -e true; then echo open; else echo closed; fi`;
+      return kubectl(cluster, "exec", `--namespace=${namespace}`, "probe", "--", "sh", "-c", script);
+    };
+
+    const found = {
+      apiFromHost: await connects("edge", "hosted-blue", api, 6443),
+      etcdFromHost: await connects("edge", "hosted-blue", etcd, 2379),
+      peersFromHost: await connects("edge", "hosted-blue", etcd, 2380),
+      apiFromWorker: await connects("blue", "default", balancer, 6443),
+      etcdFromWorker: await connects("blue", "default", balancer, 2379),
+    };
+
+    assert.deepEqual(found, {
+      apiFromHost: "open",
+      etcdFromHost: "closed",
+      peersFromHost: "closed",
+      apiFromWorker: "open",
+      etcdFromWorker: "closed",
+    });
+  });
+
+  it("lose no data and fail no request of the app when all control plane pods are deleted", async () => {
+    await kubectl("red", "create", "configmap", "kept");
+    const [controlPlane, app] = [await podsOf("edge", "hosted-red"), await podsOf("red", "shop")];
+    const statuses = new Set<number | string>();
+    const done = new AbortController();
+    const requests = (async (): Promise<void> => {
+      for (; !done.signal.aborted; await pause(50)) statuses.add(await appStatus("red"));
+    })();
+
+    try {
+      await kubectl("edge", "delete", "pods", "--namespace=hosted-red", "--all");
+      const isBack = async (): Promise<true | undefined> =>
+        (await lab.kubectl("red", "get", "--raw=/readyz")).exitCode === 0 || undefined;
+      await waitFor({ what: "the API", deadlineMs: 300_000, probe: isBack });
+      await kubectl(
+        "edge",
+        "wait",
+        "--namespace=hosted-red",
+        "pods",
+        "--all",
+        "--for=condition=Ready",
+        "--timeout=300s",
+      );
+      await waitUntilServing("red");
+    } finally {
+      done.abort();
+      await requests;
+    }
+
+    assert.deepEqual([...statuses], [200]);
+    await kubectl("red", "get", "configmap", "kept");
+    assert.equal(await podsOf("red", "shop"), app);
+    assert.deepEqual(
+      (await podsOf("edge", "hosted-red")).split(" ").filter((uid) => controlPlane.includes(uid)),
+      [],
+    );
+  });
+
+  it("change nothing in a second run", async () => {
+    succeed(await lab.pulumi("preview", "--expect-no-changes"));
+  });
+
+  it("are restored one at a time", async () => {
+    await kubectl("red", "create", "configmap", "early");
+    const name = succeed(await lab.keelson("snapshot", "red"))
+      .stdout.trim()
+      .split("/")
+      .at(-1)!;
+    await kubectl("red", "create", "configmap", "late");
+    const others = await podsOf("edge", "hosted-blue");
+
+    succeed(await lab.keelson("restore", "red", name, "--yes"));
+
+    assert.equal(
+      await kubectl("red", "get", "configmap", "early", "late", "--ignore-not-found", "--output=name"),
+      "configmap/early",
+    );
+    assert.equal(await podsOf("edge", "hosted-blue"), others);
+    await waitUntilServing("red");
+  });
+
+  it("have the scheduled snapshots that systemd took", async () => {
+    const { stdout } = succeed(await lab.keelson("snapshots", "blue", "--verify"));
+
+    assert.match(stdout, /^ok +blue +cp1 +blue-/m);
+  });
+
+  it("are upgraded to the next minor version, one at a time", async () => {
+    const others = await podsOf("edge", "hosted-blue");
+
+    await lab.up({ tenants: { red: { kubernetes: upgraded }, blue: {} } }, "--skip-preview");
+
+    assert.match(await kubectl("red", "get", "--raw=/version"), new RegExp(`"gitVersion": "v${upgraded}"`));
+    assert.equal(
+      await kubectl("red", "get", "node/w1", "--output=jsonpath={.status.nodeInfo.kubeletVersion}"),
+      `v${upgraded}`,
+    );
+    await kubectl("red", "get", "configmap", "early");
+    await waitUntilServing("red");
+    assert.equal(await podsOf("edge", "hosted-blue"), others);
+  });
+
+  it("are removed from the host cluster with their volumes", async () => {
+    await lab.up({ tenants: { red: { kubernetes: upgraded } } }, "--skip-preview");
+
+    assert.equal(await kubectl("edge", "get", "namespace", "hosted-blue", "--ignore-not-found"), "");
+    await waitUntilServing("red");
+  });
+});
+
+function probePod(namespace: string): Parameters<typeof applyObjects>[1][number] {
+  const securityContext = {
+    runAsNonRoot: true,
+    runAsUser: 65532,
+    allowPrivilegeEscalation: false,
+    capabilities: { drop: ["ALL"] },
+    seccompProfile: { type: "RuntimeDefault" },
+  };
+  const container = {
+    name: "probe",
+    image: extraImageRecipe("busybox").name,
+    command: ["sleep", "86400"],
+    securityContext,
+  };
+  return {
+    apiVersion: "v1",
+    kind: "Pod",
+    metadata: { name: "probe", namespace },
+    spec: { terminationGracePeriodSeconds: 1, containers: [container] },
+  };
+}
