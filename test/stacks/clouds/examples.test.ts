@@ -50,6 +50,21 @@ describe("the example", () => {
     });
   }
 
+  it("for hosted clusters is the program of its guide, and declares the app on both", async () => {
+    const file = new URL("../../../examples/hosted/index.ts", import.meta.url);
+    const guide = await readFile(new URL("../../../docs/guides/hosted-clusters.md", import.meta.url), "utf8");
+
+    await import(file.href);
+
+    assert.ok(guide.includes(await readFile(file, "utf8")));
+    const apps = (): number => all("Deployment").filter(({ name }) => name.startsWith("shop")).length;
+    await waitFor({
+      what: "the apps",
+      deadlineMs: 30_000,
+      probe: () => Promise.resolve(apps() === 2 || undefined),
+    });
+  });
+
   for (const [cloud, machine] of Object.entries(machines)) {
     it(`for ${cloud} has at most 30 lines, and declares machines and the app as it is written`, async () => {
       const file = new URL(`../../../examples/${cloud}/index.ts`, import.meta.url);
