@@ -21,6 +21,7 @@ import {
   withRecoveryKey,
 } from "../../bootstrap/index.ts";
 import { bootstrapConfig, discoveryConfig, joinConfig } from "../../bootstrap/kubeadm/kubeadm-config.ts";
+import { nthAddress } from "../../machines/free-subnet.ts";
 import { waitFor } from "../../remote/wait.ts";
 import { cacheDirectory } from "../../toolchain/settings.ts";
 import { defaultKubernetes } from "../../toolchain/versions.ts";
@@ -274,6 +275,40 @@ describeLong("A hosted control plane, whose pods run as plain processes", () => 
 
       assert.equal(await versionOf(team()), `v${condaForgeKubernetes}`);
       assert.deepEqual([await team().written(), await team().pending()], [["before"], []]);
+    });
+  });
+
+  describe("with two replicas", () => {
+    const team = tenantOfSuite("double", (tenant) => {
+      tenant.set({}, { pods: { replicas: 2, etcd: { members: 1 } } });
+    });
+
+    it("replaces only the API servers for OIDC and a new name, and always has one that is ready", async () => {
+      const pods = (prefix: string): ReturnType<typeof host.node.pods> =>
+        host.node.pods(team().namespace, prefix);
+      const former = pods("kube-apiserver");
+      const ready = new Set<number>();
+      const timer = setInterval(
+        () => ready.add(pods("kube-apiserver").filter(({ isReady }) => isReady).length),
+        100,
+      );
+      // Nothing listens there. An API server starts without its issuer.
+      const oidc = { issuer: `https://${nthAddress(host.subnet, 1)}:1`, clientId: "kubernetes" };
+      team().set({ oidc, controlPlane: { certSans: ["api.example.com"] } });
+
+      await team()
+        .apply()
+        .finally(() => {
+          clearInterval(timer);
+        });
+
+      assert.deepEqual(team().intents, [
+        "update kube-apiserver: renew certificate apiserver (its names changed)",
+      ]);
+      assert.equal(pods("kube-apiserver").filter((pod) => pod.isReady && !former.includes(pod)).length, 2);
+      assert.ok(!ready.has(0));
+      const path = `/api/v1/namespaces/${team().namespace}/secrets`;
+      assert.equal((await host.api.client.request<{ items: object[] }>({ path })).items.length, 4);
     });
   });
 

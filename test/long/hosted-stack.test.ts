@@ -114,13 +114,15 @@ describeLong("A HostedCluster with the real Pulumi engine, on a host cluster wit
     const key = join(host.folder, "team.key");
     succeed(await keelson(["recovery-key", "--to", key]));
     succeed(await pulumi(["stack", "init"], "rescue"));
+    await write("saved");
+    succeed(await keelson(["snapshot"]));
     await write("later");
 
     const refused = await pulumi(["preview"], "rescue");
     succeed(await keelson(["restore", "team", "--recovery-key", key, "--yes"], "rescue"));
 
     assert.match(refused.output, /already holds a cluster that this stack does not have/);
-    assert.deepEqual([await has("early"), await has("later")], [true, false]);
+    assert.deepEqual([await has("saved"), await has("later")], [true, false]);
   });
 
   it("is deleted with its namespace", async () => {

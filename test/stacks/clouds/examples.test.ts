@@ -57,7 +57,7 @@ describe("the example", () => {
     await import(file.href);
 
     assert.ok(guide.includes(await readFile(file, "utf8")));
-    const apps = (): number => all("Deployment").filter(({ name }) => name.startsWith("shop")).length;
+    const apps = (): number => all("Deployment").filter(({ name }) => name.includes("shop")).length;
     await waitFor({
       what: "the apps",
       deadlineMs: 30_000,
