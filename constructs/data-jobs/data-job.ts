@@ -60,6 +60,8 @@ const unsupported = ["command", "size", "containers", "mtls"];
 function blueprintOf<P extends Props>(scope: Construct, engine: Engine<P>, given: P): Blueprint {
   const { resource, templates } = engine;
   const { metrics, rights = [], ...rest }: Props = given;
+  // Validation reports anything else.
+  const isList: boolean = Array.isArray(rights);
   const shared = Object.keys(podProperties).filter((name) => !unsupported.includes(name));
   const names = [
     ...shared,
@@ -105,7 +107,7 @@ function blueprintOf<P extends Props>(scope: Construct, engine: Engine<P>, given
       ...rest,
       ...(metrics === true && { metrics: engine.metrics }),
       // The user's come first, so that findings have their indexes.
-      rights: Array.isArray(rights as unknown) ? [...rights, ...engine.rights] : rights,
+      rights: isList ? [...rights, ...engine.rights] : rights,
     },
   );
   const patches = plan.patches.get(resource)?.flatMap((patch) => forBothTemplates(patch, templates));
