@@ -316,6 +316,16 @@ describe("The findings about mtls and resilience", () => {
   const rows: Readonly<Record<string, readonly [Partial<Profile>, object, string]>> = {
     "mtls without a mesh": [{ gateway }, { mtls: true }, "mesh-missing test/api mtls"],
     "mtls that is no boolean": [istio, { mtls: "strict" }, "wrong-type test/api mtls"],
+    "a gRPC probe behind Linkerd": [
+      { mesh: "linkerd" },
+      { mtls: true, health: { ready: "grpc" } },
+      "invalid-value test/api health.ready",
+    ],
+    "an HTTPS probe behind Linkerd": [
+      { mesh: "linkerd" },
+      { mtls: true, health: { ready: "/up", live: { https: "/up" } } },
+      "invalid-value test/api health.live",
+    ],
     "mtls on an exposed Service": [
       istio,
       { mtls: true, expose: "loadBalancer" },

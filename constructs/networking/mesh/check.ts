@@ -1,5 +1,6 @@
 import { Construct } from "constructs";
 import type { Profile } from "../../../clusters/profile.ts";
+import { isRecord } from "../../../validation/is-record.ts";
 import { gatewayNamespace } from "../../../validation/platform-constants.ts";
 import { flag } from "../../../validation/schema.ts";
 import { check } from "../../core/check.ts";
@@ -38,6 +39,20 @@ export function checkMtls(draft: Draft, mtls: unknown, { namespace, isExposed, m
     message: "the Service is exposed outside the cluster, where clients have no mesh identity",
     fix: "Remove mtls or expose. Without mtls, the workload still calls other services over mutual TLS",
   });
+}
+
+/** Reports the probes of a workload with `mtls` that the mesh would refuse, so that its pods never became ready. */
+export function checkMtlsProbes(draft: Draft, health: unknown, { admitsAllProbes }: Mesh): void {
+  if (admitsAllProbes || !isRecord(health)) return;
+  for (const name of ["ready", "live"]) {
+    const probe = health[name];
+    if (probe !== "grpc" && !(isRecord(probe) && (probe["grpc"] ?? probe["https"]) !== undefined)) continue;
+    draft.report("invalid-value", `health.${name}`, {
+      message:
+        "with mtls, Linkerd refuses the kubelet's gRPC and HTTPS probes, because it has no mesh identity",
+      fix: "Use an HTTP, TCP or exec probe",
+    });
+  }
 }
 
 /** Validates `resilience`, and checks that a mesh or the gateway can apply it. */

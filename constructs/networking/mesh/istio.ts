@@ -14,6 +14,8 @@ const networking = "networking.istio.io/v1";
 export const istio: Mesh = {
   tunnelPort: 15_008,
   alwaysTunnels: false,
+  // The injector rewrites them to go through the proxy's own port.
+  admitsAllProbes: true,
   controlPlane: { namespace: "istio-system", ports: [15_012] },
   mergedMetricsPort: 15_020,
   injection: () => ({ labels: { "sidecar.istio.io/inject": "true" } }),

@@ -16,6 +16,7 @@ const opaquePorts = new Set([25, 587, 3306, 4444, 5432, 6379, 9300, 11_211]);
 export const linkerd: Mesh = {
   tunnelPort: 4143,
   alwaysTunnels: true,
+  admitsAllProbes: false,
   // The identity, destination and policy controllers.
   controlPlane: { namespace: "linkerd", ports: [8080, 8086, 8090] },
   injection: (hasMtls) => ({

@@ -12,6 +12,8 @@ export interface Mesh {
   readonly controlPlane: { readonly namespace: string; readonly ports: readonly number[] };
   /** The port on which the proxy serves the app's metrics without mTLS, for pods with `prometheus.io/*` annotations. */
   readonly mergedMetricsPort?: number;
+  /** Whether the kubelet's gRPC and HTTPS probes pass the mesh's authorization, as its HTTP probes do. */
+  readonly admitsAllProbes: boolean;
   /** What makes the mesh inject its proxy into a pod. */
   readonly injection: (hasMtls: boolean) => PodMetadata;
   /** Renders the objects that require mTLS and authorize clients. Their ids must not depend on the clients. */

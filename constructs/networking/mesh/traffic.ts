@@ -5,7 +5,13 @@ import { allow } from "../../core/exceptions.ts";
 import type { Identity } from "../../core/identity.ts";
 import { type Manifest, PatchedObject } from "../../core/manifest.ts";
 import type { CallerReference } from "../access.ts";
-import { checkMtls, checkMtlsCallers, checkServiceResilience, checkTunnelCallers } from "./check.ts";
+import {
+  checkMtls,
+  checkMtlsCallers,
+  checkMtlsProbes,
+  checkServiceResilience,
+  checkTunnelCallers,
+} from "./check.ts";
 import {
   type Callers,
   callersOf,
@@ -36,6 +42,8 @@ export interface TrafficPlan {
   readonly mtls: boolean | undefined;
   readonly resilience: ServiceResilience | undefined;
   readonly isExposed: boolean;
+  /** The workload's `health` property, which may not be valid. */
+  readonly health: unknown;
   /** Returns the peers in `uses` and `access.to`. */
   readonly servers: () => readonly unknown[];
   /** Returns the allowed clients, other than Prometheus. More can be added until synthesis. */
@@ -62,6 +70,7 @@ export class Traffic {
     const mesh = meshes.get(profile.mesh);
     const subject = { name, namespace, scheme, isExposed, profile, mesh };
     checkMtls(draft, mtls, subject);
+    if (mtls === true && mesh !== undefined) checkMtlsProbes(draft, plan.health, mesh);
     checkServiceResilience(draft, resilience, subject);
     this.#workload = workload;
     this.#plan = plan;

@@ -136,6 +136,7 @@ export abstract class Application extends Construct implements CallerReference {
       mtls: props.mtls,
       resilience: properties.includes("resilience") ? props.resilience : undefined,
       isExposed,
+      health: "health" in props ? props.health : undefined,
       servers: () => [
         ...(props.access?.to ?? []),
         ...usesOf(props).flatMap(([, used]) => resolve(used).peers.map(({ peer }) => peer)),
