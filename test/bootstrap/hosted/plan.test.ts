@@ -3,10 +3,12 @@ import { X509Certificate } from "node:crypto";
 import { type HostedLeaf, issueLeaves } from "../../../bootstrap/hosted/certificates.ts";
 import { componentOf, leavesOf } from "../../../bootstrap/hosted/components.ts";
 import type { HostedRequest } from "../../../bootstrap/hosted/context.ts";
+import { applyHostedControlPlane } from "../../../bootstrap/hosted/control-plane.ts";
 import { planRecord, planVersions } from "../../../bootstrap/hosted/plan-data.ts";
 import { filesIn } from "../../../bootstrap/hosted/pod.ts";
 import { createIdentity } from "../../../bootstrap/identity/identity.ts";
 import { signClient } from "../../../bootstrap/identity/sign-certificates.ts";
+import { openOperation } from "../../../bootstrap/open-operation.ts";
 import type { ComponentKey } from "../../../clusters/settings/control-plane.ts";
 import { cluster } from "../../support/bootstrap.ts";
 
@@ -21,6 +23,19 @@ describe("A hosted control plane", () => {
       on: { access: { kubeconfig: "", controlPlane: [] } },
       pods: { replicas: 1 },
     };
+  });
+
+  it("is previewed in the run that creates its host cluster", async () => {
+    const intents: string[] = [];
+    const operation = openOperation({ preview: true, onIntent: ({ what }) => intents.push(what) });
+
+    await applyHostedControlPlane(operation, request);
+
+    assert.deepEqual(intents.slice(0, 3), [
+      "start etcd",
+      "start kube-apiserver",
+      "let workers join with kubeadm",
+    ]);
   });
 
   describe("decides on its data", () => {
