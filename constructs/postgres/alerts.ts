@@ -58,10 +58,25 @@ function standardAlerts(
         when: `${archiver("failed")} > ${archiver("archived")}`,
         summary: "{{ $labels.pod }} cannot archive its write-ahead log, which will fill its volume",
       },
+      PostgresBackupMissing: {
+        when: `${backups("available")} == 0`,
+        forMinutes: 60,
+        summary: "The database has no base backup, so it cannot be restored",
+      },
+      PostgresBackupOld: {
+        when: `time() - (${backups("available")} > 0) > ${daysUntilOld(backup.schedule) * 86_400}`,
+        summary: "The last base backup of the database is {{ $value | humanizeDuration }} old",
+      },
       PostgresBackupFailed: {
         when: `${backups("failed")} > ${backups("available")}`,
         summary: "The last base backup of the database failed",
       },
     }),
   };
+}
+
+/** A day more than a daily, weekly or monthly schedule leaves between two backups. */
+function daysUntilOld(schedule = "@daily"): number {
+  if (/^@(hourly|daily|midnight)$|(\s+[*?]){3}\s*$/.test(schedule)) return 2;
+  return /^@weekly$|(\s+[*?]){2}\s+\S+\s*$/.test(schedule) ? 8 : 32;
 }

@@ -8,6 +8,11 @@ import type { OperatorResource, PostgresArchive, PostgresBackup, PostgresProps }
 /** The name under which the operator knows the Barman Cloud plugin. */
 const plugin = "barman-cloud.cloudnative-pg.io";
 
+/** Many S3-compatible services reject the checksums that the AWS SDK sends by default. */
+const withoutChecksums = ["AWS_REQUEST_CHECKSUM_CALCULATION", "AWS_RESPONSE_CHECKSUM_VALIDATION"].map(
+  (name) => ({ name, value: "when_required" }),
+);
+
 export const credentialKeys = {
   accessKeyId: "AWS_ACCESS_KEY_ID",
   secretAccessKey: "AWS_SECRET_ACCESS_KEY",
@@ -16,7 +21,8 @@ export const credentialKeys = {
 /** Returns where a database writes its backups, or undefined if it has none. */
 export function archiveOf(name: string, props: PostgresProps): PostgresArchive | undefined {
   if (props.backup === undefined) return undefined;
-  const { to, folder = defaultFolder(name, props), credentials, endpoint, region } = props.backup;
+  // A major upgrade starts a new WAL history, which must not be mixed with the earlier one.
+  const { to, folder = `${name}-pg${props.version}`, credentials, endpoint, region } = props.backup;
   return {
     url: to,
     folder,
@@ -52,6 +58,10 @@ export function objectStoreOf(
             { name: credentials.objectName, key },
           ]),
         );
+  const env = [
+    ...(region === undefined ? [] : [{ name: "AWS_DEFAULT_REGION", value: region }]),
+    ...(endpoint === undefined ? [] : withoutChecksums),
+  ];
   return {
     apiVersion: "barmancloud.cnpg.io/v1",
     kind: "ObjectStore",
@@ -65,9 +75,7 @@ export function objectStoreOf(
         data: { compression: "gzip" },
       },
       ...(keepDays !== undefined && { retentionPolicy: `${keepDays}d` }),
-      ...(region !== undefined && {
-        instanceSidecarConfiguration: { env: [{ name: "AWS_DEFAULT_REGION", value: region }] },
-      }),
+      ...(env.length > 0 && { instanceSidecarConfiguration: { env } }),
     },
   };
 }
@@ -100,13 +108,6 @@ export function scheduledBackupOf(
       pluginConfiguration: { name: plugin },
     },
   };
-}
-
-/** A major upgrade and a restore each start a new WAL history, which must not be mixed with an earlier one. */
-function defaultFolder(name: string, props: PostgresProps): string {
-  const source = sourceOf(props);
-  const suffix = source === undefined ? "" : `-${nameDigest([source.folder, props.restore?.at])}`;
-  return `${name}-pg${props.version}${suffix}`;
 }
 
 function nameDigest(values: readonly unknown[]): string {

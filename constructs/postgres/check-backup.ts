@@ -30,10 +30,26 @@ export function checkRestore(draft: Draft, name: string, props: PostgresProps): 
     });
   }
   const own = archiveOf(name, props);
-  if (own === undefined || !isSameArchive(own, source)) return;
-  draft.report("invalid-value", "backup.folder", {
-    message: `the restored database would write into "${own.folder}", which holds the backups that it is restored from`,
-    fix: "Remove backup.folder, or name an unused folder",
+  if (own !== undefined) checkOwnArchive(draft, { own, source }, props.backup?.folder !== undefined);
+}
+
+function checkOwnArchive(
+  draft: Draft,
+  { own, source }: Readonly<Record<"own" | "source", PostgresArchive>>,
+  isNamed: boolean,
+): void {
+  // The default may be the source's folder, and the plugin checks only once, in a new database, that a folder is empty.
+  if (!isNamed || isSameArchive(own, source)) {
+    draft.report("invalid-value", "backup.folder", {
+      message:
+        "a restored database needs a backup folder of its own, or it could overwrite the backups that it came from",
+      fix: "Set backup.folder to an unused folder, and keep it set when you remove restore",
+    });
+  }
+  if (own.region === source.region) return;
+  draft.report("invalid-value", "backup.region", {
+    message: "backup and restore.from have different regions, but the plugin uses one region for both",
+    fix: "Use the same region, or add backup after the restore, when you remove restore",
   });
 }
 

@@ -49,7 +49,7 @@ export function checkPostgres(draft: Draft, props: PostgresProps): boolean {
   if (instances === 1) {
     draft.report("single-replica", "instances", {
       message: "with one instance, every node failure or drain causes downtime",
-      fix: "Use three instances, or suppress this finding with the construct's `allow` property",
+      fix: "Use three instances (for a running database, deploy two first), or suppress this finding with the construct's `allow` property",
     });
   }
   return true;

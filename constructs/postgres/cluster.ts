@@ -67,6 +67,8 @@ export function clusterOf(
         },
         // Without a replica to switch over to, the primary's PodDisruptionBudget would block every drain.
         enablePDB: instances > 1,
+        // A restarting primary refuses new connections while it waits for pooled ones to close, by default for 180 s.
+        smartShutdownTimeout: 10,
         postgresql: { parameters: parametersOf(props), ...replicationOf(instances) },
         ...bootstrapOf(name, props),
         ...(archive && { plugins: [{ ...pluginOf(name, "backup", archive), isWALArchiver: true }] }),

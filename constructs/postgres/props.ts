@@ -82,9 +82,10 @@ export interface PostgresBackup extends PostgresBucketAccess {
   /** The bucket and an optional path, such as `s3://backups/shop`. */
   readonly to: `s3://${string}` | Late<string>;
   /**
-   * The folder below `to`. It must be empty at first, and no other database may use it.
+   * The folder below `to`. It must be empty at first, and no other database may use it. It is required with `restore`.
+   * If you set it, change it together with `version`.
    *
-   * @default - `<name>-pg<version>`, plus a hash of `restore` if that is set
+   * @default - `<name>-pg<version>`
    */
   readonly folder?: string;
   /** The number of days that a restore can go back. @default 14 */

@@ -76,6 +76,10 @@ describe("Postgres", () => {
     });
   });
 
+  it("lets a restarting primary wait only briefly for its clients", () => {
+    assert.equal(at(database().find("Cluster"), "spec", "smartShutdownTimeout"), 10);
+  });
+
   it("takes the StorageClass from the profile", () => {
     const cluster = database({ class: "fast" }, { storage: { fast: "nvme" } }).find("Cluster");
 
@@ -188,9 +192,24 @@ describe("Postgres", () => {
       assert.deepEqual(Object.keys(rulesOf({ instances: 1, backup })), [
         "PostgresDown",
         "PostgresArchivingFailed",
+        "PostgresBackupMissing",
+        "PostgresBackupOld",
         "PostgresBackupFailed",
       ]);
     });
+
+    for (const [schedule, days] of [
+      ["0 2 * * *", 2],
+      ["0 2 * * sun", 8],
+      ["@weekly", 8],
+      ["0 2 1 * *", 32],
+    ] as const) {
+      it(`calls a backup old after ${days} days with the schedule "${schedule}"`, () => {
+        const rule = String(rulesOf({ backup: { ...backup, schedule } })["PostgresBackupOld"]);
+
+        assert.ok(rule.endsWith(` > ${days * 86_400}`), rule);
+      });
+    }
 
     it("removes a standard alert, and gives the program's own the matchers of the instances", () => {
       const Busy = { when: (own: string) => `backends{${own}} > 90`, summary: "Busy" };
@@ -223,24 +242,36 @@ describe("Postgres", () => {
       assert.equal(at(find("ObjectStore", "db-backup"), "spec", "retentionPolicy"), "7d");
     });
 
-    it("starts a new folder and a base backup for each major version and each restore", () => {
-      const variants: readonly Changes[] = [
-        {},
-        { version: 18 },
-        { restore: { from } },
-        { restore: { from, at: "2026-12-01T10:00:00Z" } },
-        { restore: { from, at: "2026-12-01T11:00:00Z" } },
-      ];
+    it("starts a new folder and a base backup for each major version", () => {
+      const results = ([17, 18] as const).map((version) => database({ backup, version }));
 
-      const results = variants.map((props) => database({ backup, ...props }));
-
-      const folders = results.map(({ find }) => folderOf(find("Cluster")));
-      assert.equal(folders[0], "db-pg17");
-      assert.equal(new Set(folders).size, variants.length);
-      assert.equal(
-        new Set(results.map(({ all }) => all("ScheduledBackup")[0]?.metadata.name)).size,
-        variants.length,
+      assert.deepEqual(
+        results.map(({ find }) => folderOf(find("Cluster"))),
+        ["db-pg17", "db-pg18"],
       );
+      assert.equal(new Set(results.map(({ all }) => all("ScheduledBackup")[0]?.metadata.name)).size, 2);
+    });
+
+    it("keeps the folder of a restored database when restore is removed", () => {
+      const own = { ...backup, folder: "restored" };
+
+      const folders = [{ restore: { from } }, {}].map((props) =>
+        folderOf(database({ backup: own, ...props }).find("Cluster")),
+      );
+
+      assert.deepEqual(folders, ["restored", "restored"]);
+    });
+
+    it("sends only the required checksums to an S3-compatible service", () => {
+      const store = database({ backup: { ...backup, endpoint: "https://s3.example.com" } }).find(
+        "ObjectStore",
+        "db-backup",
+      );
+
+      assert.deepEqual(at(store, "spec", "instanceSidecarConfiguration", "env"), [
+        { name: "AWS_REQUEST_CHECKSUM_CALCULATION", value: "when_required" },
+        { name: "AWS_RESPONSE_CHECKSUM_VALIDATION", value: "when_required" },
+      ]);
     });
 
     it("restores another database to a point in time, through a store that deletes nothing", () => {
@@ -293,6 +324,11 @@ describe("Postgres", () => {
       ["invalid-value backup.schedule", { backup: { ...backup, schedule: "0 0 2 * * *" } }],
       ["invalid-value backup.credentials", { backup: { ...backup, credentials: "s3" } }],
       ["invalid-value backup.folder", { backup: { ...backup, folder: "old" }, restore: { from } }],
+      ["invalid-value backup.folder", { backup, restore: { from } }],
+      [
+        "invalid-value backup.region",
+        { backup: { ...backup, folder: "new", region: "eu-1" }, restore: { from } },
+      ],
       ["invalid-value restore.at", { restore: { from, at: "2026-12-01T10:00:00" } }],
       ["invalid-value restore.at", { restore: { from, at: "2026-02-30T10:00:00Z" } }],
       ["invalid-value restore.from", { restore: { from: "db" } }],
