@@ -13,7 +13,7 @@ import { type ApplicationProps, type Blueprint, blueprint, type Context } from "
 import { supportingObjects } from "../workloads/base/supporting-objects.ts";
 import { podProperties } from "../workloads/pod/check.ts";
 import type { Right } from "../workloads/rbac/props.ts";
-import { dataJobPolicy, type OperatorAccess } from "./network-policy.ts";
+import { dataJobPolicy, type OperatorAccess, withApiServer } from "./network-policy.ts";
 import type { DataJobProps } from "./props.ts";
 
 type Props = DataJobProps & { readonly patch?: object };
@@ -105,6 +105,7 @@ function blueprintOf<P extends Props>(scope: Construct, engine: Engine<P>, given
     scope,
     {
       ...rest,
+      ...(rest.access?.to && { access: { ...rest.access, to: withApiServer(rest.access.to) } }),
       ...(metrics === true && { metrics: engine.metrics }),
       // The user's come first, so that findings have their indexes.
       rights: isList ? [...rights, ...engine.rights] : rights,

@@ -1,4 +1,6 @@
 import type { NetworkPolicy } from "../kubernetes/types.ts";
+import { isHost, type Peer } from "../networking/access.ts";
+import { apiServerPeer } from "../workloads/rbac/api-server-egress.ts";
 import { ingressRules } from "../networking/network-policy-rules.ts";
 
 /** Where an operator runs, and the port of a job's pods to which it connects. */
@@ -24,4 +26,20 @@ export function dataJobPolicy(policy: NetworkPolicy, operator: OperatorAccess | 
       egress: isOpen ? egress : [...egress, { to: ownPods }],
     },
   };
+}
+
+/**
+ * Keeps the API server among the allowed peers. Other workloads take a peer on port 443 for the API server, but for a
+ * data job that is usually object storage.
+ */
+export function withApiServer(to: readonly Peer[]): readonly Peer[] {
+  const api = apiServerPeer([], []);
+  const isAddedLater = apiServerPeer([], to) !== undefined;
+  return api === undefined || isAddedLater || to.some(allowsApiPort) ? to : [...to, api];
+}
+
+function allowsApiPort(peer: Peer): boolean {
+  if (typeof peer === "string") return peer === "anywhere";
+  if (isHost(peer)) return peer.ports?.includes(6443) ?? false;
+  return "cidr" in peer && (peer.ports?.includes(6443) ?? true);
 }

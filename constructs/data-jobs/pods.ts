@@ -18,6 +18,8 @@ export interface Role {
   readonly container: Partial<Container> & Pick<Container, "name">;
   readonly hasToken: boolean;
   readonly hasMetrics: boolean;
+  /** One of the `shared` directories that, like /tmp, has no size limit. @default - none */
+  readonly unlimited?: string;
 }
 
 /** Renders a pod template that meets the *restricted* Pod Security Standard. The engine adds its command to it. */
@@ -44,14 +46,17 @@ export function dataPodOf(context: Context, props: DataJobProps, role: Role): Po
   const [main, ...others] = spec?.containers ?? [];
   // `args` are those of the job's program, which the custom resource passes on.
   const kept = Object.entries(main ?? {}).filter(([field]) => field !== "args");
+  // Both engines spill data and keep logs, and the kubelet would evict a pod that exceeds the usual limit.
+  const unlimited = (main?.volumeMounts ?? [])
+    .filter(({ mountPath }) => mountPath === "/tmp" || mountPath === role.unlimited)
+    .map(({ name }) => name);
   return {
     ...(metadata && { metadata }),
     spec: {
       ...spec,
       containers: [{ ...Object.fromEntries(kept), ...role.container }, ...others],
-      // Both engines spill data to /tmp, and the kubelet would evict a pod that exceeds the usual limit.
       volumes: (spec?.volumes ?? []).map((each) =>
-        each.name === "tmp" ? { name: "tmp", emptyDir: {} } : each,
+        unlimited.includes(each.name) ? { name: each.name, emptyDir: {} } : each,
       ),
     },
   };

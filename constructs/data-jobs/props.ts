@@ -3,7 +3,11 @@ import type { PodProps } from "../workloads/pod/props.ts";
 
 /** Properties shared by `SparkJob` and `FlinkJob`. The pod properties apply to all pods of the job. */
 export interface DataJobProps extends Omit<PodProps, "command" | "args" | "size" | "containers" | "mtls"> {
-  /** The class whose `main` method starts the job. @default - the Main-Class of the JAR's manifest */
+  /**
+   * The class whose `main` method starts the job. A `SparkJob` with a JAR requires it.
+   *
+   * @default - the Main-Class of a Flink JAR's manifest
+   */
   readonly mainClass?: string;
   /** The arguments of the job's program. @default - none */
   readonly args?: readonly string[];

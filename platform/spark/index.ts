@@ -48,7 +48,11 @@ function addController(chart: Chart, context: PlatformContext): Worker {
     health: { ready: { http: "/readyz", port: 8081 }, live: { http: "/healthz", port: 8081 } },
     ...(context.hasMonitoring && { metrics: { port: 8080 } }),
     rights: controllerRights,
-    patch: recreateStrategy,
+    patch: {
+      ...recreateStrategy,
+      // spark-submit downloads a job's packages there.
+      pod: { volumes: [{ name: "tmp", emptyDir: { sizeLimit: "2Gi" } }] },
+    },
   });
 }
 

@@ -18,6 +18,8 @@ import { at, listAt, podPartsOf } from "../../constructs/values/manifest-fields.
 import { podSecurityViolations } from "../../constructs/checks/rules/pod-security.ts";
 import { parseCrds } from "../../platform/crds.ts";
 import { crds } from "../../platform/spark/crds.ts";
+import { planAddOns } from "../../platform/plan.ts";
+import { smallCluster } from "../platform/cluster.ts";
 
 const image = "ghcr.io/acme/job:1.4.2";
 const profile: Profile = {
@@ -97,6 +99,18 @@ for (const [kind, job] of [
       assert.match(JSON.stringify(app.get("NetworkPolicy")), /6443/);
     });
 
+    it("does not take object storage on port 443 for the API server", () => {
+      for (const peer of [{ host: "s3.example.com" }, { cidr: "203.0.113.0/24", ports: [443] }]) {
+        const app = rendered((chart) => job(chart, { access: { to: [peer] } }));
+
+        assert.match(JSON.stringify(app.get("NetworkPolicy")), /6443/);
+      }
+    });
+
+    it("limits the size of none of the engine's folders", () => {
+      assert.doesNotMatch(JSON.stringify(rendered((chart) => job(chart)).get(kind)), /sizeLimit/);
+    });
+
     it("applies patches to both pod templates, and keeps their mounted volumes", () => {
       const container = strategicPatch({ volumeMounts: [{ name: "cache", mountPath: "/cache" }] });
       const pod = { volumes: [{ name: "cache", emptyDir: {} }] };
@@ -146,7 +160,9 @@ describe("SparkJob", () => {
     ["/a.py", "7Gi", "5120m", "2048m"],
   ] as const) {
     it(`divides ${memory} for ${main} into a heap of ${heap} and the overhead`, () => {
-      const app = rendered((chart) => spark(chart, { main, executorSize: { cpu: "1500m", memory } }));
+      const app = rendered((chart) =>
+        spark(chart, { main, mainClass: "a.B", executorSize: { cpu: "1500m", memory } }),
+      );
 
       app.expect("SparkApplication", {
         spec: { executor: { cores: 2, coreRequest: "1500m", memory: heap, memoryOverhead: overhead } },
@@ -190,6 +206,7 @@ describe("SparkJob", () => {
 
   const invalid: readonly (readonly [object, string])[] = [
     [{ main: "report.py" }, "invalid-value main"],
+    [{ main: "/app/report.jar" }, "invalid-value mainClass"],
     [{ executors: 0 }, "invalid-value executors"],
     [{ retries: "never" }, "invalid-value retries"],
     [{ driverSize: "medium" }, "invalid-value driverSize"],
@@ -204,6 +221,19 @@ describe("SparkJob", () => {
       assert.deepEqual(findings(rendered((chart) => spark(chart, props))), [expected]);
     });
   }
+});
+
+describe("The Spark add-on", () => {
+  it("renders without findings, with room for the packages of jobs", () => {
+    const [plan] = planAddOns({ spark: true }, smallCluster);
+
+    const app = render(plan?.render ?? assert.fail(), { namespace: "keelson-spark" });
+
+    assert.deepEqual(findings(app), []);
+    assert.deepEqual(podPartsOf(app.get("Deployment", "spark-operator"))[0]?.spec["volumes"], [
+      { name: "tmp", emptyDir: { sizeLimit: "2Gi" } },
+    ]);
+  });
 });
 
 describe("FlinkJob", () => {
@@ -231,6 +261,15 @@ describe("FlinkJob", () => {
         valueFrom: { secretKeyRef: { name: "bucket", key: "AWS_SECRET_ACCESS_KEY" } },
       });
     }
+  });
+
+  it("restarts a job without state, and keeps artifacts off the read-only root", () => {
+    const flinkConfiguration = {
+      "restart-strategy.type": "exponential-delay",
+      "user.artifacts.base-dir": "/tmp/artifacts",
+    };
+
+    rendered((chart) => flink(chart)).expect("FlinkDeployment", { spec: { flinkConfiguration } });
   });
 
   it("admits its own pods, and the operator only on the REST port", () => {

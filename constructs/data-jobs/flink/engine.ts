@@ -69,6 +69,7 @@ export const flink: Engine<FlinkJobProps> = {
     "execution.checkpointing.dir": "state.url",
     "execution.checkpointing.savepoint-dir": "state.url",
     "execution.checkpointing.interval": "state.checkpointSeconds",
+    "restart-strategy": 'the option "restart-strategy.type"',
     "kubernetes.cluster-id": "name",
     "high-availability.cluster-id": "name",
     "kubernetes.namespace": "the chart's namespace",

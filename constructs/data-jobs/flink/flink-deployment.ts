@@ -31,7 +31,10 @@ export function flinkDeploymentOf(
         "taskmanager.numberOfTaskSlots": String(slots),
         "kubernetes.jobmanager.cpu.limit-factor": limitFactor(jobManager),
         "kubernetes.taskmanager.cpu.limit-factor": limitFactor(taskManager),
-        ...(state && stateOptions(draft, state)),
+        // Some releases create this folder at every start, and the default is on the read-only root (FLINK-35833).
+        "user.artifacts.base-dir": "/tmp/artifacts",
+        // Without checkpoints, Flink would fail the job for good when it loses a TaskManager.
+        ...(state ? stateOptions(draft, state) : { "restart-strategy.type": "exponential-delay" }),
         ...(metrics && {
           "metrics.reporter.prom.factory.class":
             "org.apache.flink.metrics.prometheus.PrometheusReporterFactory",
@@ -83,6 +86,7 @@ function roleOf(context: Context, props: FlinkJobProps, role: string, size: JvmS
         // TaskManagers find the leading JobManager in a ConfigMap.
         hasToken: role === "jobManager" || props.state !== undefined || props.rights !== undefined,
         hasMetrics: true,
+        unlimited: logFolder,
       },
     ),
   };

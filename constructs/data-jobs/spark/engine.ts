@@ -3,7 +3,7 @@ import { check, integer, someProperties } from "../../core/check.ts";
 import type { Engine } from "../data-job.ts";
 import { checkJvmSize } from "../pods.ts";
 import type { SparkJobProps } from "./props.ts";
-import { sparkApplicationOf } from "./spark-application.ts";
+import { languageOf, sparkApplicationOf } from "./spark-application.ts";
 
 const schema = onDemand(() =>
   someProperties(
@@ -55,7 +55,13 @@ export const spark: Engine<SparkJobProps> = {
     "spark.kubernetes.authenticate.driver.serviceAccountName": "rights",
   },
   check: (draft, props) => {
-    check(draft, "", props, schema);
+    const isValid = check(draft, "", props, schema);
+    if (isValid && languageOf(props.main) === "Scala" && props.mainClass === undefined) {
+      draft.report("invalid-value", "mainClass", {
+        message: "a JAR needs mainClass, because the operator cannot read the JAR's manifest",
+        fix: 'Name the class that starts the job, such as mainClass: "com.acme.Report"',
+      });
+    }
     checkJvmSize(draft, "driverSize", props.driverSize);
     checkJvmSize(draft, "executorSize", props.executorSize);
   },

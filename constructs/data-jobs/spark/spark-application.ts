@@ -48,7 +48,8 @@ export function sparkApplicationOf(
   };
 }
 
-function languageOf(main: string): "Python" | "R" | "Scala" {
+/** The type of a job, by the name of its main file. Scala stands for any JAR. */
+export function languageOf(main: string): "Python" | "R" | "Scala" {
   if (main.endsWith(".py")) return "Python";
   return /\.r$/i.test(main) ? "R" : "Scala";
 }
