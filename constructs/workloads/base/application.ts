@@ -176,9 +176,8 @@ export abstract class Application extends Construct implements CallerReference {
    */
   #scrape(identity: Identity, scraped: ScrapedPort | undefined): Pick<Context, "pods" | "podMonitor"> {
     const { ports } = this;
-    const env = this.#spans?.env ?? {};
-    const { labels = {}, annotations = {} } = this.#traffic.pods;
-    if (scraped === undefined) return { pods: { ports, env, labels, annotations }, podMonitor: undefined };
+    const pods = this.#pods;
+    if (scraped === undefined) return { pods, podMonitor: undefined };
     const { monitoring } = this.#profile;
     const isNew = scraped.name === "metrics" && !Object.values(ports).includes(scraped.number);
     const all = isNew ? { ...ports, metrics: scraped.number } : ports;
@@ -189,13 +188,18 @@ export abstract class Application extends Construct implements CallerReference {
     const isMonitored = monitoring !== undefined && !isAnnotated;
     return {
       pods: {
+        ...pods,
         ports: all,
-        env,
-        labels,
-        annotations: { ...annotations, ...(isAnnotated && scrapeAnnotations(scraped)) },
+        annotations: { ...pods.annotations, ...(isAnnotated && scrapeAnnotations(scraped)) },
       },
       podMonitor: isMonitored ? () => podMonitorOf(identity, scraped, monitoring) : undefined,
     };
+  }
+
+  /** The pods' ports, and what tracing and the mesh add to them. */
+  get #pods(): Context["pods"] {
+    const { labels = {}, annotations = {} } = this.#traffic.pods;
+    return { ports: this.ports, env: this.#spans?.env ?? {}, labels, annotations };
   }
 
   get #connections(): Connections {
