@@ -43,24 +43,21 @@ export async function takeSnapshot(
   const { signal } = operation;
   const { cluster, identity } = request;
   const { clusterId } = identity;
-  const { hosted } = cluster;
-  const { host, runner, mode } = await (hosted ? firstReachable : chooseHost)(operation, request);
-  const home = hosted ? `${ownHome}-${clusterId}` : ownHome;
+  const { host, runner, mode, home, source } = await chooseSource(operation, request);
   const settings = completeBackup(cluster.controlPlane?.backup ?? {});
   const { kubernetes } = cluster;
-  const source = hosted && (await hostedSourceNow(hosted, { identity, runner, home, signal }));
   const script = backupScript({
     clusterId,
     nodeName: host.nodeName,
     kubernetes,
     ...settings,
     home,
-    ...source?.script,
+    ...source.script,
   });
   const secrets = [
     encryptionKeyFile(identity, home),
     destinationsFile(settings.copies, home),
-    ...(source?.files ?? []),
+    ...source.files,
   ];
   try {
     for (const { path, content } of secrets) await runner.write(path, content, { mode: 0o600, signal });
@@ -93,6 +90,32 @@ export async function takeSnapshot(
 interface SnapshotHost {
   readonly host: ReachableHost;
   readonly runner: Runner;
+}
+
+interface Source extends Awaited<ReturnType<typeof chooseHost>> {
+  readonly home: string;
+  readonly source: Awaited<ReturnType<typeof hostedSourceNow>>;
+}
+
+async function chooseSource(
+  operation: Operation,
+  request: Parameters<typeof takeSnapshot>[1],
+): Promise<Source> {
+  const {
+    cluster: { hosted },
+    identity,
+  } = request;
+  if (hosted === undefined)
+    return { ...(await chooseHost(operation, request)), home: ownHome, source: { script: {}, files: [] } };
+  const chosen = await firstReachable(operation, request);
+  const home = `${ownHome}-${identity.clusterId}`;
+  const source = await hostedSourceNow(hosted, {
+    identity,
+    runner: chosen.runner,
+    home,
+    signal: operation.signal,
+  });
+  return { ...chosen, home, source };
 }
 
 /** Any control plane host of the host cluster can take the snapshot of a hosted cluster. */

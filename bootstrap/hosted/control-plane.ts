@@ -79,14 +79,10 @@ async function reconcile(place: HostedNamespace, request: HostedRequest): Promis
   const observed = await observe(place);
   const record = planRecord(request, observed, Math.floor(Date.now() / 1000));
   const versions = planVersions(request, observed);
-  const at = (kubernetes: string): HostedRequest => ({ ...request, cluster: { ...cluster, kubernetes } });
   const [running = cluster.kubernetes] = observed.versions;
   const isUpgrade = restore === undefined && running !== cluster.kubernetes;
   if (isUpgrade) await beforeUpgrade(place, request, observed);
-  if (!operation.preview) {
-    for (const version of versions) await preloadHostImages(operation, at(version));
-    if (running !== cluster.kubernetes) await preloadWorkers(operation, request);
-  }
+  await preload(operation, request, { versions, running });
   await deleteRestorePods(place);
   if (restore !== undefined)
     await restoreVolumes(place, request, {
@@ -99,18 +95,36 @@ async function reconcile(place: HostedNamespace, request: HostedRequest): Promis
   for (const version of versions) {
     const isUnchanged = operation.preview || (last === undefined && restore === undefined);
     const now = isUnchanged ? observed : await observe(place);
-    last = await reconcileVersion(place, at(version), {
+    last = await reconcileVersion(place, atVersion(request, version), {
       observed: now,
       record: last?.record ?? record,
       isUpgrade,
     });
   }
-  if (last === undefined) return;
-  if (last.expires !== undefined) operation.onExpiry?.(cluster.hosted.on, last.expires);
+  if (last !== undefined) await finish(place, request, last);
+}
+
+function atVersion(request: HostedRequest, kubernetes: string): HostedRequest {
+  return { ...request, cluster: { ...request.cluster, kubernetes } };
+}
+
+async function preload(
+  operation: Operation,
+  request: HostedRequest,
+  { versions, running }: { readonly versions: readonly string[]; readonly running: string },
+): Promise<void> {
+  if (operation.preview) return;
+  for (const version of versions) await preloadHostImages(operation, atVersion(request, version));
+  if (running !== request.cluster.kubernetes) await preloadWorkers(operation, request);
+}
+
+async function finish(place: HostedNamespace, request: HostedRequest, last: Stage): Promise<void> {
+  const { operation } = place;
+  if (last.expires !== undefined) operation.onExpiry?.(request.cluster.hosted.on, last.expires);
   const { [`${etcdLeaf.path}.crt`]: certificate = "", [`${etcdLeaf.path}.key`]: privateKey = "" } =
     last.etcd.files;
   await reconcileBackups(place, request, {
-    generation: record.generation,
+    generation: last.record.generation,
     client: { certificate, privateKey },
   });
   if (!operation.preview) await deleteUnusedSecrets(place);

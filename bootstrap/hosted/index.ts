@@ -1,4 +1,3 @@
 export { removeBackups } from "./backup-timer.ts";
-export { hostClusterProblems } from "./check-host-cluster.ts";
 export { applyHostedControlPlane, pendingHostedControlPlane } from "./control-plane.ts";
 export { applyHostedEndpoint, deleteHostedNamespace } from "./endpoint.ts";

@@ -17,7 +17,7 @@ export function planRecord(
 ): EtcdRecord {
   const { cluster, identity, pods, restore } = request;
   const { clusterId } = identity;
-  const { members = record?.members ?? (pods.replicas === 1 ? 1 : 3) } = pods.etcd ?? {};
+  const members = wantedMembers(pods, record);
   if (record === undefined) requireNewCluster(request);
   else requireOwnData(request, record);
   if (record === undefined || restore !== undefined) {
@@ -67,6 +67,10 @@ export function planVersions(
   if (!("why" in path)) return path.map((step) => (compareVersions(step, newest) < 0 ? newest : step));
   const message = `Cannot upgrade cluster "${name}" from Kubernetes ${oldest} to ${kubernetes} ${path.why}`;
   throw new KeelsonError("KEELSON_NOT_SUPPORTED", message, { fix: path.fix });
+}
+
+function wantedMembers({ etcd, replicas }: HostedRequest["pods"], record: EtcdRecord | undefined): number {
+  return etcd?.members ?? record?.members ?? (replicas === 1 ? 1 : 3);
 }
 
 /** An empty API would tell the kubelets to stop every pod. */

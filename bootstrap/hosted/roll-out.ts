@@ -29,14 +29,10 @@ export async function rollOut(
   const { operation, client } = place;
   const { signal } = operation;
   const changed = await changedObjects(live && client, objects, signal);
-  const isServing = (live?.status?.readyReplicas ?? 0) > 0;
+  const isServing = hasReadyPod(live);
   const isRestarted = changed.some(({ kind }) => kind === objects.at(-1)?.kind);
   const waits = isRestarted || live === undefined || !isSettled(live);
-  if (!waits && !isRolledOut(live))
-    operation.onWarning?.({
-      host: place.name,
-      message: `${name} lacks a replica: ${await diagnose(place, name)}`,
-    });
+  if (!waits) await warnOfMissingReplica(place, name, live);
   if (changed.length === 0 && !waits) return isServing;
   const intent = { host: place.name, what: describe(name, live, changed, reasons) };
   operation.onIntent(intent, name);
@@ -98,6 +94,18 @@ export async function diagnose(place: HostedNamespace, name: string): Promise<st
 interface Event {
   readonly message: string;
   readonly involvedObject: { readonly kind: string; readonly name: string };
+}
+
+function hasReadyPod(workload: Workload | undefined): boolean {
+  return (workload?.status?.readyReplicas ?? 0) > 0;
+}
+
+async function warnOfMissingReplica(place: HostedNamespace, name: string, live: Workload): Promise<void> {
+  if (isRolledOut(live)) return;
+  place.operation.onWarning?.({
+    host: place.name,
+    message: `${name} lacks a replica: ${await diagnose(place, name)}`,
+  });
 }
 
 /** No rollout is under way, and a pod serves. A member of etcd is ready only with a quorum. */

@@ -22,14 +22,14 @@ export interface Suitability {
 /** Checks the host cluster's profile for storage and a load balancer. */
 export function suitabilityOf(on: Cluster, wantedClass: string | undefined): Suitability {
   const { lacks, storage = {} } = on.profile;
-  const { managed, hasMetalLb = false, hasCloudController = false } = traitsOf(on);
+  const { managed } = traitsOf(on);
   const classes = mapValues(storage, (offer) => (typeof offer === "string" ? offer : offer.storageClass));
   const storageClass = wantedClass ?? classes["standard"];
   const hasClass = Object.values(classes).some((name) => name === storageClass);
   // A cluster that keelson bootstraps has only what the program gives it, unless its profile says otherwise.
   const isLacking = (what: "storage" | "loadBalancer"): boolean =>
     lacks?.includes(what) ?? managed !== undefined;
-  const hasBalancer = hasMetalLb || hasCloudController || lacks?.includes("loadBalancer") === false;
+  const hasBalancer = hasLoadBalancer(on);
   return {
     problems: [
       ...(storageClass === undefined && isLacking("storage") ? [noStorage(on.name)] : []),
@@ -41,6 +41,11 @@ export function suitabilityOf(on: Cluster, wantedClass: string | undefined): Sui
     },
     storageClass,
   };
+}
+
+function hasLoadBalancer(on: Cluster): boolean {
+  const { hasMetalLb = false, hasCloudController = false } = traitsOf(on);
+  return hasMetalLb || hasCloudController || on.profile.lacks?.includes("loadBalancer") === false;
 }
 
 /** The control plane hosts of the host cluster, which take and restore the hosted cluster's snapshots. */

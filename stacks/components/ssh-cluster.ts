@@ -108,8 +108,7 @@ export function declareCluster(
     kubeconfig: () =>
       args.platform?.engine === "set" && !api.isBehindBastion ? cluster.kubeconfig : api.kubeconfig(),
   });
-  // The record of a hosted cluster's snapshots is on its host cluster, where its own alerts cannot see it.
-  const backup = given.hosted ? undefined : given.settings?.backup;
+  const backup = monitoredBackup(given);
   const addOns = planPlatform(name, args.platform ?? {}, {
     ...lookups,
     addressesInUse: addressesInUse(args, withoutLateWorkers(given)),
@@ -276,6 +275,14 @@ function declareResources(
     );
 
   return { spec, hosts, identity, preflight, controlPlane, workers, nodes, access };
+}
+
+/** The record of a hosted cluster's snapshots is on its host cluster, where its own alerts cannot see it. */
+function monitoredBackup({
+  hosted,
+  settings,
+}: SshClusterHosts): ControlPlaneSettings<pulumi.Input<string>>["backup"] {
+  return hosted ? undefined : settings?.backup;
 }
 
 function allHosts({ controlPlane, workers }: SshClusterHosts): HostRecordArgs {

@@ -204,7 +204,10 @@ describeLong("Two hosted clusters on a LocalCluster, with one worker each", func
     const statuses = new Set<number | string>();
     const done = new AbortController();
     const requests = (async (): Promise<void> => {
-      for (; !done.signal.aborted; await pause(50)) statuses.add(await appStatus("red"));
+      while (!done.signal.aborted) {
+        statuses.add(await appStatus("red"));
+        await pause(50);
+      }
     })();
 
     try {

@@ -1,6 +1,6 @@
 import { openClient } from "../../../bootstrap/api/cluster-api.ts";
 import type { Operation } from "../../../bootstrap/host/operation.ts";
-import type { HostNeeds } from "../../../bootstrap/hosted/check-host-cluster.ts";
+import { hostClusterProblems, type HostNeeds } from "../../../bootstrap/hosted/check-host-cluster.ts";
 import { listPending } from "../../../bootstrap/plan/pending.ts";
 import type { Cluster, Hosting } from "../../../clusters/cluster.ts";
 import { hostedAddressProblems, type HostedService } from "../../../clusters/settings/hosted.ts";
@@ -101,7 +101,6 @@ async function requireSuitableHost(
   { operation }: Call,
   { cluster, on, needs }: HostedEndpointInputs,
 ): Promise<void> {
-  const { hostClusterProblems } = await hosted();
   const problems = await withHost(operation, on, async (client) =>
     client ? hostClusterProblems(client, { ...needs, on: cluster.hosted.on }, operation.signal) : [],
   );
