@@ -66,7 +66,7 @@ describe("The pages of the constructs", function () {
     const without = classes.filter((each) => patchable(each).length === 0).map(({ name }) => name);
     assert.deepEqual(
       without.toSorted(),
-      ["App", "HelmChart", "Manifests", "RawObject", "SecretRef", "VolumeRef"],
+      ["App", "Dashboard", "HelmChart", "Manifests", "RawObject", "SecretRef", "VolumeRef"],
       "these render what is given, or nothing",
     );
   });

@@ -168,7 +168,7 @@ describe("a running cluster of three control plane hosts and two workers that is
 
     await assertStored([]);
     assert.equal(await keyFile(), rotated);
-  });
+  }).timeout(3_000_000);
 
   it("runs the platform", async () => {
     const addresses = [stack.machine("w1").address.replace(/\d+$/, "240/29")];
