@@ -1,6 +1,8 @@
 import { hasStatus } from "../../kube/errors.ts";
+import { waitFor } from "../../remote/wait.ts";
 import { ownerAnnotation } from "../api/node-settings.ts";
 import { listNodes } from "../drain/nodes.ts";
+import { snapshotKeyOf } from "../identity/recovery.ts";
 import type { ControlPlaneContext } from "./context.ts";
 
 type Restored = Pick<ControlPlaneContext, "request" | "client" | "api" | "operation">;
@@ -52,15 +54,18 @@ export async function removeStaleNodes({
 /**
  * Restarts kube-proxy and the CNI pods on all nodes at once, after a restore that dropped hosts. They may point at an
  * API server that is gone, so a rolling restart would protect nothing, and it would stall for a minute at each lost
- * host. Routes and rules stay in place during the restart.
+ * host. They are also restarted if the snapshot predates a CA rotation, because those that started during the restore
+ * have read its CA, and Calico never reads it again. Routes and rules stay in place during the restart.
  */
 export async function restartNodeDaemons(
   context: ControlPlaneContext,
   staleNodes: readonly string[],
 ): Promise<void> {
-  const { removed = [], hosts, cluster } = context.request;
+  const { removed = [], hosts, cluster, identity } = context.request;
   const gone = [...removed.map(({ nodeName }) => nodeName), ...staleNodes];
-  if (gone.length === 0) return;
+  const hasOlderCa = context.snapshot?.key !== snapshotKeyOf(identity.ca.privateKey);
+  if (hasOlderCa) await waitForPublishedCa(context);
+  else if (gone.length === 0) return;
   const pods = "/api/v1/namespaces/kube-system/pods";
   for (const nodeName of gone) {
     if (hosts.some((host) => host.nodeName === nodeName)) continue;
@@ -71,6 +76,20 @@ export async function restartNodeDaemons(
   }
   const apps = cluster.network.cni === "none" ? "kube-proxy" : "kube-proxy,canal";
   await deleteIfPresent(context, pods, { labelSelector: `k8s-app in (${apps})` });
+}
+
+/** Pods get the CA from a ConfigMap, which the controller manager corrects once it runs. */
+async function waitForPublishedCa({ client, request, operation: { signal } }: Restored): Promise<void> {
+  const path = "/api/v1/namespaces/kube-system/configmaps/kube-root-ca.crt";
+  await waitFor({
+    what: "the controller manager to publish the current CA",
+    deadlineMs: 180_000,
+    signal,
+    probe: async () => {
+      const found = await client.find<{ readonly data?: { readonly "ca.crt"?: string } }>(path, { signal });
+      return found?.data?.["ca.crt"]?.includes(request.identity.ca.certificate.trim()) === true || undefined;
+    },
+  });
 }
 
 async function deleteIfPresent(
