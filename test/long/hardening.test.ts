@@ -153,6 +153,15 @@ describe("a running cluster of three control plane hosts and two workers that is
     await assertHardenedCluster(cis);
   });
 
+  it("restores a snapshot", async () => {
+    const taken = succeed(await stack.keelson(["snapshot", "--to", folder], settings())).stdout.trim();
+    await stack.run("cp2", `${kubectl} delete secret db`);
+
+    succeed(await stack.keelson(["restore", "ha", taken, "--yes"], settings()));
+
+    await assertStored([]);
+  });
+
   it("rotates the key, and restores a snapshot that has the previous one", async () => {
     const taken = succeed(await stack.keelson(["snapshot", "--to", folder], settings())).stdout.trim();
     const keyFile = (): Promise<string> => stack.run("cp2", "ls /etc/keelson/api-server/encryption-*");
