@@ -4,7 +4,8 @@ import { paths } from "../host/paths.ts";
 import { writeFiles } from "../host/view.ts";
 import type { Change, ControlPlaneView, Phase, WantedFile } from "../host/view.ts";
 import { backupFiles, backupTimer } from "../host/managed.ts";
-import { backupScript, pollSeconds } from "./script.ts";
+import { backupScript } from "./script.ts";
+import { startTimerCommand, timerUnit } from "./timer.ts";
 import { destinationsFile } from "./destinations.ts";
 import { encryptionKeyFile } from "./encryption.ts";
 
@@ -33,8 +34,7 @@ export const backup: Phase<ControlPlaneView> = {
 const startTimer: Change = {
   intent: "start the etcd snapshot timer",
   work: async ({ runner, signal }) => {
-    const timer = command`systemctl enable --quiet --no-reload ${backupTimer} && systemctl daemon-reload && systemctl restart ${backupTimer}`;
-    await runner.run(timer, { signal });
+    await runner.run(startTimerCommand(backupTimer), { signal });
   },
 };
 
@@ -56,16 +56,7 @@ function disableBackups({ facts }: ControlPlaneView): readonly Change[] {
 const units: readonly WantedFile[] = [
   {
     path: paths.backupTimer,
-    content: `[Unit]
-Description=Snapshots of the cluster's data by keelson
-
-[Timer]
-OnActiveSec=10
-OnUnitInactiveSec=${String(pollSeconds)}
-
-[Install]
-WantedBy=timers.target
-`,
+    content: timerUnit("Snapshots of the cluster's data by keelson", 10),
   },
   {
     path: paths.backupUnit,

@@ -7,7 +7,8 @@ import { destinationsFile } from "../backup/destinations.ts";
 import { encryptionKeyFile } from "../backup/encryption.ts";
 import { type BackupRecord, backupWarning } from "../backup/health.ts";
 import { hostedSource, hostedSourceFiles } from "../backup/hosted-source.ts";
-import { backupConfigMapName, backupScript, pollSeconds } from "../backup/script.ts";
+import { backupConfigMapName, backupScript } from "../backup/script.ts";
+import { startTimerCommand, timerUnit } from "../backup/timer.ts";
 import { ifReachable } from "../host/if-reachable.ts";
 import { hostedBackupTimer } from "../host/managed.ts";
 import type { Operation, ReachableHost } from "../host/operation.ts";
@@ -122,8 +123,7 @@ async function install(
   });
   if (operation.preview) return;
   for (const { path, content, mode = 0o644 } of stale) await runner.write(path, content, { mode, signal });
-  const start = command`systemctl enable --quiet --no-reload ${hostedBackupTimer} && systemctl daemon-reload && systemctl restart ${hostedBackupTimer}`;
-  await runner.run(start, { signal });
+  await runner.run(startTimerCommand(hostedBackupTimer), { signal });
   if (position === 0) await checkDestinations(operation, runner, { cluster, clusterId });
 }
 
@@ -131,16 +131,7 @@ async function install(
 const units: readonly WantedFile[] = [
   {
     path: paths.hostedBackupTimer,
-    content: `[Unit]
-Description=Snapshots of hosted clusters by keelson
-
-[Timer]
-OnActiveSec=20
-OnUnitInactiveSec=${String(pollSeconds)}
-
-[Install]
-WantedBy=timers.target
-`,
+    content: timerUnit("Snapshots of hosted clusters by keelson", 20),
   },
   {
     path: paths.hostedBackupUnit,

@@ -1,0 +1,21 @@
+import { command } from "../../remote/quote.ts";
+import { pollSeconds } from "./script.ts";
+
+/** A systemd timer that regularly lets the backup script check whether a snapshot is due. Pure. */
+export function timerUnit(description: string, firstAfterSeconds: number): string {
+  return `[Unit]
+Description=${description}
+
+[Timer]
+OnActiveSec=${String(firstAfterSeconds)}
+OnUnitInactiveSec=${String(pollSeconds)}
+
+[Install]
+WantedBy=timers.target
+`;
+}
+
+/** The command that enables a timer, and restarts it with its current unit. Pure. */
+export function startTimerCommand(timer: string): string {
+  return command`systemctl enable --quiet --no-reload ${timer} && systemctl daemon-reload && systemctl restart ${timer}`;
+}
