@@ -97,7 +97,7 @@ export function isRolledOut({ metadata, spec, status = {} }: Workload): boolean 
   );
 }
 
-/** A version whose image never reached a node has touched no data, so an upgrade to it can be taken back. */
+/** A version whose image never reached a node has touched no data, so an upgrade to it can be rolled back. */
 function versionsOf(name: string, workload: Workload | undefined, pods: readonly Pod[]): readonly string[] {
   const started = pods.filter(({ status }) =>
     status?.containerStatuses?.some((each) => each.name === name && each.imageID),
