@@ -46,6 +46,7 @@ function add(
   const env = {
     ...(address && { PUBLIC_ADDRESS: address.value }),
     ...Object.fromEntries(proxyFrom.map((range, index) => [`PROXY_FROM_${index}`, range])),
+    ...(traces && tracingEnv),
   };
   const proxy = new WebService(chart, "traefik", {
     image: context.image("traefik"),
@@ -65,11 +66,7 @@ function add(
     ports: { https: 443 },
     health: { ready: { http: "/ping", port: health }, live: "tcp" },
     ...(hasMonitoring && { metrics: { port: health, intervalSeconds: 5 } }),
-    // With tracing, Traefik reads its own pod to label the spans.
-    rights: [
-      ...proxyRbacRules(traefik.group),
-      ...(traces ? [{ verbs: ["get"], resources: ["pods"] } as const] : []),
-    ],
+    rights: proxyRbacRules(traefik.group),
     ...exposedPods("traefik", exposure, {
       pod: { securityContext },
       ...internalPortsPatch(internalPorts),
@@ -128,6 +125,13 @@ function tracingArgs({ endpoint, sample = 1 }: TracesProfile): readonly string[]
     `--tracing.otlp.http.endpoint=${endpoint}/v1/traces`,
   ];
 }
+
+// Unless this names its pod, Traefik asks the API server once at startup, and records no spans if that request fails.
+const tracingEnv = {
+  POD_NAMESPACE: { field: "metadata.namespace" },
+  POD_NAME: { field: "metadata.name" },
+  OTEL_RESOURCE_ATTRIBUTES: "k8s.namespace.name=$(POD_NAMESPACE),k8s.pod.name=$(POD_NAME)",
+} as const;
 
 // Lets the non-root proxy listen on ports 80 and 443.
 const securityContext = { sysctls: [{ name: "net.ipv4.ip_unprivileged_port_start", value: "0" }] };

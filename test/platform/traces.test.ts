@@ -43,6 +43,25 @@ describe("The traces add-on", () => {
     assert.deepEqual(urls.slice(0, 2), [plan?.profile.traces?.endpoint, plan?.profile.traces?.grpcEndpoint]);
   });
 
+  it("tells the gateway its pod, so that tracing starts without the API server", () => {
+    const [plan] = planAddOns(
+      { gateway: { definitions: false }, traces: true },
+      { ...smallCluster, managedBy: "gcp" },
+    );
+
+    const app = render(plan!.render, { namespace: "keelson-gateway" });
+
+    const [container] = listAt(app.get("Deployment"), "spec", "template", "spec", "containers");
+    assert.partialDeepStrictEqual(listAt(container, "env"), [
+      { name: "POD_NAMESPACE", valueFrom: { fieldRef: { fieldPath: "metadata.namespace" } } },
+      { name: "POD_NAME", valueFrom: { fieldRef: { fieldPath: "metadata.name" } } },
+      {
+        name: "OTEL_RESOURCE_ATTRIBUTES",
+        value: "k8s.namespace.name=$(POD_NAMESPACE),k8s.pod.name=$(POD_NAME)",
+      },
+    ]);
+  });
+
   it("keeps more traces if it has more memory", () => {
     assert.match(JSON.stringify(objectsOf({ memory: "1.5Gi" })("ConfigMap")), /max_traces\W+15360\b/);
   });
