@@ -177,6 +177,17 @@ describe("Istio", () => {
     assert.ok(rulesOf(scraped, "api", "ingress").includes("monitoring: 15020"));
     scraped.expectFindings();
   });
+
+  it("lets Prometheus reach the proxy of a workload without metrics, which Istio annotates too", () => {
+    const mailer = (chart: Chart) => new Worker(chart, "mailer", { image });
+
+    const annotated = shop({ mesh: "istio", monitoring: { ...monitoring, finds: "annotations" } }, mailer);
+    const monitored = shop({ mesh: "istio", monitoring }, mailer);
+
+    assert.deepEqual(rulesOf(annotated, "mailer", "ingress"), ["monitoring: 15020"]);
+    assert.deepEqual(rulesOf(monitored, "mailer", "ingress"), []);
+    annotated.expectFindings();
+  });
 });
 
 describe("Linkerd", () => {

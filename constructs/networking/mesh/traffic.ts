@@ -100,9 +100,12 @@ export class Traffic {
       return [...callers, ...(proxies ? [proxies] : []), ...scrapers];
     }
     const { mergedMetricsPort, tunnelPort } = mesh;
-    const merged = this.#mergesMetrics
-      ? scrapers.map(({ peer }) => ({ peer, ports: [Number(mergedMetricsPort)] }))
-      : [];
+    const { monitoring } = this.#plan.profile;
+    // Istio adds the scrape annotations to every pod that it injects, also to one without `metrics`.
+    const merged =
+      monitoring && this.#mergesMetrics
+        ? [{ peer: { namespace: monitoring.namespace }, ports: [Number(mergedMetricsPort)] }]
+        : [];
     const exposed = this.#plan.isExposed ? [{ peer: "cluster" as const, ports: [tunnelPort] }] : [];
     return [
       ...withTunnel([...callers, ...scrapers], mesh, this.#ports, this.#hasMtls),
