@@ -59,8 +59,10 @@ export function componentOf(request: HostedRequest, key: ComponentKey, leaves: F
   const stock = stockArgs({ cluster, host: { nodeAddress: cluster.endpoint.host } }, key);
   const command = [`/usr/local/bin/${name}`, ...argumentsOf({ ...stock, ...own.flags, ...extraArgs })];
   const { port, ready, live, requests } = serving[key];
+  // The official binary has this file capability, and the kernel refuses to run it in a container that lacks it.
+  const capabilities = key === "apiServer" ? (["NET_BIND_SERVICE"] as const) : [];
   const main = {
-    ...containerOf(name, `registry.k8s.io/${name}:v${cluster.kubernetes}`, command),
+    ...containerOf(name, `registry.k8s.io/${name}:v${cluster.kubernetes}`, command, capabilities),
     resources: resourcesOf(requests, resources),
     ...probesOf({ port, scheme: "HTTPS" }, { ready, live }),
     volumeMounts: [filesMount(), ...(key === "apiServer" ? [socketMount] : [])],
@@ -168,13 +170,17 @@ const tunnelFiles = [
   ...["apiserver", tunnel].flatMap((name) => [`pki/${name}.crt`, `pki/${name}.key`]),
 ];
 
-/** Requests to kubelets, webhooks and aggregated APIs leave from the hosted cluster's nodes, never from the pod. */
+/**
+ * Requests to kubelets, webhooks and aggregated APIs leave from the hosted cluster's nodes, never from the pod. A webhook
+ * with a URL counts as "controlplane", and would otherwise let a tenant reach into the host cluster's network.
+ */
 const egressSelector = {
   apiVersion: "apiserver.k8s.io/v1beta1",
   kind: "EgressSelectorConfiguration",
-  egressSelections: [
-    { name: "cluster", connection: { proxyProtocol: "GRPC", transport: { uds: { udsName: socket } } } },
-  ],
+  egressSelections: ["cluster", "controlplane"].map((name) => ({
+    name,
+    connection: { proxyProtocol: "GRPC", transport: { uds: { udsName: socket } } },
+  })),
 };
 
 /** It has no readiness probe: it is ready only with an agent, and agents connect only to ready pods. */
@@ -198,6 +204,8 @@ function tunnelContainer(replicas: number): object {
     "agent-service-account": konnectivity.agent,
     "authentication-audience": konnectivity.server,
     "proxy-strategies": "destHost,default",
+    // At any higher level, it logs each of those connections.
+    v: 0,
   };
   return {
     ...containerOf(tunnel, extraImageRecipe(tunnel).name, ["/proxy-server", ...argumentsOf(flags)]),

@@ -100,8 +100,13 @@ export function podTemplate(
   };
 }
 
-/** The settings that every container has. */
-export function containerOf(name: string, image: string, command: readonly string[]): object {
+/** The settings that every container has. It has no capabilities except those in `add`. */
+export function containerOf(
+  name: string,
+  image: string,
+  command: readonly string[],
+  add: readonly "NET_BIND_SERVICE"[] = [],
+): object {
   return {
     name,
     image,
@@ -111,7 +116,7 @@ export function containerOf(name: string, image: string, command: readonly strin
     securityContext: {
       allowPrivilegeEscalation: false,
       readOnlyRootFilesystem: true,
-      capabilities: { drop: ["ALL"] },
+      capabilities: { drop: ["ALL"], ...(add.length > 0 && { add }) },
     },
   };
 }

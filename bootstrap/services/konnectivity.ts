@@ -28,6 +28,8 @@ export function konnectivityObjects({ endpoint }: ServiceInputs): readonly KubeO
     serviceAccountName: name,
     // The logs of a broken CNI stay readable, and NetworkPolicies see a node, as they do with a dedicated API server.
     hostNetwork: true,
+    // After SIGTERM it keeps running until it is killed, and its successor waits for that.
+    terminationGracePeriodSeconds: 5,
     nodeSelector: { "kubernetes.io/os": "linux" },
     tolerations: [{ operator: "Exists" }],
     securityContext: { runAsNonRoot: true, runAsUser: 65532, seccompProfile: { type: "RuntimeDefault" } },
@@ -71,6 +73,8 @@ function container(host: string): object {
       "--sync-interval-cap=5s",
       // A load balancer drops idle connections, and a lost node closes none.
       "--keepalive-time=60s",
+      // The default of 4 logs each search for a server. This level still logs the requests that fail.
+      "--v=1",
     ],
     env: [{ name: "HOST_IP", valueFrom: { fieldRef: { fieldPath: "status.hostIP" } } }],
     resources: { requests: { cpu: "20m", memory: "30Mi" } },

@@ -9,8 +9,10 @@ import { filesIn } from "../../../bootstrap/hosted/pod.ts";
 import { createIdentity } from "../../../bootstrap/identity/identity.ts";
 import { signClient } from "../../../bootstrap/identity/sign-certificates.ts";
 import { openOperation } from "../../../bootstrap/open-operation.ts";
+import { clusterServicesOf } from "../../../bootstrap/services/index.ts";
 import type { ComponentKey } from "../../../clusters/settings/control-plane.ts";
-import { cluster } from "../../support/bootstrap.ts";
+import { at } from "../../../constructs/values/manifest-fields.ts";
+import { bundle, cluster } from "../../support/bootstrap.ts";
 
 describe("A hosted control plane", () => {
   let request: HostedRequest;
@@ -36,6 +38,48 @@ describe("A hosted control plane", () => {
       "start kube-apiserver",
       "let workers join with kubeadm",
     ]);
+  });
+
+  it("lets the official API server keep its file capability, and gives no other container one", () => {
+    const containers = (["apiServer", "controllerManager", "scheduler"] as const).flatMap(
+      (key) =>
+        at(
+          componentOf(request, key, {}).objects.at(-1),
+          "spec",
+          "template",
+          "spec",
+          "containers",
+        ) as object[],
+    );
+
+    assert.deepEqual(
+      containers.map((each) => [at(each, "name"), at(each, "securityContext", "capabilities")]),
+      [
+        ["kube-apiserver", { drop: ["ALL"], add: ["NET_BIND_SERVICE"] }],
+        ["konnectivity-server", { drop: ["ALL"] }],
+        ["kube-controller-manager", { drop: ["ALL"] }],
+        ["kube-scheduler", { drop: ["ALL"] }],
+      ],
+    );
+  });
+
+  it("sends everything through the tunnel except the requests to etcd", () => {
+    const secret = componentOf(request, "apiServer", {}).objects.find(({ kind }) => kind === "Secret");
+
+    const { egressSelections } = JSON.parse(filesIn(secret)["egress-selector.json"]!) as {
+      egressSelections: { name: string; connection: { proxyProtocol: string } }[];
+    };
+
+    assert.deepEqual(
+      egressSelections.map(({ name, connection }) => `${name}: ${connection.proxyProtocol}`),
+      ["cluster: GRPC", "controlplane: GRPC"],
+    );
+  });
+
+  it("has agents that are killed soon, because they outlast SIGTERM", () => {
+    const agents = clusterServicesOf(request.cluster, bundle).at(-1)!.gates[0];
+
+    assert.equal(at(agents, "spec", "template", "spec", "terminationGracePeriodSeconds"), 5);
   });
 
   describe("decides on its data", () => {
