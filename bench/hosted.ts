@@ -38,11 +38,14 @@ const state = mkdtempSync(join(tmpdir(), "keelson-bench-"));
 process.env["KEELSON_STATE"] = state;
 const lab = new HostedLab("bench");
 const bundles = new Bundles({ extraImages: ["konnectivity-server"] });
+/** Stops whatever still polls or applies after a failure, before the machines' network is removed. */
+const ended = new AbortController();
 const operation = openOperation({
+  signal: ended.signal,
   bundle: (kubernetes, request) => bundles.get(kubernetes, request ?? { cluster: { name: "" } }),
 });
 try {
-  await lab.open();
+  await lab.open(defaultKubernetes);
   await lab.up({ tenants: {} }, "--skip-preview");
   const edge = lab.cluster("edge");
   // The first one loads the images onto the host cluster's nodes.
@@ -66,7 +69,11 @@ try {
       row("five hosted at once", five, verdict(`${ratio.toFixed(2)} times one, at most 3.5`, ratio <= 3.5)),
     ],
   );
+} catch (error) {
+  console.error(await lab.describe());
+  throw error;
 } finally {
+  ended.abort();
   await operation.pool.close();
   await lab.close();
   await rm(state, { recursive: true, force: true });
@@ -87,9 +94,9 @@ async function hosted(edge: StackCluster, names: readonly string[]): Promise<Res
     const start = performance.now();
     const ready = await Promise.all(names.map((name) => createHosted(client, on, name)));
     await pause(settleMs);
-    const mebibytes = await memoryOf(client, ({ namespace }) => names.includes(namespace));
+    const mebibytes = await memoryOf(client, ({ namespace }) => names.map(namespaceOf).includes(namespace));
     await Promise.all(
-      names.map((name) => deleteHostedNamespace({ operation, client, name, namespace: name })),
+      names.map((name) => deleteHostedNamespace({ operation, client, name, namespace: namespaceOf(name) })),
     );
     return { seconds: (Math.max(...ready) - start) / 1000, mebibytes };
   } finally {
@@ -97,8 +104,12 @@ async function hosted(edge: StackCluster, names: readonly string[]): Promise<Res
   }
 }
 
+function namespaceOf(name: string): string {
+  return `hosted-${name}`;
+}
+
 async function createHosted(client: KubeClient, on: HostCluster, name: string): Promise<number> {
-  const place = { on: "edge", namespace: name };
+  const place = { on: "edge", namespace: namespaceOf(name) };
   const host =
     (await applyHostedEndpoint(operation, client, { ...place, name, service: {}, mayHoldData: false })) ?? "";
   const endpoint = { mode: "external", host, port: 6443 } as const;
@@ -132,6 +143,9 @@ async function dedicated(): Promise<Result> {
       client.close();
     });
     return { seconds: (ready - start) / 1000, mebibytes };
+  } catch (error) {
+    ended.abort();
+    throw error;
   } finally {
     await fleet.close();
   }
@@ -159,7 +173,7 @@ async function whenReady(kubeconfig: string): Promise<number> {
       client.close();
     }
   };
-  return waitFor({ what: "the API", deadlineMs: 600_000, longestPauseMs: 250, probe });
+  return waitFor({ what: "the API", deadlineMs: 600_000, longestPauseMs: 250, signal: ended.signal, probe });
 }
 
 interface PodStats {

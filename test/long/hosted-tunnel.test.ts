@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { type ChildProcess, spawn } from "node:child_process";
-import { writeFile } from "node:fs/promises";
+import { once } from "node:events";
+import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { applyClusterServices } from "../../bootstrap/index.ts";
 import { konnectivity } from "../../bootstrap/services/konnectivity.ts";
@@ -16,41 +17,65 @@ import { Tenant } from "../support/hosted/tenant.ts";
 import { checkedRequest, denial, startWebhook, type Webhook } from "../support/hosted/webhook.ts";
 import { describeLong } from "../support/long.ts";
 
-describeLong("Konnectivity, with keelson's flags and as plain processes", () => {
+describeLong("Konnectivity, with keelson's flags and as plain processes", function () {
+  // The first run builds Konnectivity.
+  this.timeout(2_400_000);
+  this.bail(false);
+  let binary: string;
+  before(async () => {
+    const { files } = await resolveArtifact(extraImageRecipe("konnectivity-agent").artifact, settings({}));
+    binary = files["proxy-agent"]!.path;
+  });
   const host = new ProcessHost({ hasTunnel: true });
-  const agents: ChildProcess[] = [];
+  const agents: { agent: ChildProcess; closed: Promise<unknown> }[] = [];
+  let agentLog = "";
   let team: Tenant;
   let webhook: Webhook;
-  let binary: string;
 
   before(async () => {
-    binary = (await resolveArtifact(extraImageRecipe("konnectivity-agent").artifact, settings({}))).files[
-      "proxy-agent"
-    ]!.path;
     team = await Tenant.open(host, "team");
-    await team.apply();
+    await team.apply().catch((error: unknown) => {
+      console.log(host.node.logs());
+      throw error;
+    });
     const { operation, request, kubeconfig } = team;
     await applyClusterServices(operation, {
       cluster: request.cluster,
       access: { kubeconfig, controlPlane: [], isDirect: true },
     });
-    const address = nthAddress(host.subnet, 1);
-    webhook = await startWebhook(address);
-    const configuration = webhook.configuration({ url: `https://${address}:${webhook.port}` });
-    await team.use((client) => applyObjects(client, [configuration], { fieldManager: "test" }));
   });
 
-  afterEach(() => {
-    for (const agent of agents.splice(0)) agent.kill("SIGKILL");
+  beforeEach(async () => {
+    agentLog = "";
+    webhook = await startWebhook(nthAddress(host.subnet, 1));
   });
 
-  after(async () => {
+  afterEach(async () => {
     webhook.close();
-    await team.operation.pool.close();
+    for (const { agent, closed } of agents.splice(0)) {
+      agent.kill("SIGKILL");
+      await closed;
+    }
   });
 
-  /** Runs the command of the agents' DaemonSet with a token of this ServiceAccount. Returns a reader of its log. */
-  async function startAgent(account: string): Promise<() => string> {
+  after(() => team.operation.pool.close());
+
+  /** No kube-proxy runs here, so the Service is an alias of the webhook's address. */
+  async function register(way: "a URL" | "a Service"): Promise<void> {
+    const address = nthAddress(host.subnet, 1);
+    const metadata = { name: "webhook", namespace: "default" };
+    const { port } = webhook;
+    const objects = [
+      { apiVersion: "v1", kind: "Service", metadata, spec: { type: "ExternalName", externalName: address } },
+      webhook.configuration(
+        way === "a URL" ? { url: `https://${address}:${port}` } : { service: { ...metadata, port } },
+      ),
+    ];
+    await team.use((client) => applyObjects(client, objects, { fieldManager: "test" }));
+  }
+
+  /** Runs the command of the agents' DaemonSet with a token of this ServiceAccount. */
+  async function startAgent(account: string): Promise<void> {
     const [daemonSet, { status }] = await team.use((client) =>
       Promise.all([
         client.request<object>({
@@ -71,46 +96,57 @@ describeLong("Konnectivity, with keelson's flags and as plain processes", () => 
       .map((flag) =>
         flag.replace(/\/var\/run\/secrets.*\//, `${host.folder}/`).replace("$(HOST_IP)", "192.0.2.1"),
       );
-    const agent = spawn(binary, flags, { stdio: ["ignore", "ignore", "pipe"] });
-    agents.push(agent);
-    let log = "";
-    agent.stderr.on("data", (chunk: Buffer) => (log += chunk.toString()));
-    return () => log;
+    // gRPC would use a proxy that the environment names.
+    const agent = spawn(binary, flags, { env: {}, stdio: ["ignore", "ignore", "pipe"] });
+    agents.push({ agent, closed: once(agent, "close") });
+    agent.stderr.on("data", (chunk: Buffer) => (agentLog += chunk.toString()));
   }
 
-  function waitForAnswer(part: string, log = (): string => ""): Promise<true> {
-    let answer = "";
+  function waitForText(wanted: RegExp, read: () => Promise<string>): Promise<true> {
+    let text = "";
     return waitFor({
-      what: `the answer "${part}"`,
+      what: String(wanted),
       deadlineMs: 120_000,
-      probe: async () => {
-        answer = await team.use((client) => client.request(checkedRequest)).then(() => "accepted", String);
-        return answer.includes(part) || undefined;
-      },
-      diagnose: () => Promise.resolve(`${answer}\n${log().slice(-2000)}`),
+      probe: async () => wanted.test((text = await read())) || undefined,
+      diagnose: () => Promise.resolve(`${text.slice(-2000)}\nThe agent's log:\n${agentLog.slice(-2000)}`),
     });
   }
 
-  it("gives the API server no way of its own to a webhook", async () => {
-    await waitForAnswer("No agent available");
+  const answer = (): Promise<string> =>
+    team.use((client) => client.request(checkedRequest)).then(() => "accepted", String);
 
-    assert.deepEqual(webhook.callers, []);
-  });
+  /** The port tells this test's webhook from that of an earlier one. */
+  const noAgent = (): RegExp => new RegExp(`:${webhook.port}\\b.*No agent available`);
+
+  // The API server has one egress selection for each.
+  for (const way of ["a URL", "a Service"] as const) {
+    it(`gives the API server no way of its own to a webhook with ${way}`, async () => {
+      await register(way);
+
+      await waitForText(noAgent(), answer);
+
+      assert.deepEqual(webhook.callers, []);
+    });
+
+    it(`carries the API server's request to a webhook with ${way}`, async () => {
+      await register(way);
+
+      await startAgent(konnectivity.agent);
+
+      await waitForText(new RegExp(denial), answer);
+      assert.deepEqual([...new Set(webhook.callers)], [nthAddress(host.subnet, 1)]);
+    });
+  }
 
   it("refuses an agent with the token of another ServiceAccount", async () => {
-    const log = await startAgent("kube-proxy");
+    await register("a Service");
+    const [server] = host.node.pods(team.namespace, "kube-apiserver");
 
-    const probe = (): Promise<true | undefined> =>
-      Promise.resolve(log().includes("cannot connect once") || undefined);
-    await waitFor({ what: "the agent to be refused", deadlineMs: 120_000, probe });
-    await waitForAnswer("No agent available");
-  });
+    await startAgent("kube-proxy");
 
-  it("carries the API server's request to a webhook", async () => {
-    const log = await startAgent(konnectivity.agent);
-
-    await waitForAnswer(denial, log);
-
-    assert.deepEqual([...new Set(webhook.callers)], [nthAddress(host.subnet, 1)]);
+    await waitForText(/request from \W+kube-proxy\W+ service account/, () =>
+      readFile(server!.logPath, "utf8"),
+    );
+    await waitForText(noAgent(), answer);
   });
 });

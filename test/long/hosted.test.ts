@@ -6,6 +6,7 @@ import { kubeClient, type KubeClient } from "../../kube/client.ts";
 import { nthAddress } from "../../machines/free-subnet.ts";
 import { waitFor } from "../../remote/wait.ts";
 import { extraImageRecipe } from "../../toolchain/image-recipes.ts";
+import { defaultKubernetes } from "../../toolchain/versions.ts";
 import { succeed } from "../support/command.ts";
 import { HostedLab } from "../support/hosted/hosted-lab.ts";
 import { checkedRequest, denial, startWebhook } from "../support/hosted/webhook.ts";
@@ -18,16 +19,20 @@ const web = ["--namespace=shop", "deployment/web"];
 describeLong("Two hosted clusters on a LocalCluster, with one worker each", function () {
   // The first run builds Konnectivity and another Kubernetes version.
   this.timeout(2_400_000);
+  // Each test needs only the clusters, so one run shows every failure.
+  this.bail(false);
+  const tenants = { red: {}, blue: {} };
   const lab = new HostedLab("test");
   const kubectl = async (cluster: string, ...args: readonly string[]): Promise<string> =>
     succeed(await lab.kubectl(cluster, ...args)).stdout.trim();
-  const workerOf = (cluster: string): string => lab.cluster(cluster).workers[0]!.nodeAddress;
+  const workerOf = (cluster: string): string =>
+    lab.cluster(cluster).workers[0]?.nodeAddress ?? assert.fail(`Cluster ${cluster} has no worker`);
   const podsOf = (cluster: string, namespace: string): Promise<string> =>
     kubectl(cluster, "get", "pods", `--namespace=${namespace}`, "--output=jsonpath={.items[*].metadata.uid}");
 
   before(async function () {
     skipWithoutLocalMachines(this);
-    await lab.open();
+    await lab.open(defaultKubernetes, upgraded);
   });
 
   afterEach(async function () {
@@ -47,10 +52,9 @@ describeLong("Two hosted clusters on a LocalCluster, with one worker each", func
   }
 
   async function appStatus(cluster: string): Promise<number | string> {
+    const url = `http://${workerOf(cluster)}:30080/`;
     try {
-      const response = await fetch(`http://${workerOf(cluster)}:30080/`, {
-        signal: AbortSignal.timeout(10_000),
-      });
+      const response = await fetch(url, { signal: AbortSignal.timeout(10_000) });
       await response.arrayBuffer();
       return response.status;
     } catch (error) {
@@ -58,70 +62,87 @@ describeLong("Two hosted clusters on a LocalCluster, with one worker each", func
     }
   }
 
-  /** The node port opens, and the agent connects, a moment after the pods are ready. */
-  async function waitUntilServing(cluster: string): Promise<void> {
-    let said = "";
-    await waitFor({
-      what: `the app and the logs of ${cluster}`,
+  /** Polls until what `read` returns matches. */
+  function waitForText(what: string, wanted: RegExp, read: () => Promise<string>): Promise<true> {
+    let text = "";
+    return waitFor({
+      what,
       deadlineMs: 180_000,
-      probe: async () => {
-        const [status, logs] = [await appStatus(cluster), await lab.kubectl(cluster, "logs", ...web)];
-        said = `${status}, ${logs.output}`;
-        return (status === 200 && logs.exitCode === 0) || undefined;
-      },
-      diagnose: () => Promise.resolve(said),
+      probe: async () => wanted.test((text = await read())) || undefined,
+      diagnose: () => Promise.resolve(text.slice(-2000)),
     });
   }
 
-  it("are created with their host cluster in one update, and run a Workload", async () => {
-    const { output } = await lab.up({ tenants: { red: {}, blue: {} } });
+  /** The node port opens a moment after the pods are ready. */
+  const waitForApp = (cluster: string): Promise<true> =>
+    waitForText(`the app of ${cluster}`, /^200$/, async () => String(await appStatus(cluster)));
+
+  /** The agent connects a moment after an API server is ready. */
+  const waitForLogs = (cluster: string): Promise<true> =>
+    waitForText(
+      `the app's log in ${cluster}`,
+      /Starting podinfo/,
+      async () => (await lab.kubectl(cluster, "logs", ...web)).output,
+    );
+
+  it("are previewed before their host cluster exists", async () => {
+    lab.program = { tenants };
+
+    const { output } = succeed(await lab.pulumi("preview"));
 
     assert.match(output, /start kube-apiserver/);
+  });
+
+  it("are created with their host cluster in one update, and run a Workload", async () => {
+    await lab.up({ tenants }, "--skip-preview", "--continue-on-error");
+
     for (const name of ["red", "blue"]) {
-      await waitUntilServing(name);
+      await waitForApp(name);
       assert.equal(await kubectl(name, "get", "nodes", "--output=name"), "node/w1");
     }
   });
 
   it("serve kubectl logs and kubectl exec", async () => {
     for (const name of ["red", "blue"]) {
-      assert.match(await kubectl(name, "logs", ...web), /Starting podinfo/);
+      await waitForLogs(name);
       assert.equal(await kubectl(name, "exec", ...web, "--", "echo", name), name);
     }
   });
 
-  it("call an admission webhook at an address that only their own nodes can reach", async () => {
-    const address = nthAddress(`${workerOf("red")}/24`, 1);
-    const webhook = await startWebhook(address);
-    const metadata = { name: "webhook", namespace: "default" };
-    const objects = [
-      { apiVersion: "v1", kind: "Service", metadata, spec: { ports: [{ name: "https", port: 443 }] } },
-      {
-        apiVersion: "discovery.k8s.io/v1",
-        kind: "EndpointSlice",
-        metadata: { ...metadata, labels: { "kubernetes.io/service-name": metadata.name } },
-        addressType: "IPv4",
-        endpoints: [{ addresses: [address] }],
-        ports: [{ name: "https", port: webhook.port }],
-      },
-      webhook.configuration({ service: metadata }),
-    ];
-    let answer = "";
-
-    await withClient(lab.cluster("red").kubeconfig!, async (client) => {
-      await applyObjects(client, objects, { fieldManager: "test" });
-      await waitFor({
-        what: "the webhook's denial",
-        deadlineMs: 120_000,
-        probe: async () =>
-          (answer = await client.request(checkedRequest).then(() => "accepted", String)).includes(denial) ||
-          undefined,
-        diagnose: () => Promise.resolve(answer),
-      });
-    }).finally(webhook.close);
-
-    assert.deepEqual([...new Set(webhook.callers)], [workerOf("red")]);
+  it("change nothing in a second run", async () => {
+    succeed(await lab.pulumi("preview", "--expect-no-changes"));
   });
+
+  for (const way of ["a Service", "a URL"] as const) {
+    it(`call an admission webhook with ${way} from their own node`, async () => {
+      const address = nthAddress(`${workerOf("red")}/24`, 1);
+      const webhook = await startWebhook(address);
+      const metadata = { name: "webhook", namespace: "default" };
+      const objects = [
+        { apiVersion: "v1", kind: "Service", metadata, spec: { ports: [{ name: "https", port: 443 }] } },
+        {
+          apiVersion: "discovery.k8s.io/v1",
+          kind: "EndpointSlice",
+          metadata: { ...metadata, labels: { "kubernetes.io/service-name": metadata.name } },
+          addressType: "IPv4",
+          endpoints: [{ addresses: [address] }],
+          ports: [{ name: "https", port: webhook.port }],
+        },
+        webhook.configuration(
+          way === "a URL" ? { url: `https://${address}:${webhook.port}` } : { service: metadata },
+        ),
+      ];
+
+      await withClient(lab.cluster("red").kubeconfig!, async (client) => {
+        await applyObjects(client, objects, { fieldManager: "test" });
+        await waitForText("the webhook's denial", new RegExp(denial), () =>
+          client.request(checkedRequest).then(() => "accepted", String),
+        );
+      }).finally(webhook.close);
+
+      assert.deepEqual([...new Set(webhook.callers)], [workerOf("red")]);
+    });
+  }
 
   it("reject each other's certificates and tokens", async () => {
     const [red, blue] = ["red", "blue"].map(
@@ -199,6 +220,7 @@ describeLong("Two hosted clusters on a LocalCluster, with one worker each", func
   });
 
   it("lose no data and fail no request of the app when all control plane pods are deleted", async () => {
+    await waitForApp("red");
     await kubectl("red", "create", "configmap", "kept");
     const [controlPlane, app] = [await podsOf("edge", "hosted-red"), await podsOf("red", "shop")];
     const statuses = new Set<number | string>();
@@ -212,9 +234,10 @@ describeLong("Two hosted clusters on a LocalCluster, with one worker each", func
 
     try {
       await kubectl("edge", "delete", "pods", "--namespace=hosted-red", "--all");
-      const isBack = async (): Promise<true | undefined> =>
-        (await lab.kubectl("red", "get", "--raw=/readyz")).exitCode === 0 || undefined;
-      await waitFor({ what: "the API", deadlineMs: 300_000, probe: isBack });
+      const readiness = ["get", "--raw=/readyz", "--request-timeout=10s"];
+      await waitForText("the API", /^ok$/, async () =>
+        (await lab.kubectl("red", ...readiness)).output.trim(),
+      );
       await kubectl(
         "edge",
         "wait",
@@ -224,7 +247,22 @@ describeLong("Two hosted clusters on a LocalCluster, with one worker each", func
         "--for=condition=Ready",
         "--timeout=300s",
       );
-      await waitUntilServing("red");
+      // The app is safe once the new controller manager leads, and sees the node's heartbeats.
+      const start = Date.now();
+      for (const [namespace, lease] of [
+        ["kube-system", "kube-controller-manager"],
+        ["kube-node-lease", "w1"],
+      ] as const)
+        await waitForText(`Lease ${lease} to be renewed`, /^true$/, async () => {
+          const renewed = await lab.kubectl(
+            "red",
+            "get",
+            `lease/${lease}`,
+            `--namespace=${namespace}`,
+            "--output=jsonpath={.spec.renewTime}",
+          );
+          return Date.parse(renewed.stdout) > start ? "true" : renewed.output;
+        });
     } finally {
       done.abort();
       await requests;
@@ -237,10 +275,7 @@ describeLong("Two hosted clusters on a LocalCluster, with one worker each", func
       (await podsOf("edge", "hosted-red")).split(" ").filter((uid) => controlPlane.includes(uid)),
       [],
     );
-  });
-
-  it("change nothing in a second run", async () => {
-    succeed(await lab.pulumi("preview", "--expect-no-changes"));
+    await waitForLogs("red");
   });
 
   it("are restored one at a time", async () => {
@@ -259,35 +294,51 @@ describeLong("Two hosted clusters on a LocalCluster, with one worker each", func
       "configmap/early",
     );
     assert.equal(await podsOf("edge", "hosted-blue"), others);
-    await waitUntilServing("red");
+    await waitForApp("red");
+    await waitForLogs("red");
   });
 
   it("have the scheduled snapshots that systemd took", async () => {
+    const record = [
+      "get",
+      "configmap/keelson-backup",
+      "--namespace=hosted-blue",
+      "--output=jsonpath={.data}",
+    ];
+    await waitForText("a snapshot", /"taken"/, async () => (await lab.kubectl("edge", ...record)).output);
+
     const { stdout } = succeed(await lab.keelson("snapshots", "blue", "--verify"));
 
     assert.match(stdout, /^ok +blue +cp1 +blue-/m);
   });
 
+  // The next test removes this cluster, so it does not retry an upgrade that failed.
   it("are upgraded to the next minor version, one at a time", async () => {
-    const others = await podsOf("edge", "hosted-blue");
+    await kubectl("blue", "create", "configmap", "kept");
+    const others = await podsOf("edge", "hosted-red");
 
-    await lab.up({ tenants: { red: { kubernetes: upgraded }, blue: {} } }, "--skip-preview");
+    await lab.up({ tenants: { ...tenants, blue: { kubernetes: upgraded } } }, "--skip-preview");
 
-    assert.match(await kubectl("red", "get", "--raw=/version"), new RegExp(`"gitVersion": "v${upgraded}"`));
+    assert.match(await kubectl("blue", "get", "--raw=/version"), new RegExp(`"gitVersion": "v${upgraded}"`));
     assert.equal(
-      await kubectl("red", "get", "node/w1", "--output=jsonpath={.status.nodeInfo.kubeletVersion}"),
+      await kubectl("blue", "get", "node/w1", "--output=jsonpath={.status.nodeInfo.kubeletVersion}"),
       `v${upgraded}`,
     );
-    await kubectl("red", "get", "configmap", "early");
-    await waitUntilServing("red");
-    assert.equal(await podsOf("edge", "hosted-blue"), others);
+    await kubectl("blue", "get", "configmap", "kept");
+    assert.equal(await podsOf("edge", "hosted-red"), others);
+    await waitForApp("blue");
+    await waitForLogs("blue");
   });
 
   it("are removed from the host cluster with their volumes", async () => {
-    await lab.up({ tenants: { red: { kubernetes: upgraded } } }, "--skip-preview");
+    const owners = ["get", "persistentvolumes", "--output=jsonpath={.items[*].spec.claimRef.namespace}"];
+    assert.match(await kubectl("edge", ...owners), /hosted-blue/);
+
+    await lab.up({ tenants: { red: {} } }, "--skip-preview");
 
     assert.equal(await kubectl("edge", "get", "namespace", "hosted-blue", "--ignore-not-found"), "");
-    await waitUntilServing("red");
+    await waitForText("the volume to be deleted", /^hosted-red$/, () => kubectl("edge", ...owners));
+    await waitForApp("red");
   });
 });
 

@@ -1,9 +1,12 @@
+import assert from "node:assert/strict";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { chooseCluster, clustersIn, type StackCluster } from "../../../cli/stack/clusters.ts";
 import { localMachines } from "../../../machines/index.ts";
+import { SshPool } from "../../../remote/pool.ts";
 import { fleetName } from "../../../stacks/components/fleet-name.ts";
+import { resolveBundle } from "../../../toolchain/index.ts";
 import { resolve } from "../../../toolchain/resolve.ts";
 import type { HostedProgram } from "../../e2e/programs/hosted/index.ts";
 import { type CommandResult, runCommand, succeed } from "../command.ts";
@@ -22,7 +25,10 @@ export class HostedLab {
     this.#stack = stack;
   }
 
-  async open(): Promise<void> {
+  /** First builds what these Kubernetes versions need, because a build would starve the running clusters. */
+  async open(...versions: readonly string[]): Promise<void> {
+    const extraImages = ["konnectivity-server", "konnectivity-agent", "podinfo", "busybox"] as const;
+    for (const version of versions) await resolveBundle(version, { extraImages });
     this.#folder = await mkdtemp(join(tmpdir(), "keelson-hosted-"));
     await rm(join(project, `Pulumi.${this.#stack}.yaml`), { force: true });
     succeed(await this.pulumi("stack", "init"));
@@ -59,39 +65,51 @@ export class HostedLab {
     return chooseCluster(this.#clusters, name);
   }
 
-  /** Runs kubectl as a cluster's administrator. Does not throw on failure. */
+  /** Runs kubectl as a cluster's administrator. Throws only if the cluster was not created. */
   async kubectl(cluster: string, ...args: readonly string[]): Promise<CommandResult> {
+    assert.ok(this.cluster(cluster).kubeconfig, `Cluster ${cluster} was not created`);
     const flags = ["--kubeconfig", join(this.#folder, cluster), "--cache-dir", join(this.#folder, "cache")];
     return runCommand(join((await resolve("kubectl")).directory, "kubectl"), [...flags, ...args]);
   }
 
-  /** The pods and warnings of all clusters, and the logs of the hosted control planes and their agents. */
+  /** The pods and warnings of all clusters, and the logs on all machines. */
   async describe(): Promise<string> {
     const parts: string[] = [];
     for (const { cluster } of this.#clusters.filter(({ kubeconfig }) => kubeconfig !== undefined)) {
-      const commands = [
-        ["get", "nodes,pods,services,persistentvolumeclaims", "--all-namespaces", "--output=wide"],
-        ["events", "--all-namespaces", "--types=Warning"],
-        ...(cluster.hosted
-          ? [["logs", "--namespace=kube-system", "--selector=k8s-app=konnectivity-agent"]]
-          : []),
-      ];
-      for (const args of commands)
-        parts.push((await this.kubectl(cluster.name, "--request-timeout=10s", ...args)).output);
+      parts.push(`=== cluster ${cluster.name}`);
+      for (const args of [
+        ["get", "nodes,pods,services,endpointslices,persistentvolumeclaims", "--output=wide"],
+        ["events", "--types=Warning"],
+      ])
+        parts.push(
+          (await this.kubectl(cluster.name, "--request-timeout=10s", ...args, "--all-namespaces")).output,
+        );
     }
-    for (const name of Object.keys(this.program.tenants)) {
-      const args = [
-        `--namespace=hosted-${name}`,
-        "--selector=app.kubernetes.io/name",
-        "--all-containers",
-        "--prefix",
-      ];
-      if (parts.length > 0) parts.push((await this.kubectl("edge", "logs", ...args)).output);
-    }
+    for (const name of await localMachines().list(fleetName("hosted", this.#stack)))
+      parts.push(`=== machine ${name}`, await logsOn(name).catch(String));
     return parts.join("\n");
   }
 
   #env(): Record<string, string> {
     return { TEST_PROGRAM: JSON.stringify(this.program) };
+  }
+}
+
+const logScript = `journalctl --unit=kubelet --lines=15 --no-pager --output=cat
+journalctl --unit=keelson-hosted-backups --lines=10 --no-pager --output=cat --quiet
+cd /var/log/pods && tail -v -n 12 hosted-*/*/*.log *_konnectivity-agent-*/*/*.log *_speaker-*/*/*.log 2>/dev/null`;
+
+/** Read over SSH, because `kubectl logs` needs the API and the tunnel whose failure they may explain. */
+async function logsOn(name: string): Promise<string> {
+  const found = await localMachines().inspect(name);
+  if (found?.status !== "running") return "It does not run";
+  const { address, port, user, privateKey, hostKey } = found.machine;
+  const pool = new SshPool();
+  try {
+    const runner = pool.get(name, { address, port, user, privateKey, hostKey });
+    const stdin = `{ ${logScript}; } | cut -c 1-300`;
+    return (await runner.run("sh -s", { stdin, signal: AbortSignal.timeout(60_000) })).stdout;
+  } finally {
+    await pool.close();
   }
 }
