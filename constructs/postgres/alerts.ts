@@ -1,4 +1,5 @@
 import type { Construct } from "constructs";
+import { didYouMean } from "../../validation/nearest.ts";
 import { Draft } from "../core/draft.ts";
 import type { Identity } from "../core/identity.ts";
 import { addAlerts, type WorkloadAlerts } from "../monitoring/alerts.ts";
@@ -17,6 +18,7 @@ export function addPostgresAlerts(
   // Only alerts that the program asks for are worth a finding.
   const isMonitored = canEvaluateRules(new Draft(scope), scope, "alerts");
   const pods = `namespace="${scope.namespace ?? ""}",pod=~"${identity.name}-[0-9]+"`;
+  checkRemoved(draft, props);
   const all = Object.entries({ ...(isMonitored && standardAlerts(pods, props)), ...props.alerts }).flatMap(
     ([name, alert]) => {
       if (alert === false) return [];
@@ -27,9 +29,21 @@ export function addPostgresAlerts(
   addAlerts(scope, draft, identity, Object.fromEntries(all));
 }
 
+function checkRemoved(draft: Draft, props: PostgresProps): void {
+  const backup = { to: "s3://any", credentials: "iam" } as const;
+  const known = Object.keys(standardAlerts("", { instances: defaultInstances, backup }));
+  for (const [name, alert] of Object.entries(props.alerts ?? {})) {
+    if (alert !== false || known.includes(name)) continue;
+    draft.report("unknown-property", `alerts.${name}`, {
+      message: `there is no standard alert of this name to remove${didYouMean(name, known)}`,
+      fix: `Use one of ${known.join(", ")}`,
+    });
+  }
+}
+
 function standardAlerts(
   pods: string,
-  { backup, instances = defaultInstances }: PostgresProps,
+  { backup, instances = defaultInstances }: Pick<PostgresProps, "backup" | "instances">,
 ): WorkloadAlerts {
   const replication = (name: string): string => `cnpg_pg_replication_${name}{${pods}}`;
   const archiver = (name: string): string => `cnpg_pg_stat_archiver_last_${name}_time{${pods}}`;

@@ -89,7 +89,7 @@ export function checkBuckets(
   }
 }
 
-function isSameArchive(one: PostgresArchive, other: PostgresArchive): boolean {
+export function isSameArchive(one: PostgresArchive, other: PostgresArchive): boolean {
   const urlOf = ({ url }: PostgresArchive): unknown => (isLate(url) ? url : url.replace(/\/+$/, ""));
   return urlOf(one) === urlOf(other) && one.endpoint === other.endpoint && one.folder === other.folder;
 }

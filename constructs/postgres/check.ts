@@ -87,7 +87,7 @@ const urlOf = (pattern: RegExp, expected: string): ReturnType<typeof satisfying>
 
 const bucket = urlOf(
   /^s3:\/\/[a-z\d][a-z\d.-]+[a-z\d](\/\S*)?$/,
-  'a URL such as "s3://backups/shop", or late()',
+  'an S3 URL whose bucket name has at least three characters, such as "s3://backups/shop", or late()',
 );
 const folder = text(/^\w[\w.-]*$/, 'a folder name without "/", such as "db-pg17"');
 const credentials = satisfying(
@@ -129,7 +129,10 @@ const schema = onDemand(() =>
           ...service,
           folder,
           keepDays: integer(1, 3650),
-          schedule: satisfying('a cron expression with five fields, such as "0 2 * * *"', isSchedule),
+          schedule: satisfying(
+            'a cron expression with five fields and weekdays from 0 to 6, such as "0 2 * * *"',
+            isSchedule,
+          ),
         },
       ),
       restore: objectLiteral(

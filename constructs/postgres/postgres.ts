@@ -17,6 +17,7 @@ import { podMonitorOf } from "../workloads/base/metrics.ts";
 import { addPostgresAlerts } from "./alerts.ts";
 import { archiveOf, objectStoreOf, scheduledBackupOf, sourceOf } from "./backup.ts";
 import { checkBuckets, checkRestore } from "./check-backup.ts";
+import { checkServiceNames, checkSharedFolder } from "./check-neighbours.ts";
 import { checkCluster, checkPostgres } from "./check.ts";
 import { clusterOf, defaultDatabase } from "./cluster.ts";
 import { metricsPort, networkPolicyOf, podSelectorOf, postgresPort } from "./network.ts";
@@ -162,6 +163,15 @@ export class Postgres extends Construct implements AppReference {
     checkCluster(late, props, profileOf(this));
     checkBuckets(late, this, props);
     const isRendered = this.node.children.length > 0;
+    if (isRendered) {
+      const all = this.node.root.node.findAll();
+      checkSharedFolder(
+        late,
+        this,
+        all.filter((each) => each instanceof Postgres),
+      );
+      checkServiceNames(late, this, all);
+    }
     for (const [id, patch] of Object.entries(props.patch ?? {})) {
       if (!isRendered || patch === undefined || this.node.tryFindChild(id) !== undefined) continue;
       late.report("patch-target-missing", `patch.${id}`, {

@@ -13,7 +13,7 @@ import {
 import { render } from "../../constructs/testing/index.ts";
 import { lateValue } from "../../constructs/values/late.ts";
 import { at, listAt } from "../../constructs/values/manifest-fields.ts";
-import { newChart } from "../support/constructs.ts";
+import { newChart, webService } from "../support/constructs.ts";
 
 type Changes = Partial<Omit<PostgresProps, "storageClass">>;
 
@@ -165,7 +165,16 @@ describe("Postgres", () => {
         });
       });
 
-      assert.deepEqual(new Set(found), new Set(["config-unreadable uses.db"]));
+      assert.deepEqual(found, ["config-unreadable uses.db"]);
+    });
+
+    it("reports a path, which the operator's URL cannot take", () => {
+      const found = findingsFor((chart) => {
+        const db = new Postgres(chart, "db", base);
+        new Worker(chart, "mailer", { image, uses: { db: { service: db, path: "/other" } } });
+      });
+
+      assert.deepEqual(found, ["invalid-value uses.db.path"]);
     });
   });
 
@@ -335,6 +344,7 @@ describe("Postgres", () => {
       ["invalid-value restore.from.folder", { restore: { from: { ...from, folder: "a/b" } } }],
       ["part-missing alerts", { alerts: { Busy: { when: "up", summary: "Busy" } } }],
       ["invalid-value alerts.Busy", { alerts: { Busy: null } }],
+      ["unknown-property alerts.PostgresDwn", { alerts: { PostgresDwn: false, PostgresBackupOld: false } }],
       ["patch-target-missing patch.objectStore", { patch: { objectStore: { spec: {} } } }],
     ];
     for (const [index, [expected, props]] of rows.entries()) {
@@ -361,6 +371,27 @@ describe("Postgres", () => {
         assert.deepEqual(found, [`invalid-value ${path}`]);
       });
     }
+
+    it("reports the second of two databases that share a backup folder", () => {
+      const found = findingsFor((chart) => {
+        const other = new Chart(chart.node.root, "other", { namespace: "other" });
+        new Postgres(chart, "db", { ...base, backup });
+        new Postgres(chart, "orders", { ...base, backup });
+        new Postgres(other, "db", { ...base, backup: { ...backup, to: `${backup.to}/` } });
+      });
+
+      assert.deepEqual(found, ["invalid-value backup.folder"]);
+    });
+
+    it("reports a Service of the app that has the name of one of the operator's", () => {
+      const found = findingsFor((chart) => {
+        new Postgres(chart, "db", base);
+        webService({ name: "db-rw" }, chart);
+        webService({ name: "db-ro" }, new Chart(chart.node.root, "other", { namespace: "other" }));
+      });
+
+      assert.deepEqual(found, ["duplicate-object name"]);
+    });
 
     it("reports credentials that lack a key", () => {
       const found = findingsFor((chart) => {

@@ -70,6 +70,12 @@ function checkPort(
   const { service, port, ...rest } = target;
   checkProperties(draft, path, rest, more);
   if (!isServiceReference(service)) return;
+  if ("variables" in service && rest["path"] !== undefined && rest["scheme"] === undefined) {
+    draft.report("invalid-value", `${path}.path`, {
+      message: `"${service.name}" provides its own URL, to which no path is added`,
+      fix: "Remove path",
+    });
+  }
   const names = Object.keys(service.ports ?? {});
   if (port === undefined || names.includes(port as string)) return;
   draft.report("port-missing", `${path}.port`, {

@@ -8,6 +8,7 @@ import type { ApplicationProps } from "./recipe.ts";
 
 /** Reports references to missing ConfigMap or Secret keys, and to objects in another namespace. */
 export function checkConfigReferences(draft: Draft, props: ApplicationProps, own: string | undefined): void {
+  const misplaced = new Set<string>();
   for (const { fieldPath, source, key, isVariable } of sourcesOf(props)) {
     const { kind, objectName, namespace, keys } = source;
     if (kind === "csi" && isVariable) {
@@ -22,10 +23,14 @@ export function checkConfigReferences(draft: Draft, props: ApplicationProps, own
         fix: `Use one of ${keys.join(", ")}`,
       });
     }
-    if (namespace !== undefined && namespace !== own) {
+    if (namespace !== undefined && namespace !== own && !misplaced.has(fieldPath)) {
+      // A dependency may provide several variables from one Secret.
+      misplaced.add(fieldPath);
       draft.report("config-unreadable", fieldPath, {
         message: `"${objectName}" is in namespace "${namespace}", but pods can read ConfigMaps and Secrets only from their own namespace`,
-        fix: "Create it in a chart with the workload's namespace",
+        fix: /(^|\.)uses\.[^.]+$/.test(fieldPath)
+          ? "It has this dependency's credentials. Declare the workload in the dependency's namespace"
+          : "Create it in a chart with the workload's namespace",
       });
     }
   }
