@@ -1,4 +1,5 @@
 import type { Problem } from "../../errors.ts";
+import { isOtlpEndpoint, otlpEndpointForm } from "../../validation/otlp-endpoint.ts";
 import { list, number, object, record, satisfying, text } from "../../validation/schema.ts";
 import { invalid } from "../../validation/validate.ts";
 import { rejectBoth, type ValidationScope } from "../add-on.ts";
@@ -26,16 +27,9 @@ export interface TracesOptions<Secret> {
   readonly clients?: readonly string[];
 }
 
-// The rejected URL stays out of the message, because it may contain a password.
-const endpoint = satisfying(
-  'an http or https URL without credentials, a query or "/v1/traces", such as "https://otlp.example.com"',
-  (value) =>
-    typeof value === "string" &&
-    /^https?:\/\/[^\s@?#$]+$/.test(value) &&
-    URL.canParse(value) &&
-    !/\/v1\/traces\/?$/.test(value),
-  { secret: true },
-);
+const endpoint = satisfying(`${otlpEndpointForm}, such as "https://otlp.example.com"`, isOtlpEndpoint, {
+  secret: true,
+});
 
 export const tracesSchema = object(
   {},

@@ -162,6 +162,19 @@ describe("A workload's traces", () => {
       { endpoint: collector.endpoint },
       "invalid-value traces",
     ],
+    [
+      "an endpoint with a password",
+      true,
+      { endpoint: "http://me:word@collector:4318" },
+      "invalid-value traces",
+    ],
+    [
+      "an endpoint with the path of spans",
+      true,
+      { endpoint: "http://collector/v1/traces" },
+      "invalid-value traces",
+    ],
+    ["a percentage in the profile", true, { ...collector, sample: 5 }, "invalid-value traces"],
     ["an endpoint without a scheme", true, { endpoint: "collector:4318" }, "invalid-value traces"],
   ] as const) {
     it(`report ${name}`, () => {

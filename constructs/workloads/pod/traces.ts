@@ -1,4 +1,5 @@
 import type { TracesProfile } from "../../../clusters/profile.ts";
+import { isOtlpEndpoint, otlpEndpointForm } from "../../../validation/otlp-endpoint.ts";
 import { dependingOn, number, object, onDemand, oneOf, satisfying } from "../../../validation/schema.ts";
 import { check } from "../../core/check.ts";
 import type { Draft } from "../../core/draft.ts";
@@ -42,6 +43,12 @@ export function planSpanExport(
     traces === true ? {} : traces;
   const endpoint = endpointOf(draft, collector, protocol);
   if (endpoint === undefined) return undefined;
+  if (!(sample >= 0 && sample <= 1)) {
+    draft.report("invalid-value", "traces", {
+      message: "the cluster profile's traces.sample is not a number from 0 to 1",
+      fix: "Set traces.sample in the profile to the fraction of traces to keep, such as 0.1",
+    });
+  }
   const env = {
     ...resourceVariables(identity, image),
     OTEL_EXPORTER_OTLP_ENDPOINT: endpoint,
@@ -74,9 +81,9 @@ function endpointOf(
 ): string | undefined {
   const [key, port] = protocol === "grpc" ? (["grpcEndpoint", 4317] as const) : (["endpoint", 4318] as const);
   const endpoint = collector[key];
-  if (endpoint !== undefined && /^https?:\/\//.test(endpoint) && URL.canParse(endpoint)) return endpoint;
+  if (isOtlpEndpoint(endpoint)) return endpoint;
   draft.report("invalid-value", "traces", {
-    message: `the cluster profile's traces.${key} is not an http or https URL`,
+    message: `the cluster profile's traces.${key} is not ${otlpEndpointForm}`,
     fix: `Set traces.${key} in the profile, such as "http://collector.otel:${port}"`,
   });
   return undefined;
