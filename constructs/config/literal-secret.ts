@@ -2,7 +2,13 @@ import type { Draft } from "../core/draft.ts";
 import { isSecret, looksSecret, secretArgumentText, secretArgumentIndexes } from "../core/secret-patterns.ts";
 
 /** Reports a plaintext secret in a manifest, where it is visible to every reader and stays in version control. */
-export function checkLiteralSecret(draft: Draft, fieldPath: string, name: string, value: unknown): void {
+export function checkLiteralSecret(
+  draft: Draft,
+  fieldPath: string,
+  name: string,
+  value: unknown,
+  fix = useSecret,
+): void {
   if (typeof value !== "string") return;
   const code = isSecret(name, value)
     ? "literal-secret"
@@ -23,4 +29,5 @@ const messages = {
   "literal-secret": "the value is a plaintext secret, which anyone who can read the object can see",
   "secret-suspected": "the value looks like a plaintext secret, which anyone who can read the object can see",
 } as const;
-const fix = "Use value(key) of a SecretRef, StoredSecret or Secret, or lateSecret() in a Pulumi program";
+const useSecret =
+  "Use value(key) of a SecretRef, StoredSecret or Secret, or lateSecret() in a Pulumi program";

@@ -140,6 +140,9 @@ const optionValue = satisfying(
   { secret: true },
 );
 
+const passSecrets =
+  'Pass secrets with env or files, such as env: { AWS_SECRET_ACCESS_KEY: secret.value("key") }';
+
 function checkShared(draft: Draft, props: DataJobProps, managed: Readonly<Record<string, string>>): void {
   const { mainClass, metrics, config } = props;
   if (mainClass !== undefined) check(draft, "mainClass", mainClass, className);
@@ -148,8 +151,9 @@ function checkShared(draft: Draft, props: DataJobProps, managed: Readonly<Record
   if (!isPlainObject(config)) return;
   for (const [key, value] of Object.entries(config)) {
     const path = `config.${key}`;
-    check(draft, path, value, optionValue, { fix: "Use a plain value. Pass secrets with env or files" });
-    checkLiteralSecret(draft, path, key, value);
+    check(draft, path, value, optionValue, { fix: `Use a plain value. ${passSecrets}` });
+    // Hadoop's options separate their words with dots, as in fs.s3a.secret.key.
+    checkLiteralSecret(draft, path, key.replace(/\.key$/, "-key"), value, passSecrets);
     if (!Object.hasOwn(managed, key)) continue;
     draft.report("invalid-value", path, {
       message: "keelson or the operator sets this option",

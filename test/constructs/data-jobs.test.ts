@@ -213,6 +213,10 @@ describe("SparkJob", () => {
     [{ size: "large" }, "unknown-property size"],
     [{ config: { "spark.executor.memory": "4g" } }, "invalid-value config.spark.executor.memory"],
     [{ config: { "spark.a": {} } }, "invalid-value config.spark.a"],
+    [
+      { config: { "spark.hadoop.fs.s3a.secret.key": "abcdefgh" } },
+      "secret-suspected config.spark.hadoop.fs.s3a.secret.key",
+    ],
     [{ metrics: { port: 1 } }, "invalid-value metrics"],
     [{ name: "a".repeat(57) }, "invalid-name name"],
   ];

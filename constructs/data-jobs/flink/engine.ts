@@ -9,7 +9,10 @@ import { checkState } from "./state.ts";
 const schema = onDemand(() =>
   someProperties(
     {
-      version: text(/^(1\.(1[7-9]|20)|[2-9]\.\d+)$/, 'a minor version of Flink from 1.17 on, such as "1.20"'),
+      version: text(
+        /^(1\.(1[7-9]|20)|[2-9]\.\d+)$/,
+        'a minor version of Flink from 1.17 to 1.20, or from 2.0 on, such as "1.20"',
+      ),
       jar: text(/^\/\S+\.jar$/, 'the absolute path of a JAR, such as "/app/clicks.jar"'),
     },
     {
