@@ -1,6 +1,6 @@
 import { Chart } from "cdk8s";
 import type { Construct } from "constructs";
-import { onDemand, oneOf, record, text } from "../../validation/schema.ts";
+import { onDemand, oneOf, record, type Schema, text } from "../../validation/schema.ts";
 import { check, checkIsObject, integer, objectLiteral } from "../core/check.ts";
 import type { Draft } from "../core/draft.ts";
 import type { Identity } from "../core/identity.ts";
@@ -27,20 +27,37 @@ export interface WorkloadAlert {
   readonly forMinutes?: number;
   /** The value of the alert's `severity` label. @default "critical" */
   readonly severity?: "critical" | "warning";
+  /** More labels, by which Alertmanager can route the alert, such as `{ team: "shop" }`. @default {} */
+  readonly labels?: Readonly<Record<string, string>>;
+  /** More annotations for the notification, such as `runbook_url`. @default {} */
+  readonly annotations?: Readonly<Record<string, string>>;
 }
 
 /** A workload's alerts by name. */
 export type WorkloadAlerts = Readonly<Record<string, WorkloadAlert>>;
 
+const template = (): Schema =>
+  text(/^(?=.*\S)(?!.*\{\{(?!.*\}\}))/s, 'a text that is not empty and closes each "{{"');
+const templatesBut = (...own: readonly string[]): Schema =>
+  record(
+    text(
+      new RegExp(`^(?!__|(${own.join("|")})$)[A-Za-z_]\\w*$`),
+      `a name of letters, digits and underscores, other than ${own.join(", ")}`,
+    ),
+    template(),
+  );
+
 const alertsSchema = onDemand(() =>
   record(
     text(/^[A-Za-z_]\w*$/, 'an alert name such as "QueueLong"'),
     objectLiteral(
+      { when: querySchema, summary: template() },
       {
-        when: querySchema,
-        summary: text(/^(?=.*\S)(?!.*\{\{(?!.*\}\}))/s, 'a text that is not empty and closes each "{{"'),
+        forMinutes: integer(0, 10_080),
+        severity: oneOf("critical", "warning"),
+        labels: templatesBut("alertname", "namespace", "app", "severity"),
+        annotations: templatesBut("summary"),
       },
-      { forMinutes: integer(0, 10_080), severity: oneOf("critical", "warning") },
     ),
   ),
 );
@@ -60,12 +77,12 @@ export function addAlerts(
   // An operator's pods have no controller in the construct, and are usually named after its custom resource.
   const pods = podSelector(scope) ?? `namespace="${namespace}",pod=~"${owner.name}-.+"`;
   const rules = Object.entries(alerts).map(
-    ([alert, { when, summary, forMinutes = 5, severity = "critical" }]) => ({
+    ([alert, { when, summary, forMinutes = 5, severity = "critical", labels, annotations }]) => ({
       alert,
       expr: expressionOf(when, pods),
       for: `${forMinutes}m`,
-      labels: { namespace, app: owner.name, severity },
-      annotations: { summary },
+      labels: { ...labels, namespace, app: owner.name, severity },
+      annotations: { ...annotations, summary },
     }),
   );
   addRules(scope, "alerts", owner, rules);

@@ -81,6 +81,14 @@ describe("alerts", () => {
     ]);
   });
 
+  it("have the program's labels and annotations too", () => {
+    const more = { labels: { team: "shop" }, annotations: { runbook_url: "https://example.com/queue" } };
+
+    const app = shop((chart) => webService({ alerts: { QueueLong: { ...queueLong, ...more } } }, chart));
+
+    assert.partialDeepStrictEqual(rulesIn(app, "web-alerts"), [more]);
+  });
+
   it("become a PrometheusRule with the labels that the Prometheus Operator selects", () => {
     const alerts = { QueueLong: { ...queueLong, forMinutes: 0, severity: "warning" } };
 
@@ -161,6 +169,11 @@ describe("alerts", () => {
     [{ A: { ...queueLong, summary: "{{ $value }} of {{ $labels.pod" } }, "invalid-value alerts.A.summary"],
     [{ A: { when: "up" } }, "invalid-value alerts.A.summary"],
     [{ A: { ...queueLong, forMinutes: 0.5 } }, "invalid-value alerts.A.forMinutes"],
+    [{ A: { ...queueLong, labels: { app: "other" } } }, "invalid-value alerts.A.labels.app"],
+    [
+      { A: { ...queueLong, annotations: { "run-book": "x" } } },
+      "invalid-value alerts.A.annotations.run-book",
+    ],
     [{ A: { ...queueLong, for: "5m" } }, "unknown-property alerts.A.for"],
   ];
   for (const [alerts, expected] of invalid) {
@@ -258,6 +271,14 @@ describe("slo", () => {
       assert.deepEqual(findings(shop((chart) => route(chart, { slo }), profile)), [expected]);
     });
   }
+
+  it("tells the owner of a gateway to name its implementation", () => {
+    const profile = { ...platform, gateway: { name: "edge", namespace: "infra" } };
+
+    const app = shop((chart) => route(chart, { slo }), profile);
+
+    assert.match(app.findings[0]?.fix ?? "", /add implementation: "traefik"/);
+  });
 });
 
 describe("Dashboard", () => {

@@ -39,6 +39,14 @@ export function observeRoute(
 
 function isMeasured(draft: Draft, route: Construct): boolean {
   const { gateway, monitoring } = profileOf(route);
+  if (gateway !== undefined && gateway.implementation === undefined) {
+    draft.report("route-unsupported", "slo", {
+      message:
+        "an SLO is measured with Traefik's metrics per route, but the profile does not name the gateway's proxy",
+      fix: 'If it is Traefik, add implementation: "traefik" to the profile\'s gateway. Otherwise remove the slo property',
+    });
+    return false;
+  }
   if (gateway?.implementation !== "traefik" || (gateway.next ?? gateway).implementation !== "traefik") {
     draft.report("route-unsupported", "slo", {
       message: "an SLO is measured with Traefik's metrics per route, but another proxy serves this route",
