@@ -109,7 +109,12 @@ export function oneOf<const T extends string | number>(...values: readonly T[]):
   const choices = values.map((value) => JSON.stringify(value)).join(", ");
   const { error } = expecting(values.length === 1 ? choices : `one of ${choices}`);
   const suggest = (input: unknown): string =>
-    typeof input === "string" ? didYouMean(input, values.map(String)) : "";
+    typeof input === "string"
+      ? didYouMean(
+          input,
+          values.filter((value) => typeof value === "string"),
+        )
+      : "";
   return z.literal(values, { error: (issue) => error(issue) + suggest(issue.input) });
 }
 

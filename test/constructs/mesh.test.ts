@@ -387,6 +387,15 @@ describe("The findings about mtls and resilience", () => {
     });
   }
 
+  it("name a mesh that keelson does not know", () => {
+    const { findings } = shop(
+      { mesh: "Istio" as never },
+      (chart) => new Worker(chart, "api", { image, mtls: true }),
+    );
+
+    assert.match(findings[0]?.message ?? "", /has the unknown mesh "Istio"/);
+  });
+
   it("say what to install, and which port is free", () => {
     const { findings } = shop({ gateway: { ...gateway, services: { "shop/cart": 9001 } } }, (chart) => {
       new WebService(chart, "api", {

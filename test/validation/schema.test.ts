@@ -87,6 +87,12 @@ describe("input validation", () => {
     assert.deepEqual(lines(record(name, flag), new Unresolved()), ["id: expected true or false, but got 1"]);
   });
 
+  it("does not suggest a string for a choice of numbers", () => {
+    assert.deepEqual(lines(object({ version: oneOf(16, 17) }, {}), { version: "17" }, "db"), [
+      'db.version: expected one of 16, 17, but got "17"',
+    ]);
+  });
+
   it("keeps secrets out of messages", () => {
     const login = object({ password: text(/^\S+$/, "one word", { secret: true }) }, {}, { secret: true });
 

@@ -3,7 +3,7 @@ import type { Profile } from "../../../clusters/profile.ts";
 import { isRecord } from "../../../validation/is-record.ts";
 import { gatewayNamespace } from "../../../validation/platform-constants.ts";
 import { flag } from "../../../validation/schema.ts";
-import { check } from "../../core/check.ts";
+import { check, show } from "../../core/check.ts";
 import type { Draft } from "../../core/draft.ts";
 import type { Caller, CallerReference } from "../access.ts";
 import { type Callers, mayTunnel } from "./connections.ts";
@@ -24,12 +24,16 @@ export interface Subject {
 }
 
 /** Validates `mtls`, and checks that the cluster has a mesh. */
-export function checkMtls(draft: Draft, mtls: unknown, { namespace, isExposed, mesh }: Subject): void {
+export function checkMtls(
+  draft: Draft,
+  mtls: unknown,
+  { namespace, isExposed, mesh, profile }: Subject,
+): void {
   if (mtls === undefined || !check(draft, "mtls", mtls, flag, { code: "wrong-type" }) || mtls === false)
     return;
   if (mesh === undefined) {
     draft.report("mesh-missing", "mtls", {
-      message: "mutual TLS needs a service mesh, but the cluster profile has none",
+      message: `mutual TLS needs a service mesh, but the cluster profile has ${profile.mesh === undefined ? "none" : `the unknown mesh ${show(profile.mesh)}`}`,
       fix: 'Install Istio or Linkerd, for example with HelmChart, and set mesh: "istio" or mesh: "linkerd" in the cluster\'s `profile` property (or useProfile)',
     });
   }
@@ -62,7 +66,7 @@ export function checkServiceResilience(draft: Draft, resilience: unknown, subjec
   if (scheme !== "http") {
     draft.report("invalid-value", "resilience", {
       message: "resilience applies to plain HTTP requests, but the main port is not named http",
-      fix: "Set port to a number, or remove resilience",
+      fix: "If the service speaks plain HTTP, set port to a number. For gRPC, TLS or another protocol, remove resilience",
     });
     return;
   }
