@@ -14,7 +14,7 @@ const edge = new BareMetalCluster("edge", {
     gateway: true,
     certificates: true,
     storage: true,
-    monitoring: true,
+    monitoring: { retentionDays: 30 },
     traces: { sample: 0.1 },
     postgres: true,
   },
@@ -24,9 +24,10 @@ const edge = new BareMetalCluster("edge", {
 
 new Workload("shop", {
   clusters: [edge],
+  engine: "set",
   app: (chart) => {
     useDefaults(chart, { traces: true, health: { ready: "/readyz" } });
-    // An existing Secret with the keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.
+    // Create this Secret yourself, with the keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.
     const credentials = new SecretRef("bucket");
 
     const db = new Postgres(chart, "db", {
