@@ -1,9 +1,9 @@
 import { openClient, openOperation } from "../../bootstrap/index.ts";
-import { isRecord } from "../../validation/is-record.ts";
 import { accessTo } from "./access.ts";
 import type { KubeClient } from "../../kube/client.ts";
 import { hasStatus } from "../../kube/errors.ts";
 import type { KubeObject } from "../../kube/object.ts";
+import { formerManagers } from "../../kube/pulumi-managers.ts";
 import { ResourcePaths } from "../../kube/resource-paths.ts";
 import { chooseCluster, clustersIn, resourcesIn } from "./clusters.ts";
 import type { OpenStack } from "./open-stack.ts";
@@ -12,19 +12,6 @@ import { withPool } from "./with-pool.ts";
 const cleanupMs = 30_000;
 const rerunAdvice =
   "If this cluster's resources failed, run the same command again. A plain `pulumi up` cannot take over the remaining objects.";
-
-interface ManagedFields {
-  readonly manager?: string;
-  readonly fieldsV1?: unknown;
-}
-
-type Live = KubeObject & {
-  readonly metadata: {
-    readonly uid?: string;
-    readonly resourceVersion?: string;
-    readonly managedFields?: readonly ManagedFields[];
-  };
-};
 
 /**
  * Runs the update in which a stack takes over a cluster whose state was lost, and returns its exit code. Pulumi gives
@@ -93,7 +80,9 @@ async function dropFrom(
   outputs: unknown,
   signal: AbortSignal,
 ): Promise<void> {
-  const { __fieldManager: own, ...recorded } = (outputs ?? {}) as Live & { readonly __fieldManager?: string };
+  const { __fieldManager: own, ...recorded } = (outputs ?? {}) as KubeObject & {
+    readonly __fieldManager?: string;
+  };
   if (own === undefined || (await paths.find(recorded.apiVersion, recorded.kind, signal)) === undefined)
     return;
   const path = await paths.of(recorded, signal);
@@ -101,30 +90,11 @@ async function dropFrom(
     uid,
     resourceVersion,
     managedFields = [],
-  } = (await client.find<Live>(path, { signal }))?.metadata ?? {};
-  const kept = withoutFormerManagers(managedFields, own);
+  } = (await client.find<KubeObject>(path, { signal }))?.metadata ?? {};
+  const former = formerManagers(managedFields, own);
+  const kept = managedFields.filter(({ manager }) => !former.includes(manager));
   // A different UID means that the resource is in another cluster of the stack.
   if (uid !== recorded.metadata.uid || kept.length === managedFields.length) return;
   const body = { metadata: { resourceVersion, managedFields: kept } };
   await client.request({ method: "PATCH", path, contentType: "application/merge-patch+json", body, signal });
-}
-
-/** Removes other Pulumi field managers that share a field with `own`. One that shares none is another stack's patch. */
-export function withoutFormerManagers(
-  entries: readonly ManagedFields[],
-  own: string,
-): readonly ManagedFields[] {
-  const owned = entries.find(({ manager }) => manager === own)?.fieldsV1;
-  return entries.filter(
-    ({ manager = "", fieldsV1 }) =>
-      manager === own || !/^pulumi-kubernetes-[0-9a-f]{8}$/.test(manager) || !overlaps(fieldsV1, owned),
-  );
-}
-
-function overlaps(one: unknown, other: unknown): boolean {
-  if (!isRecord(one) || !isRecord(other)) return false;
-  // Every manager that sets a field inside a list item also owns "." and the item's key.
-  const keys = Object.keys(one).filter((key) => key !== "." && key !== "f:name");
-  if (Object.keys(one).length === 0) return Object.keys(other).length === 0;
-  return keys.some((key) => overlaps(one[key], other[key]));
 }

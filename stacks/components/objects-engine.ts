@@ -12,7 +12,7 @@ import { type Cluster, crdDependencies } from "../cluster/cluster.ts";
 import { outlivesCluster } from "../cluster/traits.ts";
 import { ChartHooks, type HookResource } from "./helm/chart-hooks.ts";
 import { isChartHook } from "./helm/hook-order.ts";
-import { takeOverFromHelm } from "./helm/live-objects.ts";
+import { takeOverFields } from "./helm/live-objects.ts";
 import type { RenderedSet, SetRegistration } from "./set-engine.ts";
 import type { StartedRun } from "./started-run.ts";
 
@@ -64,7 +64,7 @@ export function registerObjects(
     const hook = isChartHook(object) ? hooks?.resourceOf(name, object, inputs) : undefined;
     const register = (final: HookResource): KubernetesObject => {
       const resource = new KubernetesObject(name, final.inputs, { ...options, ...final.options });
-      takeOverFromHelm(cluster, object, resource);
+      takeOverFields(cluster, object, resource);
       return resource;
     };
     made.push(hook === undefined ? register({ inputs, options }) : undefined);

@@ -20,10 +20,13 @@ export class KubernetesObject extends pulumi.CustomResource {
   declare readonly spec: pulumi.Output<Readonly<Record<string, unknown>> | undefined>;
   /** The live status. */
   declare readonly status: pulumi.Output<unknown>;
+  /** The name under which the provider applies the object. */
+  declare readonly __fieldManager: pulumi.Output<string | undefined>;
 
   constructor(name: string, object: ObjectInputs, options: pulumi.CustomResourceOptions) {
     const secrets = isSecret(object) ? ["data", "stringData"] : [];
-    const inputs: Record<string, unknown> = { spec: undefined, status: undefined, ...withoutNulls(object) };
+    const outputs = { spec: undefined, status: undefined, __fieldManager: undefined };
+    const inputs: Record<string, unknown> = { ...outputs, ...withoutNulls(object) };
     for (const key of secrets) if (key in inputs) inputs[key] = pulumi.secret(inputs[key]);
     super(typeOf(object), name, inputs, {
       ...options,

@@ -3,7 +3,7 @@ import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { runCommand } from "../support/command.ts";
 import { sourcesOf } from "../support/commit-sources.ts";
-import { dataIn } from "../support/data/controllers.ts";
+import { dataIn, installPostgres, list } from "../support/data/controllers.ts";
 import type { Item, Program } from "../support/data/program.ts";
 import { programFolder, RealStack } from "../support/data/real-stack.ts";
 import { dataScenarios, shop } from "../support/data/scenarios.ts";
@@ -45,6 +45,30 @@ describeLong("App data, with Pulumi and a real API server", () => {
       assert.match(removed.output, /Database shop\/db.* PersistentVolumeClaim shop\/db-1/u);
       assert.deepEqual(await dataIn(stack.client), before);
     });
+
+    it(`stays with a Postgres that the "${engine}" engine removes, until it says whenDeleted: "Delete"`, async () => {
+      const db: Item = { name: "db", kind: "postgres" };
+      const deploy = async (...items: readonly Item[]): Promise<readonly number[]> => {
+        const { isOk, output } = await stack.up(
+          shop({ engine, items: [{ name: "settings", kind: "settings" }, ...items] }),
+        );
+        assert.ok(isOk, output);
+        const kinds = ["postgres", "claims", "objectStores", "scheduledBackups"] as const;
+        return await Promise.all(kinds.map(async (kind) => (await list(stack.client, kind)).length));
+      };
+      await installPostgres(stack.client);
+      assert.deepEqual(await deploy(db), [1, 1, 1, 1]);
+      const before = await dataIn(stack.client);
+
+      assert.deepEqual(await deploy(), [1, 1, 1, 0]);
+      assert.deepEqual(await deploy(db), [1, 1, 1, 1]);
+      assert.ok((await stack.destroy()).isOk);
+      assert.deepEqual(await deploy(db), [1, 1, 1, 1]);
+      assert.deepEqual(await deploy({ ...db, whenDeleted: "Delete" }), [1, 1, 1, 1]);
+      assert.deepEqual(await dataIn(stack.client), before);
+
+      assert.deepEqual(await deploy(), [0, 0, 0, 0]);
+    }).timeout(600_000);
   }
 
   it("is protected in an inline program of the Automation API", async () => {

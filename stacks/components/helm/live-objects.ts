@@ -5,6 +5,7 @@ import { isKept } from "../../../delivery/retention.ts";
 import { deleteHook } from "../../../delivery/run-hooks.ts";
 import type { Session } from "../../../delivery/session.ts";
 import type { KubeObject } from "../../../kube/object.ts";
+import { formerManagers } from "../../../kube/pulumi-managers.ts";
 import type { KubernetesObject } from "../../objects/kubernetes-object.ts";
 import { findLive } from "../../../delivery/live-state.ts";
 import type { Cluster } from "../../cluster/cluster.ts";
@@ -29,21 +30,30 @@ export async function deleteHooks(cluster: Cluster, hooks: readonly OrderedObjec
 }
 
 /**
- * Removes Helm's field manager from an object once Pulumi has applied it. Otherwise both own its fields, and Pulumi can
- * neither change nor remove them.
+ * Removes the field manager of Helm, or of an earlier resource that retained the object, once Pulumi has applied it.
+ * Otherwise both own its fields, and Pulumi can neither change nor remove them.
  */
-export function takeOverFromHelm(cluster: Cluster, object: OrderedObject, resource: KubernetesObject): void {
-  if (pulumi.runtime.isDryRun() || helmReleaseOf(object) === "") return;
-  const takeOver = async (metadata: unknown): Promise<void> => {
+export function takeOverFields(cluster: Cluster, object: OrderedObject, resource: KubernetesObject): void {
+  const isFromChart = helmReleaseOf(object) !== "";
+  if (pulumi.runtime.isDryRun() || !(isFromChart || isKept(object))) return;
+  const takeOver = async ([metadata, own]: readonly [unknown, string | undefined]): Promise<void> => {
     const { managedFields = [] } = (metadata ?? {}) as Partial<KubeObject["metadata"]>;
-    if (!managedFields.some(({ manager }) => manager === "helm")) return;
-    // The state lists that manager until the object is next updated or refreshed, so this may be a repetition.
-    await forEachLive(cluster, [object], (session, live) => dropManagers(session, live, ["helm"])).catch(
+    const hasHelm = isFromChart && managedFields.some(({ manager }) => manager === "helm");
+    const former = [
+      ...(hasHelm ? ["helm"] : []),
+      ...(isKept(object) ? formerManagers(managedFields, own ?? "") : []),
+    ];
+    if (former.length === 0) return;
+    // The state lists those managers until the object is next updated or refreshed, so this may be a repetition.
+    await forEachLive(cluster, [object], (session, live) => dropManagers(session, live, former)).catch(
       ignoreUnreachable,
     );
   };
   // Pulumi itself reports a resource that fails.
-  void promiseOf(resource.metadata).then(takeOver, () => undefined);
+  void Promise.all([promiseOf(resource.metadata), promiseOf(resource.__fieldManager)]).then(
+    takeOver,
+    () => undefined,
+  );
 }
 
 async function forEachLive<Result>(

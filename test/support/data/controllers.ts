@@ -1,4 +1,4 @@
-import { text } from "../../../delivery/fields.ts";
+import { text, valueIn } from "../../../delivery/fields.ts";
 import type { TargetCluster } from "../../../delivery/index.ts";
 import { hasStatus } from "../../../kube/errors.ts";
 import type { KubeObject } from "../../../kube/object.ts";
@@ -11,6 +11,10 @@ const paths = {
   claims: "/api/v1/persistentvolumeclaims",
   statefulSets: "/apis/apps/v1/statefulsets",
   databases: "/apis/db.example.org/v1/databases",
+  postgres: "/apis/postgresql.cnpg.io/v1/clusters",
+  objectStores: "/apis/barmancloud.cnpg.io/v1/objectstores",
+  scheduledBackups: "/apis/postgresql.cnpg.io/v1/scheduledbackups",
+  networkPolicies: "/apis/networking.k8s.io/v1/networkpolicies",
   widgets: "/apis/example.org/v1/widgets",
   configMaps: "/api/v1/configmaps",
   crds: "/apis/apiextensions.k8s.io/v1/customresourcedefinitions",
@@ -31,11 +35,22 @@ export async function dataIn(client: Client): Promise<ReadonlyMap<string, string
 }
 
 /** Installs the CRD of the database operator, which no program declares. */
-export async function installDatabases(client: Client): Promise<void> {
+export function installDatabases(client: Client): Promise<void> {
+  return installKind(client, "db.example.org", "Database");
+}
+
+/** Installs the kinds that `Postgres` renders, without their schemas. */
+export async function installPostgres(client: Client): Promise<void> {
+  await installKind(client, "postgresql.cnpg.io", "Cluster");
+  await installKind(client, "postgresql.cnpg.io", "ScheduledBackup");
+  await installKind(client, "barmancloud.cnpg.io", "ObjectStore");
+}
+
+async function installKind(client: Client, group: string, kind: string): Promise<void> {
   const crd = widgetDefinition();
-  const names = { kind: "Database", plural: "databases" };
-  const spec = { ...(crd["spec"] as object), group: "db.example.org", names };
-  await create(client, paths.crds, { ...crd, metadata: { name: "databases.db.example.org" }, spec });
+  const plural = `${kind.toLowerCase()}s`;
+  const spec = { ...(crd["spec"] as object), group, names: { kind, plural } };
+  await create(client, paths.crds, { ...crd, metadata: { name: `${plural}.${group}` }, spec });
 }
 
 /** Runs one pass of the StatefulSet controller, a database operator and a user who creates Widgets. */
@@ -50,7 +65,7 @@ export async function createData(client: Client): Promise<void> {
       owns,
     );
   }
-  for (const database of await list(client, "databases"))
+  for (const database of await databases(client))
     await ensureClaim(client, `${database.metadata.name}-1`, database, true);
   const theirs = {
     apiVersion: "example.org/v1",
@@ -65,7 +80,7 @@ export async function createData(client: Client): Promise<void> {
 export async function collectGarbage(client: Client): Promise<void> {
   // Claims first: an owner is always older than its claim.
   const claims = await all(client, paths.claims);
-  const owners = [...(await list(client, "statefulSets")), ...(await list(client, "databases"))];
+  const owners = [...(await list(client, "statefulSets")), ...(await databases(client))];
   for (const { metadata } of claims) {
     const path = `/api/v1/namespaces/${metadata.namespace ?? ""}/persistentvolumeclaims/${metadata.name}`;
     const isOrphan = metadata.ownerReferences?.some(
@@ -95,6 +110,10 @@ async function endForegroundDeletions(client: Client, claims: readonly KubeObjec
   }
 }
 
+async function databases(client: Client): Promise<readonly KubeObject[]> {
+  return [...(await list(client, "databases")), ...(await list(client, "postgres"))];
+}
+
 async function all(client: Client, path: string): Promise<readonly KubeObject[]> {
   return (await client.find<{ items: readonly KubeObject[] }>(path))?.items ?? [];
 }
@@ -107,10 +126,13 @@ const contents = [
   ...["/api/v1/persistentvolumeclaims", "/api/v1/configmaps", "/api/v1/secrets", "/api/v1/services"],
   ...[
     "/api/v1/serviceaccounts",
-    "/apis/networking.k8s.io/v1/networkpolicies",
+    paths.networkPolicies,
     "/apis/policy/v1/poddisruptionbudgets",
     paths.statefulSets,
     paths.databases,
+    paths.postgres,
+    paths.objectStores,
+    paths.scheduledBackups,
     paths.widgets,
   ],
 ];
@@ -134,7 +156,11 @@ async function ensureClaim(client: Client, name: string, owner: KubeObject, owns
   const reference = { apiVersion, kind, name: metadata.name, uid: metadata.uid, controller: true };
   const collection = `/api/v1/namespaces/${metadata.namespace ?? ""}/persistentvolumeclaims`;
   await create(client, collection, { ...claim(name), metadata: { name, namespace: metadata.namespace } });
-  await patch(client, `${collection}/${name}`, { ownerReferences: owns ? [reference] : null });
+  await patch(client, `${collection}/${name}`, {
+    ownerReferences: owns ? [reference] : null,
+    // CloudNativePG copies these to its claims: pkg/reconciler/persistentvolumeclaim/metadata.go.
+    annotations: valueIn(owner, ["spec", "inheritedMetadata", "annotations"]),
+  });
 }
 
 async function create(client: Client, path: string, body: object): Promise<void> {

@@ -1,6 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { ApiObject, type ApiObjectProps, type Chart, JsonPatch } from "cdk8s";
-import { StatefulService, Volume } from "../../../constructs/index.ts";
+// Earlier releases lack some of the constructs, and a named import would fail with their sources.
+import * as constructs from "../../../constructs/index.ts";
 import { type Cluster, ExistingCluster, Workload } from "../../../stacks/index.ts";
 import { widgetDefinition } from "../objects.ts";
 
@@ -32,10 +33,18 @@ export interface App {
 export interface Item {
   readonly name: string;
   /**
-   * A `Volume` or `StatefulService` construct; a "claim" as a Helm chart renders it; a "database" custom resource whose operator
+   * A `Volume`, `StatefulService` or `Postgres` construct; a "claim" as a Helm chart renders it; a "database" custom resource whose operator
    * creates a claim; the "operator" CRD of the Widgets that other people create; a Widget; or a ConfigMap.
    */
-  readonly kind: "volume" | "stateful" | "claim" | "database" | "operator" | "widget" | "settings";
+  readonly kind:
+    | "volume"
+    | "stateful"
+    | "postgres"
+    | "claim"
+    | "database"
+    | "operator"
+    | "widget"
+    | "settings";
   /** For the constructs. */
   readonly whenDeleted?: "Retain" | "Delete";
   readonly size?: `${number}Gi`;
@@ -47,9 +56,10 @@ export function declareProgram(
   { cluster: { isOwn, name, ...rest }, workloads }: Program,
   kubeconfig: string,
 ): void {
+  const hasPostgres = workloads.some(({ items }) => items.some(({ kind }) => kind === "postgres"));
   const existing = new ExistingCluster(isOwn ? `${name}-access` : name, {
     kubeconfig,
-    profile: { kubernetes: "1.35" },
+    profile: { kubernetes: "1.35", ...(hasPostgres && { postgres: { namespace: "cnpg", backups: true } }) },
     ...rest,
   });
   const cluster = isOwn ? ownCluster(name, existing) : existing;
@@ -87,15 +97,23 @@ function add(chart: Chart, item: Item): unknown {
   const metadata = { name };
   switch (kind) {
     case "volume":
-      return new Volume(chart, name, { size, storageClass, whenDeleted });
+      return new constructs.Volume(chart, name, { size, storageClass, whenDeleted });
     case "stateful":
-      return new StatefulService(chart, name, {
+      return new constructs.StatefulService(chart, name, {
         image: "ghcr.io/acme/db:1.4.2",
         port: 5432,
         health: { ready: "/readyz" },
         access: { from: ["namespace"] },
         volumes: { data: { path: "/data", size, storageClass } },
         retention: { whenDeleted },
+      });
+    case "postgres":
+      return new constructs.Postgres(chart, name, {
+        version: 17,
+        size,
+        storageClass,
+        whenDeleted,
+        backup: { to: "s3://backups/shop", credentials: "iam" },
       });
     case "claim":
       return new ApiObject(chart, name, { ...claim(name, size, storageClass), metadata });

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { withoutFormerManagers } from "../../cli/stack/take-over-objects.ts";
+import { formerManagers } from "../../kube/pulumi-managers.ts";
 
 const container = (field: string): object => ({
   "f:spec": { 'k:{"name":"app"}': { ".": {}, "f:name": {}, [field]: {} } },
@@ -14,6 +14,6 @@ describe("the field managers of an object that a stack takes over", () => {
       { manager: "kubectl", fieldsV1: container("f:image") },
     ];
 
-    assert.deepEqual(withoutFormerManagers(entries, "pulumi-kubernetes-0000000b"), entries.slice(1));
+    assert.deepEqual(formerManagers(entries, "pulumi-kubernetes-0000000b"), ["pulumi-kubernetes-0000000a"]);
   });
 });
