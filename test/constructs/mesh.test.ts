@@ -148,7 +148,11 @@ describe("Istio", () => {
         match: [{ port: 80, method: { regex: "GET|HEAD|OPTIONS|PUT|DELETE" } }],
         route,
         timeout: "2s",
-        retries: { attempts: 3, retryOn: "connect-failure,refused-stream,reset,502,503" },
+        retries: {
+          attempts: 3,
+          retryOn: "connect-failure,refused-stream,reset,502,503",
+          perTryTimeout: "500ms",
+        },
       },
       {
         match: [{ port: 80 }],
@@ -239,6 +243,7 @@ describe("Linkerd", () => {
       ...timeout,
       "retry.linkerd.io/http": "502,503",
       "retry.linkerd.io/limit": "3",
+      "retry.linkerd.io/timeout": "500ms",
     });
     assert.deepEqual(
       listAt(rule, "matches").map(({ method }) => method),
@@ -370,6 +375,16 @@ describe("The findings about mtls and resilience", () => {
     ],
     "resilience that is no object": [istio, { resilience: null }, "invalid-value test/api resilience"],
     "too many retries": [istio, { resilience: { retries: 11 } }, "invalid-value test/api resilience.retries"],
+    "an attempt's timeout without retries": [
+      istio,
+      { resilience: { retries: 0, attemptTimeoutMs: 500 } },
+      "invalid-value test/api resilience.attemptTimeoutMs",
+    ],
+    "an attempt's timeout that is the request's": [
+      istio,
+      { resilience: { timeoutSeconds: 1, attemptTimeoutMs: 1000 } },
+      "invalid-value test/api resilience.attemptTimeoutMs",
+    ],
     "a rate limit, which only routes have": [
       istio,
       { resilience: { rateLimit: { perSecond: 1 } } },

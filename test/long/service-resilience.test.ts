@@ -15,6 +15,7 @@ import { type RealApiServer, startRealApiServer } from "../support/real-api-serv
 const options = { fieldManager: "keelson-test" };
 const policies = {
   api: { timeoutSeconds: 2 },
+  impatient: { attemptTimeoutMs: 300 },
   killed: {},
   "killed-once": { retries: 0 },
   fused: { circuitBreaker: { errorPercent: 50, pauseSeconds: 3 } },
@@ -38,7 +39,7 @@ describeLong("resilience between services, with the real Traefik and an API serv
     const path = request.url ?? "";
     seen.set(path, (seen.get(path) ?? 0) + 1);
     const { length } = Buffer.concat((await request.toArray()) as Buffer[]);
-    if (path === "/never") return;
+    if (path.startsWith("/never") || (path === "/third" && seen.get(path) !== 3)) return;
     if (path === "/held" && held) held.push(response);
     else response.writeHead(Number(/^\/status\/(\d+)/.exec(path)?.[1] ?? 200)).end(String(length));
   }
@@ -185,6 +186,16 @@ describeLong("resilience between services, with the real Traefik and an API serv
   it("answers 504 after the timeout, without a retry", async () => {
     assert.equal(await statusOf("api", "/never"), 504);
     assert.equal(seen.get("/never"), 1);
+  });
+
+  it("repeats an idempotent request after attemptTimeoutMs, and lets others wait", async () => {
+    assert.deepEqual(await call("impatient", "/third"), [200, "0"]);
+    assert.equal(await statusOf("impatient", "/never/GET"), 504);
+    await assert.rejects(
+      call("impatient", "/never/POST", { method: "POST", signal: AbortSignal.timeout(1500) }),
+    );
+
+    assert.deepEqual([seen.get("/never/GET"), seen.get("/never/POST")], [3, 1]);
   });
 
   it("opens the circuit breaker while the service fails, and closes it afterwards", async () => {

@@ -18,7 +18,12 @@ export function meshSample(chart: Chart): void {
     ports: { admin: 8081, unused: 8082 },
     metrics: { port: 9090 },
     mtls: true,
-    resilience: { timeoutSeconds: 2, retries: 3, circuitBreaker: { errorPercent: 50, pauseSeconds: 20 } },
+    resilience: {
+      timeoutSeconds: 2,
+      retries: 3,
+      attemptTimeoutMs: 500,
+      circuitBreaker: { errorPercent: 50, pauseSeconds: 20 },
+    },
     uses: { db },
   });
   api.allowFrom({ namespace: "ops" }, [8081]);

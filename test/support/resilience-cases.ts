@@ -23,36 +23,42 @@ export function describeResilience(lab: ServicesLab): void {
       assert.match(await answerOf(client, service), expected);
     }, 90);
 
-  const apiPods = () => lab.list("pods", inNamespace, "--selector=app.kubernetes.io/name=api");
+  const podsOf = (service: string) =>
+    lab.list("pods", inNamespace, `--selector=app.kubernetes.io/name=${service}`);
   const statusOf = (pod: unknown): unknown => listAt(pod, "status", "containerStatuses")[0];
 
-  /** Waits until `api` has two ready pods, and returns them. */
-  async function readyPods(): ReturnType<typeof apiPods> {
+  /** Waits until a service has two ready pods, and returns them. */
+  async function readyPods(service: string): ReturnType<typeof podsOf> {
     await eventually(async () => {
       assert.deepEqual(
-        (await apiPods()).map((pod) => at(statusOf(pod), "ready")),
+        (await podsOf(service)).map((pod) => at(statusOf(pod), "ready")),
         [true, true],
       );
     });
-    return await apiPods();
+    return await podsOf(service);
   }
 
-  /** Calls `api` through `steady` five times a second while one of its pods is killed, and until there are two again. */
-  async function assertNoRequestIsLost(kill: (pod: string) => Promise<void>): Promise<void> {
-    const [victim] = await readyPods();
-    await answers("steady", "api", /"delay":1/);
+  /** Calls a service ten times a second while one of its pods is killed, and until there are two again. */
+  async function assertNoRequestIsLost(
+    { client, service, answer }: { client: string; service: string; answer: RegExp },
+    kill: (pod: string) => Promise<void>,
+  ): Promise<void> {
+    const [victim] = await readyPods(service);
+    await answers(client, service, answer);
 
     const work = async (): Promise<void> => {
       // When this request returns, the ones after it are in flight.
-      await answerOf("steady", "api");
+      await answerOf(client, service);
       await kill(victim?.metadata.name ?? "");
-      await readyPods();
+      await readyPods(service);
     };
-    const replies = await during({ address: lab.address, url: urlOf("steady") }, work, 200);
+    const replies = await during({ address: lab.address, url: urlOf(client) }, work, 100);
 
-    const lost = replies.filter(({ text }) => !text.includes('"delay":1'));
-    const repeated = replies.filter(({ began, ended }) => ended - began > 1150);
-    console.log(`      ${lost.length} of ${replies.length} requests failed; ${repeated.length} took longer`);
+    const lost = replies.filter(({ text }) => !answer.test(text));
+    const times = replies.map(({ began, ended }) => ended - began);
+    console.log(
+      `      ${lost.length} of ${replies.length} requests failed; they took ${Math.min(...times)} to ${Math.max(...times)} ms`,
+    );
     assert.deepEqual(lost, []);
   }
 
@@ -89,22 +95,26 @@ export function describeResilience(lab: ServicesLab): void {
     });
 
     it("loses no GET request when a pod crashes", async () => {
-      await assertNoRequestIsLost(async (pod) => {
+      await assertNoRequestIsLost({ client: "steady", service: "api", answer: /"delay":1/ }, async (pod) => {
         await lab.portForward("resilience", `pod/${pod}`, 9898, async (url) => {
           // podinfo exits without answering.
           await fetch(`${url}/panic`, { signal: AbortSignal.timeout(10_000) }).catch(() => undefined);
         });
         await eventually(async () => {
-          const crashed = (await apiPods()).find(({ metadata }) => metadata.name === pod);
+          const crashed = (await podsOf("api")).find(({ metadata }) => metadata.name === pod);
           assert.equal(at(statusOf(crashed), "restartCount"), 1);
         });
       });
     });
 
-    it("loses no GET request when a pod is deleted by force", async () => {
-      await assertNoRequestIsLost(async (pod) => {
-        succeed(await lab.kubectl("delete", "pod", pod, inNamespace, "--force", "--grace-period=0"));
-      });
+    // Calico cuts such a pod off at once, so its connections are never closed.
+    it("loses no GET request when a pod is deleted by force, with attemptTimeoutMs", async () => {
+      await assertNoRequestIsLost(
+        { client: "brisk", service: "quick", answer: /"hostname":"quick-/ },
+        async (pod) => {
+          succeed(await lab.kubectl("delete", "pod", pod, inNamespace, "--force", "--grace-period=0"));
+        },
+      );
     });
   });
 }

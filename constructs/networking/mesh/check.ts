@@ -10,7 +10,8 @@ import { type Callers, mayTunnel } from "./connections.ts";
 import { assignedGatewayPort } from "./gateway-port.ts";
 import { trafficMarkOf } from "./marks.ts";
 import type { Mesh } from "./mesh.ts";
-import { resilienceSchema } from "./resilience.ts";
+import type { ServiceResilience } from "./props.ts";
+import { checkAttemptTimeout, resilienceSchema } from "./resilience.ts";
 
 /** What the checks of `mtls` and `resilience` know about a workload. */
 export interface Subject {
@@ -63,6 +64,7 @@ export function checkMtlsProbes(draft: Draft, health: unknown, { admitsAllProbes
 export function checkServiceResilience(draft: Draft, resilience: unknown, subject: Subject): void {
   const { name, namespace, scheme, profile, mesh } = subject;
   if (resilience === undefined || !check(draft, "resilience", resilience, resilienceSchema)) return;
+  checkAttemptTimeout(draft, resilience as ServiceResilience);
   if (scheme !== "http") {
     draft.report("invalid-value", "resilience", {
       message: "resilience applies to plain HTTP requests, but the main port is not named http",

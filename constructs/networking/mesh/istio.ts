@@ -65,18 +65,22 @@ function operationOn(port: number): readonly object[] {
 }
 
 function resilience({ name, labels }: Identity, port: number, policy: ResiliencePolicy): MeshObjects {
-  const { timeoutSeconds, retries, circuitBreaker } = policy;
+  const { timeoutSeconds, retries, attemptTimeoutMs, circuitBreaker } = policy;
   const common = { apiVersion: networking, metadata: { name, labels } };
   const unsent = ["connect-failure", "refused-stream"];
-  const routeOf = (match: object, attempts: number, retryOn: readonly string[]): object => ({
+  const routeOf = (match: object, attempts: number, retryOn: readonly string[], more = {}): object => ({
     match: [{ port, ...match }],
     route: [{ destination: { host: name, port: { number: port } } }],
     ...(timeoutSeconds !== undefined && { timeout: `${timeoutSeconds}s` }),
-    retries: { attempts, retryOn: retryOn.join(",") },
+    retries: { attempts, retryOn: retryOn.join(","), ...more },
   });
   const method = { regex: idempotentMethods.join("|") };
+  // Envoy treats this timeout as a reset.
+  const perTry = attemptTimeoutMs === undefined ? {} : { perTryTimeout: `${attemptTimeoutMs}ms` };
   const http = [
-    ...(retries === 0 ? [] : [routeOf({ method }, retries, [...unsent, "reset", ...retriedStatuses])]),
+    ...(retries === 0
+      ? []
+      : [routeOf({ method }, retries, [...unsent, "reset", ...retriedStatuses], perTry)]),
     // A request that has reached no pod is safe to send again. Two attempts are Istio's default.
     routeOf({}, 2, unsent),
   ];

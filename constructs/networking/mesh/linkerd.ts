@@ -99,7 +99,7 @@ function identityRefOf({ namespace, serviceAccount }: Client): object {
 
 /** Retry annotations on the Service would also repeat POST requests, so each group of methods has an HTTPRoute. */
 function resilience({ name, labels }: Identity, port: number, policy: ResiliencePolicy): MeshObjects {
-  const { timeoutSeconds, retries } = policy;
+  const { timeoutSeconds, retries, attemptTimeoutMs } = policy;
   const timeout = timeoutSeconds === undefined ? {} : { "timeout.linkerd.io/request": `${timeoutSeconds}s` };
   const routeOf = (
     suffix: string,
@@ -116,6 +116,7 @@ function resilience({ name, labels }: Identity, port: number, policy: Resilience
   const retry = {
     "retry.linkerd.io/http": retriedStatuses.join(","),
     "retry.linkerd.io/limit": `${retries}`,
+    ...(attemptTimeoutMs !== undefined && { "retry.linkerd.io/timeout": `${attemptTimeoutMs}ms` }),
   };
   const idempotent = idempotentMethods.map((method) => ({ path, method }));
   return {

@@ -16,6 +16,13 @@ export interface ServiceResilience {
    */
   readonly retries?: number;
   /**
+   * Also retries an idempotent request that has had no response for this long. Without it, a request waits for a pod
+   * that has vanished without closing its connections, as after a power loss or `kubectl delete --force`.
+   *
+   * @default - a slow attempt is not retried
+   */
+  readonly attemptTimeoutMs?: number;
+  /**
    * Stops sending requests for `pauseSeconds` (default 10) once more than `errorPercent` of the responses are 5xx. A
    * mesh counts consecutive errors of each pod instead: 5 for 50 percent.
    *

@@ -7,6 +7,7 @@ import type { ServiceResilience } from "./props.ts";
 export interface ResiliencePolicy {
   readonly timeoutSeconds: number | undefined;
   readonly retries: number;
+  readonly attemptTimeoutMs: number | undefined;
   readonly circuitBreaker: { readonly errorPercent: number; readonly pauseSeconds: number } | undefined;
 }
 
@@ -16,6 +17,7 @@ export const resilienceSchema = onDemand(() =>
     {
       timeoutSeconds: integer(1, 86_400),
       retries: integer(0, 10),
+      attemptTimeoutMs: integer(10, 3_600_000),
       circuitBreaker: objectLiteral({ errorPercent: integer(1, 99) }, { pauseSeconds: integer(1, 3600) }),
     },
   ),
@@ -27,12 +29,23 @@ export const idempotentMethods = ["GET", "HEAD", "OPTIONS", "PUT", "DELETE"] as 
 /** The statuses that a mesh retries. Retrying a 504 would multiply the load on a slow service. */
 export const retriedStatuses = ["502", "503"] as const;
 
+/** Reports an `attemptTimeoutMs` after which no retry can follow. */
+export function checkAttemptTimeout(draft: Draft, given: ServiceResilience): void {
+  const { attemptTimeoutMs, retries, timeoutSeconds = Infinity } = given;
+  if (attemptTimeoutMs === undefined || (retries !== 0 && attemptTimeoutMs < timeoutSeconds * 1000)) return;
+  draft.report("invalid-value", "resilience.attemptTimeoutMs", {
+    message: `no retry can follow this timeout, because ${retries === 0 ? "retries is 0" : "timeoutSeconds ends the request first"}`,
+    fix: "Allow retries, and keep attemptTimeoutMs below timeoutSeconds. Or remove attemptTimeoutMs",
+  });
+}
+
 /** Applies the defaults to a valid `resilience`. */
 export function resiliencePolicyOf(draft: Draft, given: ServiceResilience): ResiliencePolicy {
-  const { timeoutSeconds, retries, circuitBreaker } = given;
+  const { timeoutSeconds, retries, attemptTimeoutMs, circuitBreaker } = given;
   return {
     timeoutSeconds,
-    retries: draft.withDefault("resilience.retries", retries, 2, "a lost pod costs no idempotent request"),
+    attemptTimeoutMs,
+    retries: draft.withDefault("resilience.retries", retries, 2, "a crashed pod costs no idempotent request"),
     circuitBreaker: circuitBreaker && {
       errorPercent: circuitBreaker.errorPercent,
       pauseSeconds: draft.withDefault(

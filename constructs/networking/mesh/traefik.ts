@@ -29,27 +29,37 @@ export function traefikObjects(
     spec,
   });
   const middlewares = Object.entries(middlewaresOf(policy));
-  const services = [{ name, port: ports.service, serversTransport: `${name}-internal` }];
-  const routeOf = (match: string, priority: number, without: readonly string[] = []): object => ({
+  const { timeoutSeconds, attemptTimeoutMs } = policy;
+  const routeOf = (
+    match: string,
+    priority: number,
+    transport: string,
+    without: readonly string[] = [],
+  ): object => ({
     kind: "Rule",
     match,
     priority,
     middlewares: middlewares
       .filter(([id]) => !without.includes(id))
       .map(([id]) => ({ name: `${name}-internal-${id}` })),
-    services,
+    services: [{ name, port: ports.service, serversTransport: `${name}-internal${transport}` }],
   });
   const routes = [
-    ...(policy.retries === 0 ? [] : [routeOf(repeatable(), 2)]),
-    routeOf("PathPrefix(`/`)", 1, ["retry", "discard"]),
+    ...(policy.retries === 0
+      ? []
+      : [routeOf(repeatable(), 2, attemptTimeoutMs === undefined ? "" : "-attempt")]),
+    routeOf("PathPrefix(`/`)", 1, "", ["retry", "discard"]),
   ];
-  const forwardingTimeouts = {
-    dialTimeout: unreachablePods.dialTimeout,
-    ...(policy.timeoutSeconds !== undefined && { responseHeaderTimeout: `${policy.timeoutSeconds}s` }),
-  };
   return {
     ...Object.fromEntries(middlewares.map(([id, spec]) => [id, objectOf("Middleware", `-${id}`, spec)])),
-    transport: objectOf("ServersTransport", "", { forwardingTimeouts, maxIdleConnsPerHost: 200 }),
+    transport: objectOf(
+      "ServersTransport",
+      "",
+      transportOf(timeoutSeconds === undefined ? undefined : `${timeoutSeconds}s`),
+    ),
+    ...(attemptTimeoutMs !== undefined && {
+      attemptTransport: objectOf("ServersTransport", "-attempt", transportOf(`${attemptTimeoutMs}ms`)),
+    }),
     ingressRoute: objectOf("IngressRoute", "", { entryPoints: [entryPointName(ports.gateway)], routes }),
   };
 }
@@ -86,11 +96,23 @@ export function gatewayPolicyOf(
   };
 }
 
+function transportOf(responseHeaderTimeout: string | undefined): object {
+  const forwardingTimeouts = {
+    dialTimeout: unreachablePods.dialTimeout,
+    ...(responseHeaderTimeout !== undefined && { responseHeaderTimeout }),
+  };
+  return { forwardingTimeouts, maxIdleConnsPerHost: 200 };
+}
+
 /** Returns the middlewares in the order that a request passes through them. The breaker counts requests, not attempts. */
-function middlewaresOf({ circuitBreaker, retries }: ResiliencePolicy): Readonly<Record<string, object>> {
+function middlewaresOf({
+  circuitBreaker,
+  retries,
+  attemptTimeoutMs,
+}: ResiliencePolicy): Readonly<Record<string, object>> {
   const { attempts, initialInterval } = unreachablePods;
-  // A broken connection is a 502. A 503 is not retried, because `discard` would drop its body and its Retry-After.
-  const status = ["502"];
+  // A broken connection is a 502, and a timeout a 504. A 503 is not retried, because `discard` would drop its body and its Retry-After.
+  const status = ["502", ...(attemptTimeoutMs === undefined ? [] : ["504"])];
   return {
     ...(circuitBreaker && {
       breaker: {

@@ -11,12 +11,21 @@ const example = {
   allow: [{ code: "single-replica", reason: "it is a test" }],
 } as const;
 
-/** Two services with `resilience` on a cluster without a mesh, and three clients that the tests reach by routes. */
+/** Three services with `resilience` on a cluster without a mesh, and four clients that the tests reach by routes. */
 export const scenario: Scenario = {
   name: "resilience",
-  platform: { gateway: { services: { "resilience/api": 9001, "resilience/flaky": 9002 } } },
+  platform: {
+    gateway: { services: { "resilience/api": 9001, "resilience/flaky": 9002, "resilience/quick": 9003 } },
+  },
   app: (chart) => {
     const api = new WebService(chart, "api", { ...podinfo, replicas: 2, resilience: {} });
+    const quick = new WebService(chart, "quick", {
+      ...podinfo,
+      args: ["--random-delay", "--random-delay-unit=ms", "--random-delay-min=300", "--random-delay-max=301"],
+      replicas: 2,
+      // All attempts fit into the three seconds that the example program waits.
+      resilience: { retries: 4, attemptTimeoutMs: 500 },
+    });
     // It has no volume, so it answers /entries with an error.
     const flaky = new WebService(chart, "flaky", {
       ...example,
@@ -25,6 +34,7 @@ export const scenario: Scenario = {
     const clients = {
       // Each call takes a second, so some are always in flight. The example program appends a slash to the URL.
       steady: { uses: { api: { service: api, path: "/delay/1?rest=" } }, access: { to: [] } },
+      brisk: { uses: { quick } },
       fused: { uses: { flaky } },
       // It may use one port of the gateway, and its egress is unrestricted.
       stranger: { uses: { flaky }, env: { API_URL: api.url, DIRECT_URL: "http://api.resilience" } },
