@@ -285,6 +285,23 @@ describe("FlinkJob", () => {
     ]);
   });
 
+  it("reports a second job with the same state folder", () => {
+    const app = rendered((chart) => {
+      for (const [id, folder] of Object.entries({ a: "clicks", b: "orders", c: "clicks/" }))
+        new FlinkJob(chart, id, {
+          image,
+          version: "1.20",
+          jar: "/app/a.jar",
+          state: { url: `s3://state/${folder}` },
+        });
+    });
+
+    assert.deepEqual(
+      app.findings.map(({ constructPath, fieldPath }) => `${constructPath} ${fieldPath}`),
+      ["test/c state.url"],
+    );
+  });
+
   const invalid: readonly (readonly [object, string])[] = [
     [{ version: "1.20.1" }, "invalid-value version"],
     [{ version: 1.2 }, "invalid-value version"],

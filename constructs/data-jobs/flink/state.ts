@@ -1,3 +1,4 @@
+import type { IConstruct } from "constructs";
 import { isConfigSource } from "../../config/source.ts";
 import { check, integer, objectLiteral } from "../../core/check.ts";
 import type { Draft } from "../../core/draft.ts";
@@ -22,7 +23,11 @@ const schema = onDemand(() =>
 );
 
 /** Validates `state`, and the properties that need it. */
-export function checkState(draft: Draft, { state, upgrade, volumes = {} }: FlinkJobProps): void {
+export function checkState(
+  draft: Draft,
+  { state, upgrade, volumes = {} }: FlinkJobProps,
+  scope: IConstruct,
+): void {
   if (state === undefined) {
     if (upgrade !== "savepoint" && upgrade !== "last-state") return;
     draft.report("invalid-value", "upgrade", {
@@ -39,7 +44,10 @@ export function checkState(draft: Draft, { state, upgrade, volumes = {} }: Flink
       fix: "Remove it. Configure other file systems with config, env and files",
     });
   }
-  if (!state.url.startsWith("file://")) return;
+  if (!state.url.startsWith("file://")) {
+    claimFolder(draft, state, scope);
+    return;
+  }
   const folder = `${state.url.slice("file://".length)}/`;
   const isMounted = Object.values(volumes).some(
     ({ path, readOnly }) => readOnly !== true && folder.startsWith(`${path.replace(/\/$/, "")}/`),
@@ -49,6 +57,21 @@ export function checkState(draft: Draft, { state, upgrade, volumes = {} }: Flink
     message: "the folder is not on a writable volume of the job, so its pods cannot share or keep it",
     fix: 'Mount a ReadWriteMany volume there, such as volumes: { state: { path: "/state", size: "10Gi", class: "shared" } }',
   });
+}
+
+/** The state folders of each app's jobs. */
+const folders = new WeakMap<IConstruct, Set<string>>();
+
+function claimFolder(draft: Draft, { url, endpoint = "" }: FlinkState, { node }: IConstruct): void {
+  const taken = folders.get(node.root) ?? new Set();
+  const folder = `${endpoint} ${url.replace(/\/+$/, "")}`;
+  if (taken.has(folder)) {
+    draft.report("invalid-value", "state.url", {
+      message: "another job of the app keeps its state in this folder, so one could delete the other's",
+      fix: "Give each job a folder of its own",
+    });
+  }
+  folders.set(node.root, taken.add(folder));
 }
 
 /** Flink's options for checkpoints, savepoints and high availability. */

@@ -83,7 +83,7 @@ function endpointOf(
   const endpoint = collector[key];
   if (isOtlpEndpoint(endpoint)) return endpoint;
   draft.report("invalid-value", "traces", {
-    message: `the cluster profile's traces.${key} is not ${otlpEndpointForm}`,
+    message: `the cluster profile's traces.${key} is not ${endpoint === undefined ? "set" : otlpEndpointForm}`,
     fix: `Set traces.${key} in the profile, such as "http://collector.otel:${port}"`,
   });
   return undefined;
