@@ -47,16 +47,21 @@ interface Indicator {
 }
 
 /** The recording and alerting rules for a route's objectives. */
-export function sloRules(traffic: Traffic): readonly Rule[] {
-  return indicatorsOf(traffic).flatMap((indicator) => rulesOf(traffic, indicator));
+export function sloRules(traffic: Traffic, isVictoriaMetrics: boolean): readonly Rule[] {
+  // Traefik creates the series of a status code with its first response, and increase() may ignore a first sample.
+  const increase = isVictoriaMetrics ? "increase_pure" : "increase";
+  return indicatorsOf(traffic, increase).flatMap((indicator) => rulesOf(traffic, indicator));
 }
 
-function indicatorsOf({ selector, slo: { availability, latency } }: Traffic): readonly Indicator[] {
+function indicatorsOf(
+  { selector, slo: { availability, latency } }: Traffic,
+  increase: string,
+): readonly Indicator[] {
   const { requests, durations, failed, timed } = routerMetrics;
-  // Not rate(): VictoriaMetrics divides by the age of a young series instead of the window, and Traefik creates the
-  // series of a status code with its first response. One minute of errors would count as a whole window of them.
+  // Not rate(): VictoriaMetrics divides by the age of a young series instead of the window. One minute of errors
+  // would count as a whole window of them.
   const count = (metric: string, window: string, ...filters: readonly string[]): string =>
-    `sum(increase(${metric}{${[selector, ...filters].join(",")}}[${window}]))`;
+    `sum(${increase}(${metric}{${[selector, ...filters].join(",")}}[${window}]))`;
   const indicators: Indicator[] = [];
   if (availability !== undefined) {
     indicators.push({

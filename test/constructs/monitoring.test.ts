@@ -201,6 +201,19 @@ describe("alerts", () => {
 describe("slo", () => {
   const slo = { availability: 99.9 };
 
+  it("uses VictoriaMetrics' own functions only for the monitoring add-on", () => {
+    const own = { ...platform, gateway: { ...gateway, namespace: "infra" }, monitoring: operator };
+
+    const texts = [platform, own].map((profile) =>
+      JSON.stringify(shop((chart) => route(chart, { slo }), profile).objects),
+    );
+
+    assert.deepEqual(
+      texts.map((text) => /sum\((increase\w*)\(traefik/.exec(text)?.[1]),
+      ["increase_pure", "increase"],
+    );
+  });
+
   it("has a fast and a slow alert for each objective", () => {
     const app = shop((chart) => route(chart, { slo: { ...slo, latency: { percent: 99, underMs: 300 } } }));
 

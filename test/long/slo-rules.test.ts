@@ -59,6 +59,10 @@ const firstErrors: Scenario = {
 const routes = {
   ...Object.fromEntries(Object.entries(scenarios).map(([name, [each]]) => [name, each])),
   "first-errors": firstErrors,
+  "first-burst": {
+    ...firstErrors,
+    failed: (minute: number) => (minute < onset ? undefined : incident(1, 1)(minute)),
+  },
 };
 
 describeLong("The rules of an SLO, replayed by vmalert", () => {
@@ -141,6 +145,7 @@ describeLong("The rules of an SLO, replayed by vmalert", () => {
     "no-traffic": 1,
     "no-errors": 1,
     "within-budget": 0.5,
+    "first-burst": 1 - 1 / replayedMinutes / 0.001,
     outage: 1 - 30 / replayedMinutes / 0.001,
   })) {
     it(`leave ${Math.round(100 * expected)}% of the error budget for ${route}`, async () => {

@@ -24,7 +24,7 @@ export function observeRoute(
     checkSlo(draft, slo) &&
     canEvaluateRules(draft, route, "slo") &&
     isMeasured(draft, route);
-  const { gateway } = profileOf(route);
+  const { gateway, monitoring } = profileOf(route);
   const { name, namespace } = plan;
   if (gateway?.implementation !== "traefik" || namespace === undefined) return;
   const traffic = {
@@ -34,7 +34,7 @@ export function observeRoute(
     slo: hasRules ? slo : {},
   };
   setTraffic(route, traffic);
-  if (hasRules) addRules(route, "slo", plan, sloRules(traffic));
+  if (hasRules) addRules(route, "slo", plan, sloRules(traffic, monitoring?.loadsConfigMaps === true));
 }
 
 function isMeasured(draft: Draft, route: Construct): boolean {
