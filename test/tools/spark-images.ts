@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { lstat, mkdir, readdir, readFile, readlink, rename, rm, symlink, writeFile } from "node:fs/promises";
+import { mkdir, readFile, rename, rm, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { cachedFile } from "../../toolchain/cached-file.ts";
 import { execute } from "../../toolchain/execute.ts";
@@ -8,9 +8,9 @@ import { composeImage, writeArchive, writeLayer } from "../../toolchain/oci.ts";
 import { resolveArtifact } from "../../toolchain/resolve.ts";
 import { settings, type Toolchain, type ToolchainOptions } from "../../toolchain/settings.ts";
 import { baseLayer, baseLayerRecipe } from "../../toolchain/source-build/base-layer.ts";
-import { unpackDebianPackages } from "../../toolchain/source-build/debian.ts";
 import type { TarEntry } from "../../toolchain/tar.ts";
 import type { FileDigest } from "../../toolchain/verify.ts";
+import { entriesOf, unpackPackages } from "./image-files.ts";
 import { sparkOperatorArtifact } from "./spark-operator.ts";
 
 /** The version of Spark that the operator's own image has. */
@@ -118,14 +118,7 @@ async function writeImages(path: string, scratch: string, toolchain: Toolchain):
 }
 
 async function addRuntimes(root: string, toolchain: Toolchain): Promise<void> {
-  // These folders are links in the base layer, which a folder of this layer would hide.
-  for (const name of ["bin", "sbin", "lib"]) {
-    await mkdir(join(root, "usr", name), { recursive: true });
-    await symlink(`usr/${name}`, join(root, name));
-  }
-  await unpackDebianPackages(packages, root, toolchain, "amd64");
-  for (const name of ["doc", "locale", "man"])
-    await rm(join(root, "usr/share", name), { recursive: true, force: true });
+  await unpackPackages(packages, root, toolchain);
   for (const applet of ["basename", "dirname", "readlink"])
     await symlink("busybox", join(root, "usr/bin", applet));
   // Hadoop's login fails for a user without a name.
@@ -162,16 +155,4 @@ async function addSpark(root: string, scratch: string, toolchain: Toolchain): Pr
 async function run(file: string, args: readonly string[], toolchain: Toolchain): Promise<void> {
   const { code, tail } = await execute(file, args, toolchain);
   if (code !== 0) throw new Error(`Cannot build the Spark images: "${file}" failed\n${tail}`);
-}
-
-async function entriesOf(root: string, folder = ""): Promise<readonly TarEntry[]> {
-  const entries: TarEntry[] = [];
-  for (const name of (await readdir(join(root, folder))).sort()) {
-    const [path, from] = [join(folder, name), join(root, folder, name)];
-    const info = await lstat(from);
-    if (info.isSymbolicLink()) entries.push({ kind: "link", path, target: await readlink(from) });
-    else if (info.isDirectory()) entries.push({ kind: "directory", path }, ...(await entriesOf(root, path)));
-    else entries.push({ kind: "file", path, from, size: info.size, mode: info.mode & 0o777 });
-  }
-  return entries;
 }
