@@ -1,8 +1,12 @@
 import assert from "node:assert/strict";
-import { readFile } from "node:fs/promises";
+import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { registerHooks } from "node:module";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { pathToFileURL } from "node:url";
 import * as pulumi from "@pulumi/pulumi";
 import { at, listAt } from "../../constructs/values/manifest-fields.ts";
+import { type KubeObject, openReleaseStore } from "../../delivery/index.ts";
 import { type MockedEngine, mockEngine } from "../support/mocked-engine.ts";
 
 const file = new URL("../../examples/whole-system/index.ts", import.meta.url);
@@ -13,8 +17,13 @@ const replacements: Readonly<Record<string, string>> = {
 
 describe("The example of a whole system", () => {
   let engine: MockedEngine;
+  let objects: readonly KubeObject[];
 
   before(async () => {
+    const folder = await mkdtemp(join(tmpdir(), "keelson-example-"));
+    const store = { reference: pathToFileURL(folder).href, key: "0f".repeat(32) };
+    const { KEELSON_STORE = "", KEELSON_STORE_KEY = "" } = process.env;
+    Object.assign(process.env, { KEELSON_STORE: store.reference, KEELSON_STORE_KEY: store.key });
     engine = await mockEngine();
     const hooks = registerHooks({
       resolve: (name, context, next) => next(replacements[name] ?? name, context),
@@ -22,15 +31,19 @@ describe("The example of a whole system", () => {
     try {
       await import(file.href);
       await pulumi.runtime.disconnect();
+      const set = engine.registered.find(({ name }) => name === "edge/shop");
+      objects = await (await openReleaseStore(store)).get(String(set?.inputs["release"]));
     } finally {
+      Object.assign(process.env, { KEELSON_STORE, KEELSON_STORE_KEY });
+      await rm(folder, { recursive: true });
       hooks.deregister();
       engine.close();
     }
   });
 
   const objectOf = (kind: string, name: string): unknown =>
-    engine.objects().find(({ inputs }) => inputs["kind"] === kind && at(inputs, "metadata", "name") === name)
-      ?.inputs ?? assert.fail(`there is no ${kind} ${name}`);
+    objects.find((each) => each.kind === kind && each.metadata.name === name) ??
+    assert.fail(`there is no ${kind} ${name}`);
 
   it("has at most 60 lines and no warnings", async () => {
     assert.ok((await readFile(file, "utf8")).trimEnd().split("\n").length <= 60);
@@ -65,6 +78,6 @@ describe("The example of a whole system", () => {
   }
 
   it("has alerts for the route's error budget", () => {
-    assert.match(JSON.stringify(engine.objects().map(({ inputs }) => inputs)), /ErrorBudgetBurnFast/);
+    assert.match(JSON.stringify(objects), /ErrorBudgetBurnFast/);
   });
 });

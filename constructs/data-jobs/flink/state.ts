@@ -62,9 +62,9 @@ export function checkState(
 /** The state folders of each app's jobs. */
 const folders = new WeakMap<IConstruct, Set<string>>();
 
-function claimFolder(draft: Draft, { url, endpoint = "" }: FlinkState, { node }: IConstruct): void {
+function claimFolder(draft: Draft, { url, endpoint }: FlinkState, { node }: IConstruct): void {
   const taken = folders.get(node.root) ?? new Set();
-  const folder = `${endpoint} ${url.replace(/\/+$/, "")}`;
+  const folder = `${endpoint ?? ""} ${url.replace(/\/+$/, "")}`;
   if (taken.has(folder)) {
     draft.report("invalid-value", "state.url", {
       message: "another job of the app keeps its state in this folder, so one could delete the other's",
