@@ -2,14 +2,16 @@ import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { rm, stat } from "node:fs/promises";
 import { join } from "node:path";
+import { paths } from "../../bootstrap/host/paths.ts";
 import { clusterServicesOf } from "../../bootstrap/services/index.ts";
 import { controlPlanePlan, workerPlan } from "../../bootstrap/plan/plan.ts";
+import type { ClusterHost } from "../../clusters/cluster.ts";
 import { localMachines } from "../../machines/index.ts";
 import { processesIn } from "../../machines/nspawn/cgroups.ts";
 import { defaultLayout, machinePaths } from "../../machines/nspawn/layout.ts";
 import { readCgroups } from "../../machines/nspawn/supervisor.ts";
 import { fleetName } from "../../stacks/components/fleet-name.ts";
-import { bundle, cluster } from "../support/bootstrap.ts";
+import { blankView, bundle, cluster } from "../support/bootstrap.ts";
 import { KillableRun, killAt, killProcess, type Start } from "../support/killable-run.ts";
 import { itLong } from "../support/long.ts";
 import { onMachine } from "../support/on-machine.ts";
@@ -32,6 +34,7 @@ const damages: Readonly<Record<string, () => Promise<unknown>>> = {
   },
   "WorkerNode:registration": () => onMachine(controlPlane, `${kubectl} delete node w1`),
   "WorkerNode:kubelet running": () => onMachine(worker, "systemctl stop kubelet"),
+  "ControlPlane:etcd mark": () => onMachine(controlPlane, `rm ${paths.etcdMark}`),
   "ControlPlane:node settings": () =>
     onMachine(controlPlane, `${kubectl} annotate node cp1 keelson.dev/host-`),
   "ControlPlane:swap": () => onMachine(controlPlane, addSwap),
@@ -46,38 +49,13 @@ const kubectl = "kubectl --kubeconfig /etc/kubernetes/admin.conf";
 const services = clusterServicesOf(cluster, bundle).map(({ title }) => title);
 const titles = {
   // The control plane starts to install the system services right after kubeadm init.
-  ControlPlane: controlPlanePlan
-    .flat()
-    .flatMap(({ title }) => (title === "initialize" ? [title, ...services.slice(0, 1)] : [title])),
+  ControlPlane: phasesWithWork(controlPlanePlan, "controlPlane").flatMap((title) =>
+    title === "initialize" ? [title, ...services.slice(0, 1)] : [title],
+  ),
   ClusterServices: services,
-  WorkerNode: workerPlan.flat().map(({ title }) => title),
+  WorkerNode: phasesWithWork(workerPlan, "worker"),
 };
-/** Phases with nothing to do on a minimal Debian host whose own address is the control plane endpoint. */
-const idle = new Set([
-  "first boot",
-  "proxy",
-  "files",
-  "needrestart",
-  "NetworkManager",
-  "binaries from images",
-  "firewall",
-  "registries",
-  "balancer",
-  "certificate SANs",
-  "component patches",
-  "virtual IP",
-  "certificates",
-  "etcd member",
-  "control plane settings",
-  "API certificate",
-  "endpoint clients",
-  "kubelet credentials",
-  "kubelet settings",
-  "removed files",
-]);
-const boundaries = Object.entries(titles).flatMap(([kind, list]) =>
-  list.filter((title) => !idle.has(title)).map((title) => `${kind}:${title}`),
-);
+const boundaries = Object.entries(titles).flatMap(([kind, list]) => list.map((title) => `${kind}:${title}`));
 /** Earlier runs prepared the worker in parallel, so its machine is recreated here to give every phase work. */
 const firstOfWorker = boundaries.find((stop) => stop.startsWith("WorkerNode:"));
 /** The stops at which host and cluster state can disagree. The other stops run as long tests. */
@@ -192,6 +170,13 @@ describe("a run that is killed", function () {
       .map(([name = ""]) => name);
   }
 });
+
+/** The titles of the phases that have work on a new local machine. A run never stops at the others. */
+function phasesWithWork(plan: typeof controlPlanePlan, role: ClusterHost["role"]): readonly string[] {
+  const blank = blankView(role);
+  const view = { ...blank, facts: { ...blank.facts, virtualization: "systemd-nspawn" } };
+  return plan.flat().flatMap((phase) => (phase.plan(view).length > 0 ? [phase.title] : []));
+}
 
 /** When a file of a machine was last written, in milliseconds; undefined if there is none. */
 async function changeOf(machine: string, path: string): Promise<number | undefined> {
