@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { resolveArtifact } from "../../../toolchain/resolve.ts";
 import { settings } from "../../../toolchain/settings.ts";
 import { awsControllerArtifact } from "../../tools/artifacts.ts";
+import { serveClassicElb } from "./classic-elb.ts";
 import { type Moto, region, sdkEnvironment } from "./moto.ts";
 
 /** What the controller's pod would get. */
@@ -51,7 +52,8 @@ export async function startAwsController(
   await once(trap.listen(0, "127.0.0.1"), "listening");
   const proxy = `http://127.0.0.1:${(trap.address() as AddressInfo).port}`;
   const [config, kubeconfig] = [join(folder, "cloud.conf"), join(folder, "kubeconfig")];
-  await writeFile(config, pod.config + (await overrides(moto)));
+  const elb = await serveClassicElb(moto);
+  await writeFile(config, pod.config + (await overrides(moto, elb.url)));
   await writeFile(kubeconfig, pod.kubeconfig, { mode: 0o600 });
   const flags = [`--cloud-config=${config}`, `--kubeconfig=${kubeconfig}`, "--webhook-secure-port=0"];
   const env = {
@@ -71,19 +73,26 @@ export async function startAwsController(
   const stop = (): void => {
     child.kill("SIGKILL");
     trap.close();
+    elb.stop();
   };
   return { log: () => log, strays, stop };
 }
 
 /** With a subnet besides its VPC, the controller does not ask the metadata service which instance it runs on. */
-async function overrides(moto: Moto): Promise<string> {
+async function overrides(moto: Moto, classicElb: string): Promise<string> {
   const subnets = await moto.call("ec2", "DescribeSubnets", {
     "Filter.1.Name": "tag-key",
     "Filter.1.Value.1": "keelson-cluster",
   });
-  const services = ["EC2", "Elastic Load Balancing", "Elastic Load Balancing v2", "KMS"].map(
-    (service, index) =>
-      `[ServiceOverride "${index}"]\nService = ${service}\nRegion = ${region}\nURL = ${moto.url}\nSigningRegion = ${region}\n` +
+  const urls = {
+    EC2: moto.url,
+    "Elastic Load Balancing": classicElb,
+    "Elastic Load Balancing v2": moto.url,
+    KMS: moto.url,
+  };
+  const services = Object.entries(urls).map(
+    ([service, url], index) =>
+      `[ServiceOverride "${index}"]\nService = ${service}\nRegion = ${region}\nURL = ${url}\nSigningRegion = ${region}\n` +
       `SigningName = ${service.startsWith("Elastic") ? "elasticloadbalancing" : service.toLowerCase()}\n`,
   );
   return `\n[Global]\nZone = ${region}a\nSubnetID = ${subnets("subnetId")[0] ?? ""}\n${services.join("")}`;
