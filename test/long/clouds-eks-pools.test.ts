@@ -15,15 +15,26 @@ const resources = ["ServiceAccount", "Secret", "ClusterRoleBinding"].map((kind) 
   namespaced: !kind.startsWith("Cluster"),
   verbs: ["get", "patch"],
 }));
+/** Created with kubectl, so Pulumi does not know its load balancer. */
+const service = { metadata: { namespace: "default", name: "web" }, spec: { type: "LoadBalancer" } };
 
 describeLong("an autoscaled EKS pool, with the real engine and a fake AWS plugin without machines", () => {
   let api: ApiServer;
   let eks: EksService;
   let stack: CloudStack;
   let pool: EksPool = { size: "m7i.large", count: { min: 1, max: 5 } };
+  /** The types of the cloud's resources at the time when the Service was deleted. */
+  let atDeletion: readonly string[] | undefined;
 
   before(async () => {
-    api = await startApiServer(() => ({ body: { resources, items: [], data: { token: btoa("token") } } }));
+    api = await startApiServer(({ method, path, query }) => {
+      // The admission policy rejects new Services.
+      if ("dryRun" in query && path.endsWith("/services")) return { status: 403 };
+      if (method === "DELETE" && path.endsWith("/services/web"))
+        atDeletion = [...eks.made.values()].map(({ type }) => type);
+      const items = path === "/api/v1/services" && atDeletion === undefined ? [service] : [];
+      return { body: { resources, items, data: { token: btoa("token") } } };
+    });
     const certificateAuthority = { data: btoa(api.certificate) };
     eks = new EksService({ endpoint: `https://127.0.0.1:${api.port}`, certificateAuthority });
     stack = await CloudStack.open("test/e2e/programs/eks-pools", await eks.start());
@@ -68,13 +79,16 @@ describeLong("an autoscaled EKS pool, with the real engine and a fake AWS plugin
     assert.deepEqual([groups(), sizes()], [before, [4]]);
   });
 
-  it("hands its size to its successors, in private subnets of each zone", async () => {
-    await eks.resize(groups()[0]!, 6);
+  it("hands its size to its successors, in private subnets of each zone, and keeps a LoadBalancer Service", async () => {
+    const replaced = groups()[0]!;
+    await eks.resize(replaced, 6);
     pool = { ...pool, zones, rolling: true };
 
     succeed(await up({ privateNodes: true }));
 
     assert.deepEqual(sizes(), [3, 3]);
+    assert.ok(!groups().includes(replaced));
+    assert.equal(atDeletion, undefined);
   });
 
   it("gets another instance type through its launch template", async () => {
@@ -101,11 +115,14 @@ describeLong("an autoscaled EKS pool, with the real engine and a fake AWS plugin
       );
     }
     assert.deepEqual([...eks.made.keys()], before);
+    assert.equal(atDeletion, undefined);
   });
 
-  it("is destroyed completely", async () => {
+  it("is destroyed completely, and the Service is deleted while the cluster and its nodes still exist", async () => {
     succeed(await stack.pulumi("destroy", "--yes", "--skip-preview"));
 
+    for (const type of ["eks/cluster:Cluster", "eks/nodeGroup:NodeGroup"])
+      assert.ok(atDeletion?.includes(type), type);
     assert.deepEqual([...eks.made.keys()], []);
   });
 });
