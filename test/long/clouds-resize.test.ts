@@ -54,7 +54,7 @@ describeLong("a cluster on Hetzner Cloud that is resized and renamed", function 
     ["size=cx33", refused],
     ["pool=apps", refused, /renamed pool "general"/],
     ["cluster=shop", /delete cluster "edge" with its machines and the volumes of default\/data/],
-    ["planeSize=cx32", /Cannot resize the control plane.*was not found/],
+    ["planeSize=cx32", /Cannot look up the size "cx32" for cluster "edge": .*was not found/],
   ] as const) {
     it(`refuses ${change} in the preview`, async () => {
       const { exitCode, output } = await stack.pulumi("preview", "--config", change);
