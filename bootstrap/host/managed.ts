@@ -92,5 +92,8 @@ export function patchPath(key: ComponentKey): string {
   return `${paths.patches}/${components[key]}+strategic.yaml`;
 }
 
-/** The patch paths of all components. */
-export const patchPaths = (Object.keys(components) as ComponentKey[]).map(patchPath);
+/** The path of etcd's kubeadm patch. */
+export const etcdPatchPath = `${paths.patches}/etcd+strategic.yaml`;
+
+/** The patch paths of all components, and of etcd. */
+export const patchPaths = [...(Object.keys(components) as ComponentKey[]).map(patchPath), etcdPatchPath];

@@ -1,10 +1,11 @@
 import { stringify } from "yaml";
 import { components } from "../../clusters/settings/control-plane.ts";
 import type { ComponentKey } from "../../clusters/settings/control-plane.ts";
-import { patchPath } from "../host/managed.ts";
+import { etcdPatchPath, patchPath } from "../host/managed.ts";
 import { kubernetesYaml } from "../host/kubernetes-yaml.ts";
 import { sha256 } from "../host/view.ts";
-import type { HostView, WantedFile } from "../host/view.ts";
+import type { ControlPlaneView, HostView, WantedFile } from "../host/view.ts";
+import { etcdKeys } from "../identity/component-keys.ts";
 
 /** An annotation on a component's Pod with the digest of its patch. */
 export const patchAnnotation = "keelson.dev/patch";
@@ -33,6 +34,17 @@ export function patchFile(
   const { metadata = {}, ...rest } = patch as Patch;
   const annotations = { ...metadata.annotations, [patchAnnotation]: patchDigest(view, key) };
   return { path, content: stringify({ ...rest, metadata: { ...metadata, annotations } }, kubernetesYaml) };
+}
+
+/**
+ * The patch that marks a new etcd member of a cluster with rotated CAs as started with them. Without the mark, the member
+ * would be restarted right after it has joined, which a second member cannot be without an outage.
+ */
+export function etcdPatchFile({ identity }: Pick<ControlPlaneView, "identity">): WantedFile | undefined {
+  const keys = etcdKeys(identity);
+  if (keys === "") return undefined;
+  const patch: Patch = { metadata: { annotations: { [patchAnnotation]: keys } } };
+  return { path: etcdPatchPath, content: stringify(patch, kubernetesYaml) };
 }
 
 /** Whether kubeadm has a patch of a component to apply. Pure. */

@@ -2,7 +2,7 @@ import { components } from "../../clusters/settings/control-plane.ts";
 import type { ComponentKey } from "../../clusters/settings/control-plane.ts";
 import { writeFiles } from "../host/view.ts";
 import type { ControlPlaneView, Phase } from "../host/view.ts";
-import { patchFile } from "../kubeadm/pod-patch.ts";
+import { etcdPatchFile, patchFile } from "../kubeadm/pod-patch.ts";
 
 /** Writes the components' patches before kubeadm creates the control plane. Later changes write their own patch. */
 export const podPatches: Phase<ControlPlaneView> = {
@@ -13,6 +13,9 @@ export const podPatches: Phase<ControlPlaneView> = {
       : writeFiles(
           view.facts,
           "write the kubeadm patches for the control plane components",
-          (Object.keys(components) as ComponentKey[]).flatMap((key) => patchFile(view, key) ?? []),
+          [
+            ...(Object.keys(components) as ComponentKey[]).map((key) => patchFile(view, key)),
+            etcdPatchFile(view),
+          ].filter((file) => file !== undefined),
         ),
 };

@@ -3,13 +3,19 @@ import { spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { parseAllDocuments } from "yaml";
+import { parse, parseAllDocuments } from "yaml";
 import { blankFacts } from "../../../bootstrap/facts/blank.ts";
 import { etcdMember, memberTrial } from "../../../bootstrap/etcd/member.ts";
+import { paths } from "../../../bootstrap/host/paths.ts";
+import { withKeys } from "../../../bootstrap/identity/component-keys.ts";
+import { createIdentity, rotateIdentity } from "../../../bootstrap/identity/identity.ts";
+import { patchAnnotation } from "../../../bootstrap/kubeadm/pod-patch.ts";
+import { podPatches } from "../../../bootstrap/static-pods/pod-patches.ts";
 import { initConfig } from "../../../bootstrap/kubeadm/kubeadm-config.ts";
 import type { ControlPlaneView } from "../../../bootstrap/host/view.ts";
 import { etcdImageTag } from "../../../clusters/kubernetes-versions.ts";
 import { blankView, cluster, identity } from "../../support/bootstrap.ts";
+import { SimulatedHost } from "../../support/simulated-host.ts";
 
 const gibibyte = 1024 ** 3;
 
@@ -44,6 +50,27 @@ describe("etcdMember", () => {
     assert.deepEqual(intents(gibibyte), ["restart etcd with --quota-backend-bytes=1073741824"]);
     assert.deepEqual(intents(gibibyte, "5"), ["restart etcd with --quota-backend-bytes=1073741824 (was 5)"]);
     assert.deepEqual(intents(undefined, "5"), ["restart etcd with --quota-backend-bytes removed (was 5)"]);
+  });
+
+  it("restarts a member from before a CA rotation, but not one that kubeadm created after it", async () => {
+    const rotated = await rotateIdentity(await createIdentity("edge"));
+    const intents = (patch: string): readonly string[] => {
+      const { facts, ...view } = viewOf();
+      const staticPods = { etcd: { args: {}, volumes: [], patch, isUnproven: false } };
+      const running = { ...facts, kubernetes: { ...facts.kubernetes, staticPods } };
+      return etcdMember.plan({ ...view, facts: running, identity: rotated }).map(({ intent }) => intent);
+    };
+    const blank = blankView("controlPlane", { identity: rotated, cluster: withKeys(cluster, rotated) });
+    const runner = new SimulatedHost("cp1");
+
+    for (const { work } of podPatches.plan(blank))
+      await work({ runner, signal: new AbortController().signal, log: () => undefined });
+
+    const written = runner.files.get(`${paths.patches}/etcd+strategic.yaml`)?.toString() ?? "";
+    const { metadata } = parse(written) as { metadata: { annotations: Record<string, string> } };
+    assert.ok(initConfig(blank).includes(`directory: ${paths.patches}`));
+    assert.deepEqual(intents(""), ["restart etcd with the cluster's current CAs"]);
+    assert.deepEqual(intents(metadata.annotations[patchAnnotation] ?? ""), []);
   });
 
   it("upgrades an older etcd", () => {
