@@ -1,0 +1,52 @@
+import assert from "node:assert/strict";
+import { assertHardenedCluster } from "../support/cis.ts";
+import { HardenedStack } from "../support/hardened-stack.ts";
+import { skipWithoutLocalMachines } from "../support/skip.ts";
+
+describe("a cluster that was created hardened", function () {
+  this.timeout(1_200_000);
+  let cluster: HardenedStack;
+
+  before(async function () {
+    skipWithoutLocalMachines(this);
+    cluster = await HardenedStack.open("hardened-up");
+    await cluster.create({ planes: ["cp1"], workers: ["w1", "w2"] }, { hardening: "cis" });
+  });
+
+  after(() => cluster.close());
+
+  it("is upgraded, and stays hardened", async () => {
+    await cluster.change({ kubernetes: "1.36.3" });
+
+    await cluster.assertStored([]);
+    await assertHardenedCluster(cluster.cis);
+  });
+
+  it("restores a snapshot", async () => {
+    await cluster.restore(await cluster.snapshot());
+
+    await cluster.assertStored([]);
+  });
+
+  it("runs the platform", async () => {
+    const addresses = [cluster.stack.machine("w1").address.replace(/\d+$/, "240/29")];
+    const others = { gateway: true, storage: true, metrics: true, monitoring: true, logs: true };
+
+    await cluster.change({ platform: { loadBalancer: { addresses }, ...others } });
+
+    await cluster.kubectl("wait -A --for=condition=Available deployments --all --timeout=300s");
+  });
+
+  it("decrypts its Secrets when the option is removed", async () => {
+    const { hardening: _, ...others } = cluster.options;
+    cluster.options = others;
+
+    await cluster.change();
+
+    await cluster.assertStored(["database", "snapshot"]);
+  });
+
+  it("had nothing left to do after any update", () => {
+    assert.equal(cluster.unfinished, "");
+  });
+});
