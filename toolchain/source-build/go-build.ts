@@ -72,12 +72,15 @@ async function isBuildCacheInUse(cache: string): Promise<boolean> {
 }
 
 /**
- * Deletes the Go caches that builds share below the cache folder. The user's own Go caches are never deleted. Waits
- * for a running build, and keeps the caches if another process has more to build.
+ * Deletes the Go caches that builds share below the cache folder. The user's own Go caches are never deleted. Keeps
+ * the caches if another process is building, or has more to build.
  */
 export async function clearBuildCache(toolchain: Pick<Toolchain, "cache" | "signal">): Promise<void> {
   const caches = buildCache(toolchain.cache);
   if (!existsSync(caches)) return;
+  // A run that has all it needs must not wait for another process's build, which can take many minutes.
+  const builder = await readOwner(buildLock(toolchain));
+  if (builder !== undefined && builder.pid !== process.pid && (await isAlive(builder))) return;
   const work = async (): Promise<void> => {
     if (!(await isBuildCacheInUse(toolchain.cache))) await rm(caches, { recursive: true, force: true });
   };

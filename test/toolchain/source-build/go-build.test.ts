@@ -136,21 +136,26 @@ done`;
     await assert.rejects(readFile(join(directory, "cache/build/modules/x")), { code: "ENOENT" });
   });
 
-  it("leaves its caches to another process that has more to build", async () => {
-    const toolchain = await withGo("mkdir -p $GOMODCACHE/x");
-    await buildFromSource(artifact, join(directory, "out"), toolchain);
-    const lock = join(directory, "cache/locks/plan-1");
-    // Process 1 always lives.
-    const owner = { id: "1", pid: 1, started: await startTime(1), boot: await bootId(), host: hostname() };
-    await writeFile(lock, JSON.stringify(owner));
-    await clearBuildCache(toolchain);
-    assert.ok(existsSync(join(directory, "cache/build/modules/x")));
+  for (const [what, name] of [
+    ["has more to build", "plan-1"],
+    ["is building", "build.lock"],
+  ] as const) {
+    it(`leaves its caches to another process that ${what}, without waiting`, async () => {
+      const toolchain = await withGo("mkdir -p $GOMODCACHE/x");
+      await buildFromSource(artifact, join(directory, "out"), toolchain);
+      const lock = join(directory, "cache/locks", name);
+      // Process 1 always lives.
+      const owner = { id: "1", pid: 1, started: await startTime(1), boot: await bootId(), host: hostname() };
+      await writeFile(lock, JSON.stringify(owner));
+      await clearBuildCache(toolchain);
+      assert.ok(existsSync(join(directory, "cache/build/modules/x")));
 
-    await writeFile(lock, JSON.stringify({ ...owner, started: "another one" }));
-    await clearBuildCache(toolchain);
-    assert.ok(!existsSync(join(directory, "cache/build")));
-    assert.ok(!existsSync(lock));
-  });
+      await writeFile(lock, JSON.stringify({ ...owner, started: "another one" }));
+      await clearBuildCache(toolchain);
+      assert.ok(!existsSync(join(directory, "cache/build")));
+      assert.ok(!existsSync(lock));
+    });
+  }
 
   it("reports the last log lines and the log's path when a build fails", async () => {
     const toolchain = await withGo("seq 1 40; echo 'undefined: widget' >&2; exit 2");
