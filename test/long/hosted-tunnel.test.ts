@@ -8,7 +8,6 @@ import { konnectivity } from "../../bootstrap/services/konnectivity.ts";
 import { at } from "../../constructs/values/manifest-fields.ts";
 import { applyObjects } from "../../kube/apply.ts";
 import { nthAddress } from "../../machines/free-subnet.ts";
-import { waitFor } from "../../remote/wait.ts";
 import { extraImageRecipe } from "../../toolchain/image-recipes.ts";
 import { resolveArtifact } from "../../toolchain/resolve.ts";
 import { settings } from "../../toolchain/settings.ts";
@@ -16,6 +15,7 @@ import { ProcessHost } from "../support/hosted/process-host.ts";
 import { Tenant } from "../support/hosted/tenant.ts";
 import { checkedRequest, denial, startWebhook, type Webhook } from "../support/hosted/webhook.ts";
 import { describeLong } from "../support/long.ts";
+import { waitForText } from "../support/wait-for-text.ts";
 
 describeLong("Konnectivity, with keelson's flags and as plain processes", function () {
   // The first run builds Konnectivity.
@@ -50,7 +50,8 @@ describeLong("Konnectivity, with keelson's flags and as plain processes", functi
     webhook = await startWebhook(nthAddress(host.subnet, 1));
   });
 
-  afterEach(async () => {
+  afterEach(async function () {
+    if (this.currentTest?.state === "failed") console.log(`The agent's log:\n${agentLog.slice(-2000)}`);
     webhook.close();
     for (const { agent, closed } of agents.splice(0)) {
       agent.kill("SIGKILL");
@@ -102,16 +103,6 @@ describeLong("Konnectivity, with keelson's flags and as plain processes", functi
     agent.stderr.on("data", (chunk: Buffer) => (agentLog += chunk.toString()));
   }
 
-  function waitForText(wanted: RegExp, read: () => Promise<string>): Promise<true> {
-    let text = "";
-    return waitFor({
-      what: String(wanted),
-      deadlineMs: 120_000,
-      probe: async () => wanted.test((text = await read())) || undefined,
-      diagnose: () => Promise.resolve(`${text.slice(-2000)}\nThe agent's log:\n${agentLog.slice(-2000)}`),
-    });
-  }
-
   const answer = (): Promise<string> =>
     team.use((client) => client.request(checkedRequest)).then(() => "accepted", String);
 
@@ -123,7 +114,7 @@ describeLong("Konnectivity, with keelson's flags and as plain processes", functi
     it(`gives the API server no way of its own to a webhook with ${way}`, async () => {
       await register(way);
 
-      await waitForText(noAgent(), answer);
+      await waitForText("the refusal", noAgent(), answer);
 
       assert.deepEqual(webhook.callers, []);
     });
@@ -133,7 +124,7 @@ describeLong("Konnectivity, with keelson's flags and as plain processes", functi
 
       await startAgent(konnectivity.agent);
 
-      await waitForText(new RegExp(denial), answer);
+      await waitForText("the denial", new RegExp(denial), answer);
       assert.deepEqual([...new Set(webhook.callers)], [nthAddress(host.subnet, 1)]);
     });
   }
@@ -144,9 +135,9 @@ describeLong("Konnectivity, with keelson's flags and as plain processes", functi
 
     await startAgent("kube-proxy");
 
-    await waitForText(/request from \W+kube-proxy\W+ service account/, () =>
+    await waitForText("the rejected token", /request from \W+kube-proxy\W+ service account/, () =>
       readFile(server!.logPath, "utf8"),
     );
-    await waitForText(noAgent(), answer);
+    await waitForText("the refusal", noAgent(), answer);
   });
 });

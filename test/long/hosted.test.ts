@@ -4,7 +4,6 @@ import { parse } from "yaml";
 import { applyObjects } from "../../kube/apply.ts";
 import { kubeClient, type KubeClient } from "../../kube/client.ts";
 import { nthAddress } from "../../machines/free-subnet.ts";
-import { waitFor } from "../../remote/wait.ts";
 import { extraImageRecipe } from "../../toolchain/image-recipes.ts";
 import { defaultKubernetes } from "../../toolchain/versions.ts";
 import { succeed } from "../support/command.ts";
@@ -12,6 +11,7 @@ import { HostedLab } from "../support/hosted/hosted-lab.ts";
 import { checkedRequest, denial, startWebhook } from "../support/hosted/webhook.ts";
 import { describeLong } from "../support/long.ts";
 import { skipWithoutLocalMachines } from "../support/skip.ts";
+import { waitForText } from "../support/wait-for-text.ts";
 
 const upgraded = "1.36.3";
 const web = ["--namespace=shop", "deployment/web"];
@@ -60,17 +60,6 @@ describeLong("Two hosted clusters on a LocalCluster, with one worker each", func
     } catch (error) {
       return String((error as Error).cause ?? error);
     }
-  }
-
-  /** Polls until what `read` returns matches. */
-  function waitForText(what: string, wanted: RegExp, read: () => Promise<string>): Promise<true> {
-    let text = "";
-    return waitFor({
-      what,
-      deadlineMs: 180_000,
-      probe: async () => wanted.test((text = await read())) || undefined,
-      diagnose: () => Promise.resolve(text.slice(-2000)),
-    });
   }
 
   /** The node port opens a moment after the pods are ready. */
