@@ -27,6 +27,8 @@ export async function dropManagers(
   await withRetries({
     what: `take over the fields of ${nameOf(object)} on cluster "${session.cluster}"`,
     signal: session.signal,
+    // Just after a restore, controllers update the status of objects often.
+    maxRaces: 9,
     send: async () => {
       const live = await findSameObject(session, object);
       if (live === undefined) return;

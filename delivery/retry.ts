@@ -16,9 +16,10 @@ export interface RetryableRequest<Answer> {
   readonly signal: AbortSignal | undefined;
   /** How long to keep retrying, in milliseconds. @default 30000 */
   readonly patienceMs?: number;
+  /** How often to retry after a conflicting write. @default 5 */
+  readonly maxRaces?: number;
 }
 
-const maxImmediateRetries = 5;
 const firstPauseMs = 250;
 const longestPauseMs = 4000;
 
@@ -29,7 +30,7 @@ const longestPauseMs = 4000;
  * @throws the error of the last attempt; KeelsonError KEELSON_ABORTED
  */
 export async function withRetries<Answer>(request: RetryableRequest<Answer>): Promise<Answer> {
-  const { what, send, isExpected = false, onWaiting, signal, patienceMs = 30_000 } = request;
+  const { what, send, isExpected = false, onWaiting, signal, patienceMs = 30_000, maxRaces = 5 } = request;
   const deadline = performance.now() + patienceMs;
   let pauseMs = firstPauseMs;
   for (let races = 0; ;) {
@@ -39,8 +40,7 @@ export async function withRetries<Answer>(request: RetryableRequest<Answer>): Pr
     } catch (error) {
       const refusal = retryPolicyOf(error, isExpected);
       if (refusal === "again") races += 1;
-      if (refusal === "final" || races > maxImmediateRetries || performance.now() + pauseMs > deadline)
-        throw error;
+      if (refusal === "final" || races > maxRaces || performance.now() + pauseMs > deadline) throw error;
       if (refusal === "again") continue;
       onWaiting?.(error instanceof Error ? error.message : String(error));
       await pause(pauseMs, undefined, { signal }).catch(() => undefined);

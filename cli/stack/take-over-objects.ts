@@ -1,10 +1,10 @@
 import { openClient, openOperation } from "../../bootstrap/index.ts";
 import { accessTo } from "./access.ts";
-import type { KubeClient } from "../../kube/client.ts";
-import { hasStatus } from "../../kube/errors.ts";
+import { dropManagers } from "../../delivery/field-managers.ts";
+import { openSession, type Session } from "../../delivery/session.ts";
+import { findSameObject } from "../../delivery/wait-for-deletion.ts";
 import type { KubeObject } from "../../kube/object.ts";
 import { formerManagers } from "../../kube/pulumi-managers.ts";
-import { ResourcePaths } from "../../kube/resource-paths.ts";
 import { chooseCluster, clustersIn, resourcesIn } from "./clusters.ts";
 import type { OpenStack } from "./open-stack.ts";
 import { withPool } from "./with-pool.ts";
@@ -54,47 +54,22 @@ async function dropFormerManagers(
   await withPool(async (pool) => {
     const access = accessTo({ cluster, hosts }, kubeconfig);
     const client = await openClient(openOperation({ pool, signal }), access);
-    const paths = new ResourcePaths(client);
+    const session = openSession({ name, client }, [], { signal });
     try {
-      for (const { outputs } of objects)
-        await retryOnConflict(() => dropFrom(client, paths, outputs, signal));
+      for (const { outputs } of objects) await takeOver(session, outputs);
     } finally {
       client.close();
     }
   });
 }
 
-/** Just after a restore, controllers update the status of objects often. */
-async function retryOnConflict(readAndPatch: () => Promise<void>, attempts = 10): Promise<void> {
-  try {
-    await readAndPatch();
-  } catch (error) {
-    if (attempts === 1 || !hasStatus(error, 409)) throw error;
-    await retryOnConflict(readAndPatch, attempts - 1);
-  }
-}
-
-async function dropFrom(
-  client: KubeClient,
-  paths: ResourcePaths,
-  outputs: unknown,
-  signal: AbortSignal,
-): Promise<void> {
+async function takeOver(session: Session, outputs: unknown): Promise<void> {
   const { __fieldManager: own, ...recorded } = (outputs ?? {}) as KubeObject & {
     readonly __fieldManager?: string;
   };
-  if (own === undefined || (await paths.find(recorded.apiVersion, recorded.kind, signal)) === undefined)
-    return;
-  const path = await paths.of(recorded, signal);
-  const {
-    uid,
-    resourceVersion,
-    managedFields = [],
-  } = (await client.find<KubeObject>(path, { signal }))?.metadata ?? {};
-  const former = formerManagers(managedFields, own);
-  const kept = managedFields.filter(({ manager }) => !former.includes(manager));
-  // A different UID means that the resource is in another cluster of the stack.
-  if (uid !== recorded.metadata.uid || kept.length === managedFields.length) return;
-  const body = { metadata: { resourceVersion, managedFields: kept } };
-  await client.request({ method: "PATCH", path, contentType: "application/merge-patch+json", body, signal });
+  if (own === undefined) return;
+  // An object with a different UID means that the resource is in another cluster of the stack.
+  const live = await findSameObject(session, recorded);
+  if (live !== undefined)
+    await dropManagers(session, live, formerManagers(live.metadata.managedFields ?? [], own));
 }
