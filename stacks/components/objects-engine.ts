@@ -12,9 +12,9 @@ import { type Cluster, crdDependencies } from "../cluster/cluster.ts";
 import { outlivesCluster } from "../cluster/traits.ts";
 import { ChartHooks, type HookResource } from "./helm/chart-hooks.ts";
 import { isChartHook } from "./helm/hook-order.ts";
-import { takeOverFields } from "./helm/live-objects.ts";
 import type { RenderedSet, SetRegistration } from "./set-engine.ts";
 import type { StartedRun } from "./started-run.ts";
+import { takeOverFields } from "./take-over-fields.ts";
 
 /** The settings that are the same for all clusters of a Workload. */
 export interface ObjectsRegistration extends Pick<SetRegistration, "parent" | "patience"> {

@@ -1,0 +1,39 @@
+import * as pulumi from "@pulumi/pulumi";
+import { dropManagers } from "../../delivery/field-managers.ts";
+import { helmReleaseOf } from "../../delivery/hooks.ts";
+import { isKept } from "../../delivery/retention.ts";
+import type { KubeObject } from "../../kube/object.ts";
+import { formerManagers } from "../../kube/pulumi-managers.ts";
+import type { Cluster } from "../cluster/cluster.ts";
+import { ignoreUnreachable } from "../guard/access.ts";
+import { forEachLive } from "../guard/for-each-live.ts";
+import type { KubernetesObject } from "../objects/kubernetes-object.ts";
+import type { OrderedObject } from "../objects/order.ts";
+import { promiseOf } from "../sdk/promise-of.ts";
+
+/**
+ * Removes the field manager of Helm, or of an earlier resource that retained the object, once Pulumi has applied it.
+ * Otherwise both own its fields, and Pulumi can neither change nor remove them.
+ */
+export function takeOverFields(cluster: Cluster, object: OrderedObject, resource: KubernetesObject): void {
+  const isFromChart = helmReleaseOf(object) !== "";
+  if (pulumi.runtime.isDryRun() || !(isFromChart || isKept(object))) return;
+  const takeOver = async ([metadata, own]: readonly [unknown, string | undefined]): Promise<void> => {
+    const { managedFields = [] } = (metadata ?? {}) as Partial<KubeObject["metadata"]>;
+    const hasHelm = isFromChart && managedFields.some(({ manager }) => manager === "helm");
+    const former = [
+      ...(hasHelm ? ["helm"] : []),
+      ...(isKept(object) ? formerManagers(managedFields, own ?? "") : []),
+    ];
+    if (former.length === 0) return;
+    // The state lists those managers until the object is next updated or refreshed, so this may be a repetition.
+    await forEachLive(cluster, [object], (session, live) => dropManagers(session, live, former)).catch(
+      ignoreUnreachable,
+    );
+  };
+  // Pulumi itself reports a resource that fails.
+  void Promise.all([promiseOf(resource.metadata), promiseOf(resource.__fieldManager)]).then(
+    takeOver,
+    () => undefined,
+  );
+}

@@ -1,0 +1,27 @@
+import { findLive } from "../../delivery/live-state.ts";
+import type { Session } from "../../delivery/session.ts";
+import type { KubeObject } from "../../kube/object.ts";
+import type { Cluster } from "../cluster/cluster.ts";
+import { providerKubeconfig } from "../cluster/kubernetes-provider.ts";
+import type { OrderedObject } from "../objects/order.ts";
+import { promiseOf } from "../sdk/promise-of.ts";
+import { withClusterSession } from "./access.ts";
+
+/** Runs `work` on those objects that are in a cluster. A result is undefined if the object, or the cluster, is missing. */
+export async function forEachLive<Result>(
+  cluster: Cluster,
+  objects: readonly OrderedObject[],
+  work: (session: Session, live: KubeObject) => Promise<Result>,
+): Promise<readonly (Result | undefined)[]> {
+  const kubeconfig = objects.length === 0 ? undefined : await promiseOf(providerKubeconfig(cluster));
+  // Unit tests of programs pass a placeholder word, and never contact the cluster.
+  if (kubeconfig === undefined || /^[\w-]+$/u.test(kubeconfig)) return [];
+  return await withClusterSession({ name: cluster.name, kubeconfig }, (session) =>
+    Promise.all(
+      objects.map(async ({ apiVersion, kind, metadata }) => {
+        const live = await findLive(session, { apiVersion, kind, metadata });
+        return live && (await work(session, live));
+      }),
+    ),
+  );
+}
