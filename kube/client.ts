@@ -55,7 +55,7 @@ export interface KubeClient {
   /** Reads one path. Returns undefined for a 404. */
   find<Answer>(
     path: string,
-    options?: { signal?: AbortSignal; timeoutMs?: number },
+    options?: Pick<KubeRequest, "accept" | "signal" | "timeoutMs">,
   ): Promise<Answer | undefined>;
   /** Closes the connections. */
   close(): void;
@@ -101,13 +101,9 @@ function openClient(options: KubeClientOptions): KubeClient {
     });
   return {
     request,
-    find: async (path, { signal, timeoutMs } = {}) => {
+    find: async (path, options) => {
       try {
-        return await request({
-          path,
-          ...(signal && { signal }),
-          ...(timeoutMs !== undefined && { timeoutMs }),
-        });
+        return await request({ ...options, path });
       } catch (error) {
         if (hasStatus(error, 404)) return undefined;
         throw error;

@@ -88,22 +88,13 @@ async function listSecrets(client: KubeClient, signal: AbortSignal): Promise<rea
 
 async function rewrite(client: KubeClient, path: string, signal: AbortSignal): Promise<void> {
   const patch = { method: "PATCH", contentType: "application/merge-patch+json", body: {} } as const;
+  const options = { accept: metadataOf("PartialObjectMetadata"), signal };
   try {
-    await client.request({ ...patch, path, accept: metadataOf("PartialObjectMetadata"), signal });
+    await client.request({ ...patch, ...options, path });
   } catch (error) {
     if (!hasStatus(error, 404)) throw error;
     // The API server also answers 404 to an update in a namespace that was deleted by force.
-    if (await exists(client, path, signal)) throw orphanError(path, error);
-  }
-}
-
-async function exists(client: KubeClient, path: string, signal: AbortSignal): Promise<boolean> {
-  try {
-    await client.request({ path, accept: metadataOf("PartialObjectMetadata"), signal });
-    return true;
-  } catch (error) {
-    if (hasStatus(error, 404)) return false;
-    throw error;
+    if ((await client.find(path, options)) !== undefined) throw orphanError(path, error);
   }
 }
 
