@@ -15,19 +15,19 @@ export interface FilledDefault {
 
 /** Collects a construct's findings and applied defaults while it is built. */
 export class Draft {
-  readonly #construct: IConstruct;
+  readonly construct: IConstruct;
   readonly #findings: Finding[] = [];
   readonly #defaults: FilledDefault[] = [];
   readonly #overridden: string[] = [];
 
   constructor(construct: IConstruct, exceptions: readonly Exception[] = []) {
-    this.#construct = construct;
+    this.construct = construct;
     addExceptions(construct, exceptions);
   }
 
   /** Records a finding, marked as suppressed if an exception covers it. */
   report(code: FindingCode, fieldPath: string, flaw: FindingText): void {
-    this.#findings.push(findAt(this.#construct, code, fieldPath, flaw));
+    this.#findings.push(findAt(this.construct, code, fieldPath, flaw));
   }
 
   /** Returns the given value, or else the default. Each leaf of an applied default is recorded for `explain()`. */
@@ -35,7 +35,7 @@ export class Draft {
     if (given !== undefined) return given;
     for (const [path, value] of leavesOf(standard)) {
       this.#defaults.push({
-        constructPath: this.#construct.node.path,
+        constructPath: this.construct.node.path,
         fieldPath: [fieldPath, ...path].join("."),
         value,
         why,

@@ -38,7 +38,7 @@ export interface Engine<P extends Props> {
   readonly rights: readonly Right[];
   /** The options that `config` must not set, each with the property that does. */
   readonly managedOptions: Readonly<Record<string, string>>;
-  readonly check: (draft: Draft, props: P, scope: Construct) => void;
+  readonly check: (draft: Draft, props: P) => void;
   readonly render: (context: Context, props: P) => Manifest;
 }
 
@@ -89,7 +89,7 @@ function blueprintOf<P extends Props>(scope: Construct, engine: Engine<P>, given
         if (profileOf(scope)[engine.operator] === undefined)
           draft.report("operator-missing", "", engine.operatorMissing);
         checkShared(draft, given, engine.managedOptions);
-        engine.check(draft, given, scope);
+        engine.check(draft, given);
       },
       objects: (context, props) => {
         const why = "the UID of the official image, whose USER is a name";

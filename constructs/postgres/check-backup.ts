@@ -89,7 +89,12 @@ export function checkBuckets(
   }
 }
 
-export function isSameArchive(one: PostgresArchive, other: PostgresArchive): boolean {
-  const urlOf = ({ url }: PostgresArchive): unknown => (isLate(url) ? url : url.replace(/\/+$/, ""));
-  return urlOf(one) === urlOf(other) && one.endpoint === other.endpoint && one.folder === other.folder;
+/** What tells one backup folder from another. */
+export function folderOf({ endpoint, url, folder }: PostgresArchive): readonly unknown[] {
+  return [endpoint, isLate(url) ? url : url.replace(/\/+$/, ""), folder];
+}
+
+function isSameArchive(one: PostgresArchive, other: PostgresArchive): boolean {
+  const parts = folderOf(other);
+  return folderOf(one).every((part, index) => part === parts[index]);
 }

@@ -1,7 +1,8 @@
 import { ApiObject } from "cdk8s";
 import type { IConstruct } from "constructs";
+import { claimFolder } from "../core/claim-folder.ts";
 import type { Draft } from "../core/draft.ts";
-import { isSameArchive } from "./check-backup.ts";
+import { folderOf } from "./check-backup.ts";
 import type { PostgresArchive } from "./props.ts";
 
 interface Database extends IConstruct {
@@ -11,11 +12,11 @@ interface Database extends IConstruct {
 }
 
 /** Reports a backup folder that an earlier database of the app also writes to. */
-export function checkSharedFolder(draft: Draft, database: Database, all: readonly Database[]): void {
+export function checkSharedFolder(draft: Draft, database: Database): void {
   const { archive } = database;
   if (archive === undefined) return;
-  const first = all.find((each) => each.archive !== undefined && isSameArchive(each.archive, archive));
-  if (first === undefined || first === database) return;
+  const first = claimFolder(database, folderOf(archive));
+  if (first === undefined) return;
   draft.report("invalid-value", "backup.folder", {
     message: `the database "${first.node.path}" also writes to the folder "${archive.folder}" at this URL, so each would overwrite the other's backups`,
     fix: "Give one of them another backup.to or backup.folder",
@@ -23,9 +24,9 @@ export function checkSharedFolder(draft: Draft, database: Database, all: readonl
 }
 
 /** Reports the app's Services that have the name of one that the operator creates for the database. */
-export function checkServiceNames(draft: Draft, database: Database, all: readonly IConstruct[]): void {
+export function checkServiceNames(draft: Draft, database: Database): void {
   const names = ["rw", "ro", "r"].map((suffix) => `${database.clusterName}-${suffix}`);
-  for (const each of all) {
+  for (const each of database.node.root.node.findAll()) {
     if (!ApiObject.isApiObject(each) || each.kind !== "Service" || !names.includes(each.name)) continue;
     if ((each.metadata.namespace ?? each.chart.namespace) !== database.namespace) continue;
     draft.report("duplicate-object", "name", {

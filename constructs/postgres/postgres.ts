@@ -81,6 +81,7 @@ export class Postgres extends Construct implements AppReference {
     }
     this.#build(draft, identity, props, objects);
     addPostgresAlerts(this, draft, identity, props);
+    checkSharedFolder(draft, this);
   }
 
   /** References one key of the Secret that the operator generates for the database's owner, for use in `env`. */
@@ -163,15 +164,7 @@ export class Postgres extends Construct implements AppReference {
     checkCluster(late, props, profileOf(this));
     checkBuckets(late, this, props);
     const isRendered = this.node.children.length > 0;
-    if (isRendered) {
-      const all = this.node.root.node.findAll();
-      checkSharedFolder(
-        late,
-        this,
-        all.filter((each) => each instanceof Postgres),
-      );
-      checkServiceNames(late, this, all);
-    }
+    if (isRendered) checkServiceNames(late, this);
     for (const [id, patch] of Object.entries(props.patch ?? {})) {
       if (!isRendered || patch === undefined || this.node.tryFindChild(id) !== undefined) continue;
       late.report("patch-target-missing", `patch.${id}`, {

@@ -77,11 +77,11 @@ export const flink: Engine<FlinkJobProps> = {
     "high-availability.cluster-id": "name",
     "kubernetes.namespace": "the chart's namespace",
   },
-  check: (draft, props, scope) => {
+  check: (draft, props) => {
     check(draft, "", props, schema);
     checkJvmSize(draft, "jobManagerSize", props.jobManagerSize);
     checkJvmSize(draft, "taskManagerSize", props.taskManagerSize);
-    checkState(draft, props, scope);
+    checkState(draft, props);
   },
   render: flinkDeploymentOf,
 };

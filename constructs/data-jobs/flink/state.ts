@@ -1,6 +1,6 @@
-import type { IConstruct } from "constructs";
 import { isConfigSource } from "../../config/source.ts";
 import { check, integer, objectLiteral } from "../../core/check.ts";
+import { claimFolder } from "../../core/claim-folder.ts";
 import type { Draft } from "../../core/draft.ts";
 import { onDemand, satisfying, text } from "../../../validation/schema.ts";
 import { isPlainObject } from "../../values/json.ts";
@@ -23,11 +23,7 @@ const schema = onDemand(() =>
 );
 
 /** Validates `state`, and the properties that need it. */
-export function checkState(
-  draft: Draft,
-  { state, upgrade, volumes = {} }: FlinkJobProps,
-  scope: IConstruct,
-): void {
+export function checkState(draft: Draft, { state, upgrade, volumes = {} }: FlinkJobProps): void {
   if (state === undefined) {
     if (upgrade !== "savepoint" && upgrade !== "last-state") return;
     draft.report("invalid-value", "upgrade", {
@@ -45,7 +41,7 @@ export function checkState(
     });
   }
   if (!state.url.startsWith("file://")) {
-    claimFolder(draft, state, scope);
+    checkSharedFolder(draft, state);
     return;
   }
   const folder = `${state.url.slice("file://".length)}/`;
@@ -59,19 +55,12 @@ export function checkState(
   });
 }
 
-/** The state folders of each app's jobs. */
-const folders = new WeakMap<IConstruct, Set<string>>();
-
-function claimFolder(draft: Draft, { url, endpoint }: FlinkState, { node }: IConstruct): void {
-  const taken = folders.get(node.root) ?? new Set();
-  const folder = `${endpoint ?? ""} ${url.replace(/\/+$/, "")}`;
-  if (taken.has(folder)) {
-    draft.report("invalid-value", "state.url", {
-      message: "another job of the app keeps its state in this folder, so one could delete the other's",
-      fix: "Give each job a folder of its own",
-    });
-  }
-  folders.set(node.root, taken.add(folder));
+function checkSharedFolder(draft: Draft, { url, endpoint }: FlinkState): void {
+  if (claimFolder(draft.construct, [endpoint, url.replace(/\/+$/, "")]) === undefined) return;
+  draft.report("invalid-value", "state.url", {
+    message: "another job of the app keeps its state in this folder, so one could delete the other's",
+    fix: "Give each job a folder of its own",
+  });
 }
 
 /** Flink's options for checkpoints, savepoints and high availability. */
