@@ -4,8 +4,16 @@ import { chmod, cp, mkdir, mkdtemp, readdir, readFile, realpath, rm, writeFile }
 import { tmpdir } from "node:os";
 import { delimiter, dirname, join } from "node:path";
 import { promisify } from "node:util";
+import { localMachines } from "../../machines/index.ts";
+import { quote } from "../../remote/quote.ts";
+import { waitFor } from "../../remote/wait.ts";
+import { fleetName } from "../../stacks/components/fleet-name.ts";
+import { stateDirectory } from "../../stacks/state/state-folder.ts";
+import { ask } from "../support/app-answers.ts";
+import { NewUser } from "../support/new-user.ts";
 import { NpmRegistry } from "../support/npm-registry.ts";
 import { PackedLibrary } from "../support/packed-library.ts";
+import { skipWithoutLocalMachines } from "../support/skip.ts";
 
 const root = join(import.meta.dirname, "../..");
 const run = promisify(execFile);
@@ -14,10 +22,12 @@ describe("The package in an empty folder", function () {
   this.timeout(1_800_000);
   let library: PackedLibrary;
   let folder: string;
+  let repository: string;
 
   before(async () => {
     library = await PackedLibrary.make();
     folder = await realpath(await mkdtemp(join(tmpdir(), "keelson-install-")));
+    repository = await newRepository(join(folder, "keelson.git"));
   });
 
   after(async () => {
@@ -49,7 +59,6 @@ describe("The package in an empty folder", function () {
   });
 
   it("installs from a git URL, as in the first-app guide", async () => {
-    const repository = await newRepository(join(folder, "keelson.git"));
     const page = await readFile(join(root, "docs/getting-started/first-app.md"), "utf8");
     const home = join(folder, "guide");
     await mkdir(home);
@@ -82,6 +91,51 @@ describe("The package in an empty folder", function () {
     assert.match(await readFile(join(bin, "calls"), "utf8"), /^apply --server-side -f dist\/$/m);
   });
 
+  describe("with keelson init", () => {
+    const fleet = fleetName("platform", "dev");
+    let user: NewUser;
+
+    before(function () {
+      skipWithoutLocalMachines(this);
+    });
+
+    beforeEach(async () => {
+      user = await NewUser.arrive();
+      // The machines belong in this run's state folder, which is checked for leftovers. npx installs into npm's cache,
+      // so only the downloads in that cache are shared.
+      await user.type(`export KEELSON_STATE=${quote(stateDirectory())}
+        mkdir ~/.npm; ln -s "$npm_config_cache/_cacache" ~/.npm/
+        export npm_config_cache=~/.npm npm_config_audit=false`);
+    });
+
+    afterEach(async () => {
+      for (const machine of await localMachines().list(fleet)) await localMachines().destroy(machine);
+      await user.leave();
+    });
+
+    const sources = [
+      { name: "a tarball", specifier: () => `file:${library.tarball}` },
+      { name: "a git URL", specifier: () => `git+file://${repository}` },
+    ];
+    for (const { name, specifier } of sources) {
+      it(`leads from ${name} to an app that answers, by the steps that it prints`, async () => {
+        const printed = await user.type(
+          `npx --yes --allow-git=all --package ${quote(specifier())} keelson init platform`,
+        );
+        await user.type(unattended(printed));
+
+        const source = await user.type("npm pkg get dependencies.keelson");
+        assert.ok(source.includes(specifier()), source);
+        const addresses = await user.type("pulumi stack output addresses");
+        const hosts = addresses.match(/(?<=http:\/\/)[\d.]+(?=:30080)/g) ?? [];
+        assert.equal(hosts.length, 2, addresses);
+        for (const address of hosts) assert.match(await firstAnswer(address), /greetings from podinfo/);
+        await user.type("pulumi destroy --yes --skip-preview");
+        assert.deepEqual(await localMachines().list(fleet), []);
+      });
+    }
+  });
+
   async function newProject(name: string): Promise<string> {
     const home = join(folder, name);
     await mkdir(home);
@@ -100,6 +154,23 @@ describe("The package in an empty folder", function () {
 });
 
 const quiet = { ...process.env, npm_config_fund: "false", npm_config_audit: "false" };
+
+/** The next steps that `keelson init` has printed, for a shell without a terminal. */
+function unattended(printed: string): string {
+  const [, steps] = printed.split("Next steps:\n");
+  assert.ok(steps, printed);
+  // Pulumi would take the home folder for --local from /etc/passwd.
+  return steps.replace("login --local", 'login "file://$HOME"').replace("keelson up", "keelson up --yes");
+}
+
+/** kube-proxy opens a node port a moment after the pods are ready. */
+function firstAnswer(address: string): Promise<string> {
+  return waitFor({
+    what: `the app to answer on ${address}`,
+    deadlineMs: 60_000,
+    probe: () => ask({ address, port: 30_080 }).catch(() => undefined),
+  });
+}
 
 /** Everything that npm has put into a project. */
 async function installed(home: string): Promise<readonly string[]> {
