@@ -1,9 +1,11 @@
 import assert from "node:assert/strict";
+import { quote } from "../../remote/quote.ts";
 import { builtLanguageHost, languageHost } from "../../toolchain/source-build/language-host.ts";
+import { versions } from "../../toolchain/versions.ts";
 import { NewUser } from "../support/new-user.ts";
 import { PackedLibrary } from "../support/packed-library.ts";
 import { type RealApiServer, startRealApiServer } from "../support/real-api-server.ts";
-import { skipBecause } from "../support/skip.ts";
+import { resolveCiTools } from "../tools/ci-tools.ts";
 
 const settings = "/api/v1/namespaces/shop/configmaps/settings";
 const shared = ["PULUMI_STACK", "PULUMI_BACKEND_URL", "KEELSON_STORE"];
@@ -29,6 +31,7 @@ describe("Projects created by keelson init, from the packed library", function (
     await user.type(`export MODULES='${installed}/node_modules' PULUMI_STACK=dev PULUMI_BACKEND_URL="file://$HOME" KEELSON_STORE="file://$HOME/store"
       export PULUMI_CONFIG_PASSPHRASE=$(openssl rand -hex 32) KEELSON_STORE_KEY=$(openssl rand -hex 32)
       ln -s '${process.cwd()}/node_modules/typescript' "$MODULES/" || true`);
+    await user.type(`PATH="$PATH":${quote((await resolveCiTools()).join(":"))}`);
   });
 
   after(async () => {
@@ -39,12 +42,8 @@ describe("Projects created by keelson init, from the packed library", function (
     user.type(
       `"$MODULES/.bin/keelson" init ~/${name} ${words}; cd ~/${name}; ln -sfn "$MODULES" node_modules`,
     );
-  const need = async (context: Mocha.Context, program: string): Promise<void> => {
-    if ((await user.try(`command -v ${program}`)).exitCode !== 0) skipBecause(context, `needs ${program}`);
-  };
 
-  it("pass their own tests and actionlint", async function () {
-    await need(this, "actionlint");
+  it("pass their own tests and actionlint", async () => {
     for (const template of ["local", "metal", "ha", "cloud", "fleet", "constructs"]) {
       await init(template, `-t ${template} --ci github`);
       await user.type("npm test; actionlint .github/workflows/clusters.yml");
@@ -53,7 +52,10 @@ describe("Projects created by keelson init, from the packed library", function (
 
   it("have a policy pack that keeps invalid objects out of the cluster", async () => {
     await init("checked", "-t local --policy");
-    await user.type("rm node_modules; npm install --no-audit");
+    // Pulumi wants the Kubernetes provider in the version of its SDK, and may not download one here.
+    await user.type(
+      `rm node_modules; npm install --no-audit @pulumi/kubernetes@${versions.pulumiKubernetes}`,
+    );
     // A language host built from its Go module cannot start a policy pack, so it needs a wrapper. An official one does
     // not.
     if ((await user.try(`command -v ${builtLanguageHost}`)).exitCode === 0) {
@@ -117,8 +119,7 @@ describe("Projects created by keelson init, from the packed library", function (
       await user.type("git commit -qam change; git push -q");
     };
 
-    it("preview, release, approve and look for drift under act", async function () {
-      await need(this, "act");
+    it("preview, release, approve and look for drift under act", async () => {
       await user.write(
         "event.json",
         JSON.stringify({ pull_request: { number: 1, head: { repo: { full_name: "acme/shop" } } } }),
@@ -141,8 +142,7 @@ describe("Projects created by keelson init, from the packed library", function (
       assert.match(await user.type(`${act} schedule`), /No drift/);
     });
 
-    it("do the same under gitlab-ci-local, and hold production back until it is approved", async function () {
-      await need(this, "gitlab-ci-local");
+    it("do the same under gitlab-ci-local, and hold production back until it is approved", async () => {
       const job = (name: string, source: string): string =>
         `gitlab-ci-local --force-shell-executor --shell-isolation --variable CI_PIPELINE_SOURCE=${source} ${name}`;
       const [, before] = await running();

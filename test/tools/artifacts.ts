@@ -1,5 +1,6 @@
 import { type Artifact, localTarget } from "../../toolchain/artifact.ts";
 import { apiServerArtifact, apiServerVersions, checkerArtifact, checkers } from "./checkers.ts";
+import { githubArtifacts } from "./ci-tools.ts";
 import { slothArtifact } from "./sloth.ts";
 import { sparkOperatorArtifact } from "./spark-operator.ts";
 
@@ -36,5 +37,6 @@ export function testArtifacts(): readonly Artifact[] {
     sparkOperatorArtifact(),
     kubeloginArtifact(),
     slothArtifact(),
+    ...githubArtifacts(),
   ];
 }
