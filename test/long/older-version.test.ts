@@ -39,6 +39,8 @@ for (const commit of commits) {
     const hasSnapshots = commit !== "4b63715";
 
     before(async function () {
+      // With an empty cache, this builds the commit's version of Kubernetes.
+      this.timeout(3_600_000);
       skipWithoutLocalMachines(this);
       if (!(await hasCommit(commit))) skipBecause(this, `this clone does not reach back to ${commit}`);
       earlier = await earlierRelease(commit, [join(program, "Pulumi.yaml"), join(program, "index.ts")]);
