@@ -13,8 +13,7 @@ describeLong('The "set" engine behind a bastion, with Pulumi and a real API serv
   let bastion: SshServer;
   let host: SshServer;
 
-  before(async function () {
-    this.timeout(300_000);
+  before(async () => {
     const options = { authorized: [key.publicKey], hostKeys: [hostKey.privateKey] };
     [bastion, host] = await Promise.all([startSshServer(options), startSshServer(options)]);
     fleet = await FleetStack.open("ssh", "eu1");
@@ -22,8 +21,7 @@ describeLong('The "set" engine behind a bastion, with Pulumi and a real API serv
     fleet.member("eu1").way.off();
   });
 
-  after(async function () {
-    this.timeout(60_000);
+  after(async () => {
     await Promise.all([fleet.close(), bastion.stop(), host.stop()]);
   });
 
@@ -44,7 +42,7 @@ describeLong('The "set" engine behind a bastion, with Pulumi and a real API serv
     assert.ok(bastion.connections() > 0);
     assert.deepEqual(await findSecret(key.privateKey.split("\n")[3] ?? "", [fleet.store]), []);
     succeed(await fleet.pulumi(["preview", "--expect-no-changes"], settings()));
-  }).timeout(120_000);
+  });
 
   it("fails every run for as long as the pods do not become ready", async () => {
     const broken = { ...settings(), image: "ghcr.io/acme/broken:1", set: { wait: true, timeoutSeconds: 2 } };
@@ -53,19 +51,19 @@ describeLong('The "set" engine behind a bastion, with Pulumi and a real API serv
       assert.notEqual(exitCode, 0);
       assert.match(output, /to become ready .*Deployment shop\/web/u);
     }
-  }).timeout(120_000);
+  });
 
   it("fails if the login is rejected, instead of calling the cluster unreachable", async () => {
     const { exitCode, output } = await fleet.up(settings(makeKey().privateKey));
 
     assert.notEqual(exitCode, 0);
     assert.match(output, /KEELSON_HOST_AUTH_FAILED/u);
-  }).timeout(120_000);
+  });
 
   it("recovers with the right key, and removes the app", async () => {
     succeed(await fleet.up(settings()));
     succeed(await fleet.pulumi(["destroy", "--yes", "--skip-preview"], settings()));
 
     assert.equal(await fleet.image("eu1"), undefined);
-  }).timeout(120_000);
+  });
 });

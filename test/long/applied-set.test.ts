@@ -8,13 +8,11 @@ import { findSecret } from "../support/secret-search.ts";
 describeLong('The "set" engine, with Pulumi and real API servers', () => {
   let fleet: FleetStack;
 
-  before(async function () {
-    this.timeout(300_000);
+  before(async () => {
     fleet = await FleetStack.open("sets", "eu1", "us1");
   });
 
-  after(async function () {
-    this.timeout(60_000);
+  after(async () => {
     await fleet.close();
   });
 
@@ -28,7 +26,7 @@ describeLong('The "set" engine, with Pulumi and real API servers', () => {
     assert.match(output, /eu1: \d+ to create/);
     assert.match(output, /\+ apps\/Deployment shop\/web/);
     assert.deepEqual(await images(), [undefined, undefined]);
-  }).timeout(120_000);
+  });
 
   it("applies to every cluster, and outputs the Services' addresses", async () => {
     succeed(await fleet.up());
@@ -37,7 +35,7 @@ describeLong('The "set" engine, with Pulumi and real API servers', () => {
     const { output } = succeed(await fleet.pulumi(["stack", "output", "addresses", "--json"]));
     assert.match(output, /"clusterIp": ?"10\.96\./);
     assert.match(output, /"nodePort": ?30080/);
-  }).timeout(120_000);
+  });
 
   it("keeps the state small, uses one provider for all clusters, and leaks no secret", async () => {
     const resources = await fleet.sets();
@@ -55,14 +53,14 @@ describeLong('The "set" engine, with Pulumi and real API servers', () => {
       ["pulumi:providers:keelson"],
     );
     assert.deepEqual(await findSecret(fleet.password, [stateDirectory(), fleet.store]), []);
-  }).timeout(60_000);
+  });
 
   it("has nothing to do the second time", async () => {
     succeed(await fleet.pulumi(["preview", "--expect-no-changes"]));
     const { output } = succeed(await fleet.up());
 
     assert.doesNotMatch(output, /\d+ (updated|created|deleted|replaced)/);
-  }).timeout(120_000);
+  });
 
   it("shows the fields that change, without the values of secrets", async () => {
     const { output } = succeed(
@@ -75,7 +73,7 @@ describeLong('The "set" engine, with Pulumi and real API servers', () => {
     );
     assert.match(output, /~ .*PASSWORD.*"\[secret, before\]" -> "\[secret, after\]"/);
     assert.doesNotMatch(output, /another password|correct horse/);
-  }).timeout(120_000);
+  });
 
   it("updates the other clusters while one is unreachable, warns, and catches up on the next run", async () => {
     fleet.member("eu1").way.off();
@@ -91,7 +89,7 @@ describeLong('The "set" engine, with Pulumi and real API servers', () => {
 
     assert.deepEqual(await images(), ["ghcr.io/acme/web:2", "ghcr.io/acme/web:2"]);
     succeed(await fleet.pulumi(["preview", "--expect-no-changes"], image("2")));
-  }).timeout(240_000);
+  });
 
   it("recreates an object that was deleted outside keelson", async () => {
     const path = "/apis/apps/v1/namespaces/shop/deployments/web";
@@ -100,7 +98,7 @@ describeLong('The "set" engine, with Pulumi and real API servers', () => {
     succeed(await fleet.up(image("2")));
 
     assert.equal(await fleet.image("us1"), "ghcr.io/acme/web:2");
-  }).timeout(120_000);
+  });
 
   it("reports the object that the cluster rejects, and recovers on the next run", async () => {
     const { exitCode, output } = await fleet.up({
@@ -114,7 +112,7 @@ describeLong('The "set" engine, with Pulumi and real API servers', () => {
     succeed(await fleet.up(image("3")));
 
     assert.deepEqual(await images(), ["ghcr.io/acme/web:3", "ghcr.io/acme/web:3"]);
-  }).timeout(120_000);
+  });
 
   it("removes everything on destroy", async () => {
     succeed(await fleet.pulumi(["destroy", "--yes", "--skip-preview"]));
@@ -125,5 +123,5 @@ describeLong('The "set" engine, with Pulumi and real API servers', () => {
       const { items } = await server.client.request<{ items: readonly unknown[] }>({ path });
       assert.deepEqual(items, []);
     }
-  }).timeout(120_000);
+  });
 });

@@ -24,8 +24,7 @@ describeLong("Custom resources and their operators on a real API server", () => 
   let installation: readonly KubeObject[];
   let count = 0;
 
-  before(async function () {
-    this.timeout(300_000);
+  before(async () => {
     server = await startRealApiServer();
   });
   after(() => server.stop());

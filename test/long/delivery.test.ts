@@ -34,15 +34,14 @@ describeLong("Delivery, compared with other tools", function () {
     }
     // test/delivery/status.test.ts compares ours with it.
     assertGolden("delivery/kstatus.json", `${JSON.stringify(statuses)}\n`);
-  }).timeout(300_000);
+  });
 
   describe("On a real API server", () => {
     let server: RealApiServer;
     let folder: string;
     let kubectl: string;
 
-    before(async function () {
-      this.timeout(300_000);
+    before(async () => {
       server = await startRealApiServer();
       await definePublished(server.client);
       folder = await mkdtemp(join(tmpdir(), "keelson-delivery-"));
@@ -65,7 +64,7 @@ describeLong("Delivery, compared with other tools", function () {
 
         assert.ok(pairs.compared > 0 && pairs.compared + pairs.refused === versions.length);
         assert.ok(pairs.refused < versions.length / 2, `${pairs.refused} versions were refused`);
-      }).timeout(600_000);
+      });
     }
 
     /** Applies each version with both tools, and compares the results after each step. */

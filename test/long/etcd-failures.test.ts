@@ -28,8 +28,7 @@ describeLong("An API server whose etcd temporarily loses quorum", () => {
   let etcd: RealEtcd;
   let server: RealApiServer;
 
-  before(async function () {
-    this.timeout(240_000);
+  before(async () => {
     etcd = await RealEtcd.start(3, 64 * 1024 ** 2);
     server = await startRealApiServer({ etcd: etcd.urls[0] ?? "" });
     await create("/api/v1/namespaces", namespace("shop"));
@@ -55,7 +54,7 @@ describeLong("An API server whose etcd temporarily loses quorum", () => {
       assert.deepEqual([error.status, error.reason, isEtcdFailure(error)], [500, "", true], error.message);
       return true;
     });
-  }).timeout(60_000);
+  });
 
   it("is retried until the whole release is applied", async () => {
     const refusals: unknown[] = [];
@@ -92,5 +91,5 @@ describeLong("An API server whose etcd temporarily loses quorum", () => {
       [],
     );
     assert.equal((await remove(cluster, { inventory })).length, 2);
-  }).timeout(180_000);
+  });
 });

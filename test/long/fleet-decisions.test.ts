@@ -11,14 +11,12 @@ describeLong("keelson fleet placement and gates, with Pulumi and real API server
   let fleet: FleetStack;
   let prometheus: FakePrometheus;
 
-  before(async function () {
-    this.timeout(300_000);
+  before(async () => {
     prometheus = await FakePrometheus.start();
     fleet = await FleetStack.open("decisions", ...names);
   });
 
-  after(async function () {
-    this.timeout(60_000);
+  after(async () => {
     prometheus.stop();
     await fleet.close();
   });
@@ -52,7 +50,7 @@ describeLong("keelson fleet placement and gates, with Pulumi and real API server
     fleet.member("eu1").way.on();
     ends(await release("1", ["--allow-removal", "all"]), 0);
     assert.deepEqual(await tags(), [undefined, "1", "1"]);
-  }).timeout(600_000);
+  });
 
   it("fails the app back to its original cluster", async () => {
     await plan("--take-back", "eu1", "--write");
@@ -61,7 +59,7 @@ describeLong("keelson fleet placement and gates, with Pulumi and real API server
 
     assert.deepEqual(await tags(), ["1", "1", undefined]);
     assert.deepEqual(Object.keys((await lock()).releases["shop"] ?? {}), ["eu1", "eu2"]);
-  }).timeout(300_000);
+  });
 
   it("starts no wave outside its maintenance window, unless told to", async () => {
     await writeFile(fleet.lock, serializeLock({ ...(await lock()), decision: emptyLock.decision }));
@@ -74,7 +72,7 @@ describeLong("keelson fleet placement and gates, with Pulumi and real API server
     assert.deepEqual(await tags(), ["2", "2", undefined]);
     ends(await release("2", ["--now"], { windows }), 0);
     assert.deepEqual(await tags(), ["2", "2", "2"]);
-  }).timeout(600_000);
+  });
 
   it("queries Prometheus for each cluster, and rolls back a release that fails the probe", async () => {
     const probe = {
@@ -97,7 +95,7 @@ describeLong("keelson fleet placement and gates, with Pulumi and real API server
     ends(refused, 3);
     assert.match(refused.output, /eu2: failed: .*0\.5/);
     assert.deepEqual(await tags(), ["3", "3", "3"]);
-  }).timeout(600_000);
+  });
 });
 
 function dayAfterTomorrow(): Day {

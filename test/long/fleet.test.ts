@@ -8,13 +8,11 @@ describeLong("keelson fleet, with Pulumi and real API servers", () => {
   const names = ["eu1", "eu2", "us1"];
   let fleet: FleetStack;
 
-  before(async function () {
-    this.timeout(300_000);
+  before(async () => {
     fleet = await FleetStack.open("waves", ...names);
   });
 
-  after(async function () {
-    this.timeout(60_000);
+  after(async () => {
     await fleet.close();
   });
 
@@ -32,7 +30,7 @@ describeLong("keelson fleet, with Pulumi and real API servers", () => {
     assert.deepEqual(await tags(), ["1", "1", "1"]);
     const lock = parseLock(await fleet.lockText());
     assert.deepEqual(Object.keys(lock.releases["shop"] ?? {}), names);
-  }).timeout(300_000);
+  });
 
   it("prints one JSON event per line with --json", async () => {
     const { stdout, output, exitCode } = await release("2", "--json");
@@ -45,13 +43,13 @@ describeLong("keelson fleet, with Pulumi and real API servers", () => {
     const verified = events.filter(({ state }) => state === "verified").map(({ cluster }) => cluster);
     assert.deepEqual(verified, names);
     assert.equal(events.at(-1)?.type, "ends");
-  }).timeout(300_000);
+  });
 
   it("rolls a broken release back before it gets beyond the first wave", async () => {
     ends(await release("broken"), 3);
 
     assert.deepEqual(await tags(), ["2", "2", "2"]);
-  }).timeout(300_000);
+  });
 
   it("defers an unreachable cluster without blocking the others", async () => {
     fleet.member("us1").way.off();
@@ -62,14 +60,14 @@ describeLong("keelson fleet, with Pulumi and real API servers", () => {
     ends(await release("3"), 0);
 
     assert.deepEqual(await tags(), ["3", "3", "3"]);
-  }).timeout(300_000);
+  });
 
   it("deploys only what the lock file specifies in a plain up", async () => {
     const { exitCode, output } = await fleet.up({ image: "ghcr.io/acme/web:9", lock: fleet.lock });
 
     assert.equal(exitCode, 0, output);
     assert.deepEqual(await tags(), ["3", "3", "3"]);
-  }).timeout(120_000);
+  });
 
   it("previews a release without changing the clusters or the lock file", async () => {
     const before = await fleet.lockText();
@@ -80,7 +78,7 @@ describeLong("keelson fleet, with Pulumi and real API servers", () => {
     assert.match(output, /image: "ghcr.io\/acme\/web:3" -> "ghcr.io\/acme\/web:4"/);
     assert.equal(await fleet.lockText(), before);
     assert.deepEqual(await tags(), ["3", "3", "3"]);
-  }).timeout(120_000);
+  });
 
   it("rolls back to a release that the current program does not render", async () => {
     ends(await release("4"), 0);
@@ -95,7 +93,7 @@ describeLong("keelson fleet, with Pulumi and real API servers", () => {
     assert.deepEqual(await tags(), ["3", "3", "3"]);
     const status = await fleet.fleet(["status"]);
     assert.match(status.output, /shop\s+us1\s+rest\s+rolled back/);
-  }).timeout(300_000);
+  });
 
   it("detects drift and gathers facts", async () => {
     ends(await fleet.fleet(["drift"]), 0);
@@ -118,7 +116,7 @@ describeLong("keelson fleet, with Pulumi and real API servers", () => {
       /eu2\/shop: .*[\s\S]*image: "ghcr.io\/acme\/web:hotfix" -> "ghcr.io\/acme\/web:3"/,
     );
     assert.deepEqual(Object.keys(parseFleetFacts(JSON.parse(facts.stdout)).clusters).sort(), names);
-  }).timeout(120_000);
+  });
 
   it("reports the manager of a conflicting field, and rolls the release back", async () => {
     const result = await release("6");
@@ -126,5 +124,5 @@ describeLong("keelson fleet, with Pulumi and real API servers", () => {
     ends(result, 3);
     assert.match(result.output, /eu2: failed: .*\.image is owned by "somebody" \[KEELSON_FIELD_CONFLICT\]/);
     assert.deepEqual(await tags(), ["3", "3", "3"]);
-  }).timeout(300_000);
+  });
 });

@@ -74,8 +74,7 @@ ${[
 }
 `;
 
-describe("Constructs from keelson import", function () {
-  this.timeout(300_000);
+describe("Constructs from keelson import", () => {
   let project: string;
   const at = (path: string): string => join(project, path);
   const textIn = (folder: string): string => readFileSync(at(`${folder}/example.com.ts`), "utf8");

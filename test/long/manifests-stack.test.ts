@@ -54,6 +54,6 @@ describeLong("Manifests, with Pulumi and a real API server", () => {
         team: "a",
         "pod-security.kubernetes.io/enforce": "restricted",
       });
-    }).timeout(240_000);
+    });
   }
 });

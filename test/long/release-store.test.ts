@@ -12,8 +12,7 @@ describeLong("The release store in a bucket of a real S3 server", () => {
   let server: S3Server;
   let count = 0;
 
-  before(async function () {
-    this.timeout(600_000);
+  before(async () => {
     server = await startS3Server();
   });
 
@@ -64,7 +63,7 @@ describeLong("The release store in a bucket of a real S3 server", () => {
     const listed = await blobs.list("releases/");
 
     assert.deepEqual(listed.map(({ name }) => name).sort(), names);
-  }).timeout(120_000);
+  });
 
   it("reports a wrong secret key and a missing bucket", async () => {
     const bucket = await newBucket();

@@ -8,13 +8,11 @@ import { describeLong } from "../support/long.ts";
 describeLong("Two stacks of one project and one computer", () => {
   const stacks: FleetStack[] = [];
 
-  before(async function () {
-    this.timeout(300_000);
+  before(async () => {
     for (const name of ["two-dev", "two-prod"]) stacks.push(await FleetStack.open(name, "eu1"));
   });
 
-  after(async function () {
-    this.timeout(60_000);
+  after(async () => {
     for (const stack of stacks) await stack.close();
   });
 
@@ -29,5 +27,5 @@ describeLong("Two stacks of one project and one computer", () => {
     assert.equal(await dev.image("eu1"), undefined);
     assert.equal(await prod.image("eu1"), "ghcr.io/acme/web:1");
     succeed(await prod.pulumi(["preview", "--expect-no-changes"], shared));
-  }).timeout(300_000);
+  });
 });
