@@ -4,26 +4,22 @@ import { cp, readFile, writeFile } from "node:fs/promises";
 import { connect } from "node:net";
 import { join } from "node:path";
 import { connect as connectTls } from "node:tls";
-import { CloudMachines } from "../support/clouds/cloud-machines.ts";
-import { CloudStack } from "../support/clouds/cloud-stack.ts";
-import { HetznerApi } from "../support/clouds/hetzner-api.ts";
-import { OpenstackApi } from "../support/clouds/openstack-api.ts";
-import { openstackPlugin } from "../support/clouds/openstack-plugin.ts";
-import { succeed } from "../support/command.ts";
-import { during, eventually, type GatewayRequest, type Reply, send } from "../support/gateway-requests.ts";
-import { describeLong } from "../support/long.ts";
-import { skipWithoutLocalMachines } from "../support/skip.ts";
+import { CloudMachines } from "./clouds/cloud-machines.ts";
+import { CloudStack } from "./clouds/cloud-stack.ts";
+import { HetznerApi } from "./clouds/hetzner-api.ts";
+import { OpenstackApi } from "./clouds/openstack-api.ts";
+import { openstackPlugin } from "./clouds/openstack-plugin.ts";
+import { succeed } from "./command.ts";
+import { during, eventually, type GatewayRequest, type Reply, send } from "./gateway-requests.ts";
+import { describeLong } from "./long.ts";
+import { skipWithoutLocalMachines } from "./skip.ts";
 
 const root = join(import.meta.dirname, "../..");
 const host = "shop.example.com";
 const forged = "192.0.2.66";
 
-/** Set TEST_CLOUD to run only one of them. */
-const clouds = (["hetzner", "openstack"] as const).filter(
-  (name) => name === (process.env["TEST_CLOUD"] ?? name),
-);
-
-for (const cloud of clouds) {
+/** The tests of a cloud's example, which serves HTTPS and releases canaries. */
+export function describeCloudGateway(cloud: "hetzner" | "openstack"): void {
   describeLong(`the example for ${cloud}, with a gateway behind the pool's load balancer`, () => {
     const machines = new CloudMachines(`gw-${cloud.slice(0, 3)}`);
     let api: HetznerApi | OpenstackApi;

@@ -1,0 +1,3 @@
+import { describeCloudGateway } from "../support/cloud-gateway.ts";
+
+describeCloudGateway("openstack");
