@@ -63,8 +63,9 @@ export class CloudStack {
   }
 
   keelson(command: string, ...args: readonly string[]): Promise<CommandResult> {
-    // `keelson ssh` passes the options after the host on to the remote command.
-    const words = [command, "-C", this.#folder, "--stack", "test", ...args];
+    const options = ["-C", this.#folder, "--stack", "test"];
+    // Options belong after a subcommand, but `keelson ssh` passes those after the host on to the remote command.
+    const words = command === "ssh" ? [command, ...options, ...args] : [command, ...args, ...options];
     return runScript("../cli/main.ts", words, { env: this.#env });
   }
 
