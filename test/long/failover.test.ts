@@ -29,13 +29,22 @@ describe("a cluster with three control plane hosts and two workers", function ()
     assert.deepEqual(await story.readyNodes(), ["cp1", "cp2", "cp3", "w1", "w2"]);
   });
 
-  survives("cp2", "the endpoint is node-local");
+  it("keeps serving when it loses cp2, and deploys a new release meanwhile without reporting errors", async () => {
+    judge(await story.kill("cp2"));
+
+    const { output } = await story.release("2", "change the app while another control plane is dead");
+
+    assert.match(output, /\d+ updated/);
+    assert.doesNotMatch(output, /exited prematurely|\berrors?\b/);
+    await story.recover("cp2");
+  });
+
   survives("cp3", "the endpoint is node-local");
 
   it("keeps serving when it loses cp1, and its app can be changed meanwhile", async () => {
     judge(await story.kill("cp1"));
 
-    await story.release("2", "change the app while the first control plane is dead");
+    await story.release("3", "change the app while the first control plane is dead");
     await story.recover("cp1");
   });
 

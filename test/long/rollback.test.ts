@@ -9,8 +9,12 @@ import { skipWithoutLocalMachines } from "../support/skip.ts";
 
 const kubectl = "/usr/local/bin/kubectl --kubeconfig /etc/kubernetes/admin.conf";
 const [former, later] = [defaultKubernetes, "1.36.3"];
+const client = "/etc/kubernetes/pki/apiserver-kubelet-client";
 
-describe("an upgrade that is rolled back", function () {
+/** The kubeadm of this version puts an administrator group into the API server's client certificate. Later ones do not. */
+const withGroup = "1.35.4";
+
+describe("upgrades of a cluster with old certificates, of which the last is rolled back", function () {
   this.timeout(1_800_000);
   this.bail(true);
   let stack: MetalStack;
@@ -18,9 +22,10 @@ describe("an upgrade that is rolled back", function () {
 
   before(async function () {
     skipWithoutLocalMachines(this);
-    await resolveBundle(later, { extraImages: ["demo"] });
+    for (const version of [withGroup, later]) await resolveBundle(version, { extraImages: ["demo"] });
     stack = await MetalStack.open("rollback");
     await stack.boot("cp1", "w1");
+    await stack.up(cluster(withGroup));
   });
 
   after(() => stack.close());
@@ -45,13 +50,43 @@ describe("an upgrade that is rolled back", function () {
     await waitForApp([`http://${stack.machine("w1").address}:30080`]);
   }
 
-  it("reaches the next minor version", async () => {
+  /**
+   * Gives the cluster the certificate and the RBAC objects that it has 165 days after that kubeadm created it. An upgrade
+   * keeps certificates that are less than a day old, so it would not renew those of a new cluster.
+   */
+  async function age(): Promise<void> {
+    await stack.run(
+      "cp1",
+      `set -e; cd /etc/kubernetes/pki
+      echo extendedKeyUsage=clientAuth >/run/client.ext
+      openssl req -new -key ${client}.key -subj /O=kubeadm:cluster-admins/CN=kube-apiserver-kubelet-client |
+        openssl x509 -req -CA ca.crt -CAkey ca.key -days 200 -extfile /run/client.ext -out ${client}.crt
+      ${kubectl} delete clusterrolebinding kubeadm:apiserver-kubelet-client --ignore-not-found`,
+    );
+  }
+
+  async function assertRenewed(): Promise<void> {
+    const subject = await stack.run("cp1", `openssl x509 -in ${client}.crt -noout -subject`);
+    assert.doesNotMatch(subject, /cluster-admins/);
+    assert.notEqual(await stack.run("cp1", `${kubectl} -n kube-system logs etcd-cp1 --tail 1`), "");
+  }
+
+  it("renews the API server's client certificate for a patch, and kubectl logs still works", async () => {
+    await age();
+
     await stack.up(cluster(former));
+
+    await assertRenewed();
+  });
+
+  it("reaches the next minor version, and renews that certificate too", async () => {
+    await age();
     await stack.run("cp1", `${kubectl} create configmap before-the-upgrade`);
 
     await stack.up(cluster(later));
 
     await assertRuns(later);
+    await assertRenewed();
     await stack.run("cp1", `${kubectl} create configmap after-the-upgrade`);
     succeed(await stack.keelson(["snapshot"], cluster(later)));
   });
@@ -73,6 +108,7 @@ describe("an upgrade that is rolled back", function () {
     succeed(await stack.keelson(["restore", "ha", snapshot, "--yes"], cluster(former)));
 
     await assertRuns(former);
+    await assertRenewed();
     const names = await stack.run("cp1", `${kubectl} get configmaps -o name`);
     assert.match(names, /before-the-upgrade/);
     assert.doesNotMatch(names, /after-the-upgrade/);

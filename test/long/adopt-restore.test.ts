@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { mkdtemp, rm } from "node:fs/promises";
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import type { Settings } from "../e2e/programs/ha/index.ts";
@@ -9,8 +9,13 @@ import { skipWithoutLocalMachines } from "../support/skip.ts";
 
 const kubectl = "/usr/local/bin/kubectl --kubeconfig /etc/kubernetes/admin.conf";
 
-describe("a stack whose cluster lost its control plane", function () {
+/** Prints file modification times and PIDs, which would reveal any change to a host. */
+const look = `find /etc/kubernetes /etc/keelson /etc/systemd/system /var/lib/kubelet/config.yaml /var/lib/kubelet/pki -type f -printf '%p %T@\\n' | sort
+systemctl show -p MainPID kubelet containerd; pidof kube-apiserver etcd || true`;
+
+describe("a stack that loses its state, and then its control plane", function () {
   this.timeout(900_000);
+  this.bail(true);
   let stack: MetalStack;
   let local: string;
 
@@ -30,13 +35,48 @@ describe("a stack whose cluster lost its control plane", function () {
     return {
       controlPlane: { hosts: stack.hosts(...planes), backup: {} },
       pools: { general: { hosts: stack.hosts("w1") } },
-      release: "1",
+      release: "2",
     };
   }
 
+  it("adopts its cluster through one host, changes no host, and has no changes afterwards", async () => {
+    const settings: Settings = {
+      controlPlane: { hosts: stack.hosts("cp1") },
+      pools: { general: { hosts: stack.hosts("w1") } },
+      release: "1",
+    };
+    await stack.up(settings);
+    const state = (): Promise<string[]> => Promise.all(["cp1", "w1"].map((name) => stack.run(name, look)));
+    const before = await state();
+    succeed(await stack.pulumi(["stack", "rm", "--force", "--yes"], settings));
+    succeed(await stack.pulumi(["stack", "init"], settings));
+
+    const { address, port, user, privateKey } = stack.machine("cp1");
+    const key = join(local, "key");
+    await writeFile(key, privateKey, { mode: 0o600 });
+    const way = [address, "--user", user, "--port", String(port), "--key", key];
+    const program = succeed(await stack.keelson(["adopt", ...way, "--print-program"], settings)).stdout;
+    assert.match(
+      program,
+      new RegExp(
+        `controlPlane: { hosts: { cp1: { address: "${address}" } } },\n  pools: {\n    general: { hosts: { w1: `,
+      ),
+    );
+    succeed(await stack.keelson(["adopt", ...way, "--yes"], settings));
+
+    assert.deepEqual(await state(), before);
+    succeed(await stack.pulumi(["preview", "--expect-no-changes"], settings));
+  });
+
+  it("changes the app whose objects the lost state owned", async () => {
+    await stack.up(cluster("cp1"));
+
+    const release = `${kubectl} get deployments -A -o 'jsonpath={..env[?(@.name=="RELEASE")].value}'`;
+    assert.equal(await stack.run("cp1", release), "2");
+  });
+
   it("restores the cluster on a new machine, with the app and its data", async () => {
     const one = cluster("cp1");
-    await stack.up(one);
     await stack.run("cp1", `${kubectl} create configmap precious --from-literal=data=kept`);
     const taken = succeed(await stack.keelson(["snapshot", "--to", local], one)).stdout.trim();
     const listed = succeed(await stack.keelson(["snapshots", "ha"], one)).stdout;
