@@ -36,6 +36,8 @@ describe("the upgrade of three control plane hosts and two workers with an app, 
     story.kubernetes = "1.34.4";
     await story.release("1", "make the cluster, with the app");
     story.kubernetes = "1.36.3";
+    // These versions have the same etcd, so it takes another quota for the upgrade to restart the members.
+    story.etcd = { quotaBackendBytes: 3 * 1024 ** 3 };
     // A feature gate that 1.36 removed, set where the program cannot see it.
     for (const name of workers)
       await story.stack.run(

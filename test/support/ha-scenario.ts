@@ -30,6 +30,8 @@ export class HaScenario {
   #release: string | undefined;
   /** The Kubernetes version that the next run declares. */
   kubernetes: string | undefined;
+  /** The etcd settings that the next run declares. */
+  etcd: Settings["controlPlane"]["etcd"];
 
   private constructor(stack: MetalStack, controlPlanes: readonly string[]) {
     this.#controlPlanes = controlPlanes;
@@ -135,6 +137,7 @@ export class HaScenario {
       controlPlane: {
         hosts: stack.hosts(...this.#controlPlanes),
         endpoint: this.#mode === "vip" ? { vip: this.#vip() } : "nodeLocal",
+        ...(this.etcd && { etcd: this.etcd }),
       },
       pools: { general: { hosts: stack.hosts(...workers) } },
       ...(this.#release !== undefined && { release: this.#release }),
