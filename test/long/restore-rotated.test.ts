@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
+import { kubeClient } from "../../kube/client.ts";
 import { waitForApp } from "../../scripts/local/clusters.ts";
+import { succeed } from "../support/command.ts";
 import { HardenedStack } from "../support/hardened-stack.ts";
 import { skipWithoutLocalMachines } from "../support/skip.ts";
 
@@ -9,6 +11,7 @@ describe("a hardened cluster with a snapshot from before a rotation of its CAs a
   this.bail(true);
   let cluster: HardenedStack;
   let snapshot: string;
+  let former: { readonly kubeconfig: string; readonly keyFile: string };
   let rotatedKey: string;
 
   before(async function () {
@@ -16,22 +19,37 @@ describe("a hardened cluster with a snapshot from before a rotation of its CAs a
     cluster = await HardenedStack.open("rekeyed");
     await cluster.create({ planes: ["cp1"], workers: ["w1"] }, { hardening: "cis" });
     snapshot = await cluster.snapshot();
+    former = { kubeconfig: await cluster.stack.kubeconfig(), keyFile: await keyFile() };
   });
 
   after(() => cluster.close());
 
   const keyFile = (): Promise<string> => cluster.stack.run("cp1", "ls /etc/keelson/api-server/encryption-*");
 
-  it("encrypts its Secrets with another key after the rotation", async () => {
-    const former = await keyFile();
+  /** Previews and runs one half of the rotation. */
+  async function rotate(): Promise<void> {
     cluster.options = { ...cluster.options, keyGeneration: 2 };
-
+    succeed(await cluster.stack.pulumi(["preview"], cluster.settings()));
     await cluster.stack.up(cluster.settings());
-    await cluster.change();
+  }
 
+  it("accepts both the old and the new credentials after the first run of the rotation", async () => {
+    await rotate();
+
+    assert.ok(await answers(former.kubeconfig));
+    assert.ok(await answers(await cluster.stack.kubeconfig()));
+  });
+
+  it("accepts only the new ones after the second, and encrypts its Secrets with another key", async () => {
+    await rotate();
+
+    assert.equal(await answers(former.kubeconfig), false);
+    assert.ok(await answers(await cluster.stack.kubeconfig()));
+    assert.doesNotMatch(await cluster.kubectl("get nodes"), /NotReady/);
     rotatedKey = await keyFile();
-    assert.notEqual(rotatedKey, former);
+    assert.notEqual(rotatedKey, former.keyFile);
     await cluster.assertStored([]);
+    await cluster.runAgain();
   });
 
   it("is restored on three hosts, keeps the new key, and restarts no new etcd member", async () => {
@@ -55,3 +73,15 @@ describe("a hardened cluster with a snapshot from before a rotation of its CAs a
     assert.equal(cluster.unfinished, "");
   });
 });
+
+async function answers(kubeconfig: string): Promise<boolean> {
+  const client = await kubeClient({ kubeconfig });
+  try {
+    return await client.request({ path: "/api/v1/nodes" }).then(
+      () => true,
+      () => false,
+    );
+  } finally {
+    client.close();
+  }
+}
