@@ -23,6 +23,8 @@ export interface EndpointRequest extends Hosting {
   /** The address that the cluster's nodes use. @default - the cluster is new */
   readonly current?: string | undefined;
   readonly service: HostedService;
+  /** Whether the Service gets node ports, to which its source ranges do not apply. @default true */
+  readonly nodePorts?: boolean | undefined;
   /** Whether a namespace that holds a cluster's data may be taken over. */
   readonly mayHoldData: boolean;
 }
@@ -120,7 +122,7 @@ async function requireOwnNamespace(
 }
 
 function endpointObjects(
-  { name, namespace, service }: EndpointRequest,
+  { name, namespace, service, nodePorts = true }: EndpointRequest,
   address: string | undefined,
 ): readonly KubeObject[] {
   const { annotations = {}, sourceRanges = [] } = service;
@@ -161,6 +163,7 @@ function endpointObjects(
         type: "LoadBalancer",
         selector: selectorOf(api).matchLabels,
         ports,
+        ...(!nodePorts && { allocateLoadBalancerNodePorts: false }),
         ...(address !== undefined && !isAnnotated && { loadBalancerIP: address }),
         ...(sourceRanges.length > 0 && { loadBalancerSourceRanges: sourceRanges }),
       },

@@ -36,6 +36,7 @@ import { type HostedClusterArgs, hostedClusterSchema } from "./hosted-args.ts";
 import {
   backupProblems,
   hostClusterArgs,
+  needsNodePorts,
   snapshotHostsOf,
   type Suitability,
   suitabilityOf,
@@ -215,6 +216,7 @@ function declareEndpoint(
         ...(managed && { managed: { cluster: managed.cluster, controlPlane: managed.controlPlane } }),
       },
       service,
+      ...(!needsNodePorts(on) && { nodePorts: false }),
       needs: suitability.needs,
       ...pickDefined(args, ["address"]),
       ...(restore && { restored: restore.run }),

@@ -48,6 +48,12 @@ function hasLoadBalancer(on: Cluster): boolean {
   return hasMetalLb || hasCloudController || on.profile.lacks?.includes("loadBalancer") === false;
 }
 
+/** MetalLB works without node ports. A cloud's load balancer, or one that keelson does not know, may forward to them. */
+export function needsNodePorts(on: Cluster): boolean {
+  const { hasMetalLb = false, hasCloudController = false } = traitsOf(on);
+  return !hasMetalLb || hasCloudController;
+}
+
 /** The control plane hosts of the host cluster, which take and restore the hosted cluster's snapshots. */
 export function snapshotHostsOf(on: Cluster): HostRecordArgs {
   return mapValues(traitsOf(on).managed?.controlPlane ?? {}, essentials);

@@ -246,6 +246,8 @@ export interface HostedEndpointArgs {
   /** @default - the load balancer chooses one */
   readonly address?: pulumi.Input<string>;
   readonly service: HostedService;
+  /** Whether the host cluster's load balancer may need node ports. @default true */
+  readonly nodePorts?: boolean;
   /** What to look for in the host cluster before anything is created. */
   readonly needs: HostNeeds;
   /** The run in which the cluster is restored. */

@@ -74,6 +74,12 @@ describeLong("Two hosted clusters on a LocalCluster, with one worker each", func
       async () => (await lab.kubectl(cluster, "logs", ...web)).output,
     );
 
+  /** Whether the probe pod in a namespace can open a connection. */
+  function connects(cluster: string, namespace: string, host: string, port: number): Promise<string> {
+    const script = `if busybox nc -w 3 ${host} ${port} -e true; then echo open; else echo closed; fi`;
+    return kubectl(cluster, "exec", `--namespace=${namespace}`, "probe", "--", "sh", "-c", script);
+  }
+
   it("are previewed before their host cluster exists", async () => {
     lab.program = { tenants };
 
@@ -181,15 +187,6 @@ describeLong("Two hosted clusters on a LocalCluster, with one worker each", func
         "--timeout=120s",
       );
     }
-    const connects = async (
-      cluster: string,
-      namespace: string,
-      host: string,
-      port: number,
-    ): Promise<string> => {
-      const script = `if busybox nc -w 3 ${host} ${port} -e true; then echo open; else echo closed; fi`;
-      return kubectl(cluster, "exec", `--namespace=${namespace}`, "probe", "--", "sh", "-c", script);
-    };
 
     const found = {
       apiFromHost: await connects("edge", "hosted-blue", api, 6443),
@@ -206,6 +203,24 @@ describeLong("Two hosted clusters on a LocalCluster, with one worker each", func
       apiFromWorker: "open",
       etcdFromWorker: "closed",
     });
+  });
+
+  it("keep the other's pods from connecting to the API with service.sourceRanges", async () => {
+    const balancer = lab.cluster("red").cluster.endpoint.host;
+    const sourceRanges = [workerOf("red"), nthAddress(`${balancer}/24`, 1)].map((each) => `${each}/32`);
+
+    await lab.up({ tenants: { ...tenants, red: { sourceRanges } } }, "--skip-preview");
+
+    for (const port of [6443, 8132])
+      await waitForText(`port ${port} to close`, /^closed$/, () =>
+        connects("blue", "default", balancer, port),
+      );
+    const nodePorts = "--output=jsonpath={.spec.ports[*].nodePort}";
+    assert.equal(
+      await kubectl("edge", "get", "service/kube-apiserver", "--namespace=hosted-red", nodePorts),
+      "",
+    );
+    await waitForLogs("red");
   });
 
   it("lose no data and fail no request of the app when all control plane pods are deleted", async () => {

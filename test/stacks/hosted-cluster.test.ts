@@ -92,6 +92,7 @@ describe("HostedCluster", () => {
     await pulumi.runtime.disconnect();
 
     assert.deepEqual(find("HostedEndpoint").inputs["needs"], { storageClass: "fast", loadBalancer: true });
+    assert.equal(find("HostedEndpoint").inputs["nodePorts"], undefined);
   });
 
   it("waits for the host cluster's add-ons, and joins its workers at the load balancer's address", async () => {
@@ -101,6 +102,7 @@ describe("HostedCluster", () => {
 
     const [endpoint, worker] = [find("HostedEndpoint"), find("WorkerNode", "team-w1")];
     assert.deepEqual(endpoint.inputs["needs"], {});
+    assert.equal(endpoint.inputs["nodePorts"], false);
     for (const kind of ["StorageClass", "IPAddressPool", "ClusterServices"])
       assert.ok(
         endpoint.dependsOnUrns.some((urn) => urn.includes(`:${kind}::`)),

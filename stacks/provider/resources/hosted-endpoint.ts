@@ -23,6 +23,8 @@ export interface HostedEndpointInputs extends RestoreMarker {
   /** @default - the load balancer chooses one */
   readonly address?: string;
   readonly service: HostedService;
+  /** Whether the host cluster's load balancer may need node ports. @default true */
+  readonly nodePorts?: boolean;
   readonly needs: HostNeeds;
 }
 
@@ -86,13 +88,13 @@ export const hostedEndpoint: Resource<HostedEndpointInputs, HostedEndpointOutput
 
 async function apply(
   operation: Operation,
-  { cluster, on, address, service }: HostedEndpointInputs,
+  { cluster, on, address, service, nodePorts }: HostedEndpointInputs,
   before: { readonly mayHoldData: boolean; readonly current?: string | undefined },
 ): Promise<Partial<HostedEndpointOutputs>> {
   const problems = address === undefined ? [] : hostedAddressProblems(address);
   if (problems.length > 0) throw new ProblemsError(`declare cluster "${cluster.name}"`, problems);
   const { applyHostedEndpoint } = await hosted();
-  const request = { ...cluster.hosted, name: cluster.name, address, service, ...before };
+  const request = { ...cluster.hosted, name: cluster.name, address, service, nodePorts, ...before };
   const ip = await withHost(operation, on, (client) => applyHostedEndpoint(operation, client, request));
   return { pending: [], ...(ip !== undefined && { ip }) };
 }

@@ -7,7 +7,12 @@ import { LocalMachine } from "../../../../stacks/sdk/resources.ts";
 /** What this program declares besides the host cluster. */
 export interface HostedProgram {
   /** Each has one worker and the app. */
-  readonly tenants: Readonly<Record<string, { readonly kubernetes?: string }>>;
+  readonly tenants: Readonly<Record<string, Tenant>>;
+}
+
+interface Tenant {
+  readonly kubernetes?: string;
+  readonly sourceRanges?: readonly string[];
 }
 
 const { tenants } = JSON.parse(process.env["TEST_PROGRAM"] ?? "") as HostedProgram;
@@ -15,13 +20,13 @@ const fleet = fleetName(pulumi.getProject(), pulumi.getStack());
 
 const edge = new LocalCluster("edge", { platform: { loadBalancer: true, storage: true } });
 
-const clusters = Object.entries(tenants).map(([name, settings]) => {
+const clusters = Object.entries(tenants).map(([name, { sourceRanges, ...settings }]) => {
   const machine = new LocalMachine(`${name}-w1`, { name: `${fleet}-${name}-w1`, fleet });
   const { address, mirror, port, user, privateKey, hostKey } = machine;
   return new HostedCluster(name, {
     ...settings,
     on: edge,
-    controlPlane: { backup: {} },
+    controlPlane: { backup: {}, ...(sourceRanges && { service: { sourceRanges } }) },
     pools: { general: { hosts: { w1: { address, mirror, ssh: { port, user, privateKey, hostKey } } } } },
     extraImages: ["podinfo", "busybox"],
   });
