@@ -41,7 +41,7 @@ interface InspectedCandidate extends Candidate {
  * interrupted init. Otherwise a second, empty cluster with the same identity could start beside a running one.
  *
  * @param generation - The newest generation of etcd data on any host.
- * @throws ProblemsError with each host on which the cluster may exist or was lost
+ * @throws ProblemsError with each host on which the cluster may exist or was lost, or that cannot join it
  */
 export function chooseInitHost(
   request: Request,
@@ -54,7 +54,10 @@ export function chooseInitHost(
     const isInitStarted = each.facts?.files[paths.initConfig] !== undefined;
     return { ...each, isInitStarted, state: each.facts && controlPlaneHostState(each.facts, lineage) };
   });
-  if (held.some(({ state }) => state === "complete")) return undefined;
+  if (held.some(({ state }) => state === "complete")) {
+    checkJoinable(request, held);
+    return undefined;
+  }
   const staying = held.filter(({ leaves }) => leaves !== true);
   const initStarted = staying.filter(({ isInitStarted }) => isInitStarted);
   if (initStarted.length === 0 && held.some(({ votes, isInitStarted }) => votes === true && !isInitStarted))
@@ -87,6 +90,24 @@ export function needsCleanupBeforeInit(
   return (
     !isInitStarted && (kubernetes.etcdData || kubernetes.kubeletConf || hasControlPlaneManifest(kubernetes))
   );
+}
+
+/**
+ * A host that is being removed is never repaired. If only such hosts have the cluster and none of them serves it, the
+ * new hosts would get the cluster's keys and then wait in vain.
+ */
+function checkJoinable(request: Request, held: readonly InspectedCandidate[]): void {
+  const staying = held.filter(({ leaves }) => leaves !== true);
+  const holders = held.filter(({ state }) => state === "complete");
+  const isServed = holders.some(({ facts }) => facts?.kubernetes.apiReady === true);
+  if (isServed || staying.some(({ state }) => state !== "blank")) return;
+  const problems = staying.map(({ name }): Problem => ({
+    code: "KEELSON_CLUSTER_MAY_EXIST",
+    where: name,
+    message: `has no etcd data, and cannot join ${describeCluster(request)}: only hosts that were removed from the program have its data, and their API servers are down`,
+    fix: "Declare the previous control plane hosts again and run `pulumi up` to repair them. Then replace them",
+  }));
+  throw new ProblemsError(`replace the control plane hosts of cluster "${request.cluster.name}"`, problems);
 }
 
 interface InitContext {

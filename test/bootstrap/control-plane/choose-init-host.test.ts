@@ -54,7 +54,7 @@ describe("chooseInitHost", () => {
     ],
     [
       "does not begin where a host that leaves holds the whole, whatever the user allows",
-      [host("cp2"), { ...host("cp1", whole), leaves: true }],
+      [host("cp2"), { ...host("cp1", { ...whole, apiReady: true }), leaves: true }],
       { exists: true, allowNewCluster: true },
       undefined,
     ],

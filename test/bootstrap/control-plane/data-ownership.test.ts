@@ -45,6 +45,21 @@ describe("finding the host that has a cluster's data", function () {
     assert.notEqual(plane.host("cp2").facts.kubernetes.initialized, undefined);
   });
 
+  for (const preview of [true, false]) {
+    it(`refuses to replace the only host while its control plane is down, in ${preview ? "a preview" : "an update"}`, async () => {
+      const plane = await SimulatedControlPlane.of("cp1", "cp2");
+      await plane.run(["cp1"]);
+      plane.host("cp1").changeOutOfBand({ apiReady: false });
+
+      await assert.rejects(
+        plane.run(["cp2"], { preview }),
+        hasProblem("cp2", /^has no etcd data, and cannot join cluster "edge" .* API servers are down$/),
+      );
+
+      assert.deepEqual(plane.host("cp2").commands, []);
+    });
+  }
+
   it("does not reset a host that was unreachable when a new cluster replaced it", async () => {
     const plane = await SimulatedControlPlane.of("cp1", "cp2");
     await plane.run(["cp1"]);
