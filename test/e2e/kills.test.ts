@@ -5,16 +5,16 @@ import { join } from "node:path";
 import { paths } from "../../bootstrap/host/paths.ts";
 import { clusterServicesOf } from "../../bootstrap/services/index.ts";
 import { controlPlanePlan, workerPlan } from "../../bootstrap/plan/plan.ts";
-import type { ClusterHost } from "../../clusters/cluster.ts";
 import { localMachines } from "../../machines/index.ts";
 import { processesIn } from "../../machines/nspawn/cgroups.ts";
 import { defaultLayout, machinePaths } from "../../machines/nspawn/layout.ts";
 import { readCgroups } from "../../machines/nspawn/supervisor.ts";
 import { fleetName } from "../../stacks/components/fleet-name.ts";
-import { blankView, bundle, cluster } from "../support/bootstrap.ts";
+import { bundle, cluster } from "../support/bootstrap.ts";
 import { KillableRun, killAt, killProcess, type Start } from "../support/killable-run.ts";
 import { itLong } from "../support/long.ts";
 import { onMachine } from "../support/on-machine.ts";
+import { phasesWithWork } from "../support/phases-with-work.ts";
 import { succeed } from "../support/command.ts";
 import { pulumiStack } from "../support/pulumi-cli.ts";
 import { skipWithoutLocalMachines } from "../support/skip.ts";
@@ -170,13 +170,6 @@ describe("a run that is killed", function () {
       .map(([name = ""]) => name);
   }
 });
-
-/** The titles of the phases that have work on a new local machine. A run never stops at the others. */
-function phasesWithWork(plan: typeof controlPlanePlan, role: ClusterHost["role"]): readonly string[] {
-  const blank = blankView(role);
-  const view = { ...blank, facts: { ...blank.facts, virtualization: "systemd-nspawn" } };
-  return plan.flat().flatMap((phase) => (phase.plan(view).length > 0 ? [phase.title] : []));
-}
 
 /** When a file of a machine was last written, in milliseconds; undefined if there is none. */
 async function changeOf(machine: string, path: string): Promise<number | undefined> {

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { controlPlaneJoinPlan } from "../../bootstrap/plan/plan.ts";
 import { KillableRun, killAt, type Start } from "../support/killable-run.ts";
 import { HaFleet } from "../support/ha-fleet.ts";
+import { phasesWithWork } from "../support/phases-with-work.ts";
 import { skipWithoutLocalMachines } from "../support/skip.ts";
 import { isOnMachine, controlPlaneStarter } from "../support/start-control-plane.ts";
 
@@ -14,36 +15,12 @@ const three = ["cp1", "cp2", "cp3"];
 const mark = "etc/keelson/initialized";
 const exchanged = ["cp2", "cp3", "cp4"];
 
-/**
- * Phases with nothing to do when a minimal Debian host joins behind a load balancer. kubeadm leaves all components
- * running.
- */
-const idle = new Set([
-  "first boot",
-  "proxy",
-  "files",
-  "needrestart",
-  "firewall",
-  "registries",
-  "balancer",
-  "certificate SANs",
-  "component patches",
-  "virtual IP",
-  "certificates",
-  "kubelet running",
-  "etcd member",
-  "control plane settings",
-  "API ready",
-  "API certificate",
-  "endpoint clients",
-  "kubelet settings",
-  "removed files",
-]);
 /** Damage that triggers a phase which a new host would skip. */
 const damages: Readonly<Record<string, string>> = {
   swap: "echo '/swap none swap sw 0 0' >>/etc/fstab",
 };
-const boundaries = controlPlaneJoinPlan.flat().map(({ title }) => title);
+const withWork = new Set([...phasesWithWork(controlPlaneJoinPlan, "controlPlane"), ...Object.keys(damages)]);
+const boundaries = controlPlaneJoinPlan.flat().flatMap(({ title }) => (withWork.has(title) ? [title] : []));
 
 describe("a run that changes the control plane and is killed", function () {
   this.timeout(900_000);
@@ -68,7 +45,7 @@ describe("a run that changes the control plane and is killed", function () {
     return controlPlaneStarter(fleet, folder, wanted);
   }
 
-  for (const title of boundaries.filter((each) => !idle.has(each))) {
+  for (const title of boundaries) {
     it(`resumes after a kill at "${title}" on a joining host`, async () => {
       await fleet.run("cp2", damages[title] ?? "true");
 

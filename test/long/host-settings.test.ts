@@ -2,13 +2,14 @@ import assert from "node:assert/strict";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { waitFor } from "../../remote/wait.ts";
+import { defaultKubernetes } from "../../toolchain/index.ts";
 import { HaFleet } from "../support/ha-fleet.ts";
 import { skipWithoutLocalMachines } from "../support/skip.ts";
 
 const kubectl = "/usr/local/bin/kubectl --kubeconfig /etc/kubernetes/admin.conf";
 
 describe("the settings of running hosts", function () {
-  this.timeout(580_000);
+  this.timeout(600_000);
   let fleet: HaFleet;
 
   before(async function () {
@@ -250,5 +251,37 @@ describe("the settings of running hosts", function () {
     assert.match(node, /"theirs":"yes".*"key":"theirs"/s);
     assert.doesNotMatch(node, /tier|dedicated/);
     assert.deepEqual((await fleet.apply(["cp1"])).intents, []);
+  });
+
+  describe("with an image override", () => {
+    /** Nothing listens there. */
+    const image = "localhost:1/kube-proxy:patched";
+    const usual = `registry.k8s.io/kube-proxy:v${defaultKubernetes}`;
+    const pods = `${kubectl} -n kube-system get pods`;
+    const running = (): Promise<string> =>
+      fleet.run("cp1", `${pods} -l k8s-app=kube-proxy -o 'jsonpath={..spec.containers[0].image}'`);
+
+    before(() => {
+      fleet.spec = { images: { kubeProxy: image } };
+    });
+
+    it("refuse it if no node can pull it, and keep the add-on running", async () => {
+      await assert.rejects(fleet.apply(["cp1"]), {
+        message: /Cannot pull image .*localhost:1/,
+        fix: /images\.kubeProxy/,
+      });
+
+      assert.equal(await running(), `${usual} ${usual}`);
+    });
+
+    it("roll it out once the nodes have it", async () => {
+      for (const host of ["cp1", "w1"])
+        await fleet.run(host, `/usr/local/bin/ctr -n k8s.io images tag ${usual} ${image}`);
+
+      await fleet.apply(["cp1"]);
+
+      assert.equal(await running(), `${image} ${image}`);
+      assert.doesNotMatch(await fleet.run("cp1", pods), /image-check/);
+    });
   });
 });

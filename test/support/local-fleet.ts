@@ -20,7 +20,7 @@ export interface LocalFleet {
   /** An operation whose intents are collected as `host: what`. */
   operation(changes?: Partial<Operation>): { readonly operation: Operation; readonly intents: string[] };
   runner(host: ReachableHost): Runner;
-  /** Applies the control plane, the cluster services and the worker, in that order. */
+  /** Applies the control plane, the cluster services and the worker, in that order, until all system pods are ready. */
   apply(operation: Operation): Promise<void>;
   /** The pending changes of the control plane, the cluster services and the worker. */
   pending(operation: Operation): Promise<readonly string[]>;
@@ -113,6 +113,10 @@ class Fleet implements LocalFleet {
     await bootstrap.applyControlPlane(operation, { cluster, identity, hosts: [this.controlPlane] });
     await bootstrap.applyClusterServices(operation, { cluster, access: await this.access() });
     await bootstrap.applyWorker(operation, await this.workerRequest());
+    if (operation.preview) return;
+    // A new Node is Ready before its CNI pod is. Until then, the next run would list a wait for that pod.
+    const quiet = { ...operation, onIntent: () => undefined };
+    await bootstrap.applyClusterServices(quiet, { cluster, access: await this.access() });
   }
 
   async pending(operation: Operation): Promise<readonly string[]> {

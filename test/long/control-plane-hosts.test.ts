@@ -1,24 +1,38 @@
 import assert from "node:assert/strict";
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { residue } from "../../bootstrap/index.ts";
 import { gatherFacts } from "../../bootstrap/facts/gather.ts";
+import { unitPrefix } from "../../bootstrap/host/unit.ts";
+import { controlPlaneJoinUnit } from "../../bootstrap/phases/join-control-plane.ts";
 import { HaFleet } from "../support/ha-fleet.ts";
+import { KillableRun } from "../support/killable-run.ts";
 import { skipWithoutLocalMachines } from "../support/skip.ts";
+import { controlPlaneStarter, isOnMachine } from "../support/start-control-plane.ts";
 
 const askOwnApi =
   "kubectl --kubeconfig /etc/kubernetes/admin.conf --server https://127.0.0.1:6443 --request-timeout=5s get --raw /readyz";
 const all = ["cp1", "cp2", "cp3", "cp4", "cp5"];
+/** Written when kubeadm has finished. */
+const mark = "etc/keelson/initialized";
 
 describe("control plane hosts that are added and removed", function () {
   this.timeout(900_000);
   let fleet: HaFleet;
+  let folder: string;
 
   before(async function () {
     skipWithoutLocalMachines(this);
+    folder = await mkdtemp(join(tmpdir(), "keelson-plane-"));
     fleet = await HaFleet.open("plane");
     await fleet.boot("cp1", "w1");
   });
 
-  after(() => fleet.close());
+  after(async () => {
+    await fleet.close();
+    await rm(folder, { recursive: true, force: true });
+  });
 
   async function becomes(...wanted: readonly string[]): Promise<void> {
     const { state } = await fleet.apply(wanted);
@@ -49,7 +63,7 @@ describe("control plane hosts that are added and removed", function () {
   });
 
   it("rejoin a host whose join was interrupted", async () => {
-    await fleet.run("cp2", "systemctl stop kubelet && rm /etc/keelson/initialized");
+    await fleet.run("cp2", `systemctl stop kubelet && rm /${mark}`);
     const { intents } = await fleet.apply(all);
     assert.ok(intents.includes("cp2: remove the leftovers of an incomplete control plane"));
     assert.deepEqual(await fleet.members("cp1"), all);
@@ -86,5 +100,19 @@ describe("control plane hosts that are added and removed", function () {
     assert.match(state.left?.join() ?? "", /Host cp4 is unreachable/);
     assert.deepEqual(await fleet.members("cp5"), ["cp5"]);
     assert.deepEqual(await fleet.nodes(state), ["cp5", "w1"]);
+  });
+
+  it("keep the cluster although the run was killed while two joined, all lost power and the first never returned", async () => {
+    const three = ["cp5", "cp1", "cp2"];
+    await fleet.reinstall("cp4");
+    const run = new KillableRun(await controlPlaneStarter(fleet, folder, three));
+    await run.until("a second vote", () => fleet.votes("cp1", "cp5"));
+    await fleet.run("cp1", `systemctl kill --signal=STOP ${unitPrefix}${controlPlaneJoinUnit}.service`);
+    await run.until("a third vote", () => fleet.votes("cp2", "cp5"));
+    await Promise.all([...three.map((host) => fleet.powerOff(host)), run.kill()]);
+    for (const host of ["cp1", "cp2"]) assert.equal(await isOnMachine(fleet, host, mark), undefined, host);
+    await fleet.powerOn("cp1", "cp2");
+
+    await becomes("cp1", "cp2", "cp4");
   });
 });
