@@ -1,5 +1,5 @@
 name: Prepare for end-to-end tests
-description: Installs Node and Go, restores the binaries that were built from source, and prepares the kernel.
+description: Installs Node, Go and micromamba, restores the binaries that were built from source, and prepares the kernel.
 
 runs:
   using: composite
@@ -11,6 +11,11 @@ runs:
       with:
         go-version: stable
         cache: false
+    # Helm, act and actionlint come from conda-forge.
+    - uses: mamba-org/setup-micromamba@v2
+      with:
+        init-shell: none
+        generate-run-shell: false
     - shell: bash
       run: echo "KEELSON_CACHE=$RUNNER_TEMP/keelson" >> "$GITHUB_ENV"
     # Each artifact's folder is named after its recipe, so an older cache is safe to start from.
