@@ -6,7 +6,7 @@ import { needsCleanupBeforeInit } from "./choose-init-host.ts";
 import { prepareRestore } from "./restore.ts";
 import { cleanUpControlPlaneHost } from "./clean-up-host.ts";
 import { copyComponentFiles } from "./copy-component-files.ts";
-import { hostStateOf } from "./context.ts";
+import { declaredMembers, hostStateOf } from "./context.ts";
 import type { ControlPlaneContext, ControlPlaneHost, ControlPlaneHostView } from "./context.ts";
 import { images } from "../phases/images.ts";
 import { initialize } from "../phases/initialize.ts";
@@ -17,6 +17,7 @@ import { updateKubeadmConfig } from "./update-kubeadm-config.ts";
 import { plannedChanges, runPlan } from "../plan/run-plan.ts";
 import type { PlanTarget, Step } from "../plan/run-plan.ts";
 import { warnAboutBackups, warnAboutDestinations } from "./backup-warning.ts";
+import { queryMembers } from "./wait-for-quorum.ts";
 import { WorkAhead } from "./work-ahead.ts";
 import { deleteLeaderLeases, removeStaleNodes, restartNodeDaemons } from "./after-restore.ts";
 
@@ -66,7 +67,7 @@ async function changeAll(context: ControlPlaneContext): Promise<readonly string[
 async function change(context: ControlPlaneContext, ahead: WorkAhead): Promise<readonly string[]> {
   const { operation, initHost, isApiAvailable } = context;
   const existing = context.hosts.filter(({ view }) => hostStateOf(context, view?.facts) === "complete");
-  const drifted = existing.filter(hasDrifted);
+  const drifted = await withoutFormerMembers(context, existing.filter(hasDrifted));
   // A serving cluster is changed one host at a time to stay available. One that is down needs all its hosts to start.
   if (isApiAvailable) await oneByOne(context, drifted, servingPlan);
   else
@@ -87,6 +88,21 @@ async function change(context: ControlPlaneContext, ahead: WorkAhead): Promise<r
   await oneByOne(context, drifted, controlPlanePlan);
   if (isApiAvailable || drifted.length > 0) await updateKubeadmConfig(context);
   return left;
+}
+
+/**
+ * Leaves out the hosts whose etcd member was removed. Their API servers cannot become ready, so `changeMembers` cleans
+ * them up and joins them again instead.
+ */
+async function withoutFormerMembers(
+  context: ControlPlaneContext,
+  hosts: readonly ControlPlaneHost[],
+): Promise<readonly ControlPlaneHost[]> {
+  if (!context.isApiAvailable || hosts.every(({ view }) => view?.facts.kubernetes.apiReady === true))
+    return hosts;
+  const list = await queryMembers(context, declaredMembers(context));
+  if (list?.isConfirmed !== true) return hosts;
+  return hosts.filter(({ host }) => list.members.some(({ address }) => address === host.nodeAddress));
 }
 
 /** Removes the leftovers of a lost cluster before a new one is initialized on the same host. */

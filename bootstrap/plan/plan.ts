@@ -30,7 +30,7 @@ import type { NodeView } from "../phases/node.ts";
 import { containersNeedPackages, needrestart, packages } from "../phases/packages.ts";
 import { proxy } from "../phases/proxy.ts";
 import { podPatches } from "../static-pods/pod-patches.ts";
-import { componentVersions, staticPods } from "../static-pods/phase.ts";
+import { apiServerRepair, componentVersions, staticPods } from "../static-pods/phase.ts";
 import { kubeletVersion } from "../upgrade/kubelet-version.ts";
 import { versionRecord } from "../upgrade/version-record.ts";
 import { servingCertificate } from "../phases/serving-certificate.ts";
@@ -104,6 +104,7 @@ export const servingPlan: readonly Step<ControlPlaneView & NodeView>[] = [
   ...preparationPlan,
   [wantedSans, virtualAddress],
   [withRepeatedHooks("controlPlane", componentVersions)],
+  [withRepeatedHooks("controlPlane", apiServerRepair)],
   [apiReady],
   [withRepeatedHooks("certificates", apiCertificate)],
 ];

@@ -48,6 +48,15 @@ export const componentVersions: Phase<PodView> = {
   },
 };
 
+/** Restores the manifest of an API server that is down. If an edit broke it, waiting for the server would be in vain. */
+export const apiServerRepair: Phase<PodView> = {
+  title: "API server repair",
+  plan: (view) => {
+    const { apiReady, initialized } = view.facts.kubernetes;
+    return apiReady || initialized !== view.clusterId ? [] : changesOf(view, "apiServer");
+  },
+};
+
 function hasOutdatedSigningCa(view: PodView): boolean {
   const flag = "cluster-signing-cert-file";
   const has = view.facts.kubernetes.staticPods?.[components.controllerManager]?.args[flag];

@@ -92,6 +92,13 @@ export class SimulatedControlPlane {
     if (this.#etcd.members.length === 1) void host.api.deleteNode(name);
   }
 
+  /** Removes a host's member with etcdctl, behind keelson's back. Its API server then has no etcd. */
+  removeMember(name: string): void {
+    const { id = "" } = this.#etcd.members.find((member) => member.name === name) ?? {};
+    this.#etcdctl(`etcd member remove ${id}`);
+    this.host(name).changeOutOfBand({ apiReady: false });
+  }
+
   /** The etcd members. Learners and members that have lost their data are marked. */
   members(): readonly string[] {
     const mark = (member: SimulatedEtcd["members"][number]): string => {

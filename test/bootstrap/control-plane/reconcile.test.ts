@@ -216,6 +216,21 @@ describe("reconcileControlPlane", function () {
     );
   });
 
+  it("restores the manifest of an API server that is down before it waits for that server", async () => {
+    const plane = await SimulatedControlPlane.of(...three);
+    await plane.run(three);
+    plane.settings = { apiServer: { extraArgs: { "audit-log-maxage": 30 } } };
+    await plane.run(three);
+    const edited = plane.host("cp2");
+    edited.podArgs.set("kube-apiserver", { ...edited.podArgs.get("kube-apiserver"), nonsense: ["yes"] });
+    edited.changeOutOfBand({ apiReady: false });
+
+    const done = await plane.run(three);
+
+    assert.equal(done[0], "cp2: restart the API server with --nonsense removed");
+    assert.deepEqual(await plane.run(three), []);
+  });
+
   it("never gets to the second host with a flag that the first one refuses", async () => {
     const plane = await SimulatedControlPlane.of(...three);
     await plane.run(three);
@@ -241,6 +256,19 @@ describe("reconcileControlPlane", function () {
     const removal = done.indexOf("cp1: remove the stale etcd member");
     const join = done.indexOf("cp1: join the control plane with kubeadm");
     assert.ok(removal >= 0 && removal < join);
+  });
+
+  it("rejoins a host whose etcd member was removed, without waiting for its API server first", async () => {
+    const plane = await SimulatedControlPlane.of(...three);
+    await plane.run(three);
+    plane.removeMember("cp3");
+
+    const previewed = await plane.run(three, { preview: true });
+    const done = await plane.run(three);
+
+    assert.equal(done[0], "cp3: remove the leftovers of an incomplete control plane");
+    assert.deepEqual([...done].sort(), [...previewed].sort());
+    assert.deepEqual(plane.members(), three);
   });
 
   it("renews certificates as previewed, one control plane after the other", async () => {
