@@ -197,8 +197,8 @@ describe("a cluster that drifts", function () {
 
       assert.deepEqual(intents, [
         "cp1: defragment the etcd member: etcd is out of space",
-        "ha: compact the etcd history: etcd is out of space",
         "ha: clear etcd's NOSPACE alarm, so that it accepts writes again",
+        "ha: compact the etcd history: etcd is out of space",
       ]);
       await stack.run("cp1", `${kubectl} create configmap some`);
       assert.deepEqual(await previewOf(stack, last()), []);
@@ -217,9 +217,9 @@ describe("a cluster that drifts", function () {
       assert.deepEqual(await upAsPreviewed(stack, last(large)), [
         "cp1: defragment the etcd member: etcd is out of space",
         `cp1: restart etcd with --quota-backend-bytes=${String(large)} (was ${String(small)})`,
-        "ha: update ConfigMap kube-system/kubeadm-config",
-        "ha: compact the etcd history: etcd is out of space",
         "ha: clear etcd's NOSPACE alarm, so that it accepts writes again",
+        "ha: compact the etcd history: etcd is out of space",
+        "ha: update ConfigMap kube-system/kubeadm-config",
       ]);
       await stack.run("cp1", `${kubectl} create configmap more`);
       await assertSettled(last(large));

@@ -12,6 +12,8 @@ const kubectl = "/usr/local/bin/kubectl --kubeconfig /etc/kubernetes/admin.conf"
 describe("the settings of a running cluster", function () {
   this.timeout(900_000);
   let fleet: HaFleet;
+  /** The flags that keelson itself records in kubeadm-config. */
+  let ownFlags: readonly string[];
 
   before(async function () {
     skipWithoutLocalMachines(this);
@@ -20,6 +22,7 @@ describe("the settings of a running cluster", function () {
     await fleet.boot(...three, ...workers);
     await fleet.apply(three);
     assert.deepEqual((await fleet.apply(three)).intents, [], "a new cluster has nothing to change");
+    ownFlags = flagsIn(await kubeadmConfig());
   });
 
   after(() => fleet.close());
@@ -27,19 +30,26 @@ describe("the settings of a running cluster", function () {
   /** Previews and applies the settings. Both must list the same changes, and a second run none. */
   async function becomes(controlPlane: ControlPlaneSettings): Promise<readonly string[]> {
     fleet.spec = { controlPlane };
-    const previewed = (await fleet.apply(three, { preview: true })).intents;
-    const { intents } = await fleet.apply(three);
+    const previewed = await changes({ preview: true });
+    const intents = await changes();
     // A preview lists the kubeadm-config update first, but a run makes it after updating the existing hosts.
     assert.deepEqual(intents.toSorted(), previewed.toSorted());
-    assert.deepEqual(await changesLeft(), []);
+    assert.deepEqual(await changes(), []);
     return intents;
   }
 
-  /** The changes of another run. Waiting for the CNI to be ready after a restart does not count as one. */
-  async function changesLeft(): Promise<readonly string[]> {
-    const { intents } = await fleet.apply(three);
-    return intents.filter((intent) => !intent.startsWith("settings: wait until "));
+  /** The changes of a run. Waiting for the CNI or an API server to be ready after a restart does not count as one. */
+  async function changes(options: { readonly preview?: boolean } = {}): Promise<readonly string[]> {
+    const { intents } = await fleet.apply(three, options);
+    return intents.filter((intent) => !intent.includes(": wait until "));
   }
+
+  const kubeadmConfig = (): Promise<string> =>
+    fleet.run(
+      "cp1",
+      `${kubectl} -n kube-system get configmap kubeadm-config -o jsonpath='{.data.ClusterConfiguration}'`,
+    );
+  const flagsIn = (config: string): readonly string[] => [...(config.match(/- name: \S+/g) ?? [])].sort();
 
   const flags = (extraArgs: Record<string, string>): ControlPlaneSettings => ({ apiServer: { extraArgs } });
   const on = (what: string): string[] => three.map((name) => `${name}: ${what}`);
@@ -80,8 +90,7 @@ describe("the settings of a running cluster", function () {
       assert.match(await runningFlags(name, "kube-apiserver"), /--audit-log-maxage=30/);
       assert.match(await fleet.run(name, "ls /var/log/kubernetes-audit"), /audit\.log/);
     }
-    const config = await fleet.run("cp1", `${kubectl} -n kube-system get configmap kubeadm-config -o yaml`);
-    assert.match(config, /audit-log-maxage/);
+    assert.match(await kubeadmConfig(), /audit-log-maxage/);
   });
 
   it("are restored after a manual edit", async () => {
@@ -89,11 +98,18 @@ describe("the settings of a running cluster", function () {
       "cp2",
       `sed -i 's/--audit-log-maxage=30/--audit-log-maxage=1/; s/Node,RBAC/AlwaysAllow/' ${apiServer}`,
     );
-    const { intents } = await fleet.apply(three);
+    const intents = await changes();
     assert.deepEqual(intents, [
       "cp2: restart the API server with --authorization-mode=Node,RBAC (was AlwaysAllow), --audit-log-maxage=30 (was 1)",
     ]);
     assert.match(await runningFlags("cp2", "kube-apiserver"), /--authorization-mode=Node,RBAC /);
+  });
+
+  it("are restored after a manual edit that keeps an API server from starting", async () => {
+    await fleet.run("cp2", `sed -i 's/--audit-log-maxage=30/--audit-log-maxage=never/' ${apiServer}`);
+    await fleet.run("cp2", "timeout 120 sh -c 'while pidof kube-apiserver; do sleep 1; done'");
+
+    assert.deepEqual(await changes(), ["cp2: restart the API server with --audit-log-maxage=30 (was never)"]);
   });
 
   it("are rejected by the first control plane host, which restores its manifest and reports why", async () => {
@@ -116,7 +132,7 @@ describe("the settings of a running cluster", function () {
     const after = await Promise.all(three.map((name) => fleet.run(name, `sha256sum ${apiServer}`)));
     assert.deepEqual(after, before);
     fleet.spec = spec;
-    assert.deepEqual(await changesLeft(), []);
+    assert.deepEqual(await changes(), []);
   });
 
   it("are rejected when a volume cannot be mounted", async () => {
@@ -129,7 +145,7 @@ describe("the settings of a running cluster", function () {
       return true;
     });
     fleet.spec = spec;
-    assert.deepEqual(await changesLeft(), []);
+    assert.deepEqual(await changes(), []);
   });
 
   it("are applied to the controller manager and scheduler, and removed with the program's settings", async () => {
@@ -147,8 +163,9 @@ describe("the settings of a running cluster", function () {
         ...on("restart the scheduler with --v removed"),
       ].sort(),
     );
-    const config = await fleet.run("cp1", `${kubectl} -n kube-system get configmap kubeadm-config -o yaml`);
-    assert.doesNotMatch(config, /extraArgs|extraVolumes/);
+    const config = await kubeadmConfig();
+    assert.deepEqual(flagsIn(config), ownFlags);
+    assert.doesNotMatch(config, /extraVolumes/);
   });
 
   it("add a SAN to every API server certificate, and remove it again", async () => {
@@ -189,7 +206,7 @@ describe("the settings of a running cluster", function () {
     };
     fleet.hostSpecs = Object.fromEntries(workers.map((name) => [name, { kubelet: settings }]));
     const before = await starts();
-    const { intents } = await fleet.apply(three);
+    const intents = await changes();
     assert.deepEqual(
       intents.map((intent) => intent.replace(/ with .*/, "")).sort(),
       workers.map((name) => `${name}: restart the kubelet`),
@@ -204,7 +221,7 @@ describe("the settings of a running cluster", function () {
       `${kubectl} get nodes -o jsonpath='{.items[*].status.capacity.pods}'`,
     );
     assert.deepEqual(capacity.trim().split(" "), ["110", "110", "110", "150", "150"]);
-    assert.deepEqual(await changesLeft(), []);
+    assert.deepEqual(await changes(), []);
   });
 
   it("are rejected by the first kubelet, and never tried on the next", async () => {
@@ -222,19 +239,19 @@ describe("the settings of a running cluster", function () {
       return true;
     });
     fleet.hostSpecs = good;
-    assert.deepEqual(await changesLeft(), []);
+    assert.deepEqual(await changes(), []);
   });
 
   it("are removed from a kubelet when the program drops them", async () => {
     fleet.hostSpecs = {};
-    const { intents } = await fleet.apply(three);
+    const intents = await changes();
     assert.equal(intents.length, 2, intents.join("\n"));
     const capacity = await fleet.run(
       "cp1",
       `${kubectl} get nodes -o jsonpath='{.items[*].status.capacity.pods}'`,
     );
     assert.deepEqual(new Set(capacity.trim().split(" ")), new Set(["110"]));
-    assert.deepEqual(await changesLeft(), []);
+    assert.deepEqual(await changes(), []);
   });
 
   it("patch a component's Pod, and remove the patch again", async () => {

@@ -17,13 +17,18 @@ export async function upAsPreviewed(stack: MetalStack, settings: Settings): Prom
   const made = await intentsOf("work", (env) =>
     stack.pulumi(["up", "--yes", "--skip-preview"], settings, env),
   );
-  assert.deepEqual(made.intents.filter(isChange), previewed.intents.filter(isChange));
+  assert.deepEqual(comparable(made.intents), comparable(previewed.intents));
   // The preview's output must show every intent.
   for (const intent of previewed.intents) {
     const what = intent.slice(intent.indexOf(": ") + 2);
     assert.ok(previewed.output.includes(what), `the preview does not show "${intent}":\n${previewed.output}`);
   }
   return made.intents.filter(isChange);
+}
+
+/** A drain names the pods that its Node has at that moment, and an earlier drain of the same run may add some. */
+function comparable(intents: readonly string[]): readonly string[] {
+  return intents.filter(isChange).map((intent) => intent.replace(/(: drain the Node): .*/, "$1"));
 }
 
 function isChange(intent: string): boolean {
