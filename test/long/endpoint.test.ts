@@ -111,6 +111,8 @@ describe("the endpoint of a running cluster", function () {
     const intents = await apply(undefined);
     assert.ok(intents.includes(`${worker.name}: join the cluster with kubeadm`), intents.join("\n"));
     await assertServes(`https://${fleet.controlPlane.nodeAddress}:6443`);
+    // A new Node is Ready before its CNI pod is.
+    await run("controlPlane", `${kubectl} -n kube-system rollout status daemonset/canal --timeout=120s`);
     assert.deepEqual(await apply(undefined), []);
   });
 

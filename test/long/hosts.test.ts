@@ -73,14 +73,17 @@ describe("hosts with realistic configurations", function () {
 
   it("waits for cloud-init and the apt lock holder, names both, and opens the hosts' firewalls", async () => {
     const heard: string[] = [];
-    const releases: Promise<string>[] = [];
+    const remedies = {
+      "Installing the agent": "touch /run/cloud-init/result.json",
+      "held by unattended-upgr": "systemctl stop first-upgrade",
+    };
+    // A wait repeats its reason until the remedy has taken effect.
+    const releases = new Map<string, Promise<string>>();
     const release = (line: string): void => {
       heard.push(line);
-      if (line.includes("Installing the agent")) {
-        releases.push(onMachine(fleet.worker.name, "touch /run/cloud-init/result.json"));
-      }
-      if (line.includes("held by unattended-upgr")) {
-        releases.push(onMachine(fleet.worker.name, "systemctl stop first-upgrade"));
+      for (const [reason, remedy] of Object.entries(remedies)) {
+        if (line.includes(reason) && !releases.has(reason))
+          releases.set(reason, onMachine(fleet.worker.name, remedy));
       }
     };
     const { operation, intents } = fleet.operation({
@@ -91,8 +94,8 @@ describe("hosts with realistic configurations", function () {
 
     await fleet.apply(operation);
 
-    await Promise.all(releases);
-    assert.equal(releases.length, 2, heard.join("\n"));
+    await Promise.all(releases.values());
+    assert.equal(releases.size, 2, heard.join("\n"));
     const ofWorker = intents.filter((intent) => intent.startsWith(fleet.worker.name)).join("\n");
     assert.match(ofWorker, /wait until cloud-init has set the host up/);
     assert.match(ofWorker, /wait until the package manager is free: unattended-upgr \(\d+\)/);

@@ -35,7 +35,7 @@ describe("two runs on one cluster, with state in two backends", function () {
   function cluster(workers: readonly string[], labels: Readonly<Record<string, string>> = {}): Settings {
     return {
       controlPlane: { hosts: stack.hosts("cp1") },
-      pools: { general: { hosts: stack.hosts(...workers), labels } },
+      pools: { general: { hosts: stack.hosts(...workers), labels, drain: { timeoutSeconds: 900 } } },
     };
   }
 
@@ -84,6 +84,7 @@ describe("two runs on one cluster, with state in two backends", function () {
       assert.match(output, new RegExp(`it is locked by ${owner.source}`));
       assert.match(output, /KEELSON_LOCKED/);
     }
+    await stack.run("cp1", `${kubectl} delete pods -l app=slow --force --grace-period=0`);
     succeed(await first.result());
     assert.match(await stack.run("cp1", `${kubectl} get nodes --no-headers`), /^cp1 .*\nw1 .*$/m);
   });
@@ -112,7 +113,7 @@ describe("two runs on one cluster, with state in two backends", function () {
   }
 });
 
-/** A pod on w2 that is slow to terminate. */
+/** A pod that holds up the drain of w2 until the test deletes it. */
 const slowToLeave = JSON.stringify({
   apiVersion: "apps/v1",
   kind: "Deployment",
@@ -123,12 +124,12 @@ const slowToLeave = JSON.stringify({
       metadata: { labels: { app: "slow" } },
       spec: {
         nodeSelector: { "kubernetes.io/hostname": "w2" },
-        terminationGracePeriodSeconds: 240,
+        terminationGracePeriodSeconds: 900,
         containers: [
           {
             name: "slow",
             image: "registry.k8s.io/pause:3.10.1",
-            lifecycle: { preStop: { sleep: { seconds: 170 } } },
+            lifecycle: { preStop: { sleep: { seconds: 850 } } },
           },
         ],
       },
