@@ -35,33 +35,49 @@ describeLong('Traefik on two workers, with all add-ons deployed by the "set" eng
   itRoutes(lab);
   itFailsOver(lab);
 
-  it("passes the core Gateway API conformance tests, except for its known failures", async () => {
-    const { directory } = await resolveArtifact(extraImageRecipe("echo-basic").artifact, settings());
-    const folder = await mkdtemp(join(tmpdir(), "conformance-"));
-    const env = { KUBECONFIG: join(folder, "kubeconfig") };
-    await writeFile(env.KUBECONFIG, lab.kubeconfig, { mode: 0o600 });
-    const core = [
-      "-conformance-profiles=GATEWAY-HTTP",
-      "-supported-features=Gateway,HTTPRoute,ReferenceGrant",
-    ];
-    const args = ["-test.v", "-gateway-class=gateway", "-cleanup-base-resources=false", ...core];
-
-    const { stdout, tail } = await execute(join(directory, "suite"), args, {
-      env,
-      log: join(folder, "log"),
-    });
-    await rm(folder, { recursive: true });
-
-    const named = (verdict: string): readonly string[] =>
-      stdout.match(new RegExp(`(?<=--- ${verdict}: Conformance/)\\w+(?= )`, "g")) ?? [];
-    console.log(`      ${named("PASS").length} passed; failed: ${named("FAIL").join(", ")}`);
-    assert.ok(named("PASS").length > 30, tail);
-    assert.deepEqual(named("FAIL").toSorted(), failing);
-  });
-
   it("rolls out a good version with blueGreen without a failed request", async () => {
     await assertRolloutSucceeds(lab, "blueGreen");
   });
 
   itSwitchesIssuers(lab);
+
+  // These come last, because the suite's pods and Gateways stay in the cluster. The known failures run apart: one of them
+  // has a Gateway that is never accepted, and other tests wait until all Gateways of its namespace are.
+  it("passes the core Gateway API conformance tests, except for its known failures", async () => {
+    const { passed, failed, errors } = await runConformance(lab, `-skip-tests=${failing.join()}`);
+
+    assert.deepEqual(failed, [], errors);
+    assert.equal(passed.length, 33, errors);
+  });
+
+  it("still has its known failures", async () => {
+    const only = `-test.run=Conformance/^(${failing.join("|")})$`;
+    // By default, the suite waits three minutes for each status that Traefik does not write.
+    const patience = "-timeout-config-overrides=GatewayMustHaveCondition:30";
+
+    const { failed, errors } = await runConformance(lab, only, patience);
+
+    assert.deepEqual(failed.toSorted(), failing, errors);
+  });
 });
+
+/** Runs the core tests of the profile GATEWAY-HTTP, and returns their names by result. */
+async function runConformance(
+  { kubeconfig }: PlatformLab,
+  ...flags: readonly string[]
+): Promise<{ passed: readonly string[]; failed: readonly string[]; errors: string }> {
+  const { directory } = await resolveArtifact(extraImageRecipe("echo-basic").artifact, settings());
+  const folder = await mkdtemp(join(tmpdir(), "conformance-"));
+  const env = { KUBECONFIG: join(folder, "kubeconfig") };
+  await writeFile(env.KUBECONFIG, kubeconfig, { mode: 0o600 });
+  const core = ["-conformance-profiles=GATEWAY-HTTP", "-supported-features=Gateway,HTTPRoute,ReferenceGrant"];
+  const args = ["-test.v", "-gateway-class=gateway", "-cleanup-base-resources=false", ...core, ...flags];
+
+  const { stdout, tail } = await execute(join(directory, "suite"), args, { env });
+  await rm(folder, { recursive: true });
+
+  const named = (verdict: string): readonly string[] =>
+    stdout.match(new RegExp(`(?<=--- ${verdict}: Conformance/)\\w+(?= )`, "g")) ?? [];
+  const errors = [...(stdout.match(/^\s+(Error|Test|Messages):.*|.*timeout while waiting.*/gm) ?? []), tail];
+  return { passed: named("PASS"), failed: named("FAIL"), errors: errors.join("\n") };
+}
