@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { contour } from "../../platform/gateway/contour.ts";
+import { defaultKubernetes, resolveBundle } from "../../toolchain/index.ts";
 import {
   itSwitchesIssuers,
   itFailsOver,
@@ -10,8 +11,15 @@ import {
 } from "../support/gateway-contract.ts";
 import { describeLong } from "../support/long.ts";
 import { api, notes, PlatformLab, podinfo, query, shop } from "../support/platform-lab.ts";
+import { skipWithoutLocalMachines } from "../support/skip.ts";
 
 describeLong("Contour replacing Traefik, on two workers", () => {
+  // Otherwise the first test would compile Contour, and starve the cluster whose requests it counts.
+  before(async function () {
+    skipWithoutLocalMachines(this);
+    this.timeout(3_600_000);
+    await resolveBundle(defaultKubernetes, { extraImages: contour.images });
+  });
   const lab = new PlatformLab("contour", { workers: 2, unlimited: true });
 
   it("takes over the address without a failed request", async () => {
