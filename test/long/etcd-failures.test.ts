@@ -86,8 +86,12 @@ describeLong("An API server whose etcd temporarily loses quorum", () => {
       ["created", "created"],
     );
     assert.equal(pauses, 2);
+    // etcd can commit a write that has timed out, so the retry may find the inventory that the first attempt created.
+    const isOwnInventory = (error: unknown): boolean =>
+      error instanceof KubeError && error.serverMessage === 'secrets "inventory" already exists';
+    assert.ok(refusals.some(isEtcdFailure));
     assert.deepEqual(
-      refusals.filter((error) => !isEtcdFailure(error)),
+      refusals.filter((error) => !isEtcdFailure(error) && !isOwnInventory(error)),
       [],
     );
     assert.equal((await remove(cluster, { inventory })).length, 2);
