@@ -39,7 +39,16 @@ const damages: Readonly<Record<string, () => Promise<unknown>>> = {
     onMachine(controlPlane, `${kubectl} annotate node cp1 keelson.dev/host-`),
   "ControlPlane:swap": () => onMachine(controlPlane, addSwap),
   "ControlPlane:kubelet running": () => onMachine(controlPlane, "systemctl stop kubelet"),
-  "ControlPlane:API ready": () => onMachine(controlPlane, "kill -9 $(pidof kube-apiserver)"),
+  // Without its manifest, the API server cannot come back before the run has reached the phase.
+  "ControlPlane:API ready": () =>
+    onMachine(
+      controlPlane,
+      `mv ${paths.manifests}/kube-apiserver.yaml /root && kill -9 $(pidof kube-apiserver)`,
+    ),
+};
+/** Undoes the damage that a run does not repair. */
+const repairs: typeof damages = {
+  "ControlPlane:API ready": () => onMachine(controlPlane, `mv /root/kube-apiserver.yaml ${paths.manifests}`),
 };
 const addSwap = "echo '/swap none swap sw 0 0' >>/etc/fstab";
 /** A Node that registers again has no pod network until its CNI pods are recreated. */
@@ -93,6 +102,8 @@ describe("a run that is killed", function () {
       await damages[stop]?.();
 
       await killAt(stop, victim, index % 4 < 2 ? up : upOneByOne);
+
+      await repairs[stop]?.();
     });
 
     if (stop === "ControlPlane:initialize") insideInit();
@@ -106,6 +117,9 @@ describe("a run that is killed", function () {
   });
 
   it("has no changes and no pending operations left", async () => {
+    // A Node can be Ready before its CNI pod is.
+    await onMachine(controlPlane, `${kubectl} -n kube-system rollout status daemonset/canal --timeout=120s`);
+
     succeed(await pulumi(["preview", "--expect-no-changes"]));
 
     const { stdout } = succeed(await pulumi(["stack", "export"]));
@@ -147,14 +161,18 @@ describe("a run that is killed", function () {
 
   function insideJoin(): void {
     itLong("resumes after a kill and a power loss while the kubelet waited for its certificate", async () => {
-      // Nobody signs the certificate meanwhile, so that the kubelet is still waiting for it when its host dies.
-      await onMachine(controlPlane, "kill -STOP $(pidof kube-controller-manager)");
+      // Nobody approves the certificate meanwhile, so that the kubelet is still waiting for it when its host dies.
+      const approval = `${kubectl} get clusterrolebinding kubeadm:node-autoapprove-bootstrap -o yaml`;
+      await onMachine(
+        controlPlane,
+        `${approval} >/root/approval.yaml && ${kubectl} delete -f /root/approval.yaml`,
+      );
       const run = new KillableRun(up);
       await run.until("the kubelet starts", async () =>
         (await processesOf(worker, "kubelet.service")).length > 0 ? true : undefined,
       );
       await Promise.all([localMachines().powerOff(worker), run.kill()]);
-      await onMachine(controlPlane, "kill -CONT $(pidof kube-controller-manager)");
+      await onMachine(controlPlane, `${kubectl} create -f /root/approval.yaml`);
 
       assert.ok(await changeOf(worker, "etc/kubernetes/bootstrap-kubelet.conf"));
       const { data } = machinePaths(defaultLayout(), fleet, worker);
