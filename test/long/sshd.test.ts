@@ -235,7 +235,9 @@ describe("a real sshd", function () {
     assert.equal((await running).stdout, "in\n");
   });
 
-  it("is retried while it blocks this computer after failed logins (PerSourcePenalties)", async () => {
+  it("is retried while it blocks this computer after failed logins (PerSourcePenalties)", async function () {
+    // A cold cache builds the image of Debian 13 first.
+    this.timeout(1_200_000);
     const newer = await ensureRootImage(cacheDirectory(process.env), {}, "trixie");
     const strict = await startRealSshd({ root: newer, authorized: [user.publicKey] });
     ends.push(() => strict.stop());
