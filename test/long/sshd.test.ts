@@ -239,12 +239,19 @@ describe("a real sshd", function () {
     // A cold cache builds the image of Debian 13 first.
     this.timeout(1_200_000);
     const newer = await ensureRootImage(cacheDirectory(process.env), {}, "trixie");
-    const strict = await startRealSshd({ root: newer, authorized: [user.publicKey] });
+    // By default it takes four failures within five seconds, which a busy computer may not manage.
+    const settings = ["PerSourcePenalties authfail:20"];
+    const strict = await startRealSshd({ root: newer, authorized: [user.publicKey], settings });
     ends.push(() => strict.stop());
-    for (let index = 0; index < 4; index += 1) {
-      const wrong = runner(to({ privateKey: makeKey().privateKey }, strict));
-      await assert.rejects(wrong.run("true"), { code: "KEELSON_HOST_AUTH_FAILED" });
-    }
+    const wrong = runner(to({ privateKey: makeKey().privateKey }, strict));
+    await assert.rejects(wrong.run("true"), { code: "KEELSON_HOST_AUTH_FAILED" });
+    await waitFor({
+      what: "sshd to start the penalty",
+      deadlineMs: 10_000,
+      probe: () =>
+        Promise.resolve(/(activating ipv4|new \S+ active) penalty/.test(strict.log()) || undefined),
+      diagnose: () => Promise.resolve(strict.log()),
+    });
 
     const { stdout } = await runner(to({}, strict)).run("echo forgiven");
 
