@@ -15,8 +15,8 @@ const defaultGraceMs = 10_000;
 const maxListedClaims = 5;
 
 /**
- * Rejects a new cluster if the same run deletes the machines of a cluster that has volumes, because that is how Pulumi
- * carries out a rename. Removing a cluster in a run that adds none counts as consent.
+ * Rejects a new cluster if the same run deletes a hosted cluster, or the machines of a cluster that has volumes, because
+ * that is how Pulumi carries out a rename. Removing a cluster in a run that adds none counts as consent.
  *
  * @throws KeelsonError KEELSON_REMOVAL_REFUSED
  */
@@ -33,15 +33,13 @@ export async function assertNotRenamedCluster(
   })) {
     // Unlike the control plane, the identity has no dependencies, so it is declared as soon as its cluster is.
     const identity = identities.find(({ outputs }) => outputs.clusterId === controlPlane.inputs.clusterId);
-    const { hosts, ahead } = controlPlane.inputs;
     if (identity === undefined || identity.isDeclared()) continue;
-    if (!Object.values({ ...hosts, ...ahead }).some(ownsMachine)) continue;
     const loss = await describeLoss(call, controlPlane);
     if (loss === undefined || (await becomesDeclared(identity, graceMs, call.operation.signal))) continue;
     const former = controlPlane.inputs.cluster.name;
     throw new KeelsonError(
       "KEELSON_REMOVAL_REFUSED",
-      `Cannot create cluster "${name}": the same run would delete cluster "${former}" with its machines and ${loss}`,
+      `Cannot create cluster "${name}": the same run would delete cluster "${former}" with ${loss}`,
       {
         fix: `A cluster cannot be renamed or moved: restore the name "${former}" and its parent. To replace it, declare both clusters, move the data, and remove "${former}" in a later run`,
       },
@@ -49,8 +47,18 @@ export async function assertNotRenamedCluster(
   }
 }
 
+/** What deleting a cluster destroys. Undefined if its hosts stay, or it has no volumes. */
+async function describeLoss(call: Call, controlPlane: RecordedControlPlane): Promise<string | undefined> {
+  const { cluster, hosts, ahead } = controlPlane.inputs;
+  if (cluster.hosted)
+    return `all of its objects, which are in namespace "${cluster.hosted.namespace}" of cluster "${cluster.hosted.on}"`;
+  if (!Object.values({ ...hosts, ...ahead }).some(ownsMachine)) return undefined;
+  const volumes = await describeVolumes(call, controlPlane);
+  return volumes && `its machines and ${volumes}`;
+}
+
 /** Undefined if the cluster has no volumes. */
-async function describeLoss(
+async function describeVolumes(
   { operation }: Call,
   { inputs, outputs }: RecordedControlPlane,
 ): Promise<string | undefined> {

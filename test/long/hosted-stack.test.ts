@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { rm, writeFile } from "node:fs/promises";
+import { readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { kubeClient, type KubeClient } from "../../kube/client.ts";
 import { nthAddress } from "../../machines/free-subnet.ts";
@@ -92,6 +92,22 @@ describeLong("A HostedCluster with the real Pulumi engine, on a host cluster wit
     assert.doesNotMatch(stdout, /PRIVATE KEY|client-key-data/);
     assert.ok(!stdout.includes(host.api.access.token));
   });
+
+  for (const [how, hasAlias, refusal] of [
+    ["without", false, /the same run would delete cluster "team" with all of its objects/],
+    ["with", true, /Cannot rename cluster "team" to "crew"/],
+  ] as const) {
+    it(`is not renamed ${how} an alias`, async () => {
+      const file = env()["TEST_SETTINGS"]!;
+      const before = await readFile(file, "utf8");
+      await writeFile(file, JSON.stringify({ ...JSON.parse(before), renamed: { name: "crew", hasAlias } }));
+
+      const { exitCode, output } = await pulumi(["preview"]).finally(() => writeFile(file, before));
+
+      assert.notEqual(exitCode, 0);
+      assert.match(output, refusal);
+    });
+  }
 
   it("is restored with keelson snapshot and keelson restore", async () => {
     await write("early");

@@ -113,7 +113,17 @@ function requireSamePlace(
   { cluster, on }: HostedEndpointInputs,
   { inputs, lastCompleted: before = inputs }: Prior<HostedEndpointInputs, HostedEndpointOutputs>,
 ): void {
-  const { on: host, namespace } = before.cluster.hosted;
+  const {
+    name,
+    hosted: { on: host, namespace },
+  } = before.cluster;
+  // Pulumi's aliases lead here.
+  if (cluster.name !== name)
+    throw new KeelsonError(
+      "KEELSON_NOT_SUPPORTED",
+      `Cannot rename cluster "${name}" to "${cluster.name}": its hosts, certificates and snapshots have its name`,
+      { fix: `Restore the name "${name}"` },
+    );
   // An unknown ID in a preview belongs to a cluster that does not exist yet.
   if (on.clusterId === before.on.clusterId && cluster.hosted.namespace === namespace) return;
   throw new KeelsonError(

@@ -53,14 +53,14 @@ describe("what a resource knows of the rest of its run", () => {
   });
 
   /** What the engine reads before a run, of a cluster with three control planes. */
-  async function refresh(labels: ValueRecord = cloud): Promise<void> {
+  async function refresh(labels: ValueRecord = cloud, settings: ValueRecord = {}): Promise<void> {
     const inputs = controlPlane();
     const hosts = Object.fromEntries(
       planes.map(({ host }) => [host, { ...(inputs.hosts["cp1"] as ValueRecord), nodeName: host, labels }]),
     );
     await provider.read(subject("ControlPlane"), {
       id: "east",
-      inputs: { ...inputs, hosts },
+      inputs: { ...inputs, hosts, cluster: { ...(inputs["cluster"] as ValueRecord), ...settings } },
       outputs: { kubeconfig: api.kubeconfig },
     });
     await provider.read(subject("ClusterIdentity"), {
@@ -155,6 +155,13 @@ describe("what a resource knows of the rest of its run", () => {
       api.answer = () => ({ status: 400, body: {} });
 
       await assert.rejects(create(), /cannot be listed/);
+    });
+
+    it("is refused if the run deletes a hosted cluster, even one without volumes", async () => {
+      await refresh({}, { hosted: { on: "edge", namespace: "hosted-east" } });
+      api.lists["persistentvolumes"] = [];
+
+      await assert.rejects(create(), /delete cluster "east" with all of its objects.*"hosted-east"/);
     });
 
     it("is created beside one that the program declares later", async () => {

@@ -10,9 +10,11 @@ export interface Settings {
   /** With this, the host cluster counts as one that keelson manages, with a load balancer. */
   readonly managed?: { readonly host: HostArgs; readonly apiPort: number };
   readonly team: Omit<HostedClusterArgs, "on">;
+  /** Another name for the cluster, with or without an alias for its former one. */
+  readonly renamed?: { readonly name: string; readonly hasAlias: boolean };
 }
 
-const { kubeconfig, managed, team } = JSON.parse(
+const { kubeconfig, managed, team, renamed } = JSON.parse(
   readFileSync(process.env["TEST_SETTINGS"] ?? "", "utf8"),
 ) as Settings;
 
@@ -29,7 +31,8 @@ if (managed) {
   });
 }
 
-const hosted = new HostedCluster("team", { ...team, on: edge });
+const aliases = renamed?.hasAlias ? [{ name: "team" }] : [];
+const hosted = new HostedCluster(renamed?.name ?? "team", { ...team, on: edge }, { aliases });
 
 export const outputs = pulumi.secret({
   kubeconfig: hosted.kubeconfig,
