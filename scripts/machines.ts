@@ -16,7 +16,7 @@ const onProgress = (line: string): void => {
 const actions: Record<string, (args: readonly string[]) => Promise<unknown>> = {
   create: async ([fleet = "", ...names]) => {
     const machines = await Promise.all(names.map((name) => driver.create({ fleet, name }, { onProgress })));
-    for (const { name, address, mirror } of machines) console.log(`${name}\t${address}\t${mirror}`);
+    for (const { name, address, mirror } of machines) console.log(`${name}\t${address}\tmirror ${mirror}`);
     const [first] = machines;
     if (first === undefined) throw new Error("Cannot create machines: name a fleet, then its machines");
     const key = join(stateDirectory(), "machines", "fleets", fleet, "id_ed25519");

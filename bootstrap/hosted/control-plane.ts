@@ -12,6 +12,7 @@ import { takePreUpgradeSnapshot } from "../upgrade/pre-upgrade-snapshot.ts";
 import { reconcileBackups } from "./backup-timer.ts";
 import { type HostedLeaf, type IssuedLeaves, issueLeaves } from "./certificates.ts";
 import { applyChanged } from "./changes.ts";
+import { requireExpandable } from "./check-volumes.ts";
 import { componentOf, leavesOf } from "./components.ts";
 import { type HostedNamespace, type HostedRequest, pathIn } from "./context.ts";
 import { etcdComponent, etcdLeaf, type EtcdRecord, recordObject } from "./etcd.ts";
@@ -79,6 +80,7 @@ async function reconcile(place: HostedNamespace, request: HostedRequest): Promis
   const observed = await observe(place);
   const record = planRecord(request, observed, Math.floor(Date.now() / 1000));
   const versions = planVersions(request, observed);
+  if (request.pods.etcd?.size !== undefined) await requireExpandable(place, request.pods.etcd.size);
   const [running = cluster.kubernetes] = observed.versions;
   const isUpgrade = restore === undefined && running !== cluster.kubernetes;
   if (isUpgrade) await beforeUpgrade(place, request, observed);

@@ -33,7 +33,7 @@ const ownerAnnotation = "keelson.dev/hosted-cluster";
 const api = components.apiServer;
 
 interface Service {
-  readonly spec: { readonly loadBalancerIP?: string };
+  readonly spec: { readonly loadBalancerIP?: string; readonly loadBalancerSourceRanges?: readonly string[] };
   readonly status?: {
     readonly loadBalancer?: { readonly ingress?: readonly { ip?: string; hostname?: string }[] };
   };
@@ -67,6 +67,7 @@ export async function applyHostedEndpoint(
         : `update ${changed.map(nameOf).join(", ")}`;
     operation.onIntent({ host: name, what });
   }
+  warnOfNewRanges(operation, request, live);
   const wanted = current ?? address;
   if (operation.preview) return wanted ?? addressesOf(live)[0];
   await applyChanged(client, changed, signal);
@@ -119,6 +120,21 @@ async function requireOwnNamespace(
       fix: `If it belongs to another stack, set namespace to another name. If this stack's state was lost, run \`keelson restore ${name} --recovery-key <file>\``,
     },
   );
+}
+
+/** Whether the ranges include this computer cannot be told from here, because of NAT. */
+function warnOfNewRanges(
+  { onWarning }: Operation,
+  { name, service }: EndpointRequest,
+  live: Service | undefined,
+): void {
+  const ranges = service.sourceRanges ?? [];
+  const before = live?.spec.loadBalancerSourceRanges;
+  if (ranges.length === 0 || before?.every((range) => ranges.includes(range)) === true) return;
+  onWarning?.({
+    host: name,
+    message: `only ${ranges.join(", ")} will reach the API. controlPlane.service.sourceRanges must include the workers and the computers that run Pulumi`,
+  });
 }
 
 function endpointObjects(

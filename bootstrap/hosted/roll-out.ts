@@ -85,8 +85,10 @@ export async function diagnose(place: HostedNamespace, name: string): Promise<st
   const logs = await lastLogLines(client, pods[0], signal, pathIn(place, "pods"));
   // A pod that a quota refuses does not exist, and one that waits for its volume does not say why.
   const events = await listIn<Event>(place, "events", { fieldSelector: "type=Warning" });
+  // A disruption budget warns about the old pods of every rollout.
   const others = events.filter(
-    ({ involvedObject }) => involvedObject.kind !== "Pod" && involvedObject.name.includes(name),
+    ({ involvedObject }) =>
+      !["Pod", "PodDisruptionBudget"].includes(involvedObject.kind) && involvedObject.name.includes(name),
   );
   return [...describePods(pods), ...logs, ...others.slice(-1).map(({ message }) => message)].join("; ");
 }

@@ -102,14 +102,15 @@ export function hostedProblems(
     ...problemsOf(schema, settings, "controlPlane"),
   ];
   if (malformed.length > 0) return malformed;
-  return ["egress-selector-config-file", "endpoint-reconciler-type"]
+  return ["advertise-address", "secure-port", "egress-selector-config-file", "endpoint-reconciler-type"]
     .filter((flag) => settings.apiServer?.extraArgs?.[flag] !== undefined)
     .map((flag) => invalid(`controlPlane.apiServer.extraArgs.${flag}`, "keelson manages this flag"));
 }
 
 /** Validates the address of a hosted API. */
 export function hostedAddressProblems(address: string): readonly Problem[] {
-  if (isIP(address) === 4) return [];
+  if (isIP(address) === 4)
+    return /^(0|127)\./.test(address) ? [invalid("address", `workers cannot reach "${address}"`)] : [];
   const problem = invalid("address", `"${address}" is not an IPv4 address`);
   return [{ ...problem, fix: "Use the load balancer's address, and add DNS names to controlPlane.certSans" }];
 }

@@ -14,6 +14,7 @@ import { pickDefined } from "../../validation/pick-defined.ts";
 import { invalid } from "../../validation/validate.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { traitsOf } from "../cluster/traits.ts";
+import { ProgramRun } from "../guard/program-run.ts";
 import { mapValues } from "../sdk/map-values.ts";
 import { HostedEndpoint } from "../sdk/resources.ts";
 import { rejectUnknownArguments } from "./arguments.ts";
@@ -87,6 +88,7 @@ export class HostedCluster extends pulumi.ComponentResource implements SshCluste
   constructor(name: string, given: HostedClusterArgs, options?: pulumi.ComponentResourceOptions) {
     rejectUnknownArguments("HostedCluster", name, given, hostedClusterSchema);
     const { hosting, suitability } = validate(name, given);
+    ProgramRun.current().hosted.set(name, hosting);
     const transformations = [applyTakeovers, ...(options?.transformations ?? [])];
     super("keelson:index:HostedCluster", name, {}, { ...options, transformations });
     const {
@@ -174,11 +176,20 @@ function validate(name: string, args: HostedClusterArgs): Placement {
   const suitability = suitabilityOf(on, controlPlane.etcd?.storageClass);
   const problems = [
     ...suitability.problems,
+    ...conflictsOf(name, hosting),
     ...(controlPlane.backup === undefined ? [] : backupProblems(name, on, hosting)),
     ...cloudAddOnProblems(args),
   ];
   if (problems.length > 0) throw new ProblemsError(what, problems);
   return { hosting, suitability };
+}
+
+/** Two new clusters would both find the namespace free, and then overwrite each other's objects. */
+function conflictsOf(name: string, { on, namespace }: Hosting): readonly Problem[] {
+  if (name === on) return [invalid("on", "the host cluster has the same name")];
+  return [...ProgramRun.current().hosted]
+    .filter(([other, its]) => other !== name && its.on === on && its.namespace === namespace)
+    .map(([other]) => invalid("namespace", `cluster "${other}" already uses "${namespace}"`));
 }
 
 function cloudAddOnProblems({ platform = {} }: HostedClusterArgs): readonly Problem[] {

@@ -42,6 +42,7 @@ function watchForFailure(): () => boolean {
 export async function checkRemovedApps(): Promise<void> {
   const run = ProgramRun.current();
   const checkAll = async (): Promise<void> => {
+    await warnOfRemovedHosted(run);
     const removed = (await run.stored).filter((app) => !run.continued.has(app));
     if (removed.length === 0) return;
     const ids = await Promise.all(run.declared.map(({ cluster }) => promiseOf(cluster.clusterId)));
@@ -63,6 +64,14 @@ export async function checkRemovedApps(): Promise<void> {
     throwIfProblems(`remove ${labels.join(", ")}`, problems.flat());
   };
   await checkAll().catch(asRunError);
+}
+
+/** Pulumi previews a deletion without asking the provider, so only the program can say what it destroys. */
+async function warnOfRemovedHosted(run: ProgramRun): Promise<void> {
+  for (const name of await run.removedHosted())
+    await pulumi.log.warn(
+      `Cluster "${name}" will be deleted with etcd's volumes. Afterwards, only its recovery key opens its snapshots. To export the key first, run \`keelson recovery-key ${name} --to ${name}.key\``,
+    );
 }
 
 async function checkRemoved(

@@ -1,4 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
+import type { Hosting } from "../../clusters/cluster.ts";
 import type { Inventory } from "../../delivery/apply-set.ts";
 import { idOf, idText } from "../../delivery/object-id.ts";
 import type { KubeObject } from "../../kube/object.ts";
@@ -34,8 +35,14 @@ const runs = new WeakMap<object, ProgramRun>();
 /** What one run of a program declares, and what the state had before it. */
 export class ProgramRun {
   /** Read once, before the first object or set is registered. */
-  readonly stored: Promise<readonly StoredApp[]> = readStackState().then(storedApps);
+  readonly #state = readStackState().then((resources) => ({
+    apps: storedApps(resources),
+    hosted: resources.filter(({ type }) => type === "keelson:index:HostedEndpoint").map(({ name }) => name),
+  }));
+  readonly stored: Promise<readonly StoredApp[]> = this.#state.then(({ apps }) => apps);
   readonly declared: DeclaredApp[] = [];
+  /** The hosted clusters that the program declares, by name. */
+  readonly hosted = new Map<string, Hosting>();
   /** Stored apps that match a declared app, whose check covers the objects that they lose. */
   readonly continued = new Set<StoredApp>();
   /** URNs of the state that the program registers again, or takes over by an alias. */
@@ -57,6 +64,11 @@ export class ProgramRun {
     this.declared.push(app);
     this.#byLabel.set(app.label, [...this.declaredAs(app.label), app]);
     return app;
+  }
+
+  /** The names of the state's hosted clusters that the program has not declared. */
+  async removedHosted(): Promise<readonly string[]> {
+    return (await this.#state).hosted.filter((name) => !this.hosted.has(name));
   }
 
   /** More than one only if Workloads below different parents have the same name. */

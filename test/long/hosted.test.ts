@@ -108,6 +108,14 @@ describeLong("Two hosted clusters on a LocalCluster, with one worker each", func
     succeed(await lab.pulumi("preview", "--expect-no-changes"));
   });
 
+  it("refuse in the preview a larger volume that the StorageClass cannot give", async () => {
+    lab.program = { tenants: { ...tenants, red: { controlPlane: { etcd: { size: "16Gi" } } } } };
+
+    const { output } = await lab.pulumi("preview").finally(() => (lab.program = { tenants }));
+
+    assert.match(output, /Cannot resize etcd's volumes of cluster "red" from 8Gi to 16Gi/);
+  });
+
   for (const way of ["a Service", "a URL"] as const) {
     it(`call an admission webhook with ${way} from their own node`, async () => {
       const address = nthAddress(`${workerOf("red")}/24`, 1);
@@ -208,9 +216,11 @@ describeLong("Two hosted clusters on a LocalCluster, with one worker each", func
   it("keep the other's pods from connecting to the API with service.sourceRanges", async () => {
     const balancer = lab.cluster("red").cluster.endpoint.host;
     const sourceRanges = [workerOf("red"), nthAddress(`${balancer}/24`, 1)].map((each) => `${each}/32`);
+    const red = { controlPlane: { service: { sourceRanges } } };
 
-    await lab.up({ tenants: { ...tenants, red: { sourceRanges } } }, "--skip-preview");
+    const { output } = await lab.up({ tenants: { ...tenants, red } }, "--skip-preview");
 
+    assert.match(output, /sourceRanges must include the workers/);
     for (const port of [6443, 8132])
       await waitForText(`port ${port} to close`, /^closed$/, () =>
         connects("blue", "default", balancer, port),
@@ -338,8 +348,10 @@ describeLong("Two hosted clusters on a LocalCluster, with one worker each", func
     const owners = ["get", "persistentvolumes", "--output=jsonpath={.items[*].spec.claimRef.namespace}"];
     assert.match(await kubectl("edge", ...owners), /hosted-blue/);
 
-    await lab.up({ tenants: { red: {} } }, "--skip-preview");
+    const { output } = await lab.up({ tenants: { red: {} } });
 
+    assert.match(output, /Cluster "blue" will be deleted with etcd's volumes.*^Updating/ms);
+    assert.doesNotMatch(output, /Cluster "red" will be deleted/);
     assert.equal(await kubectl("edge", "get", "namespace", "hosted-blue", "--ignore-not-found"), "");
     await waitForText("the volume to be deleted", /^hosted-red$/, () => kubectl("edge", ...owners));
     await waitForApp("red");

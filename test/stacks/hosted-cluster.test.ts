@@ -66,6 +66,11 @@ describe("HostedCluster", () => {
       { address: "api.example.com" },
       /address: "api.example.com" is not an IPv4 address/,
     ],
+    "a loopback address": [{ address: "127.0.0.9" }, /address: workers cannot reach/],
+    "a flag that its Service depends on": [
+      { controlPlane: { apiServer: { extraArgs: { "secure-port": 443 } } } },
+      /secure-port: keelson manages this flag \[/,
+    ],
     "no replicas": [{ replicas: 0 }, /replicas/],
     "a system namespace": [{ namespace: "kube-system" }, /namespace/],
     "two etcd members": [{ controlPlane: { etcd: { members: 2 } } }, /controlPlane\.etcd\.members/],
@@ -86,6 +91,17 @@ describe("HostedCluster", () => {
       );
     });
   }
+
+  it("refuses the name of its host cluster, and the namespace of another hosted cluster", () => {
+    const on = existing();
+    new HostedCluster("red", { on });
+
+    assert.throws(() => new HostedCluster("edge", { on }), /the host cluster has the same name/);
+    assert.throws(
+      () => new HostedCluster("blue", { on, namespace: "hosted-red" }),
+      /cluster "red" already uses/,
+    );
+  });
 
   it("has the provider look for what an existing cluster's profile does not promise", async () => {
     new HostedCluster("team", { on: existing(), controlPlane: { etcd: { storageClass: "fast" } } });

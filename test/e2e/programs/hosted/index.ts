@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { WebService } from "../../../../constructs/index.ts";
 import { fleetName } from "../../../../stacks/components/fleet-name.ts";
-import { HostedCluster, LocalCluster, Workload } from "../../../../stacks/index.ts";
+import { HostedCluster, type HostedClusterArgs, LocalCluster, Workload } from "../../../../stacks/index.ts";
 import { LocalMachine } from "../../../../stacks/sdk/resources.ts";
 
 /** What this program declares besides the host cluster. */
@@ -12,7 +12,7 @@ export interface HostedProgram {
 
 interface Tenant {
   readonly kubernetes?: string;
-  readonly sourceRanges?: readonly string[];
+  readonly controlPlane?: HostedClusterArgs["controlPlane"];
 }
 
 const { tenants } = JSON.parse(process.env["TEST_PROGRAM"] ?? "") as HostedProgram;
@@ -20,13 +20,13 @@ const fleet = fleetName(pulumi.getProject(), pulumi.getStack());
 
 const edge = new LocalCluster("edge", { platform: { loadBalancer: true, storage: true } });
 
-const clusters = Object.entries(tenants).map(([name, { sourceRanges, ...settings }]) => {
+const clusters = Object.entries(tenants).map(([name, settings]) => {
   const machine = new LocalMachine(`${name}-w1`, { name: `${fleet}-${name}-w1`, fleet });
   const { address, mirror, port, user, privateKey, hostKey } = machine;
   return new HostedCluster(name, {
     ...settings,
     on: edge,
-    controlPlane: { backup: {}, ...(sourceRanges && { service: { sourceRanges } }) },
+    controlPlane: { backup: {}, ...settings.controlPlane },
     pools: { general: { hosts: { w1: { address, mirror, ssh: { port, user, privateKey, hostKey } } } } },
     extraImages: ["podinfo", "busybox"],
   });

@@ -1,0 +1,40 @@
+import { KeelsonError } from "../../errors.ts";
+import { parseQuantity } from "../../validation/quantity.ts";
+import { type HostedNamespace, listIn } from "./context.ts";
+import { nameLabel } from "./pod.ts";
+
+interface Claim {
+  readonly spec: {
+    readonly storageClassName?: string;
+    readonly resources: { readonly requests: { readonly storage: string } };
+  };
+}
+
+/**
+ * Checks that etcd's volumes can grow to a size. The API server would refuse it too, but not in a preview. Larger volumes
+ * pass, because a refresh compares them with the size from before an interrupted run.
+ *
+ * @throws KeelsonError KEELSON_NOT_SUPPORTED if their StorageClass cannot expand them
+ */
+export async function requireExpandable(place: HostedNamespace, size: string): Promise<void> {
+  const claims = await listIn<Claim>(place, "persistentvolumeclaims", { labelSelector: `${nameLabel}=etcd` });
+  for (const { spec } of claims) {
+    const current = spec.resources.requests.storage;
+    const growth = (parseQuantity(size) ?? 0) - (parseQuantity(current) ?? 0);
+    if (growth <= 0 || (await canExpand(place, spec.storageClassName))) continue;
+    throw new KeelsonError(
+      "KEELSON_NOT_SUPPORTED",
+      `Cannot resize etcd's volumes of cluster "${place.name}" from ${current} to ${size}: their StorageClass does not allow expansion`,
+      { fix: `Set controlPlane.etcd.size to "${current}"` },
+    );
+  }
+}
+
+async function canExpand({ client, operation }: HostedNamespace, storageClass = ""): Promise<boolean> {
+  if (storageClass === "") return false;
+  const found = await client?.find<{ readonly allowVolumeExpansion?: boolean }>(
+    `/apis/storage.k8s.io/v1/storageclasses/${storageClass}`,
+    { signal: operation.signal },
+  );
+  return found?.allowVolumeExpansion === true;
+}
