@@ -1,6 +1,6 @@
 import { KeelsonError } from "../../errors.ts";
 import { parseQuantity } from "../../validation/quantity.ts";
-import { type HostedNamespace, listIn } from "./context.ts";
+import { type HostedNamespace, type HostedRequest, listIn } from "./context.ts";
 import { nameLabel } from "./pod.ts";
 
 interface Claim {
@@ -11,12 +11,14 @@ interface Claim {
 }
 
 /**
- * Checks that etcd's volumes can grow to a size. The API server would refuse it too, but not in a preview. Larger volumes
+ * Checks that etcd's volumes can grow to the program's size. The API server would refuse it too, but not in a preview. Larger volumes
  * pass, because a refresh compares them with the size from before an interrupted run.
  *
  * @throws KeelsonError KEELSON_NOT_SUPPORTED if their StorageClass cannot expand them
  */
-export async function requireExpandable(place: HostedNamespace, size: string): Promise<void> {
+export async function requireExpandable(place: HostedNamespace, { pods }: HostedRequest): Promise<void> {
+  const size = pods.etcd?.size;
+  if (size === undefined) return;
   const claims = await listIn<Claim>(place, "persistentvolumeclaims", { labelSelector: `${nameLabel}=etcd` });
   for (const { spec } of claims) {
     const current = spec.resources.requests.storage;

@@ -80,7 +80,7 @@ async function reconcile(place: HostedNamespace, request: HostedRequest): Promis
   const observed = await observe(place);
   const record = planRecord(request, observed, Math.floor(Date.now() / 1000));
   const versions = planVersions(request, observed);
-  if (request.pods.etcd?.size !== undefined) await requireExpandable(place, request.pods.etcd.size);
+  await requireExpandable(place, request);
   const [running = cluster.kubernetes] = observed.versions;
   const isUpgrade = restore === undefined && running !== cluster.kubernetes;
   if (isUpgrade) await beforeUpgrade(place, request, observed);

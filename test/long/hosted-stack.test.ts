@@ -102,7 +102,8 @@ describeLong("A HostedCluster with the real Pulumi engine, on a host cluster wit
       const before = await readFile(file, "utf8");
       await writeFile(file, JSON.stringify({ ...JSON.parse(before), renamed: { name: "crew", hasAlias } }));
 
-      const { exitCode, output } = await pulumi(["preview"]).finally(() => writeFile(file, before));
+      const { exitCode, output } = await pulumi(["preview"]);
+      await writeFile(file, before);
 
       assert.notEqual(exitCode, 0);
       assert.match(output, refusal);
