@@ -42,7 +42,7 @@ export async function withRetries<Answer>(request: RetryableRequest<Answer>): Pr
       if (refusal === "again") races += 1;
       if (refusal === "final" || races > maxRaces || performance.now() + pauseMs > deadline) throw error;
       if (refusal === "again") continue;
-      onWaiting?.(error instanceof Error ? error.message : String(error));
+      onWaiting?.(messageOf(error));
       await pause(pauseMs, undefined, { signal }).catch(() => undefined);
       pauseMs = Math.min(pauseMs * 2, longestPauseMs);
     }
@@ -68,6 +68,10 @@ export function retryPolicyOf(error: unknown, isExpected: boolean): RetryPolicy 
  */
 function isTransient({ status, reason }: KubeError): boolean {
   return status === 500 ? reason === "InternalError" : transientStatuses.has(status);
+}
+
+function messageOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
 }
 
 const transientStatuses: ReadonlySet<number> = new Set([408, 429, 502, 503, 504]);
