@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { hasStatus } from "../../kube/errors.ts";
 import type { KubeObject } from "../../kube/object.ts";
 import { waitFor } from "../../remote/wait.ts";
 import type { CleanupProgram } from "../e2e/programs/cloud-cleanup/index.ts";
@@ -127,7 +128,17 @@ describeLong('The add-ons that are set to "cloud", with Pulumi and a real API se
     assert.notEqual(failed.exitCode, 0);
     assert.match(failed.output, /Service default\/web still exists: the load balancer is protected/);
     assert.ok(await find("default/configmaps/machines"));
-    await create("services", service("allowed-again"));
+    const binding = "validatingadmissionpolicybindings/keelson-destroy-services";
+    assert.equal(await server.client.find(`/apis/admissionregistration.k8s.io/v1/${binding}`), undefined);
+    // The API server reloads its policies once a second, so it may still enforce the deleted one.
+    await waitFor({
+      what: "the API server to accept Services again",
+      deadlineMs: 60_000,
+      probe: () =>
+        create("services", service("allowed-again")).catch((error: unknown) => {
+          if (!hasStatus(error, 403)) throw error;
+        }),
+    });
     await untilBilled("balancer allowed-again");
 
     cloud.refusal = undefined;
