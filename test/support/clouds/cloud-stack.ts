@@ -27,6 +27,8 @@ export class CloudStack {
     const stack = new CloudStack(folder, env);
     // A killed run may have left a config file with the salt of another state.
     await stack.forget();
+    // A file that tests several clouds opens the same project for each. For the first, there is no stack to remove.
+    await stack.pulumi("stack", "rm", "--yes", "--force");
     succeed(await stack.pulumi("stack", "init"));
     return stack;
   }
