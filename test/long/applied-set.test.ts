@@ -43,7 +43,8 @@ describeLong('The "set" engine, with Pulumi and real API servers', () => {
     const sets = resources.filter(({ type }) => type === "keelson:index:AppliedSet");
     assert.equal(sets.length, 2);
     for (const set of sets) {
-      const size = JSON.stringify(set).length;
+      // Pulumi records where each resource was created, with paths whose length depends on the checkout.
+      const size = JSON.stringify({ ...set, stackTrace: undefined, sourcePosition: undefined }).length;
       // The size budget for three objects, although this app has six.
       assert.ok(size <= 1024 + 3 * 100, `${size} bytes: ${JSON.stringify(set)}`);
     }
