@@ -24,4 +24,10 @@ const stack = await LocalWorkspace.selectStack(
   { stackName: "test", projectName: "edited", program },
   { workDir: import.meta.dirname, envVars, pulumiCommand: await PulumiCommand.get() },
 );
-await stack.up();
+try {
+  await stack.up();
+} catch (error) {
+  // While it serves an inline program, Pulumi's SDK logs uncaught errors, and the process would exit with 0.
+  process.stderr.write(`${String(error)}\n`);
+  process.exitCode = 1;
+}
