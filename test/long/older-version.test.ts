@@ -94,18 +94,30 @@ for (const commit of commits) {
         client.close();
       }
     };
-    /** Runs `up` and resolves with its output, and with the requests to the apps that failed meanwhile. */
-    const watchedUp = async (env = {}): Promise<{ output: string; failures: readonly string[] }> => {
+    /** The versions of an app's pods that are not terminating. */
+    const podVersions = async (namespace: string): Promise<readonly (string | undefined)[]> =>
+      (await list<Pod>(`/api/v1/namespaces/${namespace}/pods`))
+        .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
+        .map(({ spec }) => spec.containers[0]?.env?.find(({ name }) => name === "VERSION")?.value);
+    const up = async (env = {}): Promise<CommandResult> =>
+      succeed(await today(["up", "--yes", "--skip-preview"], { env }));
+    /** Asserts that no request to the apps fails during the work. */
+    const whileResponding = async <Result>(work: () => Promise<Result>): Promise<Result> => {
       const watches = Object.values(ports).map((port) => watch(() => version(port)));
-      const result = await today(["up", "--yes", "--skip-preview"], { env });
+      const result = work();
+      await Promise.allSettled([result]);
       const seen = await Promise.all(watches.map((each) => each.end()));
-      return { output: succeed(result).output, failures: seen.flatMap(({ failures }) => failures) };
+      const value = await result;
+      assert.deepEqual(
+        seen.flatMap(({ failures }) => failures),
+        [],
+      );
+      return value;
     };
 
     it("is updated without replacements while its apps keep responding", async () => {
-      const { output, failures } = await watchedUp();
+      const { output } = await whileResponding(up);
 
-      assert.deepEqual(failures, []);
       for (const { status } of await list<Node>("/api/v1/nodes"))
         assert.equal(status.nodeInfo.kubeletVersion, `v${earlier?.kubernetes ?? ""}`);
       assert.doesNotMatch(output, /\d+ (deleted|replaced)/);
@@ -121,19 +133,15 @@ for (const commit of commits) {
     });
 
     it("deploys a new release of its apps", async () => {
-      const { failures } = await watchedUp({ TEST_VERSION: "2" });
+      await whileResponding(async () => {
+        await up({ TEST_VERSION: "2" });
 
-      // `up` ends as `kubectl rollout status` does: the new pods are ready and the old ones are terminating.
-      const versions = (await list<Pod>("/api/v1/pods"))
-        .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
-        .flatMap(({ spec }) => spec.containers[0]?.env?.filter(({ name }) => name === "VERSION") ?? []);
-      assert.deepEqual(
-        versions.map(({ value }) => value),
-        ["2", "2"],
-      );
-      assert.deepEqual(failures, []);
-      // kube-proxy writes its rules at most once a second, and an old pod serves until then, by its preStop delay.
-      for (const port of Object.values(ports)) await untilVersion(port, "2");
+        // With "objects", `up` ends as `kubectl rollout status` does. A set does not wait for its pods by default.
+        assert.deepEqual(await podVersions("objects"), ["2"]);
+        // kube-proxy writes its rules at most once a second, and an old pod serves until then, by its preStop delay.
+        for (const port of Object.values(ports)) await untilVersion(port, "2");
+        assert.deepEqual(await podVersions("set"), ["2"]);
+      });
     });
 
     if (hasSnapshots) {
