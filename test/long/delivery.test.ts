@@ -93,10 +93,10 @@ describeLong("Delivery, compared with other tools", function () {
           continue;
         }
         assert.deepEqual(fields[0], fields[1], sample.title);
-        const before = await Promise.all(homes.map(deployments));
+        const before = await Promise.all(homes.map(countedObjects));
         await Promise.all([applyByKeelson(ours, homes[0]), applyByKubectl(theirs, homes[1])]);
         assert.deepEqual(await state(homes[0], ours), await state(homes[1], theirs), sample.title);
-        assertGenerations(before, await Promise.all(homes.map(deployments)), sample.title);
+        assertGenerations(before, await Promise.all(homes.map(countedObjects)), sample.title);
         await Promise.all(homes.map(endClaims));
         compared += 1;
       }
@@ -117,9 +117,16 @@ describeLong("Delivery, compared with other tools", function () {
       }
     }
 
-    async function deployments(home: string): Promise<readonly KubeObject[]> {
-      const path = `/apis/apps/v1/namespaces/${home}/deployments`;
-      return (await server.client.request<{ items: readonly KubeObject[] }>({ path })).items;
+    /** The objects whose generations `assertGenerations` compares. */
+    async function countedObjects(home: string): Promise<readonly KubeObject[]> {
+      const list = async (kind: string, path: string): Promise<readonly KubeObject[]> => {
+        const { items } = await server.client.request<{ items: readonly KubeObject[] }>({ path });
+        return items.map((item) => ({ ...item, kind }));
+      };
+      return [
+        ...(await list("Deployment", `/apis/apps/v1/namespaces/${home}/deployments`)),
+        ...(await list("NetworkPolicy", `/apis/networking.k8s.io/v1/namespaces/${home}/networkpolicies`)),
+      ];
     }
 
     async function newHomes(kind: string, run: number): Promise<readonly [string, string]> {
@@ -274,21 +281,29 @@ async function readObjects(directory: string): Promise<ReadonlyMap<string, KubeO
  * The server also increments a Deployment's generation when an annotation changes, and keelson's digest annotation
  * changes with every equivalent spelling of the manifest. That may cost one generation where kubectl needs none.
  * Anything more is an unnecessary write.
+ *
+ * The server stores a NetworkPolicy without its empty lists, and increments the generation whenever kubectl applies
+ * them again. keelson does not send an unchanged object, so it may need none there.
  */
 function assertGenerations(
   before: readonly (readonly KubeObject[])[],
   after: readonly (readonly KubeObject[])[],
   title: string,
 ): void {
+  const nameOf = ({ kind, metadata }: KubeObject): string => `${kind} ${metadata.name}`;
   const [ours = new Map<string, number>(), theirs = new Map<string, number>()] = after.map((living, home) => {
-    const known = new Map(before[home]?.map(({ metadata }) => [metadata.name, metadata.generation ?? 0]));
+    const known = new Map(before[home]?.map((object) => [nameOf(object), object.metadata.generation ?? 0]));
     return new Map(
-      living.map(({ metadata: { name, generation = 0 } }) => [name, generation - (known.get(name) ?? 0)]),
+      living.map((object) => {
+        const { generation = 0 } = object.metadata;
+        return [nameOf(object), generation - (known.get(nameOf(object)) ?? 0)];
+      }),
     );
   });
   for (const [name, raised] of ours) {
-    const allowed = theirs.get(name) === 0 ? [0, 1] : [theirs.get(name)];
-    assert.ok(allowed.includes(raised), `${title}: the generation of ${name} rose by ${raised}`);
+    const byKubectl = theirs.get(name) ?? 0;
+    const [least, most] = name.startsWith("Deployment ") ? [byKubectl, byKubectl || 1] : [0, byKubectl];
+    assert.ok(raised >= least && raised <= most, `${title}: the generation of ${name} rose by ${raised}`);
   }
 }
 
@@ -307,7 +322,7 @@ function normal(object: KubeObject, home: string): unknown {
       ...Object.fromEntries(kept),
       name,
       namespace,
-      ...(object.kind !== "Deployment" && { generation }),
+      ...(!["Deployment", "NetworkPolicy"].includes(object.kind) && { generation }),
       labels: unmarked(labels),
       annotations: unmarked(annotations),
     },
