@@ -19,7 +19,7 @@ process.on("SIGINT", onSignal).on("SIGTERM", onSignal);
 
 const start = Date.now();
 await run();
-process.stdout.write(`\nTotal: ${seconds(start)}\n`);
+process.stdout.write(`\n${totals.recap}Total: ${seconds(start)}\n`);
 process.stdout.write(`${String(totals)}\n`);
 process.exitCode = children.interrupted ? 130 : totals.failed > 0 ? 1 : 0;
 

@@ -2,7 +2,7 @@ import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import type { RunSummary } from "../../test/support/summary-reporter.ts";
+import type { RunReport } from "../../test/support/summary-reporter.ts";
 import type { Children } from "./children.ts";
 import type { Totals } from "./totals.ts";
 
@@ -29,7 +29,7 @@ export async function runMocha(run: MochaRun, children: Children, totals: Totals
       totals.fail(run.name, `mocha ended before its tests did: exit code ${exitCode}`);
       return false;
     }
-    totals.add(summary);
+    totals.add(summary, summary.failures);
     if (exitCode !== 0 && summary.failed === 0) totals.fail(run.name, `mocha: exit code ${exitCode}`);
     return exitCode === 0;
   } finally {
@@ -37,9 +37,9 @@ export async function runMocha(run: MochaRun, children: Children, totals: Totals
   }
 }
 
-async function readSummary(path: string): Promise<RunSummary | undefined> {
+async function readSummary(path: string): Promise<RunReport | undefined> {
   try {
-    return JSON.parse(await readFile(path, "utf8")) as RunSummary;
+    return JSON.parse(await readFile(path, "utf8")) as RunReport;
   } catch {
     return undefined;
   }

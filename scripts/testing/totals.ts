@@ -1,12 +1,17 @@
-import type { RunSummary } from "../../test/support/summary-reporter.ts";
+import type { Failure, RunSummary } from "../../test/support/summary-reporter.ts";
 
-/** The sum of all runs of one `npm test`, and the names of what failed outside mocha. */
+/** How many lines of a failure are repeated. A command's error is at the end of its output. */
+const repeatedLines = 20;
+
+/** The sum of all runs of one `npm test`, and what failed. */
 export class Totals {
   #passed = 0;
   #failed = 0;
   #skipped = 0;
+  readonly #failures: Failure[] = [];
 
-  add(summary: RunSummary): void {
+  add(summary: RunSummary, failures: readonly Failure[] = []): void {
+    this.#failures.push(...failures);
     this.#passed += summary.passed;
     this.#failed += summary.failed;
     this.#skipped += summary.skipped;
@@ -15,7 +20,15 @@ export class Totals {
   /** Counts one failure that is no mocha test: a gate, a crash, a machine left behind. */
   fail(name: string, evidence: string): void {
     this.#failed += 1;
-    process.stdout.write(`FAILED ${name}\n${evidence.trimEnd().replace(/^/gm, "    ")}\n`);
+    this.#failures.push({ name, evidence });
+    process.stdout.write(format({ name, evidence }));
+  }
+
+  /** The end of each failure. A run prints thousands of lines, and CI systems show the last ones. */
+  get recap(): string {
+    const shorten = (evidence: string): string =>
+      evidence.trimEnd().split("\n").slice(-repeatedLines).join("\n");
+    return this.#failures.map(({ name, evidence }) => format({ name, evidence: shorten(evidence) })).join("");
   }
 
   get failed(): number {
@@ -30,4 +43,8 @@ export class Totals {
   toString(): string {
     return `${this.#passed} passed, ${this.#failed} failed, ${this.#skipped} skipped`;
   }
+}
+
+function format({ name, evidence }: Failure): string {
+  return `FAILED ${name}\n${evidence.trimEnd().replace(/^/gm, "    ")}\n`;
 }

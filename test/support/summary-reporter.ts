@@ -12,6 +12,16 @@ export interface RunSummary {
   skipped: number;
 }
 
+/** What the reporter writes: the totals, and each failure's title and message. */
+export interface RunReport extends RunSummary {
+  readonly failures: readonly Failure[];
+}
+
+export interface Failure {
+  readonly name: string;
+  readonly evidence: string;
+}
+
 /** Set for a dry run: why its tests are listed as skipped instead of run. */
 const listReason = process.env["KEELSON_LIST_ONLY"];
 
@@ -27,11 +37,12 @@ function openChildren(): string[] {
 }
 
 /**
- * Prints every test with its duration and every failure with its details, and writes a `RunSummary` to the option
+ * Prints every test with its duration and every failure with its details, and writes a `RunReport` to the option
  * `output`.
  */
 class SummaryReporter {
   readonly #summary: RunSummary = { passed: 0, failed: 0, skipped: 0 };
+  readonly #failures: Failure[] = [];
   readonly #runner: Mocha.Runner;
   readonly #output: string | undefined;
   #file: string | undefined;
@@ -72,7 +83,8 @@ class SummaryReporter {
   }
 
   #write(): void {
-    if (this.#output !== undefined) writeFileSync(this.#output, JSON.stringify(this.#summary));
+    const report: RunReport = { ...this.#summary, failures: this.#failures };
+    if (this.#output !== undefined) writeFileSync(this.#output, JSON.stringify(report));
   }
 
   /** A handle that a test left open would keep the process alive forever. */
@@ -118,6 +130,7 @@ class SummaryReporter {
 
   #fail(test: Mocha.Runnable, error: unknown): void {
     this.#summary.failed += 1;
+    this.#failures.push({ name: test.fullTitle(), evidence: String(error) });
     this.#print(`FAILED ${test.fullTitle()} (${seconds(test.duration)})`);
     const evidence =
       typeof error === "string" ? error : inspect(error, { depth: 4, maxStringLength: 8000, colors: false });
