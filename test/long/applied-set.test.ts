@@ -50,8 +50,9 @@ describeLong('The "set" engine, with Pulumi and real API servers', () => {
     }
     const providers = resources.filter(({ type }) => type.startsWith("pulumi:providers:"));
     assert.deepEqual(
-      providers.map(({ type }) => type),
-      ["pulumi:providers:keelson"],
+      providers.map(({ type }) => type).sort(),
+      // The engine's built-in provider reads the previous state, and starts no process.
+      ["pulumi:providers:keelson", "pulumi:providers:pulumi"],
     );
     assert.deepEqual(await findSecret(fleet.password, [stateDirectory(), fleet.store]), []);
   });
