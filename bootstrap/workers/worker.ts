@@ -1,6 +1,7 @@
 import type { KubeClient } from "../../kube/client.ts";
 import { clusterApi, openClient } from "../api/cluster-api.ts";
 import type { ClusterApi } from "../api/cluster-api.ts";
+import { retryingApi } from "../api/retrying-api.ts";
 import { supplyFor } from "../artifacts/supply.ts";
 import { joinsOf } from "../drain/joins.ts";
 import { afterReset as factsAfterReset } from "../facts/after-reset.ts";
@@ -36,7 +37,9 @@ export const applyWorker: ApplyWorker = (operation, request) => {
   const { clusterId, host } = request;
   const apply = (): Promise<void> =>
     withApi(operation, request, async (access) => {
-      await runPlan(operation, await targetOf(operation, request, access), workerPlan);
+      const used =
+        operation.preview || access === undefined ? access : retrying(operation, host.name, access);
+      await runPlan(operation, await targetOf(operation, request, used), workerPlan);
     });
   return operation.preview
     ? apply()
@@ -124,6 +127,14 @@ export async function changeWorker(
 interface Access {
   readonly client: KubeClient;
   readonly api: ClusterApi;
+}
+
+/** Joining workers load the control plane themselves, and one slow response must not fail an update. */
+function retrying(operation: Operation, host: string, { client, api }: Access): Access {
+  const onWaiting = (why: string): void => {
+    operation.log(host, why);
+  };
+  return { client, api: retryingApi(api, { signal: operation.signal, onWaiting }) };
 }
 
 async function isUpToDate(

@@ -1,0 +1,53 @@
+import { setTimeout as pause } from "node:timers/promises";
+import { KeelsonError, throwIfAborted } from "../../errors.ts";
+import { hasStatus } from "../../kube/errors.ts";
+import { isEtcdFailure } from "../../kube/etcd-failure.ts";
+import { scaled } from "../../remote/timeout-scale.ts";
+import type { ClusterApi } from "./cluster-api.ts";
+
+export interface RetryOptions {
+  readonly signal: AbortSignal;
+  readonly onWaiting: (why: string) => void;
+  /** How long each call is retried, in milliseconds, before the cluster's `timeoutScale` is applied. @default 60000 */
+  readonly patienceMs?: number;
+  /** In milliseconds. @default 1000 */
+  readonly pauseMs?: number;
+}
+
+/**
+ * Retries calls while the API server or etcd is overloaded or restarting. The client retries only quick failures, and
+ * no POST. These calls are safe to repeat: a token or signing request whose response was lost is never used, and expires.
+ */
+export function retryingApi(api: ClusterApi, options: RetryOptions): ClusterApi {
+  return {
+    ...api,
+    node: (name) => retry(() => api.node(name), options),
+    deleteNode: (name) => retry(() => api.deleteNode(name), options),
+    patchNode: (name, patch) => retry(() => api.patchNode(name, patch), options),
+    mintJoinToken: (nodeName) => retry(() => api.mintJoinToken(nodeName), options),
+    signServing: (nodeName, request) => retry(() => api.signServing(nodeName, request), options),
+  };
+}
+
+async function retry<Result>(
+  call: () => Promise<Result>,
+  { signal, onWaiting, patienceMs = 60_000, pauseMs = 1000 }: RetryOptions,
+): Promise<Result> {
+  const deadline = performance.now() + scaled(patienceMs);
+  for (;;) {
+    try {
+      return await call();
+    } catch (error) {
+      if (!isOutage(error) || performance.now() >= deadline) throw error;
+      onWaiting(`waiting for the API server: ${error.message}`);
+      await pause(pauseMs, undefined, { signal }).catch(() => undefined);
+      throwIfAborted(signal, "wait for the API server");
+    }
+  }
+}
+
+/** The API server answers 504 when it gives up on a request itself. */
+function isOutage(error: unknown): error is KeelsonError {
+  if (isEtcdFailure(error) || hasStatus(error, 504)) return true;
+  return KeelsonError.is(error) && error.code === "KEELSON_API_UNAVAILABLE";
+}
