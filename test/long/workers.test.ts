@@ -82,12 +82,24 @@ describe("workers that are added, removed and recreated", function () {
     assert.equal(after["w2"], before["w2"]);
   });
 
-  it("rejoins a reinstalled host under the same node name", async () => {
+  it("rejoins a reinstalled host under the same node name, although the API server stalls meanwhile", async () => {
     const before = await uids();
     await stack.reinstall("w2");
+    // For longer than the timeout of a request.
+    const stall = async (): Promise<void> => {
+      await stack.run(
+        "w2",
+        "timeout 300 sh -c 'until systemctl is-active -q containerd; do sleep 0.2; done'",
+      );
+      await stack.run("cp1", "pid=$(pidof kube-apiserver) && kill -STOP $pid && sleep 40 && kill -CONT $pid");
+    };
 
-    await stack.up(both({ w2: { ...stack.host("w2"), generation: 2 } }));
+    const [{ output }] = await Promise.all([
+      stack.up(both({ w2: { ...stack.host("w2"), generation: 2 } })),
+      stall(),
+    ]);
 
+    assert.match(output, /w2: waiting for the API server/);
     assert.deepEqual(await readyNodes(), ["cp1", "w1", "w2"]);
     assert.notEqual((await uids())["w2"], before["w2"]);
   });
