@@ -2,15 +2,22 @@ import type { HostFacts } from "../../clusters/facts.ts";
 import { balancerUnit } from "../host/managed.ts";
 import { blankFacts } from "./blank.ts";
 
-/** Predicts a host's facts after a reset: packages and kernel settings stay, and backed-up files are restored. Pure. */
+/** Predicts a worker's facts after a reset: packages and kernel settings stay, and backed-up files are restored. Pure. */
 export function afterReset(facts: HostFacts): HostFacts {
   const { kubernetes, images } = blankFacts({ name: facts.hostname });
   const { former } = facts.kubernetes;
   const balances = facts.units[balancerUnit.name]?.active === true;
-  const listening = facts.listening.filter(({ process }) => !balances || process !== "haproxy");
+  const listening = facts.listening.filter(
+    ({ process }) => process !== "kubelet" && (!balances || process !== "haproxy"),
+  );
+  const registries = Object.entries(facts.registries ?? {}).filter(([, { isOurs }]) => !isOurs);
+  const { found = {}, owned = [] } = facts.hostFiles ?? {};
+  const unowned = Object.entries(found).filter(([path]) => !owned.includes(path));
   const empty = {
     listening,
     files: {},
+    registries: Object.fromEntries(registries),
+    hostFiles: { found: Object.fromEntries(unowned), owned: [] },
     units: {},
     running: [],
     dueHooks: [],
