@@ -167,3 +167,8 @@ export function throwIfAborted(signal: AbortSignal | undefined, what: string): v
   if (signal?.aborted === true)
     throw new KeelsonError("KEELSON_ABORTED", `Cannot ${what}: the run was cancelled`);
 }
+
+/** The message of whatever was thrown. */
+export function messageOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
+}

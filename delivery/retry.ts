@@ -1,5 +1,5 @@
 import { setTimeout as pause } from "node:timers/promises";
-import { KeelsonError, throwIfAborted } from "../errors.ts";
+import { KeelsonError, messageOf, throwIfAborted } from "../errors.ts";
 import { KubeError } from "../kube/errors.ts";
 import { isEtcdFailure } from "../kube/etcd-failure.ts";
 
@@ -68,10 +68,6 @@ export function retryPolicyOf(error: unknown, isExpected: boolean): RetryPolicy 
  */
 function isTransient({ status, reason }: KubeError): boolean {
   return status === 500 ? reason === "InternalError" : transientStatuses.has(status);
-}
-
-function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }
 
 const transientStatuses: ReadonlySet<number> = new Set([408, 429, 502, 503, 504]);

@@ -1,7 +1,7 @@
 import type { RequestOptions } from "node:https";
 import type { KubeConfig } from "@kubernetes/client-node";
 import { isRecord } from "../validation/is-record.ts";
-import { KeelsonError } from "../errors.ts";
+import { KeelsonError, messageOf } from "../errors.ts";
 import type { PluginCredential } from "./exec-plugin.ts";
 import { runPlugin } from "./exec-plugin.ts";
 import { dataOf, type Kubeconfig, readReferencedFile } from "./kubeconfig.ts";
@@ -151,7 +151,7 @@ function fromProvider(
     try {
       await (await (loading ??= load(text))).applyToHTTPSOptions(options);
     } catch (error) {
-      const why = error instanceof Error ? error.message : String(error);
+      const why = messageOf(error);
       throw new KeelsonError(
         "KEELSON_COMMAND_FAILED",
         `Cannot log in with the kubeconfig's auth-provider: ${mask(why)}`,

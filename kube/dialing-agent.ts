@@ -4,7 +4,7 @@ import { isIP } from "node:net";
 import type { Duplex } from "node:stream";
 import { connect as connectTls, createSecureContext } from "node:tls";
 import type { SecureContext, TLSSocket } from "node:tls";
-import { KeelsonError } from "../errors.ts";
+import { KeelsonError, messageOf } from "../errors.ts";
 import type { Access } from "./access.ts";
 import { tlsError } from "./tls-errors.ts";
 import { withFailover } from "./failover.ts";
@@ -182,9 +182,7 @@ export class DialingAgent extends Agent {
       this.#context = { made, cert };
       return made;
     } catch (error) {
-      throw invalidKubeconfig(
-        `the CA, client certificate or client key is invalid: ${error instanceof Error ? error.message : String(error)}`,
-      );
+      throw invalidKubeconfig(`the CA, client certificate or client key is invalid: ${messageOf(error)}`);
     }
   }
 
@@ -192,7 +190,7 @@ export class DialingAgent extends Agent {
     const failures = error instanceof AggregateError ? (error.errors as unknown[]) : [error];
     const [refusal] = this.#isThroughHosts ? [] : failures.flatMap((failure) => this.#refusal(failure) ?? []);
     if (refusal !== undefined) return refusal;
-    const reasons = failures.map((failure) => (failure instanceof Error ? failure.message : String(failure)));
+    const reasons = failures.map(messageOf);
     const why = [...new Set(reasons)].join("; ") || "there is no control plane host to connect through";
     return new KeelsonError(
       "KEELSON_API_UNAVAILABLE",

@@ -2,7 +2,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { connect } from "node:net";
 import type { Duplex } from "node:stream";
-import { KeelsonError } from "../errors.ts";
+import { KeelsonError, messageOf } from "../errors.ts";
 import { Masker } from "./mask.ts";
 import type { Runner } from "./runner.ts";
 import { ShellRunner } from "./shell-runner.ts";
@@ -56,7 +56,7 @@ class LocalTransport implements Transport {
       return socket;
     } catch (error) {
       socket.destroy();
-      const reason = error instanceof Error ? error.message : String(error);
+      const reason = messageOf(error);
       throw new KeelsonError("KEELSON_HOST_UNREACHABLE", `Cannot reach ${address}:${port}: ${reason}`);
     }
   }

@@ -1,5 +1,5 @@
 import { pMapSettled } from "p-map";
-import { KeelsonError, ProblemsError, throwIfAborted } from "../errors.ts";
+import { KeelsonError, messageOf, ProblemsError, throwIfAborted } from "../errors.ts";
 import type { Problem } from "../errors.ts";
 
 export interface ParallelOptions<Item> {
@@ -57,7 +57,5 @@ function combined(what: string, failures: readonly { where: string; error: unkno
 function problemsOf(where: string, error: unknown): readonly Problem[] {
   if (error instanceof ProblemsError) return error.problems;
   if (KeelsonError.is(error)) return [{ code: error.code, where, message: error.message, fix: error.fix }];
-  return [
-    { code: "KEELSON_INTERNAL", where, message: error instanceof Error ? error.message : String(error) },
-  ];
+  return [{ code: "KEELSON_INTERNAL", where, message: messageOf(error) }];
 }

@@ -9,7 +9,7 @@ import type {
   ParsedKey,
   ServerHostKeyAlgorithm,
 } from "ssh2";
-import { KeelsonError } from "../errors.ts";
+import { KeelsonError, messageOf } from "../errors.ts";
 import { explainRefusal, AuthOffers } from "./login-refusal.ts";
 import { explainKey, KeyProblem, usableKey } from "./private-key.ts";
 import { watchIdleTimeout } from "./idle-timeout.ts";
@@ -161,7 +161,7 @@ function send(reject: (error: Error) => void, request: () => unknown): void {
   try {
     request();
   } catch (error) {
-    reject(new LinkGone(error instanceof Error ? error.message : String(error)));
+    reject(new LinkGone(messageOf(error)));
   }
 }
 

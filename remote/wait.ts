@@ -1,5 +1,5 @@
 import { setTimeout as pause } from "node:timers/promises";
-import { KeelsonError, throwIfAborted } from "../errors.ts";
+import { KeelsonError, messageOf, throwIfAborted } from "../errors.ts";
 import type { ErrorCode } from "../errors.ts";
 import { scaled, timeoutError } from "./timeout-scale.ts";
 
@@ -86,7 +86,7 @@ class Reporter {
       if (found !== undefined && found !== "") this.#why = found;
     } catch (error) {
       // The wait is about the probe; a diagnosis that fails must not replace its answer.
-      if (this.#why === "") this.#why = error instanceof Error ? error.message : String(error);
+      if (this.#why === "") this.#why = messageOf(error);
     }
   }
 }

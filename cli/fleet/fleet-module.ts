@@ -4,7 +4,7 @@ import { isRecord } from "../../validation/is-record.ts";
 import type { Fleet } from "../../fleet/clusters/fleet.ts";
 import type { PlacedApp } from "../../fleet/placement/placement.ts";
 import type { FleetModule } from "../../fleet/lock/replan.ts";
-import { KeelsonError } from "../../errors.ts";
+import { KeelsonError, messageOf } from "../../errors.ts";
 
 /**
  * Imports the user's module that exports `fleet` and `apps`.
@@ -29,7 +29,7 @@ async function importModule(path: string): Promise<Readonly<Record<string, unkno
     return (await import(pathToFileURL(path).href)) as Readonly<Record<string, unknown>>;
   } catch (cause) {
     if (KeelsonError.is(cause)) throw cause;
-    throw noModule(path, cause instanceof Error ? cause.message : String(cause), cause);
+    throw noModule(path, messageOf(cause), cause);
   }
 }
 

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { setTimeout as pause } from "node:timers/promises";
 import { AwsClient } from "aws4fetch";
-import { KeelsonError, throwIfAborted } from "../../errors.ts";
+import { KeelsonError, messageOf, throwIfAborted } from "../../errors.ts";
 import type { Blob, BlobOptions, Blobs, WriteOptions } from "./blobs.ts";
 import { parseError, parseListing } from "./s3-xml.ts";
 
@@ -186,7 +186,7 @@ function sendOnce({ client, base }: S3Connection, request: S3Request): Promise<R
 function reasonOf(error: unknown): string {
   const cause = (error as { cause?: unknown } | undefined)?.cause;
   const first = cause instanceof Error && cause.message !== "" ? cause : error;
-  return first instanceof Error ? first.message : String(first);
+  return messageOf(first);
 }
 
 function unavailable(verb: string, what: string, state: string, cause?: unknown): KeelsonError {

@@ -1,7 +1,7 @@
 import { get } from "node:https";
 import { get as getPlain } from "node:http";
 import { isIPv4 } from "node:net";
-import { KeelsonError } from "../../errors.ts";
+import { KeelsonError, messageOf } from "../../errors.ts";
 
 /** Amazon's service that returns the caller's IP address. */
 const service = "https://checkip.amazonaws.com/";
@@ -10,7 +10,7 @@ const timeoutMs = 10_000;
 /** The public IPv4 address of the machine that runs the program. */
 export async function detectPublicIp(url = service): Promise<string> {
   const answer = await fetchText(url).catch((error: unknown) => {
-    throw detectionFailed(url, error instanceof Error ? error.message : String(error));
+    throw detectionFailed(url, messageOf(error));
   });
   if (!isIPv4(answer)) throw detectionFailed(url, "the response is not an IPv4 address");
   return answer;

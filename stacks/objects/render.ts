@@ -8,6 +8,7 @@ import {
 } from "../../constructs/index.ts";
 import type { LateValues } from "./late-values.ts";
 import { type OrderedObject, type Plan, planOrder } from "./order.ts";
+import { messageOf } from "../../errors.ts";
 
 /** An app's objects in creation order, with tokens in place of late values, and the findings about it. */
 export interface Rendered {
@@ -91,7 +92,7 @@ function renderObject(
     });
     return { json, findings };
   } catch (error) {
-    const message = error instanceof Error ? error.message : String(error);
+    const message = messageOf(error);
     return {
       findings: [
         find("unrenderable", "", message, "Use only plain objects, arrays, strings, numbers and booleans"),

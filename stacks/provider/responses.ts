@@ -7,6 +7,7 @@ import type { CheckProblem } from "./check-inputs.ts";
 import type { PropertyDifference, ResourceDiff } from "./diff.ts";
 import { PartialFailure } from "./failure.ts";
 import { toStruct } from "./wire.ts";
+import { messageOf } from "../../errors.ts";
 
 const { PropertyDiff } = providerMessages;
 const longestMessage = 16_000;
@@ -44,7 +45,7 @@ export function toDiffResponse(diff: ResourceDiff): DiffResponse {
 
 /** Builds a gRPC error. A partial failure carries the state to save, in the form that Pulumi expects. */
 export function toServiceError(error: unknown): Partial<ServiceError> {
-  const message = (error instanceof Error ? error.message : String(error)).slice(0, longestMessage);
+  const message = messageOf(error).slice(0, longestMessage);
   if (!(error instanceof PartialFailure)) return { code: status.UNKNOWN, message };
   const failed = new providerMessages.ErrorResourceInitFailed();
   failed.setId(error.id);

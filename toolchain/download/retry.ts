@@ -1,5 +1,5 @@
 import { setTimeout as delay } from "node:timers/promises";
-import { KeelsonError, throwIfAborted } from "../../errors.ts";
+import { KeelsonError, messageOf, throwIfAborted } from "../../errors.ts";
 import { DownloadError, redactedUrl } from "./download-error.ts";
 import { RequestError } from "./http.ts";
 
@@ -79,7 +79,7 @@ export class Retrier {
   #describe(cause: unknown, host: string, action: string): DownloadError {
     if (cause instanceof DownloadError) return cause;
     if (KeelsonError.is(cause)) throw cause;
-    const state = cause instanceof Error ? cause.message : String(cause);
+    const state = messageOf(cause);
     const { kind, fix } = cause instanceof RequestError ? cause : { kind: "broken", fix: undefined };
     const isUnreachable = kind === "connect" && !this.#answered.has(host);
     return new DownloadError(action, state, { fix, isUnreachable, isTransient: kind !== "rejected" });
