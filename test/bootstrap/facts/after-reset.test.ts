@@ -28,7 +28,7 @@ describe("the facts of a host after its reset", () => {
     };
     const facts = { ...view.facts, owner, listening: [{ port: 10_250, process: "kubelet" }] };
 
-    assert.deepEqual(checkOwner({ ...view, facts: afterReset(facts) }), []);
+    assert.deepEqual(checkOwner({ ...view, caSha256: undefined, facts: afterReset(facts) }), []);
   });
 
   it("lack the host files and registry files that keelson wrote", () => {
