@@ -205,10 +205,11 @@ describe("a cluster that drifts", function () {
     });
 
     it("fails if live data fills the quota, and recovers with a larger quota as previewed", async () => {
-      // Defragmentation frees some space again, so filling etcd takes several rounds.
-      for (const turn of ["a", "b", "c"]) {
-        await stack.run("cp1", `${etcdctl} defrag && ${etcdctl} alarm disarm`);
-        await fill(`/fill/${turn}$i`);
+      // Defragmentation frees some space again, and more with larger values, so filling etcd takes several rounds.
+      for (let round = 0; (await defragmentedSize()) < small * 0.98; round += 1) {
+        assert.ok(round < 10, "etcd does not fill up");
+        await stack.run("cp1", `${etcdctl} alarm disarm`);
+        await fill(`/fill/${String(round)}-$i`, round === 0 ? 1_000_000 : 100_000);
       }
       const { exitCode, output } = await stack.pulumi(["up", "--yes", "--skip-preview"], last());
       assert.notEqual(exitCode, 0);
@@ -225,10 +226,18 @@ describe("a cluster that drifts", function () {
       await assertSettled(last(large));
     });
 
-    /** Writes 1 MB values until etcd refuses them. The key may contain the loop variable `$i`. */
-    async function fill(key: string): Promise<void> {
-      const loop = `for i in $(seq 90); do ${etcdctl} put "${key}" </tmp/fill >/dev/null 2>&1 || break; done`;
-      await stack.run("cp1", `head -c 1000000 /dev/zero | tr '\\0' x >/tmp/fill; ${loop}; rm /tmp/fill`);
+    async function defragmentedSize(): Promise<number> {
+      const status = await stack.run("cp1", `${etcdctl} defrag && ${etcdctl} endpoint status -w json`);
+      return Number(/"dbSize":(\d+)/.exec(status)?.[1]);
+    }
+
+    /** Writes values until etcd refuses them. The key may contain the loop variable `$i`. */
+    async function fill(key: string, bytes = 1_000_000): Promise<void> {
+      const loop = `for i in $(seq 500); do ${etcdctl} put "${key}" </tmp/fill >/dev/null 2>&1 || break; done`;
+      await stack.run(
+        "cp1",
+        `head -c ${String(bytes)} /dev/zero | tr '\\0' x >/tmp/fill; ${loop}; rm /tmp/fill`,
+      );
     }
   });
 
