@@ -69,7 +69,7 @@ async function main(): Promise<void> {
   const passed = files.length - (await pending()).length;
   const when = values.since === undefined ? `at ${revision}` : `since ${values.since}`;
   process.stdout.write(`${passed} of ${files.length} files have passed ${when}\n`);
-  if (!values.report) process.stdout.write(`${String(totals)}\n`);
+  if (!values.report) process.stdout.write(`${totals.recap}${String(totals)}\n`);
 }
 
 async function commitsSince(first: string | undefined): Promise<readonly string[]> {
@@ -98,8 +98,9 @@ async function runAndRecord(file: string): Promise<void> {
   const [own, began, revision] = [new Totals(), Date.now(), await currentRevision()];
   process.stdout.write(`\n== ${file}\n`);
   await runE2eFile(file, { children, totals: own, quiet: false });
-  totals.add(own.summary);
+  totals.add(own.report);
   // An interrupted file has neither passed nor failed.
   if (children.interrupted) return;
-  await recordRun(resultsFile, file, { ...own.summary, revision, seconds: (Date.now() - began) / 1000 });
+  const { failures: _, ...summary } = own.report;
+  await recordRun(resultsFile, file, { ...summary, revision, seconds: (Date.now() - began) / 1000 });
 }

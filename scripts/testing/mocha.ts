@@ -29,7 +29,7 @@ export async function runMocha(run: MochaRun, children: Children, totals: Totals
       totals.fail(run.name, `mocha ended before its tests did: exit code ${exitCode}`);
       return false;
     }
-    totals.add(summary, summary.failures);
+    totals.add(summary);
     if (exitCode !== 0 && summary.failed === 0) totals.fail(run.name, `mocha: exit code ${exitCode}`);
     return exitCode === 0;
   } finally {

@@ -1,4 +1,4 @@
-import type { Failure, RunSummary } from "../../test/support/summary-reporter.ts";
+import type { Failure, RunReport } from "../../test/support/summary-reporter.ts";
 
 /** How many lines of a failure are repeated. A command's error is at the end of its output. */
 const repeatedLines = 20;
@@ -10,11 +10,11 @@ export class Totals {
   #skipped = 0;
   readonly #failures: Failure[] = [];
 
-  add(summary: RunSummary, failures: readonly Failure[] = []): void {
-    this.#failures.push(...failures);
-    this.#passed += summary.passed;
-    this.#failed += summary.failed;
-    this.#skipped += summary.skipped;
+  add(report: RunReport): void {
+    this.#failures.push(...report.failures);
+    this.#passed += report.passed;
+    this.#failed += report.failed;
+    this.#skipped += report.skipped;
   }
 
   /** Counts one failure that is no mocha test: a gate, a crash, a machine left behind. */
@@ -35,8 +35,8 @@ export class Totals {
     return this.#failed;
   }
 
-  get summary(): RunSummary {
-    return { passed: this.#passed, failed: this.#failed, skipped: this.#skipped };
+  get report(): RunReport {
+    return { passed: this.#passed, failed: this.#failed, skipped: this.#skipped, failures: this.#failures };
   }
 
   /** The very last line of a run. */
