@@ -1,8 +1,10 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { KeelsonError, throwIfAborted } from "../../errors.ts";
+import type { KubeClient } from "../../kube/client.ts";
 import { hasStatus } from "../../kube/errors.ts";
 import { isEtcdFailure } from "../../kube/etcd-failure.ts";
 import { scaled } from "../../remote/timeout-scale.ts";
+import type { Operation } from "../host/operation.ts";
 import type { ClusterApi } from "./cluster-api.ts";
 
 export interface RetryOptions {
@@ -12,6 +14,14 @@ export interface RetryOptions {
   readonly patienceMs?: number;
   /** In milliseconds. @default 1000 */
   readonly pauseMs?: number;
+}
+
+/** How an operation on a host retries. A preview changes nothing, so it does not wait. */
+export function retryOptionsOf(operation: Operation, host: string): RetryOptions {
+  const onWaiting = (why: string): void => {
+    operation.log(host, why);
+  };
+  return { signal: operation.signal, onWaiting, ...(operation.preview && { patienceMs: 0 }) };
 }
 
 /**
@@ -29,16 +39,30 @@ export function retryingApi(api: ClusterApi, options: RetryOptions): ClusterApi 
   };
 }
 
+/**
+ * Waits until an API server is ready. `/readyz` answers 500 while any of its checks fails.
+ *
+ * @throws the error of the last attempt
+ */
+export async function waitForReadyApi(client: KubeClient, options: RetryOptions): Promise<void> {
+  await retry(
+    () => client.request({ path: "/readyz", signal: options.signal, timeoutMs: scaled(5000) }),
+    options,
+    (error) => isOutage(error) || hasStatus(error, 500),
+  );
+}
+
 async function retry<Result>(
   call: () => Promise<Result>,
   { signal, onWaiting, patienceMs = 60_000, pauseMs = 1000 }: RetryOptions,
+  isTransient = isOutage,
 ): Promise<Result> {
   const deadline = performance.now() + scaled(patienceMs);
   for (;;) {
     try {
       return await call();
     } catch (error) {
-      if (!isOutage(error) || performance.now() >= deadline) throw error;
+      if (!isTransient(error) || performance.now() >= deadline) throw error;
       onWaiting(`waiting for the API server: ${error.message}`);
       await pause(pauseMs, undefined, { signal }).catch(() => undefined);
       throwIfAborted(signal, "wait for the API server");

@@ -1,4 +1,5 @@
 import { KeelsonError } from "../../errors.ts";
+import { scaled } from "../../remote/timeout-scale.ts";
 import { waitFor } from "../../remote/wait.ts";
 import { needsCleanupBeforeInit } from "./choose-init-host.ts";
 import { cleanupIntent, cleanUpControlPlaneHost } from "./clean-up-host.ts";
@@ -198,7 +199,7 @@ export async function waitForApi({
     deadlineMs: apiDeadlineMs,
     signal,
     probe: () =>
-      client.request({ path: "/readyz", signal, timeoutMs: 5000 }).then(() => true, ignoreNotReady),
+      client.request({ path: "/readyz", signal, timeoutMs: scaled(5000) }).then(() => true, ignoreNotReady),
     onWaiting: (why) => {
       operation.log(request.cluster.name, why);
     },

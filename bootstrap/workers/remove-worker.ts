@@ -4,6 +4,7 @@ import type { KubeClient } from "../../kube/client.ts";
 import { drain } from "../../kube/drain.ts";
 import { nodePath } from "../../kube/node-path.ts";
 import { clusterApi, openClient } from "../api/cluster-api.ts";
+import { retryingApi, retryOptionsOf, waitForReadyApi } from "../api/retrying-api.ts";
 import { describeDrain } from "../drain/describe-drain.ts";
 import { stopGatewayProxy } from "../drain/gateway-proxy.ts";
 import { waitForInitializedWorkers } from "../drain/initialized.ts";
@@ -138,14 +139,15 @@ interface Removal {
   readonly facts: HostFacts | undefined;
 }
 
+/** Without the API, the host is reset with no drain and no volume check, so a short outage must not count. */
 async function openClientIfReady(
   operation: Operation,
-  { access }: WorkerRequest,
+  { access, host }: WorkerRequest,
 ): Promise<KubeClient | undefined> {
   if (access.kubeconfig === "") return undefined;
   const client = await openClient(operation, access);
   try {
-    await client.request({ path: "/readyz", signal: operation.signal, timeoutMs: 5000 });
+    await waitForReadyApi(client, retryOptionsOf(operation, host.name));
     return client;
   } catch (error) {
     client.close();
@@ -236,7 +238,7 @@ async function deleteNode(
   { client, facts }: Removal,
 ): Promise<boolean> {
   const { name, nodeName } = request.host;
-  const api = clusterApi(client, operation.signal);
+  const api = retryingApi(clusterApi(client, operation.signal), retryOptionsOf(operation, name));
   const node = await api.node(nodeName);
   if (node === undefined) return true;
   if (!isOwn(request, node, facts)) return false;

@@ -1,7 +1,7 @@
 import type { KubeClient } from "../../kube/client.ts";
 import { clusterApi, openClient } from "../api/cluster-api.ts";
 import type { ClusterApi } from "../api/cluster-api.ts";
-import { retryingApi } from "../api/retrying-api.ts";
+import { retryingApi, retryOptionsOf } from "../api/retrying-api.ts";
 import { supplyFor } from "../artifacts/supply.ts";
 import { joinsOf } from "../drain/joins.ts";
 import { afterReset as factsAfterReset } from "../facts/after-reset.ts";
@@ -37,9 +37,7 @@ export const applyWorker: ApplyWorker = (operation, request) => {
   const { clusterId, host } = request;
   const apply = (): Promise<void> =>
     withApi(operation, request, async (access) => {
-      const used =
-        operation.preview || access === undefined ? access : retrying(operation, host.name, access);
-      await runPlan(operation, await targetOf(operation, request, used), workerPlan);
+      await runPlan(operation, await targetOf(operation, request, access), workerPlan);
     });
   return operation.preview
     ? apply()
@@ -129,14 +127,6 @@ interface Access {
   readonly api: ClusterApi;
 }
 
-/** Joining workers load the control plane themselves, and one slow response must not fail an update. */
-function retrying(operation: Operation, host: string, { client, api }: Access): Access {
-  const onWaiting = (why: string): void => {
-    operation.log(host, why);
-  };
-  return { client, api: retryingApi(api, { signal: operation.signal, onWaiting }) };
-}
-
 async function isUpToDate(
   { host, cluster, clusterId }: WorkerRequest,
   api: ClusterApi | undefined,
@@ -167,13 +157,15 @@ function hasExpectedVersions(
 /** The preview of a new cluster has no kubeconfig and no API yet. */
 async function withApi<Result>(
   operation: Operation,
-  { access }: WorkerRequest,
+  { access, host }: WorkerRequest,
   work: (access: Access | undefined) => Promise<Result>,
 ): Promise<Result> {
   if (access.kubeconfig === "") return work(undefined);
   const client = await openClient(operation, access);
   try {
-    return await work({ client, api: clusterApi(client, operation.signal) });
+    // Joining workers load the control plane themselves, and one slow response must not fail an update.
+    const api = retryingApi(clusterApi(client, operation.signal), retryOptionsOf(operation, host.name));
+    return await work({ client, api });
   } finally {
     client.close();
   }

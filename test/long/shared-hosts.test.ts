@@ -67,13 +67,21 @@ describe("hosts that are shared with other software", function () {
     assert.deepEqual(await fleet.pending(fleet.operation().operation), []);
   });
 
-  it("leave the cluster as they were: the other etcd keeps running with its data", async () => {
+  it("leave the cluster as they were, even while its API server stalls: the other etcd keeps running with its data", async () => {
     const worker = fleet.runner(fleet.worker);
     const request = { files: [], units: {}, traces: true };
     const joined = await gatherFacts(worker, request);
+    const removal = await fleet.workerRequest();
+    // The API server stalls for longer than one readiness check waits.
+    const controlPlane = fleet.runner(fleet.controlPlane);
+    await controlPlane.run("kill -STOP $(pidof kube-apiserver)");
 
-    await bootstrap.removeWorker(fleet.operation().operation, await fleet.workerRequest());
+    const [warnings] = await Promise.all([
+      bootstrap.removeWorker(fleet.operation().operation, removal),
+      controlPlane.run("sleep 12 && kill -CONT $(pidof kube-apiserver)"),
+    ]);
 
+    assert.deepEqual(warnings, []);
     assert.equal((await worker.run(state)).stdout, former);
     assert.deepEqual(bootstrap.residue(await gatherFacts(worker, request), joined), []);
     assert.doesNotMatch((await worker.run("ufw status")).stdout, /8472|10250/);

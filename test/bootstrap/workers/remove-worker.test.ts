@@ -4,6 +4,7 @@ import { hostAnnotation, ownerAnnotation, poolLabel } from "../../../bootstrap/a
 import { type RemovalRequest, removeWorker } from "../../../bootstrap/workers/remove-worker.ts";
 import { KeelsonError } from "../../../errors.ts";
 import { SshPool } from "../../../remote/pool.ts";
+import { withTimeoutScale } from "../../../remote/timeout-scale.ts";
 import { cluster, clusterHost, identity, operationOn } from "../../support/bootstrap.ts";
 import { FakeCluster, fakeNode, fakePod, fakeVolume } from "../../support/fake-cluster.ts";
 import type { FakeNode } from "../../support/fake-cluster.ts";
@@ -64,6 +65,10 @@ describe("removeWorker", () => {
     });
     return { left, intents };
   }
+
+  /** Shortens the minute for which a removal waits for the API server. */
+  const removeWithoutApi = (changes: Partial<RemovalRequest> = {}) =>
+    withTimeoutScale({ timeoutScale: 0.04 }, () => remove(changes));
 
   const silence = (): never => {
     throw new KeelsonError("KEELSON_HOST_UNREACHABLE", "Cannot reach 10.0.0.21:22");
@@ -181,9 +186,9 @@ describe("removeWorker", () => {
       (await remove({ deletesMachine: true }, true)).left.join(),
       /checked only when it is removed/,
     );
-    await assert.rejects(remove({ deletesMachine: true }), /local volumes cannot be checked/);
+    await assert.rejects(removeWithoutApi({ deletesMachine: true }), /local volumes cannot be checked/);
     assert.ok(!wasReset());
-    await remove({ deletesMachine: true, drain: { force: true } });
+    await removeWithoutApi({ deletesMachine: true, drain: { force: true } });
     assert.ok(wasReset());
   });
 
@@ -217,10 +222,26 @@ describe("removeWorker", () => {
     assert.ok(wasReset());
   });
 
+  for (const [request, message] of [
+    ["GET /readyz", "[-]etcd failed: reason withheld"],
+    ["DELETE /api/v1/nodes/w1", "etcdserver: request timed out"],
+  ]) {
+    it(`drains and deletes the Node although ${request} fails once`, async () => {
+      await begin([node(), fakeNode("w2")]);
+      const failures = [{ status: 500, body: { message } }];
+      api.answer = ({ method, path }) => (`${method} ${path}` === request ? failures.pop() : undefined);
+
+      const { left } = await remove();
+
+      assert.deepEqual(api.changes.slice(0, 2), drainW1);
+      assert.deepEqual([failures, left, api.nodes.has("w1")], [[], [], false]);
+    });
+  }
+
   it("resets the host when the API is dead, and says which Node is left", async () => {
     await begin([node()]);
     controlPlane.dialer = () => Promise.reject(new Error("connection refused"));
-    const { left } = await remove();
+    const { left } = await removeWithoutApi();
     assert.ok(wasReset());
     assert.match(left.join("\n"), /^Node "w1" was not deleted, because the API server is unreachable/);
   });
