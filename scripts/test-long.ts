@@ -16,6 +16,7 @@ Files that you name always run.
   --minutes 90     start no file that would end later, judging by its last pass
   --since COMMIT   also accept passes from this commit on
   --again          also run the files that have passed
+  --no-bail        run a file's remaining tests after a failure
   --report         only show each file's last result
 `;
 
@@ -47,6 +48,7 @@ async function main(): Promise<void> {
       minutes: { type: "string", default: "Infinity" },
       since: { type: "string" },
       again: { type: "boolean", default: false },
+      "no-bail": { type: "boolean", default: false },
       report: { type: "boolean", default: false },
       help: { type: "boolean", default: false },
     },
@@ -63,7 +65,7 @@ async function main(): Promise<void> {
 
   if (!values.report) {
     const toRun = values.again || positionals.length > 0 ? files : await pending();
-    await runFiles(toRun, start + minutes * 60_000);
+    await runFiles(toRun, start + minutes * 60_000, !values["no-bail"]);
   }
   process.stdout.write(`\n${formatResults(files, await readResults(resultsFile))}\n`);
   const passed = files.length - (await pending()).length;
@@ -79,7 +81,7 @@ async function commitsSince(first: string | undefined): Promise<readonly string[
   });
 }
 
-async function runFiles(files: readonly string[], deadline: number): Promise<void> {
+async function runFiles(files: readonly string[], deadline: number, bail: boolean): Promise<void> {
   if (files.length === 0) return;
   const { exitCode } = await children.node(["scripts/toolchain.ts"]);
   if (exitCode !== 0) {
@@ -90,14 +92,15 @@ async function runFiles(files: readonly string[], deadline: number): Promise<voi
   await cleanUpAfterDeadRuns(children);
   const known = await readResults(resultsFile);
   for (const file of files) {
-    if (!children.interrupted && fits(known[file], (deadline - Date.now()) / 1000)) await runAndRecord(file);
+    if (!children.interrupted && fits(known[file], (deadline - Date.now()) / 1000))
+      await runAndRecord(file, bail);
   }
 }
 
-async function runAndRecord(file: string): Promise<void> {
+async function runAndRecord(file: string, bail: boolean): Promise<void> {
   const [own, began, revision] = [new Totals(), Date.now(), await currentRevision()];
   process.stdout.write(`\n== ${file}\n`);
-  await runE2eFile(file, { children, totals: own, quiet: false });
+  await runE2eFile(file, { children, totals: own, quiet: false, bail });
   totals.add(own.report);
   // An interrupted file has neither passed nor failed.
   if (children.interrupted) return;

@@ -67,14 +67,22 @@ function testOf(file: string): string {
   return basename(file, ".test.ts");
 }
 
-/** Runs one file with its own state folder, stops at its first failure, and checks that it leaves nothing behind. */
+interface FileRun {
+  readonly children: Children;
+  readonly totals: Totals;
+  readonly quiet: boolean;
+  /** Stops at the file's first failure. @default true */
+  readonly bail?: boolean;
+}
+
+/** Runs one file with its own state folder, and checks that it leaves nothing behind. */
 export async function runE2eFile(
   file: string,
-  { children, totals, quiet }: { children: Children; totals: Totals; quiet: boolean },
+  { children, totals, quiet, bail = true }: FileRun,
 ): Promise<void> {
   const directory = await mkdtemp(join(tmpdir(), prefix));
   const env = stateOf(directory);
-  const args = [...standalone, "--bail", file];
+  const args = [...standalone, ...(bail ? ["--bail"] : []), file];
   await withLock(lockOf(directory), `test ${file}`, async () => {
     const passed = await runMocha({ name: file, args, env, quiet }, children, totals);
     if (!passed) process.stdout.write(await collectLogs(directory));
