@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
-import { kubeClient } from "../../kube/client.ts";
+import { type KubeClient, kubeClient } from "../../kube/client.ts";
 import { localMachines } from "../../machines/index.ts";
 import { waitFor } from "../../remote/wait.ts";
 import { fleetName } from "../../stacks/components/fleet-name.ts";
@@ -15,6 +15,7 @@ const project = "across";
 const machinesOf = fleetName(project, "test");
 const slices = "/apis/discovery.k8s.io/v1/namespaces/keelson-clusterset/endpointslices";
 const services = "/api/v1/namespaces/keelson-clusterset/services";
+const clientPods = "/api/v1/namespaces/clients/pods";
 const ports = { web: 30_080, other: 30_081 };
 
 describeLong("A service in one local cluster that another cluster uses", () => {
@@ -58,14 +59,19 @@ describeLong("A service in one local cluster that another cluster uses", () => {
       diagnose: () => Promise.resolve(last),
     });
   };
-  const namesAt = async (cluster: string, path: string): Promise<readonly string[]> => {
+  const inCluster = async <Result>(cluster: string, work: (client: KubeClient) => Promise<Result>) => {
     const client = await kubeClient({ kubeconfig: kubeconfigs[cluster] ?? "" });
     try {
-      const found = await client.find<{ items: readonly { metadata: { name: string } }[] }>(path);
-      return (found?.items ?? []).map(({ metadata }) => metadata.name);
+      return await work(client);
     } finally {
       client.close();
     }
+  };
+  const namesAt = async (cluster: string, path: string): Promise<readonly string[]> => {
+    const found = await inCluster(cluster, (client) =>
+      client.find<{ items: readonly { metadata: { name: string } }[] }>(path),
+    );
+    return (found?.items ?? []).map(({ metadata }) => metadata.name);
   };
 
   it("responds at its cluster set name, from both clusters", async () => {
@@ -94,6 +100,8 @@ describeLong("A service in one local cluster that another cluster uses", () => {
 
     assert.deepEqual(await namesAt("west", slices), []);
     assert.deepEqual(await namesAt("west", services), []);
+    // The client keeps its connection alive, and an established connection outlives its Service.
+    await inCluster("west", (client) => client.request({ method: "DELETE", path: clientPods }));
     await hears("west", /no such host/);
   });
 });
