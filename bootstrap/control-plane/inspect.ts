@@ -9,13 +9,11 @@ import type { ClusterApi } from "../api/cluster-api.ts";
 import { supplyFor } from "../artifacts/supply.ts";
 import { findSnapshot, type FoundSnapshot } from "../backup/find-snapshot.ts";
 import { chooseInitHost } from "./choose-init-host.ts";
-import type { Candidate } from "./choose-init-host.ts";
+import { candidatesOf } from "./init-candidates.ts";
 import { chooseRestoreHost } from "./restore.ts";
 import { generationForNewMembers, temporaryEndpoint, lineageOf } from "./lineage.ts";
 import { inspectLeavingHosts } from "./leaving-hosts.ts";
 import type { LeavingHost } from "./leaving-hosts.ts";
-import { listMembers } from "../etcd/etcdctl.ts";
-import { hasEtcdData, controlPlaneHostState } from "../etcd/host-state.ts";
 import type { Lineage } from "../etcd/host-state.ts";
 import { blankFacts } from "../facts/blank.ts";
 import { factsRequest, gatherFacts } from "../facts/gather.ts";
@@ -139,52 +137,14 @@ async function findInitHost(
   seen: readonly InspectedHost[],
   leaving: readonly LeavingHost[],
 ): Promise<string | undefined> {
-  const all = [...seen, ...leaving.map((each) => ({ ...each, leaves: true }))];
+  const all = [
+    ...seen.map(({ host, facts }) => ({ host, facts, runner: runnerOf(operation, host), leaves: false })),
+    ...leaving.map(({ host, facts, runner }) => ({ host, facts, runner, leaves: true })),
+  ];
   return chooseInitHost(request, await candidatesOf(operation, lineage, all), lineage.generation);
 }
 
-/** etcd is asked for its voting members only if no host has a complete control plane. */
-function candidatesOf(
-  operation: Operation,
-  lineage: Lineage,
-  seen: readonly HostWithFacts[],
-): Promise<readonly Candidate[]> {
-  const isLed = seen.some(
-    ({ facts }) => facts !== undefined && controlPlaneHostState(facts, lineage) === "complete",
-  );
-  return Promise.all(
-    seen.map(async ({ host, facts, leaves = false }) => ({
-      name: host.name,
-      facts,
-      leaves,
-      votes: !isLed && (await isVoterDespitePartialJoin(operation, lineage, { host, facts })),
-    })),
-  );
-}
-
-interface HostWithFacts extends Pick<InspectedHost, "host" | "facts"> {
-  readonly leaves?: boolean;
-}
-
-/**
- * Whether the member list of a partly joined host can be trusted. A member that has lost its data lists only itself.
- */
-function hasUsablePartialEtcd(facts: HostFacts, lineage: Lineage): boolean {
-  return hasEtcdData(facts.kubernetes) && controlPlaneHostState(facts, lineage) === "partial";
-}
-
-/** After an interrupted join, only etcd knows whether the host became a voting member. */
-async function isVoterDespitePartialJoin(
-  operation: Operation,
-  lineage: Lineage,
-  { host, facts }: HostWithFacts,
-): Promise<boolean> {
-  const runner = runnerOf(operation, host);
-  if (facts === undefined || runner === undefined || !hasUsablePartialEtcd(facts, lineage)) return false;
-  const list = await listMembers(runner, operation.signal);
-  const own = list?.members.find(({ address }) => address === host.nodeAddress);
-  return list?.isConfirmed === true && own?.isLearner === false;
-}
+type HostWithFacts = Pick<InspectedHost, "host" | "facts">;
 
 /** Units that a killed run left running may still change the host, so the facts are gathered again after they stop. */
 async function settledFacts(

@@ -32,6 +32,8 @@ export class SimulatedControlPlane {
   readonly dead = new Set<string>();
   /** Hosts that are unreachable the next time facts are gathered, as if booting, and reachable afterwards. */
   readonly late = new Set<string>();
+  /** How many of the next etcdctl calls get no response, as while etcd starts after a boot. */
+  unansweredEtcdCalls = 0;
   /** The declared control plane settings. */
   settings: ControlPlaneSettings = {};
   /** The declared API endpoint. */
@@ -323,6 +325,10 @@ export class SimulatedControlPlane {
   }
 
   #etcdctl(script: string): string {
+    if (this.unansweredEtcdCalls > 0) {
+      this.unansweredEtcdCalls -= 1;
+      return "";
+    }
     const left = this.secrets.etcdctl(script);
     if (left !== undefined) return left;
     if (script.includes("endpoint status --cluster")) return this.#status();

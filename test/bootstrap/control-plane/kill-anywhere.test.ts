@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
+import { withTimeoutScale } from "../../../remote/timeout-scale.ts";
 import { assertConverges, attempt } from "../../support/killed-control-plane.ts";
 import { SimulatedControlPlane } from "../../support/simulated-control-plane.ts";
 
@@ -70,16 +71,43 @@ describe("a control plane whose runs are killed", function () {
   }
 
   it("survives on a replacement host after a crash during two joins and the loss of the first host", async () => {
-    const plane = await SimulatedControlPlane.of(...all);
-    plane.holdJoins(3);
-    await attempt(plane, three, { dieAt: "cp3: learner promoted" });
-    plane.dead.add("cp1");
-    plane.holdJoins(0);
+    const plane = await withUnfinishedJoins();
 
     await plane.run(["cp2", "cp3", "cp4"]);
 
     assert.deepEqual(plane.members(), ["cp2", "cp3", "cp4"]);
     assert.deepEqual(await plane.run(["cp2", "cp3", "cp4"]), []);
+  });
+
+  /** A cluster that exists only in the unfinished joins of cp2 and cp3. */
+  async function withUnfinishedJoins(): Promise<SimulatedControlPlane> {
+    const plane = await SimulatedControlPlane.of(...all);
+    plane.holdJoins(3);
+    await attempt(plane, three, { dieAt: "cp3: learner promoted" });
+    plane.dead.add("cp1");
+    plane.holdJoins(0);
+    return plane;
+  }
+
+  for (const allowNewCluster of [false, true]) {
+    it(`survives in unfinished joins whose etcd is still starting, with allowNewCluster ${String(allowNewCluster)}`, async () => {
+      const plane = await withUnfinishedJoins();
+      plane.unansweredEtcdCalls = 4;
+
+      const done = await plane.run(["cp2", "cp3", "cp4"], { allowNewCluster });
+
+      assert.doesNotMatch(done.join("\n"), /initialize/);
+      assert.deepEqual(plane.members(), ["cp2", "cp3", "cp4"]);
+    });
+  }
+
+  it("is not created again if the etcd of its unfinished joins never responds", async () => {
+    const plane = await withUnfinishedJoins();
+    plane.unansweredEtcdCalls = Number.POSITIVE_INFINITY;
+
+    const running = withTimeoutScale({ timeoutScale: 0.01 }, () => plane.run(["cp2", "cp3", "cp4"]));
+
+    await assert.rejects(running, /cp2: has an incomplete control plane.*KEELSON_CLUSTER_MAY_EXIST/);
   });
 
   for (const point of ["cp1: processes ended", "cp1: cluster reset", "cp1: files reset"]) {
