@@ -57,8 +57,14 @@ export function describePods(pods: readonly UnreadyPod[]): readonly string[] {
 
 const maxPodsShown = 5;
 
-interface Pod {
-  readonly metadata: { readonly name: string; readonly uid?: string };
+/** The fields of a Pod that say whether it is ready, and why not. */
+export interface Pod {
+  readonly metadata: {
+    readonly name: string;
+    readonly uid?: string;
+    readonly labels?: Readonly<Record<string, string>>;
+    readonly deletionTimestamp?: string;
+  };
   readonly spec?: { readonly nodeName?: string; readonly containers?: readonly Container[] };
   readonly status?: {
     readonly phase?: string;
@@ -97,7 +103,8 @@ interface Event {
   readonly eventTime?: string | null;
 }
 
-function isUnready({ status: { phase, conditions = [] } = {} }: Pod): boolean {
+/** Whether a pod has neither become ready nor completed. */
+export function isUnready({ status: { phase, conditions = [] } = {} }: Pod): boolean {
   return (
     phase !== "Succeeded" && !conditions.some(({ type, status }) => type === "Ready" && status === "True")
   );

@@ -1,8 +1,10 @@
 import { hasStatus } from "../../kube/errors.ts";
+import { systemPodsPath } from "../../kube/unready-pods.ts";
 import { waitFor } from "../../remote/wait.ts";
 import { ownerAnnotation } from "../api/node-settings.ts";
 import { listNodes } from "../drain/nodes.ts";
 import { snapshotKeyOf } from "../identity/recovery.ts";
+import { waitForCurrentStatus } from "../services/restarted-daemons.ts";
 import type { ControlPlaneContext } from "./context.ts";
 
 type Restored = Pick<ControlPlaneContext, "request" | "client" | "api" | "operation">;
@@ -66,16 +68,17 @@ export async function restartNodeDaemons(
   const hasOlderCa = context.snapshot?.key !== snapshotKeyOf(identity.ca.privateKey);
   if (hasOlderCa) await waitForPublishedCa(context);
   else if (gone.length === 0) return;
-  const pods = "/api/v1/namespaces/kube-system/pods";
   for (const nodeName of gone) {
     if (hosts.some((host) => host.nodeName === nodeName)) continue;
-    await deleteIfPresent(context, pods, {
+    await deleteIfPresent(context, systemPodsPath, {
       fieldSelector: `spec.nodeName=${nodeName}`,
       gracePeriodSeconds: "0",
     });
   }
   const apps = cluster.network.cni === "none" ? "kube-proxy" : "kube-proxy,canal";
-  await deleteIfPresent(context, pods, { labelSelector: `k8s-app in (${apps})` });
+  const labelSelector = `k8s-app in (${apps})`;
+  await deleteIfPresent(context, systemPodsPath, { labelSelector });
+  await waitForCurrentStatus(context.operation, context.client, { cluster: cluster.name, labelSelector });
 }
 
 /** Pods get the CA from a ConfigMap, which the controller manager corrects once it runs. */

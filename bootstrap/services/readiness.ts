@@ -23,7 +23,7 @@ export async function unreadyWorkloads(
     unreadyIgnoringLostNodes(client, { gates, lost }, signal);
   const all = await unready(0);
   if (all.length === 0) return [];
-  const lost = await countLost(client, signal);
+  const lost = (await lostNodes(client, signal)).length;
   return lost === 0 ? all : unready(lost);
 }
 
@@ -42,6 +42,7 @@ async function unreadyIgnoringLostNodes(
 }
 
 interface Node {
+  readonly metadata: { readonly name: string };
   readonly status?: {
     readonly conditions?: readonly { readonly type: string; readonly status: string }[];
   };
@@ -52,8 +53,9 @@ export async function hasReachableNode(client: KubeClient, signal: AbortSignal):
   return !(await nodesOf(client, signal)).every(isLost);
 }
 
-async function countLost(client: KubeClient, signal: AbortSignal): Promise<number> {
-  return (await nodesOf(client, signal)).filter(isLost).length;
+/** The names of the nodes whose kubelets do not report. */
+export async function lostNodes(client: KubeClient, signal: AbortSignal): Promise<readonly string[]> {
+  return (await nodesOf(client, signal)).filter(isLost).map(({ metadata }) => metadata.name);
 }
 
 /** A running kubelet without a CNI reports Ready=False. The node controller sets Unknown for an unreachable one. */

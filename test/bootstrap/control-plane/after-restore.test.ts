@@ -3,6 +3,7 @@ import { ownerAnnotation } from "../../../bootstrap/api/node-settings.ts";
 import { removeStaleNodes, restartNodeDaemons } from "../../../bootstrap/control-plane/after-restore.ts";
 import type { ControlPlaneContext } from "../../../bootstrap/control-plane/context.ts";
 import { snapshotKeyOf } from "../../../bootstrap/identity/recovery.ts";
+import { withTimeoutScale } from "../../../remote/timeout-scale.ts";
 import { cluster, identity, operationOn } from "../../support/bootstrap.ts";
 
 /** The Nodes that are deleted from a snapshot with cp0, cp1, w1, w2 and a Node that somebody else joined. */
@@ -46,8 +47,10 @@ describe("kube-proxy and the CNI after a restore on the same hosts", () => {
           data: { "ca.crt": isCurrent ? identity.ca.certificate : "the previous CA" },
         });
       },
-      request: ({ method, query }: { method: string; query: { labelSelector: string } }) =>
-        Promise.resolve(asked.push(`${method} ${query.labelSelector}`)),
+      request: ({ method, query }: { method?: string; query: { labelSelector: string } }) => {
+        if (method !== undefined) asked.push(`${method} ${query.labelSelector}`);
+        return Promise.resolve({ items: [] });
+      },
     };
     const [request, snapshot] = [{ cluster, identity, hosts: [] }, { key: snapshotKeyOf(caPrivateKey) }];
     await restartNodeDaemons(
@@ -67,5 +70,72 @@ describe("kube-proxy and the CNI after a restore on the same hosts", () => {
       "read the CA",
       "DELETE k8s-app in (kube-proxy,canal)",
     ]);
+  });
+});
+
+describe("kube-proxy and the CNI after a restore that dropped a host", () => {
+  const pod = (node: string, { ready = true, terminating = false } = {}): object => ({
+    metadata: {
+      name: `canal-${node}`,
+      labels: { "k8s-app": "canal" },
+      ...(terminating && { deletionTimestamp: "2026-01-01T00:00:00Z" }),
+    },
+    spec: { nodeName: node },
+    status: { conditions: [{ type: "Ready", status: ready ? "True" : "False" }] },
+  });
+  const nodes = Object.entries({ cp1: "True", w1: "True", dead: "Unknown" }).map(([name, status]) => ({
+    metadata: { name },
+    status: { conditions: [{ type: "Ready", status }] },
+  }));
+  const starting = { pods: [pod("cp1", { ready: false }), pod("w1", { ready: false })], numberReady: 0 };
+
+  /** Restarts the pods against an API server that goes through these states, one per poll, and stays in the last. */
+  async function restart(...states: readonly { pods: readonly object[]; numberReady: number }[]) {
+    let polls = 0;
+    const warnings: string[] = [];
+    const itemsOf = (path: string): readonly object[] => {
+      if (path.endsWith("/pods")) polls += 1;
+      const { pods, numberReady } = states[Math.min(polls, states.length) - 1]!;
+      if (path.endsWith("/daemonsets")) return [{ metadata: { name: "canal" }, status: { numberReady } }];
+      return path.endsWith("/pods") ? pods : nodes;
+    };
+    const context = {
+      operation: {
+        ...operationOn([]).operation,
+        onWarning: ({ message }: { message: string }) => warnings.push(message),
+      },
+      request: { cluster, identity, hosts: [] },
+      snapshot: { key: snapshotKeyOf(identity.ca.privateKey) },
+      client: {
+        request: ({ method, path }: { method?: string; path: string }) =>
+          Promise.resolve({ items: method === "DELETE" ? [] : itemsOf(path) }),
+      },
+    };
+    await restartNodeDaemons(context as unknown as ControlPlaneContext, ["cp0"]);
+    return { polls, warnings };
+  }
+
+  it("are waited for while the DaemonSet has the snapshot's status", async () => {
+    assert.deepEqual(await restart({ pods: [], numberReady: 2 }, starting), { polls: 2, warnings: [] });
+  });
+
+  it("are waited for while a terminating pod counts as ready", async () => {
+    const before = { pods: [pod("cp1"), pod("w1", { terminating: true })], numberReady: 2 };
+
+    assert.deepEqual(await restart(before, starting), { polls: 2, warnings: [] });
+  });
+
+  it("are not waited for on an unreachable node", async () => {
+    const pods = [pod("cp1"), pod("dead", { ready: false, terminating: true })];
+
+    assert.deepEqual(await restart({ pods, numberReady: 1 }), { polls: 1, warnings: [] });
+  });
+
+  it("do not fail the restore if a pod never stops", async () => {
+    const stuck = { pods: [pod("w1", { terminating: true })], numberReady: 1 };
+
+    const { warnings } = await withTimeoutScale({ timeoutScale: 0.001 }, () => restart(stuck));
+
+    assert.match(warnings.join(), /pod canal-w1 on node w1 is terminating.*keelson doctor/);
   });
 });

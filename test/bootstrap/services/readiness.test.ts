@@ -23,7 +23,10 @@ async function isClosed({ nodes, ready, updated = nodes.length }: Seen): Promise
     numberReady: ready,
     updatedNumberScheduled: updated,
   };
-  const items = nodes.map((said) => ({ status: { conditions: [{ type: "Ready", status: said }] } }));
+  const items = nodes.map((said, index) => ({
+    metadata: { name: `w${index}` },
+    status: { conditions: [{ type: "Ready", status: said }] },
+  }));
   const server = await startApiServer(({ path }) => ({
     body: path === "/api/v1/nodes" ? { items } : { metadata: { generation: 1 }, status },
   }));
