@@ -1,5 +1,4 @@
 import { KeelsonError } from "../../errors.ts";
-import { selects } from "../../validation/label-selector.ts";
 import { propertyOrLabel } from "./fleet.ts";
 import type { FleetCluster } from "./fleet.ts";
 
@@ -35,14 +34,16 @@ export function where(wanted: Wanted, test?: (cluster: FleetCluster) => boolean)
       "KEELSON_INVALID_INPUT",
       "Cannot select clusters: where() has no conditions. Use everywhere() to select all clusters",
     );
-  const selector = { matchExpressions: pairs.map((pair) => ({ ...pair, operator: "In" })) };
   const conditions = pairs.map(({ key, values }) => `${key}=${values.join(" or ")}`);
   return {
     text: [...conditions, ...(test === undefined ? [] : ["custom predicate"])].join(", "),
-    matches: (cluster) => {
-      const facts = Object.fromEntries(pairs.map(({ key }) => [key, propertyOrLabel(cluster, key)]));
-      return selects(selector, facts) && (test === undefined || test(cluster));
-    },
+    // A large plan calls this millions of times, so it builds no label map for the general `selects()`.
+    matches: (cluster) =>
+      pairs.every(({ key, values }) => {
+        const value = propertyOrLabel(cluster, key);
+        return value !== undefined && values.includes(value);
+      }) &&
+      (test === undefined || test(cluster)),
   };
 }
 
