@@ -1,8 +1,10 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
+import { hasTool } from "../../machines/nspawn/requirements.ts";
 import { type Artifact, localTarget } from "../../toolchain/artifact.ts";
 import { resolveArtifact } from "../../toolchain/resolve.ts";
 import { settings } from "../../toolchain/settings.ts";
+import { requireDebianPackages } from "../../toolchain/source-build/debian.ts";
 import { runCommand, succeed } from "../support/command.ts";
 
 const gitlabCiLocal = "4.75.1";
@@ -13,6 +15,8 @@ export async function resolveCiTools(): Promise<readonly string[]> {
   const folders: string[] = [];
   for (const artifact of githubArtifacts())
     folders.push((await resolveArtifact(artifact, toolchain)).directory);
+  // gitlab-ci-local copies the project into each job's folder with rsync.
+  if (!(await hasTool("rsync"))) await requireDebianPackages(["rsync"], toolchain);
   const prefix = join(toolchain.cache, "test-tools", `gitlab-ci-local-${gitlabCiLocal}`);
   // npm writes this file last.
   if (!existsSync(join(prefix, "node_modules/.package-lock.json"))) {
