@@ -87,6 +87,7 @@ async function waitForVoters(
     });
   } catch (error) {
     if (!KeelsonError.is(error) || error.code !== "KEELSON_TIMEOUT") throw error;
-    return undefined;
+    // The wait tolerates a lost connection, which must not count as a lost cluster. This last attempt throws for one.
+    return findVoters({ signal }, hosts);
   }
 }

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
+import { KeelsonError } from "../../../errors.ts";
 import { withTimeoutScale } from "../../../remote/timeout-scale.ts";
 import { assertConverges, attempt } from "../../support/killed-control-plane.ts";
 import { SimulatedControlPlane } from "../../support/simulated-control-plane.ts";
@@ -108,6 +109,21 @@ describe("a control plane whose runs are killed", function () {
     const running = withTimeoutScale({ timeoutScale: 0.01 }, () => plane.run(["cp2", "cp3", "cp4"]));
 
     await assert.rejects(running, /cp2: has an incomplete control plane.*KEELSON_CLUSTER_MAY_EXIST/);
+  });
+
+  it("is not replaced, even with allowNewCluster, if a host becomes unreachable while its etcd is awaited", async () => {
+    const plane = await withUnfinishedJoins();
+    plane.host("cp3").etcdctl = () => {
+      throw new KeelsonError("KEELSON_HOST_UNREACHABLE", "Cannot reach cp3: it is off");
+    };
+    const done: string[] = [];
+
+    const running = withTimeoutScale({ timeoutScale: 0.01 }, () =>
+      plane.run(["cp2", "cp3", "cp4"], { allowNewCluster: true, onIntent: ({ what }) => done.push(what) }),
+    );
+
+    await assert.rejects(running, { code: "KEELSON_HOST_UNREACHABLE" });
+    assert.deepEqual(done, []);
   });
 
   for (const point of ["cp1: processes ended", "cp1: cluster reset", "cp1: files reset"]) {
