@@ -5,6 +5,7 @@ import { appAnswers } from "../support/clouds/cloud-cluster.ts";
 import { CloudMachines } from "../support/clouds/cloud-machines.ts";
 import { CloudStack } from "../support/clouds/cloud-stack.ts";
 import { type EmulatedCloud, emulatedClouds } from "../support/clouds/emulated-clouds.ts";
+import type { MachineLaunch } from "../support/clouds/machines.ts";
 import { succeed } from "../support/command.ts";
 import { hasCommit } from "../support/commit-sources.ts";
 import { type EarlierRelease, earlierRelease } from "../support/earlier-release.ts";
@@ -13,6 +14,13 @@ import { skipBecause, skipWithoutLocalMachines } from "../support/skip.ts";
 
 const root = join(import.meta.dirname, "../..");
 const commit = "a0f5108";
+
+/** That commit does not wait for a private network that is attached after boot, so its first run would fail. */
+class PromptMachines extends CloudMachines {
+  override begin(launch: MachineLaunch): Promise<string> {
+    return super.begin({ ...launch, networkDelay: 0 });
+  }
+}
 
 for (const cloud of emulatedClouds) {
   describeLong(`a cluster that ${commit} created on ${cloud.name}`, () => {
@@ -27,7 +35,7 @@ for (const cloud of emulatedClouds) {
       // Cloud SDKs are not among the packages that a commit locks.
       for (const sdk of ["node_modules/@pulumi/hcloud", "node_modules/@pulumi/openstack"])
         await cp(join(root, sdk), join(earlier.folder, sdk), { recursive: true, dereference: true });
-      const started = await cloud.start(new CloudMachines(`old-${cloud.name}`));
+      const started = await cloud.start(new PromptMachines(`old-${cloud.name}`));
       ({ api } = started);
       stack = await CloudStack.open("test/e2e/programs/cloud-older-version", started.env);
       await stack.set({ cloud: cloud.name });
