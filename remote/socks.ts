@@ -10,6 +10,8 @@ export interface SocksOptions {
   readonly user: string;
   /** A secret. It keeps other local users out of the tunnel. */
   readonly password: string;
+  /** Secrets that are accepted too. @default [] */
+  readonly formerPasswords?: readonly string[];
   /**
    * Called when an authenticated client asks this listener to release its port. The client gets its reply once the port
    * is free.
@@ -91,7 +93,8 @@ async function serve(socket: Socket, options: SocksOptions & { readonly leave: (
   else join(socket, stream);
 }
 
-async function authenticate(socket: Socket, take: Take, { user, password }: SocksOptions): Promise<boolean> {
+async function authenticate(socket: Socket, take: Take, options: SocksOptions): Promise<boolean> {
+  const { user, password, formerPasswords = [] } = options;
   const [, count = 0] = await take(2);
   const offersPassword = (await take(count)).includes(method.password);
   socket.write(Buffer.from([version, offersPassword ? method.password : method.none]));
@@ -100,7 +103,8 @@ async function authenticate(socket: Socket, take: Take, { user, password }: Sock
   const givenUser = await take(userLength);
   const [passwordLength = 0] = await take(1);
   const givenPassword = await take(passwordLength);
-  const isRight = String(givenUser) === user && String(givenPassword) === password;
+  const isRight =
+    String(givenUser) === user && [password, ...formerPasswords].includes(String(givenPassword));
   socket.write(Buffer.from([1, isRight ? reply.done : reply.failed]));
   return isRight;
 }

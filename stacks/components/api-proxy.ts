@@ -1,6 +1,6 @@
 import { createHash, hkdfSync } from "node:crypto";
 import * as pulumi from "@pulumi/pulumi";
-import type { Identity } from "../../clusters/identity.ts";
+import type { Identity, KeyPair } from "../../clusters/identity.ts";
 import type { SshRoute } from "../../fleet/store/stack-records.ts";
 import { ApiProxy, ApiProxyProvider, type ConnectionArgs, type HostRecordArgs } from "../sdk/resources.ts";
 
@@ -27,12 +27,13 @@ export interface ApiProxyArgs {
  */
 export function proxiedKubeconfig(args: ApiProxyArgs): pulumi.Output<string> {
   const { parent, deletedWith, name, identity, kubeconfig, apiPort, controlPlane } = args;
-  const login = identity.apply(({ clusterId, ca }) => ({
+  const login = identity.apply(({ clusterId, ca, accepted = [] }) => ({
     port: args.port ?? firstPort + (createHash("sha256").update(clusterId).digest().readUInt32BE() % ports),
     user: clusterId,
-    password: Buffer.from(hkdfSync("sha256", ca.privateKey, clusterId, "keelson API proxy", 24)).toString(
-      "hex",
-    ),
+    password: passwordOf(clusterId, ca),
+    ...(accepted.length > 0 && {
+      formerPasswords: accepted.map((former) => passwordOf(clusterId, former.ca)),
+    }),
   }));
   const settings = pulumi
     .all([login, sshRoute(controlPlane, apiPort)])
@@ -47,6 +48,10 @@ export function proxiedKubeconfig(args: ApiProxyArgs): pulumi.Output<string> {
     { kubeconfig, proxyUrl: pulumi.secret(proxyUrl) },
     { parent, provider, deletedWith },
   ).kubeconfig;
+}
+
+function passwordOf(clusterId: string, ca: KeyPair): string {
+  return Buffer.from(hkdfSync("sha256", ca.privateKey, clusterId, "keelson API proxy", 24)).toString("hex");
 }
 
 /** What is needed to reach the API servers through the SSH connections of their hosts. */

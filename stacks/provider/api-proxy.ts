@@ -15,6 +15,12 @@ export interface ApiProxySettings {
   readonly port: number;
   readonly user: string;
   readonly password: string;
+  /**
+   * The passwords from before CA rotations. The previous run's provider knows only one of them, and so does the
+   * kubeconfig of an interrupted rotation.
+   * @default []
+   */
+  readonly formerPasswords?: readonly string[];
   /** The port of the API servers. */
   readonly apiPort: number;
   /** The control-plane hosts, by name. */
@@ -48,16 +54,14 @@ class Proxy implements ApiProxy {
   readonly #listeners: SocksListener[] = [];
   #timer: NodeJS.Timeout | undefined;
 
-  constructor({ port, user, password, apiPort, hosts }: ApiProxySettings, pool: RunnerPool) {
+  constructor({ apiPort, hosts, ...login }: ApiProxySettings, pool: RunnerPool) {
     const ways = Object.entries(hosts).map(
       ([name, { connection, nodeAddress }]) =>
         () =>
           pool.get(name, connection).dial(nodeAddress, apiPort),
     );
     this.#options = {
-      port,
-      user,
-      password,
+      ...login,
       // The requested destination is ignored: the proxy only ever connects to the cluster's API servers.
       dial: withFailover(ways, staggerMs, (late) => late.destroy()),
       onLeave: () => {
@@ -97,7 +101,13 @@ async function listenIfFree(options: SocksOptions): Promise<SocksListener | unde
 }
 
 /** Asks the process on the port to release it. Succeeds if that is a keelson provider for the same cluster. */
-async function requestPortRelease({ port, user, password }: SocksOptions): Promise<boolean> {
+async function requestPortRelease(options: SocksOptions): Promise<boolean> {
+  const { port, user, password, formerPasswords = [] } = options;
+  for (const each of [password, ...formerPasswords]) if (await sendLeave(port, user, each)) return true;
+  return false;
+}
+
+async function sendLeave(port: number, user: string, password: string): Promise<boolean> {
   const socket = connect({ host: "127.0.0.1", port });
   const failed = new AbortController();
   socket.on("error", () => {

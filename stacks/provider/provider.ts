@@ -56,7 +56,8 @@ export class Provider {
     const text = unwrapSecret(isValueRecord(config) ? config["apiProxy"] : undefined);
     if (typeof text !== "string") return;
     const settings = JSON.parse(text) as ApiProxySettings;
-    this.#masker.add(settings.password);
+    for (const password of [settings.password, ...(settings.formerPasswords ?? [])])
+      this.#masker.add(password);
     await this.#proxy?.close();
     this.#proxy = await openApiProxy(settings, this.#openPool());
   }

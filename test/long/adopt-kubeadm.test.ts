@@ -138,6 +138,17 @@ describe("a cluster created with kubeadm", function () {
     succeed(await stack.pulumi(["preview", "--expect-no-changes"], settings));
   });
 
+  it("has its CAs rotated while the API is reached through the SSH proxy", async () => {
+    const readCa = (): Promise<string> => stack.run("cp1", "cat /etc/kubernetes/pki/ca.key");
+    const former = await readCa();
+    settings = { ...settings, keyGeneration: 2 };
+
+    await stack.up(settings);
+
+    assert.ok((await readCa()) !== former, "the CA is unchanged");
+    assert.equal(atob(await ask("get secret precious -o jsonpath={.data.data}")), "kept");
+  });
+
   it("gets more control plane hosts, each of which can read its encrypted Secrets", async () => {
     await stack.boot("cp2", "cp3");
     const hosts = stack.hosts("cp1", "cp2", "cp3");
