@@ -1,4 +1,5 @@
 import { connect } from "node:net";
+import { setTimeout as sleep } from "node:timers/promises";
 import { KeelsonError } from "../../errors.ts";
 import { withFailover } from "../../kube/failover.ts";
 import { ByteReader } from "../../remote/byte-reader.ts";
@@ -34,6 +35,7 @@ export interface ApiProxy {
 const staggerMs = 3000;
 const retryMs = 1000;
 const answerMs = 5000;
+const exitMs = 500;
 const attempts = 5;
 
 /**
@@ -72,8 +74,11 @@ class Proxy implements ApiProxy {
 
   async open(): Promise<void> {
     for (let attempt = 1; !(await this.#listen()); attempt += 1) {
-      if (attempt === attempts || !(await requestPortRelease(this.#options)))
-        throw portTaken(this.#options.port);
+      if (attempt < attempts && (await requestPortRelease(this.#options))) continue;
+      // Pulumi ends the previous provider while it configures this one, so the request may get no answer.
+      await sleep(exitMs);
+      if (await this.#listen()) return;
+      throw portTaken(this.#options.port);
     }
   }
 

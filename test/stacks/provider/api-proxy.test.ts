@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { connect } from "node:net";
+import { connect, createServer } from "node:net";
 import { PassThrough } from "node:stream";
 import { ByteReader } from "../../../remote/byte-reader.ts";
 import type { Connection, RunnerPool } from "../../../remote/runner.ts";
@@ -59,6 +59,20 @@ describe("the SSH proxy to a cluster's API", () => {
 
     assert.deepEqual([await hostReachedWith("first"), await hostReachedWith("third")], ["cp2", "cp2"]);
     await assert.rejects(hostReachedWith("other"), /closed the connection/);
+  });
+
+  it("takes over the port from a provider that exits instead of answering", async () => {
+    const exiting = createServer((socket) => {
+      socket.once("data", () => {
+        socket.end();
+        exiting.close();
+      });
+    });
+    await once(exiting.listen(port, "127.0.0.1"), "listening");
+
+    await open("cp2", { password: "first" });
+
+    assert.equal(await hostReachedWith("first"), "cp2");
   });
 
   it("leaves the port to another cluster's proxy", async () => {
