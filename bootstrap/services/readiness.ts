@@ -89,7 +89,7 @@ function isRolledOut(kind: string, { metadata, status = {} }: Workload, lost: nu
   return needed > 0 && numberReady >= needed && updatedNumberScheduled >= needed;
 }
 
-/** Describes in one line the unready workloads and system pods, with the last log lines of the first pod. */
+/** Describes in one line the unready workloads and system pods, with the last log lines of the first pod. Empty if all are ready. */
 export async function diagnoseWorkloads(
   client: KubeClient,
   gates: readonly KubeObject[],
@@ -99,6 +99,8 @@ export async function diagnoseWorkloads(
     unreadyWorkloads(client, gates, signal),
     unreadyPods(client, { signal }),
   ]);
+  // They may have become ready since the caller's last check.
+  if (unready.length === 0) return "";
   const logs = await lastLogLines(client, pods[0], signal);
   return [`not ready: ${unready.join(", ")}`, ...describePods(pods), ...logs].join("; ");
 }

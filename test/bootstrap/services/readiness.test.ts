@@ -74,6 +74,25 @@ describe("the readiness of the system services", () => {
     assert.deepEqual([before.length, after.length], [1, 0]);
   });
 
+  it("has no diagnosis when the workloads have become ready", async () => {
+    const status = {
+      observedGeneration: 1,
+      desiredNumberScheduled: 1,
+      numberReady: 1,
+      updatedNumberScheduled: 1,
+    };
+    const server = await startApiServer(({ path }) => ({
+      body: path.endsWith("/canal") ? { metadata: { generation: 1 }, status } : { metadata: {}, items: [] },
+    }));
+    const client = await kubeClient({ kubeconfig: server.kubeconfig });
+
+    const diagnosis = await diagnoseWorkloads(client, [gate], new AbortController().signal);
+    client.close();
+    await server.stop();
+
+    assert.equal(diagnosis, "");
+  });
+
   it("names the pod, its node and the probe that it has not passed, and why another has not started", async () => {
     const readinessProbe = { httpGet: { path: "/healthz", port: 10_256 } };
     const pods = [
