@@ -13,6 +13,7 @@ export function createKubernetesProvider(
   kubeconfig: pulumi.Input<string>,
   clusterIdentifier: pulumi.Input<string>,
   options: pulumi.CustomResourceOptions,
+  timeoutScale = 1,
 ): Provider {
   const args = {
     kubeconfig,
@@ -24,7 +25,7 @@ export function createKubernetesProvider(
     // These have fixed names, so they are updated in place instead of being deleted and recreated.
     enableConfigMapMutable: true,
     enableSecretMutable: true,
-    kubeClientSettings: { timeout: apiTimeoutSeconds },
+    kubeClientSettings: { timeout: Math.ceil(apiTimeoutSeconds * timeoutScale) },
   };
   const provider = new Provider(name, args, options);
   kubeconfigs.set(provider, kubeconfig);

@@ -19,13 +19,14 @@ export interface ApiRouteArgs extends Omit<ApiProxyArgs, "apiPort"> {
   readonly apiAccess: "direct" | "ssh" | undefined;
   readonly endpoint: ClusterArgs["endpoint"];
   readonly clusterId: pulumi.Output<string>;
+  readonly timeoutScale: number | undefined;
   /** What the provider waits for. */
   readonly dependsOn: pulumi.Resource[];
 }
 
 /** The route to a cluster that keelson bootstraps: direct, or through the SSH connections of its control plane hosts. */
 export function apiRoute(args: ApiRouteArgs): ApiRoute {
-  const { name, parent, controlPlane, endpoint, clusterId, dependsOn } = args;
+  const { name, parent, controlPlane, endpoint, clusterId, dependsOn, timeoutScale } = args;
   const hosts = Object.values(controlPlane);
   const hasBastion = hosts.some(({ connection }) => connection.bastion !== undefined);
   // Without a shared endpoint a kubeconfig names a single API server, which may be the one that is down.
@@ -43,6 +44,12 @@ export function apiRoute(args: ApiRouteArgs): ApiRoute {
     isBehindBastion: hasBastion,
     kubeconfig,
     provider: () =>
-      (provider ??= createKubernetesProvider(name, kubeconfig(), clusterId, { parent, dependsOn })),
+      (provider ??= createKubernetesProvider(
+        name,
+        kubeconfig(),
+        clusterId,
+        { parent, dependsOn },
+        timeoutScale,
+      )),
   };
 }

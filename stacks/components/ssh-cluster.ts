@@ -134,6 +134,7 @@ export function declareCluster(
     kubeconfig: controlPlane.kubeconfig,
     controlPlane: resources.hosts.controlPlane,
     deletedWith: preflight,
+    timeoutScale: args.timeoutScale,
     dependsOn: nodes,
   });
   const cluster: SshCluster = {

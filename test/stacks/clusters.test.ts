@@ -280,6 +280,20 @@ describe("cluster components", () => {
     assert.equal((engine.find("edge-w1").inputs["cluster"] as { kubernetes?: string }).kubernetes, "1.35.4");
   });
 
+  for (const [timeoutScale, timeout] of [
+    [undefined, 30],
+    [5, 150],
+    [1.25, 38],
+  ] as const) {
+    it(`give the Kubernetes provider ${String(timeout)} s per request with timeoutScale ${String(timeoutScale)}`, async () => {
+      const cluster = await bareMetal(timeoutScale === undefined ? {} : { timeoutScale });
+      await engine.valueOf(cluster.provider.urn);
+
+      const provider = engine.registered.find(({ type }) => type === "pulumi:providers:kubernetes");
+      assert.deepEqual(JSON.parse(provider?.inputs["kubeClientSettings"] as string), { timeout });
+    });
+  }
+
   it("make a machine per node of a local cluster, in the stack's own fleet", async () => {
     await settled(new LocalCluster("east", { workers: 2 }));
     const machines = engine.registered.filter(({ type }) => type.endsWith(":LocalMachine"));
