@@ -99,6 +99,8 @@ function checkFileImport(path: string, { specifier, typeOnly }: SourceImport): s
   const target = posix.join(posix.dirname(path), specifier);
   if (target.startsWith("..")) return "it is outside the repository";
   if (isExempt(path, target)) return undefined;
+  if (target === "test/support/long.ts" && !/^test\/(e2e|long|support)\//.test(path))
+    return "npm run test:long runs only test/e2e and test/long, so move the slow tests there";
   const [from, to] = [partOf(path), partOf(target)];
   if ([path, target].some((file) => file.startsWith(common))) return checkValidationImport(path, target);
   if (to === "constructs" && shipsWithConstructs(from)) return checkConstructImport(target);

@@ -53,6 +53,12 @@ describe("checkImports()", () => {
       'import "../constructs/core/profile.ts";',
       /does not ship/,
     ],
+    [
+      "a long test among the unit tests",
+      "test/kube/a.test.ts",
+      'import "../support/long.ts";',
+      /move the slow tests/,
+    ],
     ["stacks importing cli", "stacks/a.ts", 'import "../cli/b.ts";', /stacks may import/],
     ["the product importing its tests", "kube/a.ts", 'import "../test/support/b.ts";', /kube may import/],
     [
