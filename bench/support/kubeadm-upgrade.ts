@@ -33,11 +33,10 @@ export async function upgradeWithKubeadm(
     stack.run("cp1", `for i in $(seq 240); do ${kubectl} ${words} && exit; sleep 1; done; exit 1`);
   const upgrade = async (host: string): Promise<void> => {
     const how = host === "cp1" ? `apply v${bundle.kubernetes} --yes` : "node";
+    const kubeadm = `kubeadm upgrade ${how} --patches /etc/keelson/patches --ignore-preflight-errors=all`;
+    // An API server that has just restarted answers 403 until it has read its RBAC rules, and kubeadm then gives up.
     await step(`${host}: kubeadm upgrade ${how}`, () =>
-      stack.run(
-        host,
-        `${install("kubeadm")} && kubeadm upgrade ${how} --patches /etc/keelson/patches --ignore-preflight-errors=all`,
-      ),
+      stack.run(host, `${install("kubeadm")} && { ${kubeadm} || { sleep 5; ${kubeadm}; }; }`),
     );
     await step(`${host}: drain`, () => ask(`drain ${host} --ignore-daemonsets --delete-emptydir-data`));
     await step(`${host}: exchange the kubelet`, async () => {
