@@ -77,7 +77,7 @@ export function checkImports(sources: ReadonlyMap<string, string>): readonly str
   const problems = [...imports].flatMap(([path, found]) =>
     found.flatMap((one) => {
       const reason = one.specifier.startsWith(".")
-        ? checkFileImport(path, one)
+        ? (checkLongTestImport(path, one) ?? checkFileImport(path, one))
         : checkPackageImport(path, one);
       return reason === undefined ? [] : [`${path}:${one.line}: Cannot import "${one.specifier}": ${reason}`];
     }),
@@ -99,8 +99,6 @@ function checkFileImport(path: string, { specifier, typeOnly }: SourceImport): s
   const target = posix.join(posix.dirname(path), specifier);
   if (target.startsWith("..")) return "it is outside the repository";
   if (isExempt(path, target)) return undefined;
-  if (target === "test/support/long.ts" && !/^test\/(e2e|long|support)\//.test(path))
-    return "npm run test:long runs only test/e2e and test/long, so move the slow tests there";
   const [from, to] = [partOf(path), partOf(target)];
   if ([path, target].some((file) => file.startsWith(common))) return checkValidationImport(path, target);
   if (to === "constructs" && shipsWithConstructs(from)) return checkConstructImport(target);
@@ -110,6 +108,13 @@ function checkFileImport(path: string, { specifier, typeOnly }: SourceImport): s
   if (typesOnly[from] === target)
     return typeOnly ? undefined : "only its types may be imported, use import type";
   return `${from} may import ${allowed.length === 0 ? "nothing" : allowed.join(", ")}`;
+}
+
+/** No command would run a test that is marked as long anywhere else. */
+function checkLongTestImport(path: string, { specifier }: SourceImport): string | undefined {
+  const target = posix.join(posix.dirname(path), specifier);
+  if (target !== "test/support/long.ts" || /^test\/(e2e|long|support)\//.test(path)) return undefined;
+  return "npm run test:long runs only test/e2e and test/long, so move the slow tests there";
 }
 
 /** Whether a folder is in the package and uses the constructs, of which only the entry points exist there. */
