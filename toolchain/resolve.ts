@@ -116,6 +116,13 @@ async function fromBuild(
 }
 
 function requireBuildable(artifact: Artifact, { sources, origin }: Toolchain): void {
+  if (artifact.condaForge !== undefined && !hasModule(artifact)) {
+    throw unavailable(
+      artifact,
+      "keelson cannot build it from source, and conda-forge's package was not installed",
+      'Use the official download, directly or through KEELSON_MIRROR. On Linux on amd64, you can install micromamba instead. If KEELSON_SOURCES is set, it must include "download" or "conda-forge"',
+    );
+  }
   if (!sources.includes("build")) {
     const wanted = origin === undefined && artifact.download ? '"download" or "build"' : '"build"';
     const state = `it is not available from the sources that KEELSON_SOURCES allows (${sources.join(", ")})`;

@@ -95,6 +95,17 @@ describe("resolveArtifact", () => {
       });
     }
 
+    for (const sources of ["cache", "build", "conda-forge,build"]) {
+      it(`names micromamba when helm, which cannot be built, is missing from "${sources}"`, async () => {
+        const offline = toolchain({ env: { PATH: directory, KEELSON_SOURCES: sources } });
+
+        await assert.rejects(resolveArtifact(toolArtifact("helm"), offline, makers), {
+          code: "KEELSON_ARTIFACT_UNAVAILABLE",
+          fix: /install micromamba .* "download" or "conda-forge"$/,
+        });
+      });
+    }
+
     it("builds for who allows builds alone", async () => {
       assert.equal(await resolvedWith(installs("ready"), "build"), "built kubectl");
     });
