@@ -55,14 +55,16 @@ try {
 /** Nothing that another run has left is found: caches of npm, keelson, its state and the compiled sources. */
 function environment(mirror: NodeJS.ProcessEnv | undefined): NodeJS.ProcessEnv {
   const { NODE_COMPILE_CACHE: _, ...env } = process.env;
+  // The tests need helm, which keelson cannot build.
+  const sources = "cache,conda-forge,pypi,build";
   return {
     ...env,
     KEELSON_CACHE: join(directory, "cache"),
     KEELSON_STATE: join(directory, "state"),
     npm_config_cache: join(directory, "npm"),
     ...(mirror === undefined
-      ? { KEELSON_SOURCES: "cache,build" }
-      : { KEELSON_SOURCES: "cache,download,build", ...mirror }),
+      ? { KEELSON_SOURCES: sources }
+      : { KEELSON_SOURCES: `download,${sources}`, ...mirror }),
   };
 }
 
