@@ -7,7 +7,8 @@ export function printTables({ times, deaths }: Pick<HaScenario, "times" | "death
   const losses = deaths.map(({ mode, victim, clients, heartbeatSeconds }) => {
     const { node, pod, outside, app } = clients;
     const cells = [node, pod, outside].map(gap);
-    const failed = `${String(app.failures.length)} of ${String(app.asked)}`;
+    const count = `${String(app.failures.length)} of ${String(app.asked)}`;
+    const failed = [count, ...new Set(app.failures)].join("; ");
     return `| ${[mode, victim, ...cells, heartbeatSeconds.toFixed(1), failed].join(" | ")} |\n`;
   });
   process.stdout.write(

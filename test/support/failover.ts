@@ -32,6 +32,8 @@ const watchedMs = 25_000;
 /** Powers off a control plane host while the cluster is in use, and leaves it off. */
 export async function failOver(stack: MetalStack, scene: FailoverSetup, victim: string): Promise<Failover> {
   const asked = Object.entries(clientsOf(stack, scene)) as [Client, Parameters<typeof watch>[0]][];
+  // A node port opens a moment after its app is deployed. A request that fails before then says nothing about failover.
+  await Promise.all(asked.map(([, ask]) => untilAnswered(ask)));
   const watches = asked.map(([name, ask]) => [name, watch(ask)] as const);
   const heartbeats = await watchHeartbeats(stack, scene);
   await Promise.all(watches.map(([, { answered }]) => answered));
@@ -66,6 +68,12 @@ export async function recover(
       );
     },
   });
+}
+
+async function untilAnswered(ask: Parameters<typeof watch>[0]): Promise<void> {
+  const warmUp = watch(ask);
+  await warmUp.answered;
+  await warmUp.end();
 }
 
 /** API clients on a worker, in its pod network and outside the cluster, and a client of the app. */
