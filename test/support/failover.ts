@@ -32,7 +32,7 @@ const watchedMs = 25_000;
 /** Powers off a control plane host while the cluster is in use, and leaves it off. */
 export async function failOver(stack: MetalStack, scene: FailoverSetup, victim: string): Promise<Failover> {
   const asked = Object.entries(clientsOf(stack, scene)) as [Client, Parameters<typeof watch>[0]][];
-  // A node port opens a moment after its app is deployed. A request that fails before then says nothing about failover.
+  // A node port may open a moment after its app is deployed. A request that fails before then is not lost to a failover.
   await Promise.all(asked.map(([, ask]) => untilAnswered(ask)));
   const watches = asked.map(([name, ask]) => [name, watch(ask)] as const);
   const heartbeats = await watchHeartbeats(stack, scene);
