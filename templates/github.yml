@@ -26,10 +26,10 @@ jobs:
     runs-on: ubuntu-latest
     permissions: { contents: read, pull-requests: write }
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@v6
+      - uses: actions/setup-node@v6
         with: { node-version: 24, cache: npm }
-      - uses: pulumi/actions@v6
+      - uses: pulumi/actions@v7
       - run: npm ci
       - run: npm test
       - id: preview
@@ -43,14 +43,14 @@ jobs:
     if: github.ref == 'refs/heads/main' && github.event_name != 'schedule'
     runs-on: ubuntu-latest
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@v6
+      - uses: actions/setup-node@v6
         with: { node-version: 24, cache: npm }
-      - uses: pulumi/actions@v6
+      - uses: pulumi/actions@v7
       - run: npm ci
       - run: npm test
       # Holds the binaries and images that keelson uploads to hosts that cannot download them.
-      - uses: actions/cache@v4
+      - uses: actions/cache@v5
         with:
           path: ~/.cache/keelson
           key: keelson-${{ hashFiles('package-lock.json', 'index.ts', 'Pulumi.*.yaml') }}
@@ -63,10 +63,10 @@ jobs:
     outputs:
       waits: ${{ steps.waves.outputs.waits }}
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@v6
+      - uses: actions/setup-node@v6
         with: { node-version: 24, cache: npm }
-      - uses: pulumi/actions@v6
+      - uses: pulumi/actions@v7
       - run: npm ci
       - run: npm test
       - id: waves
@@ -79,19 +79,19 @@ jobs:
     runs-on: ubuntu-latest
     permissions: { contents: write }
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@v6
+      - uses: actions/setup-node@v6
         with: { node-version: 24, cache: npm }
-      - uses: pulumi/actions@v6
+      - uses: pulumi/actions@v7
       - run: npm ci
       - run: bash ci/release.sh main --approve
   drift:
     if: github.event_name == 'schedule'
     runs-on: ubuntu-latest
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@v6
+      - uses: actions/setup-node@v6
         with: { node-version: 24, cache: npm }
-      - uses: pulumi/actions@v6
+      - uses: pulumi/actions@v7
       - run: npm ci
       - run: npm run drift

@@ -128,7 +128,7 @@ describe("Projects created by keelson init, from the packed library", function (
         'ACT_DISABLE_VERSION_CHECK=1 DOCKER_HOST="unix://$HOME/none" act -P ubuntu-latest=-self-hosted --container-daemon-socket -',
         "--no-cache-server --action-offline-mode --env GITHUB_REPOSITORY=acme/shop -s GITHUB_TOKEN=none -s PULUMI_CONFIG_PASSPHRASE -s KEELSON_STORE_KEY",
         ...shared.map((name) => `--var "${name}=$${name}"`),
-        ...["actions/setup-node@v4", "pulumi/actions@v6"].map(
+        ...["actions/setup-node@v6", "pulumi/actions@v7"].map(
           (name) => `--local-repository "${name}=$HOME/nothing"`,
         ),
       ].join(" ");

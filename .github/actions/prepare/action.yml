@@ -4,22 +4,22 @@ description: Installs Node, Go and micromamba, restores the binaries that were b
 runs:
   using: composite
   steps:
-    - uses: actions/setup-node@v4
+    - uses: actions/setup-node@v6
       with:
         node-version: 24
-    - uses: actions/setup-go@v5
+    - uses: actions/setup-go@v6
       with:
         go-version: stable
         cache: false
     # Helm, act and actionlint come from conda-forge.
-    - uses: mamba-org/setup-micromamba@v2
+    - uses: mamba-org/setup-micromamba@v3
       with:
         init-shell: none
         generate-run-shell: false
     - shell: bash
       run: echo "KEELSON_CACHE=$RUNNER_TEMP/keelson" >> "$GITHUB_ENV"
     # Each artifact's folder is named after its recipe, so an older cache is safe to start from.
-    - uses: actions/cache@v4
+    - uses: actions/cache@v5
       with:
         path: ${{ runner.temp }}/keelson/artifacts
         key: artifacts-${{ github.job }}-${{ hashFiles('toolchain/**', 'test/tools/**') }}
