@@ -13,6 +13,7 @@ Runs the files of test/e2e and test/long that have not passed at this commit, on
 Files that you name always run.
 
   --shard 2/4      only the second of four parts
+  --except a,b     leave out these files
   --minutes 90     start no file that would end later, judging by its last pass
   --since COMMIT   also accept passes from this commit on
   --again          also run the files that have passed
@@ -45,6 +46,7 @@ async function main(): Promise<void> {
     allowPositionals: true,
     options: {
       shard: { type: "string", default: "1/1" },
+      except: { type: "string" },
       minutes: { type: "string", default: "Infinity" },
       since: { type: "string" },
       again: { type: "boolean", default: false },
@@ -57,7 +59,7 @@ async function main(): Promise<void> {
   const minutes = Number(values.minutes);
   if (!(minutes > 0)) throw new UsageError(`--minutes takes a positive number, not "${values.minutes}"`);
   const all = [...(await e2eFiles("test/e2e")), ...(await e2eFiles("test/long"))];
-  const files = shardOf(selectFiles(all, positionals), values.shard);
+  const files = shardOf(selectFiles(all, positionals, values.except?.split(",")), values.shard);
   const revision = await currentRevision();
   const accepted = [revision, ...(await commitsSince(values.since))];
   const pending = async (): Promise<readonly string[]> =>

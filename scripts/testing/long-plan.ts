@@ -4,9 +4,17 @@ import { outcomeOf, type Results } from "./long-results.ts";
 /** A mistake in the command line. */
 export class UsageError extends Error {}
 
-/** The files with these paths or names, such as `ha`. Without names, all of them. */
-export function selectFiles(all: readonly string[], names: readonly string[]): readonly string[] {
-  if (names.length === 0) return all;
+/** The files with these paths or names, such as `ha`. Without names, all of them. Those in `except` are left out. */
+export function selectFiles(
+  all: readonly string[],
+  names: readonly string[],
+  except: readonly string[] = [],
+): readonly string[] {
+  const leftOut = named(all, except);
+  return (names.length === 0 ? all : named(all, names)).filter((file) => !leftOut.includes(file));
+}
+
+function named(all: readonly string[], names: readonly string[]): readonly string[] {
   const selected = names.flatMap((name) => {
     const found = all.filter((file) => file === normalize(name) || basename(file, ".test.ts") === name);
     if (found.length === 0) throw new UsageError(`No file in test/e2e or test/long is called "${name}"`);

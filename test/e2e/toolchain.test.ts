@@ -10,7 +10,9 @@ import { zstdDecompressSync } from "node:zlib";
 import type { Bundle } from "../../toolchain/bundle/bundle.ts";
 import { resolveImage } from "../../toolchain/images.ts";
 import { defaultKubernetes, resolveBundle, resolvePulumi } from "../../toolchain/index.ts";
+import { installedPulumi } from "../../toolchain/pulumi.ts";
 import { releaseOf, versions } from "../../toolchain/versions.ts";
+import { skipBecause } from "../support/skip.ts";
 
 const run = promisify(execFile);
 
@@ -70,8 +72,11 @@ describe("the toolchain", function () {
     });
   });
 
-  it("runs the Pulumi CLI in the same version as the SDK", async () => {
+  it("runs the Pulumi CLI in the same version as the SDK", async function () {
     const { program } = await resolvePulumi();
+    if (await installedPulumi())
+      skipBecause(this, 'uses the Pulumi on the PATH; leave "path" out of KEELSON_SOURCES');
+
     assert.equal((await run(program, ["version"])).stdout.trim(), `v${versions.pulumi}`);
   });
 

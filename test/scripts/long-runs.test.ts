@@ -35,6 +35,12 @@ describe("npm run test:long", () => {
     assert.throws(() => selectFiles(files, ["upp"]), /is called "upp"/);
   });
 
+  it("leaves out the files of --except, and refuses an unknown one", () => {
+    assert.deepEqual(selectFiles(files, [], ["ha", "test/long/vm.test.ts"]), [files[2]]);
+    assert.deepEqual(selectFiles(files, ["up", "vm"], ["vm"]), [files[2]]);
+    assert.throws(() => selectFiles(files, [], ["upp"]), /is called "upp"/);
+  });
+
   it("puts each file into one shard", () => {
     const shards = ["1/3", "2/3", "3/3"].map((shard) => shardOf(files, shard));
 
