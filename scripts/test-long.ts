@@ -1,16 +1,17 @@
 import { parseArgs } from "node:util";
 
+import { KeelsonError } from "../errors.ts";
 import { Children } from "./testing/children.ts";
 import { cleanUpAfterDeadRuns, e2eFiles, runE2eFile } from "./testing/e2e.ts";
 import { fits, pendingFiles, selectFiles, shardOf, UsageError } from "./testing/long-plan.ts";
 import { formatResults, readResults, recordRun } from "./testing/long-results.ts";
-import { currentRevision, revisionsSince } from "./testing/revision.ts";
+import { currentRevision, revisionOfRun, revisionsSince } from "./testing/revision.ts";
 import { Totals } from "./testing/totals.ts";
 
 const usage = `Usage: npm run test:long -- [options] [file or name…]
 
 Runs the files of test/e2e and test/long that have not passed at this commit, one at a time.
-Files that you name always run.
+Files that you name run even if they have passed.
 
   --shard 2/4      only the second of four parts
   --except a,b     leave out these files
@@ -36,8 +37,9 @@ try {
 } catch (error) {
   const isUsage =
     error instanceof UsageError || String((error as { code?: unknown }).code).includes("PARSE_ARGS");
-  if (!isUsage) throw error;
-  process.stderr.write(`${(error as Error).message}\n\n${usage}`);
+  if (isUsage) process.stderr.write(`${(error as Error).message}\n\n${usage}`);
+  else if (KeelsonError.is(error)) process.stderr.write(`${error.message}\n${error.fix}\n`);
+  else throw error;
   process.exitCode = 2;
 }
 
@@ -60,6 +62,7 @@ async function main(): Promise<void> {
   if (!(minutes > 0)) throw new UsageError(`--minutes takes a positive number, not "${values.minutes}"`);
   const all = [...(await e2eFiles("test/e2e")), ...(await e2eFiles("test/long"))];
   const files = shardOf(selectFiles(all, positionals, values.except?.split(",")), values.shard);
+  if (files.length === 0) throw new UsageError("--shard and --except leave none of the files");
   const revision = await currentRevision();
   const accepted = [revision, ...(await commitsSince(values.since))];
   const pending = async (): Promise<readonly string[]> =>
@@ -85,6 +88,9 @@ async function commitsSince(first: string | undefined): Promise<readonly string[
 
 async function runFiles(files: readonly string[], deadline: number, bail: boolean): Promise<void> {
   if (files.length === 0) return;
+  if (process.env["MOCHA_OPTIONS"])
+    throw new UsageError("Unset MOCHA_OPTIONS: with --grep, a part of a file would count as the whole");
+  const known = await readResults(resultsFile);
   const { exitCode } = await children.node(["scripts/toolchain.ts"]);
   if (exitCode !== 0) {
     totals.fail("prepare the toolchain", `exit code ${exitCode}: no test can run`);
@@ -92,20 +98,23 @@ async function runFiles(files: readonly string[], deadline: number, bail: boolea
   }
   process.env["KEELSON_LONG"] = "1";
   await cleanUpAfterDeadRuns(children);
-  const known = await readResults(resultsFile);
   for (const file of files) {
-    if (!children.interrupted && fits(known[file], (deadline - Date.now()) / 1000))
-      await runAndRecord(file, bail);
+    if (children.interrupted) return;
+    if (fits(known[file], (deadline - Date.now()) / 1000)) await runAndRecord(file, bail);
+    else process.stdout.write(`Left out for lack of time: ${file}\n`);
   }
 }
 
 async function runAndRecord(file: string, bail: boolean): Promise<void> {
-  const [own, began, revision] = [new Totals(), Date.now(), await currentRevision()];
+  const [own, began, before] = [new Totals(), Date.now(), await currentRevision()];
   process.stdout.write(`\n== ${file}\n`);
   await runE2eFile(file, { children, totals: own, quiet: false, bail });
+  const { passed, failed, skipped } = own.report;
+  if (passed + failed + skipped === 0 && !children.interrupted) own.fail(file, "it has no tests");
   totals.add(own.report);
   // An interrupted file has neither passed nor failed.
   if (children.interrupted) return;
   const { failures: _, ...summary } = own.report;
+  const revision = await revisionOfRun(before);
   await recordRun(resultsFile, file, { ...summary, revision, seconds: (Date.now() - began) / 1000 });
 }

@@ -16,7 +16,9 @@ export function selectFiles(
 
 function named(all: readonly string[], names: readonly string[]): readonly string[] {
   const selected = names.flatMap((name) => {
-    const found = all.filter((file) => file === normalize(name) || basename(file, ".test.ts") === name);
+    const found = all.filter((file) =>
+      [file, basename(file), basename(file, ".test.ts")].includes(normalize(name)),
+    );
     if (found.length === 0) throw new UsageError(`No file in test/e2e or test/long is called "${name}"`);
     return found;
   });
@@ -40,8 +42,9 @@ export function pendingFiles(
   revisions: readonly string[],
 ): readonly string[] {
   const outcome = (file: string): string => {
-    const last = results[file]?.last;
-    return last !== undefined && revisions.includes(last.revision) ? outcomeOf(last) : "not run";
+    const { last, lastCommitted } = results[file] ?? {};
+    const run = [last, lastCommitted].find((each) => each !== undefined && revisions.includes(each.revision));
+    return run === undefined ? "not run" : outcomeOf(run);
   };
   return ["not run", "failed", "skipped"].flatMap((wanted) =>
     files.filter((file) => outcome(file) === wanted),

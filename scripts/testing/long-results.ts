@@ -1,8 +1,10 @@
 import { existsSync } from "node:fs";
 import { mkdir, readFile } from "node:fs/promises";
 import { dirname } from "node:path";
+import { KeelsonError } from "../../errors.ts";
 import { writeAtomically } from "../../machines/nspawn/records.ts";
 import type { RunSummary } from "../../test/support/summary-reporter.ts";
+import { isCommit } from "./revision.ts";
 
 /** One run of a test file. */
 export interface FileRun extends RunSummary {
@@ -16,6 +18,8 @@ export interface FileResults {
   readonly last: FileRun;
   /** The last run in which all of its tests ran and passed. */
   readonly lastPass?: FileRun;
+  /** The last run without uncommitted changes. It counts again when such changes are undone. */
+  readonly lastCommitted?: FileRun;
 }
 
 /** By the file's path. */
@@ -27,22 +31,47 @@ export function outcomeOf({ passed, failed, skipped }: RunSummary): "passed" | "
   return passed > 0 && skipped === 0 ? "passed" : "skipped";
 }
 
+/** Throws KEELSON_INVALID_INPUT if the file is damaged. */
 export async function readResults(path: string): Promise<Results> {
-  return existsSync(path) ? (JSON.parse(await readFile(path, "utf8")) as Results) : {};
+  if (!existsSync(path)) return {};
+  const results = parseResults(await readFile(path, "utf8"));
+  if (results !== undefined) return results;
+  throw new KeelsonError(
+    "KEELSON_INVALID_INPUT",
+    `Cannot read the results in "${path}": the file is damaged`,
+    {
+      fix: "Delete it. All test files then count as not run",
+    },
+  );
 }
 
 /** Adds a run. It reads the file again, because another shard may run in the same checkout. */
 export async function recordRun(path: string, file: string, last: FileRun): Promise<void> {
   const results = await readResults(path);
   const lastPass = outcomeOf(last) === "passed" ? last : results[file]?.lastPass;
+  const lastCommitted = isCommit(last.revision) ? last : results[file]?.lastCommitted;
   await mkdir(dirname(path), { recursive: true });
-  await writeAtomically(path, JSON.stringify({ ...results, [file]: { last, lastPass } }, undefined, 2));
+  await writeAtomically(
+    path,
+    JSON.stringify({ ...results, [file]: { last, lastPass, lastCommitted } }, undefined, 2),
+  );
 }
 
 /** One line per file, with its last run and, if that did not pass, its last pass. */
 export function formatResults(files: readonly string[], results: Results): string {
   const width = Math.max(...files.map((file) => file.length));
   return files.map((file) => `${file.padEnd(width)}  ${describe(results[file])}\n`).join("");
+}
+
+function parseResults(text: string): Results | undefined {
+  try {
+    const results = JSON.parse(text) as Results;
+    return Object.values(results).every(({ last }) => typeof last.revision === "string")
+      ? results
+      : undefined;
+  } catch {
+    return undefined;
+  }
 }
 
 function describe(results: FileResults | undefined): string {

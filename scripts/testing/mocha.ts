@@ -26,7 +26,8 @@ export async function runMocha(run: MochaRun, children: Children, totals: Totals
     process.stdout.write(shown);
     const summary = await readSummary(output);
     if (summary === undefined) {
-      totals.fail(run.name, `mocha ended before its tests did: exit code ${exitCode}`);
+      if (children.interrupted) process.stdout.write(`Interrupted: ${run.name}\n`);
+      else totals.fail(run.name, `mocha ended before its tests did: exit code ${exitCode}`);
       return false;
     }
     totals.add(summary);

@@ -12,6 +12,16 @@ export async function currentRevision(cwd = "."): Promise<string> {
   return `${commit}+${createHash("sha256").update(changes).digest("hex").slice(0, 6)}`;
 }
 
+/** Whether a revision has no uncommitted changes. */
+export function isCommit(revision: string): boolean {
+  return !revision.includes("+");
+}
+
+/** The revision of a run that began at `before`. If the checkout has changed since, it matches no checkout. */
+export async function revisionOfRun(before: string, cwd = "."): Promise<string> {
+  return (await currentRevision(cwd)) === before ? before : `${before}+edited`;
+}
+
 /** The commits from `first` to HEAD, named as by `currentRevision`. */
 export async function revisionsSince(first: string, cwd = "."): Promise<readonly string[]> {
   const start = await git(cwd, "rev-parse", "--verify", "--end-of-options", `${first}^{commit}`);

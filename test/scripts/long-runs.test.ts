@@ -6,7 +6,7 @@ import { join } from "node:path";
 
 import { fits, pendingFiles, selectFiles, shardOf } from "../../scripts/testing/long-plan.ts";
 import { formatResults, readResults, recordRun } from "../../scripts/testing/long-results.ts";
-import { currentRevision, revisionsSince } from "../../scripts/testing/revision.ts";
+import { currentRevision, revisionOfRun, revisionsSince } from "../../scripts/testing/revision.ts";
 
 describe("npm run test:long", () => {
   const files = [
@@ -27,7 +27,7 @@ describe("npm run test:long", () => {
   afterEach(() => rm(folder, { recursive: true }));
 
   it("takes paths and names, and refuses an unknown one", () => {
-    assert.deepEqual(selectFiles(files, ["./test/long/up.test.ts", "ha", "up"]), [
+    assert.deepEqual(selectFiles(files, ["./test/long/up.test.ts", "ha", "up.test.ts"]), [
       files[2],
       files[0],
       files[1],
@@ -75,6 +75,26 @@ describe("npm run test:long", () => {
     assert.deepEqual([fits(undefined, 1), fits(undefined, -1)], [true, false]);
   });
 
+  it("counts a commit's result again when uncommitted changes are undone", async () => {
+    await recordRun(path, "passed", pass);
+    await recordRun(path, "passed", { ...pass, failed: 1, revision: "new+1a2b3c" });
+    await recordRun(path, "failed", { ...pass, failed: 1 });
+    await recordRun(path, "failed", { ...pass, revision: "new+1a2b3c" });
+    const results = await readResults(path);
+
+    assert.deepEqual(pendingFiles(["passed", "failed"], results, ["new"]), ["failed"]);
+    assert.deepEqual(pendingFiles(["passed", "failed"], results, ["new+1a2b3c"]), ["passed"]);
+  });
+
+  for (const text of ["", '{"a":{"last":{"pas', "null", '{"a":{}}', '{"a":{"last":{}}}']) {
+    it(`names a results file that holds '${text}', and says to delete it`, async () => {
+      const damaged = join(folder, "damaged.json");
+      await writeFile(damaged, text);
+
+      await assert.rejects(readResults(damaged), { message: /damaged\.json/, fix: /^Delete it/ });
+    });
+  }
+
   it("does not credit a commit with what passed with uncommitted changes", async () => {
     const user = ["-c", "user.name=Test", "-c", "user.email=test@example.com", "-c", "commit.gpgsign=false"];
     const git = (...args: string[]) =>
@@ -95,5 +115,7 @@ describe("npm run test:long", () => {
 
     assert.equal(new Set(revisions).size, 5);
     assert.deepEqual(await revisionsSince("HEAD~1", folder), [revisions[0], revisions[3]]);
+    assert.equal(await revisionOfRun(revisions[4] ?? "", folder), revisions[4]);
+    assert.equal(await revisionOfRun(revisions[3] ?? "", folder), `${revisions[3]}+edited`);
   });
 });
