@@ -13,7 +13,7 @@ import { FleetStack } from "../support/fleet-stack.ts";
 import { describeLong } from "../support/long.ts";
 import { pulumiStack } from "../support/pulumi-cli.ts";
 import { skipWithoutLocalMachines } from "../support/skip.ts";
-import { type Watched, watch } from "../support/watch.ts";
+import { untilAnswered, type Watched, watch } from "../support/watch.ts";
 
 const project = "local-fleet";
 const machinesOf = fleetName(project, "test");
@@ -223,9 +223,7 @@ describeLong("A release across three local clusters", () => {
       await arrive({ one: "4", two: "4" });
 
       await startThree();
-      const back = watch(() => versionOf("three", port));
-      await back.answered;
-      await back.end();
+      await untilAnswered(() => versionOf("three", port));
       succeed(await up({ version: "4" }, ["--continue-on-error"]));
       await arrive({ one: "4", two: "4", three: "4" });
     });

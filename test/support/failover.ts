@@ -5,7 +5,7 @@ import { kubeClient } from "../../kube/client.ts";
 import { withFailover } from "../../kube/failover.ts";
 import { waitFor } from "../../remote/wait.ts";
 import type { MetalStack } from "./metal-stack.ts";
-import { askReady, dialFromHere, watch, type Watched } from "./watch.ts";
+import { askReady, dialFromHere, untilAnswered, watch, type Watched } from "./watch.ts";
 
 /** The clients that send requests while a control plane host fails. */
 export type Client = keyof ReturnType<typeof clientsOf>;
@@ -68,12 +68,6 @@ export async function recover(
       );
     },
   });
-}
-
-async function untilAnswered(ask: Parameters<typeof watch>[0]): Promise<void> {
-  const warmUp = watch(ask);
-  await warmUp.answered;
-  await warmUp.end();
 }
 
 /** API clients on a worker, in its pod network and outside the cluster, and a client of the app. */

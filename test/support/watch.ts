@@ -58,6 +58,13 @@ export function watch(ask: (signal: AbortSignal) => Promise<unknown>): Watch {
   };
 }
 
+/** Polls until the first response. */
+export async function untilAnswered(ask: Parameters<typeof watch>[0]): Promise<void> {
+  const watched = watch(ask);
+  await watched.answered;
+  await watched.end();
+}
+
 /** Asks an API server over a new connection whether it is ready. */
 export async function askReady(dial: () => Promise<Duplex>, signal: AbortSignal): Promise<void> {
   const raw = await unlessLate(dial(), signal);
