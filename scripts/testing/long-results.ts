@@ -1,8 +1,7 @@
-import { existsSync } from "node:fs";
-import { mkdir, readFile } from "node:fs/promises";
+import { mkdir } from "node:fs/promises";
 import { dirname } from "node:path";
 import { KeelsonError } from "../../errors.ts";
-import { writeAtomically } from "../../machines/nspawn/records.ts";
+import { readOptional, writeAtomically } from "../../machines/nspawn/records.ts";
 import type { RunSummary } from "../../test/support/summary-reporter.ts";
 import { isCommit } from "./revision.ts";
 
@@ -33,8 +32,7 @@ export function outcomeOf({ passed, failed, skipped }: RunSummary): "passed" | "
 
 /** Throws KEELSON_INVALID_INPUT if the file is damaged. */
 export async function readResults(path: string): Promise<Results> {
-  if (!existsSync(path)) return {};
-  const results = parseResults(await readFile(path, "utf8"));
+  const results = parseResults((await readOptional(path)) ?? "{}");
   if (results !== undefined) return results;
   throw new KeelsonError(
     "KEELSON_INVALID_INPUT",
