@@ -27,11 +27,12 @@ describe("npm run test:long", () => {
   afterEach(() => rm(folder, { recursive: true }));
 
   it("takes paths and names, and refuses an unknown one", () => {
-    assert.deepEqual(selectFiles(files, ["./test/long/up.test.ts", "ha", "up.test.ts"]), [
+    assert.deepEqual(selectFiles(files, ["./test/long/up.test.ts", "ha", "up"]), [
       files[2],
       files[0],
       files[1],
     ]);
+    assert.deepEqual(selectFiles(files, ["up.test.ts"]), [files[2]]);
     assert.throws(() => selectFiles(files, ["upp"]), /is called "upp"/);
   });
 
