@@ -73,10 +73,10 @@ describe("the toolchain", function () {
   });
 
   it("runs the Pulumi CLI in the same version as the SDK", async function () {
-    const { program } = await resolvePulumi();
     if (await installedPulumi())
       skipBecause(this, 'uses the Pulumi on the PATH; leave "path" out of KEELSON_SOURCES');
 
+    const { program } = await resolvePulumi();
     assert.equal((await run(program, ["version"])).stdout.trim(), `v${versions.pulumi}`);
   });
 
