@@ -1,6 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { HostGroup } from "../components/machines.ts";
-import { promiseOf } from "../sdk/promise-of.ts";
+import { promiseOf } from "../pulumi-internals/promise-of.ts";
 import type { GroupAccess } from "./cluster-access.ts";
 import { networkRange, oncePerCluster } from "./common.ts";
 import { SshKey } from "./resources.ts";

@@ -1,5 +1,5 @@
 import { KeelsonError } from "../../errors.ts";
-import { asRunError } from "../guard/problems.ts";
+import { asRunError } from "../pulumi-internals/run-error.ts";
 import type { CloudDiagnostics } from "./diagnostics.ts";
 
 /** A lookup in a cloud that a program cannot do without. */

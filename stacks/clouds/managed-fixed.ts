@@ -2,8 +2,8 @@ import * as pulumi from "@pulumi/pulumi";
 import { ProblemsError } from "../../errors.ts";
 import { isRecord } from "../../validation/is-record.ts";
 import { invalid } from "../../validation/validate.ts";
-import { lastOutputs } from "../objects/last-outputs.ts";
-import { promiseOf } from "../sdk/promise-of.ts";
+import { lastOutputs } from "../pulumi-internals/last-outputs.ts";
+import { promiseOf } from "../pulumi-internals/promise-of.ts";
 import type { Owner } from "./common.ts";
 
 export interface GuardedOwner extends Owner {

@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { poolLabel } from "../../bootstrap/api/node-settings.ts";
 import type { HostGroup } from "../components/machines.ts";
-import { readStackStateSync } from "../guard/stack-state-sync.ts";
+import { readStackStateSync } from "../pulumi-internals/stack-state-sync.ts";
 import {
   machineNumber,
   parsePoolCounts,

@@ -1,9 +1,9 @@
 import { randomBytes } from "node:crypto";
 import type { HostGroup } from "../components/machines.ts";
 import { machineTypes, takeOver } from "../components/takeovers.ts";
-import { readStackStateSync } from "../guard/stack-state-sync.ts";
+import { readStackStateSync } from "../pulumi-internals/stack-state-sync.ts";
 import { unfinishedKey } from "../provider/state.ts";
-import { promiseOf } from "../sdk/promise-of.ts";
+import { promiseOf } from "../pulumi-internals/promise-of.ts";
 import { machineNumber } from "../state/pool-counts.ts";
 import { SshKey } from "./resources.ts";
 import { planSuccessions, type Succession } from "./surge-plan.ts";

@@ -10,7 +10,7 @@ import { settings } from "../../toolchain/settings.ts";
 import { releaseOf } from "../../toolchain/versions.ts";
 import { pickDefined } from "../../validation/pick-defined.ts";
 import { problemsOf } from "../../validation/validate.ts";
-import { asRunError } from "../guard/problems.ts";
+import { asRunError } from "../pulumi-internals/run-error.ts";
 import { imagesOf } from "../objects/images.ts";
 import type { OrderedObject } from "../objects/order.ts";
 import { clusterSettingsSchema } from "../provider/schemas.ts";

@@ -3,7 +3,7 @@ import { type Problem, ProblemsError } from "../../errors.ts";
 import type { PoolEntrance } from "../../platform/gateway/entrance.ts";
 import { isRecord } from "../../validation/is-record.ts";
 import { invalid } from "../../validation/validate.ts";
-import { readStackState } from "../guard/stack-state.ts";
+import { readStackState } from "../pulumi-internals/stack-state.ts";
 import { mapValues } from "../sdk/map-values.ts";
 import type { ClusterServicesArgs } from "../sdk/resources.ts";
 import type { PlatformArgs } from "./platform-args.ts";

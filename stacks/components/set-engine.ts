@@ -22,7 +22,7 @@ import { AppliedSet, type AppliedSetArgs } from "./applied-set.ts";
 import { registerDeleteHooks } from "./helm/delete-hooks.ts";
 import { type Cluster, crdDependencies } from "../cluster/cluster.ts";
 import { outlivesCluster, traitsOf } from "../cluster/traits.ts";
-import { promiseOf } from "../sdk/promise-of.ts";
+import { promiseOf } from "../pulumi-internals/promise-of.ts";
 import { currentStackId } from "../sdk/current-stack.ts";
 
 /** The options of a Workload with `engine: "set"`. */

@@ -12,7 +12,7 @@ import type { Profile } from "../../clusters/profile.ts";
 import type { AddOnPlan } from "../../platform/add-on.ts";
 import type { ExtraImage } from "../../toolchain/image-recipes.ts";
 import { mapValues } from "../sdk/map-values.ts";
-import { promiseOf } from "../sdk/promise-of.ts";
+import { promiseOf } from "../pulumi-internals/promise-of.ts";
 import {
   type ClusterArgs,
   ClusterEndpoint,

@@ -9,7 +9,7 @@ import { ignoreUnreachable } from "../guard/access.ts";
 import { forEachLive } from "../guard/for-each-live.ts";
 import type { KubernetesObject } from "../objects/kubernetes-object.ts";
 import type { OrderedObject } from "../objects/order.ts";
-import { promiseOf } from "../sdk/promise-of.ts";
+import { promiseOf } from "../pulumi-internals/promise-of.ts";
 
 /**
  * Removes the field manager of Helm, or of an earlier resource that retained the object, once Pulumi has applied it.

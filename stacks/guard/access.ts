@@ -8,7 +8,7 @@ import { currentStackId } from "../sdk/current-stack.ts";
 import { assertApiMachineRunning } from "../state/absent-machines.ts";
 import { openReleases } from "../state/releases.ts";
 import { readAccess, type RecordedAccess } from "../../fleet/store/stack-records.ts";
-import { promiseOf } from "../sdk/promise-of.ts";
+import { promiseOf } from "../pulumi-internals/promise-of.ts";
 import type { DeclaredApp } from "./program-run.ts";
 import type { StoredApp } from "./stored-apps.ts";
 

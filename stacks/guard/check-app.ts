@@ -1,16 +1,17 @@
 import type { Problem } from "../../errors.ts";
 import type { OrderedObject } from "../objects/order.ts";
-import { promiseOf } from "../sdk/promise-of.ts";
+import { promiseOf } from "../pulumi-internals/promise-of.ts";
 import { declaredAccess, storedAccess } from "./access.ts";
 import { checkJoiningSet, checkLeavingSet } from "./between-engines.ts";
-import { asRunError, clusterRenamed, engineChanged, throwIfProblems } from "./problems.ts";
+import { clusterRenamed, engineChanged, throwIfProblems } from "./problems.ts";
 import { checkClusterData, checkObjects, checkSet, type Deleted, type Removal } from "./removals.ts";
 import { dropMovedHooks, movedReleases } from "./moved-charts.ts";
 import { isReplaced } from "./replaced.ts";
 import { type AppDeclaration, type DeclaredApp, ProgramRun } from "./program-run.ts";
 import { findOnSameCluster } from "./same-cluster.ts";
-import { scopeBelow } from "./stack-state.ts";
+import { scopeBelow } from "../pulumi-internals/stack-state.ts";
 import type { StoredApp, StoredObject } from "./stored-apps.ts";
+import { asRunError } from "../pulumi-internals/run-error.ts";
 
 /** The URNs of an app's resources in the state. They become aliases, so that a rename deletes nothing. */
 export interface PreviousUrns {

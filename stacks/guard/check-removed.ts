@@ -1,41 +1,20 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { Problem } from "../../errors.ts";
 import { parallel } from "../../remote/parallel.ts";
-import { promiseOf } from "../sdk/promise-of.ts";
+import { promiseOf } from "../pulumi-internals/promise-of.ts";
 import { redeclareToAllowRemoval } from "../provider/consent.ts";
 import { declaredAccess, storedAccess } from "./access.ts";
-import { asRunError, throwIfProblems } from "./problems.ts";
+import { throwIfProblems } from "./problems.ts";
 import { checkClusterData, checkObjects, checkSet } from "./removals.ts";
 import { type DeclaredApp, ProgramRun } from "./program-run.ts";
-import { isRegistered } from "./stack-state.ts";
+import { isRegistered } from "../pulumi-internals/stack-state.ts";
 import type { StoredApp } from "./stored-apps.ts";
+import { asRunError } from "../pulumi-internals/run-error.ts";
+import { afterProgram } from "../pulumi-internals/after-program.ts";
 
-/**
- * Runs `checkRemovedApps` when a program that the Pulumi CLI started has finished. Pulumi's SDK waits for `beforeExit`
- * handlers before it lets the engine delete anything, and an error in one prevents the deletions.
- */
+/** Runs `checkRemovedApps` when the program has finished, before Pulumi deletes anything. */
 export function checkAtExit(): void {
-  if (process.env["PULUMI_NODEJS_MONITOR"] === undefined) return;
-  const hasFailed = watchForFailure();
-  process.once("beforeExit", (exitCode) => {
-    if (exitCode !== 0 || hasFailed() || pulumi.runtime.getStackResource() === undefined) return;
-    void checkRemovedApps();
-  });
-}
-
-/**
- * A program that throws has not declared all its apps, and Pulumi deletes nothing after it. The SDK catches the error
- * and sets the exit code only after `beforeExit`.
- */
-function watchForFailure(): () => boolean {
-  let hasFailed = false;
-  const note = (): void => {
-    hasFailed = true;
-  };
-  process.on("uncaughtExceptionMonitor", note);
-  // The only listener would keep Node from ending a process that the SDK does not run.
-  if (process.listenerCount("unhandledRejection") > 0) process.on("unhandledRejection", note);
-  return () => hasFailed;
+  afterProgram(checkRemovedApps);
 }
 
 /** Checks the stored apps that a finished program did not declare. Rejects if deleting them lacks consent. */

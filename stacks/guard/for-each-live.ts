@@ -4,7 +4,7 @@ import type { KubeObject } from "../../kube/object.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { providerKubeconfig } from "../cluster/kubernetes-provider.ts";
 import type { OrderedObject } from "../objects/order.ts";
-import { promiseOf } from "../sdk/promise-of.ts";
+import { promiseOf } from "../pulumi-internals/promise-of.ts";
 import { withClusterSession } from "./access.ts";
 
 /** Runs `work` on those objects that are in a cluster. A result is undefined if the object, or the cluster, is missing. */

@@ -1,5 +1,4 @@
-import * as pulumi from "@pulumi/pulumi";
-import { KeelsonError, type Problem, ProblemsError } from "../../errors.ts";
+import { type Problem, ProblemsError } from "../../errors.ts";
 import { quote } from "../../remote/quote.ts";
 import type { DeclaredApp } from "./program-run.ts";
 import type { StoredApp } from "./stored-apps.ts";
@@ -51,12 +50,4 @@ export function stillDeclared(key: string, by: DeclaredApp, command: string): Pr
 /** @throws ProblemsError if there are any */
 export function throwIfProblems(what: string, problems: readonly Problem[]): void {
   if (problems.length > 0) throw new ProblemsError(what, problems);
-}
-
-/** For `catch`: Pulumi prints an error's `stack`, and a stack trace would only bury the fix. */
-export function asRunError(error: unknown): never {
-  if (!KeelsonError.is(error)) throw error;
-  const advice = error instanceof ProblemsError ? "" : `\n${error.fix} [${error.code}]`;
-  const message = `${error.message}${advice}`;
-  throw Object.assign(new pulumi.RunError(message), { stack: message });
 }

@@ -6,7 +6,7 @@ import type { KubeObject } from "../../kube/object.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import type { LateValues } from "../objects/late-values.ts";
 import type { OrderedObject } from "../objects/order.ts";
-import { readStackState } from "./stack-state.ts";
+import { readStackState } from "../pulumi-internals/stack-state.ts";
 import { type StoredApp, storedApps } from "./stored-apps.ts";
 
 /** A Workload on one cluster, as the program declares it. */

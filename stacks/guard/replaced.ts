@@ -4,7 +4,7 @@ import { valueAt } from "../../delivery/fields.ts";
 import { isRecord } from "../../validation/is-record.ts";
 import type { LateValues } from "../objects/late-values.ts";
 import type { OrderedObject } from "../objects/order.ts";
-import { promiseOf } from "../sdk/promise-of.ts";
+import { promiseOf } from "../pulumi-internals/promise-of.ts";
 
 /** Immutable fields of `spec`, by kind. The Kubernetes provider deletes an object and creates it again to change one. */
 const immutable: Readonly<Record<string, readonly string[]>> = {

@@ -6,7 +6,8 @@ import type { RecordedAccess } from "../../fleet/store/stack-records.ts";
 import { retainsClaims } from "../objects/keep.ts";
 import type { SetTarget } from "../provider/resources/applied-set.ts";
 import type { ChartRelease } from "./match-moves.ts";
-import type { StoredResource } from "./stack-state.ts";
+import type { StoredResource } from "../pulumi-internals/stack-state.ts";
+import { inputsOf } from "../pulumi-internals/kubernetes-state.ts";
 
 /** A Workload on one cluster, as recorded in the stack's state. */
 export interface StoredApp {
@@ -127,10 +128,6 @@ function labelOf(resource: StoredResource): string | undefined {
 
 function isObject({ type, outputs }: StoredResource): boolean {
   return type.startsWith("kubernetes:") && text(outputs, "metadata.name") !== "";
-}
-
-function inputsOf({ outputs }: StoredResource): KubeObject {
-  return (outputs["__inputs"] ?? outputs) as KubeObject;
 }
 
 function accessIn(name: string, resource: StoredResource | undefined): RecordedAccess | undefined {

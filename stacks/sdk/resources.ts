@@ -14,7 +14,7 @@ import type { KubeletSettings } from "../../clusters/settings/kubelet.ts";
 import type { DrainPolicy } from "../../kube/drain-blockers.ts";
 import type { ArtifactRecord } from "../../toolchain/bundle/bundle.ts";
 import type { ExtraImage } from "../../toolchain/image-recipes.ts";
-import { maskDebugResponses } from "./debug-log.ts";
+import { maskDebugResponses } from "../pulumi-internals/debug-log.ts";
 import type { CertificateExpiry } from "../provider/certificate-expiry.ts";
 import { version } from "../provider/version.ts";
 

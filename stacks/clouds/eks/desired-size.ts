@@ -2,7 +2,7 @@
 // The autoscaler changes the size without Pulumi, so that would undo its work, or lie outside the new limits.
 import { getNodeGroup } from "@pulumi/aws/eks/getNodeGroup.js";
 import { poolLabel } from "../../../bootstrap/api/node-settings.ts";
-import { readStackStateSync } from "../../guard/stack-state-sync.ts";
+import { readStackStateSync } from "../../pulumi-internals/stack-state-sync.ts";
 import { type AwsScope, isGraviton } from "../aws/image.ts";
 import type { Owner } from "../common.ts";
 import type { NamedPool } from "../managed-cluster.ts";

@@ -5,7 +5,7 @@ import { NetworkSubnet } from "@pulumi/hcloud/networkSubnet.js";
 import * as pulumi from "@pulumi/pulumi";
 import { nthAddress, overlaps, parseCidr } from "../../../clusters/cidr.ts";
 import { KeelsonError } from "../../../errors.ts";
-import { asRunError } from "../../guard/problems.ts";
+import { asRunError } from "../../pulumi-internals/run-error.ts";
 import type { CloudGroup } from "../cloud-machines.ts";
 import { oncePerCluster, type Owner, tagsOf } from "../common.ts";
 import { explained } from "../lookups.ts";

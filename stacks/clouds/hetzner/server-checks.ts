@@ -2,7 +2,7 @@ import { getServers, type GetServersResult } from "@pulumi/hcloud/getServers.js"
 import { getServerType, type GetServerTypeResult } from "@pulumi/hcloud/getServerType.js";
 import * as pulumi from "@pulumi/pulumi";
 import { KeelsonError } from "../../../errors.ts";
-import { asRunError } from "../../guard/problems.ts";
+import { asRunError } from "../../pulumi-internals/run-error.ts";
 import { explained } from "../lookups.ts";
 import { diagnostics } from "./doctor.ts";
 

@@ -1,10 +1,10 @@
 import type * as pulumi from "@pulumi/pulumi";
 import { hasDeletePolicy, helmReleaseOf, hookPhasesOf, isReleaseHook } from "../../../delivery/hooks.ts";
 import type { Cluster } from "../../cluster/cluster.ts";
-import { promiseOf } from "../../sdk/promise-of.ts";
+import { promiseOf } from "../../pulumi-internals/promise-of.ts";
 import { deleteHooks, readLive } from "./live-objects.ts";
 import { ignoreUnreachable } from "../../guard/access.ts";
-import { readStackState } from "../../guard/stack-state.ts";
+import { readStackState } from "../../pulumi-internals/stack-state.ts";
 import type { ObjectInputs } from "../../objects/kubernetes-object.ts";
 import type { OrderedObject, Plan } from "../../objects/order.ts";
 import { isChartHook, orderWithHooks } from "./hook-order.ts";

@@ -5,7 +5,7 @@ import { isUnreachable } from "../../../delivery/unreachable.ts";
 import { KeelsonError } from "../../../errors.ts";
 import { stableJson } from "../../../validation/stable-json.ts";
 import type { Cluster } from "../../cluster/cluster.ts";
-import { lastOutputs } from "../../objects/last-outputs.ts";
+import { lastOutputs } from "../../pulumi-internals/last-outputs.ts";
 import { type Candidate, keepGenerated, type KeptValue } from "./generated-values.ts";
 import { doubtAbout } from "./kept-warnings.ts";
 import { readLive } from "./live-objects.ts";

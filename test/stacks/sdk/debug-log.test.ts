@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { withoutResponse } from "../../../stacks/sdk/debug-log.ts";
+import { withoutResponse } from "../../../stacks/pulumi-internals/debug-log.ts";
 
 describe("withoutResponse", () => {
   it("hides what a call returned, however many lines it has", () => {

@@ -3,11 +3,15 @@ import { createRequire } from "node:module";
 import type { Client } from "@grpc/grpc-js";
 import * as pulumi from "@pulumi/pulumi";
 import { KeelsonError } from "../../errors.ts";
-import { poolCountType } from "../state/pool-counts.ts";
 import { parseUrn, stackNames, type StoredResource } from "./stack-state.ts";
+import { isMocked } from "./current-run.ts";
 
 /** The types whose outputs are read. The others may be large. */
-const typesWithOutputs = [poolCountType, "keelson:index:WorkerNode", "aws:eks/nodeGroup:NodeGroup"];
+const typesWithOutputs = [
+  "keelson:index:PoolCount",
+  "keelson:index:WorkerNode",
+  "aws:eks/nodeGroup:NodeGroup",
+];
 
 /** It uses only the SDK's gRPC stubs, which load in a fraction of the time that its runtime takes. */
 const script = `
@@ -46,7 +50,7 @@ const states = new WeakMap<object, readonly StoredResource[]>();
  * @throws KeelsonError KEELSON_COMMAND_FAILED
  */
 export function readStackStateSync(): readonly StoredResource[] {
-  if (pulumi.runtime.getEngine() === undefined) return [];
+  if (isMocked()) return [];
   const monitor = pulumi.runtime.getMonitor() as unknown as Client;
   const state = states.get(monitor) ?? askEngine(monitor.getChannel().getTarget());
   states.set(monitor, state);

@@ -1,5 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
-import { promiseOf } from "../sdk/promise-of.ts";
+import { promiseOf } from "./promise-of.ts";
 
 /** The outputs that a component registered in the last run. They are available until it registers new ones. */
 export async function lastOutputs(component: pulumi.Resource): Promise<Readonly<Record<string, unknown>>> {

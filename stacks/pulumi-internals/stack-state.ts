@@ -1,6 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { isRecord } from "../../validation/is-record.ts";
 import type { Field } from "../../delivery/fields.ts";
+import { isMocked } from "./current-run.ts";
 
 /** A resource in the stack's state. Its outputs may hold secrets in plain text. */
 export interface StoredResource {
@@ -57,7 +58,7 @@ async function invokeForStack(): Promise<Field> {
   const read = async (stackName: string): Promise<Field> =>
     ((await pulumi.runtime.invoke("pulumi:pulumi:readStackResourceOutputs", { stackName })) ?? {}) as Field;
   // Without an engine the program runs under mocks, which may reject functions that they do not know.
-  if (pulumi.runtime.getEngine() === undefined) return await read(pulumi.getStack()).catch(() => ({}));
+  if (isMocked()) return await read(pulumi.getStack()).catch(() => ({}));
   const [name, otherName] = stackNames();
   return await read(name).catch((error: unknown) => {
     if (otherName !== undefined) return read(otherName);

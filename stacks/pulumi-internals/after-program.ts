@@ -1,0 +1,29 @@
+import * as pulumi from "@pulumi/pulumi";
+
+/**
+ * Runs `check` when a program that the Pulumi CLI started has finished. Pulumi's SDK waits for `beforeExit`
+ * handlers before it lets the engine delete anything, and an error in one prevents the deletions.
+ */
+export function afterProgram(check: () => Promise<void>): void {
+  if (process.env["PULUMI_NODEJS_MONITOR"] === undefined) return;
+  const hasFailed = watchForFailure();
+  process.once("beforeExit", (exitCode) => {
+    if (exitCode !== 0 || hasFailed() || pulumi.runtime.getStackResource() === undefined) return;
+    void check();
+  });
+}
+
+/**
+ * A program that throws has not declared all its apps, and Pulumi deletes nothing after it. The SDK catches the error
+ * and sets the exit code only after `beforeExit`.
+ */
+function watchForFailure(): () => boolean {
+  let hasFailed = false;
+  const note = (): void => {
+    hasFailed = true;
+  };
+  process.on("uncaughtExceptionMonitor", note);
+  // The only listener would keep Node from ending a process that the SDK does not run.
+  if (process.listenerCount("unhandledRejection") > 0) process.on("unhandledRejection", note);
+  return () => hasFailed;
+}

@@ -1,0 +1,6 @@
+import type { KubeObject } from "../../kube/object.ts";
+
+/** The object as the program declared it, which the Kubernetes provider keeps among the outputs. */
+export function inputsOf({ outputs }: { readonly outputs: Readonly<Record<string, unknown>> }): KubeObject {
+  return (outputs["__inputs"] ?? outputs) as KubeObject;
+}
