@@ -5,10 +5,11 @@ import type { Masker } from "../../remote/mask.ts";
 import type { RunnerPool } from "../../remote/runner.ts";
 import type { ExtraImage } from "../../toolchain/image-recipes.ts";
 import { recordedArtifacts } from "./artifacts.ts";
+import type { CurrentAccess } from "./current-access.ts";
 import { type ArtifactProgress, Deadline } from "./deadline.ts";
 import { describeFailure } from "./failure.ts";
 import { type EngineLog, listIntents, ResourceRow } from "./progress.ts";
-import type { Call, Prior } from "./resource.ts";
+import type { Call, CallMode, Prior } from "./resource.ts";
 import { isPublicPem, plainTexts, reveal, secretTexts, type Value } from "./values.ts";
 import type { ProviderBackend } from "./backend.ts";
 
@@ -42,6 +43,7 @@ export interface ProviderContext {
   /** The other warnings that this run has already shown. */
   readonly warnings: Set<string>;
   readonly artifactProgress: ArtifactProgress;
+  readonly currentAccess: CurrentAccess;
   /** The resources that this run found in state, by URN. */
   readonly existing: ReadonlyMap<string, Prior<unknown, Record<string, unknown>>>;
   /** The inputs that the program has declared so far, by URN. */
@@ -59,9 +61,6 @@ export interface OpenCall extends Call {
    */
   close(): Promise<void>;
 }
-
-/** Only `work` may change anything. A `preview` lists what `work` would change. */
-export type CallMode = "work" | "preview" | "read";
 
 const defaultTimeoutSeconds = 30 * 60;
 
@@ -97,7 +96,9 @@ export function openCall(
     },
   });
   return {
+    mode,
     backend: context.backend,
+    currentAccess: (clusterId) => context.currentAccess.of(clusterId),
     usedArtifacts: () => bundles.used,
     ...stackOf(context, target.urn),
     operation: {

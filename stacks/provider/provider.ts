@@ -3,13 +3,14 @@ import { Masker } from "../../remote/mask.ts";
 import type { RunnerPool } from "../../remote/runner.ts";
 import { type ApiProxy, openApiProxy, type ApiProxySettings } from "./api-proxy.ts";
 import { checkInputs, type CheckProblem } from "./check-inputs.ts";
-import { type CallMode, openCall, type OpenCall, type CallTarget, typeOf } from "./call.ts";
+import { openCall, type OpenCall, type CallTarget, typeOf } from "./call.ts";
+import { CurrentAccess } from "./current-access.ts";
 import { diffResource, type ResourceDiff } from "./diff.ts";
 import { describeFailure, PartialFailure } from "./failure.ts";
 import { waitAtMost, InFlight } from "./in-flight.ts";
 import { migrate, migrateState, withFormatVersion } from "./state-migrations.ts";
 import type { EngineLog } from "./progress.ts";
-import type { AnyResource, Prior } from "./resource.ts";
+import type { AnyResource, CallMode, Prior } from "./resource.ts";
 import { mergeOutputs, type ResourceState, markedValues, triedInputs } from "./state.ts";
 import { isValueRecord, unwrapSecret, reveal, type Value, type ValueRecord } from "./values.ts";
 import type { ProviderBackend } from "./backend.ts";
@@ -32,6 +33,7 @@ export class Provider {
   readonly #resources: ReadonlyMap<string, AnyResource>;
   readonly #options: ProviderOptions;
   readonly #masker = new Masker();
+  readonly #currentAccess = new CurrentAccess(this.#masker);
   readonly #reportedUnreachable = new Set<string>();
   readonly #warnings = new Set<string>();
   readonly #existing = new Map<string, Prior<unknown, Record<string, unknown>>>();
@@ -60,6 +62,13 @@ export class Provider {
       this.#masker.add(password);
     await this.#proxy?.close();
     this.#proxy = await openApiProxy(settings, this.#openPool());
+  }
+
+  /** Runs one of the provider's functions. */
+  invoke(token: string, args: Value): void {
+    if (token !== "keelson:index:useCredentials")
+      throw new KeelsonError("KEELSON_NOT_SUPPORTED", `keelson's provider has no function "${token}"`);
+    this.#currentAccess.use(args);
   }
 
   /** The inputs in the form that Pulumi stores. */
@@ -228,6 +237,7 @@ export class Provider {
       reportedUnreachable: this.#reportedUnreachable,
       warnings: this.#warnings,
       existing: this.#existing,
+      currentAccess: this.#currentAccess,
       declared: this.#declared,
       artifactProgress: this.#artifactProgress,
     };

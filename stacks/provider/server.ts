@@ -84,6 +84,12 @@ function providerHandlers(provider: Provider, engine: EngineConnection): object 
       response.setSupportspreview(true);
       return response;
     }),
+    invoke: unaryHandler<pb.InvokeRequest>((request) => {
+      provider.invoke(request.getTok(), fromStruct(request.getArgs()));
+      const response = new messages.InvokeResponse();
+      response.setReturn(toStruct({}));
+      return response;
+    }),
     cancel: unaryHandler(() => {
       provider.cancel();
       return new empty.Empty();
