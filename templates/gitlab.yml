@@ -1,6 +1,7 @@
 # Posts a preview on each merge request, deploys the default branch to the clusters, and checks for drift in scheduled pipelines.
-# Set these CI/CD variables: PULUMI_STACK, PULUMI_BACKEND_URL, KEELSON_STORE; masked: PULUMI_CONFIG_PASSPHRASE, KEELSON_STORE_KEY,
+# Set these CI/CD variables: PULUMI_STACK, PULUMI_BACKEND_URL; masked: PULUMI_CONFIG_PASSPHRASE,
 # GITLAB_TOKEN (scope api, for comments), and the credentials of the buckets. The runner must reach your hosts and clusters.
+# The lock file needs a shared release store, so also set KEELSON_STORE and, masked, KEELSON_STORE_KEY.
 default:
   image: node:24
   before_script:

@@ -13,7 +13,9 @@ export function pipelineFiles(
 ): readonly ProjectFile[] {
   if (template === "constructs") return [[paths[ci], readTemplate(`${ci}.constructs.yml`)]];
   const isFleet = template === "fleet";
-  const pipeline = parseDocument(readTemplate(`${ci}.yml`));
+  const text = readTemplate(`${ci}.yml`);
+  // Only a project with a lock file uses a release store.
+  const pipeline = parseDocument(isFleet ? text : text.replaceAll(/^.*KEELSON_STORE.*\n/gm, ""));
   for (const job of isFleet ? ["up"] : ["release", "approve"])
     pipeline.deleteIn(ci === "github" ? ["jobs", job] : [job]);
   const scripts = ["preview.sh", ...(isFleet ? ["release.sh"] : [])];

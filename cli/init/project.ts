@@ -134,6 +134,9 @@ runtime:
     # Shortens the start of the program.
     nodeargs: --import=keelson/preload
 main: index.ts
+config:
+  # keelson applies each app itself, waits until it is ready, and fails if a cluster is unreachable.
+  keelson:defaults: recommended
 plugins:
   providers:
     - name: keelson

@@ -43,6 +43,14 @@ describe("keelson init", () => {
     assert.match((parse(await read("Pulumi.yaml")) as { name: string }).name, /^keelson-init-/);
   });
 
+  it("selects the recommended defaults for every stack of the project", async () => {
+    await init("-t", "metal");
+
+    assert.partialDeepStrictEqual(parse(await read("Pulumi.yaml")), {
+      config: { "keelson:defaults": "recommended" },
+    });
+  });
+
   it("chooses the metal template when hosts are given", async () => {
     await init("--control-plane", "10.9.0.1");
 
@@ -80,6 +88,7 @@ describe("keelson init", () => {
           .replace("default,.merged,", ""),
         jobs,
       );
+      for (const text of [github, gitlab]) assert.equal(text.includes("KEELSON_STORE"), template === "fleet");
       const { scripts } = JSON.parse(await read("package.json")) as { scripts: object };
       for (const name of (github + gitlab).match(/(?<=npm run )\w+/g)!) assert.ok(name in scripts, name);
       for (const path of (github + gitlab).match(/ci\/\w+\.sh/g) ?? []) await read(path);
