@@ -5,14 +5,12 @@ import { Workload } from "./components/workload.ts";
 const east = new LocalCluster("east", {
   labels: { region: "east" },
   extraImages: ["demo"],
-  platform: { loadBalancer: true, engine: "set" },
+  platform: { loadBalancer: true },
 });
 const west = new LocalCluster("west", { labels: { region: "west" }, extraImages: ["demo"] });
 
-// Applied by keelson itself: the first run then needs no Kubernetes provider of Pulumi.
 const hello = new Workload("hello", {
   clusters: [east, west],
-  engine: "set",
   app: (chart, { name }) => {
     new WebService(chart, "hello", {
       image: "keelson.dev/demo:1",

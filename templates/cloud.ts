@@ -18,14 +18,12 @@ const edge = new CloudCluster("edge", {
   controlPlane: { hosts: hetzner(servers) },
   pools: { general: { hosts: hetzner({ ...servers, ...workers }) } },
   // For certificates from Let's Encrypt, set certificates: { acme: { email: "ops@example.com" } }.
-  platform: { gateway: true, certificates: true, engine: "set", wait: true },
+  platform: { gateway: true, certificates: true },
 });
 
 const host = config.get("host") ?? "shop.example.com";
 new Workload("shop", {
   clusters: [edge],
-  engine: "set",
-  set: { wait: true },
   app: (chart) => {
     shop(chart);
     new Route(chart, "front", { host, tls: true, to: { name: "web", namespace: "shop", port: 80 } });

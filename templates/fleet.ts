@@ -22,4 +22,4 @@ const clusters = Object.entries(fleet).map(([name, labels]) => {
 const rollout = waves([matching(where({ stage: "staging" })), rest({ approval: true })], {
   soakSeconds: config.getNumber("soakSeconds") ?? 30,
 });
-new Workload("shop", { clusters, engine: "set", set: { lock: "fleet.lock.json", rollout }, app: shop });
+new Workload("shop", { clusters, set: { lock: "fleet.lock.json", rollout }, app: shop });

@@ -20,7 +20,7 @@ const edge = new BareMetalCluster("edge", {
     },
   },
 });
-const app = new Workload("shop", { clusters: [edge], engine: "set", set: { wait: true }, app: shop });
+const app = new Workload("shop", { clusters: [edge], app: shop });
 
 export const kubeconfig = edge.kubeconfig;
 export const addresses = app.addresses;

@@ -13,8 +13,6 @@ const cloud = new AksCluster("cloud", {
 
 new Workload("shop", {
   clusters: [cloud],
-  engine: "set",
-  set: { wait: true },
   app: (chart) => {
     new WebService(chart, "web", { image: config.require("image"), port: 8080 });
   },

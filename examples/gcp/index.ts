@@ -11,13 +11,11 @@ const count = config.getNumber("workers") ?? 2;
 const edge = new CloudCluster("edge", {
   controlPlane: { hosts: gcp(servers) },
   pools: { general: { hosts: gcp({ ...servers, count, maxSurge: 1, loadBalancer: true }) } },
-  platform: { gateway: true, certificates: true, engine: "set", wait: true },
+  platform: { gateway: true, certificates: true },
 });
 
 new Workload("shop", {
   clusters: [edge],
-  engine: "set",
-  set: { wait: true },
   app: (chart) => {
     const web = new WebService(chart, "web", { image: "nginxinc/nginx-unprivileged:1.29", port: 8080 });
     new Route(chart, "front", { host: "shop.example.com", tls: true, to: web });

@@ -11,13 +11,11 @@ const addOns = { gateway: true, certificates: true, storage: true, monitoring: t
 const edge = new CloudCluster("edge", {
   controlPlane: { hosts: hetzner(servers) },
   pools: { general: { hosts: hetzner({ ...servers, count, maxSurge: 1, loadBalancer: true }) } },
-  platform: { ...addOns, engine: "set", wait: true },
+  platform: addOns,
 });
 
 new Workload("shop", {
   clusters: [edge],
-  engine: "set",
-  set: { wait: true },
   app: (chart) => {
     const podinfo = { image: "ghcr.io/stefanprodan/podinfo:6.9.2", user: 100, port: 9898 } as const;
     const env = { PODINFO_UNHEALTHY: config.get("broken") ?? "false" };

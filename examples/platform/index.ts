@@ -18,8 +18,6 @@ const lab = new LocalCluster("lab", {
 
 new Workload("shop", {
   clusters: [lab],
-  engine: "set",
-  set: { wait: true },
   app: (chart) => {
     const web = new WebService(chart, "web", {
       image: "ghcr.io/stefanprodan/podinfo:6.9.2",

@@ -6,8 +6,6 @@ const cloud = new LocalCluster("cloud", { workers: 2, extraImages: ["demo"] });
 
 const shop = new Workload("shop", {
   clusters: [edge, cloud],
-  engine: "set",
-  set: { wait: true },
   app: (chart, { name }) => {
     new WebService(chart, "web", {
       image: "keelson.dev/demo:1",

@@ -24,7 +24,6 @@ const edge = new BareMetalCluster("edge", {
 
 new Workload("shop", {
   clusters: [edge],
-  engine: "set",
   app: (chart) => {
     useDefaults(chart, { traces: true, health: { ready: "/readyz" } });
     // Create this Secret yourself, with the keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.

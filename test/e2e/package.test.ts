@@ -106,11 +106,12 @@ describe("The npm package", function () {
       home = await project("platform", { type: "module" }, ["@pulumi/pulumi", "@pulumi/kubernetes"]);
       const workloads = await readFile(join(root, "docs/concepts/workloads.md"), "utf8");
       const guide = await readFile(join(root, "docs/getting-started/first-cluster.md"), "utf8");
-      const withDefaultEngine = `new Workload("blog", {
+      const withObjectsEngine = `new Workload("blog", {
         clusters: [lab],
+        engine: "objects",
         app: (chart) => void new WebService(chart, "web", { image: "ghcr.io/acme/blog:1.0.0", port: 8080 }),
       });`;
-      await writeFile(join(home, "index.ts"), `${firstBlock(workloads, "ts")}\n${withDefaultEngine}\n`);
+      await writeFile(join(home, "index.ts"), `${firstBlock(workloads, "ts")}\n${withObjectsEngine}\n`);
       await writeFile(join(home, "Pulumi.yaml"), firstBlock(guide, "yaml"));
       pulumi = new PulumiRunner(await resolvePulumi(), await openState(), home);
     });

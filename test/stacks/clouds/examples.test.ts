@@ -34,6 +34,14 @@ describe("the example", () => {
     });
   });
 
+  beforeEach(() => {
+    pulumi.runtime.setAllConfig({
+      "keelson:defaults": "recommended",
+      "project:sshFrom": "203.0.113.7/32,192.0.2.0/24",
+      "project:image": "ghcr.io/acme/web:1.4.2",
+    });
+  });
+
   after(async () => {
     process.env = env;
     await rm(store, { recursive: true });
@@ -57,7 +65,7 @@ describe("the example", () => {
     await import(file.href);
 
     assert.ok(guide.includes(await readFile(file, "utf8")));
-    const apps = (): number => all("Deployment").filter(({ name }) => name.includes("shop")).length;
+    const apps = (): number => all("AppliedSet").filter(({ name }) => name.includes("shop")).length;
     await waitFor({
       what: "the apps",
       deadlineMs: 30_000,
@@ -68,10 +76,6 @@ describe("the example", () => {
   for (const [cloud, machine] of Object.entries(machines)) {
     it(`for ${cloud} has at most 30 lines, and declares machines and the app as it is written`, async () => {
       const file = new URL(`../../../examples/${cloud}/index.ts`, import.meta.url);
-      pulumi.runtime.setAllConfig({
-        "project:sshFrom": "203.0.113.7/32,192.0.2.0/24",
-        "project:image": "ghcr.io/acme/web:1.4.2",
-      });
 
       await import(file.href);
 
@@ -79,7 +83,7 @@ describe("the example", () => {
       await waitFor({
         what: "the app",
         deadlineMs: 10_000,
-        probe: () => Promise.resolve(all("Deployment")[0] ?? all("AppliedSet")[0]),
+        probe: () => Promise.resolve(all("AppliedSet").find(({ name }) => name.endsWith("/shop"))),
       });
       assert.notEqual(all(machine).length, 0);
     });
