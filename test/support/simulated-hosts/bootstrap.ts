@@ -1,0 +1,138 @@
+import { blankFacts } from "../../../bootstrap/facts/blank.ts";
+import type { Operation, ReachableHost } from "../../../bootstrap/host/operation.ts";
+import { mintKubeconfig } from "../../../bootstrap/identity/identity.ts";
+import { listPending } from "../../../bootstrap/plan/pending.ts";
+import { checkOwner } from "../../../bootstrap/preflight/check-owner.ts";
+import type { Cluster } from "../../../clusters/cluster.ts";
+import type { HostFacts } from "../../../clusters/facts.ts";
+import { errorCodes, KeelsonError, ProblemsError } from "../../../errors.ts";
+import type { Bootstrap } from "../../../stacks/provider/backend.ts";
+import { changeHost, readHost, readIfReachable } from "./agent-client.ts";
+import { type HostState, nodeSoftware } from "./protocol.ts";
+
+interface Target {
+  readonly cluster: Cluster;
+  readonly clusterId: string;
+  readonly host: ReachableHost;
+}
+
+/** The operations of bootstrap/index.ts on simulated hosts, for clusters with one control plane host. */
+export const simulatedBootstrap: Bootstrap = {
+  async inspectHosts(operation, { cluster, identity: { clusterId }, hosts }) {
+    const facts: Record<string, HostFacts> = {};
+    for (const host of hosts)
+      facts[host.name] = factsOf(host, await preflight(operation, { cluster, clusterId, host }));
+    return facts;
+  },
+  async applyControlPlane(operation, { cluster, identity, hosts, exists, allowNewCluster, admin }) {
+    const [host, ...others] = hosts;
+    if (host === undefined || others.length > 0) throw new Error("A simulated control plane has one host");
+    const target = { cluster, clusterId: identity.clusterId, host };
+    const state = await preflight(operation, target);
+    if (state.etcd === undefined && exists === true && allowNewCluster !== true)
+      throw new KeelsonError(
+        "KEELSON_CLUSTER_MAY_EXIST",
+        `No host has the etcd data of cluster "${cluster.name}"`,
+      );
+    await setUpNode(operation, target, state);
+    if (state.etcd === undefined) await changeHost(operation, host, { what: "initialize", ca: identity.ca });
+    return {
+      ...(admin ?? (await mintKubeconfig(identity, cluster))),
+      caCertificate: identity.ca.certificate,
+    };
+  },
+  async applyClusterServices(operation, { access }) {
+    for (const host of access.controlPlane) {
+      const { installed } = await readControlPlane(operation, host);
+      if (!installed.includes("services"))
+        await changeHost(operation, host, { what: "install", name: "services" });
+    }
+  },
+  async applyWorker(operation, request) {
+    for (const host of request.access.controlPlane) await readControlPlane(operation, host);
+    const state =
+      request.afterReset === true ? { snapshots: [], installed: [] } : await preflight(operation, request);
+    await setUpNode(operation, request, state);
+  },
+  async removeWorker(operation, { clusterId, host }) {
+    const state = await readIfReachable(operation, host);
+    if (state === undefined) return [`Host ${host.name} was not reset: it is unreachable`];
+    if (state.owner?.clusterId === clusterId && state.owner.name === host.name)
+      await changeHost(operation, host, { what: "reset" });
+    return [];
+  },
+  async resetHosts(operation, { clusterId, hosts }) {
+    const reset: string[] = [];
+    const silent: string[] = [];
+    for (const host of hosts) {
+      const state = await readIfReachable(operation, host);
+      if (state === undefined) silent.push(host.name);
+      if (state?.owner?.clusterId !== clusterId) continue;
+      await changeHost(operation, host, { what: "reset" });
+      reset.push(host.name);
+    }
+    return { reset, silent };
+  },
+  foreseeDrains: () => Promise.resolve(),
+  settleEndpoint: () => Promise.resolve([]),
+  pendingControlPlane: (operation, request) =>
+    listPending(operation, request.cluster.name, (quiet) =>
+      simulatedBootstrap.applyControlPlane(quiet, request),
+    ),
+  pendingClusterServices: (operation, request) =>
+    listPending(operation, request.cluster.name, (quiet) =>
+      simulatedBootstrap.applyClusterServices(quiet, request),
+    ),
+  pendingWorker: (operation, request) =>
+    listPending(operation, request.host.name, (quiet) => simulatedBootstrap.applyWorker(quiet, request)),
+};
+
+function factsOf(host: ReachableHost, { owner }: HostState): HostFacts {
+  return { ...blankFacts(host), ...(owner && { owner }) };
+}
+
+/** Reads a host, and runs the real check of its owner. */
+async function preflight(operation: Operation, target: Target): Promise<HostState> {
+  const { host, cluster } = target;
+  const state = await readHost(operation, host);
+  const found = checkOwner({
+    ...target,
+    owner: operation.owner,
+    caSha256: undefined,
+    facts: factsOf(host, state),
+  });
+  const problems = found.map(([code, message, fix = errorCodes[code]]) => ({
+    code,
+    where: host.name,
+    message,
+    fix,
+  }));
+  if (problems.length > 0) throw new ProblemsError(`use the hosts of cluster "${cluster.name}"`, problems);
+  return state;
+}
+
+async function readControlPlane(operation: Operation, host: ReachableHost): Promise<HostState> {
+  const state = await readHost(operation, host);
+  if (state.etcd !== undefined || operation.preview) return state;
+  throw new KeelsonError("KEELSON_API_UNAVAILABLE", `Cannot reach the API server on ${host.name}`);
+}
+
+async function setUpNode(
+  operation: Operation,
+  { cluster, clusterId, host }: Target,
+  state: HostState,
+): Promise<void> {
+  const { name, nodeName, role } = host;
+  const owner = {
+    clusterId,
+    clusterName: cluster.name,
+    kubernetes: cluster.kubernetes,
+    name,
+    nodeName,
+    role,
+  };
+  if (state.owner?.name !== name)
+    await changeHost(operation, host, { what: "claim", owner: { ...owner, ...operation.owner } });
+  for (const missing of nodeSoftware.filter((each) => !state.installed.includes(each)))
+    await changeHost(operation, host, { what: "install", name: missing });
+}
