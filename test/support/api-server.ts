@@ -1,9 +1,11 @@
 import "reflect-metadata";
 import { webcrypto } from "node:crypto";
+import { once } from "node:events";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { createServer } from "node:https";
 import type { AddressInfo, Socket } from "node:net";
 import * as x509 from "@peculiar/x509";
+import { parse } from "yaml";
 
 /** One request as the server saw it. */
 export interface RecordedRequest {
@@ -38,22 +40,31 @@ export interface ApiServer {
   /** How many connections resumed an earlier TLS session. */
   readonly resumed: () => number;
   readonly stop: () => Promise<void>;
+  /** Listens on the same address again, after `stop`. */
+  readonly restart: () => Promise<unknown>;
 }
 
 /** Starts a server with a self-signed certificate. The test supplies its responses. */
 export async function startApiServer(
   answer: (request: RecordedRequest) => Answer | Promise<Answer>,
+  { host, port: wantedPort } = { host: "127.0.0.1", port: 0 },
 ): Promise<ApiServer> {
-  const { certificate, privateKey } = await selfSigned();
+  const { certificate, privateKey } = await selfSigned(host);
   const seen: RecordedRequest[] = [];
   const sockets = new Set<Socket>();
   let connections = 0;
   let resumed = 0;
   const server = createServer({ cert: certificate, key: privateKey }, (incoming, outgoing) => {
-    void receive(incoming).then(async (request) => {
-      seen.push(request);
-      reply(outgoing, await answer(request));
-    });
+    void receive(incoming).then(
+      async (request) => {
+        seen.push(request);
+        reply(outgoing, await answer(request));
+      },
+      (error: unknown) => {
+        // A client that is killed leaves its request incomplete.
+        if (!incoming.readableAborted) throw error;
+      },
+    );
   });
   server.on("secureConnection", (socket) => {
     connections += 1;
@@ -63,15 +74,16 @@ export async function startApiServer(
     sockets.add(socket);
     socket.once("close", () => sockets.delete(socket));
   });
-  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
+  await once(server.listen(wantedPort, host), "listening");
   const { port } = server.address() as AddressInfo;
   return {
     port,
     certificate,
-    kubeconfig: kubeconfigFor(`https://127.0.0.1:${port}`, certificate),
+    kubeconfig: kubeconfigFor(`https://${host}:${port}`, certificate),
     seen,
     connections: () => connections,
     resumed: () => resumed,
+    restart: () => once(server.listen(port, host), "listening"),
     stop: () =>
       new Promise((resolve) => {
         server.close(() => {
@@ -107,8 +119,13 @@ async function receive(incoming: IncomingMessage): Promise<RecordedRequest> {
     path: url.pathname,
     query: Object.fromEntries(url.searchParams),
     headers: incoming.headers,
-    body: text === "" ? undefined : JSON.parse(text),
+    body: text === "" ? undefined : parseBody(text),
   };
+}
+
+/** Pulumi's Kubernetes provider applies objects as YAML. */
+function parseBody(text: string): unknown {
+  return text.startsWith("apiVersion:") ? parse(text) : JSON.parse(text);
 }
 
 function reply(outgoing: ServerResponse, answer: Answer): void {
@@ -125,7 +142,7 @@ function reply(outgoing: ServerResponse, answer: Answer): void {
   outgoing.end(typeof body === "string" ? body : JSON.stringify(body));
 }
 
-async function selfSigned(): Promise<{ certificate: string; privateKey: string }> {
+async function selfSigned(address: string): Promise<{ certificate: string; privateKey: string }> {
   const algorithm = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" };
   const keys = await webcrypto.subtle.generateKey(algorithm, true, ["sign", "verify"]);
   const certificate = await x509.X509CertificateGenerator.createSelfSigned({
@@ -133,10 +150,10 @@ async function selfSigned(): Promise<{ certificate: string; privateKey: string }
     keys,
     signingAlgorithm: algorithm,
     notBefore: new Date(Date.now() - 60_000),
-    notAfter: new Date(Date.now() + 3_600_000),
+    notAfter: new Date(Date.now() + 86_400_000),
     extensions: [
       new x509.SubjectAlternativeNameExtension([
-        { type: "ip", value: "127.0.0.1" },
+        { type: "ip", value: address },
         { type: "dns", value: "kubernetes" },
       ]),
     ],

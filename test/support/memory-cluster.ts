@@ -15,7 +15,7 @@ interface Served {
 type Groups = Readonly<Record<string, Readonly<Record<string, Served>>>>;
 
 /** The built-in kinds, by API group path and plural name. */
-const builtIn: Groups = {
+export const builtIn: Groups = {
   "/api/v1": {
     configmaps: { kind: "ConfigMap", namespaced: true },
     secrets: { kind: "Secret", namespaced: true },
@@ -47,7 +47,7 @@ export class MemoryCluster {
 
   static async start(): Promise<MemoryCluster> {
     const cluster = new MemoryCluster();
-    cluster.#server = await startApiServer((request) => cluster.#answer(request));
+    cluster.#server = await startApiServer((request) => cluster.answer(request));
     return cluster;
   }
 
@@ -64,7 +64,7 @@ export class MemoryCluster {
   get client(): TargetCluster["client"] {
     const ask = ({ method = "GET", path, query = {}, body, contentType = "" }: KubeRequest): unknown => {
       const headers = { "content-type": contentType };
-      const answer = this.#answer({ method, path, query, headers, body: structuredClone(body) });
+      const answer = this.answer({ method, path, query, headers, body: structuredClone(body) });
       if (typeof answer === "string") throw new Error(answer);
       const { status = 200, body: said } = answer;
       if (status >= 400) throw new KubeError(`${method} ${path}`, status, JSON.stringify(said));
@@ -101,7 +101,8 @@ export class MemoryCluster {
     this.#keep(path, mergeUpdated(before, change(before), manager), false);
   }
 
-  #answer(request: RecordedRequest): Answer {
+  /** Responds to one request. */
+  answer(request: RecordedRequest): Answer {
     const { method, path, query, body } = request;
     const groups = this.#groups();
     const discovered = discover(groups, path);
@@ -221,7 +222,8 @@ function discover(groups: Groups, path: string): object | undefined {
   return { preferredVersion: { groupVersion }, versions: [{ groupVersion }] };
 }
 
-function refusal(status: number, reason: string): Answer {
+/** An error response of the API. */
+export function refusal(status: number, reason: string): Answer {
   return { status, body: { kind: "Status", message: `it is refused: ${reason}`, reason } };
 }
 
