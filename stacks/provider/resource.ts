@@ -1,5 +1,4 @@
 import type { Intent, Operation } from "../../bootstrap/host/operation.ts";
-import type { RecordedAccess } from "../../fleet/store/stack-records.ts";
 import type { ArtifactRecord } from "../../toolchain/bundle/bundle.ts";
 import type { Schema } from "../../validation/schema.ts";
 import type { Change } from "./changes.ts";
@@ -15,8 +14,8 @@ export interface Call {
   /** For bootstrap: the runners, the signal, whether this is a preview, and where progress goes. */
   readonly operation: Operation;
   readonly backend: ProviderBackend;
-  /** The credentials that this run's program has passed for a cluster, if any. They are newer than the stored ones. */
-  readonly currentAccess: (clusterId: string) => RecordedAccess | undefined;
+  /** The credentials that this run's program has passed for a cluster, as JSON. They are newer than the stored ones. */
+  readonly currentAccess: (clusterId: string) => string | undefined;
   /** The resource's previous state. If it is set during `create`, the resource is being replaced. */
   readonly existing: Prior<unknown, Record<string, unknown>> | undefined;
   /** The inputs that the program declares for this resource. If they are set during `delete`, it is being replaced. */
