@@ -4,6 +4,7 @@ import { KeelsonError } from "../../errors.ts";
 import type { BlobOptions, Blobs } from "./blobs.ts";
 import { diskBlobs } from "./disk-blobs.ts";
 import { ReleaseStore } from "./release-store.ts";
+import { bucketAccess } from "./s3-access.ts";
 import { s3Blobs } from "./s3-blobs.ts";
 import { Seal } from "./seal.ts";
 
@@ -13,7 +14,11 @@ export interface StoreAccess {
   readonly reference: string;
   /** The encryption key, as 64 hexadecimal digits. Keep it secret. */
   readonly key: string;
-  /** The environment variables that hold the bucket's credentials. @default process.env */
+  /**
+   * The environment variables that hold the bucket's access keys and region. No other source is then used.
+   *
+   * @default - process.env, and then AWS's default credential chain
+   */
   readonly env?: Readonly<Record<string, string | undefined>>;
 }
 
@@ -24,7 +29,7 @@ const proofText = "keelson";
 /**
  * Opens a release store. An empty store is bound to the first key that opens it.
  *
- * @throws KeelsonError KEELSON_INVALID_INPUT if the reference or the key is malformed, or credentials are missing;
+ * @throws KeelsonError KEELSON_INVALID_INPUT if the reference or the key is malformed, or `env` has no credentials;
  * KEELSON_RELEASE_UNREADABLE if the store was created with another key; KEELSON_NOT_SUPPORTED if a newer keelson
  * created it; KEELSON_STORE_UNAVAILABLE
  */
@@ -32,7 +37,7 @@ export async function openReleaseStore(
   { reference, key, env = process.env }: StoreAccess,
   options: BlobOptions = {},
 ): Promise<ReleaseStore> {
-  const blobs = blobsAt(reference, env);
+  const blobs = await blobsAt(reference, env);
   const seal = new Seal(key);
   let known = await blobs.read(proof, options);
   if (known === undefined) {
@@ -73,26 +78,19 @@ function bucketProblem(url: URL): string | undefined {
     : `the endpoint "${endpoint}" must be a URL without a path, such as https://minio.example.org`;
 }
 
-function blobsAt(reference: string, env: Readonly<Record<string, string | undefined>>): Blobs {
+async function blobsAt(reference: string, env: Readonly<Record<string, string | undefined>>): Promise<Blobs> {
   const problem = referenceProblem(reference);
   if (problem !== undefined) throw invalid(reference, problem);
   const url = new URL(reference);
   if (url.protocol === "file:") return diskBlobs(fileURLToPath(url));
-  const { AWS_ACCESS_KEY_ID: accessKeyId, AWS_SECRET_ACCESS_KEY: secretAccessKey } = env;
-  if (!accessKeyId || !secretAccessKey) {
-    throw invalid(reference, "AWS_ACCESS_KEY_ID or AWS_SECRET_ACCESS_KEY is not set");
-  }
-  const sessionToken = env["AWS_SESSION_TOKEN"];
-  const region = url.searchParams.get("region") ?? env["AWS_REGION"] ?? env["AWS_DEFAULT_REGION"];
+  const region = url.searchParams.get("region");
   const endpoint = url.searchParams.get("endpoint");
   return s3Blobs({
     name: url.hostname,
     prefix: url.pathname.replaceAll(/^\/+|\/+$/gu, ""),
+    ...(await bucketAccess(reference, env)),
     ...(region && { region }),
     ...(endpoint !== null && { endpoint }),
-    accessKeyId,
-    secretAccessKey,
-    ...(sessionToken && { sessionToken }),
   });
 }
 

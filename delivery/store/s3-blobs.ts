@@ -2,6 +2,7 @@ import { createHash } from "node:crypto";
 import { setTimeout as pause } from "node:timers/promises";
 import { AwsClient } from "aws4fetch";
 import { KeelsonError, messageOf, throwIfAborted } from "../../errors.ts";
+import { unlessAborted } from "../../remote/unless-aborted.ts";
 import type { Blob, BlobOptions, Blobs, WriteOptions } from "./blobs.ts";
 import { parseError, parseListing } from "./s3-xml.ts";
 
@@ -14,6 +15,12 @@ export interface Bucket {
   readonly region?: string;
   /** The URL of an S3-compatible server other than AWS. Requests then use path-style addressing. */
   readonly endpoint?: string;
+  /** Called for each request, because temporary credentials can expire during a rollout. */
+  readonly credentials: () => Promise<Credentials>;
+}
+
+/** The keys that sign a request. */
+export interface Credentials {
   readonly accessKeyId: string;
   /** A secret. */
   readonly secretAccessKey: string;
@@ -37,20 +44,12 @@ const transientCodes: ReadonlySet<string> = new Set([
 
 /** Stores blobs in an S3-compatible bucket. Requests and their payloads are signed with AWS Signature Version 4. */
 export function s3Blobs(bucket: Bucket): Blobs {
-  const { prefix = "", region = "us-east-1", accessKeyId, secretAccessKey, sessionToken } = bucket;
-  const client = new AwsClient({
-    accessKeyId,
-    secretAccessKey,
-    ...(sessionToken !== undefined && { sessionToken }),
-    service: "s3",
-    region,
-    // `send` retries instead, because it also covers failed connections.
-    retries: 0,
-  });
+  const { prefix = "", region = "us-east-1", credentials } = bucket;
   const base = addressOf(bucket, region);
   const place = `s3://${bucket.name}/${prefix}`;
   const keyOf = (name: string): string => (prefix === "" ? name : `${prefix}/${name}`);
-  const sendRequest = (request: S3Request): Promise<Response> => send({ client, base, place }, request);
+  const sendRequest = (request: S3Request): Promise<Response> =>
+    send({ credentials, region, base, place }, request);
   return {
     place,
     read: async (name, options) => {
@@ -85,7 +84,8 @@ interface S3Request extends BlobOptions {
 }
 
 interface S3Connection {
-  readonly client: AwsClient;
+  readonly credentials: Bucket["credentials"];
+  readonly region: string;
   readonly base: string;
   readonly place: string;
 }
@@ -165,12 +165,17 @@ function isTransient(status: number, code: string): boolean {
   return status >= 500 || status === 429 || transientCodes.has(code);
 }
 
-function sendOnce({ client, base }: S3Connection, request: S3Request): Promise<Response> {
+async function sendOnce({ credentials, region, base }: S3Connection, request: S3Request): Promise<Response> {
   const { method, key, query, headers, data, signal } = request;
   const late = AbortSignal.timeout(timeoutMs);
+  const stop = signal === undefined ? late : AbortSignal.any([signal, late]);
+  const keys = await unlessAborted(stop, credentials(), () => undefined);
+  if (keys === undefined) throw new Error("the source of the AWS credentials did not answer in time");
+  // `send` retries instead of the client, because it also covers failed connections.
+  const client = new AwsClient({ ...keys, service: "s3", region, retries: 0 });
   const url = new URL(`${base}/${key}`);
   url.search = new URLSearchParams(query).toString();
-  return client.fetch(url.href, {
+  return await client.fetch(url.href, {
     method,
     headers: {
       ...headers,
@@ -179,7 +184,7 @@ function sendOnce({ client, base }: S3Connection, request: S3Request): Promise<R
         .digest("hex"),
     },
     ...(data !== undefined && { body: new Uint8Array(data) }),
-    signal: signal === undefined ? late : AbortSignal.any([signal, late]),
+    signal: stop,
   });
 }
 

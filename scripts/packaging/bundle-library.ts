@@ -2,8 +2,10 @@ import { readFileSync } from "node:fs";
 import { dirname, join, relative, resolve } from "node:path";
 import { build, type BuildOptions, type Plugin } from "esbuild";
 import {
+  awsChain,
   commonJsNames,
   dropUnusedModels,
+  loadAwsChainFrom,
   requireHttp,
   withoutWhitespace,
 } from "../../stacks/provider/build.ts";
@@ -31,9 +33,12 @@ export async function bundleLibrary(dist: string): Promise<Bundle> {
   });
 }
 
-/** Bundles the provider into one self-contained file, because Pulumi starts it as a separate process. */
+/**
+ * Bundles the provider into one file, because Pulumi starts it as a separate process. AWS's credential chain becomes a
+ * second file, which the provider and the library load on demand.
+ */
 export async function bundleProvider(dist: string): Promise<Bundle> {
-  return await bundle(dist, [providerEntryPoint], {
+  return await bundle(dist, [providerEntryPoint, awsChain], {
     external: nativeAddons,
     ...withoutWhitespace,
     plugins: [keepModuleUrl(), dropUnusedModels(), requireHttp()],
@@ -50,6 +55,7 @@ async function bundle(
 ): Promise<Bundle> {
   const { outputFiles, metafile } = await build({
     ...options,
+    plugins: [loadAwsChainFrom(`${distPlaceholder}/${awsChain}.js`), ...(options.plugins ?? [])],
     entryPoints: Object.fromEntries(entries.map((name) => [name, join(dist, `${name}.js`)])),
     outdir: dist,
     write: false,

@@ -29,6 +29,7 @@ const destroyFleets = ["scripts/testing/destroy-fleets.ts"];
 /** The shared settings leave these folders out. */
 export const standalone = [
   "--no-config",
+  "--require=./test/support/no-instance-metadata.ts",
   "--forbid-only",
   "--timeout=900000",
   "--reporter=test/support/summary-reporter.ts",

@@ -23,6 +23,9 @@ export const commonJsNames = [
  */
 export const withoutWhitespace = { minifyWhitespace: true, lineLimit: 200 };
 
+/** The module that holds AWS's SDK, without its extension. */
+export const awsChain = "delivery/store/aws-chain";
+
 /** The paths of a bundle's sources, and a digest of their contents. */
 interface SourceRecord {
   readonly digest: string;
@@ -62,7 +65,7 @@ async function buildBundle(): Promise<void> {
     // Optional native add-ons that only make ssh2 slightly faster.
     external: ["cpu-features", "*.node"],
     banner: { js: commonJsNames },
-    plugins: [keepModuleUrls(), dropUnusedModels(), requireHttp()],
+    plugins: [keepModuleUrls(), dropUnusedModels(), requireHttp(), loadAwsChainFrom(`../../${awsChain}.ts`)],
     logLevel: "warning",
   });
   await rename(temporary, bundle);
@@ -125,6 +128,18 @@ export function requireHttp(): Plugin {
       builder.onLoad({ filter: /^http$/, namespace }, () => ({
         contents: 'module.exports = process.getBuiltinModule("node:http");',
       }));
+    },
+  };
+}
+
+/** Leaves AWS's SDK out of a bundle, so that Node parses its 700 kB only for a release store that needs it. */
+export function loadAwsChainFrom(path: string): Plugin {
+  return {
+    name: "load-aws-chain",
+    setup(builder) {
+      builder.onResolve({ filter: /^\.\/aws-chain\.[jt]s$/ }, ({ kind }) =>
+        kind === "dynamic-import" ? { path, external: true } : undefined,
+      );
     },
   };
 }

@@ -20,9 +20,10 @@ describeLong("The release store in a bucket of a real S3 server", () => {
     await server.stop();
   });
 
-  const newBucket = (): Promise<Bucket> => {
+  const newBucket = async (): Promise<Bucket> => {
     count += 1;
-    return server.makeBucket(`releases-${count}`);
+    const { accessKeyId, secretAccessKey, ...bucket } = await server.makeBucket(`releases-${count}`);
+    return { ...bucket, credentials: () => Promise.resolve({ accessKeyId, secretAccessKey }) };
   };
 
   describe("without a prefix", () => {
@@ -34,7 +35,7 @@ describeLong("The release store in a bucket of a real S3 server", () => {
   });
 
   it("keeps releases and records, and opens only with its key", async () => {
-    const { name, accessKeyId, secretAccessKey } = await newBucket();
+    const { name, accessKeyId, secretAccessKey } = await server.makeBucket("store");
     const env = { AWS_ACCESS_KEY_ID: accessKeyId, AWS_SECRET_ACCESS_KEY: secretAccessKey };
     const reference = `s3://${name}/team?region=${server.region}&endpoint=${server.endpoint}`;
     const store = await openReleaseStore({ reference, key, env });
@@ -67,8 +68,9 @@ describeLong("The release store in a bucket of a real S3 server", () => {
 
   it("reports a wrong secret key and a missing bucket", async () => {
     const bucket = await newBucket();
+    const wrong = { ...(await bucket.credentials()), secretAccessKey: "another" };
 
-    await assert.rejects(s3Blobs({ ...bucket, secretAccessKey: "another" }).read("name"), {
+    await assert.rejects(s3Blobs({ ...bucket, credentials: () => Promise.resolve(wrong) }).read("name"), {
       code: "KEELSON_STORE_UNAVAILABLE",
       message: /SignatureDoesNotMatch/,
     });

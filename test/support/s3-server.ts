@@ -7,7 +7,7 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { AwsClient } from "aws4fetch";
-import type { Bucket } from "../../delivery/store/s3-blobs.ts";
+import type { Bucket, Credentials } from "../../delivery/store/s3-blobs.ts";
 import { waitFor } from "../../remote/wait.ts";
 import { resolveChecker } from "../tools/checkers.ts";
 
@@ -16,7 +16,7 @@ export interface S3Server {
   readonly endpoint: string;
   readonly region: string;
   /** Creates a bucket and returns its access details. */
-  readonly makeBucket: (name: string) => Promise<Bucket>;
+  readonly makeBucket: (name: string) => Promise<Omit<Bucket, "credentials"> & Credentials>;
   readonly stop: () => Promise<void>;
 }
 

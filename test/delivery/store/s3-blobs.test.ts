@@ -29,9 +29,8 @@ describe("Blobs in a bucket", () => {
       prefix: "team/a",
       region: "eu-central-1",
       endpoint: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
-      accessKeyId: "id",
-      secretAccessKey: "very secret key",
-      sessionToken: "session",
+      credentials: () =>
+        Promise.resolve({ accessKeyId: "id", secretAccessKey: "very secret key", sessionToken: "session" }),
     });
   });
 
