@@ -18,3 +18,5 @@ export type { SetOptions } from "./components/set-engine.ts";
 export { late, lateSecret } from "./sdk/late.ts";
 export type { ServiceAddress } from "./objects/addresses.ts";
 export type { ConnectionArgs } from "./sdk/resources.ts";
+export { Provider } from "./sdk/provider.ts";
+export { withKeelson } from "./components/automation.ts";

@@ -1,6 +1,7 @@
 import { quote } from "../../remote/quote.ts";
 import type { ErrorKind } from "../../stacks/clouds/diagnostics.ts";
 import { cloudDiagnostics } from "../cloud-diagnostics.ts";
+import { parseUrn } from "../../stacks/pulumi-internals/urn.ts";
 
 /** The order matters, because the first match wins: Google Cloud calls its rate limits quotas. */
 const commonAdvice: Readonly<Record<ErrorKind, string>> = {
@@ -66,7 +67,7 @@ export function adviceForUpdate(
  * program, where only the patterns for access are specific enough.
  */
 function appliesTo({ cloud, kind }: Rule, urn: string): boolean {
-  const type = urn.split("::")[2]?.split("$").at(-1) ?? "pulumi:pulumi:Stack";
+  const type = parseUrn(urn).type || "pulumi:pulumi:Stack";
   if (type === "pulumi:pulumi:Stack") return kind === "credentials" || kind === "permission";
   return type.startsWith(`${cloud}:`) || type === `pulumi:providers:${cloud}`;
 }

@@ -8,6 +8,8 @@ import { fleetName } from "../../stacks/components/fleet-name.ts";
 import { adviceFor } from "./cloud-errors.ts";
 import { cloudDiagnostics } from "../cloud-diagnostics.ts";
 import type { BilledResource, CloudDiagnostics, Listing } from "../../stacks/clouds/diagnostics.ts";
+import { type ExportedResource, parseExport } from "../../stacks/pulumi-internals/stack-export.ts";
+import { parseUrn } from "../../stacks/pulumi-internals/urn.ts";
 
 /** The orphaned and failed resources in one cloud. */
 export interface CloudReport {
@@ -28,33 +30,17 @@ export interface CloudQuestion {
   readonly signal: AbortSignal;
 }
 
-interface Recorded {
-  readonly urn: string;
-  readonly type: string;
-  readonly id?: string;
-  /** Why a resource that was created did not become ready. */
-  readonly initErrors?: readonly string[];
-  readonly inputs?: Readonly<Record<string, unknown>>;
-  readonly outputs?: Readonly<Record<string, unknown>>;
-}
-
-interface Deployment {
-  readonly resources?: readonly Recorded[];
-  readonly pending_operations?: readonly { readonly type: string; readonly resource: Recorded }[];
-}
-
 /**
  * Finds cloud resources that have the stack's tag but are not in its state, and creations that failed or were
  * interrupted.
  */
 export async function examineClouds(question: CloudQuestion): Promise<readonly CloudReport[]> {
-  const { resources = [], pending_operations: pending = [] } =
-    (JSON.parse(question.exported) as { deployment?: Deployment }).deployment ?? {};
+  const { resources, pending } = parseExport(question.exported, "omit");
   const begun = pending.flatMap(({ type, resource }) => (type === "creating" ? [resource] : []));
   const manifest = resources.length > 0 ? {} : await dependenciesOf(question.directory);
   const reports = cloudDiagnostics.map(async (tool): Promise<readonly CloudReport[]> => {
     const cloud = tool.pulumiPackage;
-    const isOwn = ({ type }: Recorded): boolean => type.startsWith(`${cloud}:`);
+    const isOwn = ({ type }: ExportedResource): boolean => type.startsWith(`${cloud}:`);
     const own = [...resources, ...begun].filter(isOwn);
     const recorded = [...begun.filter(isOwn).map(interruptedProblem), ...own.flatMap(failedProblems)];
     if (own.length === 0 && !(`@pulumi/${cloud}` in manifest)) return [];
@@ -70,7 +56,7 @@ export async function examineClouds(question: CloudQuestion): Promise<readonly C
 
 async function leftovers(
   { command, listings }: CloudDiagnostics,
-  own: readonly Recorded[],
+  own: readonly ExportedResource[],
   { stack, signal }: CloudQuestion,
 ): Promise<readonly Problem[]> {
   const all = (key: string): readonly string[] => {
@@ -120,22 +106,22 @@ async function listResources(
   );
 }
 
-function interruptedProblem({ urn, type, inputs }: Recorded): Problem {
-  const name = typeof inputs?.["name"] === "string" ? inputs["name"] : urn.split("::").at(-1);
+function interruptedProblem({ urn, type, inputs }: ExportedResource): Problem {
+  const name = typeof inputs?.["name"] === "string" ? inputs["name"] : parseUrn(urn).name;
   return {
     code: "KEELSON_CLOUD_LEFTOVER",
-    where: `${type.split(":").at(-1) ?? ""} ${name ?? ""}`,
+    where: `${type.split(":").at(-1) ?? ""} ${name}`,
     message: "an update started to create the resource, but did not record the result",
     fix: "Unless that update is still running, delete the resource if it exists in the cloud, then run `pulumi refresh --clear-pending-creates`",
   };
 }
 
 /** Without this report, the next update would find nothing to change and treat the resource as healthy. */
-function failedProblems({ urn, initErrors = [] }: Recorded): readonly Problem[] {
+function failedProblems({ urn, initErrors = [] }: ExportedResource): readonly Problem[] {
   if (initErrors.length === 0) return [];
   const message = initErrors.join("; ").replaceAll(/\s+/g, " ").trim();
   const fix = `${adviceFor(message) ?? "Fix the cause"}. If the resource never worked, recreate it: pulumi up --replace ${quote(urn)}`;
-  return [{ code: "KEELSON_CLOUD_REFUSED", where: urn.split("::").at(-1) ?? "", message, fix }];
+  return [{ code: "KEELSON_CLOUD_REFUSED", where: parseUrn(urn).name, message, fix }];
 }
 
 function failureOf(error: unknown): string {

@@ -3,7 +3,7 @@ import type { KubeObject } from "../../kube/object.ts";
 import { openReleases } from "../../stacks/state/releases.ts";
 import { checkObjects } from "../../stacks/policy/check-objects.ts";
 import { type SetState, setsIn } from "../fleet/pulumi/stack-state.ts";
-import { isSecret } from "../stack/clusters.ts";
+import { isSecret } from "../../stacks/pulumi-internals/stack-export.ts";
 import type { AppDetails, AppRow } from "./report.ts";
 import { trafficOf } from "./traffic.ts";
 

@@ -1,6 +1,5 @@
 import type { HostedRequest } from "../../bootstrap/hosted/context.ts";
 import type { ReachableHost } from "../../bootstrap/index.ts";
-import { isRecord } from "../../validation/is-record.ts";
 import { compareStrings } from "../../validation/stable-json.ts";
 import type { Cluster } from "../../clusters/cluster.ts";
 import type { Identity } from "../../clusters/identity.ts";
@@ -15,6 +14,8 @@ import type {
 import type { WorkerNodeInputs } from "../../stacks/provider/resources/worker-node.ts";
 import type { ArtifactRecord } from "../../toolchain/bundle/bundle.ts";
 import type { ExtraImage } from "../../toolchain/image-recipes.ts";
+import { type ExportedResource, parseExport } from "../../stacks/pulumi-internals/stack-export.ts";
+import { parseUrn } from "../../stacks/pulumi-internals/urn.ts";
 
 /** A cluster as recorded in the stack state. Contains its private keys. */
 export interface StackCluster {
@@ -75,15 +76,13 @@ export function clustersIn(exported: string): readonly StackCluster[] {
 }
 
 /** The resources of a stack export, with their secrets unwrapped. */
-export function resourcesIn(exported: string): NonNullable<NonNullable<Export["deployment"]>["resources"]> {
-  return (JSON.parse(exported, openSecret) as Export).deployment?.resources ?? [];
+export function resourcesIn(exported: string): readonly ExportedResource<unknown>[] {
+  return parseExport(exported, "reveal").resources;
 }
 
 /** The project and stack name of a stack export, such as `shop/prod`. */
 export function stackIn(exported: string): string {
-  const { deployment } = JSON.parse(exported) as Export;
-  const [, stack = "", project = ""] =
-    /^urn:pulumi:(.+?)::(.+?)::/.exec(deployment?.resources?.[0]?.urn ?? "") ?? [];
+  const { stack, project } = parseUrn(parseExport(exported, "omit").resources[0]?.urn ?? "");
   return `${project}/${stack}`;
 }
 
@@ -150,26 +149,3 @@ export function chooseHost(clusters: readonly StackCluster[], wanted: string): R
     },
   );
 }
-
-interface Export {
-  readonly deployment?: {
-    readonly resources?: readonly {
-      readonly urn: string;
-      readonly type: string;
-      readonly inputs: unknown;
-      readonly outputs?: unknown;
-    }[];
-  };
-}
-
-/** Pulumi wraps each secret in an object whose `plaintext` is JSON again. */
-function openSecret(_: string, value: unknown): unknown {
-  return isSecret(value) ? JSON.parse(value.plaintext, openSecret) : value;
-}
-
-/** Whether a value in the output of `pulumi stack export --show-secrets` is a wrapped secret. */
-export function isSecret(value: unknown): value is { readonly plaintext: string } {
-  return isRecord(value) && typeof value["plaintext"] === "string" && signatureKey in value;
-}
-
-const signatureKey = "4dabf18193072939515e22adb298388d";

@@ -4,6 +4,7 @@ import { debug } from "../debug.ts";
 import { clustersIn, type StackCluster, stackIn } from "./clusters.ts";
 import type { StackArguments } from "./options.ts";
 import { preparePulumi } from "./prepare-pulumi.ts";
+import { useRecordedStoreConfig } from "../../stacks/pulumi-cli/store-config.ts";
 
 /** A user's stack, with the clusters in its state. */
 export interface OpenStack {
@@ -25,6 +26,7 @@ export async function openStack(
   const openPulumi = await preparePulumi(resolve(directory), signal);
   const stackFlags = stack === undefined ? [] : ["--stack", stack];
   const exported = await openPulumi().read(["stack", "export", "--show-secrets", ...stackFlags]);
+  useRecordedStoreConfig(exported);
   const name = stackIn(exported);
   const clusters = clustersIn(exported);
   debug(`stack ${name}, clusters: ${clusters.map(({ cluster }) => cluster.name).join(", ") || "none"}`);

@@ -8,6 +8,7 @@ import { formerManagers } from "../../kube/pulumi-managers.ts";
 import { chooseCluster, clustersIn, resourcesIn } from "./clusters.ts";
 import type { OpenStack } from "./open-stack.ts";
 import { withPool } from "./with-pool.ts";
+import { fieldManagerOutput } from "../../stacks/pulumi-internals/kubernetes-state.ts";
 
 const cleanupMs = 30_000;
 const rerunAdvice =
@@ -64,8 +65,8 @@ async function dropFormerManagers(
 }
 
 async function takeOver(session: Session, outputs: unknown): Promise<void> {
-  const { __fieldManager: own, ...recorded } = (outputs ?? {}) as KubeObject & {
-    readonly __fieldManager?: string;
+  const { [fieldManagerOutput]: own, ...recorded } = (outputs ?? {}) as KubeObject & {
+    readonly [fieldManagerOutput]?: string;
   };
   if (own === undefined) return;
   // An object with a different UID means that the resource is in another cluster of the stack.

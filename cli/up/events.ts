@@ -1,4 +1,5 @@
 import { decodeHostProgress, type HostProgress } from "../../stacks/provider/host-events.ts";
+import { parseUrn } from "../../stacks/pulumi-internals/urn.ts";
 
 /** An event of `keelson up`. `docs/up-events.schema.json` is its JSON Schema. */
 export type UpEvent =
@@ -40,8 +41,8 @@ export function readEvent(line: string): UpEvent | undefined {
 /** The host (`edge/cp1`) or resource (`ControlPlane edge`) that an event is about. */
 export function subjectOf({ urn, host, cluster }: Pick<WorkEvent, "urn" | "host" | "cluster">): string {
   if (host !== undefined && cluster !== undefined && host !== cluster) return `${cluster}/${host}`;
-  const [, , type = "", ...name] = urn.split("::");
-  return `${type.slice(type.lastIndexOf(":") + 1)} ${name.join("::")}`;
+  const { type, name } = parseUrn(urn);
+  return `${type.slice(type.lastIndexOf(":") + 1)} ${name}`;
 }
 
 interface EngineEvent {

@@ -29,7 +29,7 @@ export async function bundleLibrary(dist: string): Promise<Bundle> {
     splitting: true,
     chunkNames: "shared/[name]-[hash]",
     external: [...peerPackages, ...nativeAddons],
-    plugins: [keepConstructs(dist), keepModuleUrl(), dropUnusedModels(), requireHttp()],
+    plugins: [keepConstructs(dist), keepModuleUrl(dist), dropUnusedModels(), requireHttp()],
   });
 }
 
@@ -41,7 +41,7 @@ export async function bundleProvider(dist: string): Promise<Bundle> {
   return await bundle(dist, [providerEntryPoint, awsChain], {
     external: nativeAddons,
     ...withoutWhitespace,
-    plugins: [keepModuleUrl(), dropUnusedModels(), requireHttp()],
+    plugins: [keepModuleUrl(dist), dropUnusedModels(), requireHttp()],
   });
 }
 
@@ -93,17 +93,20 @@ function keepConstructs(dist: string): Plugin {
   };
 }
 
-/** toolchain/go-module.js locates the Go modules by its own URL, so it keeps that URL after bundling. */
-function keepModuleUrl(): Plugin {
+/** These modules locate files of the package by their own URL, so they keep that URL after bundling. */
+function keepModuleUrl(dist: string): Plugin {
   return {
     name: "keep-module-url",
     setup(builder) {
-      builder.onLoad({ filter: /\/toolchain\/go-module\.js$/ }, ({ path }) => {
-        const place = JSON.stringify(`${distPlaceholder}/toolchain/go-module.js`);
-        const text = readFileSync(path, "utf8");
-        const contents = text.replaceAll("import.meta.url", `new URL(${place}, import.meta.url).href`);
-        return { contents, loader: "js", resolveDir: dirname(path) };
-      });
+      builder.onLoad(
+        { filter: /\/(toolchain\/go-module|pulumi-internals\/package-paths)\.js$/ },
+        ({ path }) => {
+          const place = JSON.stringify(`${distPlaceholder}/${relative(dist, path)}`);
+          const text = readFileSync(path, "utf8");
+          const contents = text.replaceAll("import.meta.url", `new URL(${place}, import.meta.url).href`);
+          return { contents, loader: "js", resolveDir: dirname(path) };
+        },
+      );
     },
   };
 }

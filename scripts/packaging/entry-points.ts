@@ -35,6 +35,8 @@ export const libraryEntryPoints: readonly string[] = [
   "toolchain/prepare-tool",
   // `keelson bundle create` has Node import this before the user's program.
   "cli/bundle/collect-needs",
+  // `readStackStateSync` runs this in a child process.
+  "stacks/pulumi-internals/state-reader",
 ];
 
 function find(patterns: readonly string[]): readonly string[] {

@@ -10,7 +10,7 @@ import { settings } from "../../toolchain/settings.ts";
 import { releaseOf } from "../../toolchain/versions.ts";
 import { pickDefined } from "../../validation/pick-defined.ts";
 import { problemsOf } from "../../validation/validate.ts";
-import { asRunError } from "../pulumi-internals/run-error.ts";
+import { currentRun, isMocked } from "../pulumi-internals/current-run.ts";
 import { imagesOf } from "../objects/images.ts";
 import type { OrderedObject } from "../objects/order.ts";
 import { clusterSettingsSchema } from "../provider/schemas.ts";
@@ -27,7 +27,7 @@ interface BundledCluster {
   nodes?: readonly pulumi.Resource[];
 }
 
-/** By cluster name. The Automation API runs several programs in one process, each with a monitor of its own. */
+/** By run and cluster name. */
 const runs = new WeakMap<object, Map<string, BundledCluster>>();
 
 /**
@@ -47,8 +47,9 @@ export function withAirGapBundle(name: string, args: SshClusterArgs): SshCluster
   if (problems.length > 0) throw new ProblemsError(`declare cluster "${name}"`, problems);
   const cluster = { source, uses: [...ownImages(name, args)] };
   bundledClusters().set(name, cluster);
-  if (needs !== undefined) return args;
-  const verified = verify(name, cluster, args).catch(asRunError).catch(keepMessage);
+  // Verifying a bundle records the result in the cache.
+  if (needs !== undefined || isMocked()) return args;
+  const verified = verify(name, cluster, args);
   // It may be rejected before Pulumi starts to wait.
   verified.catch(() => undefined);
   // Pulumi waits for a promise anywhere in a resource's inputs.
@@ -104,9 +105,8 @@ export function imageDependencies(clusterName: string): readonly pulumi.Resource
 }
 
 function bundledClusters(): Map<string, BundledCluster> {
-  const monitor = pulumi.runtime.getMonitor() ?? runs;
-  const clusters = runs.get(monitor) ?? new Map<string, BundledCluster>();
-  runs.set(monitor, clusters);
+  const clusters = runs.get(currentRun()) ?? new Map<string, BundledCluster>();
+  runs.set(currentRun(), clusters);
   return clusters;
 }
 
@@ -159,12 +159,6 @@ async function verify(name: string, cluster: BundledCluster, args: SshClusterArg
   cluster.available = new Set([...appImages, ...nodeImages(files)]);
   requireImages(name, cluster);
   return bundle.digest;
-}
-
-/** Each resource that waits for a rejected input would put "error serializing property" before its message again. */
-function keepMessage(error: unknown): never {
-  const { message } = error as Error;
-  throw Object.defineProperty(error as Error, "message", { get: () => message, set: () => {} });
 }
 
 function requireImages(name: string, { source, uses, available }: BundledCluster): void {

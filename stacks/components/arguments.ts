@@ -1,5 +1,9 @@
 import type { Schema } from "../../validation/schema.ts";
 import { parse } from "../../validation/validate.ts";
+import { printProgramErrors } from "../pulumi-internals/run-error.ts";
+
+// Every component imports this file, whichever entry point the program uses.
+printProgramErrors();
 
 /**
  * Rejects arguments that a component does not have. Node runs programs without type checking, and a typo such as `pool`

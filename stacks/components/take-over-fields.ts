@@ -10,6 +10,7 @@ import { forEachLive } from "../guard/for-each-live.ts";
 import type { KubernetesObject } from "../objects/kubernetes-object.ts";
 import type { OrderedObject } from "../objects/order.ts";
 import { promiseOf } from "../pulumi-internals/promise-of.ts";
+import { fieldManagerOutput } from "../pulumi-internals/kubernetes-state.ts";
 
 /**
  * Removes the field manager of Helm, or of an earlier resource that retained the object, once Pulumi has applied it.
@@ -32,7 +33,7 @@ export function takeOverFields(cluster: Cluster, object: OrderedObject, resource
     );
   };
   // Pulumi itself reports a resource that fails.
-  void Promise.all([promiseOf(resource.metadata), promiseOf(resource.__fieldManager)]).then(
+  void Promise.all([promiseOf(resource.metadata), promiseOf(resource[fieldManagerOutput])]).then(
     takeOver,
     () => undefined,
   );

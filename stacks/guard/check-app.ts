@@ -9,7 +9,7 @@ import { dropMovedHooks, movedReleases } from "./moved-charts.ts";
 import { isReplaced } from "./replaced.ts";
 import { type AppDeclaration, type DeclaredApp, ProgramRun } from "./program-run.ts";
 import { findOnSameCluster } from "./same-cluster.ts";
-import { scopeBelow } from "../pulumi-internals/stack-state.ts";
+import { scopeBelow } from "../pulumi-internals/urn.ts";
 import type { StoredApp, StoredObject } from "./stored-apps.ts";
 import { asRunError } from "../pulumi-internals/run-error.ts";
 

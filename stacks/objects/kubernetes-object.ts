@@ -1,4 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
+import { fieldManagerOutput } from "../pulumi-internals/kubernetes-state.ts";
 import kubernetes from "@pulumi/kubernetes/package.json" with { type: "json" };
 
 /** An object as `@pulumi/kubernetes` takes it; any value in it may be an Output. */
@@ -21,11 +22,11 @@ export class KubernetesObject extends pulumi.CustomResource {
   /** The live status. */
   declare readonly status: pulumi.Output<unknown>;
   /** The name under which the provider applies the object. */
-  declare readonly __fieldManager: pulumi.Output<string | undefined>;
+  declare readonly [fieldManagerOutput]: pulumi.Output<string | undefined>;
 
   constructor(name: string, object: ObjectInputs, options: pulumi.CustomResourceOptions) {
     const secrets = isSecret(object) ? ["data", "stringData"] : [];
-    const outputs = { spec: undefined, status: undefined, __fieldManager: undefined };
+    const outputs = { spec: undefined, status: undefined, [fieldManagerOutput]: undefined };
     const inputs: Record<string, unknown> = { ...outputs, ...withoutNulls(object) };
     for (const key of secrets) if (key in inputs) inputs[key] = pulumi.secret(inputs[key]);
     super(typeOf(object), name, inputs, {

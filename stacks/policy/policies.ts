@@ -2,6 +2,7 @@ import type { Policies, PolicyResource, ResourceValidationArgs } from "@pulumi/p
 import { describeFinding, type Finding, type FindingCode } from "../../constructs/index.ts";
 import { type DeclaredObject, declaredObject } from "./declared.ts";
 import { validateRules, checkObjects, type Rules } from "./check-objects.ts";
+import { parseUrn } from "../pulumi-internals/urn.ts";
 
 /**
  * Policies for a Pulumi `PolicyPack` that apply the constructs' checks to Kubernetes objects which no keelson component
@@ -77,7 +78,7 @@ const singleObjectCodes: ReadonlySet<FindingCode> = new Set([
 
 /** These objects were already checked when they were rendered, with their own suppressions. */
 function isRenderedByKeelson(urn: string): boolean {
-  return /keelson:index:(Workload|Platform|ClusterSet)\$/.test(urn.split("::")[2] ?? "");
+  return /keelson:index:(Workload|Platform|ClusterSet)\$/.test(parseUrn(urn).scope);
 }
 
 function checkSingleObject({ object, unknown }: DeclaredObject, rules: Rules): readonly Finding[] {

@@ -3,16 +3,7 @@ import { join } from "node:path";
 import { importState } from "./import-state.ts";
 import type { PulumiRunner } from "./runner.ts";
 import type { StateFolder } from "../state/state-folder.ts";
-
-/** The fields of `pulumi stack export` that are used here. */
-interface Exported {
-  readonly deployment?: { readonly pending_operations?: readonly PendingOperation[] };
-}
-
-interface PendingOperation {
-  readonly type: string;
-  readonly resource: { readonly type?: string };
-}
+import { parseExport, type PendingOperation } from "../pulumi-internals/stack-export.ts";
 
 /**
  * Clears the pending creations that a killed run left in a stack. Pulumi would keep them until a person says what
@@ -28,12 +19,12 @@ export async function clearPendingCreations(
   if (!text.includes('"pending_operations"')) return;
   const name = `organization/${project}/${stack}`;
   const exported = await pulumi.read(["stack", "export", "--stack", name]);
-  const pending = (JSON.parse(exported) as Exported).deployment?.pending_operations ?? [];
+  const { pending } = parseExport(exported, "omit");
   if (pending.length === 0 || !pending.every(isRepeatable)) return;
   await importState(pulumi, name, exported);
 }
 
 /** Creating these again adopts what the killed run created, because hosts and objects have fixed names. */
 function isRepeatable({ type, resource }: PendingOperation): boolean {
-  return type !== "creating" || /^(keelson|kubernetes|pulumi):/.test(resource.type ?? "");
+  return type !== "creating" || /^(keelson|kubernetes|pulumi):/.test(resource.type);
 }

@@ -4,3 +4,6 @@ import type { KubeObject } from "../../kube/object.ts";
 export function inputsOf({ outputs }: { readonly outputs: Readonly<Record<string, unknown>> }): KubeObject {
   return (outputs["__inputs"] ?? outputs) as KubeObject;
 }
+
+/** The output in which the Kubernetes provider records the field manager that it chose for an object. */
+export const fieldManagerOutput = "__fieldManager";

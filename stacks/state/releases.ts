@@ -5,18 +5,37 @@ import { diskBlobs } from "../../delivery/store/disk-blobs.ts";
 import { openReleaseStore } from "../../delivery/store/open-store.ts";
 import type { ReleaseStore } from "../../delivery/store/release-store.ts";
 import { stateDirectory } from "./state-folder.ts";
+import { runEnvironment } from "../pulumi-internals/workspace.ts";
 
 const keyFile = "release-key";
-const opened = new Map<string, Promise<ReleaseStore>>();
+/** By environment, because the inline programs of one process may have different keys and credentials. */
+const stores = new WeakMap<object, Map<string, Promise<ReleaseStore>>>();
 
-/** The default release store: KEELSON_STORE, or a folder in keelson's local state. */
-export function storeReference(env: NodeJS.ProcessEnv = process.env): string {
-  return env["KEELSON_STORE"] || pathToFileURL(join(stateDirectory(env), "releases")).href;
+/** The stack's `keelson:store` and `keelson:storeKey`. */
+type StoreConfig = Readonly<Partial<Record<"store" | "storeKey", unknown>>>;
+
+let readConfig = (): StoreConfig => ({});
+
+/** Sets where this process finds the stack's configuration. The program, the provider and the CLI each get it differently. */
+export function configureStore(read: () => StoreConfig): void {
+  readConfig = read;
+}
+
+function configured(name: keyof StoreConfig): string {
+  const value = readConfig()[name];
+  return typeof value === "string" ? value : "";
+}
+
+/** The default release store: KEELSON_STORE, `keelson:store`, or a folder in keelson's local state. */
+export function storeReference(env: NodeJS.ProcessEnv = runEnvironment()): string {
+  return (
+    env["KEELSON_STORE"] || configured("store") || pathToFileURL(join(stateDirectory(env), "releases")).href
+  );
 }
 
 /**
- * Opens a release store with KEELSON_STORE_KEY, or with a local key that is generated on first use. Each store is
- * opened once per process.
+ * Opens a release store with KEELSON_STORE_KEY, `keelson:storeKey`, or a local key that is generated on first use.
+ * Each store is opened once per run.
  *
  * @throws the errors of `openReleaseStore`
  */
@@ -24,17 +43,21 @@ export function openReleases(
   reference: string = storeReference(),
   options: { readonly signal?: AbortSignal } = {},
 ): Promise<ReleaseStore> {
+  const env = runEnvironment();
+  const opened = stores.get(env) ?? new Map<string, Promise<ReleaseStore>>();
+  stores.set(env, opened);
   const known = opened.get(reference);
   if (known !== undefined) return known;
-  const store = storeKey().then((key) => openReleaseStore({ reference, key }, options));
+  const store = storeKey(env).then((key) => openReleaseStore({ reference, key, env }, options));
   opened.set(reference, store);
   // A failure is not cached, because its cause may be fixed before the next call.
   store.catch(() => opened.delete(reference));
   return store;
 }
 
-async function storeKey(env: NodeJS.ProcessEnv = process.env): Promise<string> {
-  if (env["KEELSON_STORE_KEY"]) return env["KEELSON_STORE_KEY"];
+async function storeKey(env: NodeJS.ProcessEnv): Promise<string> {
+  const given = env["KEELSON_STORE_KEY"] || configured("storeKey");
+  if (given !== "") return given;
   const blobs = diskBlobs(stateDirectory(env));
   const known = await blobs.read(keyFile);
   if (known !== undefined) return known.toString();

@@ -4,6 +4,8 @@ import { bulkVariable, isReserved } from "../../../stacks/provider/resources/res
 import { watchedValue, watchedVariable } from "../../../stacks/provider/watched-clusters.ts";
 import { type EngineStep, runForSteps } from "./engine-steps.ts";
 import { type SetState, setsIn, setType } from "./stack-state.ts";
+import { isBackendFailure } from "../../../stacks/pulumi-internals/backend-errors.ts";
+import { parseUrn } from "../../../stacks/pulumi-internals/urn.ts";
 
 /** At about this many changes, the checkpoints of a file backend take as long as another run of the program. */
 const defaultBulkThreshold = 128;
@@ -161,7 +163,9 @@ function suitsBulk({ kind, op, urn }: EngineStep, app: string): boolean {
 /** Targets the AppliedSets whose names match, and all components of the types that change. */
 function targetsFor(pending: readonly EngineStep[], sets: string): readonly string[] {
   const components = pending.filter(({ kind }) => kind === "component");
-  const types = new Set(components.map(({ urn }) => urn.split("::").slice(0, 3).join("::")));
+  const types = new Set(
+    components.map(({ urn }) => parseUrn(urn)).map(({ scope, type }) => `${scope}${type}`),
+  );
   return [`--target=**$${setType}::${sets}`, ...[...types].map((type) => `--target=${type}::**`)];
 }
 
@@ -171,7 +175,7 @@ function watching(clusters: WaveUpdate["touched"]): Variables {
 
 function failureMessage(error: unknown): string {
   if (!KeelsonError.is(error) || error.code !== "KEELSON_COMMAND_FAILED") throw error;
-  // Another run holds the stack's lock. That is not a failure of the release.
-  if (error.message.includes("stack is currently locked")) throw error;
+  // A concurrent update, an expired login or an outage of the backend must not roll the release back.
+  if (isBackendFailure(error.message)) throw error;
   return error.message;
 }

@@ -5,6 +5,7 @@ import { RawObject, WebService } from "../../../constructs/index.ts";
 import { BareMetalCluster, Workload } from "../../../stacks/index.ts";
 import { SampleBundles, sampleImage, withHosts } from "../../support/air-gap/sample-bundle.ts";
 import { type MockedEngine, mockEngine } from "../../support/mocked-engine.ts";
+import { treatMocksAsEngine } from "../../../stacks/pulumi-internals/current-run.ts";
 
 describe("a cluster with an air-gap bundle", () => {
   const samples = SampleBundles.use();
@@ -26,6 +27,7 @@ describe("a cluster with an air-gap bundle", () => {
   });
   beforeEach(async () => {
     engine = await mockEngine();
+    treatMocksAsEngine();
   });
   afterEach(() => {
     engine.close();

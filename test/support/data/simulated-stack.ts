@@ -7,7 +7,7 @@ import { hasStatus } from "../../../kube/errors.ts";
 import type { KubeObject } from "../../../kube/object.ts";
 import { openReleases } from "../../../stacks/state/releases.ts";
 import { checkRemovedApps } from "../../../stacks/guard/check-removed.ts";
-import { parseUrn, scopeBelow } from "../../../stacks/pulumi-internals/stack-state.ts";
+import { parseUrn, scopeBelow } from "../../../stacks/pulumi-internals/urn.ts";
 import { Provider } from "../../../stacks/provider/provider.ts";
 import { resources } from "../../../stacks/provider/resources/index.ts";
 import { reveal, type Value } from "../../../stacks/provider/values.ts";

@@ -1,0 +1,52 @@
+// The CLI imports this file, so it must not import Pulumi's SDK.
+import { isRecord } from "../../validation/is-record.ts";
+
+/** A resource in the output of `pulumi stack export`. */
+export interface ExportedResource<Properties = Readonly<Record<string, unknown>>> {
+  readonly urn: string;
+  readonly type: string;
+  readonly id?: string;
+  /** Whether it was replaced and waits for its deletion. */
+  readonly delete?: boolean;
+  /** Why a resource that was created did not become ready. */
+  readonly initErrors?: readonly string[];
+  readonly inputs?: Properties;
+  readonly outputs?: Properties;
+}
+
+/** An operation whose result an interrupted run did not record. */
+export interface PendingOperation {
+  readonly type: string;
+  readonly resource: ExportedResource;
+}
+
+export interface ExportedStack {
+  readonly resources: readonly ExportedResource[];
+  readonly pending: readonly PendingOperation[];
+}
+
+/**
+ * Parses the output of `pulumi stack export`.
+ *
+ * @param secrets "reveal" unwraps the secrets of an export with `--show-secrets`. Encrypted ones are always omitted.
+ */
+export function parseExport(exported: string, secrets: "reveal" | "omit"): ExportedStack {
+  const revive = (_: string, value: unknown): unknown => {
+    if (!isSecret(value)) return value;
+    const { plaintext } = value;
+    return secrets === "reveal" && typeof plaintext === "string" ? JSON.parse(plaintext, revive) : undefined;
+  };
+  const { deployment } = JSON.parse(exported, revive) as {
+    readonly deployment?: { resources?: ExportedResource[]; pending_operations?: PendingOperation[] };
+  };
+  return { resources: deployment?.resources ?? [], pending: deployment?.pending_operations ?? [] };
+}
+
+/** Whether a value is a secret as Pulumi serializes it. */
+export function isSecret(value: unknown): value is Readonly<Record<string, unknown>> {
+  return (
+    isRecord(value) &&
+    "4dabf18193072939515e22adb298388d" in value &&
+    ("plaintext" in value || "ciphertext" in value)
+  );
+}
