@@ -53,7 +53,7 @@ export const errorCodes = {
   KEELSON_NODE_NOT_READY:
     "Check the node's conditions with kubectl describe node, and its logs with keelson logs",
   KEELSON_API_UNAVAILABLE:
-    "Check that a control plane host is running and reachable. keelson doctor shows which component is down",
+    "Check that a control plane host is running and reachable. On a cloud, sshFrom and apiFrom must include this computer's address. keelson doctor shows which component is down",
   KEELSON_API_REFUSED: "Read the API server's response, and check the object and your RBAC permissions",
   KEELSON_NOT_SUPPORTED: "Use one of the values that the message lists",
   KEELSON_PROBLEMS: "Correct the problems that the message lists and run the same command again",

@@ -11,10 +11,10 @@ export interface KnownMachine {
  * gone, packets for the address would follow the default route to some unrelated host.
  */
 export async function absenceOf(
-  machines: Pick<MachineDriver, "inspect">,
+  machines: Pick<MachineDriver, "inspect" | "locate">,
   { name, address }: KnownMachine,
 ): Promise<string | undefined> {
-  const found = await machines.inspect(name);
+  const found = await ((await machines.locate?.({ name, address })) ?? machines).inspect(name);
   if (found?.machine.address !== address) return `local machine "${name}" no longer exists`;
   return found.status === "running" ? undefined : `local machine "${name}" is powered off`;
 }

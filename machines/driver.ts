@@ -23,6 +23,13 @@ export interface Machine extends MachineSpec {
   readonly mirror: string;
 }
 
+/** What a stack's state knows of a machine. */
+export interface RecordedMachine
+  extends Pick<Machine, "name">, Partial<Pick<Machine, "address" | "hostKey">> {
+  /** The `folder` of the driver that has it. */
+  readonly folder?: string;
+}
+
 export type MachineStatus = "running" | "stopped";
 
 export interface MachineOptions {
@@ -34,6 +41,14 @@ export interface MachineOptions {
 /** Creates and manages local machines. Every driver passes `test/contracts/machine-driver.ts`. */
 export interface MachineDriver {
   readonly kind: string;
+  /** Where it keeps its machines. @default - they do not depend on the home folder */
+  readonly folder?: string;
+  /**
+   * The driver for the folder that has a machine, which may be in another home folder. Undefined if none has it.
+   *
+   * @throws KeelsonError KEELSON_MACHINE_FAILED if the machine still runs, but its files were deleted
+   */
+  locate?(recorded: RecordedMachine): Promise<MachineDriver | undefined>;
   /** What this computer lacks for the driver: privileges, tools, kernel features. Empty when it can work. */
   check(): Promise<readonly Problem[]>;
   /** Builds the base image and package archive in advance. Otherwise the first `create` does. */

@@ -23,9 +23,15 @@ export class KnownHosts {
   readonly #path: string | undefined;
   readonly #kept = new Map<string, readonly Buffer[]>();
   readonly #seen = new Map<string, Buffer>();
+  readonly #isDeferred: boolean;
+  /** The names whose lines in the file are outdated, with their new key if they have one. */
+  readonly #unsaved = new Map<string, Buffer | undefined>();
+  #saving: Promise<void> = Promise.resolve();
 
-  constructor(path?: string) {
+  /** @param isDeferred - Whether the file changes only on `save`. */
+  constructor(path?: string, isDeferred = false) {
     this.#path = path;
+    this.#isDeferred = isDeferred;
   }
 
   /** Loads the pins of earlier runs, one per line: `[10.0.0.11]:22 ssh-ed25519 AAAA…`. */
@@ -49,7 +55,7 @@ export class KnownHosts {
       return { keys, place: "the stack's state", file: undefined };
     }
     const path = this.#path;
-    if (path === undefined) {
+    if (path === undefined || this.#unsaved.has(name)) {
       return {
         keys: seen === undefined ? [] : [seen],
         place: "an earlier connection in this run",
@@ -63,25 +69,49 @@ export class KnownHosts {
   /** Pins a key after the first contact. */
   async add(name: string, key: Buffer): Promise<void> {
     this.#seen.set(name, key);
-    if (this.#path === undefined) return;
-    await mkdir(dirname(this.#path), { recursive: true, mode: 0o700 });
-    const before = readOrEmpty(this.#path);
-    const gap = before === "" || before.endsWith("\n") ? "" : "\n";
-    await appendFile(this.#path, `${gap}${name} ${formatHostKey(key)}\n`, { mode: 0o600 });
+    this.#unsaved.set(name, key);
+    if (!this.#isDeferred) await this.save();
   }
 
   /** Forgets the keys of a reinstalled host, so that the next connection pins its new key. */
   async forget(name: string): Promise<void> {
     this.#kept.delete(name);
     this.#seen.delete(name);
-    if (this.#path === undefined) return;
-    const lines = linesOf(readOrEmpty(this.#path));
-    const others = lines.filter((line) => nameIn(line) !== name);
-    if (others.length === lines.length) return;
-    const draft = `${this.#path}.${process.pid}`;
-    await writeFile(draft, others.map((line) => `${line}\n`).join(""), { mode: 0o600 });
-    await rename(draft, this.#path);
+    this.#unsaved.set(name, undefined);
+    if (!this.#isDeferred) await this.save();
   }
+
+  /** Brings the file up to date. */
+  save(): Promise<void> {
+    const write = (): Promise<void> => this.#write();
+    this.#saving = this.#saving.then(write, write);
+    return this.#saving;
+  }
+
+  async #write(): Promise<void> {
+    if (this.#path === undefined) return;
+    for (const [name, key] of this.#unsaved) {
+      await removeLines(this.#path, name);
+      if (key !== undefined) await appendLine(this.#path, `${name} ${formatHostKey(key)}`);
+      if (this.#unsaved.get(name) === key) this.#unsaved.delete(name);
+    }
+  }
+}
+
+async function appendLine(path: string, line: string): Promise<void> {
+  await mkdir(dirname(path), { recursive: true, mode: 0o700 });
+  const before = readOrEmpty(path);
+  const gap = before === "" || before.endsWith("\n") ? "" : "\n";
+  await appendFile(path, `${gap}${line}\n`, { mode: 0o600 });
+}
+
+async function removeLines(path: string, name: string): Promise<void> {
+  const lines = linesOf(readOrEmpty(path));
+  const others = lines.filter((line) => nameIn(line) !== name);
+  if (others.length === lines.length) return;
+  const draft = `${path}.${process.pid}`;
+  await writeFile(draft, others.map((line) => `${line}\n`).join(""), { mode: 0o600 });
+  await rename(draft, path);
 }
 
 /** Tolerates manual edits: a skipped line would mean a first connection, which trusts any key. */

@@ -15,6 +15,8 @@ export interface SshPoolOptions {
    * pool
    */
   readonly knownHosts?: string;
+  /** Whether that file changes only on `savePins`, so that a preview leaves it alone. @default false */
+  readonly defersPins?: boolean;
   /** Hides secrets in log lines and errors; the pool registers those of its connections. @default - a new one */
   readonly masker?: Masker;
   /** How long to retry an unreachable host, in milliseconds. @default 15000 */
@@ -41,7 +43,7 @@ export class SshPool implements RunnerPool {
   constructor(options: SshPoolOptions = {}) {
     this.masker = options.masker ?? new Masker();
     this.#settings = {
-      knownHosts: new KnownHosts(options.knownHosts),
+      knownHosts: new KnownHosts(options.knownHosts, options.defersPins),
       dials: new DialLimiter(options.dials ?? 16),
       dialDeadlineMs: options.dialDeadlineMs ?? 15_000,
       agent: nonEmpty(options.agent ?? process.env["SSH_AUTH_SOCK"]),
@@ -81,6 +83,10 @@ export class SshPool implements RunnerPool {
 
   forgetPins(connection: Connection): Promise<void> {
     return this.#transport(connection).forgetPins();
+  }
+
+  savePins(): Promise<void> {
+    return this.#settings.knownHosts.save();
   }
 
   async close(): Promise<void> {
@@ -139,5 +145,7 @@ function identityOf(connection: Connection): string {
     via,
     sshConfig,
     strictHostKeyChecking,
+    // What was learned about a host under other firewall rules no longer holds.
+    connection.sshFrom,
   ]);
 }

@@ -37,6 +37,8 @@ export interface Connection {
   readonly pins?: string;
   /** The name of the local machine at this address. @default - the host is not part of a `LocalCluster` */
   readonly machine?: string;
+  /** The CIDR blocks from which its cloud firewall allows SSH. @default - keelson does not manage its firewall */
+  readonly sshFrom?: string;
   /** The jump host to connect through, with its own user, port and key. */
   readonly bastion?: Connection;
   /**
@@ -134,5 +136,7 @@ export interface RunnerPool {
   pinsOf?(connection: Connection): Promise<string>;
   /** Forgets the pinned key of a reinstalled host, so that the next connection pins its new key. */
   forgetPins?(connection: Connection): Promise<void>;
+  /** Writes the pins that were added or forgotten only in memory to this computer's file. */
+  savePins?(): Promise<void>;
   close(): Promise<void>;
 }

@@ -194,8 +194,11 @@ export class SshTransport implements Transport {
 
   #lost(error: unknown): unknown {
     if (KeelsonError.is(error) || (error instanceof Error && error.name === "AbortError")) return error;
-    const fix = error instanceof SourcePenalized ? penaltyFix : undefined;
-    return unreachable(this.#name, reasonOf(error), fix);
+    if (error instanceof SourcePenalized) return unreachable(this.#name, reasonOf(error), penaltyFix);
+    // In the message, because warnings and the errors of tunnels show no fix.
+    const hint =
+      this.#connection.sshFrom === undefined ? "" : " (check that sshFrom includes this computer's address)";
+    return unreachable(this.#name, reasonOf(error) + hint);
   }
 
   get #name(): string {

@@ -1,5 +1,6 @@
 import { KeelsonError, ProblemsError } from "../../errors.ts";
 import type { ErrorCode } from "../../errors.ts";
+import { rejectedLoginIn } from "../../remote/rejected-login.ts";
 import type { Intent, Operation, PendingWork } from "../host/operation.ts";
 
 const unreachableCodes: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
@@ -34,7 +35,8 @@ export async function listPending(
     if (!KeelsonError.is(error)) throw error;
     const changed = hostChangedIntents(error, host);
     if (changed.length > 0) return changed;
-    if (!unreachableCodes.has(error.code)) throw error;
+    const rejection = rejectedLoginIn(error);
+    if (rejection !== undefined || !unreachableCodes.has(error.code)) throw rejection ?? error;
     operation.onSilence?.(error.message);
     return undefined;
   }

@@ -2,7 +2,9 @@ import type { HostFacts } from "../../clusters/facts.ts";
 import { KeelsonError } from "../../errors.ts";
 import type { KubeClient } from "../../kube/client.ts";
 import { drain } from "../../kube/drain.ts";
+import { hasStatus } from "../../kube/errors.ts";
 import { nodePath } from "../../kube/node-path.ts";
+import { rejectedLoginIn } from "../../remote/rejected-login.ts";
 import { clusterApi, openClient } from "../api/cluster-api.ts";
 import { retryingApi, retryOptionsOf, waitForReadyApi } from "../api/retrying-api.ts";
 import { describeDrain } from "../drain/describe-drain.ts";
@@ -152,6 +154,9 @@ async function openClientIfReady(
   } catch (error) {
     client.close();
     if (!KeelsonError.is(error) || error.code === "KEELSON_ABORTED") throw error;
+    // A cluster that rejects the login is running. A preview may lack the credentials that its update will have.
+    const rejection = hasStatus(error, 401) ? error : rejectedLoginIn(error);
+    if (rejection !== undefined && !operation.preview) throw rejection;
     operation.log(
       access.controlPlane[0]?.name ?? "cluster",
       `the API server is unreachable: ${error.message}`,

@@ -2,7 +2,14 @@ import { mkdir, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { KeelsonError, ProblemsError, throwIfAborted } from "../../errors.ts";
 import { withLock } from "../../toolchain/lock.ts";
-import type { Machine, MachineDriver, MachineOptions, MachineSpec, MachineStatus } from "../driver.ts";
+import type {
+  Machine,
+  MachineDriver,
+  MachineOptions,
+  MachineSpec,
+  MachineStatus,
+  RecordedMachine,
+} from "../driver.ts";
 import { machineNumbers, nthAddress } from "../free-subnet.ts";
 import { guestInit } from "./cgroups.ts";
 import { ensureFleet, readFleet, readFleetKey, removeEmptyFleet, type Fleet } from "./fleet.ts";
@@ -15,6 +22,7 @@ import { namesIn, readOptional, readRecord, writeAtomically } from "./records.ts
 import { ensureTools, missingRequirements } from "./requirements.ts";
 import { retryUntil } from "./retry.ts";
 import { ensureRootImage } from "./root-image.ts";
+import { foldersRunning } from "./running-machines.ts";
 import { hasSshBanner } from "./ssh-banner.ts";
 import { haltMachine, isSupervised, launchMachine, readCgroups } from "./supervisor.ts";
 
@@ -44,6 +52,31 @@ class NspawnDriver implements MachineDriver {
 
   constructor(layout: Layout) {
     this.#layout = layout;
+  }
+
+  get folder(): string {
+    return this.#layout.state;
+  }
+
+  async locate({ name, address, hostKey, folder }: RecordedMachine): Promise<MachineDriver | undefined> {
+    const at = (state: string): MachineDriver => new NspawnDriver({ ...this.#layout, state });
+    // Another stack may have reused the name and the address, but never the host key.
+    const has = async (state: string): Promise<boolean> => {
+      const { machine } = (await at(state).inspect(name)) ?? {};
+      return machine !== undefined && (hostKey ? machine.hostKey === hostKey : machine.address === address);
+    };
+    for (const state of [folder ?? this.folder, this.folder]) if (await has(state)) return at(state);
+    const running = await foldersRunning(name);
+    for (const state of running) if (await has(state)) return at(state);
+    for (const state of running.filter((each) => each === (folder ?? this.folder))) {
+      if ((await at(state).inspect(name)) !== undefined) continue;
+      throw new KeelsonError(
+        "KEELSON_MACHINE_FAILED",
+        `Cannot manage machine "${name}": it is still running, but its files in "${state}" were deleted`,
+        { fix: "Stop its systemd-nspawn process or restart this computer, then run the same command again" },
+      );
+    }
+    return undefined;
   }
 
   async check(): ReturnType<MachineDriver["check"]> {

@@ -3,6 +3,7 @@ import type { ConnectionArgs } from "../sdk/resources.ts";
 import type { Cloud, CloudGroup } from "./cloud.ts";
 import { type GroupAccess, ownBastion } from "./cluster-access.ts";
 import { logCostEstimate } from "./cost.ts";
+import { firewallsBefore } from "./firewall-order.ts";
 import { bootedHost, type CloudMachine } from "./first-boot.ts";
 import { ingressRules } from "./ingress-rules.ts";
 import type { MachineArgs } from "./machine-args.ts";
@@ -81,8 +82,9 @@ function declareBastion<Args extends MachineArgs>(
     arch,
     image: undefined,
     keys,
-    after: [],
+    after: firewallsBefore(group, factory),
   });
-  const { address, ssh } = bootedHost(name, machine, { keys, size, bastion: undefined }, { parent });
+  const boot = { keys, ingressRules: group.ingressRules, size, bastion: undefined };
+  const { address, ssh } = bootedHost(name, machine, boot, { parent });
   return { connection: { ...ssh, address }, machine };
 }

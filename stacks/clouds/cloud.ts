@@ -53,6 +53,8 @@ export interface MachineFactory {
    * new nodes before it drains the old ones. Undefined if workers keep their names and are replaced in place.
    */
   readonly shape: object | undefined;
+  /** The resources that apply the group's `ingressRules`. */
+  readonly firewall: readonly pulumi.Input<pulumi.Resource>[];
   readonly listPrice?: (size: string) => Promise<number>;
   readonly balancer?: CloudLoadBalancer | undefined;
   readonly machine: (order: MachineRequest) => CloudMachine;
@@ -68,6 +70,6 @@ export interface MachineRequest extends MachineType {
   /** Undefined for the group's image. */
   readonly image: string | undefined;
   readonly keys: MachineKeys;
-  /** What the machine must depend on, so that control planes are resized one at a time. */
-  readonly after: pulumi.Resource[];
+  /** What the machine must depend on, so that control planes are resized one at a time and firewalls change first. */
+  readonly after: pulumi.Input<pulumi.Resource>[];
 }

@@ -1,6 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { BareMetalHost } from "../components/bare-metal-args.ts";
 import type { ConnectionArgs } from "../sdk/resources.ts";
+import type { IngressRule } from "./ingress-rules.ts";
 import { FirstBoot, type SshKey } from "./resources.ts";
 
 /** The SSH user on clouds whose images do not allow root to log in. */
@@ -51,6 +52,7 @@ export interface CloudMachine {
 
 interface BootSettings {
   readonly keys: MachineKeys;
+  readonly ingressRules: readonly IngressRule[];
   /** Set for a machine that is resized in place. */
   readonly size: string | undefined;
   /** A bastion that has a `machine` is in the private network. The program's own one may be outside. */
@@ -63,13 +65,16 @@ interface BootSettings {
 export function bootedHost(
   name: string,
   { id, privateAddress, publicAddress = privateAddress }: CloudMachine,
-  { keys, size, bastion }: BootSettings,
+  { keys, ingressRules, size, bastion }: BootSettings,
   options: pulumi.CustomResourceOptions,
 ): BareMetalHost {
+  const sshFrom = pulumi.all(ingressRules.find(({ port }) => port === 22)?.from ?? []);
   const ssh = {
     user: keys.user,
     privateKey: keys.login.privateKey,
     hostKey: keys.host.publicKey,
+    // Tells the provider in which run the rule changes. Behind keelson's bastion, it applies to the bastion.
+    ...(bastion?.machine === undefined && { sshFrom: sshFrom.apply((ranges) => ranges.join()) }),
     ...(bastion && { bastion: bastion.connection }),
   };
   const address = bastion?.machine === undefined ? publicAddress : privateAddress;

@@ -5,6 +5,7 @@ import type { MachineType } from "./architecture.ts";
 import type { Bastion } from "./bastion.ts";
 import type { CloudGroup, MachineFactory } from "./cloud.ts";
 import { shapeDigest, type Sizing } from "./common.ts";
+import { firewallsBefore } from "./firewall-order.ts";
 import { bootedHost, type CloudMachine } from "./first-boot.ts";
 import { groupBalancer } from "./members.ts";
 import type { CloudNetworkArgs } from "./network.ts";
@@ -45,7 +46,8 @@ export function declareHosts(
   }));
   const hosts = slots.map(({ host }) => host);
   const successions = maxSurge === undefined ? [] : successionsOf(group, hosts, maxSurge);
-  let previous: pulumi.Resource[] = [];
+  const firewalls = firewallsBefore(group, factory);
+  let previous = firewalls;
   const made = slots.map(({ kind: { size, arch, isArm, image, facts }, host, zone }, index) => {
     const name = `${cluster}-${host}`;
     // A control plane host is resized in place. Its key resource rejects another architecture before the machine is
@@ -66,10 +68,10 @@ export function declareHosts(
     const after =
       isControlPlane && kinds.length > 1
         ? [...previous, new ResizeGate(name, gate, { parent, dependsOn: previous })]
-        : [];
+        : firewalls;
     const machine = factory.machine({ name, index, zone, size, arch, image, keys, after });
     previous = [machine.resource];
-    const boot = { keys, size: isControlPlane ? size : undefined, bastion };
+    const boot = { keys, ingressRules: group.ingressRules, size: isControlPlane ? size : undefined, bastion };
     const cloud = {
       providerId: pulumi
         .output(setsProviderId)

@@ -1,5 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { ResizeGateInputs } from "../provider/resources/resize-gate.ts";
+import { usesRecommendedDefaults } from "../sdk/project-settings.ts";
 import {
   type ConnectionArgs,
   connectionWithSecrets,
@@ -76,7 +77,11 @@ export class AdminAccess extends pulumi.CustomResource {
   declare readonly kubeconfig: pulumi.Output<string>;
 
   constructor(name: string, args: AdminAccessArgs, options?: pulumi.CustomResourceOptions) {
-    const inputs = { ...args, token: pulumi.secret(args.token) };
+    const inputs = {
+      ...args,
+      token: pulumi.secret(args.token),
+      ...(usesRecommendedDefaults() && { requireReachable: true }),
+    };
     super(
       "keelson:index:AdminAccess",
       name,

@@ -58,14 +58,21 @@ function passwordOf(clusterId: string, ca: KeyPair): string {
 export function sshRoute(controlPlane: HostRecordArgs, apiPort: number): pulumi.Output<SshRoute> {
   const hosts = Object.entries(controlPlane).map(([key, { nodeAddress, connection }]) => [
     key,
-    { nodeAddress, connection: withoutSudo(connection) },
+    { nodeAddress, connection: forTunnel(connection) },
   ]);
   return pulumi
     .output(Object.fromEntries(hosts) as pulumi.Inputs)
     .apply((known) => ({ apiPort, hosts: known as SshRoute["hosts"] }));
 }
 
-/** Port forwarding needs no root permissions. */
-function withoutSudo(connection: ConnectionArgs): pulumi.Inputs {
-  return Object.fromEntries(Object.entries(connection).filter(([key]) => key !== "sudoPassword"));
+/** Port forwarding needs no root permissions, and a new firewall rule must not update everything that has the route. */
+function forTunnel(connection: ConnectionArgs): pulumi.Inputs {
+  return withoutSshFrom(
+    Object.fromEntries(Object.entries(connection).filter(([key]) => key !== "sudoPassword")),
+  );
+}
+
+function withoutSshFrom({ sshFrom: _sshFrom, ...connection }: Record<string, unknown>): pulumi.Inputs {
+  const bastion = connection["bastion"] as Record<string, unknown> | undefined;
+  return bastion === undefined ? connection : { ...connection, bastion: withoutSshFrom(bastion) };
 }

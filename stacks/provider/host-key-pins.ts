@@ -1,5 +1,6 @@
 import type { RunnerPool } from "../../remote/runner.ts";
 import type { HostRecord } from "./hosts.ts";
+import type { AnyResource, Call } from "./resource.ts";
 
 /** The pinned SSH keys of each host and its bastions, by host name, in the format of `Connection.pins`. */
 export type Pins = Readonly<Record<string, string>>;
@@ -16,6 +17,18 @@ export function withPins(hosts: HostRecord, pins: Pins = {}): HostRecord {
       return [name, { ...host, connection: { ...connection, pins: known } }];
     }),
   );
+}
+
+/** Makes a resource's changes, but not their previews, save this run's pins on this computer for `keelson reset`. */
+export function savingPins(resource: AnyResource): AnyResource {
+  const save = async ({ operation }: Call): Promise<void> => {
+    if (!operation.preview) await operation.pool.savePins?.();
+  };
+  return {
+    ...resource,
+    create: (call, inputs) => resource.create(call, inputs).finally(() => save(call)),
+    update: (call, inputs, prior) => resource.update(call, inputs, prior).finally(() => save(call)),
+  };
 }
 
 /** The hosts' pinned keys after this run, to store in the state. */

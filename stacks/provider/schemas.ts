@@ -24,6 +24,7 @@ import { extraImageNames } from "../../toolchain/image-recipes.ts";
 import { isRecord } from "../../validation/is-record.ts";
 import { pickDefined } from "../../validation/pick-defined.ts";
 import {
+  anyText,
   anything,
   dependingOn,
   flag,
@@ -127,18 +128,25 @@ export const connectionSchema: Schema = allOf(
       hostKey: nonEmptyText,
       pins: nonEmptyText,
       machine: nonEmptyText,
+      sshFrom: anyText,
       sshConfig: flag,
       strictHostKeyChecking: oneOf("yes", "accept-new"),
       bastion: dependingOn(() => connectionSchema),
     },
   ),
-  // keelson adds `pins` and `machine` itself, so they are not among the settings that a program may write.
   rule(
-    ({ pins: _pins, machine: _machine, ...settings }: Readonly<Record<string, unknown>>) =>
-      connectionProblems(settings, "connection"),
+    (connection: Readonly<Record<string, unknown>>) =>
+      connectionProblems(userSettings(connection), "connection"),
     [],
   ),
 );
+
+/** Leaves out what keelson adds itself, which is not among the settings that a program may write. */
+function userSettings(connection: Readonly<Record<string, unknown>>): Record<string, unknown> {
+  const { pins: _pins, machine: _machine, sshFrom: _sshFrom, ...settings } = connection;
+  const { bastion } = settings;
+  return isRecord(bastion) ? { ...settings, bastion: userSettings(bastion) } : settings;
+}
 
 /** One host. */
 export const hostSchema = resourceInputs(

@@ -22,6 +22,7 @@ export function failFastPool(pool: RunnerPool): RunnerPool {
     },
     pinsOf: async (connection) => (await pool.pinsOf?.(connection)) ?? "",
     forgetPins: async (connection) => pool.forgetPins?.(connection),
+    savePins: async () => pool.savePins?.(),
     close: () => pool.close(),
   };
   return wrapped;

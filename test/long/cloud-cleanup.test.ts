@@ -174,7 +174,10 @@ describeLong('The add-ons that are set to "cloud", with Pulumi and a real API se
 
     assert.notEqual(refused.exitCode, 0);
     assert.match(refused.output, /PULUMI_K8S_DELETE_UNREACHABLE=true/);
-    assert.match(succeed(forced).output, /the volumes of cluster "edge" were not deleted/);
+    assert.match(
+      succeed(forced).output,
+      /"edge" is unreachable, so keelson did not delete the cluster's volumes/,
+    );
   }).timeout(240_000);
 });
 

@@ -152,7 +152,16 @@ function declareGroup(
     };
   };
   const listPrice = (size: string): Promise<number> => awsPrice(parent, region, size);
-  return { region, zones, user: loginUser, shape: { image, diskGib, spot }, listPrice, balancer, machine };
+  return {
+    region,
+    zones,
+    user: loginUser,
+    shape: { image, diskGib, spot },
+    firewall: [firewall],
+    listPrice,
+    balancer,
+    machine,
+  };
 }
 
 /** Changing any of these would replace or stop an existing machine. */

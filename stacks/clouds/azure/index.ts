@@ -57,7 +57,7 @@ export function azure(args: AzureArgs): Hosts {
 function declareGroup(group: CloudGroup, args: AzureArgs): MachineFactory {
   const { location, zones = [], image, diskGib = 40, spot = false } = args;
   const { parent } = group;
-  const { place, connect, forAddOns } = groupNetwork(group, location, zones);
+  const { place, connect, firewall, forAddOns } = groupNetwork(group, location, zones);
   const balancer = group.loadBalancer && azureBalancer(group.loadBalancer, { parent, place });
   const machine: MachineFactory["machine"] = ({
     name,
@@ -111,7 +111,7 @@ function declareGroup(group: CloudGroup, args: AzureArgs): MachineFactory {
   const named = zones.map((zone) => `${location}-${zone}`);
   // A worker's name also includes its size, so one image name can stand for the defaults of both architectures.
   const shape = { image: image ?? debian.amd64, diskGib, spot };
-  return { region: location, zones: named, user: loginUser, shape, balancer, machine };
+  return { region: location, zones: named, user: loginUser, shape, firewall: [firewall], balancer, machine };
 }
 
 const debian = { amd64: "Debian:debian-12:12-gen2:latest", arm64: "Debian:debian-12:12-arm64:latest" };

@@ -27,6 +27,7 @@ interface Connection {
 interface GroupNetwork {
   readonly forAddOns: MachineAdditions;
   readonly place: ResourceGroupScope;
+  readonly firewall: pulumi.Resource;
   /** Declares the network interface of a machine. */
   readonly connect: (name: string, zone: string | undefined) => Connection;
 }
@@ -71,7 +72,7 @@ export function groupNetwork(group: CloudGroup, location: string, zones: readonl
         : [new Membership(name, { networkInterfaceId, applicationSecurityGroupId: members }, { parent })];
     return { card, publicAddress: address?.ipAddress, prerequisites: [guard, ...membership, ...nat] };
   };
-  return { place, connect, forAddOns };
+  return { place, connect, firewall, forAddOns };
 }
 
 const clusterNetwork = oncePerCluster((group: CloudGroup, { location }: { readonly location: string }) => {

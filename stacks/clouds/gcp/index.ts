@@ -134,6 +134,7 @@ function declareGroup(group: CloudGroup, args: GcpArgs): MachineFactory {
     region,
     zones,
     user: loginUser,
+    firewall: network.prerequisites,
     shape: { image: image ?? ubuntu.amd64, diskGib, spot },
     balancer,
     machine,

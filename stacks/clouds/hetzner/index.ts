@@ -160,6 +160,7 @@ function declareGroup(group: CloudGroup, args: HetznerArgs): MachineFactory {
     region: location,
     zones: [],
     user: "root",
+    firewall: [firewall],
     shape: surge || args.maxSurge !== undefined ? { image, location } : undefined,
     machine,
     balancer:

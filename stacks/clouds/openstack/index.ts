@@ -141,7 +141,15 @@ function declareGroup(group: CloudGroup, args: OpenstackArgs): MachineFactory {
       pool: pool(),
       links: [...links, ...opened],
     });
-  return { region: where.region, zones, user: loginUser, shape: { image, diskGib }, machine, balancer };
+  return {
+    region: where.region,
+    zones,
+    user: loginUser,
+    shape: { image, diskGib },
+    firewall: opened,
+    machine,
+    balancer,
+  };
 }
 
 /** Changing any of these would replace or rebuild an existing machine and lose its data. */

@@ -1,13 +1,14 @@
-import { KeelsonError } from "../../../errors.ts";
 import { applyObjects } from "../../../kube/apply.ts";
 import { kubeClient, type KubeClient } from "../../../kube/client.ts";
 import { hasStatus } from "../../../kube/errors.ts";
 import { waitFor } from "../../../remote/wait.ts";
+import { deleteUnlessGone } from "../gone-cluster.ts";
 import { buildKubeconfig, type ManagedApi } from "../managed-kubeconfig.ts";
+import { isOutage, type Reachability } from "../outages.ts";
 import type { Call, Resource } from "../resource.ts";
 import { nonEmptyText, resourceInputs } from "../schemas.ts";
 
-export interface AdminAccessInputs extends ManagedApi {
+export interface AdminAccessInputs extends ManagedApi, Reachability {
   /** The cloud's short-lived token, which differs in every run. */
   readonly token: string;
 }
@@ -25,7 +26,7 @@ export const adminAccess: Resource<AdminAccessInputs, AdminAccessOutputs> = {
   outputs: ["kubeconfig"],
   secretOutputs: ["kubeconfig"],
   refreshBeforeUpdate: true,
-  diff: { ignores: ([head]) => head === "token" },
+  diff: { ignores: ([head]) => head === "token" || head === "requireReachable" },
   inputs: resourceInputs({
     name: nonEmptyText,
     server: nonEmptyText,
@@ -35,25 +36,35 @@ export const adminAccess: Resource<AdminAccessInputs, AdminAccessOutputs> = {
   id: ({ name }) => name,
   create: async (call, inputs) => ({ outputs: await grant(call, inputs) }),
   update: (call, inputs) => grant(call, inputs),
-  async read({ operation: { signal } }, { outputs: { kubeconfig } }) {
+  async read({ operation: { signal, onSilence } }, { outputs: { kubeconfig } }) {
     if (kubeconfig === undefined) return "unchanged";
     try {
       await withClient(kubeconfig, (client) => client.request({ path: namespacePath, signal }));
       return {};
     } catch (error) {
       if (isRevoked(error)) return "gone";
-      if (KeelsonError.is(error) && error.code !== "KEELSON_ABORTED") return "unchanged";
-      throw error;
+      if (!isOutage(error)) throw error;
+      onSilence?.(`${error.message} (check that apiFrom includes this computer's address)`);
+      return "unchanged";
     }
   },
-  async delete({ operation: { signal } }, { outputs: { kubeconfig } }) {
+  async delete(call, { inputs, outputs: { kubeconfig } }) {
     if (kubeconfig === undefined) return;
+    const { signal } = call.operation;
     const path = `${namespacePath}/serviceaccounts/${account.name}`;
-    await withClient(kubeconfig, (client) => client.request({ method: "DELETE", path, signal })).catch(
-      (error: unknown) => {
-        if (!isRevoked(error) && !hasStatus(error, 404)) throw error;
-      },
-    );
+    const deletion = {
+      cluster: inputs.name,
+      what: "keelson's admin token",
+      byHand: `If the cluster still exists, run \`kubectl delete serviceaccount ${account.name} --namespace ${account.namespace}\``,
+    };
+    await deleteUnlessGone(call, deletion, async () => {
+      await withClient(kubeconfig, (client) => client.request({ method: "DELETE", path, signal })).catch(
+        (error: unknown) => {
+          // The purpose of this deletion is to revoke the token that it uses.
+          if (!isRevoked(error) && !hasStatus(error, 404)) throw error;
+        },
+      );
+    });
   },
 };
 

@@ -3,12 +3,12 @@ import { cloudLoadBalancers } from "../../../kube/cloud-resources/load-balancers
 import { type CloudResources, releaseAll } from "../../../kube/cloud-resources/release.ts";
 import { cloudVolumes } from "../../../kube/cloud-resources/volumes.ts";
 import { allowsDeletion, isKept } from "../../../delivery/retention.ts";
-import { isUnreachable } from "../../../delivery/unreachable.ts";
 import { KeelsonError } from "../../../errors.ts";
 import type { SshRoute } from "../../../fleet/store/stack-records.ts";
 import type { KubeClient } from "../../../kube/client.ts";
 import type { KubeObject } from "../../../kube/object.ts";
-import { deletesUnreachable } from "../consent.ts";
+import { deleteUnlessGone } from "../gone-cluster.ts";
+import { isOutage } from "../outages.ts";
 import type { Call, Resource } from "../resource.ts";
 import { anyObject, nonEmptyText, resourceInputs } from "../schemas.ts";
 import { clusterServices } from "./cluster-services.ts";
@@ -49,13 +49,17 @@ export const cloudCleanup: Resource<CloudCleanupInputs, object> = {
   type: "keelson:index:CloudCleanup",
   async create(call, inputs) {
     // A destroy that was given up after the cleanup has left its policy.
-    const silent = { backend: call.backend, warn: () => undefined };
-    if (!call.operation.preview)
-      await withResources(silent, inputs, ({ creation }, client) => unblockCreation(client, creation));
+    if (!call.operation.preview) {
+      await withResources(call, inputs, ({ creation }, client) => unblockCreation(client, creation)).catch(
+        (error: unknown) => {
+          if (inputs.isManaged !== true || !isOutage(error)) throw error;
+        },
+      );
+    }
     return { outputs: {} };
   },
   delete: (call, { inputs }) =>
-    withResources(call, inputs, async (resources, client) => {
+    deleteWith(call, inputs, async (resources, client) => {
       // A destroy that failed here has already removed the guard from the state.
       if (isClusterDeclared(call, inputs)) return assertNone(call, resources, inputs);
       const { signal, log } = call.operation;
@@ -79,34 +83,35 @@ export const cloudCleanupGuard: Resource<CloudCleanupInputs, object> = {
   ...common,
   type: "keelson:index:CloudCleanupGuard",
   create: () => Promise.resolve({ outputs: {} }),
-  delete: (call, { inputs }) =>
-    withResources(call, inputs, (resources) => assertNone(call, resources, inputs)),
+  delete: (call, { inputs }) => deleteWith(call, inputs, (resources) => assertNone(call, resources, inputs)),
 };
 
 /** The controller's logs are not in the cluster. */
 const managedFix =
   "Check the events of these Services with kubectl describe, then run the same command again. If you deleted a load balancer yourself, remove the finalizer from its Service";
 
+type Work = (resources: CloudResources, client: KubeClient) => Promise<void>;
+
+function deleteWith(call: Call, inputs: CloudCleanupInputs, work: Work): Promise<void> {
+  const deletion = {
+    cluster: inputs.cluster.name,
+    what: `the cluster's ${inputs.driver === undefined ? "load balancers" : "volumes"}`,
+    byHand: "Delete them in the cloud's console",
+    isOptional: inputs.isManaged === true,
+  };
+  return deleteUnlessGone(call, deletion, () => withResources(call, inputs, work));
+}
+
 async function withResources(
-  { backend, warn }: Pick<Call, "backend" | "warn">,
-  { cluster, kubeconfig = "", ssh, driver, isManaged = false }: CloudCleanupInputs,
-  work: (resources: CloudResources, client: KubeClient) => Promise<void>,
+  { backend }: Call,
+  { kubeconfig = "", ssh, driver, isManaged = false }: CloudCleanupInputs,
+  work: Work,
 ): Promise<void> {
   const client = await backend.delivery.connect(kubeconfig, ssh);
   const resources =
     driver === undefined ? cloudLoadBalancers(client) : cloudVolumes(client, driver, isRetained);
   try {
     await work(isManaged ? { ...resources, fix: managedFix } : resources, client);
-  } catch (error) {
-    if (!isUnreachable(error)) throw error;
-    const what = `the ${resources.noun} of cluster "${cluster.name}"`;
-    if (!isManaged && !deletesUnreachable()) {
-      throw new KeelsonError("KEELSON_API_UNAVAILABLE", `Cannot list ${what}: its API is unreachable`, {
-        cause: error,
-        fix: "Repair the cluster and run the same command again. To go on without it, set PULUMI_K8S_DELETE_UNREACHABLE=true, and delete them in the cloud's console",
-      });
-    }
-    warn(`The API is unreachable, so ${what} were not deleted. Delete them in the cloud's console`);
   } finally {
     client.close();
   }

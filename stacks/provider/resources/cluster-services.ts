@@ -8,11 +8,12 @@ import {
   clusterOrPlaceholder,
   previewsRestore,
 } from "../hosts.ts";
+import type { Reachability } from "../outages.ts";
 import type { Call, Drifting, Resource } from "../resource.ts";
 import { clusterSchema, hostsSchema, nonEmptyText, resourceInputs } from "../schemas.ts";
 import { isControlPlaneSetting, isRestoreFinished } from "../diff-rules.ts";
 
-export interface ClusterServicesInputs extends RestoreMarker {
+export interface ClusterServicesInputs extends RestoreMarker, Reachability {
   readonly cluster: Cluster;
   /** Unknown in the preview of a new cluster. */
   readonly clusterId?: string;
@@ -32,6 +33,7 @@ export const clusterServices: Resource<ClusterServicesInputs, ClusterServicesOut
     ignores: (parts, kind) =>
       parts[0] === "kubeconfig" ||
       parts[0] === "controlPlane" ||
+      parts[0] === "requireReachable" ||
       isControlPlaneSetting(parts) ||
       isRestoreFinished(parts, kind),
     replaces: (parts) => parts[0] === "clusterId",
@@ -57,6 +59,16 @@ export const clusterServices: Resource<ClusterServicesInputs, ClusterServicesOut
   // They disappear when the hosts are reset.
   delete: () => Promise.resolve(),
 };
+
+/** How this run's program reaches a cluster. Undefined if it has not declared the cluster, as in a destroy. */
+export function declaredCluster(
+  { recorded }: Call,
+  clusterId: string | undefined,
+): ClusterServicesInputs | undefined {
+  return recorded(clusterServices)
+    .map((each) => each.declaredInputs())
+    .find((inputs) => inputs !== undefined && inputs.clusterId === clusterId);
+}
 
 async function apply(call: Call, inputs: ClusterServicesInputs): Promise<Partial<ClusterServicesOutputs>> {
   const request = requestOf(inputs);

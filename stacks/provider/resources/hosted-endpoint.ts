@@ -7,6 +7,7 @@ import { hostedAddressProblems, type HostedService } from "../../../clusters/set
 import { KeelsonError, ProblemsError } from "../../../errors.ts";
 import type { KubeClient } from "../../../kube/client.ts";
 import { isRestoreFinished } from "../diff-rules.ts";
+import { deleteUnlessGone } from "../gone-cluster.ts";
 import {
   type HostClusterInputs,
   hostClusterOf,
@@ -16,6 +17,7 @@ import {
 import type { RestoreMarker } from "../hosts.ts";
 import type { Call, Drifting, Prior, Resource } from "../resource.ts";
 import { anyObject, dnsLabel, nonEmptyText, resourceInputs } from "../schemas.ts";
+import { declaredCluster } from "./cluster-services.ts";
 
 export interface HostedEndpointInputs extends RestoreMarker {
   readonly cluster: Pick<Cluster, "name" | "timeoutScale"> & { readonly hosted: Hosting };
@@ -75,16 +77,32 @@ export const hostedEndpoint: Resource<HostedEndpointInputs, HostedEndpointOutput
     );
     return pending === undefined ? "unchanged" : { pending };
   },
-  async delete({ operation }, { inputs, lastCompleted = inputs }) {
-    const { cluster, on } = lastCompleted;
+  async delete(call, { inputs, lastCompleted = inputs }) {
+    const { operation } = call;
+    const { cluster } = lastCompleted;
     const { namespace } = cluster.hosted;
+    const on = withCurrentAccess(call, lastCompleted.on);
     const { deleteHostedNamespace, removeBackups } = await hosted();
-    await removeBackups(operation, hostClusterOf(on).access.controlPlane, namespace);
-    await withHost(operation, on, (client) =>
-      deleteHostedNamespace({ operation, client, name: cluster.name, namespace }),
-    );
+    const deletion = {
+      cluster: cluster.hosted.on,
+      what: `the control plane and etcd volumes of cluster "${cluster.name}"`,
+      byHand: `If the host cluster still exists, run \`kubectl delete namespace ${namespace}\` there`,
+    };
+    await deleteUnlessGone(call, deletion, async () => {
+      await removeBackups(operation, hostClusterOf(on).access.controlPlane, namespace);
+      await withHost(operation, on, (client) =>
+        deleteHostedNamespace({ operation, client, name: cluster.name, namespace }),
+      );
+    });
   },
 };
+
+/** A deletion gets the inputs of an earlier run, whose credentials this run may have replaced. */
+function withCurrentAccess(call: Call, on: HostClusterInputs): HostClusterInputs {
+  const { kubeconfig, controlPlane } = declaredCluster(call, on.clusterId) ?? {};
+  if (on.managed === undefined || kubeconfig === undefined || controlPlane === undefined) return on;
+  return { ...on, kubeconfig, managed: { ...on.managed, controlPlane } };
+}
 
 async function apply(
   operation: Operation,

@@ -1,4 +1,6 @@
-import { type AnyResource, anyResource } from "../resource.ts";
+import { savingPins } from "../host-key-pins.ts";
+import { withOutageRules } from "../outages.ts";
+import { type AnyResource, anyResource, type Resource } from "../resource.ts";
 import { adminAccess } from "./admin-access.ts";
 import { apiProxy } from "./api-proxy.ts";
 import { appliedSet } from "./applied-set.ts";
@@ -18,22 +20,27 @@ import { resizeGate } from "./resize-gate.ts";
 import { sshKey } from "./ssh-key.ts";
 import { workerNode } from "./worker-node.ts";
 
+/** A resource whose changes need its hosts or its cluster's API. */
+function remote<Inputs, Outputs extends object>(resource: Resource<Inputs, Outputs>): AnyResource {
+  return savingPins(withOutageRules(anyResource(resource)));
+}
+
 /** Every kind of resource that the provider serves. */
 export const resources: readonly AnyResource[] = [
   anyResource(localMachine),
   anyResource(clusterIdentity),
-  anyResource(clusterHosts),
-  anyResource(controlPlane),
-  anyResource(clusterServices),
-  anyResource(workerNode),
-  anyResource(clusterEndpoint),
-  anyResource(hostedEndpoint),
+  remote(clusterHosts),
+  remote(controlPlane),
+  remote(clusterServices),
+  remote(workerNode),
+  remote(clusterEndpoint),
+  remote(hostedEndpoint),
   anyResource(apiProxy),
   anyResource(appliedSet),
   anyResource(deletionGuard),
   anyResource(sshKey),
   anyResource(firstBoot),
-  anyResource(adminAccess),
+  remote(adminAccess),
   anyResource(poolDrain),
   anyResource(resizeGate),
   anyResource(memberWait),

@@ -9,6 +9,7 @@ import type { Origin } from "../../../toolchain/settings.ts";
 import { anyText, dependingOn, number } from "../../../validation/schema.ts";
 import { withoutArtifacts } from "../artifacts.ts";
 import { withClusterLease } from "../cluster-lease.ts";
+import { deleteUnlessGone } from "../gone-cluster.ts";
 import {
   type HostInputs,
   type HostRecord,
@@ -31,6 +32,7 @@ import {
   isHook,
   isRestoreFinished,
 } from "../diff-rules.ts";
+import { declaredCluster } from "./cluster-services.ts";
 
 export interface WorkerNodeInputs extends RestoreMarker {
   readonly cluster: Cluster;
@@ -137,9 +139,17 @@ export const workerNode: Resource<WorkerNodeInputs, WorkerNodeOutputs> = {
   },
   async delete(call, { inputs }) {
     const request = await removalOf(call, inputs, call.declared as WorkerNodeInputs | undefined);
-    const { operation, backend } = await withClusterLease(call, leaseTarget(request));
-    const left = await backend.bootstrap.removeWorker(operation, request);
-    for (const line of left) call.warn(line);
+    const remove = async (): Promise<void> => {
+      const { operation, backend } = await withClusterLease(call, leaseTarget(request));
+      for (const line of await backend.bootstrap.removeWorker(operation, request)) call.warn(line);
+    };
+    const deletion = {
+      cluster: inputs.cluster.name,
+      what: `node "${inputs.host.nodeName}"`,
+      byHand: `If the cluster still exists, run \`kubectl delete node ${inputs.host.nodeName}\``,
+    };
+    // A cluster that the program still declares is not gone. Only drain.force gives up the volumes of its workers.
+    await (declaredCluster(call, inputs.clusterId) ? remove() : deleteUnlessGone(call, deletion, remove));
   },
 };
 
@@ -187,11 +197,28 @@ async function removalOf(
 ): Promise<RemovalRequest> {
   const { drain: _drain, maxUnavailable: _most, ...node } = inputs;
   const leaving = pickDefined(successor ?? inputs, ["drain", "maxUnavailable"]);
-  const request = await requestOf(call, { ...node, ...leaving });
+  const request = await requestOf(call, { ...node, ...leaving, ...currentAccess(call, inputs, successor) });
   return {
     ...request,
     deletesMachine: ownsMachine(inputs.host),
     hasSuccessor: successor?.host.nodeName === inputs.host.nodeName,
+  };
+}
+
+/** A removal gets the inputs of an earlier run, whose credentials this run may have replaced. */
+function currentAccess(
+  call: Call,
+  { clusterId, host }: WorkerNodeInputs,
+  successor: WorkerNodeInputs | undefined,
+): Partial<WorkerNodeInputs> {
+  const cluster = declaredCluster(call, clusterId);
+  const next = successor?.host.connection;
+  const isSameHost = next?.address === host.connection.address && next.hostKey === host.connection.hostKey;
+  return {
+    ...(cluster && !call.operation.preview && pickDefined(cluster, ["kubeconfig", "controlPlane"])),
+    ...(isSameHost && {
+      host: { ...host, connection: { ...next, ...pickDefined(host.connection, ["pins"]) } },
+    }),
   };
 }
 

@@ -26,7 +26,10 @@ describe("the cleanup of a managed cluster's load balancers", () => {
     await cloudCleanup.delete(call, state);
 
     assert.equal(warnings.length, 1);
-    assert.match(warnings.join(), /load balancers of cluster "cloud" were not deleted/);
+    assert.match(
+      warnings.join(),
+      /"cloud" is unreachable, so keelson did not delete the cluster's load balancers/,
+    );
   });
 
   it("is stricter on cloud machines", async () => {

@@ -1,0 +1,123 @@
+import assert from "node:assert/strict";
+import { KeelsonError } from "../../../errors.ts";
+import { buildKubeconfig } from "../../../stacks/provider/managed-kubeconfig.ts";
+import type { ValueRecord } from "../../../stacks/provider/values.ts";
+import { Harness, type State } from "./support/harness.ts";
+import { services, worker } from "./support/inputs.ts";
+
+describe("an unreachable host or cluster", () => {
+  const outage = new KeelsonError("KEELSON_API_UNAVAILABLE", "Cannot reach the API server");
+  const cause = new AggregateError([new KeelsonError("KEELSON_HOST_AUTH_FAILED", "Cannot log in")]);
+  const rejection = new KeelsonError("KEELSON_API_UNAVAILABLE", "Cannot open the tunnel", { cause });
+  let harness: Harness;
+
+  beforeEach(async () => {
+    harness = await Harness.start();
+  });
+
+  afterEach(() => {
+    delete process.env["PULUMI_K8S_DELETE_UNREACHABLE"];
+    harness.stop();
+  });
+
+  function failWith(error: Error): void {
+    const fail = (): Promise<never> => Promise.reject(error);
+    Object.assign(harness.world.bootstrap, {
+      pendingWorker: fail,
+      applyWorker: fail,
+      removeWorker: fail,
+      pendingClusterServices: fail,
+      applyClusterServices: fail,
+    });
+  }
+
+  async function unread(type: string, inputs: ValueRecord): Promise<State> {
+    const state = { ...(await harness.create(type, inputs)), inputs };
+    failWith(outage);
+    return { ...(await harness.read(type, state)), inputs };
+  }
+
+  async function pendingAfterUpdate(type: string, state: State, inputs = state.inputs): Promise<string[]> {
+    const updated = await harness.update(type, state, inputs);
+    return (await harness.diff(type, { ...updated, inputs }, inputs)).properties;
+  }
+
+  it("stays pending if the program changes nothing, and fails a change", async () => {
+    const state = await unread("WorkerNode", worker());
+
+    assert.deepEqual(await pendingAfterUpdate("WorkerNode", state), ["unread"]);
+    await assert.rejects(harness.update("WorkerNode", state, worker({ labels: { a: "b" } })), /Cannot reach/);
+  });
+
+  it("fails the update, but not its preview, if clusters must be reachable", async () => {
+    const state = await unread("ClusterServices", services());
+    const strict = { ...services(), requireReachable: true };
+
+    assert.deepEqual(await pendingAfterUpdate("ClusterServices", state), ["unread"]);
+    await harness.update("ClusterServices", state, strict, true);
+    await assert.rejects(harness.update("ClusterServices", state, strict), /must be reachable/);
+  });
+
+  it("is repaired by the run that has new credentials", async () => {
+    const { applyWorker } = harness.world.bootstrap;
+    const state = await unread("WorkerNode", worker());
+    harness.world.changes.length = 0;
+    harness.world.bootstrap.applyWorker = applyWorker;
+    harness.world.bootstrap.pendingWorker = (_operation, { host }) =>
+      host.connection?.user === "ops"
+        ? Promise.resolve([{ host: "w1", what: "join" }])
+        : Promise.reject(rejection);
+
+    await assert.rejects(harness.update("WorkerNode", state, worker()), /Cannot open the tunnel/);
+    const renewed = worker({ connection: { address: "10.0.0.21", user: "ops" } });
+    assert.deepEqual(await pendingAfterUpdate("WorkerNode", state, renewed), []);
+    assert.ok(harness.world.changes.includes("w1: join"));
+  });
+
+  it("passes the preview of a change only if the run also changes sshFrom", async () => {
+    const behind = (sshFrom: string, tier: string): ValueRecord =>
+      worker({ labels: { tier }, connection: { address: "10.0.0.21", sshFrom } });
+    const state = await unread("WorkerNode", behind("203.0.113.7/32", "a"));
+
+    await harness.update("WorkerNode", state, behind("198.51.100.9/32", "b"), true);
+    await assert.rejects(
+      harness.update("WorkerNode", state, behind("203.0.113.7/32", "b"), true),
+      /Cannot reach/,
+    );
+  });
+
+  it("is not gone if it rejects the login, or if the program still declares it", async () => {
+    const cluster = await unread("ClusterServices", services());
+    const state = { id: "w1", inputs: worker(), outputs: {} };
+    process.env["PULUMI_K8S_DELETE_UNREACHABLE"] = "true";
+    await harness.delete("WorkerNode", state);
+
+    failWith(rejection);
+    await assert.rejects(harness.delete("WorkerNode", state), /KEELSON_HOST_AUTH_FAILED/);
+    failWith(outage);
+    await harness.check("ClusterServices", cluster.inputs);
+    await assert.rejects(harness.delete("WorkerNode", state), /Cannot reach/);
+  });
+
+  const api = { name: "hub", server: "https://127.0.0.1:1", authority: "" };
+  const kubeconfig = buildKubeconfig(api, { token: "the-admin-token" });
+  const hosted = { name: "team", hosted: { on: "hub", namespace: "team" } };
+  const deletions = {
+    AdminAccess: { inputs: api, outputs: { kubeconfig } },
+    HostedEndpoint: { inputs: { cluster: hosted, on: { clusterId: "hub-1", kubeconfig } }, outputs: {} },
+  };
+  for (const [type, state] of Object.entries(deletions)) {
+    it(`loses its ${type} only if the user declares it gone`, async function () {
+      this.timeout(60_000);
+      await assert.rejects(
+        harness.delete(type, { id: "it", ...state }),
+        /PULUMI_K8S_DELETE_UNREACHABLE=true/,
+      );
+
+      process.env["PULUMI_K8S_DELETE_UNREACHABLE"] = "true";
+      await harness.delete(type, { id: "it", ...state });
+
+      assert.match(harness.notes.join(), /"hub" is unreachable, so keelson did not delete .*kubectl delete/);
+    });
+  }
+});
