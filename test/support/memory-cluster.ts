@@ -12,10 +12,10 @@ interface Served {
   readonly namespaced: boolean;
 }
 
-type Groups = Readonly<Record<string, Readonly<Record<string, Served>>>>;
+/** Kinds by API group path and plural name. */
+export type Groups = Readonly<Record<string, Readonly<Record<string, Served>>>>;
 
-/** The built-in kinds, by API group path and plural name. */
-export const builtIn: Groups = {
+const builtIn: Groups = {
   "/api/v1": {
     configmaps: { kind: "ConfigMap", namespaced: true },
     secrets: { kind: "Secret", namespaced: true },
@@ -44,6 +44,11 @@ export class MemoryCluster {
   readonly objects = new Map<string, KubeObject>();
   #server: ApiServer | undefined;
   #version = 0;
+  readonly #kinds = { ...builtIn };
+
+  constructor(moreKinds: Groups = {}) {
+    for (const [path, kinds] of Object.entries(moreKinds)) this.#kinds[path] = { ...builtIn[path], ...kinds };
+  }
 
   static async start(): Promise<MemoryCluster> {
     const cluster = new MemoryCluster();
@@ -104,7 +109,7 @@ export class MemoryCluster {
   /** Responds to one request. */
   answer(request: RecordedRequest): Answer {
     const { method, path, query, body } = request;
-    const groups = this.#groups();
+    const groups = this.groups();
     const discovered = discover(groups, path);
     if (discovered !== undefined) return { body: discovered };
     const served =
@@ -120,8 +125,8 @@ export class MemoryCluster {
   }
 
   /** The built-in kinds, and those of its CRDs. */
-  #groups(): Groups {
-    const groups = { ...builtIn };
+  groups(): Groups {
+    const groups = { ...this.#kinds };
     for (const crd of this.objects.values()) {
       if (crd.kind !== "CustomResourceDefinition") continue;
       const path = `/apis/${text(crd, "spec.group")}/v1`;

@@ -7,13 +7,37 @@ import {
   type RecordedRequest,
   startApiServer,
 } from "./api-server.ts";
-import { builtIn, MemoryCluster, refusal } from "./memory-cluster.ts";
+import { type Groups, MemoryCluster, refusal } from "./memory-cluster.ts";
 
 /** A Deployment with this image never becomes ready. Any other is ready at once. */
 export const brokenImage = "registry.example/web:broken";
 
 /** Below the ephemeral range, so that no other test's server gets the port while a cluster is unreachable. */
 const port = 16443;
+
+const moreKinds: Groups = {
+  "/api/v1": {
+    events: { kind: "Event", namespaced: true },
+    nodes: { kind: "Node", namespaced: false },
+    persistentvolumes: { kind: "PersistentVolume", namespaced: false },
+    pods: { kind: "Pod", namespaced: true },
+  },
+  "/apis/apps/v1": { daemonsets: { kind: "DaemonSet", namespaced: true } },
+  "/apis/storage.k8s.io/v1": {
+    csidrivers: { kind: "CSIDriver", namespaced: false },
+    storageclasses: { kind: "StorageClass", namespaced: false },
+  },
+  "/apis/rbac.authorization.k8s.io/v1": {
+    clusterroles: { kind: "ClusterRole", namespaced: false },
+    clusterrolebindings: { kind: "ClusterRoleBinding", namespaced: false },
+    roles: { kind: "Role", namespaced: true },
+    rolebindings: { kind: "RoleBinding", namespaced: true },
+  },
+  "/apis/admissionregistration.k8s.io/v1": {
+    validatingadmissionpolicies: { kind: "ValidatingAdmissionPolicy", namespaced: false },
+    validatingadmissionpolicybindings: { kind: "ValidatingAdmissionPolicyBinding", namespaced: false },
+  },
+};
 
 /**
  * A MemoryCluster for the real Pulumi engine, on a loopback address of its own. It has kube-system, checks tokens, and
@@ -22,9 +46,11 @@ const port = 16443;
  */
 export class ServedCluster {
   readonly address: string;
+  /** Runs before each request is handled. */
+  onRequest: (request: RecordedRequest) => Promise<void> | void = () => undefined;
   /** Runs after a request has changed an object, and before the response. */
   onChange: () => Promise<void> | void = () => undefined;
-  readonly #memory = new MemoryCluster();
+  readonly #memory = new MemoryCluster(moreKinds);
   #server!: ApiServer;
   #token = randomUUID();
   #isReachable = true;
@@ -79,8 +105,9 @@ export class ServedCluster {
   }
 
   async #serve(request: RecordedRequest): Promise<Answer> {
+    await this.onRequest(request);
     const before = new Set(this.objects.values());
-    const answer = this.#reject(request) ?? discover(request) ?? this.#answer(request);
+    const answer = this.#reject(request) ?? discover(request, this.#memory.groups()) ?? this.#answer(request);
     if (before.symmetricDifference(new Set(this.objects.values())).size > 0) await this.onChange();
     return complete(request, answer);
   }
@@ -139,14 +166,13 @@ function statusOf({ kind, spec }: KubeObject): object {
   };
 }
 
-function discover({ path }: RecordedRequest): Answer | undefined {
+function discover({ path }: RecordedRequest, served: Groups): Answer | undefined {
   if (path === "/version") return { body: { major: "1", minor: "35", gitVersion: "v1.35.0" } };
   if (path === "/api") return { body: { kind: "APIVersions", versions: ["v1"] } };
   // An empty protobuf message is a document without schemas, so clients validate nothing.
   if (path === "/openapi/v2") return { body: "" };
-  if (/\/(events|pods)$/u.test(path)) return { body: { kind: "List", items: [] } };
   if (path !== "/apis") return undefined;
-  const groups = Object.keys(builtIn)
+  const groups = Object.keys(served)
     .filter((each) => each.startsWith("/apis/"))
     .map((each) => {
       const version = { groupVersion: groupVersionOf(each), version: "v1" };
@@ -165,8 +191,7 @@ function complete({ path }: RecordedRequest, answer: Answer): Answer {
     return { body: { apiVersion: groupVersionOf(path), metadata: { resourceVersion: "1" }, ...body } };
   if (!("resources" in body)) return answer;
   const verbs = ["create", "delete", "get", "list", "patch", "watch"];
-  const events = path === "/api/v1" ? [{ name: "events", kind: "Event", namespaced: true }] : [];
-  const resources = [...(body.resources as object[]), ...events].map((each) => ({ ...each, verbs }));
+  const resources = (body.resources as object[]).map((each) => ({ ...each, verbs }));
   return { body: { ...body, groupVersion: groupVersionOf(path), resources } };
 }
 
