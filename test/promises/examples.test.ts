@@ -39,7 +39,7 @@ for (const commit of commits) {
   });
 }
 
-describe("the cloud examples of a0f5108", () => {
+describe("the cloud examples", () => {
   const { all } = mockedClouds();
   const { env } = process;
   let store: string;
@@ -61,21 +61,23 @@ describe("the cloud examples of a0f5108", () => {
     pulumi.runtime.setAllConfig({});
   });
 
-  for (const cloud of ["hetzner", "openstack", "aws", "gcp", "azure", "eks", "gke", "aks"]) {
-    it(`declare their cluster and app: ${cloud}`, async () => {
-      pulumi.runtime.setAllConfig({
-        "project:sshFrom": "203.0.113.7/32",
-        "project:image": "ghcr.io/acme/web:1.4.2",
-      });
+  for (const commit of ["a0f5108", "155048ff"]) {
+    for (const cloud of ["hetzner", "openstack", "aws", "gcp", "azure", "eks", "gke", "aks"]) {
+      it(`of ${commit} declare their cluster and app: ${cloud}`, async () => {
+        pulumi.runtime.setAllConfig({
+          "project:sshFrom": "203.0.113.7/32",
+          "project:image": "ghcr.io/acme/web:1.4.2",
+        });
 
-      await import(`./a0f5108/examples/${cloud}.ts`);
+        await import(`./${commit}/examples/${cloud}.ts`);
 
-      await waitFor({
-        what: "the app",
-        deadlineMs: 30_000,
-        probe: () => Promise.resolve(all("Deployment")[0] ?? all("AppliedSet")[0]),
+        await waitFor({
+          what: "the app",
+          deadlineMs: 30_000,
+          probe: () => Promise.resolve(all("Deployment")[0] ?? all("AppliedSet")[0]),
+        });
       });
-    });
+    }
   }
 });
 

@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { readFleetArguments } from "../support/fleet-arguments.ts";
-import recorded from "./a0f5108/commands.json" with { type: "json" };
 import { commandLine, type Usage } from "./command-line.ts";
 
 /** What `keelson --help` said at that commit. */
@@ -27,19 +26,23 @@ describe("the command line of 4b63715", () => {
   }
 });
 
-describe("the command line of a0f5108", () => {
-  for (const [name, before] of Object.entries<Usage>(recorded)) {
-    it(`has ${name} with its arguments and options`, () => {
-      const now = commandLine()[name];
+for (const commit of ["a0f5108", "155048ff"]) {
+  const text = readFileSync(join(import.meta.dirname, commit, "commands.json"), "utf8");
 
-      assert.ok(now);
-      assert.ok(now.least <= before.least, "it needs more arguments");
-      assert.ok((now.most ?? Infinity) >= (before.most ?? Infinity), "it takes fewer arguments");
-      assert.deepEqual(without(before.options, now.options), []);
-      assert.deepEqual(without(now.mandatory, before.mandatory), []);
-    });
-  }
-});
+  describe(`the command line of ${commit}`, () => {
+    for (const [name, before] of Object.entries(JSON.parse(text) as Record<string, Usage>)) {
+      it(`has ${name} with its arguments and options`, () => {
+        const now = commandLine()[name];
+
+        assert.ok(now);
+        assert.ok(now.least <= before.least, "it needs more arguments");
+        assert.ok((now.most ?? Infinity) >= (before.most ?? Infinity), "it takes fewer arguments");
+        assert.deepEqual(without(before.options, now.options), []);
+        assert.deepEqual(without(now.mandatory, before.mandatory), []);
+      });
+    }
+  });
+}
 
 function without(all: readonly string[], others: readonly string[]): readonly string[] {
   return all.filter((each) => !others.includes(each));

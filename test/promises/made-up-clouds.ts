@@ -1,3 +1,4 @@
+import { kubeClient } from "../../kube/client.ts";
 import type { Harness } from "../stacks/provider/support/harness.ts";
 import { startApiServer } from "../support/api-server.ts";
 import { FakeRunner } from "../support/fake-runner.ts";
@@ -19,6 +20,8 @@ export interface MadeUpClouds {
   /** Points a recorded text at the running API server. */
   readonly toLive: (text: string) => string;
   readonly toRecorded: (text: string) => string;
+  /** Lets the provider's delivery reach the managed cluster's API. */
+  readonly attach: (harness: Harness) => void;
   readonly stop: () => Promise<void>;
 }
 
@@ -44,6 +47,12 @@ export async function startClouds(): Promise<MadeUpClouds> {
     outputsOf,
     toLive: (text) => text.replaceAll(recorded.server, server).replaceAll(recorded.authority, authority),
     toRecorded: (text) => text.replaceAll(server, recorded.server).replaceAll(authority, recorded.authority),
+    attach: ({ world: { delivery } }) => {
+      const others = delivery.connect;
+      const connect: typeof others = (kubeconfig, ...rest) =>
+        kubeconfig.includes(server) ? kubeClient({ kubeconfig }) : others(kubeconfig, ...rest);
+      Object.assign(delivery, { connect });
+    },
     stop: api.stop,
   };
 }

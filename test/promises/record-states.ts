@@ -9,7 +9,9 @@ import { parseFacts } from "../../bootstrap/facts/parse.ts";
 import { newKeyPair } from "../../remote/new-key.ts";
 import { reveal, Secret, type Value, toWire } from "../../stacks/provider/values.ts";
 import { Harness } from "../stacks/provider/support/harness.ts";
+import { kubeconfigFor } from "../support/api-server.ts";
 import { bootMachines, startClouds } from "./made-up-clouds.ts";
+import { replaceHosting } from "./made-up-hosting.ts";
 import { programOf, runProgram } from "./recording-engine.ts";
 
 const [commit = ""] = process.argv.slice(2);
@@ -19,14 +21,16 @@ const clouds = await startClouds();
 const store = mkdtempSync(join(tmpdir(), "keelson-store-"));
 const harness = await Harness.start();
 bootMachines(harness);
+clouds.attach(harness);
+replaceHosting();
 const host = readFileSync(new URL("../golden/hosts/debian-12.facts", import.meta.url), "utf8");
 const facts = parseFacts(host.replace(/^=== /gm, "\u001e"), 0);
 harness.world.bootstrap.inspectHosts = (_operation, { hosts }) =>
   Promise.resolve(Object.fromEntries(hosts.map(({ name }) => [name, facts])));
 const { bootstrap } = harness.world;
 const applyControlPlane = bootstrap.applyControlPlane.bind(bootstrap);
-const cluster = { name: "edge", cluster: { server: "https://127.0.0.1:7443" } };
-const kubeconfig = JSON.stringify({ apiVersion: "v1", kind: "Config", clusters: [cluster] });
+const { ca } = await harness.world.createIdentity("edge");
+const kubeconfig = kubeconfigFor("https://127.0.0.1:7443", ca.certificate, "made-up token");
 bootstrap.applyControlPlane = async (...request) => ({
   ...(await applyControlPlane(...request)),
   kubeconfig,
@@ -55,13 +59,19 @@ const wire = states.map((state) => ({
   inputs: toWire(state.inputs),
   outputs: toWire(state.outputs),
 }));
-const text = clouds.toRecorded(JSON.stringify(wire, undefined, 1));
+const text = clouds.toRecorded(JSON.stringify(wire, withoutRecoveryKeys, 1));
 writeFileSync(file, `${text.replaceAll(store, "/srv/releases")}\n`);
 harness.stop();
 await clouds.stop();
 rmSync(store, { recursive: true });
 process.stdout.write(`${states.length} states in ${file}\n`);
 process.exit(0);
+
+/** The provider generates real recovery keys even for a made-up identity. */
+function withoutRecoveryKeys(name: string, value: unknown): unknown {
+  if (name !== "recovery") return value;
+  return { envelope: btoa("made-up envelope"), key: "made-up recovery key", snapshotKey: "0f".repeat(32) };
+}
 
 function madeUpKey(name: string): Value {
   const body = Buffer.from(`made-up key of ${name}`).toString("base64");

@@ -5,7 +5,7 @@ import { fromStruct } from "../../stacks/provider/wire.ts";
 import type { MadeUpClouds } from "./made-up-clouds.ts";
 
 /** The commits whose promises are kept, each in a folder of its name. */
-export const commits = readdirSync(import.meta.dirname).filter((name) => /^[0-9a-f]{7}$/.test(name));
+export const commits = readdirSync(import.meta.dirname).filter((name) => /^[0-9a-f]{7,8}$/.test(name));
 
 /** A commit's program, which has a resource of every kind; its argument is the release store. */
 export async function programOf(commit: string): Promise<(store: string) => unknown> {

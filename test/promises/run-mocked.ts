@@ -3,7 +3,7 @@ import { pathToFileURL } from "node:url";
 import * as pulumi from "@pulumi/pulumi";
 import { mockEngine } from "../support/mocked-engine.ts";
 
-const engine = await mockEngine();
+const engine = await mockEngine({ remembered: { "keelson:index:LocalMachine": { address: "192.0.2.11" } } });
 await import(pathToFileURL(process.argv[2] ?? "").href);
 await pulumi.runtime.disconnect();
 engine.close();

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import type { ModuleHooks } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { reveal, fromWire, type Value, type ValueRecord, type Wire } from "../../stacks/provider/values.ts";
@@ -9,27 +10,37 @@ import { fakePool } from "../support/fake-runner.ts";
 import { SimulatedHost } from "../support/simulated-host.ts";
 import { Harness } from "../stacks/provider/support/harness.ts";
 import { bootMachines, type MadeUpClouds, startClouds } from "./made-up-clouds.ts";
+import { replaceHosting } from "./made-up-hosting.ts";
 import { commits, labelOf, programOf, type Recorded, runProgram } from "./recording-engine.ts";
 
 const host = readFileSync(new URL("../golden/hosts/debian-12.facts", import.meta.url), "utf8");
 const debian = host.replace(/^=== /gm, "\u001e");
+
+/** Resource types that an existing stack may gain. Creating them changes neither hosts nor apps. */
+const addedLater: ReadonlySet<string> = new Set(["CloudCleanup", "CloudCleanupGuard"]);
 
 for (const commit of commits) {
   describe(`a stack that ${commit} made`, () => {
     let states = readStates(commit);
     let harness: Harness;
     let clouds: MadeUpClouds;
+    let hosting: ModuleHooks;
 
     before(async () => {
+      hosting = replaceHosting();
       clouds = await startClouds();
       states = readStates(commit, clouds.toLive);
     });
 
-    after(() => clouds.stop());
+    after(async () => {
+      hosting.deregister();
+      await clouds.stop();
+    });
 
     beforeEach(async () => {
       harness = await Harness.start();
       bootMachines(harness);
+      clouds.attach(harness);
       harness.world.createIdentity = () => Promise.reject(new Error("the identity must be the state's"));
     });
 
@@ -68,17 +79,15 @@ for (const commit of commits) {
       const store = mkdtempSync(join(tmpdir(), "keelson-store-"));
       const known = new Map(states.map((state) => [labelOf(state), state]));
       const declare = await programOf(commit);
-      const wanted = await runProgram(
+      const declared = await runProgram(
         () => declare(`file://${store}`),
-        (resource) => {
-          const before = known.get(labelOf(resource));
-          assert.ok(before, `${labelOf(resource)} is new`);
-          return Promise.resolve({ ...before, inputs: resource.inputs });
-        },
+        (resource) =>
+          Promise.resolve({ id: "new", outputs: {}, ...known.get(labelOf(resource)), ...resource }),
         clouds,
       );
       rmSync(store, { recursive: true });
 
+      const wanted = declared.filter((each) => known.has(labelOf(each)) || !addedLater.has(each.type));
       assert.deepEqual(wanted.map(labelOf), states.map(labelOf));
       assert.deepEqual(
         wanted.filter(isMachine).map(withoutKeepDisk),

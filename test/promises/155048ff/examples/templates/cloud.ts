@@ -1,0 +1,36 @@
+import { Config } from "@pulumi/pulumi";
+import { hetzner } from "keelson/clouds/hetzner";
+import { Route } from "keelson/constructs";
+import { CloudCluster, Workload } from "keelson/stacks";
+import { shop } from "./shop.ts";
+
+const config = new Config();
+// By default, the firewall allows SSH only from the machine that runs Pulumi. For a team or a pipeline, list the
+// ranges:
+// pulumi config set sshFrom 203.0.113.0/24,198.51.100.7/32
+const sshFrom = config.get("sshFrom")?.split(",");
+const servers = { size: config.get("size") ?? "cx23", ...(sshFrom && { sshFrom }) };
+const workers = { count: config.getNumber("workers") ?? 2, maxSurge: 1, loadBalancer: true };
+
+const edge = new CloudCluster("edge", {
+  // Encrypts Secrets and writes an audit log. To check the result, run: npx keelson doctor --cis
+  hardening: "cis",
+  controlPlane: { hosts: hetzner(servers) },
+  pools: { general: { hosts: hetzner({ ...servers, ...workers }) } },
+  // For certificates from Let's Encrypt, set certificates: { acme: { email: "ops@example.com" } }.
+  platform: { gateway: true, certificates: true, engine: "set", wait: true },
+});
+
+const host = config.get("host") ?? "shop.example.com";
+new Workload("shop", {
+  clusters: [edge],
+  engine: "set",
+  set: { wait: true },
+  app: (chart) => {
+    shop(chart);
+    new Route(chart, "front", { host, tls: true, to: { name: "web", namespace: "shop", port: 80 } });
+  },
+});
+
+// Point the DNS record of the host here. Until then, test with: curl -k --resolve HOST:443:ADDRESS https://HOST/
+export const { gatewayAddress } = edge;

@@ -1,0 +1,32 @@
+import assert from "node:assert/strict";
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
+import { gunzipSync } from "node:zlib";
+import { Layout, type Manifest } from "../../toolchain/air-gap/layout.ts";
+import { Bundles } from "../../toolchain/bundle/bundles.ts";
+import { sampleImage } from "../support/air-gap/sample-bundle.ts";
+import { useFileTrees } from "../support/file-tree.ts";
+import recorded from "./155048ff/bundle.json" with { type: "json" };
+
+describe("an air-gap bundle that 155048ff created", () => {
+  const tree = useFileTrees();
+
+  it("is verified, and supplies a host with binaries and app images", async () => {
+    const { kubernetes, ...trust } = recorded;
+    const packed = await readFile(join(import.meta.dirname, "155048ff/bundle.tar.gz"));
+    const file = join(tree({ "edge.tar": gunzipSync(packed) }), "edge.tar");
+
+    const bundle = await new Bundles({ cache: tree({}), sources: ["cache"], env: {} }).get(kubernetes, {
+      cluster: { name: "edge", artifacts: { bundle: { file, ...trust } } },
+      host: { arch: "amd64", role: "worker", installedOrigin: () => Promise.resolve(undefined) },
+    });
+    const files = await bundle.prepare!(bundle.files);
+
+    const pathOf = (name: string): string =>
+      join(bundle.directory, files.find((each) => each.name === name)!.path);
+    assert.equal(await readFile(pathOf("kubelet"), "utf8"), "kubelet for amd64");
+    const index = await (await Layout.open(pathOf(sampleImage))).file("index.json");
+    const [image] = (JSON.parse(index.toString()) as Manifest).manifests!;
+    assert.equal(image?.annotations?.["io.containerd.image.name"], sampleImage);
+  });
+});
