@@ -1,10 +1,13 @@
 import assert from "node:assert/strict";
+import { once } from "node:events";
+import { type AddressInfo, connect, createServer } from "node:net";
 import type { EksClusterArgs, EksPool } from "../../stacks/clouds/eks/index.ts";
 import { type ApiServer, startApiServer } from "../support/api-server.ts";
 import { CloudStack } from "../support/clouds/cloud-stack.ts";
 import { EksService } from "../support/clouds/eks-service.ts";
 import { type CommandResult, succeed } from "../support/command.ts";
 import { describeLong } from "../support/long.ts";
+import { startRealApiServer } from "../support/real-api-server.ts";
 
 const zones = ["eu-central-1a", "eu-central-1b"];
 
@@ -123,6 +126,72 @@ describeLong("an autoscaled EKS pool, with the real engine and a fake AWS plugin
 
     for (const type of ["eks/cluster:Cluster", "eks/nodeGroup:NodeGroup"])
       assert.ok(atDeletion?.includes(type), type);
+    assert.deepEqual([...eks.made.keys()], []);
+  });
+});
+
+describeLong("an EKS cluster whose user gets another address, with a real API server", () => {
+  let server: Awaited<ReturnType<typeof startRealApiServer>>;
+  let eks: EksService;
+  let stack: CloudStack;
+  let mine = "203.0.113.7/32";
+  const firewall = createServer((socket) => {
+    if (!JSON.stringify([...eks.made.values()]).includes(mine)) return void socket.resetAndDestroy();
+    const api = connect(Number(new URL(server.access.url).port), "127.0.0.1");
+    api.on("error", () => socket.destroy());
+    socket.on("error", () => api.destroy());
+    socket.pipe(api).pipe(socket);
+  });
+
+  before(async () => {
+    server = await startRealApiServer({ flags: ["--advertise-address=127.0.0.1", "--endpoint-reconciler-type=none"] });
+    const { certificate, token } = server.access;
+    await once(firewall.listen(0, "127.0.0.1"), "listening");
+    const endpoint = `https://127.0.0.1:${(firewall.address() as AddressInfo).port}`;
+    eks = new EksService({ endpoint, certificateAuthority: { data: btoa(certificate) } });
+    eks.tokens.sign = () => Promise.resolve(token);
+    // No controller runs that would fill in the token.
+    const metadata = { name: "keelson-admin", annotations: { "kubernetes.io/service-account.name": "keelson-admin" } };
+    const body = { metadata, type: "kubernetes.io/service-account-token", stringData: { token } };
+    await server.client.request({ method: "POST", path: "/api/v1/namespaces/kube-system/secrets", body });
+    stack = await CloudStack.open("test/e2e/programs/eks-access", await eks.start());
+    await stack.up("-c", `apiFrom=${mine}`, "-c", "version=1", "-c", "keelson:defaults=recommended");
+    mine = "198.51.100.9/32";
+  });
+
+  after(async () => {
+    delete process.env["PULUMI_K8S_DELETE_UNREACHABLE"];
+    firewall.close();
+    await eks.stop();
+    await server.stop();
+    await stack.forget();
+  });
+
+  it("fails an update, and names apiFrom", async () => {
+    const { exitCode, output } = await stack.pulumi("up", "--yes", "--skip-preview");
+
+    assert.notEqual(exitCode, 0, output);
+    assert.match(output, /error: .*apiFrom/);
+  });
+
+  it("releases with both engines in the run that corrects apiFrom", async () => {
+    succeed(await stack.pulumi("up", "--yes", "-c", `apiFrom=${mine}`, "-c", "version=2"));
+
+    for (const engine of ["set", "objects"]) {
+      const live = await server.client.request({ path: `/api/v1/namespaces/${engine}/configmaps/app` });
+      assert.partialDeepStrictEqual(live, { data: { version: "2" } }, engine);
+    }
+  });
+
+  it("is destroyed without its API only if the user declares it gone", async () => {
+    mine = "192.0.2.1/32";
+    const refused = await stack.pulumi("destroy", "--yes", "--skip-preview");
+    assert.notEqual(refused.exitCode, 0, refused.output);
+    assert.match(refused.output, /PULUMI_K8S_DELETE_UNREACHABLE/);
+
+    process.env["PULUMI_K8S_DELETE_UNREACHABLE"] = "true";
+    succeed(await stack.pulumi("destroy", "--yes", "--skip-preview"));
+
     assert.deepEqual([...eks.made.keys()], []);
   });
 });

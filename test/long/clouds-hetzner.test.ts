@@ -45,6 +45,16 @@ describeLong("a cluster on servers of Hetzner Cloud", function () {
     });
   });
 
+  it("names sshFrom when it locks this computer out, and changes a label in the run that corrects it", async () => {
+    await stack.up("--config", "sshFrom=203.0.113.7/32");
+    assert.match((await stack.up()).output, /warning: .*check that sshFrom includes/);
+
+    succeed(await stack.pulumi("up", "--yes", "--config", "sshFrom=10.128.0.0/10", "--config", "tier=web"));
+
+    assert.deepEqual(await nodes("--selector tier=web"), ["general-1 Ready"]);
+    succeed(await stack.pulumi("preview", "--expect-no-changes"));
+  });
+
   it("scales to three workers, then to two of another size, while the app keeps responding", async () => {
     await stack.set({ workers: 3 });
     await stack.up();
@@ -87,8 +97,8 @@ describeLong("a cluster on servers of Hetzner Cloud", function () {
     assert.deepEqual(api.list(), []);
   });
 
-  async function nodes(): Promise<readonly string[]> {
-    const command = "kubectl --kubeconfig /etc/kubernetes/admin.conf get nodes --no-headers";
+  async function nodes(flags = ""): Promise<readonly string[]> {
+    const command = `kubectl --kubeconfig /etc/kubernetes/admin.conf get nodes --no-headers ${flags}`;
     const lines = (await machines.run(String(api.server("edge-cp1").id), command)).trim().split("\n");
     return lines.map((line) =>
       line

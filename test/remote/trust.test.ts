@@ -137,6 +137,27 @@ describe("the key of an SSH host", () => {
     assert.ok((await later.pinsOf(settings)).endsWith(` ${impostor.publicKey}`));
   });
 
+  it("is pinned and forgotten only in memory by a pool that defers pins, until it saves them", async () => {
+    const folder = await mkdtemp(join(tmpdir(), "keelson-ssh-"));
+    hosts.atEnd(() => rm(folder, { recursive: true }));
+    const host = await hosts.server();
+    const settings = hosts.login(host.port);
+    const knownHosts = join(folder, "known_hosts");
+    await hosts.pool({ knownHosts }).get("box", settings).run("true");
+    const before = await readFile(knownHosts, "utf8");
+    await host.stop();
+    const reinstalled = makeKey();
+    await hosts.server({ port: host.port, hostKeys: [reinstalled.privateKey] });
+
+    const pool = hosts.pool({ knownHosts, defersPins: true });
+    await pool.forgetPins(settings);
+    await pool.get("box", settings).run("true");
+
+    assert.equal(await readFile(knownHosts, "utf8"), before);
+    await pool.savePins();
+    assert.equal(await readFile(knownHosts, "utf8"), `[127.0.0.1]:${host.port} ${reinstalled.publicKey}\n`);
+  });
+
   it("may be one of several", async () => {
     const host = makeKey();
     const { port } = await hosts.server({ hostKeys: [host.privateKey] });

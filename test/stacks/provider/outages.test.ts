@@ -107,8 +107,7 @@ describe("an unreachable host or cluster", () => {
     HostedEndpoint: { inputs: { cluster: hosted, on: { clusterId: "hub-1", kubeconfig } }, outputs: {} },
   };
   for (const [type, state] of Object.entries(deletions)) {
-    it(`loses its ${type} only if the user declares it gone`, async function () {
-      this.timeout(60_000);
+    it(`loses its ${type} only if the user declares it gone`, async () => {
       await assert.rejects(
         harness.delete(type, { id: "it", ...state }),
         /PULUMI_K8S_DELETE_UNREACHABLE=true/,

@@ -6,12 +6,14 @@ import { BareMetalCluster, Workload } from "../../../../stacks/index.ts";
 const config = new pulumi.Config();
 const servers = { size: "cx23", sshFrom: config.require("sshFrom").split(",") };
 const workers = { size: config.get("size") ?? servers.size, count: config.getNumber("workers") ?? 1 };
+const tier = config.get("tier");
+const labels = tier === undefined ? {} : { tier };
 const loadBalancer = { ports: { 80: 30080 } };
 
 const edge = new BareMetalCluster("edge", {
   controlPlane: { hosts: hetzner(servers) },
   extraImages: ["demo"],
-  pools: { general: { hosts: hetzner({ ...servers, ...workers, loadBalancer, surge: true }) } },
+  pools: { general: { labels, hosts: hetzner({ ...servers, ...workers, loadBalancer, surge: true }) } },
 });
 
 new Workload("shop", {

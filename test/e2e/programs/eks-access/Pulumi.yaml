@@ -1,0 +1,11 @@
+name: eks-access
+runtime:
+  name: nodejs
+  options:
+    typescript: false
+    nodeargs: --conditions=keelson-source
+main: index.ts
+plugins:
+  providers:
+    - name: keelson
+      path: ../../../support/provider/bin
