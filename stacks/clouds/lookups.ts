@@ -1,5 +1,4 @@
 import { KeelsonError } from "../../errors.ts";
-import { asRunError } from "../pulumi-internals/run-error.ts";
 import type { CloudDiagnostics } from "./diagnostics.ts";
 
 /** A lookup in a cloud that a program cannot do without. */
@@ -25,8 +24,6 @@ export function explained<Found>(
     const reason = (cause as Error).message.replace(/^invocation of \S+ returned an error: /, "").trim();
     const isLogin = cloud.errors.credentials?.test(reason) === true;
     const options = { fix: isLogin ? cloud.login : fix, cause };
-    return asRunError(
-      new KeelsonError("KEELSON_CLOUD_REFUSED", `Cannot look up ${what}: ${reason}`, options),
-    );
+    throw new KeelsonError("KEELSON_CLOUD_REFUSED", `Cannot look up ${what}: ${reason}`, options);
   });
 }

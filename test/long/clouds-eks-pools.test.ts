@@ -144,14 +144,19 @@ describeLong("an EKS cluster whose user gets another address, with a real API se
   });
 
   before(async () => {
-    server = await startRealApiServer({ flags: ["--advertise-address=127.0.0.1", "--endpoint-reconciler-type=none"] });
+    server = await startRealApiServer({
+      flags: ["--advertise-address=127.0.0.1", "--endpoint-reconciler-type=none"],
+    });
     const { certificate, token } = server.access;
     await once(firewall.listen(0, "127.0.0.1"), "listening");
     const endpoint = `https://127.0.0.1:${(firewall.address() as AddressInfo).port}`;
     eks = new EksService({ endpoint, certificateAuthority: { data: btoa(certificate) } });
     eks.tokens.sign = () => Promise.resolve(token);
     // No controller runs that would fill in the token.
-    const metadata = { name: "keelson-admin", annotations: { "kubernetes.io/service-account.name": "keelson-admin" } };
+    const metadata = {
+      name: "keelson-admin",
+      annotations: { "kubernetes.io/service-account.name": "keelson-admin" },
+    };
     const body = { metadata, type: "kubernetes.io/service-account-token", stringData: { token } };
     await server.client.request({ method: "POST", path: "/api/v1/namespaces/kube-system/secrets", body });
     stack = await CloudStack.open("test/e2e/programs/eks-access", await eks.start());

@@ -5,7 +5,6 @@ import { NetworkSubnet } from "@pulumi/hcloud/networkSubnet.js";
 import * as pulumi from "@pulumi/pulumi";
 import { nthAddress, overlaps, parseCidr } from "../../../clusters/cidr.ts";
 import { KeelsonError } from "../../../errors.ts";
-import { asRunError } from "../../pulumi-internals/run-error.ts";
 import type { CloudGroup } from "../cloud-machines.ts";
 import { oncePerCluster, type Owner, tagsOf } from "../common.ts";
 import { explained } from "../lookups.ts";
@@ -86,7 +85,7 @@ async function checkRange({ cluster, parent, network: { cidr } }: CloudGroup, id
   const [stated, actual] = [parseCidr(cidr), parseCidr(ipRange)];
   if (!stated || !actual || overlaps(stated, actual)) return;
   const message = `Cannot declare cluster "${cluster}" with network.cidr "${cidr}": the network "${id}" has the range "${ipRange}"`;
-  asRunError(new KeelsonError("KEELSON_INVALID_INPUT", message, { fix: `Set network.cidr to "${ipRange}"` }));
+  throw new KeelsonError("KEELSON_INVALID_INPUT", message, { fix: `Set network.cidr to "${ipRange}"` });
 }
 
 const natRoute = oncePerCluster((group: CloudGroup) => {

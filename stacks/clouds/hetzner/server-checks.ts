@@ -2,7 +2,6 @@ import { getServers, type GetServersResult } from "@pulumi/hcloud/getServers.js"
 import { getServerType, type GetServerTypeResult } from "@pulumi/hcloud/getServerType.js";
 import * as pulumi from "@pulumi/pulumi";
 import { KeelsonError } from "../../../errors.ts";
-import { asRunError } from "../../pulumi-internals/run-error.ts";
 import { explained } from "../lookups.ts";
 import { diagnostics } from "./doctor.ts";
 
@@ -65,7 +64,7 @@ export async function checkedControlPlaneType(
   if (resized.length === 0) return await checkedType(servers, size);
   const reject = (why: string, fix: string): never => {
     const message = `Cannot resize the control plane of cluster "${cluster}" to "${size}": ${why}`;
-    return asRunError(new KeelsonError("KEELSON_INVALID_INPUT", message, { fix }));
+    throw new KeelsonError("KEELSON_INVALID_INPUT", message, { fix });
   };
   const type = await lookUpType(servers, size);
   for (const { name, primaryDiskSize, location } of resized) {

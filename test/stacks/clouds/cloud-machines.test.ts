@@ -75,6 +75,20 @@ describe("machines of clouds", () => {
   }
 
   for (const [cloud, { of, machine, firewall, image, worker }] of Object.entries(clouds)) {
+    it(`of ${cloud} change only after the firewalls that keelson connects through`, async () => {
+      await declare(of({ count: 3, bastion: true }), of({}));
+
+      const rules = all(firewall).filter(({ name }) => /controlPlane|bastion/i.test(name));
+      assert.ok(rules.length >= 2);
+      for (const { name, dependsOnUrns } of [all("ResizeGate")[0]!, all(machine).at(-1)!]) {
+        for (const rule of rules)
+          assert.ok(
+            dependsOnUrns.some((urn) => urn.endsWith(`${rule.type}::${rule.name}`)),
+            `${name} after ${rule.name}`,
+          );
+      }
+    });
+
     it(`of ${cloud} are tagged, have secret user data, and are reached from the given ranges at public addresses`, async () => {
       const cluster = await declare(of({ apiFrom: ["192.0.2.0/24"] }), of({ openPorts: [30080] }));
 

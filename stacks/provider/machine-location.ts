@@ -1,0 +1,42 @@
+import { hostname } from "node:os";
+import { KeelsonError } from "../../errors.ts";
+import type { MachineDriver, RecordedMachine } from "../../machines/driver.ts";
+import { deletesUnreachable } from "./consent.ts";
+import type { Call, Prior } from "./resource.ts";
+
+/** Where a local machine has its records and its disk. Missing in older states. */
+export interface MachineLocation {
+  readonly computer: string;
+  readonly folder?: string;
+}
+
+/** The location of a driver's machines. */
+export function locationOf({ folder }: MachineDriver): MachineLocation {
+  return { computer: hostname(), ...(folder !== undefined && { folder }) };
+}
+
+/**
+ * The driver that manages a recorded machine, whichever home folder this run has. Undefined if the machine is gone.
+ *
+ * @throws KeelsonError KEELSON_HOST_UNREACHABLE if it is on another computer
+ */
+export async function driverOf(
+  { backend, warn }: Call,
+  { id: name, outputs }: Prior<unknown, MachineLocation & Omit<RecordedMachine, "name">>,
+): Promise<MachineDriver | undefined> {
+  const own = backend.machines();
+  const found = await own.locate?.({ ...outputs, name });
+  if (found !== undefined) return found;
+  const { computer = hostname(), folder = own.folder } = outputs;
+  // An interrupted run may have left a part of it. In any other folder, its name belongs to another stack's machine.
+  if (computer === hostname()) return folder === own.folder ? own : undefined;
+  if (!deletesUnreachable()) {
+    throw new KeelsonError(
+      "KEELSON_HOST_UNREACHABLE",
+      `Cannot manage local machine "${name}": it is on computer "${computer}"`,
+      { fix: "Run the command there. If the machine is gone, set PULUMI_K8S_DELETE_UNREACHABLE=true" },
+    );
+  }
+  warn(`Local machine "${name}" was not deleted, and may still be running on computer "${computer}"`);
+  return undefined;
+}
