@@ -92,7 +92,11 @@ describe("machines of Hetzner Cloud", () => {
 
     for (const [what, type, message] of [
       ["with a smaller disk", { disk: 40 }, /40 GB, server "edge-cp1-1a2b3c4" has 80 GB/],
-      ["that does not exist", new Error("not found"), /Cannot look up the size "cx23".*\nSet size to/],
+      [
+        "that does not exist",
+        new Error("not found"),
+        { message: /Cannot look up the size "cx23"/, fix: /^Set size to/ },
+      ],
       ["that is sold out", { locations: [{ name: "fsn1", available: false }] }, /not available in "fsn1"/],
     ] as const) {
       it(`are not powered off for a type ${what}`, () => assert.rejects(check("cx23", type), message));
