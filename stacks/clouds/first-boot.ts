@@ -1,5 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { BareMetalHost } from "../components/bare-metal-args.ts";
+import type { EtcdMachines } from "../provider/etcd-machines.ts";
 import type { ConnectionArgs } from "../sdk/resources.ts";
 import type { IngressRule } from "./ingress-rules.ts";
 import { FirstBoot, type SshKey } from "./resources.ts";
@@ -55,6 +56,8 @@ interface BootSettings {
   readonly ingressRules: readonly IngressRule[];
   /** Set for a machine that is resized in place. */
   readonly size: string | undefined;
+  /** Set for a control plane machine. */
+  readonly etcd?: EtcdMachines | undefined;
   /** A bastion that has a `machine` is in the private network. The program's own one may be outside. */
   readonly bastion:
     | { readonly connection: ConnectionArgs; readonly machine: CloudMachine | undefined }
@@ -65,7 +68,7 @@ interface BootSettings {
 export function bootedHost(
   name: string,
   { id, privateAddress, publicAddress = privateAddress }: CloudMachine,
-  { keys, ingressRules, size, bastion }: BootSettings,
+  { keys, ingressRules, size, bastion, etcd }: BootSettings,
   options: pulumi.CustomResourceOptions,
 ): BareMetalHost {
   const sshFrom = pulumi.all(ingressRules.find(({ port }) => port === 22)?.from ?? []);
@@ -80,8 +83,9 @@ export function bootedHost(
   const address = bastion?.machine === undefined ? publicAddress : privateAddress;
   const boot = new FirstBoot(
     name,
-    { machine: id, connection: { ...ssh, address }, privateAddress, size },
-    options,
+    { machine: id, connection: { ...ssh, address }, privateAddress, size, etcd },
+    // The provider then sees only the deletions that replace the machine.
+    { ...options, ...(etcd && { deletedWith: keys.host }) },
   );
   return { address: boot.address, nodeAddress: privateAddress, publicAddress, generation: id, ssh };
 }

@@ -9,6 +9,7 @@ import { firewallsBefore } from "./firewall-order.ts";
 import { bootedHost, type CloudMachine } from "./first-boot.ts";
 import { groupBalancer } from "./members.ts";
 import type { CloudNetworkArgs } from "./network.ts";
+import { refuseReplacedMembers } from "./replaced-members.ts";
 import { ResizeGate, SshKey } from "./resources.ts";
 import { declareSuccessorKey, successionsOf } from "./successions.ts";
 
@@ -47,6 +48,7 @@ export function declareHosts(
   const hosts = slots.map(({ host }) => host);
   const successions = maxSurge === undefined ? [] : successionsOf(group, hosts, maxSurge);
   const firewalls = firewallsBefore(group, factory);
+  const etcd = isControlPlane ? { cluster, count: kinds.length } : undefined;
   let previous = firewalls;
   const made = slots.map(({ kind: { size, arch, isArm, image, facts }, host, zone }, index) => {
     const name = `${cluster}-${host}`;
@@ -71,7 +73,13 @@ export function declareHosts(
         : firewalls;
     const machine = factory.machine({ name, index, zone, size, arch, image, keys, after });
     previous = [machine.resource];
-    const boot = { keys, ingressRules: group.ingressRules, size: isControlPlane ? size : undefined, bastion };
+    const boot = {
+      keys,
+      etcd,
+      ingressRules: group.ingressRules,
+      size: isControlPlane ? size : undefined,
+      bastion,
+    };
     const cloud = {
       providerId: pulumi
         .output(setsProviderId)
@@ -93,6 +101,7 @@ export function declareHosts(
       booted,
     };
   });
+  if (isControlPlane) void refuseReplacedMembers(cluster, made);
   if (factory.balancer) group.balancers[group.name] = groupBalancer(group, factory.balancer, made);
   return Object.fromEntries(made.map(({ host, booted }) => [host, booted]));
 }

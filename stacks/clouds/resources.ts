@@ -1,4 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
+import type { EtcdMachines } from "../provider/etcd-machines.ts";
 import type { ResizeGateInputs } from "../provider/resources/resize-gate.ts";
 import { usesRecommendedDefaults } from "../sdk/project-settings.ts";
 import {
@@ -41,6 +42,8 @@ export interface FirstBootArgs {
   readonly privateAddress: pulumi.Input<string>;
   /** The size of a control plane host, which reboots when it is resized. */
   readonly size?: string | undefined;
+  /** Set for a control plane host. */
+  readonly etcd?: EtcdMachines | undefined;
 }
 
 /** Waits until a new machine has booted and accepts SSH logins with its key. */

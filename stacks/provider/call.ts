@@ -10,6 +10,7 @@ import { type ArtifactProgress, Deadline } from "./deadline.ts";
 import { describeFailure } from "./failure.ts";
 import { type EngineLog, listIntents, ResourceRow } from "./progress.ts";
 import type { Call, CallMode, Prior } from "./resource.ts";
+import type { StackView } from "./stack-view.ts";
 import { isPublicPem, plainTexts, reveal, secretTexts, type Value } from "./values.ts";
 import type { ProviderBackend } from "./backend.ts";
 
@@ -44,6 +45,7 @@ export interface ProviderContext {
   readonly warnings: Set<string>;
   readonly artifactProgress: ArtifactProgress;
   readonly currentAccess: CurrentAccess;
+  readonly stack: StackView;
   /** The resources that this run found in state, by URN. */
   readonly existing: ReadonlyMap<string, Prior<unknown, Record<string, unknown>>>;
   /** The inputs that the program has declared so far, by URN. */
@@ -54,6 +56,8 @@ export interface ProviderContext {
 export interface OpenCall extends Call {
   /** True once the call has changed, or may have changed, a host or a cluster. */
   readonly hasChanged: boolean;
+  /** The first reason that the call gave to `onSilence`, with secrets masked. */
+  readonly silence: string | undefined;
   /** Formats an error of this call for the user, with secrets masked. */
   explain(error: unknown): string;
   /**
@@ -82,6 +86,7 @@ export function openCall(
   setMaxListeners(0, signal);
   const row = new ResourceRow(context.engine, context.masker, target.urn, cluster.name);
   const intents: Intent[] = [];
+  const silences: string[] = [];
   const onProgress = (line: string): void => {
     deadline.progress();
     row.status(line);
@@ -107,7 +112,7 @@ export function openCall(
       snapshotFolder: context.backend.snapshotFolder,
       signal,
       preview: mode !== "work",
-      ...reportsOf(context, { row, deadline, mode, intents }),
+      ...reportsOf(context, { row, deadline, mode, intents, silences }),
       bundle: (kubernetes, request = { cluster: { name: cluster.name ?? "" } }) =>
         deadline.exempt(() => bundles.get(kubernetes, request)),
       clock: deadline,
@@ -121,6 +126,9 @@ export function openCall(
     get hasChanged() {
       return mode === "work" && intents.length > 0;
     },
+    get silence() {
+      return silences[0];
+    },
     explain: (error) => context.masker.mask(describeFailure(timedOut(error, deadline))),
     close: () => {
       deadline.close();
@@ -130,13 +138,14 @@ export function openCall(
   };
 }
 
-/** What Pulumi has told the provider about the stack's resources in this run. */
+/** What Pulumi and the program have told the provider about the stack's resources in this run. */
 function stackOf(
-  { existing, declared }: ProviderContext,
+  { existing, declared, stack }: ProviderContext,
   own: string,
-): Pick<Call, "existing" | "declared" | "recorded"> {
+): Pick<Call, "existing" | "declared" | "recorded" | "stored"> {
   const inputs = declared.get(own);
   return {
+    stored: stack.of(own),
     existing: existing.get(own),
     declared: inputs === undefined ? undefined : reveal(inputs),
     recorded: <Inputs, Outputs>({ type }: { readonly type: string }) =>
@@ -159,12 +168,14 @@ interface Reporting {
   readonly mode: CallMode;
   /** Collects every step of the call. */
   readonly intents: Intent[];
+  /** Collects why hosts or clusters did not answer. */
+  readonly silences: string[];
 }
 
 /** Shows what an operation reports on its resource's row. */
 function reportsOf(
   context: ProviderContext,
-  { row, deadline, mode, intents }: Reporting,
+  { row, deadline, mode, intents, silences }: Reporting,
 ): Pick<Operation, "log" | "onIntent" | "onDone" | "onSilence" | "onWarning"> {
   return {
     log: (host, line) => {
@@ -180,6 +191,7 @@ function reportsOf(
       row.stepDone(intent);
     },
     onSilence: (why) => {
+      silences.push(context.masker.mask(why));
       // One unreachable host affects many resources, so the warning is shown only once.
       if (!context.reportedUnreachable.has(why)) row.note("warning", `${why}. Using the last known state`);
       context.reportedUnreachable.add(why);

@@ -1,6 +1,7 @@
 import { type Change, changesBetween } from "./changes.ts";
+import type { LiveState } from "./live-state.ts";
 import type { AnyResource } from "./resource.ts";
-import { type ResourceState, unfinishedKey } from "./state.ts";
+import { type ResourceState, unfinishedKey, unreadKey } from "./state.ts";
 import { isValueRecord, unwrapSecret, type Value } from "./values.ts";
 
 /** The result of Pulumi's Diff call. */
@@ -19,9 +20,15 @@ export interface PropertyDifference {
 }
 
 /**
- * Compares the new inputs with the stored ones, and adds the drift that Read found and the work of interrupted runs.
+ * Compares the new inputs with the stored ones, and adds the drift that Read found, a failed read and the work of
+ * interrupted runs. `found` is the result of a read that the state does not have yet.
  */
-export function diffResource(resource: AnyResource, stored: ResourceState, inputs: Value): ResourceDiff {
+export function diffResource(
+  resource: AnyResource,
+  stored: ResourceState,
+  inputs: Value,
+  found?: LiveState,
+): ResourceDiff {
   const { ignores, replaces } = resource.diff;
   const changes = changesBetween(stored.inputs, inputs).filter(
     ({ parts, kind, before }) => ignores?.(parts, kind, before, stored.inputs) !== true,
@@ -35,15 +42,22 @@ export function diffResource(resource: AnyResource, stored: ResourceState, input
   const heads = changes
     .filter(({ parts }) => replaces?.(parts) === true)
     .map(({ parts }) => String(parts[0]));
-  return { properties: [...wanted, ...pendingDifferences(stored.outputs)], replaces: [...new Set(heads)] };
+  // Work that only the state lists also needs an update, since nothing else would take it off the list.
+  const work = new Set([
+    ...pendingWork(stored.outputs),
+    ...(found === "gone" ? ["pending"] : pendingWork(found)),
+  ]);
+  const live = [...work].map((path) => ({ path, kind: "update", replaces: false, input: false }) as const);
+  return { properties: [...wanted, ...live], replaces: [...new Set(heads)] };
 }
 
-function pendingDifferences(outputs: Value): PropertyDifference[] {
+/** The names of the outputs that call for an update. */
+function pendingWork(outputs: Value | undefined): string[] {
   if (!isValueRecord(outputs)) return [];
   const pending = unwrapSecret(outputs["pending"]);
-  const names = [
+  return [
     ...(Array.isArray(pending) && pending.length > 0 ? ["pending"] : []),
     ...(isValueRecord(unwrapSecret(outputs[unfinishedKey])) ? [unfinishedKey] : []),
+    ...(outputs[unreadKey] === undefined ? [] : [unreadKey]),
   ];
-  return names.map((path) => ({ path, kind: "update", replaces: false, input: false }));
 }

@@ -1,6 +1,6 @@
 import { KeelsonError } from "../../errors.ts";
 import type { Call } from "./resource.ts";
-import { controlPlane } from "./resources/control-plane.ts";
+import { startedControlPlane } from "./stack-view.ts";
 
 /** The network of a control plane on cloud machines, unless it is the default one. */
 export interface FixedNetwork {
@@ -21,12 +21,9 @@ export interface FixedNetwork {
  */
 export function assertSameNetwork(call: Call, before?: FixedNetwork, after?: FixedNetwork): void {
   const { cluster = "" } = before ?? after ?? {};
-  const isRunning = call
-    .recorded(controlPlane)
-    .some(({ inputs, outputs }) => inputs.cluster.name === cluster && outputs.kubeconfig !== undefined);
   const usual = { cluster, cidr: "10.0.0.0/16", isExisting: false, isPrivate: false };
   const change = firstChange(before ?? usual, after ?? usual);
-  if (!isRunning || change === undefined) return;
+  if (change === undefined || startedControlPlane(call, cluster) === undefined) return;
   const [what, fix] = change;
   throw new KeelsonError(
     "KEELSON_INVALID_INPUT",

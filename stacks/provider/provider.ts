@@ -6,13 +6,18 @@ import { checkInputs, type CheckProblem } from "./check-inputs.ts";
 import { openCall, type OpenCall, type CallTarget, typeOf } from "./call.ts";
 import { CurrentAccess } from "./current-access.ts";
 import { diffResource, type ResourceDiff } from "./diff.ts";
-import { describeFailure, PartialFailure } from "./failure.ts";
+import { PartialFailure } from "./failure.ts";
 import { waitAtMost, InFlight } from "./in-flight.ts";
+import type { DeclaredSubjects } from "./declared-subjects.ts";
+import { isReadFirst, type LiveState, readLiveState } from "./live-state.ts";
+import { Replacements } from "./replacement.ts";
+import { replacementPolicies } from "./replacement-policies.ts";
+import { sharedOutput, StackView } from "./stack-view.ts";
 import { migrate, migrateState, withFormatVersion } from "./state-migrations.ts";
 import type { EngineLog } from "./progress.ts";
 import type { AnyResource, CallMode, Prior } from "./resource.ts";
-import { mergeOutputs, type ResourceState, markedValues, triedInputs } from "./state.ts";
-import { isValueRecord, unwrapSecret, reveal, type Value, type ValueRecord } from "./values.ts";
+import { mergeOutputs, type ResourceState, markedValues, priorOf } from "./state.ts";
+import { hasUnknown, isValueRecord, unwrapSecret, reveal, type Value } from "./values.ts";
 import type { ProviderBackend } from "./backend.ts";
 import { withClusterTimeouts } from "./cluster-timeouts.ts";
 
@@ -26,6 +31,8 @@ export interface ProviderOptions {
   readonly resources: readonly AnyResource[];
   readonly backend: ProviderBackend;
   readonly engine: EngineLog;
+  /** @default - this is the only provider of its run */
+  readonly subjects?: DeclaredSubjects;
 }
 
 /** Implements Pulumi's provider protocol for keelson's resources, independently of gRPC. */
@@ -38,6 +45,11 @@ export class Provider {
   readonly #warnings = new Set<string>();
   readonly #existing = new Map<string, Prior<unknown, Record<string, unknown>>>();
   readonly #declared = new Map<string, Value>();
+  readonly #stack = new StackView(this.#existing);
+  readonly #replacements: Replacements;
+  readonly #wasRead = new Set<string>();
+  /** The results of the reads that the engine skipped. It does not store them, so they wait here for Update. */
+  readonly #found = new Map<string, LiveState>();
   readonly #artifactProgress = { at: 0 };
   #pool: RunnerPool | undefined;
   readonly #inFlight = new InFlight();
@@ -47,6 +59,7 @@ export class Provider {
 
   constructor(options: ProviderOptions) {
     this.#options = options;
+    this.#replacements = new Replacements(options.subjects ?? new Set());
     this.#resources = new Map(options.resources.map((resource) => [resource.type, resource]));
   }
 
@@ -71,6 +84,11 @@ export class Provider {
     this.#currentAccess.use(args);
   }
 
+  /** Keeps the facts that the program has added to a resource's inputs, and returns the inputs without them. */
+  takeFacts(urn: string, inputs: Value): Value {
+    return this.#stack.takeFacts(urn, inputs);
+  }
+
   /** The inputs in the form that Pulumi stores. */
   toStore(urn: string, inputs: Value): Value {
     return withFormatVersion(this.#resource(urn), inputs);
@@ -82,12 +100,48 @@ export class Provider {
     return checkInputs(this.#resource(urn).inputs, inputs);
   }
 
+  /** Takes note of a declared resource with valid inputs. If Pulumi is about to create it, runs its guards. */
+  async admit(urn: string, news: Value, { isCreated }: { readonly isCreated: boolean }): Promise<void> {
+    const resource = this.#resource(urn);
+    const copy = { urn, resource, inputs: reveal(news) };
+    // Only a preview has unknown inputs, and it deletes nothing.
+    if (!hasUnknown(news)) this.#replacements.declare(copy);
+    if (!isCreated) return;
+    await this.#during({ urn, timeout: 0 }, "read", [news], async (call) => {
+      const deletesFirst = this.#replacements.admit(call, copy);
+      // A forced replacement never shows the old copy. The preview of its deletion then uses the new inputs.
+      if (deletesFirst && !this.#existing.has(urn))
+        this.#existing.set(urn, { id: resource.id(copy.inputs), inputs: copy.inputs, outputs: {} });
+      await resource.admit?.(call, copy.inputs);
+    });
+  }
+
+  /** Does the read before an update if the engine has skipped it, as it does with --run-program. */
+  async ensureRead(urn: string, state: ResourceState, news: Value): Promise<void> {
+    const resource = this.#resource(urn);
+    const stored = migrateState(resource, state);
+    if (!this.#declared.has(urn) || this.#wasRead.has(urn) || !isReadFirst(resource, stored.outputs)) return;
+    const wanted = migrate(resource, "inputs", news);
+    const { properties, replaces } = diffResource(resource, stored, wanted);
+    if (replaces.length > 0) return;
+    this.#wasRead.add(urn);
+    // This run may have changed the credentials by now. Inputs that need no update differ only in such things.
+    const isEquivalent = !hasUnknown(wanted) && !properties.some(({ input }) => input);
+    const inputs = isEquivalent ? wanted : stored.inputs;
+    this.#found.set(urn, await this.#readLive({ urn, timeout: 0 }, { ...stored, inputs }));
+  }
+
   /** Compares the inputs with the state, without I/O. */
   diff(urn: string, state: ResourceState, news: Value): ResourceDiff {
     const resource = this.#resource(urn);
     const stored = migrateState(resource, state);
     this.#existing.set(urn, priorOf(resource, stored));
-    return diffResource(resource, stored, migrate(resource, "inputs", news));
+    const diff = diffResource(resource, stored, migrate(resource, "inputs", news), this.#found.get(urn));
+    // With unknown inputs and no Check, the engine asks whether to delete this resource ahead of one that it depends on.
+    // replaceOnChanges would turn any difference into a yes, before Check could refuse.
+    const isAskedAhead = !this.#declared.has(urn) && hasUnknown(news) && diff.replaces.length === 0;
+    const isProtected = replacementPolicies[resource.type]?.onReplace === "refuse";
+    return isAskedAhead && isProtected ? { properties: [], replaces: [] } : diff;
   }
 
   /** Creates a resource, or previews that. */
@@ -97,9 +151,13 @@ export class Provider {
     const call = this.#open(target, preview ? "preview" : "work", [inputs]);
     const plain = reveal(inputs);
     try {
+      // From here on, an old copy that was to be deleted first would take the new one with it.
+      if (!preview && this.#declared.has(target.urn))
+        this.#replacements.declare({ urn: target.urn, resource, inputs: plain });
       const created = await withClusterTimeouts(inputs, () => resource.create(call, plain));
       const id = created.id ?? (preview ? "" : resource.id(plain));
-      return outcome(resource, id, mergeOutputs(resource, { outputs: created.outputs, preview }));
+      const outputs = mergeOutputs(resource, { outputs: created.outputs, preview });
+      return outcome(resource, id, { ...outputs, ...(!preview && sharedOutput(resource, inputs)) });
     } catch (error) {
       throw this.#failed(resource, call, error, () => ({
         id: resource.id(plain),
@@ -113,7 +171,13 @@ export class Provider {
   /** Updates a resource or resumes an interrupted operation, or previews that. */
   async update(target: CallTarget, state: ResourceState, news: Value, preview: boolean): Promise<Outcome> {
     const resource = this.#resource(target.urn);
-    const stored = migrateState(resource, state);
+    const found = this.#found.get(target.urn);
+    this.#found.delete(target.urn);
+    if (found === "gone") {
+      this.#existing.delete(target.urn);
+      return this.create(target, news, preview);
+    }
+    const stored = { ...migrateState(resource, state), ...(found && { outputs: found }) };
     const inputs = migrate(resource, "inputs", news);
     const values = [inputs, ...markedValues(stored)];
     const call = this.#open(target, preview ? "preview" : "work", values);
@@ -121,8 +185,13 @@ export class Provider {
       const changed = await withClusterTimeouts(inputs, () =>
         resource.update(call, reveal(inputs), priorOf(resource, stored)),
       );
-      const outputs = mergeOutputs(resource, { before: stored.outputs, outputs: changed, preview });
-      return outcome(resource, stored.id, outputs);
+      const outputs = mergeOutputs(resource, {
+        before: stored.outputs,
+        outputs: changed,
+        preview,
+        unread: call.silence,
+      });
+      return outcome(resource, stored.id, { ...outputs, ...(!preview && sharedOutput(resource, inputs)) });
     } catch (error) {
       const unfinished = { reason: call.explain(error), inputs: withFormatVersion(resource, inputs) };
       throw this.#failed(resource, call, error, () => ({
@@ -134,43 +203,32 @@ export class Provider {
     }
   }
 
-  /** Reads the live state. Returns undefined if the resource no longer exists. An unreachable one keeps its state. */
+  /** Reads the live state. Returns undefined if the resource no longer exists. */
   async read(target: CallTarget, state: ResourceState): Promise<Outcome | undefined> {
     const resource = this.#resource(target.urn);
     const stored = migrateState(resource, state);
     if (!isValueRecord(stored.inputs) || Object.keys(stored.inputs).length === 0)
       throw cannotImport(resource.type);
-    const call = this.#open(target, "read", markedValues(stored));
-    try {
-      const found = await withClusterTimeouts(stored.inputs, () =>
-        readLeniently(resource, call, priorOf(resource, stored)),
-      );
+    const found = await this.#readLive(target, stored);
+    this.#wasRead.add(target.urn);
+    if (found === "gone") {
       this.#existing.delete(target.urn);
-      if (found === "gone") return undefined;
-      this.#existing.set(target.urn, priorOf(resource, stored));
-      const outputs =
-        found === "unchanged"
-          ? stored.outputs
-          : mergeOutputs(resource, { before: stored.outputs, outputs: found, keepUnfinished: true });
-      return outcome(resource, stored.id, outputs);
-    } finally {
-      await this.#close(call);
+      this.#stack.forget(target.urn);
+      return undefined;
     }
+    this.#existing.set(target.urn, priorOf(resource, stored));
+    return outcome(resource, stored.id, found);
   }
 
-  /** Deletes a resource. */
+  /** Deletes a resource, unless the program still declares what it stands for. */
   async delete(target: CallTarget, state: ResourceState): Promise<void> {
     const resource = this.#resource(target.urn);
     const stored = migrateState(resource, state);
-    this.#existing.set(target.urn, priorOf(resource, stored));
-    const call = this.#open(target, "work", markedValues(stored));
-    try {
-      await withClusterTimeouts(stored.inputs, () => resource.delete(call, priorOf(resource, stored)));
-    } catch (error) {
-      throw new Error(call.explain(error), { cause: error });
-    } finally {
-      await this.#close(call);
-    }
+    const prior = priorOf(resource, stored);
+    if (this.#replacements.isStillDeclared({ urn: target.urn, resource, inputs: prior.lastCompleted }))
+      return;
+    this.#existing.set(target.urn, prior);
+    await this.#during(target, "work", markedValues(stored), (call) => resource.delete(call, prior));
   }
 
   /**
@@ -220,6 +278,29 @@ export class Provider {
     );
   }
 
+  #readLive(target: CallTarget, stored: ResourceState): Promise<LiveState> {
+    return this.#during(target, "read", markedValues(stored), (call) =>
+      readLiveState(this.#resource(target.urn), call, stored),
+    );
+  }
+
+  /** Runs a call that has no partial state to save. The first of `values` are its inputs. */
+  async #during<Result>(
+    target: CallTarget,
+    mode: CallMode,
+    values: readonly Value[],
+    work: (call: OpenCall) => Promise<Result>,
+  ): Promise<Result> {
+    const call = this.#open(target, mode, values);
+    try {
+      return await withClusterTimeouts(values[0] ?? null, () => work(call));
+    } catch (error) {
+      throw new Error(call.explain(error), { cause: error });
+    } finally {
+      await this.#close(call);
+    }
+  }
+
   async #close(call: OpenCall): Promise<void> {
     this.#inFlight.end();
     await call.close();
@@ -238,6 +319,7 @@ export class Provider {
       warnings: this.#warnings,
       existing: this.#existing,
       currentAccess: this.#currentAccess,
+      stack: this.#stack,
       declared: this.#declared,
       artifactProgress: this.#artifactProgress,
     };
@@ -266,37 +348,8 @@ export class Provider {
   }
 }
 
-/**
- * Uses the latest inputs that were attempted: those of a failed update, which Pulumi does not store, or else the stored
- * ones.
- */
-function priorOf(resource: AnyResource, stored: ResourceState): Prior<unknown, Record<string, unknown>> {
-  const outputs: ValueRecord = isValueRecord(stored.outputs) ? stored.outputs : {};
-  const tried = triedInputs(outputs);
-  return {
-    id: stored.id,
-    inputs: reveal(tried === undefined ? stored.inputs : migrate(resource, "inputs", tried)),
-    lastCompleted: reveal(stored.inputs),
-    outputs: reveal(outputs) as Record<string, unknown>,
-  };
-}
-
-async function readLeniently(
-  resource: AnyResource,
-  call: OpenCall,
-  prior: Prior<unknown, Record<string, unknown>>,
-): ReturnType<AnyResource["read"]> {
-  try {
-    return await resource.read(call, prior);
-  } catch (error) {
-    call.warn(`Could not read the live state, so the last known state is used: ${describeFailure(error)}`);
-    return "unchanged";
-  }
-}
-
 function outcome(resource: AnyResource, id: string, outputs: Value): Outcome {
-  const refreshBeforeUpdate =
-    resource.refreshes?.(reveal(outputs) as Record<string, unknown>) ?? resource.refreshBeforeUpdate;
+  const refreshBeforeUpdate = isReadFirst(resource, outputs);
   return { id, outputs: withFormatVersion(resource, outputs), refreshBeforeUpdate };
 }
 

@@ -1,17 +1,10 @@
-import { setTimeout as pause } from "node:timers/promises";
 import { openClient } from "../../bootstrap/api/cluster-api.ts";
-import { KeelsonError, throwIfAborted } from "../../errors.ts";
+import { KeelsonError } from "../../errors.ts";
 import { claimedVolumes, claimOf } from "../../kube/local-volumes.ts";
 import { clusterAccessOf, clusterOrPlaceholder } from "./hosts.ts";
-import { ownsMachine } from "./machine-owner.ts";
-import type { Call, Recorded } from "./resource.ts";
-import type { ClusterIdentityInputs, ClusterIdentityOutputs } from "./resources/cluster-identity.ts";
-import type { ControlPlaneInputs, ControlPlaneOutputs } from "./resources/control-plane.ts";
+import type { Call, Stored } from "./resource.ts";
+import { requireInputs, type SharedControlPlane, storedControlPlanes } from "./stack-view.ts";
 
-type RecordedControlPlane = Recorded<ControlPlaneInputs, ControlPlaneOutputs>;
-
-/** How long to wait for a cluster that the program declares only after an `await`. */
-const defaultGraceMs = 10_000;
 const maxListedClaims = 5;
 
 /**
@@ -20,23 +13,13 @@ const maxListedClaims = 5;
  *
  * @throws KeelsonError KEELSON_REMOVAL_REFUSED
  */
-export async function assertNotRenamedCluster(
-  call: Call,
-  name: string,
-  graceMs = defaultGraceMs,
-): Promise<void> {
-  const identities = call.recorded<ClusterIdentityInputs, ClusterIdentityOutputs>({
-    type: "keelson:index:ClusterIdentity",
-  });
-  for (const controlPlane of call.recorded<ControlPlaneInputs, ControlPlaneOutputs>({
-    type: "keelson:index:ControlPlane",
-  })) {
-    // Unlike the control plane, the identity has no dependencies, so it is declared as soon as its cluster is.
-    const identity = identities.find(({ outputs }) => outputs.clusterId === controlPlane.inputs.clusterId);
-    if (identity === undefined || identity.isDeclared()) continue;
+export async function assertNotRenamedCluster(call: Call, name: string): Promise<void> {
+  const removed = call.stored.ofType("keelson:index:ClusterIdentity").filter(({ isRemoved }) => isRemoved);
+  for (const controlPlane of storedControlPlanes(call)) {
+    const { name: former, scope } = controlPlane;
+    if (!removed.some((identity) => identity.name === former && identity.scope === scope)) continue;
     const loss = await describeLoss(call, controlPlane);
-    if (loss === undefined || (await becomesDeclared(identity, graceMs, call.operation.signal))) continue;
-    const former = controlPlane.inputs.cluster.name;
+    if (loss === undefined) continue;
     throw new KeelsonError(
       "KEELSON_REMOVAL_REFUSED",
       `Cannot create cluster "${name}": the same run would delete cluster "${former}" with ${loss}`,
@@ -48,24 +31,36 @@ export async function assertNotRenamedCluster(
 }
 
 /** What deleting a cluster destroys. Undefined if its hosts stay, or it has no volumes. */
-async function describeLoss(call: Call, controlPlane: RecordedControlPlane): Promise<string | undefined> {
-  const { cluster, hosts, ahead } = controlPlane.inputs;
+async function describeLoss(
+  call: Call,
+  controlPlane: Stored<SharedControlPlane>,
+): Promise<string | undefined> {
+  const inputs = requireInputs(controlPlane, "check what replacing one cluster with another would delete");
+  const { cluster } = inputs;
   if (cluster.hosted)
     return `all of its objects, which are in namespace "${cluster.hosted.namespace}" of cluster "${cluster.hosted.on}"`;
-  if (!Object.values({ ...hosts, ...ahead }).some(ownsMachine)) return undefined;
-  const volumes = await describeVolumes(call, controlPlane);
+  if (!hasMachines(call, controlPlane)) return undefined;
+  const volumes = await describeVolumes(call, inputs, controlPlane.outputs.kubeconfig);
   return volumes && `its machines and ${volumes}`;
+}
+
+/** Whether the cluster's component has cloud machines or local ones, which are deleted with it. */
+function hasMachines({ stored }: Call, { scope, name }: Stored<unknown>): boolean {
+  return [...stored.ofType("keelson:index:FirstBoot"), ...stored.ofType("keelson:index:LocalMachine")].some(
+    (machine) => machine.scope.startsWith(scope) && machine.name.startsWith(`${name}-`),
+  );
 }
 
 /** Undefined if the cluster has no volumes. */
 async function describeVolumes(
   { operation }: Call,
-  { inputs, outputs }: RecordedControlPlane,
+  inputs: SharedControlPlane,
+  kubeconfig: string | undefined,
 ): Promise<string | undefined> {
-  if (outputs.kubeconfig === undefined) return undefined;
+  if (kubeconfig === undefined) return undefined;
   const client = await openClient(
     operation,
-    clusterAccessOf(clusterOrPlaceholder(inputs.cluster), outputs.kubeconfig, inputs.hosts),
+    clusterAccessOf(clusterOrPlaceholder(inputs.cluster), kubeconfig, inputs.hosts),
   );
   try {
     const claims = (await claimedVolumes(client, operation.signal)).map(claimOf);
@@ -77,16 +72,4 @@ async function describeVolumes(
   } finally {
     client.close();
   }
-}
-
-async function becomesDeclared(
-  { isDeclared }: Pick<RecordedControlPlane, "isDeclared">,
-  graceMs: number,
-  signal: AbortSignal,
-): Promise<boolean> {
-  for (const end = performance.now() + graceMs; !isDeclared() && performance.now() < end;) {
-    throwIfAborted(signal, "wait for the program to declare its clusters");
-    await pause(100);
-  }
-  return isDeclared();
 }

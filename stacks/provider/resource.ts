@@ -2,6 +2,7 @@ import type { Intent, Operation } from "../../bootstrap/host/operation.ts";
 import type { ArtifactRecord } from "../../toolchain/bundle/bundle.ts";
 import type { Schema } from "../../validation/schema.ts";
 import type { Change } from "./changes.ts";
+import type { StoredFacts } from "./stack-facts.ts";
 import type { Value, ValueRecord } from "./values.ts";
 import type { ProviderBackend } from "./backend.ts";
 
@@ -21,7 +22,16 @@ export interface Call {
   /** The inputs that the program declares for this resource. If they are set during `delete`, it is being replaced. */
   readonly declared: unknown;
   /**
-   * The resources of a type that this run has seen in the state. Pulumi reads those with `refreshBeforeUpdate` first.
+   * The state before this run, whatever flags the run has. It comes from the program, so `read` and `delete` cannot use
+   * it, and it has only the types that stack-facts.ts lists for this resource. Without it, both functions throw.
+   */
+  readonly stored: {
+    readonly own: () => Stored<unknown> | undefined;
+    readonly ofType: <Inputs>(type: string) => readonly Stored<Inputs>[];
+  };
+  /**
+   * The resources of a type that the engine has shown to the provider so far. With --target or --run-program, some are
+   * missing: never conclude that one does not exist.
    */
   readonly recorded: <Inputs, Outputs>(
     kind: Pick<Resource<Inputs, Outputs>, "type"> & Partial<Resource<Inputs, Outputs>>,
@@ -44,6 +54,12 @@ export interface Prior<Inputs, Outputs> {
   /** The inputs of the last run that finished. @default - `inputs` */
   readonly lastCompleted?: Inputs;
   readonly outputs: Partial<Outputs>;
+}
+
+/** A resource of the state before this run. */
+export interface Stored<Inputs> extends StoredFacts {
+  /** Undefined if the state does not share them, and this run has not seen the resource. */
+  readonly inputs: Inputs | undefined;
 }
 
 /** Another resource of the stack. */
@@ -103,10 +119,16 @@ export interface Resource<Inputs, Outputs> {
   readonly inputs: Schema;
   /** The resource's ID, which must be known before anything is changed. */
   id(inputs: Inputs): string;
+  /**
+   * A guard that runs in Check when the resource is about to be created or replaced. An error ends the run before its
+   * deletions, even with --continue-on-error.
+   */
+  admit?(call: Call, inputs: Inputs): Promise<void>;
   create(call: Call, inputs: Inputs): Promise<Created<Outputs>>;
   update(call: Call, inputs: Inputs, prior: Prior<Inputs, Outputs>): Promise<Partial<Outputs>>;
   /**
-   * Returns the outputs that differ, "gone" if the resource no longer exists, or "unchanged" to keep the state, as for an unreachable host.
+   * Returns the outputs that differ, "gone" if the resource no longer exists, or "unchanged" to keep the state.
+   * A read that throws or calls `onSilence` leaves an update pending.
    */
   read(call: Call, prior: Prior<Inputs, Outputs>): Promise<Partial<Outputs> | "gone" | "unchanged">;
   delete(call: Call, prior: Prior<Inputs, Outputs>): Promise<void>;

@@ -1,3 +1,4 @@
+import { SharedSubjects } from "./declared-subjects.ts";
 import { EngineConnection } from "./engine-client.ts";
 import { Provider } from "./provider.ts";
 import { realBackend } from "./real-backend.ts";
@@ -12,7 +13,11 @@ export async function runProvider(resources: readonly AnyResource[]): Promise<vo
   const engine = new EngineConnection();
   const address = process.argv.slice(2).find((argument) => !argument.startsWith("-"));
   if (address !== undefined) engine.attach(address);
-  const provider = new Provider({ resources, backend: realBackend(), engine });
+  const subjects = new SharedSubjects(address ?? String(parent));
+  process.on("exit", () => {
+    subjects.close();
+  });
+  const provider = new Provider({ resources, backend: realBackend(), engine, subjects });
   const { port, server } = await serve(provider, engine);
   // The engine reads the port as the first line; nothing else may come before it.
   process.stdout.write(`${String(port)}\n`);

@@ -97,22 +97,27 @@ function providerHandlers(provider: Provider, engine: EngineConnection): object 
   };
 }
 
-/** The calls that do no I/O. */
+/** The calls from which Pulumi plans its steps. */
 function validationHandlers(provider: Provider): object {
   return {
-    check: unaryHandler<pb.CheckRequest>((request) => {
+    check: unaryHandler<pb.CheckRequest>(async (request) => {
       const response = new messages.CheckResponse();
       const urn = request.getUrn();
-      const news = fromStruct(request.getNews());
+      const news = provider.takeFacts(urn, fromStruct(request.getNews()));
+      const problems = provider.check(urn, news);
+      const isCreated = (request.getOlds()?.getFieldsMap().getLength() ?? 0) === 0;
+      if (problems.length === 0) await provider.admit(urn, news, { isCreated });
       response.setInputs(toStruct(provider.toStore(urn, news)));
-      response.setFailuresList(toFailures(provider.check(urn, news)));
+      response.setFailuresList(toFailures(problems));
       return response;
     }),
-    diff: unaryHandler<pb.DiffRequest>((request) => {
+    diff: unaryHandler<pb.DiffRequest>(async (request) => {
       const outputs = fromStruct(request.getOlds());
       const inputs = request.hasOldInputs() ? fromStruct(request.getOldInputs()) : outputs;
       const stored = { id: request.getId(), inputs, outputs };
-      return toDiffResponse(provider.diff(request.getUrn(), stored, fromStruct(request.getNews())));
+      const news = fromStruct(request.getNews());
+      await provider.ensureRead(request.getUrn(), stored, news);
+      return toDiffResponse(provider.diff(request.getUrn(), stored, news));
     }),
   };
 }

@@ -1,6 +1,9 @@
-import type { AnyResource } from "./resource.ts";
+import type { AnyResource, Prior } from "./resource.ts";
+import { sharedKey } from "./stack-facts.ts";
+import { migrate } from "./state-migrations.ts";
 import {
   isValueRecord,
+  reveal,
   Secret,
   secretTexts,
   toValue,
@@ -20,6 +23,9 @@ export interface ResourceState {
 /** The output that records why an earlier run did not finish, and which inputs it attempted. */
 export const unfinishedKey = "unfinished";
 
+/** The output that records why the live state is not known. */
+export const unreadKey = "unread";
+
 export interface Unfinished {
   readonly reason: string;
   /** The inputs of a failed update. Pulumi itself only stores its outputs. */
@@ -36,6 +42,8 @@ export interface OutputUpdate {
   readonly unfinished?: Unfinished;
   /** Set for Read, which does not complete an interrupted update. */
   readonly keepUnfinished?: boolean;
+  /** Why the call could not see the live state. @default - it could */
+  readonly unread?: string | undefined;
 }
 
 /** Merges new outputs into the previous ones, and marks the secret ones. */
@@ -50,7 +58,12 @@ export function mergeOutputs(resource: AnyResource, update: OutputUpdate): Value
   });
   const kept = update.keepUnfinished === true ? before[unfinishedKey] : undefined;
   const unfinished = update.unfinished === undefined ? kept : store(update.unfinished);
-  return Object.fromEntries(unfinished === undefined ? entries : [...entries, [unfinishedKey, unfinished]]);
+  const own = Object.entries({
+    [unfinishedKey]: unfinished,
+    [unreadKey]: update.unread?.split("\n")[0],
+    [sharedKey]: before[sharedKey],
+  }).filter((entry): entry is [string, Value] => entry[1] !== undefined);
+  return Object.fromEntries([...entries, ...own]);
 }
 
 /** The inputs are stored as one secret, because they may contain secrets and are too long to display. */
@@ -70,8 +83,26 @@ export function markedValues({ inputs, outputs }: ResourceState): readonly Value
   return secretTexts(tried).length > 0 ? [inputs, others, tried] : [inputs, outputs];
 }
 
+/**
+ * Uses the latest inputs that were attempted: those of a failed update, which Pulumi does not store, or else the stored
+ * ones.
+ */
+export function priorOf(
+  resource: AnyResource,
+  stored: ResourceState,
+): Prior<unknown, Record<string, unknown>> {
+  const outputs: ValueRecord = isValueRecord(stored.outputs) ? stored.outputs : {};
+  const tried = triedInputs(outputs);
+  return {
+    id: stored.id,
+    inputs: reveal(tried === undefined ? stored.inputs : migrate(resource, "inputs", tried)),
+    lastCompleted: reveal(stored.inputs),
+    outputs: reveal(outputs) as Record<string, unknown>,
+  };
+}
+
 /** The inputs of a failed update, if these outputs have them. */
-export function triedInputs(outputs: ValueRecord): Value | undefined {
+function triedInputs(outputs: ValueRecord): Value | undefined {
   const unfinished = unwrapSecret(outputs[unfinishedKey]);
   return isValueRecord(unfinished) ? unwrapSecret(unfinished["inputs"]) : undefined;
 }

@@ -6,7 +6,7 @@ import { clusterAccessOf, type HostRecord, clusterOrPlaceholder, toReachableHost
 import { ownsMachine } from "./machine-owner.ts";
 import type { Call } from "./resource.ts";
 import type { ClusterHostsInputs } from "./resources/cluster-hosts-inputs.ts";
-import { workerNode } from "./resources/worker-node.ts";
+import type { WorkerNodeInputs } from "./resources/worker-node.ts";
 
 /**
  * Previews the removal of the workers that this run deletes. Pulumi does not call the provider for a deletion in a
@@ -19,7 +19,7 @@ export async function previewWorkerRemovals(
   { hosts, identity, joining = [] }: ClusterHostsInputs,
   before: ClusterHostsInputs,
 ): Promise<void> {
-  const { hosts: former, leaving } = withJoinedWorkers(call, before);
+  const { hosts: former, leaving } = withJoinedWorkers(call, before, [...Object.keys(hosts), ...joining]);
   const removed = Object.entries(former).filter(
     ([name, { role, nodeAddress }]) =>
       role === "worker" && !(name in hosts) && !joining.includes(name) && !isAddressInUse(hosts, nodeAddress),
@@ -49,14 +49,25 @@ export async function previewWorkerRemovals(
     throw new ProblemsError(`remove ${names} from cluster "${before.cluster.name}"`, problems);
 }
 
-/** The hosts of the last run, with those of its `joining` that have a WorkerNode by now. */
+/** The hosts of the last run, with those of its `joining` that have a WorkerNode by now and are no longer declared. */
 function withJoinedWorkers(
   call: Call,
-  { clusterId, hosts, leaving, joining = [] }: ClusterHostsInputs,
+  { cluster, hosts, leaving, joining = [] }: ClusterHostsInputs,
+  declared: readonly string[],
 ): Required<Pick<ClusterHostsInputs, "hosts" | "leaving">> {
-  const joined = call
-    .recorded(workerNode)
-    .flatMap(({ inputs }) => (inputs.clusterId === clusterId && joining.includes(inputs.name) ? inputs : []));
+  const joined = joining
+    .filter((name) => !declared.includes(name))
+    .flatMap((name) => {
+      const worker = call.stored
+        .ofType<WorkerNodeInputs>("keelson:index:WorkerNode")
+        .find((each) => each.name === `${cluster.name}-${name}`);
+      // Deleting the WorkerNode runs the same checks before it changes anything.
+      if (worker && worker.inputs === undefined)
+        call.warn(
+          `This run has not read worker "${name}", so its volumes and pods are checked only when it is removed`,
+        );
+      return worker?.inputs ?? [];
+    });
   return {
     hosts: { ...hosts, ...Object.fromEntries(joined.map(({ name, host }) => [name, host])) },
     leaving: { ...leaving, ...Object.fromEntries(joined.map((worker) => [worker.name, worker])) },

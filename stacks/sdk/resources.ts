@@ -17,6 +17,8 @@ import type { ExtraImage } from "../../toolchain/image-recipes.ts";
 import { maskDebugResponses } from "../pulumi-internals/debug-log.ts";
 import type { CertificateExpiry } from "../provider/certificate-expiry.ts";
 import { version } from "../provider/version.ts";
+import { usesRecommendedDefaults } from "./project-settings.ts";
+import { addStackFacts } from "./stack-facts.ts";
 
 maskDebugResponses();
 
@@ -309,6 +311,7 @@ export class ClusterServices extends pulumi.CustomResource {
       ...args,
       kubeconfig: pulumi.secret(kubeconfig),
       controlPlane: hostsWithSecrets(controlPlane),
+      ...(usesRecommendedDefaults() && { requireReachable: true }),
     };
     super("keelson:index:ClusterServices", name, inputs, withProviderVersion(options));
   }
@@ -395,11 +398,11 @@ export class ApiProxy extends pulumi.CustomResource {
   }
 }
 
-/** Pins the provider plugin to this package's version. */
+/** Pins the provider plugin to this package's version, and gives the resource's guards their facts. */
 export function withProviderVersion(
   options: pulumi.CustomResourceOptions | undefined,
 ): pulumi.CustomResourceOptions {
-  return pulumi.mergeOptions({ version }, options);
+  return pulumi.mergeOptions({ version, transformations: [addStackFacts] }, options);
 }
 
 /** Pulumi makes a property of a resource an Output only if it is named among the inputs. */

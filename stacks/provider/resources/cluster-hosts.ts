@@ -79,8 +79,8 @@ export const clusterHosts: Resource<ClusterHostsInputs, ClusterHostsOutputs> = {
     { identity: anyObject, leaving: anyObject, generations: anyObject },
   ),
   id: ({ clusterId = "" }) => clusterId,
+  admit: (call, { cluster }) => assertNotRenamedCluster(call, cluster.name),
   async create(call, given) {
-    await assertNotRenamedCluster(call, given.cluster.name);
     const inputs = withVersion(given);
     const facts = await inspect(call, inputs, Object.keys(inputs.hosts), {});
     const kubernetes = given.cluster.kubernetes ?? versionOnHosts(facts) ?? defaultKubernetes;

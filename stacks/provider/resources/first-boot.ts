@@ -2,6 +2,7 @@ import { waitForAddress } from "../../../bootstrap/host/wait-for-address.ts";
 import { KeelsonError } from "../../../errors.ts";
 import type { Connection } from "../../../remote/runner.ts";
 import { waitFor } from "../../../remote/wait.ts";
+import { type EtcdMachines, releaseMachine } from "../etcd-machines.ts";
 import type { Call, Resource } from "../resource.ts";
 import { connectionSchema, nonEmptyText, resourceInputs } from "../schemas.ts";
 
@@ -13,6 +14,8 @@ export interface FirstBootInputs {
   readonly privateAddress?: string;
   /** The size of a control plane machine, which reboots when it is resized. Missing in older states. */
   readonly size?: string;
+  /** Set for a control plane machine. Missing in older states. */
+  readonly etcd?: EtcdMachines;
 }
 
 export interface FirstBootOutputs {
@@ -33,6 +36,7 @@ export const firstBoot: Resource<FirstBootInputs, FirstBootOutputs> = {
     ignores: ([head, next], kind) =>
       (head === "connection" && next !== "address") ||
       head === "privateAddress" ||
+      head === "etcd" ||
       (head === "size" && kind === "add"),
     replaces: ([head]) => head === "machine",
   },
@@ -41,7 +45,10 @@ export const firstBoot: Resource<FirstBootInputs, FirstBootOutputs> = {
   create: async (call, inputs) => ({ outputs: await waitForBoot(call, inputs) }),
   update: (call, inputs) => waitForBoot(call, inputs),
   read: () => Promise.resolve({}),
-  delete: () => Promise.resolve(),
+  delete(call, { inputs: { etcd } }) {
+    if (etcd) releaseMachine(call, etcd);
+    return Promise.resolve();
+  },
 };
 
 async function waitForBoot(

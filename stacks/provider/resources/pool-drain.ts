@@ -77,8 +77,10 @@ async function previewRemovals(call: Call, inputs: PoolDrainInputs, replaced?: s
         name === undefined || pool === undefined || pools?.includes(name) !== false ? [] : pool,
       );
       for (const pool of new Set(removed)) {
-        const recorded = call.recorded(poolDrain).find(({ id }) => id === pool);
-        await checkVolumes(call, client, { label, pool, force: recorded?.inputs.drain?.force === true });
+        const stored = call.stored
+          .ofType<Pick<PoolDrainInputs, "pool" | "drain">>(poolDrain.type)
+          .find((each) => each.inputs?.pool === pool);
+        await checkVolumes(call, client, { label, pool, force: stored?.inputs?.drain?.force === true });
       }
     },
   );

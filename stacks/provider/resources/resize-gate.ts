@@ -4,7 +4,7 @@ import { withTimeoutScale } from "../../../remote/timeout-scale.ts";
 import { toReachableHosts } from "../hosts.ts";
 import type { Call, Resource } from "../resource.ts";
 import { nonEmptyText, resourceInputs } from "../schemas.ts";
-import { controlPlane, type ControlPlaneInputs } from "./control-plane.ts";
+import { requireInputs, type SharedControlPlane, startedControlPlane } from "../stack-view.ts";
 
 export interface ResizeGateInputs {
   readonly cluster: string;
@@ -37,10 +37,6 @@ export const resizeGate: Resource<ResizeGateInputs, object> = {
   async update(call, inputs) {
     const recorded = recordedControlPlane(call, inputs);
     if (recorded) await waitForOtherNodes(call, inputs, recorded);
-    else
-      call.warn(
-        `Resizing "${inputs.host}" without first checking that the other control plane nodes are healthy, because this run has no record of a running control plane. If the cluster is in use, check it afterwards with \`keelson doctor\``,
-      );
     return {};
   },
   read: () => Promise.resolve({}),
@@ -48,17 +44,15 @@ export const resizeGate: Resource<ResizeGateInputs, object> = {
 };
 
 /** The control plane as the last run left it; undefined if the cluster has never been up. */
-function recordedControlPlane(call: Call, { cluster }: ResizeGateInputs): ControlPlaneInputs | undefined {
-  const found = call
-    .recorded(controlPlane)
-    .find(({ inputs, outputs }) => inputs.cluster.name === cluster && outputs.kubeconfig);
-  return found && (found.lastCompleted ?? found.inputs);
+function recordedControlPlane(call: Call, { cluster }: ResizeGateInputs): SharedControlPlane | undefined {
+  const found = startedControlPlane(call, cluster);
+  return found && requireInputs(found, "check that etcd keeps its quorum during a resize");
 }
 
 async function waitForOtherNodes(
   { operation }: Call,
   { host, size }: ResizeGateInputs,
-  recorded: ControlPlaneInputs,
+  recorded: SharedControlPlane,
 ): Promise<void> {
   if (!(host in recorded.hosts)) return;
   const peers = toReachableHosts(recorded.hosts).filter(({ name }) => name !== host);

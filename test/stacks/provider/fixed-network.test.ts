@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import type { ValueRecord } from "../../../stacks/provider/values.ts";
-import { Harness } from "./support/harness.ts";
-import { controlPlane } from "./support/inputs.ts";
+import { Harness, storedFacts } from "./support/harness.ts";
 
 describe("the network of a control plane on cloud machines", () => {
   const network = { cluster: "east", cidr: "10.0.0.0/16", isExisting: false, isPrivate: false };
@@ -21,12 +20,10 @@ describe("the network of a control plane on cloud machines", () => {
     after: ValueRecord,
     isRunning = true,
   ): Promise<void> {
-    if (isRunning) {
-      const inputs = controlPlane();
-      await harness.read("ControlPlane", { ...(await harness.create("ControlPlane", inputs)), inputs });
-    }
+    const others = [storedFacts("ControlPlane", isRunning ? { kubeconfig: "admin" } : {})];
     const inputs = { name: "east-login", ...(before && { network: before }) };
     const state = { ...(await harness.create("SshKey", inputs)), inputs };
+    await harness.check("SshKey", { ...inputs, network: after }, { olds: inputs, facts: { others } });
     await harness.update("SshKey", state, { ...inputs, network: after }, true);
   }
 

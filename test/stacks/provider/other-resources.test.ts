@@ -3,27 +3,18 @@ import { waitForPeers } from "../../../bootstrap/control-plane/wait-for-peers.ts
 import type { RemovalRequest } from "../../../bootstrap/workers/remove-worker.ts";
 import { KeelsonError } from "../../../errors.ts";
 import { Provider } from "../../../stacks/provider/provider.ts";
-import { assertNotRenamedCluster } from "../../../stacks/provider/renamed-cluster.ts";
-import { anyResource } from "../../../stacks/provider/resource.ts";
 import { resources } from "../../../stacks/provider/resources/index.ts";
-import { sshKey } from "../../../stacks/provider/resources/ssh-key.ts";
-import type { ValueRecord } from "../../../stacks/provider/values.ts";
+import type { StoredFacts } from "../../../stacks/provider/stack-facts.ts";
+import { reveal, type ValueRecord } from "../../../stacks/provider/values.ts";
 import { clusterHost, operationOn } from "../../support/bootstrap.ts";
 import { FakeCluster, fakeVolume } from "../../support/fake-cluster.ts";
 import { FakeRunner, fakePool } from "../../support/fake-runner.ts";
 import { FakeWorld } from "./support/fake-backend.ts";
-import { urnOf } from "./support/harness.ts";
-import { controlPlane, identity, worker } from "./support/inputs.ts";
+import { storedFacts, urnOf, withFacts } from "./support/harness.ts";
+import { clusterHosts, controlPlane, worker } from "./support/inputs.ts";
 
 const subject = (type: string): { urn: string; timeout: number } => ({ urn: urnOf(type), timeout: 0 });
 const cloud = { "keelson.dev/cloud": "hetzner", "node.kubernetes.io/instance-type": "cx23" };
-
-/** Stands for a new cluster's preflight, without its wait for clusters that are declared late. */
-const newCluster = anyResource({
-  ...sshKey,
-  type: "keelson:index:NewCluster",
-  create: (call, { name }) => assertNotRenamedCluster(call, name, 200).then(() => ({ outputs: {} })),
-} satisfies typeof sshKey);
 
 describe("what a resource knows of the rest of its run", () => {
   let api: FakeCluster;
@@ -41,7 +32,7 @@ describe("what a resource knows of the rest of its run", () => {
     notes = [];
     const engine = { log: ({ message }: { message: string }) => Promise.resolve(void notes.push(message)) };
     provider = new Provider({
-      resources: [...resources, newCluster],
+      resources,
       backend: world,
       engine,
     });
@@ -52,23 +43,23 @@ describe("what a resource knows of the rest of its run", () => {
     await api.stop();
   });
 
-  /** What the engine reads before a run, of a cluster with three control planes. */
-  async function refresh(labels: ValueRecord = cloud, settings: ValueRecord = {}): Promise<void> {
+  /** What a run leaves in the state of a cluster with three control planes. The engine reads none of it. */
+  async function stored(settings: ValueRecord = {}): Promise<StoredFacts> {
     const inputs = controlPlane();
     const hosts = Object.fromEntries(
-      planes.map(({ host }) => [host, { ...(inputs.hosts["cp1"] as ValueRecord), nodeName: host, labels }]),
+      planes.map(({ host }) => [
+        host,
+        { ...(inputs.hosts["cp1"] as ValueRecord), nodeName: host, labels: cloud },
+      ]),
     );
-    await provider.read(subject("ControlPlane"), {
-      id: "east",
-      inputs: { ...inputs, hosts, cluster: { ...(inputs["cluster"] as ValueRecord), ...settings } },
-      outputs: { kubeconfig: api.kubeconfig },
-    });
-    await provider.read(subject("ClusterIdentity"), {
-      id: "east",
-      inputs: identity(),
-      outputs: { clusterId: inputs["clusterId"] ?? "" },
-    });
+    const cluster = { ...(inputs["cluster"] as ValueRecord), ...settings };
+    const { outputs } = await provider.create(subject("ControlPlane"), { ...inputs, hosts, cluster }, false);
     notes.length = 0;
+    return storedFacts("ControlPlane", { ...(reveal(outputs) as object), kubeconfig: api.kubeconfig });
+  }
+
+  function tell(type: string, ...others: StoredFacts[]): void {
+    provider.takeFacts(urnOf(type), withFacts({}, { others }));
   }
 
   describe("the gate before a control plane is resized", () => {
@@ -83,7 +74,7 @@ describe("what a resource knows of the rest of its run", () => {
     const asked = (): number[] => planes.map(({ commands }) => commands.length);
 
     it("opens when the machine before it has booted and all others are ready at once", async () => {
-      await refresh();
+      tell("ResizeGate", await stored());
       let tries = 0;
       planes[0]?.when([
         /readyz/,
@@ -112,8 +103,15 @@ describe("what a resource knows of the rest of its run", () => {
       );
     });
 
+    it("stays shut without facts about the other machines", async () => {
+      await assert.rejects(resize(), /"stackFacts" is missing/);
+
+      tell("ResizeGate", storedFacts("ControlPlane", { kubeconfig: api.kubeconfig }));
+      await assert.rejects(resize(), /lacks the facts/);
+    });
+
     it("is listed by a preview, which waits for nothing", async () => {
-      await refresh();
+      tell("ResizeGate", await stored());
 
       await resize(true);
 
@@ -125,7 +123,7 @@ describe("what a resource knows of the rest of its run", () => {
     });
 
     it("waits in the run that adds it to an older stack only if the size changes, too", async () => {
-      await refresh();
+      tell("ResizeGate", await stored());
 
       await provider.create(subject("ResizeGate"), gate("cx23"), false);
       assert.deepEqual(asked(), [0, 0, 0]);
@@ -135,49 +133,60 @@ describe("what a resource knows of the rest of its run", () => {
   });
 
   describe("a new cluster", () => {
-    const create = (): Promise<unknown> => provider.create(subject("NewCluster"), { name: "west" }, true);
+    const kept = storedFacts("ClusterIdentity");
+    const removed = { ...kept, isRemoved: true } as const;
+    const machine = storedFacts("FirstBoot", {}, "east-cp1");
+
+    function create(...others: StoredFacts[]): Promise<void> {
+      tell("ClusterHosts", ...others);
+      return provider.admit(urnOf("ClusterHosts"), clusterHosts(), { isCreated: true });
+    }
 
     beforeEach(() => {
       api.lists["persistentvolumes"] = [fakeVolume("data", "w1")];
     });
 
     it("is refused if the run deletes the machines of one with volumes", async () => {
-      await refresh();
-
       await assert.rejects(
-        create(),
+        create(await stored(), removed, machine),
         /delete cluster "east" with its machines and the volumes of shop\/data.*restore the name "east"/s,
       );
     });
 
     it("is refused if the volumes of the other one cannot be listed", async () => {
-      await refresh();
       api.answer = () => ({ status: 400, body: {} });
 
-      await assert.rejects(create(), /cannot be listed/);
+      await assert.rejects(create(await stored(), removed, machine), /cannot be listed/);
     });
 
     it("is refused if the run deletes a hosted cluster, even one without volumes", async () => {
-      await refresh({}, { hosted: { on: "edge", namespace: "hosted-east" } });
+      const hosted = await stored({ hosted: { on: "edge", namespace: "hosted-east" } });
       api.lists["persistentvolumes"] = [];
 
-      await assert.rejects(create(), /delete cluster "east" with all of its objects.*"hosted-east"/);
+      await assert.rejects(
+        create(hosted, removed),
+        /delete cluster "east" with all of its objects.*"hosted-east"/,
+      );
     });
 
-    it("is created beside one that the program declares later", async () => {
-      await refresh();
-      api.answer = () => void provider.check(urnOf("ClusterIdentity"), identity());
+    it("is refused if an older state does not describe the other one, unless the engine has read it", async () => {
+      const outputs = { kubeconfig: api.kubeconfig };
+      const older = storedFacts("ControlPlane", outputs);
+      await assert.rejects(create(older, removed), /lacks the facts.*pulumi refresh/s);
 
-      await create();
+      await provider.read(subject("ControlPlane"), { id: "east", inputs: controlPlane(), outputs });
+      await create(older, removed);
+    });
+
+    it("is created beside one that the program declares", async () => {
+      await create(await stored(), kept, machine);
     });
 
     it("replaces one without volumes, or one whose hosts stay", async () => {
-      await refresh({});
-      await create();
+      await create(await stored(), removed);
 
-      await refresh();
       api.lists["persistentvolumes"] = [];
-      await create();
+      await create(await stored(), removed, machine);
     });
   });
 

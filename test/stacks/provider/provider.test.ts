@@ -166,13 +166,6 @@ describe("the provider", () => {
       assert.deepEqual(harness.notes, [`${why}. Using the last known state`]);
     });
 
-    it("keeps the state and warns if the reading fails", async () => {
-      const state = await made("ClusterServices", services());
-      harness.world.bootstrap.pendingClusterServices = () => Promise.reject(new Error("odd answer"));
-      assert.deepEqual((await harness.read("ClusterServices", state)).outputs, state.outputs);
-      assert.match(harness.notes.join("\n"), /odd answer/);
-    });
-
     it("starts a stopped machine and forgets one that is gone", async () => {
       const inputs = { name: "m1", fleet: "test" };
       const state = await made("LocalMachine", inputs);

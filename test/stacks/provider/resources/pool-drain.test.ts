@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import type { Call } from "../../../../stacks/provider/resource.ts";
 import { poolDrain } from "../../../../stacks/provider/resources/pool-drain.ts";
-import type { ValueRecord } from "../../../../stacks/provider/values.ts";
+import { reveal, type ValueRecord } from "../../../../stacks/provider/values.ts";
 import { startApiServer } from "../../../support/api-server.ts";
 import { FakeCluster, fakeNode, fakeVolume } from "../../../support/fake-cluster.ts";
-import { Harness, type State } from "../support/harness.ts";
+import { Harness, type State, storedFacts } from "../support/harness.ts";
 
 describe("the deletion of a PoolDrain", () => {
   /** What is asked of a cluster with these nodes, whose pools are their first letters, and what is warned of. */
@@ -101,10 +101,23 @@ describe("a managed pool with a local volume", () => {
   it("is named in the preview of its rename, and of its removal", async () => {
     const other = inputs({ pool: "b", pools: ["web"] });
     const before = { ...state({ pool: "b", pools: ["db", "web"] }), id: "b" };
+    await harness.check("PoolDrain", other);
 
     await assert.rejects(harness.create("PoolDrain", other, { preview: true }), refusal);
     assert.notDeepEqual((await harness.diff("PoolDrain", before, other)).properties, []);
     await assert.rejects(harness.update("PoolDrain", before, other, true), refusal);
+  });
+
+  it("passes the preview of its removal with the drain.force of the state, in a run that reads nothing", async () => {
+    const { outputs } = await harness.create("PoolDrain", inputs(force));
+    const other = inputs({ pool: "b", pools: ["web"] });
+    await harness.check("PoolDrain", other, {
+      facts: { others: [storedFacts("PoolDrain", reveal(outputs) as object)] },
+    });
+
+    await harness.create("PoolDrain", other, { preview: true });
+
+    assert.match(harness.notes.join(), /data will be lost because drain.force is set/);
   });
 
   it("is no obstacle to another pool that is added", async () => {

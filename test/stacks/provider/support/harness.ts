@@ -11,7 +11,9 @@ import { EngineConnection } from "../../../../stacks/provider/engine-client.ts";
 import { Provider } from "../../../../stacks/provider/provider.ts";
 import { resources } from "../../../../stacks/provider/resources/index.ts";
 import { serve } from "../../../../stacks/provider/server.ts";
-import { type Value, toWire } from "../../../../stacks/provider/values.ts";
+import { factsKey, type StackFacts, type StoredFacts } from "../../../../stacks/provider/stack-facts.ts";
+import { parseUrn } from "../../../../stacks/pulumi-internals/urn.ts";
+import { Secret, type Value, type ValueRecord, toWire } from "../../../../stacks/provider/values.ts";
 import { fromStruct, toStruct } from "../../../../stacks/provider/wire.ts";
 import { FakeWorld } from "./fake-backend.ts";
 
@@ -123,10 +125,20 @@ export class Harness {
     await this.call("configure", request);
   }
 
-  async check(type: string, inputs: Value): Promise<string[]> {
+  /** Without `olds`, the engine is about to create the resource. Without `facts`, the state is empty. */
+  async check(
+    type: string,
+    inputs: Value,
+    {
+      olds = {},
+      facts = {},
+      urn = urnOf(type),
+    }: { olds?: Value; facts?: Partial<StackFacts>; urn?: string } = {},
+  ): Promise<string[]> {
     const request = new messages.CheckRequest();
-    request.setUrn(urnOf(type));
-    request.setNews(toStruct(inputs));
+    request.setUrn(urn);
+    request.setOlds(toStruct(olds));
+    request.setNews(toStruct(withFacts(inputs, facts)));
     const response = await this.call<InstanceType<typeof messages.CheckResponse>>("check", request);
     return response.getFailuresList().map((failure) => failure.getReason());
   }
@@ -204,6 +216,16 @@ export class Harness {
 
 export function urnOf(type: string): string {
   return `urn:pulumi:test::keelson::keelson:index:LocalCluster$keelson:index:${type}::it`;
+}
+
+/** Inputs as a program sends them. */
+export function withFacts(inputs: Value, facts: Partial<StackFacts>): Value {
+  return { ...(inputs as ValueRecord), [factsKey]: new Secret(JSON.stringify({ others: [], ...facts })) };
+}
+
+/** A resource of cluster "east", as a program finds it in the state. */
+export function storedFacts(type: string, outputs: StoredFacts["outputs"] = {}, name = "east"): StoredFacts {
+  return { ...parseUrn(urnOf(type)), name, outputs };
 }
 
 function answerOf(

@@ -1,0 +1,61 @@
+// Which resources the engine reads or diffs depends on its flags, so the provider cannot learn the state from its calls.
+// The program reads the state instead, and adds what a resource's guards need to its inputs. Check removes that input
+// again, so Pulumi neither stores nor compares it.
+
+/** The input that holds a resource's `StackFacts`, as secret JSON. */
+export const factsKey = "stackFacts";
+
+/** The output that repeats some of a resource's inputs as secret JSON, because a program can read only outputs. */
+export const sharedKey = "shared";
+
+/** What the state had before this run. */
+export interface StackFacts {
+  /** The resource itself. Missing if it is new. */
+  readonly own?: StoredFacts;
+  /** The resources of the types that it consults. */
+  readonly others: readonly StoredFacts[];
+}
+
+/** One resource of the state. */
+export interface StoredFacts {
+  readonly urn: string;
+  /** The URN up to the resource's own type. */
+  readonly scope: string;
+  readonly type: string;
+  readonly name: string;
+  readonly outputs: Partial<Record<(typeof consultedOutputs)[number], string>>;
+  /** Set, for the ClusterHosts of a new cluster, on each ClusterIdentity that the program no longer declares. */
+  readonly isRemoved?: true;
+}
+
+/** The outputs that guards look at. */
+export const consultedOutputs = ["clusterId", "kubeconfig", "address", "ip", sharedKey] as const;
+
+/** The inputs that the guards of other resources need, by type. */
+export const sharedInputs: Readonly<Record<string, readonly string[]>> = {
+  "keelson:index:ControlPlane": ["cluster", "hosts"],
+  "keelson:index:PoolDrain": ["pool", "drain"],
+};
+
+const consulted: Readonly<Record<string, readonly string[]>> = {
+  "keelson:index:ClusterIdentity": [],
+  "keelson:index:ClusterHosts": [
+    "ClusterIdentity",
+    "ControlPlane",
+    "FirstBoot",
+    "LocalMachine",
+    "WorkerNode",
+  ],
+  "keelson:index:ControlPlane": [],
+  "keelson:index:WorkerNode": [],
+  "keelson:index:HostedEndpoint": [],
+  "keelson:index:LocalMachine": [],
+  "keelson:index:SshKey": ["ControlPlane"],
+  "keelson:index:ResizeGate": ["ControlPlane"],
+  "keelson:index:PoolDrain": ["PoolDrain"],
+};
+
+/** The other types that a type's guards consult. Undefined if it needs no facts, not even about itself. */
+export function consultedTypes(type: string): readonly string[] | undefined {
+  return consulted[type]?.map((name) => `keelson:index:${name}`);
+}

@@ -1,0 +1,95 @@
+import assert from "node:assert/strict";
+import type { ValueRecord } from "../../../stacks/provider/values.ts";
+import { kubeconfig } from "./support/fake-backend.ts";
+import { Harness, openText, type State } from "./support/harness.ts";
+import { worker } from "./support/inputs.ts";
+
+describe("the read before an update", () => {
+  const inputs = worker();
+  let harness: Harness;
+  let state: State;
+  const differences = async (of = state): Promise<string[]> =>
+    (await harness.diff("WorkerNode", of, inputs)).properties;
+  const read = async (of = state): Promise<State> => ({ ...(await harness.read("WorkerNode", of)), inputs });
+  const update = async (of = state): Promise<State> => ({
+    ...(await harness.update("WorkerNode", of, inputs)),
+    inputs,
+  });
+
+  function silence(): void {
+    harness.world.bootstrap.pendingWorker = ({ onSilence }) => {
+      onSilence?.("Cannot reach w1");
+      return Promise.resolve(undefined);
+    };
+  }
+
+  beforeEach(async () => {
+    harness = await Harness.start();
+    state = { ...(await harness.create("WorkerNode", inputs)), inputs };
+  });
+
+  afterEach(() => {
+    harness.stop();
+  });
+
+  it("leaves an update pending if it throws, and stores the reason without secrets", async () => {
+    harness.world.bootstrap.pendingWorker = () => Promise.reject(new Error(`odd answer to ${kubeconfig}`));
+
+    const failed = await read();
+
+    assert.deepEqual(await differences(failed), ["unread"]);
+    assert.match(openText(failed.outputs), /odd answer to \[secret\]/);
+    assert.match(harness.notes.join(), /odd answer/);
+  });
+
+  it("leaves an update pending until a read or an update reaches the host", async () => {
+    silence();
+    const failed = await read();
+    assert.deepEqual(await differences(failed), ["unread"]);
+    assert.deepEqual(await differences(await update(failed)), ["unread"]);
+
+    harness.world.bootstrap.pendingWorker = () => Promise.resolve([]);
+    assert.deepEqual(await differences(await read(failed)), []);
+    assert.deepEqual(await differences(await update(failed)), []);
+  });
+
+  it("is not repeated after the engine's", async () => {
+    await read();
+    silence();
+    await harness.check("WorkerNode", inputs, { olds: inputs });
+
+    assert.deepEqual(await differences(), []);
+  });
+
+  describe("that the engine has skipped", () => {
+    beforeEach(() => harness.check("WorkerNode", inputs, { olds: inputs }));
+
+    it("finds drift", async () => {
+      harness.world.pending = [{ host: "w1", what: "start the kubelet" }];
+
+      assert.deepEqual(await differences(), ["pending"]);
+    });
+
+    it("finds nothing on a healthy host", async () => {
+      assert.deepEqual(await differences(), []);
+    });
+
+    it("passes its result to the update", async () => {
+      silence();
+
+      assert.deepEqual(await differences(), ["unread"]);
+      assert.equal(((await update()).outputs as ValueRecord)["unread"], "Cannot reach w1");
+    });
+
+    it("has the update create a resource that is gone", async () => {
+      const machine = { name: "m1", fleet: "test" };
+      const stored = { ...(await harness.create("LocalMachine", machine)), inputs: machine };
+      harness.world.machineStates.clear();
+      await harness.check("LocalMachine", machine, { olds: machine });
+
+      assert.deepEqual((await harness.diff("LocalMachine", stored, machine)).properties, ["pending"]);
+      await harness.update("LocalMachine", stored, machine, true);
+      assert.match(harness.notes.at(-1) ?? "", /create the machine/);
+    });
+  });
+});
