@@ -108,7 +108,8 @@ const handlers = {
     }
     const { id, outputs } = await kind.create(inputs);
     response.setId(id);
-    response.setProperties(pack({ ...inputs, ...outputs }));
+    // Pulumi's Terraform bridge stores the ID among the outputs too.
+    response.setProperties(pack({ ...inputs, ...outputs, id }));
     return response;
   }),
   update: answer(async (request: pb.UpdateRequest) => {

@@ -1,0 +1,12 @@
+name: cloud-replaced
+description: A control plane on cloud machines whose nodes are simulated
+runtime:
+  name: nodejs
+  options:
+    typescript: false
+    nodeargs: --conditions=keelson-source
+main: index.ts
+plugins:
+  providers:
+    - name: keelson
+      path: ../../../support/simulated-nodes
