@@ -46,6 +46,7 @@ export interface ProviderContext {
   readonly artifactProgress: ArtifactProgress;
   readonly currentAccess: CurrentAccess;
   readonly stack: StackView;
+  readonly declares: Call["declares"];
   /** The resources that this run found in state, by URN. */
   readonly existing: ReadonlyMap<string, Prior<unknown, Record<string, unknown>>>;
   /** The inputs that the program has declared so far, by URN. */
@@ -103,6 +104,7 @@ export function openCall(
   return {
     mode,
     backend: context.backend,
+    declares: context.declares,
     currentAccess: (clusterId) => context.currentAccess.of(clusterId),
     usedArtifacts: () => bundles.used,
     ...stackOf(context, target.urn),

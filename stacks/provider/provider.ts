@@ -320,6 +320,7 @@ export class Provider {
       existing: this.#existing,
       currentAccess: this.#currentAccess,
       stack: this.#stack,
+      declares: (type: string, id: string) => this.#replacements.declares(type, id),
       declared: this.#declared,
       artifactProgress: this.#artifactProgress,
     };

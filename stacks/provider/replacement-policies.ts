@@ -31,7 +31,12 @@ export type ReplacementPolicy =
       readonly instead: string;
     };
 
-const byId: Subject = ({ resource, inputs }) => `${resource.type} ${resource.id(inputs)}`;
+/** The subject of a resource whose ID names what it stands for. */
+export function subjectWithId(type: string, id: string): string {
+  return `${type} ${id}`;
+}
+
+const byId: Subject = ({ resource, inputs }) => subjectWithId(resource.type, resource.id(inputs));
 /** For an ID that is not unique in a stack. */
 const byUrnAndId: Subject = (copy) => `${copy.urn} ${byId(copy)}`;
 
@@ -96,7 +101,7 @@ export const replacementPolicies: Readonly<Record<string, ReplacementPolicy>> = 
     // The guard of a set stands for that set, and Pulumi may delete it before the program has declared it again.
     subject: ({ urn, inputs }) => {
       const { set } = inputs as DeletionGuardInputs;
-      return set === undefined ? urn : `keelson:index:AppliedSet ${set}`;
+      return set === undefined ? urn : subjectWithId("keelson:index:AppliedSet", set);
     },
   },
   "keelson:index:AdminAccess": {

@@ -4,7 +4,7 @@
 // going to create it. An error in Check ends the run, even with --continue-on-error.
 import { KeelsonError } from "../../errors.ts";
 import type { DeclaredSubjects } from "./declared-subjects.ts";
-import { type Copy, replacementPolicies } from "./replacement-policies.ts";
+import { type Copy, replacementPolicies, subjectWithId } from "./replacement-policies.ts";
 import type { Call } from "./resource.ts";
 
 /** Applies the replacement policies in one run. */
@@ -41,6 +41,11 @@ export class Replacements {
       `Cannot replace ${old.type} "${old.name}": that would lose ${policy.loss}`,
       { fix: `${undoReplacement}. ${policy.instead}` },
     );
+  }
+
+  /** Whether the program declares a resource whose subject is its ID. */
+  declares(type: string, id: string): boolean {
+    return this.#declared.has(subjectWithId(type, id));
   }
 
   /** Whether deleting a copy must only remove it from the state. */

@@ -36,6 +36,11 @@ export interface Call {
   readonly recorded: <Inputs, Outputs>(
     kind: Pick<Resource<Inputs, Outputs>, "type"> & Partial<Resource<Inputs, Outputs>>,
   ) => readonly Recorded<Inputs, Outputs>[];
+  /**
+   * Whether the program has declared the ClusterHosts or AppliedSet with this ID, in any provider process of the run. One
+   * that --target skips does not count.
+   */
+  readonly declares: (type: "keelson:index:ClusterHosts" | "keelson:index:AppliedSet", id: string) => boolean;
   /** The origin and digests of the bundles that the operation has asked for; undefined if it asked for none. */
   readonly usedArtifacts: () => ArtifactRecord | undefined;
   /** Adds a warning to the resource's diagnostics. */
