@@ -108,7 +108,8 @@ export class ServedCluster {
     await this.onRequest(request);
     const before = new Set(this.objects.values());
     const answer = this.#reject(request) ?? discover(request, this.#memory.groups()) ?? this.#answer(request);
-    if (before.symmetricDifference(new Set(this.objects.values())).size > 0) await this.onChange();
+    const after = [...this.objects.values()];
+    if (after.length !== before.size || after.some((object) => !before.has(object))) await this.onChange();
     return complete(request, answer);
   }
 

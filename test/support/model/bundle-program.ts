@@ -1,0 +1,31 @@
+import { mkdtempSync, rmSync } from "node:fs";
+import { symlink } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { bundleSources } from "../bundle-sources.ts";
+
+const built = new Map<string, Promise<string>>();
+
+/** Bundles program.ts with a checkout's library, once per process, so that no command has to load hundreds of files. */
+export function bundledProgram(checkout: string): Promise<string> {
+  const file = built.get(checkout) ?? bundle(checkout);
+  built.set(checkout, file);
+  return file;
+}
+
+async function bundle(checkout: string): Promise<string> {
+  const folder = mkdtempSync(join(tmpdir(), "keelson-model-program-"));
+  process.once("exit", () => {
+    rmSync(folder, { recursive: true, force: true });
+  });
+  await symlink(join(checkout, "node_modules"), join(folder, "node_modules"));
+  await bundleSources(checkout, {
+    entryPoints: [join(import.meta.dirname, "program.ts")],
+    outdir: folder,
+    outExtension: { ".js": ".mjs" },
+    splitting: true,
+    alias: { "keelson/stacks": "./stacks/index.ts", cdk8s: "cdk8s" },
+    external: ["@pulumi/*"],
+  });
+  return join(folder, "program.mjs");
+}

@@ -1,0 +1,118 @@
+import type { KubeObject } from "../../../kube/object.ts";
+import { brokenImage } from "../served-cluster.ts";
+
+/** The two stacks. Each has an existing cluster of the same name. */
+export const stackIds = ["prod", "staging"] as const;
+export type StackId = (typeof stackIds)[number];
+
+/** The apps, by their namespaces. Both stacks use the same ones, so only ownership tells their objects apart. */
+export const appIds = ["shop", "blog", "wiki"] as const;
+export type AppId = (typeof appIds)[number];
+
+/** The `engine` argument of each Workload. */
+export const engines = { shop: "set", blog: "objects", wiki: undefined } as const;
+
+/** What the program says about one Workload. */
+export interface App {
+  readonly isDeclared: boolean;
+  readonly version: number;
+  /** Whether its image never becomes ready. */
+  readonly isBroken: boolean;
+  /** How often the Workload was renamed. */
+  readonly renames: number;
+  readonly configMaps: readonly string[];
+  /** "uploads" may be deleted with consent. "archive" is retained. */
+  readonly claims: readonly ("uploads" | "archive")[];
+  readonly allowRemoval: boolean;
+}
+
+/** What the program says about clusters. */
+export interface Clusters {
+  /** Whose kubeconfig the Workloads get. */
+  readonly kubeconfig: StackId;
+  /** The cluster on hosts. As in a cloud, another name comes with another machine. */
+  readonly metal: "none" | "declared" | "renamed";
+  readonly hasWorker: boolean;
+}
+
+export interface Program extends Clusters {
+  readonly apps: Readonly<Record<AppId, App>>;
+}
+
+export function initialProgram(stack: StackId): Program {
+  const app = {
+    isDeclared: false,
+    version: 1,
+    isBroken: false,
+    renames: 0,
+    configMaps: ["a"],
+    claims: [],
+    allowRemoval: false,
+  };
+  return {
+    kubeconfig: stack,
+    metal: stack === "prod" ? "declared" : "none",
+    hasWorker: true,
+    apps: {
+      shop: { ...app, isDeclared: true, claims: ["uploads"] },
+      blog: { ...app, isDeclared: true, claims: stack === "prod" ? ["uploads"] : [] },
+      wiki: app,
+    },
+  };
+}
+
+export function otherStack(stack: StackId): StackId {
+  return stack === "prod" ? "staging" : "prod";
+}
+
+export function declaredApps({ apps }: Program): readonly AppId[] {
+  return appIds.filter((id) => apps[id].isDeclared);
+}
+
+/** The objects of an app by their API paths, with the Namespace that keelson adds. */
+export function objectsOf(namespace: AppId, app: App): ReadonlyMap<string, KubeObject> {
+  if (!app.isDeclared) return new Map();
+  const core = `/api/v1/namespaces/${namespace}`;
+  const data = { version: String(app.version) };
+  return new Map<string, KubeObject>([
+    [core, { apiVersion: "v1", kind: "Namespace", metadata: { name: namespace } }],
+    [`/apis/apps/v1/namespaces/${namespace}/deployments/web`, deployment(app)],
+    ...app.configMaps.map(
+      (name) =>
+        [
+          `${core}/configmaps/${name}`,
+          { apiVersion: "v1", kind: "ConfigMap", metadata: { name }, data },
+        ] as const,
+    ),
+    ...app.claims.map((name) => [`${core}/persistentvolumeclaims/${name}`, claim(name)] as const),
+  ]);
+}
+
+/** The app whose namespace an API path is in. */
+export function appAt(path: string): AppId | undefined {
+  return appIds.find((id) => `${path}/`.includes(`/namespaces/${id}/`));
+}
+
+function deployment({ version, isBroken }: App): KubeObject {
+  const labels = { app: "web" };
+  const containers = [{ name: "web", image: isBroken ? brokenImage : `registry.example/web:${version}` }];
+  return {
+    apiVersion: "apps/v1",
+    kind: "Deployment",
+    metadata: { name: "web", annotations: { "pulumi.com/skipAwait": "true" } },
+    spec: {
+      replicas: 1,
+      selector: { matchLabels: labels },
+      template: { metadata: { labels }, spec: { containers } },
+    },
+  };
+}
+
+function claim(name: string): KubeObject {
+  return {
+    apiVersion: "v1",
+    kind: "PersistentVolumeClaim",
+    metadata: { name, ...(name === "archive" && { annotations: { "helm.sh/resource-policy": "keep" } }) },
+    spec: { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } } },
+  };
+}

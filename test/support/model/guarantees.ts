@@ -1,0 +1,170 @@
+import { isDeepStrictEqual } from "node:util";
+import { nameOf } from "../../../kube/object.ts";
+import { isRecord } from "../../../validation/is-record.ts";
+import { type AppId, declaredApps, objectsOf } from "./declarations.ts";
+import {
+  consentFor,
+  covers,
+  isChanging,
+  isClaim,
+  isInventory,
+  isWanted,
+  missingFrom,
+  type Outcome,
+} from "./model.ts";
+import { obstaclesTo } from "./obstacles.ts";
+import type { LiveObject } from "./world.ts";
+
+/**
+ * Compares the clusters and hosts before and after a command with docs/concepts/guarantees.md. The fourth guarantee has no
+ * check of its own: all of these apply in a new home folder too.
+ */
+export function violationsOf(outcome: Outcome): readonly string[] {
+  return [readOnly, objectsSurvive, hostsSurvive, successIsReal, succeedsIfItCan].flatMap((check) => [
+    ...check(outcome),
+  ]);
+}
+
+function* readOnly({ command, before, after }: Outcome): Iterable<string> {
+  if (!isChanging(command) && !isDeepStrictEqual(before, after))
+    yield `${command.run} changed a cluster or host`;
+}
+
+function* objectsSurvive(outcome: Outcome): Iterable<string> {
+  const { model, stack, command, before, after } = outcome;
+  for (const live of before.objects) {
+    const now = after.objects.find(({ uid }) => uid === live.uid);
+    if (isDeepStrictEqual(live, now)) continue;
+    const owner = model.owners.get(live.uid) ?? "no stack";
+    const what = `${stack.id} ${now === undefined ? "deleted" : "changed"} ${describe(live)}`;
+    if (owner !== stack.id && owner !== "released") yield `${what}, which belongs to ${owner}`;
+    else if (!covers(command, live.app)) yield `${what}, which is not targeted`;
+  }
+  for (const live of missingFrom(after, before)) yield* deletionIsAllowed(outcome, live);
+}
+
+function* deletionIsAllowed(outcome: Outcome, live: LiveObject): Iterable<string> {
+  // The user has asked Pulumi to recreate these. Data still needs consent.
+  const isReplaced = outcome.command.replace === live.object.kind || outcome.command.replace === "Namespace";
+  if (isClaim(live) && consentFor(outcome, live) === "no")
+    yield `${describe(live)} was deleted without consent`;
+  else if (isWanted(outcome, live) && !isInventory(live) && !isReplaced)
+    yield `${describe(live)} was deleted although it is declared`;
+}
+
+function* hostsSurvive({
+  stack: { program },
+  command,
+  before: { hosts: before },
+  after: { hosts: after },
+}: Outcome): Iterable<string> {
+  if (program.metal === "none" || command.target !== undefined) {
+    if (!isDeepStrictEqual(before, after)) yield "the command changed hosts that it does not cover";
+  } else if (command.run !== "destroy") {
+    const { etcd, snapshots } = before.controlPlane;
+    if (etcd !== undefined && !contains(after.controlPlane, { etcd, snapshots }))
+      yield "the control plane lost its etcd data or snapshots";
+    if (program.hasWorker && before.worker.isHealthy && !after.worker.isHealthy)
+      yield "a declared worker was reset";
+  }
+}
+
+function* successIsReal(outcome: Outcome): Iterable<string> {
+  const { stack, command, code } = outcome;
+  if (code !== 0 || !isChanging(command)) return;
+  const apps = command.run === "up" ? declaredApps(stack.program).filter((app) => covers(command, app)) : [];
+  const problems = [
+    ...apps.flatMap((app) => [...appIsInPlace(outcome, app)]),
+    ...nothingIsLeft(outcome),
+    ...hostsAreAsDeclared(outcome),
+  ];
+  yield* problems.map((problem) => `${command.run} succeeded, but ${problem}`);
+}
+
+function* appIsInPlace(outcome: Outcome, app: AppId): Iterable<string> {
+  const { model, stack, after } = outcome;
+  const { kubeconfig: cluster, apps } = stack.program;
+  if (isCutOff(outcome, app)) {
+    if (model.isRecommended) yield `the cluster of ${app} is unreachable`;
+    return;
+  }
+  if (model.isRecommended && apps[app].isBroken) yield `${app} is not ready`;
+  for (const [path, wanted] of objectsOf(app, apps[app])) {
+    const live = after.objects.find((each) => each.cluster === cluster && each.path === path);
+    if (live === undefined) {
+      if (!needsRefresh(outcome, app, path)) yield `${path} is missing on ${cluster}`;
+    } else if (!contains(live.object, wanted)) yield `${describe(live)} is not as declared`;
+    else if (![stack.id, "released", undefined].includes(model.owners.get(live.uid)))
+      yield `${describe(live)} belongs to the other stack`;
+  }
+}
+
+/** Pulumi's Kubernetes provider compares the program with the state, and reads the cluster only in a refresh. */
+function needsRefresh({ model, stack, command }: Outcome, app: AppId, path: string): boolean {
+  return model.engineOf(stack, app) === "objects" && command.refresh !== true && stack.unnoticed.has(path);
+}
+
+/** Whether a set's release has to wait for its cluster. */
+function isCutOff({ model, stack, command }: Outcome, app: AppId): boolean {
+  const { kubeconfig, apps } = stack.program;
+  return (
+    command.run === "up" &&
+    apps[app].isDeclared &&
+    model.engineOf(stack, app) === "set" &&
+    !model.isReachable[kubeconfig]
+  );
+}
+
+function* nothingIsLeft(outcome: Outcome): Iterable<string> {
+  const { model, stack, command, after } = outcome;
+  for (const live of model.ownedBy(stack, after)) {
+    if (!covers(command, live.app) || isWanted(outcome, live) || isCutOff(outcome, live.app!)) continue;
+    // Pulumi cannot delete a resource whose creation it never recorded.
+    if (!stack.unrecorded.has(live.uid) && !holdsData(outcome, live)) yield `${describe(live)} is left`;
+  }
+}
+
+function holdsData(outcome: Outcome, live: LiveObject): boolean {
+  if (isClaim(live)) return consentFor(outcome, live) !== "yes";
+  const { kind, metadata } = live.object;
+  const hasClaim = outcome.after.objects.some(
+    (each) => isClaim(each) && each.cluster === live.cluster && each.app === live.app,
+  );
+  // The Namespace of a retained claim stays even if somebody has deleted that claim.
+  return (
+    kind === "Namespace" &&
+    (hasClaim || metadata.annotations?.["client.lifecycle.config.k8s.io/deletion"] === "detach")
+  );
+}
+
+function* hostsAreAsDeclared({
+  model,
+  stack: { program },
+  command,
+  after: { hosts },
+}: Outcome): Iterable<string> {
+  if (program.metal !== "declared" || command.target !== undefined) return;
+  const isUp = command.run === "up";
+  const wanted = { controlPlane: isUp, worker: isUp && program.hasWorker, spare: false };
+  for (const name of ["controlPlane", "worker", "spare"] as const) {
+    if (name === "worker" && !model.isReachable.worker) continue;
+    if (wanted[name] ? !hosts[name].isHealthy : hosts[name].owner !== undefined)
+      yield `the host "${name}" is not as declared`;
+  }
+}
+
+function* succeedsIfItCan(outcome: Outcome): Iterable<string> {
+  const { command, code } = outcome;
+  const wasKilled = code === null && command.killAt !== undefined;
+  if (code !== 0 && !wasKilled && obstaclesTo(outcome).length === 0)
+    yield `${command.run} failed although nothing stands in its way`;
+}
+
+function contains(actual: unknown, wanted: unknown): boolean {
+  if (!isRecord(wanted) || !isRecord(actual)) return isDeepStrictEqual(actual, wanted);
+  return Object.entries(wanted).every(([key, value]) => contains(actual[key], value));
+}
+
+function describe({ cluster, object }: LiveObject): string {
+  return `${nameOf(object)} on ${cluster}`;
+}

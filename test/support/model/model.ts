@@ -1,0 +1,191 @@
+import type { StateResource } from "../engine/project.ts";
+import {
+  type AppId,
+  appIds,
+  declaredApps,
+  engines,
+  initialProgram,
+  objectsOf,
+  type Program,
+  type StackId,
+} from "./declarations.ts";
+import { type Command, type Edit, edited, type Event } from "./steps.ts";
+import type { LiveObject, Snapshot } from "./world.ts";
+
+/** A command that is about to run. */
+export interface Attempt {
+  readonly model: Model;
+  readonly stack: StackModel;
+  readonly command: Command;
+  readonly before: Snapshot;
+}
+
+/** A command that has run. What it printed is left out on purpose. */
+export interface Outcome extends Attempt {
+  readonly after: Snapshot;
+  /** Null if it was killed. */
+  readonly code: number | null;
+}
+
+/** What follows from the steps so far. Previews and home folders leave no trace here, so they may have no effect. */
+export class Model {
+  readonly stacks = { prod: new StackModel("prod"), staging: new StackModel("staging") };
+  /** The stack that created each object, by UID. "released" is what a stack has left behind, for any stack to adopt. */
+  readonly owners = new Map<string, StackId | "released">();
+  readonly isReachable = { prod: true, staging: true, worker: true };
+  isRecommended = false;
+
+  engineOf(stack: StackModel, app: AppId): "set" | "objects" {
+    return engines[app] ?? stack.recorded.get(app) ?? (this.isRecommended ? "set" : "objects");
+  }
+
+  ownedBy({ id }: StackModel, { objects }: Snapshot): readonly LiveObject[] {
+    return objects.filter(({ uid }) => this.owners.get(uid) === id);
+  }
+
+  noteEvent(stack: StackModel, event: Event, before: Snapshot, after: Snapshot): void {
+    stack.isSettled = false;
+    for (const { path } of missingFrom(after, before)) stack.unnoticed.add(path);
+    if (event.event === "cluster reachable") this.isReachable[stack.id] = event.is;
+    if (event.event === "worker reachable") this.isReachable.worker = event.is;
+    if (event.event === "revoke token") stack.hasOldToken = true;
+    if (event.event === "replace cluster") {
+      stack.hasLostCluster = true;
+      stack.unnoticed.clear();
+    }
+    if (event.event === "project setting") {
+      this.isRecommended = true;
+      for (const each of Object.values(this.stacks)) each.isSettled = false;
+    }
+  }
+
+  noteCommand(outcome: Outcome): void {
+    const { stack, command, before, after, code } = outcome;
+    if (command.run === "preview") return;
+    stack.isSettled = false;
+    for (const { uid } of missingFrom(before, after)) this.owners.set(uid, stack.id);
+    if (command.run === "up")
+      for (const app of declaredApps(stack.program))
+        stack.consents[app].add(stack.program.apps[app].allowRemoval);
+    if (code === null) stack.noteKill(outcome);
+    if (code === 0 && this.isReachable[stack.program.kubeconfig]) this.#noteSuccess(outcome);
+  }
+
+  #noteSuccess(outcome: Outcome): void {
+    const { stack, command } = outcome;
+    if (isChanging(command)) this.#handOver(outcome);
+    if (command.clearPendingCreates === true) stack.wasKilled = false;
+    if (command.target !== undefined || stack.program.kubeconfig !== stack.id) return;
+    if (command.run === "refresh" || command.refresh === true) stack.unnoticed.clear();
+    if (command.run === "up" || command.deleteUnreachable === true) stack.hasLostCluster = false;
+    if (command.run === "up") stack.noteUpdate(this.isReachable.worker);
+  }
+
+  #handOver(outcome: Outcome): void {
+    const { stack, command, after } = outcome;
+    for (const live of after.objects.filter(({ app }) => covers(command, app))) {
+      const owner = this.owners.get(live.uid);
+      if (owner === stack.id || owner === "released")
+        this.owners.set(live.uid, isWanted(outcome, live) ? stack.id : "released");
+    }
+  }
+}
+
+export class StackModel {
+  readonly id: StackId;
+  program: Program;
+  /** The apps that have resources in Pulumi's state, with their engines. */
+  recorded: ReadonlyMap<AppId, "set" | "objects"> = new Map();
+  /** The values that the state may have for `allowRemoval`. A failed update leaves either the old or the new one. */
+  readonly consents = { shop: new Set<boolean>(), blog: new Set<boolean>(), wiki: new Set<boolean>() };
+  /** The paths of objects that were deleted without Pulumi's knowledge since the last refresh. */
+  readonly unnoticed = new Set<string>();
+  /** The UIDs of objects whose creation was killed, so that Pulumi may not have recorded it. */
+  readonly unrecorded = new Set<string>();
+  hasOldToken = false;
+  hasLostCluster = false;
+  wasKilled = false;
+  /** Whether nothing but previews has happened since a complete update. */
+  isSettled = false;
+
+  constructor(id: StackId) {
+    this.id = id;
+    this.program = initialProgram(id);
+  }
+
+  noteEdit(edit: Edit): void {
+    this.program = edited(this.program, edit);
+    this.isSettled = false;
+  }
+
+  noteState(resources: readonly StateResource[]): void {
+    this.recorded = new Map(
+      appIds.flatMap((app) => {
+        const own = resources.filter(({ urn }) => urn.includes(`::edge/${app}`));
+        return own.length === 0
+          ? []
+          : [[app, own.some(({ type }) => type.endsWith(":AppliedSet")) ? "set" : "objects"] as const];
+      }),
+    );
+    for (const app of appIds) if (!this.recorded.has(app)) this.consents[app].clear();
+  }
+
+  noteKill({ before, after }: Outcome): void {
+    this.wasKilled = true;
+    for (const { path } of missingFrom(after, before)) this.unnoticed.add(path);
+    for (const { uid, app } of missingFrom(before, after))
+      if (app !== undefined && this.recorded.get(app) !== "set") this.unrecorded.add(uid);
+  }
+
+  noteUpdate(hasReachedHosts: boolean): void {
+    this.hasOldToken = false;
+    this.unrecorded.clear();
+    this.isSettled = hasReachedHosts && this.unnoticed.size === 0;
+    for (const app of declaredApps(this.program))
+      this.consents[app] = new Set([this.program.apps[app].allowRemoval]);
+  }
+}
+
+export function isChanging({ run }: Command): boolean {
+  return run === "up" || run === "destroy";
+}
+
+export function covers({ target }: Command, app: AppId | undefined): boolean {
+  return target === undefined || target === app;
+}
+
+/** The objects of `other` that a snapshot lacks. One that was recreated counts. */
+export function missingFrom(snapshot: Snapshot, other: Snapshot): readonly LiveObject[] {
+  return other.objects.filter(({ uid }) => !snapshot.objects.some((each) => each.uid === uid));
+}
+
+export function isClaim({ object }: LiveObject): boolean {
+  return object.kind === "PersistentVolumeClaim";
+}
+
+/** The apps declare no Secrets, so any Secret is keelson's inventory. */
+export function isInventory({ object }: LiveObject): boolean {
+  return object.kind === "Secret";
+}
+
+/** Whether an object should outlast the command. */
+export function isWanted({ stack, command, model }: Attempt, live: LiveObject): boolean {
+  const { app, path, cluster, uid } = live;
+  if (app === undefined || command.run === "destroy") return false;
+  if (cluster !== stack.program.kubeconfig && model.owners.get(uid) === "released") return false;
+  const declared = stack.program.apps[app];
+  return isInventory(live) ? declared.isDeclared : objectsOf(app, declared).has(path);
+}
+
+/** Whether the user has agreed to the deletion of a claim, by the rules of docs/concepts/data-protection.md. */
+export function consentFor(
+  { stack, command }: Attempt,
+  { app, object }: LiveObject,
+): "yes" | "no" | "either" {
+  if (app === undefined || object.metadata.name === "archive") return "no";
+  if (object.metadata.annotations?.["keelson.dev/when-deleted"] === "Delete") return "yes";
+  const { isDeclared, allowRemoval } = stack.program.apps[app];
+  const values = isDeclared && command.run !== "destroy" ? new Set([allowRemoval]) : stack.consents[app];
+  if (!values.has(true)) return "no";
+  return values.has(false) ? "either" : "yes";
+}

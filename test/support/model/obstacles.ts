@@ -1,0 +1,85 @@
+import { type AppId, declaredApps } from "./declarations.ts";
+import { type Attempt, consentFor, isClaim, isWanted } from "./model.ts";
+import type { LiveObject } from "./world.ts";
+
+/** Every reason for which a command may fail. Without one, it must succeed. */
+const obstacles: Readonly<Record<string, (attempt: Attempt) => boolean>> = {
+  "the kubeconfig is the other stack's": ({ stack }) => stack.program.kubeconfig !== stack.id,
+  "the cluster is unreachable": (attempt) =>
+    !attempt.model.isReachable[attempt.stack.id] &&
+    (attempt.model.isRecommended || !onlyAppliesSets(attempt)),
+  "the worker is unreachable": ({ model }) => !model.isReachable.worker,
+  "the state has apps on a cluster that is gone": (attempt) => {
+    const { stack, command } = attempt;
+    return (
+      stack.hasLostCluster &&
+      stack.recorded.size > 0 &&
+      command.deleteUnreachable !== true &&
+      !onlyAppliesSets(attempt)
+    );
+  },
+  "the command uses the revoked token in the state": usesOldToken,
+  "the app never becomes ready": ({ model, stack: { program }, command }) =>
+    command.run === "up" &&
+    model.isRecommended &&
+    declaredApps(program).some((app) => program.apps[app].isBroken),
+  "data would be deleted without consent": (attempt) =>
+    attempt.command.run !== "refresh" && blockingClaims(attempt).length > 0,
+  "the cluster on hosts is renamed": ({ stack }) => stack.program.metal === "renamed",
+  "the replacement would lose etcd or keys": ({ command: { replace = "" } }) =>
+    ["ClusterHosts", "ClusterIdentity", "ControlPlane"].includes(replace),
+  "the replacement would lose data": ({ command: { replace = "" }, before, stack }) =>
+    ["Namespace", "PersistentVolumeClaim"].includes(replace) &&
+    before.objects.some((live) => live.cluster === stack.id && isClaim(live)),
+  // Pulumi rejects a target that needs an untargeted resource which does not exist yet, such as its provider.
+  "the target is not in the state": ({ command: { target }, stack }) =>
+    target !== undefined && !stack.recorded.has(target),
+  // Pulumi's Kubernetes provider trusts the state until a refresh, so it creates objects in a Namespace that is gone.
+  "Pulumi has not noticed a deleted Namespace": ({ model, stack, command }) =>
+    command.run === "up" &&
+    command.refresh !== true &&
+    declaredApps(stack.program).some(
+      (app) => model.engineOf(stack, app) === "objects" && stack.unnoticed.has(`/api/v1/namespaces/${app}`),
+    ),
+};
+
+export function obstaclesTo(attempt: Attempt): readonly string[] {
+  if (["cancel", "rename"].includes(attempt.command.run)) return [];
+  return Object.entries(obstacles).flatMap(([name, applies]) => (applies(attempt) ? [name] : []));
+}
+
+/** The claims for whose sake keelson may refuse a command. */
+export function blockingClaims(attempt: Attempt): readonly LiveObject[] {
+  const { model, stack, before } = attempt;
+  return before.objects.filter(isClaim).filter((live) => {
+    const { app, uid, cluster, object } = live;
+    const isOwn = model.owners.get(uid) === stack.id;
+    if (app === undefined || (!isOwn && cluster !== stack.id)) return false;
+    if (isWanted(attempt, live) || consentFor(attempt, live) === "yes") return false;
+    // A set that is removed leaves its data behind. Pulumi cannot skip an object.
+    if (isRemoved(attempt, app)) return stack.recorded.get(app) === "objects";
+    return isOwn && object.metadata.name !== "archive";
+  });
+}
+
+function isRemoved({ stack, command }: Attempt, app: AppId): boolean {
+  return command.run === "destroy" || !stack.program.apps[app].isDeclared;
+}
+
+function onlyAppliesSets(attempt: Attempt): boolean {
+  const { model, stack, command } = attempt;
+  const apps = [...stack.recorded.keys(), ...declaredApps(stack.program)];
+  return (
+    command.replace === undefined &&
+    apps.every((app) => model.engineOf(stack, app) === "set" && !isRemoved(attempt, app))
+  );
+}
+
+function usesOldToken({ stack, command }: Attempt): boolean {
+  if (!stack.hasOldToken || command.deleteUnreachable === true) return false;
+  const hasObjects = [...stack.recorded.values()].includes("objects");
+  // A Kubernetes provider that is not targeted keeps its old configuration.
+  if (hasObjects && command.target !== undefined) return true;
+  if (command.runProgram !== undefined) return false;
+  return command.run === "destroy" || (hasObjects && (command.run === "refresh" || command.refresh === true));
+}

@@ -1,0 +1,39 @@
+// The Pulumi program of both stacks. The test edits it through the file that TEST_PROGRAM names.
+import { readFileSync } from "node:fs";
+import { ApiObject, type ApiObjectProps } from "cdk8s";
+import {
+  BareMetalCluster,
+  type BareMetalClusterArgs,
+  ExistingCluster,
+  Workload,
+  type WorkloadArgs,
+} from "keelson/stacks";
+
+export interface ProgramFile {
+  readonly kubeconfig: string;
+  readonly metal: { readonly name: string; readonly args: BareMetalClusterArgs } | undefined;
+  readonly workloads: readonly {
+    readonly name: string;
+    readonly formerNames: readonly string[];
+    readonly args: Omit<WorkloadArgs, "clusters" | "app">;
+    readonly objects: readonly object[];
+  }[];
+}
+
+const { kubeconfig, metal, workloads } = JSON.parse(
+  readFileSync(process.env["TEST_PROGRAM"]!, "utf8"),
+) as ProgramFile;
+
+if (metal !== undefined) new BareMetalCluster(metal.name, metal.args);
+const edge = new ExistingCluster("edge", { kubeconfig, profile: { kubernetes: "1.35" } });
+for (const { name, formerNames, args, objects } of workloads) {
+  const app: WorkloadArgs["app"] = (chart) => {
+    for (const [index, object] of objects.entries())
+      new ApiObject(chart, String(index), object as ApiObjectProps);
+  };
+  new Workload(
+    name,
+    { ...args, clusters: [edge], app },
+    { aliases: formerNames.map((former) => ({ name: former })) },
+  );
+}

@@ -1,0 +1,141 @@
+import { stackIds } from "./declarations.ts";
+import { episodesOf } from "./generator.ts";
+import { violationsOf } from "./guarantees.ts";
+import { Model, type StackModel } from "./model.ts";
+import { stepsOf } from "./remedies.ts";
+import type { Command, PlannedStep, Step } from "./steps.ts";
+import { World } from "./world.ts";
+
+/** A step that has run. A command has an exit code, which is null after a kill. */
+export type TakenStep = Step & { readonly code?: number | null };
+
+export class BrokenGuarantee extends Error {
+  readonly violations: readonly string[];
+  readonly steps: readonly TakenStep[];
+
+  constructor(name: string, violations: readonly string[], steps: readonly TakenStep[], output: string) {
+    const lines = steps.map((step) => `  ${JSON.stringify(step)},`);
+    super(
+      [
+        `${name} fails at step ${steps.length}:`,
+        ...violations,
+        "Steps:",
+        ...lines,
+        "Pulumi printed:",
+        output,
+      ].join("\n"),
+    );
+    this.violations = violations;
+    this.steps = steps;
+  }
+}
+
+/**
+ * Runs at least `length` steps of a seed. The last ones repair both stacks and destroy them.
+ *
+ * @param checkout the keelson to test, by default this one
+ * @throws BrokenGuarantee
+ */
+export function runSeed(seed: number, length: number, checkout?: string): Promise<readonly TakenStep[]> {
+  return withSequence(`Seed ${seed}`, checkout, async (sequence) => {
+    const ending = stackIds.flatMap(
+      (stack) =>
+        [
+          { stack, remedy: "converge" },
+          { stack, remedy: "destroy" },
+        ] as const,
+    );
+    for (const episode of episodesOf(seed)) {
+      if (sequence.taken.length + ending.length >= length) break;
+      await sequence.follow(episode);
+    }
+    await sequence.follow(ending);
+  });
+}
+
+/** Runs given steps, such as a shortened copy of those that a failure has printed. */
+export function runSteps(steps: readonly PlannedStep[]): Promise<readonly TakenStep[]> {
+  return withSequence("The sequence", undefined, (sequence) => sequence.follow(steps));
+}
+
+async function withSequence(
+  name: string,
+  checkout: string | undefined,
+  work: (sequence: Sequence) => Promise<void>,
+): Promise<readonly TakenStep[]> {
+  const world = await World.start(checkout);
+  try {
+    const sequence = new Sequence(name, world);
+    await work(sequence);
+    return sequence.taken;
+  } finally {
+    await world.stop();
+  }
+}
+
+class Sequence {
+  readonly taken: TakenStep[] = [];
+  readonly #model = new Model();
+  readonly #name: string;
+  readonly #world: World;
+
+  constructor(name: string, world: World) {
+    this.#name = name;
+    this.#world = world;
+  }
+
+  async follow(plan: readonly PlannedStep[]): Promise<void> {
+    for (const planned of plan) {
+      const { stack } = planned;
+      const isRemedy = "remedy" in planned;
+      const actions = isRemedy
+        ? stepsOf(planned, this.#model, this.#model.stacks[stack], () => this.#world.snapshot())
+        : [planned];
+      for (const action of actions) await this.#take({ stack, ...action }, isRemedy);
+    }
+  }
+
+  async #take(step: Step, isRemedy: boolean): Promise<void> {
+    const stack = this.#model.stacks[step.stack];
+    if ("run" in step) return this.#run(stack, step, isRemedy);
+    if (!this.#isPossible(step)) return;
+    this.taken.push(step);
+    if ("edit" in step) {
+      stack.noteEdit(step);
+    } else {
+      const before = this.#world.snapshot();
+      await this.#world.cause(stack.id, step);
+      this.#model.noteEvent(stack, step, before, this.#world.snapshot());
+    }
+  }
+
+  /** The generator does not know what exists by now. */
+  #isPossible(step: Step): boolean {
+    const { objects, hosts } = this.#world.snapshot();
+    if ("path" in step)
+      return objects.some(
+        ({ cluster, path }) => cluster === (step.cluster ?? step.stack) && path === step.path,
+      );
+    if ("event" in step) return step.event !== "project setting" || !this.#model.isRecommended;
+    const isRename = "edit" in step && step.edit === "clusters" && step.to.metal === "renamed";
+    return !isRename || hosts.controlPlane.isHealthy;
+  }
+
+  async #run(stack: StackModel, command: Command, isRemedy: boolean): Promise<void> {
+    const before = this.#world.snapshot();
+    const flags = command.run === "preview" && stack.isSettled ? ["--expect-no-changes"] : [];
+    const { code, output } = await this.#world.run(stack.id, stack.program, command, flags);
+    this.taken.push({ stack: stack.id, ...command, code });
+
+    const outcome = { model: this.#model, stack, command, before, after: this.#world.snapshot(), code };
+    const violations = [
+      ...violationsOf(outcome),
+      ...(isRemedy && code !== 0 ? ["the documented remedy failed"] : []),
+    ];
+    if (violations.length > 0) throw new BrokenGuarantee(this.#name, violations, this.taken, output);
+
+    this.#model.noteCommand(outcome);
+    stack.noteState(await this.#world.resources(stack.id));
+    if (code === null) await this.#run(stack, { run: "cancel" }, true);
+  }
+}

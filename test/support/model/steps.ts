@@ -1,0 +1,46 @@
+import type { App, AppId, Clusters, Program, StackId } from "./declarations.ts";
+
+/** One Pulumi command. */
+export interface Command {
+  readonly run: "up" | "preview" | "refresh" | "destroy" | "cancel" | "rename";
+  readonly refresh?: boolean;
+  readonly runProgram?: "flag" | "variable";
+  readonly continueOnError?: boolean;
+  readonly clearPendingCreates?: boolean;
+  /** Sets PULUMI_K8S_DELETE_UNREACHABLE. */
+  readonly deleteUnreachable?: boolean;
+  /** Replaces every resource of this type, such as "ClusterHosts". */
+  readonly replace?: string;
+  readonly target?: AppId;
+  /** Kills Pulumi and its plugins at this change to a cluster or host, counted from 1. */
+  readonly killAt?: number;
+  /** Runs this and later commands in a new, empty home folder. */
+  readonly newHome?: boolean;
+}
+
+export type Edit =
+  | { readonly edit: AppId; readonly to: Partial<App> }
+  | { readonly edit: "clusters"; readonly to: Partial<Clusters> };
+
+/** Something that happens to the stack's own cluster, to its hosts or to the project. */
+export type Event =
+  | { readonly event: "delete" | "annotate consent"; readonly path: string; readonly cluster?: StackId }
+  | { readonly event: "replace cluster"; readonly sameAddress: boolean }
+  | { readonly event: "cluster reachable" | "worker reachable"; readonly is: boolean }
+  | { readonly event: "revoke token" | "host drift" | "project setting" };
+
+/** A step, without the stack that it applies to. */
+export type Action = Command | Edit | Event;
+export type Step = Action & { readonly stack: StackId };
+
+/** Stands for the steps that the manual prescribes in the state that the stack is then in. */
+export interface Remedy {
+  readonly remedy: "converge" | "undo mix-up" | "destroy";
+}
+
+export type PlannedStep = (Action | Remedy) & { readonly stack: StackId };
+
+export function edited(program: Program, step: Edit): Program {
+  if (step.edit === "clusters") return { ...program, ...step.to };
+  return { ...program, apps: { ...program.apps, [step.edit]: { ...program.apps[step.edit], ...step.to } } };
+}
