@@ -7,14 +7,13 @@ const shown = "[secret]";
 /** Removes registered secrets and control characters from log lines, commands and errors. */
 export class Masker {
   readonly #forms = new Set<string>();
-  #longestFirst: readonly string[] | undefined;
+  readonly #secrets = new Set<string>();
 
   /** Registers a secret. Values under four characters are ignored: hiding them would make every line unreadable. */
   add(secret: string | undefined): void {
-    if (secret === undefined) return;
-    const before = this.#forms.size;
+    if (secret === undefined || this.#secrets.has(secret)) return;
+    this.#secrets.add(secret);
     for (const form of formsOf(secret)) this.#forms.add(form);
-    if (this.#forms.size > before) this.#longestFirst = undefined;
   }
 
   /** The text with every form of every registered secret replaced, as a terminal may show it. */
@@ -26,10 +25,13 @@ export class Masker {
   }
 
   #hide(text: string): string {
-    this.#longestFirst ??= [...this.#forms].sort((a, b) => b.length - a.length);
+    // A fleet registers thousands of forms, and most lines contain none.
+    const longestFirst = [...this.#forms]
+      .filter((form) => text.includes(form))
+      .sort((a, b) => b.length - a.length);
     // No regular expression: one built from a large secret fails to compile, and the error would quote it.
     let pieces = [text];
-    for (const form of this.#longestFirst) pieces = pieces.flatMap((piece) => piece.split(form));
+    for (const form of longestFirst) pieces = pieces.flatMap((piece) => piece.split(form));
     return pieces.join(shown);
   }
 }
