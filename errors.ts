@@ -65,6 +65,8 @@ export const errorCodes = {
   KEELSON_FIELD_CONFLICT:
     "Remove the fields from the program or list them in ignore, or take ownership with force",
   KEELSON_OBJECT_FOREIGN: "Rename the object, or set adopt to take over the existing one",
+  KEELSON_APP_OWNED: "Check the kubeconfig, or deploy the app to another namespace",
+  KEELSON_WRONG_CLUSTER: "Use the kubeconfig of the cluster to which this stack has deployed",
   KEELSON_DRIFT: 'Add the change to the program, or apply once with drift: "correct" to undo it',
   KEELSON_STORE_UNAVAILABLE: "Check the release store's address and credentials, and the network",
   KEELSON_RELEASE_FAILED: "Correct the object that the message names, or deploy the previous version",

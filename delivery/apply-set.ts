@@ -4,6 +4,7 @@ import { KeelsonError } from "../errors.ts";
 import type { KubeObject, ManagedFields } from "../kube/object.ts";
 import { valueIn } from "./fields.ts";
 import { type GroupKind, groupKindText, parseGroupKind } from "./object-id.ts";
+import { ownerAnnotations, type StackOwner } from "./stack-owner.ts";
 
 const prefix = "applyset.kubernetes.io";
 const idLabel = `${prefix}/id`;
@@ -63,13 +64,14 @@ export interface ParentWrite {
   readonly resourceVersion?: string | undefined;
   /** The ID of the run that writes. */
   readonly run?: string;
+  readonly stack?: StackOwner | undefined;
 }
 
 /** Builds the manifest of the parent Secret. */
 export function parentObject(
   inventory: Inventory,
   record: SetRecord,
-  { resourceVersion, run }: ParentWrite = {},
+  { resourceVersion, run, stack }: ParentWrite = {},
 ): KubeObject {
   const { name, namespace } = inventory;
   const others = [...record.namespaces].filter((each) => each !== namespace);
@@ -88,6 +90,7 @@ export function parentObject(
         [releaseAnnotation]: record.release,
         ...(hooksText(record) !== "" && { [hooksAnnotation]: hooksText(record) }),
         ...(run !== undefined && { [runAnnotation]: run }),
+        ...ownerAnnotations(stack),
       },
     },
   };

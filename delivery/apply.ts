@@ -62,7 +62,7 @@ export interface ApplyResult {
  *
  * @throws ProblemsError if the objects are invalid or the rules forbid a change (nothing is changed then), or if the
  * API server rejects several objects; ConflictError; KubeError; KeelsonError KEELSON_LOCKED if another run is changing
- * the same set, KEELSON_HOOK_FAILED, KEELSON_RELEASE_FAILED, KEELSON_API_UNAVAILABLE, KEELSON_TIMEOUT,
+ * the same set, KEELSON_APP_OWNED, KEELSON_HOOK_FAILED, KEELSON_RELEASE_FAILED, KEELSON_API_UNAVAILABLE, KEELSON_TIMEOUT,
  * KEELSON_ABORTED
  * @example
  * const cluster = { name: "edge", client: await connectCluster(kubeconfig) };
@@ -79,7 +79,7 @@ export async function apply(
   const decision = await prepareApply(session, objects, rules);
   const { release, seen, hooks } = decision;
   const { inventory, manager } = rules;
-  const owner = { inventory, manager };
+  const owner = { inventory, manager, stack: rules.owner };
   const wanted = release.objects.map(({ object }) => object);
   const context = contextOf(session, wanted, rules, options);
   const batches = scheduleBatches(decision.steps, hooks.runs, context.needs);

@@ -27,6 +27,7 @@ export type { ObjectHealth, SetHealth } from "./set-health.ts";
 export { openReleaseStore } from "./store/open-store.ts";
 export type { StoreAccess } from "./store/open-store.ts";
 export type { Collected, KeepRule, ReleaseStore } from "./store/release-store.ts";
+export type { StackOwner } from "./stack-owner.ts";
 export { statusOf } from "./status.ts";
 export type { Judgement, Status } from "./status-rules.ts";
 export { readHealth, waitForHealth } from "./watch-health.ts";

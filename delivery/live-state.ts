@@ -1,3 +1,4 @@
+import { hasStatus } from "../kube/errors.ts";
 import type { KubeObject } from "../kube/object.ts";
 import { objectPath } from "../kube/resource-paths.ts";
 import { parallel } from "../remote/parallel.ts";
@@ -31,6 +32,22 @@ export interface LiveState {
 /** Reads the parent of a set; undefined if there is none. */
 export async function readParentOf(session: Session, inventory: Inventory): Promise<KubeObject | undefined> {
   return findObject(session, parentPath(inventory), { timeoutMs: firstResponseMs });
+}
+
+/**
+ * The identity of a cluster: the UID of its kube-system Namespace, which survives a restore, a CA rotation and a new
+ * address. Empty if the credentials may not read it.
+ */
+export async function readClusterUid(session: Session): Promise<string> {
+  try {
+    const namespace = await findObject(session, "/api/v1/namespaces/kube-system", {
+      timeoutMs: firstResponseMs,
+    });
+    return namespace?.metadata.uid ?? "";
+  } catch (error) {
+    if (hasStatus(error, 403)) return "";
+    throw error;
+  }
 }
 
 /** Reads the parent of a set and all its members. Throws rather than return an incomplete list. */

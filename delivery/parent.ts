@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import { KeelsonError } from "../errors.ts";
 import { hasStatus } from "../kube/errors.ts";
 import type { KubeObject } from "../kube/object.ts";
@@ -13,11 +14,14 @@ import {
 import { readParentOf } from "./live-state.ts";
 import { withRetries } from "./retry.ts";
 import { type Session, signalOf } from "./session.ts";
+import { recordedOwner, type StackOwner } from "./stack-owner.ts";
 
 /** A set and its field manager. */
 export interface SetOwner {
   readonly inventory: Inventory;
   readonly manager: string;
+  /** @default - the parent keeps the owner that it records */
+  readonly stack?: StackOwner | undefined;
 }
 
 interface ParentUpdate {
@@ -40,7 +44,7 @@ export async function writeParent(
 ): Promise<KubeObject> {
   const { inventory } = owner;
   const { before } = update;
-  if (hasRecord(inventory, before, update)) return before;
+  if (hasRecord(owner, before, update)) return before;
   return withRetries({
     what: `write inventory Secret "${inventory.namespace}/${inventory.name}" on cluster "${session.cluster}"`,
     signal: session.signal,
@@ -52,29 +56,49 @@ export async function writeParent(
         if (!hasStatus(error, 409)) throw error;
         // The conflict may come from this run's own earlier attempt, whose response was lost.
         const now = await readParentOf(session, inventory);
-        if (hasRecord(inventory, now, update) && isWrittenBy(now, session.run)) return now;
+        if (hasRecord(owner, now, update) && isWrittenBy(now, session.run)) return now;
         throw lockedError(session, inventory, error);
       }
     },
   });
 }
 
-function hasRecord(
+/** Deletes the parent Secret, unless it is gone already. */
+export async function removeParent(
+  session: Session,
   inventory: Inventory,
+  { metadata }: KubeObject,
+): Promise<void> {
+  try {
+    await session.client.request({
+      method: "DELETE",
+      path: parentPath(inventory),
+      body: { apiVersion: "v1", kind: "DeleteOptions", preconditions: { uid: metadata.uid } },
+      ...signalOf(session),
+    });
+  } catch (error) {
+    if (!hasStatus(error, 404)) throw error;
+  }
+}
+
+function hasRecord(
+  { inventory, stack }: SetOwner,
   parent: KubeObject | undefined,
   { record }: ParentUpdate,
 ): parent is KubeObject {
+  if (stack !== undefined && !isDeepStrictEqual(recordedOwner(parent), stack)) return false;
   return parent !== undefined && isSameRecord(readParent(inventory, parent), record);
 }
 
 function sendParent(
   session: Session,
-  { inventory, manager }: SetOwner,
+  { inventory, manager, stack }: SetOwner,
   { record, before }: ParentUpdate,
 ): Promise<KubeObject> {
   const path = parentPath(inventory);
   const body = parentObject(inventory, record, {
     run: session.run,
+    stack: stack ?? recordedOwner(before),
     resourceVersion: before?.metadata.resourceVersion,
   });
   return session.client.request<KubeObject>({

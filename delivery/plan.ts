@@ -13,6 +13,7 @@ import { type Session, signalOf } from "./session.ts";
 import { isObjectUpToDate } from "./up-to-date.ts";
 import { isAppliedBy, isMember } from "./membership.ts";
 import type { Release, DesiredObject } from "./desired.ts";
+import type { StackOwner } from "./stack-owner.ts";
 
 /**
  * When to adopt an object that already exists but is not in the set: always, only if applying it changes nothing, or
@@ -25,6 +26,7 @@ export type DriftRule = "correct" | "report" | "halt";
 
 export interface Rules {
   readonly inventory: Inventory;
+  readonly owner?: StackOwner | undefined;
   /** The namespace of objects that do not set one. */
   readonly namespace: string;
   readonly manager: string;

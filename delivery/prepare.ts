@@ -8,10 +8,13 @@ import { readLiveState, readParentOf, type LiveState } from "./live-state.ts";
 import type { Session } from "./session.ts";
 import { planUninstalls, type UninstallPlan } from "./uninstall-plan.ts";
 import { type Release, resolveRelease } from "./desired.ts";
+import { assertOwner, type StackOwner } from "./stack-owner.ts";
 
 /** Controls how an app's objects are applied. */
 export interface DeliveryRules {
   readonly inventory: Inventory;
+  /** Is recorded in the inventory. An inventory with another owner is refused. @default - the owner is not checked */
+  readonly owner?: StackOwner;
   /** The namespace of objects that do not set one. @default - the inventory's namespace */
   readonly namespace?: string;
   /** The field manager for server-side apply. @default "keelson/<namespace>/<name>" of the inventory */
@@ -46,8 +49,8 @@ export function rulesOf(options: DeliveryRules): Rules {
   const { inventory, adopt = "ifNoDiff", drift = "correct", force = false, ignore = [] } = options;
   const { fieldManager, namespace = inventory.namespace, allowRemoval = false } = options;
   const manager = fieldManager ?? defaultManager(inventory);
-  const { skipDeleteHooks = false } = options;
-  return { inventory, namespace, manager, adopt, drift, force, ignore, allowRemoval, skipDeleteHooks };
+  const { skipDeleteHooks = false, owner } = options;
+  return { inventory, owner, namespace, manager, adopt, drift, force, ignore, allowRemoval, skipDeleteHooks };
 }
 
 /** Reads the live state and plans the apply, without changing anything. Throws the validation errors of `apply`. */
@@ -58,6 +61,7 @@ export async function prepareApply(
 ): Promise<PreparedApply> {
   // This request comes first and has a short timeout, so that an unreachable cluster fails fast.
   const parent = await readParentOf(session, rules.inventory);
+  assertOwner(session.cluster, parent, rules.owner);
   const release = await resolveRelease(session, objects, rules);
   const seen = await readLiveState(session, { inventory: rules.inventory, parent, wanted: release.objects });
   const plan = await planApply(session, { release, seen, rules });

@@ -1,7 +1,7 @@
 import { KeelsonError, ProblemsError } from "../errors.ts";
 import { hasStatus } from "../kube/errors.ts";
 import { type KubeObject, nameOf } from "../kube/object.ts";
-import { defaultManager, type Inventory, parentPath } from "./apply-set.ts";
+import { defaultManager, type Inventory } from "./apply-set.ts";
 import type { Applied } from "./apply.ts";
 import type { Loss } from "./data-loss.ts";
 import { type GuardOptions, guardLeftovers, removalProblems } from "./guard-leftovers.ts";
@@ -14,10 +14,14 @@ import { withRetries } from "./retry.ts";
 import { prune, type Pruned } from "./prune.ts";
 import { dropSkippedHooks, type Pruning, pruneWithHooks } from "./uninstall.ts";
 import { planUninstalls, type UninstallOptions } from "./uninstall-plan.ts";
-import { type DeliveryOptions, openSession, type Session, signalOf, type TargetCluster } from "./session.ts";
+import { type DeliveryOptions, openSession, type Session, type TargetCluster } from "./session.ts";
+import { removeParent } from "./parent.ts";
+import { assertOwner, type StackOwner } from "./stack-owner.ts";
 
 export interface RemoveOptions extends DeliveryOptions, UninstallOptions {
   readonly inventory: Inventory;
+  /** Refuses an inventory that records another owner. @default - the owner is not checked */
+  readonly owner?: StackOwner;
   /** The field manager for server-side apply. @default "keelson/<namespace>/<name>" of the inventory */
   readonly fieldManager?: string;
   /** Whether Namespaces, CRDs and objects that hold data may be deleted. @default false */
@@ -103,25 +107,10 @@ export async function dropDeleteHooks(
   return plan.skipped.map(({ warning }) => warning);
 }
 
-/**
- * Detaches the members whose data must not be deleted, so that removing the set keeps them. Returns that data.
- *
- * @throws ProblemsError if the delete hooks of a Helm release could destroy it anyway
- */
-export async function detachData(
-  session: Session,
-  inventory: Inventory,
-  skipDeleteHooks: NonNullable<UninstallOptions["skipDeleteHooks"]>,
-): Promise<readonly Loss[]> {
-  const { leftovers } = await planAllowed(session, { inventory, keepData: true, skipDeleteHooks });
-  const spared = leftovers.filter(({ stays, losses = [] }) => stays && losses.length > 0);
-  await prune(session, spared, { inventory, manager: defaultManager(inventory), patienceMs: 0 });
-  return spared.flatMap(({ losses = [] }) => losses);
-}
-
 async function planAllowed(session: Session, options: RemoveOptions): Promise<RemovalPlan> {
   const { inventory, allowRemoval = false, keepData = false, onSpared } = options;
   const plan = await planRemoval(session, inventory, { ...options, keepData: keepData && !allowRemoval });
+  assertOwner(session.cluster, plan.parent, options.owner);
   const problems = [
     ...(allowRemoval || keepData ? [] : removalProblems(plan.leftovers)),
     ...plan.uninstalls.problems,
@@ -169,17 +158,4 @@ function stillTerminatingError(
       fix: `Run \`${objects.slice(0, 1).map(describeCommand).join("")}\` to see which finalizers or contents block the deletion, then run the same command again`,
     },
   );
-}
-
-async function removeParent(session: Session, inventory: Inventory, { metadata }: KubeObject): Promise<void> {
-  try {
-    await session.client.request({
-      method: "DELETE",
-      path: parentPath(inventory),
-      body: { apiVersion: "v1", kind: "DeleteOptions", preconditions: { uid: metadata.uid } },
-      ...signalOf(session),
-    });
-  } catch (error) {
-    if (!hasStatus(error, 404)) throw error;
-  }
 }

@@ -85,6 +85,11 @@ export function openSession(
   };
 }
 
+/** The session's cluster, for another operation. */
+export function targetOf({ cluster, client }: Session): TargetCluster {
+  return { name: cluster, client };
+}
+
 /** The session's abort signal as a request option. */
 export function signalOf({ signal }: Session): { readonly signal?: AbortSignal } {
   return signal === undefined ? {} : { signal };

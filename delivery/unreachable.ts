@@ -1,4 +1,5 @@
 import { KeelsonError, ProblemsError } from "../errors.ts";
+import { isOtherServer } from "../kube/tls-errors.ts";
 
 /** Whether an operation failed only because the cluster is unreachable. */
 export function isUnreachable(error: unknown): error is KeelsonError {
@@ -6,4 +7,9 @@ export function isUnreachable(error: unknown): error is KeelsonError {
     return error.problems.every(({ code }) => code === "KEELSON_API_UNAVAILABLE");
   }
   return KeelsonError.is(error) && error.code === "KEELSON_API_UNAVAILABLE";
+}
+
+/** Whether a cluster that no longer exists would fail like this. A rejected login shows that it does exist. */
+export function isGone(error: unknown): error is KeelsonError {
+  return isUnreachable(error) || isOtherServer(error);
 }

@@ -21,7 +21,7 @@ export async function waitUntilReady(
   { inventory, timeoutMs }: { readonly inventory: Inventory; readonly timeoutMs: number },
 ): Promise<void> {
   const began = performance.now();
-  const awaited = objects.filter((object) => !isExempt(object));
+  const awaited = objects.filter((object) => !isExemptFromWait(object));
   await poll(session, {
     what: `app "${inventory.namespace}/${inventory.name}" to become ready`,
     deadlineMs: timeoutMs,
@@ -84,7 +84,7 @@ function isRunningSparkJob(live: KubeObject): boolean {
 }
 
 /** What the app itself pauses does not become ready. The annotation is the one that the "objects" engine honours. */
-function isExempt(object: KubeObject): boolean {
+export function isExemptFromWait(object: KubeObject): boolean {
   return (
     object.metadata.annotations?.["pulumi.com/skipAwait"] === "true" ||
     ["spec.paused", "spec.suspend"].some((path) => valueAt(object, path) === true)

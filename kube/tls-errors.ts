@@ -1,6 +1,8 @@
 import { KeelsonError } from "../errors.ts";
 import type { Access } from "./access.ts";
 
+const otherCa = "its certificate is not signed by the CA in the kubeconfig";
+
 /** Node's error codes for a rejected server certificate (doc/api/tls.md, "X509 certificate error codes"). */
 const certificateErrors: ReadonlyMap<string, string> = new Map([
   ["CERT_HAS_EXPIRED", "its certificate has expired"],
@@ -16,7 +18,7 @@ const certificateErrors: ReadonlyMap<string, string> = new Map([
     "UNABLE_TO_GET_ISSUER_CERT",
     "UNABLE_TO_GET_ISSUER_CERT_LOCALLY",
     "UNABLE_TO_VERIFY_LEAF_SIGNATURE",
-  ].map((code) => [code, "its certificate is not signed by the CA in the kubeconfig"] as const),
+  ].map((code) => [code, otherCa] as const),
 ]);
 
 /** OpenSSL's error codes for a peer that does not use TLS. */
@@ -49,4 +51,10 @@ export function tlsError(
       cause: error,
     },
   );
+}
+
+/** Whether an error from `tlsError` means that a server with another CA answers at the cluster's address. */
+export function isOtherServer(error: unknown): error is KeelsonError {
+  if (!KeelsonError.is(error) || !(error.cause instanceof Error)) return false;
+  return certificateErrors.get((error.cause as NodeJS.ErrnoException).code ?? "") === otherCa;
 }

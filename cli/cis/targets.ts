@@ -1,6 +1,5 @@
 import { openClient } from "../../bootstrap/index.ts";
 import { KeelsonError } from "../../errors.ts";
-import { readAccess } from "../../fleet/store/stack-records.ts";
 import { kubeClient } from "../../kube/client.ts";
 import type { RunnerPool } from "../../remote/runner.ts";
 import { openReleases } from "../../stacks/state/releases.ts";
@@ -10,6 +9,7 @@ import { setsIn } from "../fleet/pulumi/stack-state.ts";
 import { accessTo } from "../stack/access.ts";
 import { clustersIn, resourcesIn, type StackCluster } from "../stack/clusters.ts";
 import type { Target } from "./evidence/gather.ts";
+import { accessOfSet } from "../../stacks/state/set-inputs.ts";
 
 /** Every cluster in a stack export: those on keelson's hosts, and managed and existing ones, of which only the API is known. */
 export function targetsIn(exported: string, pool: RunnerPool, signal: AbortSignal): readonly Target[] {
@@ -51,7 +51,7 @@ export function hostedTarget(
   };
 }
 
-/** An `ExistingCluster` records no kubeconfig. The engine that deploys to it does, in the state or the release store. */
+/** An `ExistingCluster` records no kubeconfig. The engine that deploys to it does. */
 async function usedKubeconfig(exported: string, name: string, signal: AbortSignal): Promise<string> {
   const provider = resourcesIn(exported).find(({ urn }) =>
     urn.endsWith(`keelson:index:ExistingCluster$pulumi:providers:kubernetes::${name}`),
@@ -59,8 +59,7 @@ async function usedKubeconfig(exported: string, name: string, signal: AbortSigna
   const { inputs } = [...setsIn(exported).values()].find((set) => set.inputs.cluster === name) ?? {};
   const kubeconfig =
     kubeconfigIn(provider?.inputs) ??
-    (inputs && (await readAccess(await openReleases(inputs.store, { signal }), inputs, { signal })))
-      ?.kubeconfig;
+    (inputs && (await accessOfSet(inputs, (store) => openReleases(store, { signal }))))?.kubeconfig;
   if (kubeconfig !== undefined) return kubeconfig;
   throw new KeelsonError(
     "KEELSON_API_UNAVAILABLE",

@@ -11,9 +11,9 @@ import { KeelsonError } from "../../errors.ts";
 import { parallel } from "../../remote/parallel.ts";
 import { lockVariable, runVariable } from "../../stacks/components/set-workload.ts";
 import { openReleases, storeReference } from "../../stacks/state/releases.ts";
-import type { AppliedSetInputs } from "../../stacks/provider/resources/applied-set.ts";
+import type { AppliedSetInputs } from "../../stacks/provider/resources/set-properties.ts";
 import { bulkVariable } from "../../stacks/provider/resources/reserved-set.ts";
-import { watchedVariable } from "../../stacks/provider/watched-clusters.ts";
+import { drivenVariable, watchedVariable } from "../../stacks/provider/watched-clusters.ts";
 import { preparePulumi } from "../stack/prepare-pulumi.ts";
 import { pruneReleases } from "../../fleet/store/prune-releases.ts";
 import { factsFile, gatherFacts } from "../../fleet/clusters/gather-facts.ts";
@@ -23,6 +23,7 @@ import { PulumiFleetBackend } from "./pulumi/pulumi-backend.ts";
 import { withOutput } from "./output.ts";
 import { lockAfter, newRollout, release, rollBack } from "../../fleet/driver/release.ts";
 import { formatRows, statusRows } from "./status.ts";
+import { objectsOfSet } from "../../stacks/state/set-inputs.ts";
 
 /** The context of a fleet subcommand. */
 export interface Session {
@@ -63,7 +64,7 @@ async function openFleet(args: FleetArguments, signal: AbortSignal): Promise<Pul
   // The Pulumi program must write its releases to the store that this command reads.
   process.env["KEELSON_STORE"] = args.store ?? storeReference();
   return new PulumiFleetBackend({
-    pulumi: (variables) => withVariables({ ...unset, ...variables }, openPulumi),
+    pulumi: (variables) => withVariables({ ...unset, [drivenVariable]: "true", ...variables }, openPulumi),
     store: await openReleases(storeReference(), { signal }),
     lock: resolve(directory, args.lock),
     ...(args.stack !== undefined && { stack: args.stack }),
@@ -192,9 +193,9 @@ async function driftOf(
   inputs: AppliedSetInputs,
   signal: AbortSignal,
 ): Promise<string | undefined> {
-  const { release: digest = "", inventory } = inputs;
+  const { inventory } = inputs;
   try {
-    const objects = await fleet.store.get(digest, { signal });
+    const objects = await objectsOfSet(inputs, () => Promise.resolve(fleet.store));
     const previews = await fleet.onCluster(inputs, (target) =>
       preview(target, objects, { inventory, allowRemoval: true, signal }),
     );

@@ -6,6 +6,7 @@ import { type SetState, setsIn } from "../fleet/pulumi/stack-state.ts";
 import { isSecret } from "../../stacks/pulumi-internals/stack-export.ts";
 import type { AppDetails, AppRow } from "./report.ts";
 import { trafficOf } from "./traffic.ts";
+import { objectsOfSet } from "../../stacks/state/set-inputs.ts";
 
 /**
  * The apps of both engines in a stack export: the release on each cluster, and each app's objects on its first cluster.
@@ -44,8 +45,10 @@ function placedSet(name: string, { inputs, outputs }: SetState, signal: AbortSig
     cluster,
     isPending: applied !== inputs.release,
     release: applied.replace("sha256:", "").slice(0, 12),
-    objects: async () =>
-      (await openReleases(inputs.store, { signal })).get(applied || (inputs.release ?? ""), { signal }),
+    objects: () =>
+      objectsOfSet({ ...inputs, ...(applied && { release: applied }) }, (store) =>
+        openReleases(store, { signal }),
+      ),
   };
 }
 

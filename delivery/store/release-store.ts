@@ -166,6 +166,11 @@ export class ReleaseStore {
   }
 }
 
+/** The digest that a store with this key gives a release. */
+export function digestOfRelease(objects: readonly KubeObject[], seal: Seal): string {
+  return digestOf(writeRelease(objects, seal));
+}
+
 function digestOf(text: string): string {
   return `sha256:${createHash("sha256").update(text).digest("hex")}`;
 }

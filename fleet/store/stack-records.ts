@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { newestVersion, type StoredFormat, migrateToNewest } from "../../validation/stored-format.ts";
+import { type StoredFormat, migrateToNewest } from "../../validation/stored-format.ts";
 import type { ReleaseStore } from "../../delivery/store/release-store.ts";
 import type { KnownMachine } from "../../machines/absence.ts";
 import type { Connection } from "../../remote/runner.ts";
@@ -54,17 +54,7 @@ export function accessRecord(clusterId: string, stack?: string): string {
   return recordPath(stack, "clusters", digest(clusterId));
 }
 
-/** Stores a stack's credentials for a cluster. */
-export async function writeAccess(
-  store: Pick<ReleaseStore, "writeRecord">,
-  { stack, clusterId }: { readonly stack: string; readonly clusterId: string },
-  access: RecordedAccess,
-): Promise<void> {
-  const version = newestVersion(accessFormat);
-  await store.writeRecord(accessRecord(clusterId, stack), { version, ...access });
-}
-
-/** Reads a stack's credentials for a cluster, or returns undefined if none are stored. */
+/** Reads the credentials that an older keelson version stored for a stack's cluster, if any. */
 export async function readAccess(
   store: Pick<ReleaseStore, "readRecord">,
   { stack, clusterId = "" }: { readonly stack?: string; readonly clusterId?: string },

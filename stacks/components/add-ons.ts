@@ -15,6 +15,7 @@ import { recordTraits } from "../cluster/traits.ts";
 import { late, lateSecret } from "../sdk/late.ts";
 import type { PlatformArgs } from "./platform-args.ts";
 import { Workload, type WorkloadArgs } from "./workload.ts";
+import { defaultEngine, prefersSetEngine } from "./workload-defaults.ts";
 
 /** Addresses and CIDR blocks that the load balancer must not use, by a description of their user. */
 export type AddressesInUse = Readonly<Record<string, pulumi.Input<string>>>;
@@ -95,7 +96,7 @@ export function deployAddOns(
   parent: pulumi.Resource,
   cluster: Cluster,
   plans: readonly AddOnPlan[],
-  { engine, wait = false }: Pick<PlatformArgs, "engine" | "wait">,
+  { engine: given, wait }: Pick<PlatformArgs, "engine" | "wait">,
   nodes: readonly pulumi.Resource[] = [],
 ): DeployedAddOns {
   const definitions = new Map<string, pulumi.Resource>();
@@ -105,11 +106,13 @@ export function deployAddOns(
     recordTraits(cluster, { hasMetalLb: true });
   for (const plan of plans) {
     const { name, podSecurity, apiGroups, gatewayService, render } = plan;
+    const engine = given ?? defaultEngine((stored) => stored === `${cluster.name}-${name}`);
     const args: WorkloadArgs = {
       clusters: [cluster],
       namespace: { name: namespaceOf(plan), podSecurity },
       app: render,
-      ...(engine === "set" && { engine, set: { adopt: "always", ...(wait && { wait }) } }),
+      engine,
+      ...(engine === "set" && { set: { adopt: "always", ...(wait !== undefined && { wait }) } }),
     };
     // The "objects" engine waits for the nodes through its provider. A set would not, and both gateway proxies would be
     // scheduled on the first node that is ready.
@@ -141,7 +144,7 @@ function lateEntrance(entrance: PoolEntrance<pulumi.Input<string>>): PlatformClu
 }
 
 function validateWait({ engine, wait }: PlatformArgs): readonly Problem[] {
-  if (wait === undefined || engine === "set") return problemsOf(flag, wait ?? false, "platform.wait");
+  if (wait === undefined || prefersSetEngine(engine)) return problemsOf(flag, wait ?? false, "platform.wait");
   const problem = invalid("platform.wait", 'it does not apply to the "objects" engine, which always waits');
   return [{ ...problem, fix: 'Add engine: "set" to the platform, or remove wait' }];
 }

@@ -1,15 +1,13 @@
 import * as pulumi from "@pulumi/pulumi";
-import type { AppliedSetInputs } from "../provider/resources/applied-set.ts";
+import type { AppliedSetInputs } from "../provider/resources/set-properties.ts";
 import type { SetServices } from "../provider/resources/set-services.ts";
 import { withProviderVersion, withOutputs } from "../sdk/resources.ts";
 
-export interface AppliedSetArgs extends Omit<AppliedSetInputs, "clusterId" | "release" | "movedReleases"> {
-  readonly clusterId: pulumi.Input<string>;
-  readonly release: pulumi.Input<string>;
-  readonly movedReleases?: Promise<readonly string[] | undefined>;
-}
+export type AppliedSetArgs = {
+  readonly [Name in keyof AppliedSetInputs]: pulumi.Input<AppliedSetInputs[Name]>;
+};
 
-/** One app on one cluster, identified by the digest of its objects in the release store. */
+/** One app on one cluster. */
 export class AppliedSet extends pulumi.CustomResource {
   /** The digest of the last release that was applied completely, or undefined if there is none yet. */
   declare readonly applied: pulumi.Output<string | undefined>;

@@ -9,6 +9,8 @@ import { rejectUnknownArguments } from "./arguments.ts";
 import { profileSchema } from "./profile-schema.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { createKubernetesProvider } from "../cluster/kubernetes-provider.ts";
+import { checkCredentials } from "../guard/check-cluster.ts";
+import { ProgramRun } from "../guard/program-run.ts";
 
 export interface ExistingClusterArgs {
   /**
@@ -73,7 +75,10 @@ export class ExistingCluster extends pulumi.ComponentResource implements Cluster
     this.labels = labels;
     this.profile = profile;
     const given = pulumi.secret(pulumi.all([args.kubeconfig as pulumi.Input<unknown>, args.context]));
-    this.kubeconfig = given.apply(([kubeconfig, context]) => normalizeKubeconfig(kubeconfig, context));
+    const run = ProgramRun.current();
+    this.kubeconfig = given.apply(([kubeconfig, context]) =>
+      this.#checked(run, clusterId, normalizeKubeconfig(kubeconfig, context)),
+    );
     this.clusterId = pulumi.output(clusterId);
     this.digestKey = pulumi.secret(args.digestKey ?? given.apply(([kubeconfig]) => digest(kubeconfig)));
     this.#openProvider = () => createKubernetesProvider(name, this.kubeconfig, clusterId, { parent: this });
@@ -83,10 +88,21 @@ export class ExistingCluster extends pulumi.ComponentResource implements Cluster
   get provider(): k8s.Provider {
     return (this.#provider ??= this.#openProvider());
   }
+
+  /** Nothing gets the kubeconfig before it is checked against the apps that the state has on this cluster. */
+  async #checked(run: ProgramRun, id: string, kubeconfig: string): Promise<string> {
+    const apps = (await run.stored).filter(({ clusterId }) => clusterId === id);
+    await checkCredentials(run, apps, { name: this.name, kubeconfig }, this);
+    // Pulumi deletes the objects of a removed Workload with the provider's stored kubeconfig, unless it is registered.
+    for (const app of apps)
+      if (app.objects.length > 0 && (await run.newCredentials.get(app)))
+        this.#provider ??= this.#openProvider();
+    return kubeconfig;
+  }
 }
 
 /**
- * Converts the kubeconfig to self-contained text, which both Pulumi's provider and readers of the release store accept.
+ * Converts the kubeconfig to self-contained text, which both Pulumi's provider and keelson's accept.
  */
 function normalizeKubeconfig(kubeconfig: unknown, context: string | undefined): string {
   try {

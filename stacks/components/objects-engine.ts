@@ -6,8 +6,8 @@ import { backendsOf, isAwaitedClaim } from "../objects/backends.ts";
 import { markKept } from "../objects/keep.ts";
 import { KubernetesObject, type ObjectInputs } from "../objects/kubernetes-object.ts";
 import type { OrderedObject } from "../objects/order.ts";
-import type { GuardedObject } from "../provider/resources/deletion-guard.ts";
-import { providerKubeconfig } from "../cluster/kubernetes-provider.ts";
+import type { GuardedObject } from "../provider/resources/guarded-objects.ts";
+import { inventoryFor } from "../guard/check-owner.ts";
 import { type Cluster, crdDependencies } from "../cluster/cluster.ts";
 import { outlivesCluster } from "../cluster/traits.ts";
 import { ChartHooks, type HookResource } from "./helm/chart-hooks.ts";
@@ -32,11 +32,20 @@ export interface RegisteredObjects {
 
 /** Registers each object of an app on one cluster as its own Pulumi resource, and the deletion guard for their data. */
 export function registerObjects(
-  { workload, namespace, cluster, plan, late }: RenderedSet,
+  { workload, formerNames = [], namespace, cluster, plan, late }: RenderedSet,
   { run, allowRemoval, parent, patience }: ObjectsRegistration,
 ): RegisteredObjects {
   const objects = markKept(plan.objects);
-  const formerly = checkApp({ parent, workload, namespace, cluster, objects, late, allowRemoval });
+  const formerly = checkApp({
+    parent,
+    workload,
+    formerNames,
+    namespace,
+    cluster,
+    objects,
+    late,
+    allowRemoval,
+  });
   const hooks = objects.some(isChartHook)
     ? new ChartHooks(`${cluster.name}/${workload}`, { ...plan, objects }, { cluster, late, run }, parent)
     : undefined;
@@ -75,7 +84,7 @@ export function registerObjects(
     {
       workload,
       cluster,
-      kubeconfig: providerKubeconfig(cluster),
+      inventory: inventoryFor(workload, namespace),
       allowRemoval,
       objects: objects.map(guarded),
     },

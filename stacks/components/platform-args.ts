@@ -13,12 +13,12 @@ import { properties } from "../../validation/property-names.ts";
 export interface PlatformArgs extends PlatformSpec<pulumi.Input<string>> {
   /** Credentials and charts of the add-ons that are set to "cloud". @default {} */
   readonly cloud?: CloudOptions<pulumi.Input<string>>;
-  /** How the add-ons' objects are applied, as for a `Workload`. @default "objects" */
+  /** How the add-ons' objects are applied. @default - as for a `Workload` */
   readonly engine?: "objects" | "set";
   /**
    * With `engine: "set"`: whether `pulumi up` waits until the add-ons are ready, as `set.wait` does for a `Workload`. The
    * "objects" engine always waits.
-   * @default false
+   * @default - true with the recommended defaults, otherwise false
    */
   readonly wait?: boolean;
 }

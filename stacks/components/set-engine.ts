@@ -9,7 +9,10 @@ import { dependsOnAnnotation } from "../../delivery/order.ts";
 import type { Adoption, DriftRule, IgnoredField, KubeObject } from "../../delivery/index.ts";
 import type { ClusterOffer } from "../../fleet/store/app-offer.ts";
 import { openReleases } from "../state/releases.ts";
-import { readAccess, type StackId, writeAccess } from "../../fleet/store/stack-records.ts";
+import { digestOfManifests, packManifests } from "../state/manifests.ts";
+import type { AppliedSetInputs } from "../provider/resources/set-properties.ts";
+import { accessInput } from "../guard/access.ts";
+import { inventoryFor } from "../guard/check-owner.ts";
 import { checkApp } from "../guard/check-app.ts";
 import { aliasOf, registerGuard } from "../guard/deletion-guard.ts";
 import { serviceAddress, type Services, type ServiceSpec } from "../objects/addresses.ts";
@@ -21,14 +24,14 @@ import { imageDependencies } from "./air-gap.ts";
 import { AppliedSet, type AppliedSetArgs } from "./applied-set.ts";
 import { registerDeleteHooks } from "./helm/delete-hooks.ts";
 import { type Cluster, crdDependencies } from "../cluster/cluster.ts";
-import { outlivesCluster, traitsOf } from "../cluster/traits.ts";
-import { promiseOf } from "../pulumi-internals/promise-of.ts";
+import { outlivesCluster } from "../cluster/traits.ts";
 import { currentStackId } from "../sdk/current-stack.ts";
 
 /** The options of a Workload with `engine: "set"`. */
 export interface SetOptions {
   /**
-   * The release store, which keeps the rendered objects: `file:///path` or `s3://bucket/prefix?region=…&endpoint=…`.
+   * With `lock`, the release store that keeps the rendered objects:
+   * `file:///path` or `s3://bucket/prefix?region=…&endpoint=…`.
    * @default - KEELSON_STORE, or a folder on this computer
    */
   readonly store?: string;
@@ -42,7 +45,11 @@ export interface SetOptions {
   readonly rollout?: Waves;
   /** When to adopt objects that already exist but were not applied by this app. @default "ifNoDiff" */
   readonly adopt?: Adoption;
-  /** What to do with objects that were changed outside keelson since they were applied. @default "correct" */
+  /**
+   * What to do with objects that were changed outside keelson since they were applied. If this is "correct" or "halt",
+   * every run looks for changed fields.
+   * @default - "correct" with the recommended defaults. Otherwise changed fields are corrected by the next release
+   */
   readonly drift?: DriftRule;
   /** Takes over conflicting fields from other field managers, like `kubectl apply --force-conflicts`. @default false */
   readonly force?: boolean;
@@ -51,11 +58,15 @@ export interface SetOptions {
   /** The same as the Workload's own `allowRemoval`. @default false */
   readonly allowRemoval?: boolean;
   /**
-   * Whether `pulumi up` waits until all objects are ready, Jobs have completed and canaries are promoted. A
-   * cluster that is unreachable from the start still causes only a warning.
-   * @default false
+   * Whether `pulumi up` waits until all objects are ready, Jobs have completed and canaries are promoted.
+   * @default - true with the recommended defaults and no `lock`, otherwise false
    */
   readonly wait?: boolean;
+  /**
+   * How many clusters may be unreachable before `pulumi up` fails. They cause a warning, and get the release in a later run.
+   * @default - 0 with the recommended defaults, otherwise all
+   */
+  readonly maxUnreachable?: number;
   /** How long each Helm hook, and each wait of `wait`, may take. @default 600 */
   readonly timeoutSeconds?: number;
   /** When the objects of a kind are ready or have failed, for `wait` and for the health gate of a release. @default [] */
@@ -65,6 +76,8 @@ export interface SetOptions {
 /** An app as it was rendered for one cluster. */
 export interface RenderedSet {
   readonly workload: string;
+  /** The names in the Workload's `aliases`. */
+  readonly formerNames?: readonly string[];
   readonly namespace: string;
   readonly cluster: Cluster;
   readonly plan: Plan<OrderedObject>;
@@ -78,23 +91,24 @@ export interface RegisteredSet {
   readonly offer: pulumi.Output<ClusterOffer>;
 }
 
-/** Stores the rendered objects in the release store, and registers the app on its cluster as one resource. */
+/** Registers an app on its cluster as one resource. Without a lock file, its objects are an input of that resource. */
 export function registerSet(
   rendered: RenderedSet,
-  { store, releases, options, parent, patience }: SetRegistration,
+  { store, isOffered, releases, options, parent, patience }: SetRegistration,
 ): RegisteredSet {
   const { workload, namespace, cluster, plan, late } = rendered;
   const { health = [] } = options;
   parse(list(healthRuleSchema), health, `read set.health of workload "${workload}"`);
   const objects = annotateObjects(plan, health);
-  const digest = pulumi
-    .output(late.fill(objects) as object)
-    .apply(async (filled: object) => (await openReleases(store)).put(filled as readonly KubeObject[]));
+  const filled = pulumi.output(late.fill(objects) as object) as pulumi.Output<readonly KubeObject[]>;
   // The digest is not a secret, because it is computed over encrypted values.
-  const release = pulumi.unsecret(digest);
-  const stack = currentStackId();
-  const clusterId = storeClusterAccess(cluster, store, stack);
-  const inventory = { name: `keelson-${workload}`, namespace };
+  const release = pulumi.unsecret(
+    isOffered
+      ? filled.apply(async (all) => (await openReleases(store)).put(all))
+      : cluster.digestKey.apply((key) => filled.apply((all) => digestOfManifests(all, key))),
+  );
+  const clusterId = pulumi.unsecret(cluster.clusterId);
+  const inventory = inventoryFor(workload, namespace);
   const offer = pulumi.all([release, clusterId]).apply(([digest, id]) => ({
     release: digest,
     clusterId: id,
@@ -106,7 +120,15 @@ export function registerSet(
   const awaitsAddresses =
     cluster.profile.lacks?.includes("loadBalancer") === false && objects.some(isLoadBalancerService);
   const rules = { ...pickDefined(options, applyOptions), ...(awaitsAddresses && { awaitsAddresses }) };
-  const args = { cluster: cluster.name, clusterId, store, stack, release: wanted, inventory, ...rules };
+  const source =
+    releases === undefined ? { manifests: pulumi.secret(filled.apply(packManifests)) } : { store, workload };
+  const place = {
+    cluster: cluster.name,
+    clusterId,
+    access: accessInput(cluster, "set"),
+    stack: currentStackId(),
+  };
+  const args = { ...place, ...source, release: wanted, inventory, ...rules };
   const set = registerGuarded({ ...rendered, objects }, args, { parent, ...patience });
   return { services: servicesOf(objects, set, cluster), offer };
 }
@@ -114,6 +136,8 @@ export function registerSet(
 /** The settings that all clusters of a workload share. */
 export interface SetRegistration {
   readonly store: string;
+  /** Whether the rendered release is written to the store, for `keelson fleet`. */
+  readonly isOffered: boolean;
   /** The release digest of each cluster according to the lock file. Undefined without one. */
   readonly releases: Readonly<Record<string, string>> | undefined;
   readonly options: SetOptions;
@@ -123,28 +147,15 @@ export interface SetRegistration {
 }
 
 function registerGuarded(
-  {
-    workload,
-    namespace,
-    cluster,
-    late,
-    objects,
-  }: RenderedSet & { readonly objects: readonly OrderedObject[] },
-  args: AppliedSetArgs,
+  rendered: RenderedSet & { readonly objects: readonly OrderedObject[] },
+  args: AppliedSetArgs & Pick<AppliedSetInputs, "inventory" | "allowRemoval">,
   options: pulumi.CustomResourceOptions & { readonly parent: pulumi.Resource },
 ): AppliedSet {
   const { parent } = options;
-  const { inventory, allowRemoval = false } = args;
-  const previous = checkApp({
-    parent,
-    workload,
-    namespace,
-    cluster,
-    objects,
-    late,
-    allowRemoval,
-    set: inventory,
-  });
+  const { workload, cluster, objects } = rendered;
+  const { allowRemoval = false } = args;
+  const previous = checkApp({ ...rendered, parent, allowRemoval, set: args.inventory });
+  const inventory = previous.then((urns) => urns.inventory ?? args.inventory);
   const isDeletedWith =
     cluster.deletedWith !== undefined && !objects.some((object) => outlivesCluster(object, cluster));
   // A set that is deleted before its cluster cannot tell whether the cluster follows. Its guard can.
@@ -156,7 +167,7 @@ function registerGuarded(
   registerDeleteHooks(label, objects, { parent, ...aliasOf(previous.then(() => undefined)) });
   const set = new AppliedSet(
     label,
-    { ...args, movedReleases },
+    { ...args, inventory, movedReleases },
     {
       ...options,
       dependsOn: [...crdDependencies(cluster, objects), ...imageDependencies(cluster.name)],
@@ -164,23 +175,26 @@ function registerGuarded(
       ...(isDeletedWith && { deletedWith: cluster.deletedWith }),
     },
   );
-  const guard = (): void => {
+  if (guarded) {
     registerGuard(
-      { workload, cluster, kubeconfig: cluster.kubeconfig, allowRemoval, inventory, set: set.id },
+      { workload, cluster, allowRemoval, set: set.id },
       { parent, ...aliasOf(previous.then((urns) => urns.guard)) },
     );
-  };
-  if (guarded) guard();
-  // Deleting a guard detaches the data from its set, so an existing guard is kept.
-  else
-    void previous.then((urns) => {
-      if (urns.guard !== undefined) guard();
-    });
+  }
   return set;
 }
 
-/** The options that the provider passes on to `apply`. */
-const applyOptions = ["adopt", "drift", "force", "ignore", "allowRemoval", "wait", "timeoutSeconds"] as const;
+/** The options that the provider needs. */
+const applyOptions = [
+  "adopt",
+  "drift",
+  "force",
+  "ignore",
+  "allowRemoval",
+  "wait",
+  "timeoutSeconds",
+  "maxUnreachable",
+] as const;
 
 /** Writes explicit dependencies, health rules and retention into annotations, which is where delivery/ reads them. */
 function annotateObjects(
@@ -204,34 +218,6 @@ function referenceOf({ apiVersion, kind, metadata: { name, namespace } }: Ordere
   return namespace === undefined
     ? `${group}/${kind}/${name}`
     : `${group}/namespaces/${namespace}/${kind}/${name}`;
-}
-
-const storedAccess = new WeakMap<Cluster, Map<string, pulumi.Output<string>>>();
-
-/**
- * Stores the cluster's kubeconfig in the release store, where the provider reads it, and then resolves with the
- * cluster's ID.
- */
-function storeClusterAccess(cluster: Cluster, store: string, stack: StackId): pulumi.Output<string> {
-  const stores = storedAccess.get(cluster) ?? new Map<string, pulumi.Output<string>>();
-  storedAccess.set(cluster, stores);
-  const written =
-    stores.get(store) ??
-    pulumi.unsecret(
-      pulumi
-        .all([cluster.clusterId, cluster.kubeconfig, traitsOf(cluster).machine])
-        .apply(async ([id, kubeconfig, machine]) => {
-          const [releases, owner] = [await openReleases(store), { stack, clusterId: id }];
-          const route = traitsOf(cluster).ssh;
-          // A preview may not know a new host yet. The ID must stay known, or the set would appear to be replaced.
-          const ssh = route && ((await promiseOf(route)) ?? (await readAccess(releases, owner))?.ssh);
-          const access = { name: cluster.name, kubeconfig, ...(machine && { machine }), ...(ssh && { ssh }) };
-          await writeAccess(releases, owner, access);
-          return id;
-        }),
-    );
-  stores.set(store, written);
-  return written;
 }
 
 function servicesOf(objects: readonly OrderedObject[], set: AppliedSet, cluster: Cluster): Services {

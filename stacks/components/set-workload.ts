@@ -18,6 +18,8 @@ import {
   type SetRegistration,
 } from "./set-engine.ts";
 import { currentStackId } from "../sdk/current-stack.ts";
+import { isDrivenByFleet } from "../provider/watched-clusters.ts";
+import { isMocked } from "../pulumi-internals/current-run.ts";
 
 /** Holds the ID of the `keelson fleet` run that started the program. */
 export const runVariable = "KEELSON_FLEET_RUN";
@@ -31,13 +33,19 @@ export class SetEngine {
   readonly #parent: pulumi.Resource;
   readonly #store: string;
   readonly #lock: FleetLock | undefined;
+  readonly #isOffered: boolean;
   readonly #offers = new Map<
     string,
     { labels: Readonly<Record<string, string>>; offer: pulumi.Output<ClusterOffer> }
   >();
 
   /** @throws KeelsonError KEELSON_INVALID_INPUT, or ProblemsError if the lock file is malformed */
-  constructor(name: string, options: SetOptions, parent: pulumi.Resource) {
+  constructor(
+    name: string,
+    options: SetOptions,
+    parent: pulumi.Resource,
+    formerNames: readonly string[] = [],
+  ) {
     if (!/^[a-z0-9]([-a-z0-9]{0,47}[a-z0-9])?$/u.test(name)) {
       throw new KeelsonError(
         "KEELSON_INVALID_INPUT",
@@ -50,6 +58,8 @@ export class SetEngine {
     this.#parent = parent;
     this.#store = options.store ?? storeReference();
     this.#lock = options.lock === undefined ? undefined : lockOf(process.env[lockVariable] || options.lock);
+    this.#isOffered = isDrivenByFleet() || (this.#lock !== undefined && !isMocked());
+    assertRenamedInLock(name, formerNames, this.#lock);
   }
 
   /**
@@ -77,6 +87,7 @@ export class SetEngine {
     const releases = this.#lock === undefined ? undefined : (this.#lock.releases[this.#name] ?? {});
     const { services, offer } = registerSet(rendered, {
       store: this.#store,
+      isOffered: this.#isOffered,
       releases,
       options: this.#options,
       parent: this.#parent,
@@ -96,7 +107,7 @@ export class SetEngine {
     const resolved = resolveWaves(waves, clusters);
     const run = process.env[runVariable] ?? "";
     // Only `keelson fleet` reads the offers of a preview.
-    if (pulumi.runtime.isDryRun() && run === "") return pulumi.output(true);
+    if (!this.#isOffered || (pulumi.runtime.isDryRun() && run === "")) return pulumi.output(true);
     const offers = [...this.#offers].map(([name, { offer }]) => [name, offer] as const);
     return pulumi.output(Object.fromEntries(offers)).apply(async (offered) => {
       const record: AppOffer = {
@@ -125,6 +136,21 @@ function fleetClusterOf(name: string, labels: Readonly<Record<string, string>>):
     labels,
     taints: [],
   };
+}
+
+/** An app that the lock file does not list is removed from all clusters. */
+function assertRenamedInLock(
+  name: string,
+  formerNames: readonly string[],
+  lock: FleetLock | undefined,
+): void {
+  const former = formerNames.find((each) => lock?.releases[each] !== undefined);
+  if (former === undefined || lock?.releases[name] !== undefined) return;
+  throw new KeelsonError(
+    "KEELSON_INVALID_INPUT",
+    `Cannot deploy workload "${name}": the lock file still lists it as "${former}"`,
+    { fix: `Replace the app name "${former}" with "${name}" in the lock file` },
+  );
 }
 
 function lockOf(lock: string | FleetLock): FleetLock {

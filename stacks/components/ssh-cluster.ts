@@ -46,6 +46,7 @@ import { pinnedHost } from "./pinned-hosts.ts";
 import { declareInWaves, type WavePosition } from "./pool-waves.ts";
 import { requestedRestore } from "./restore.ts";
 import { secretProxy, secretRegistry, withSecretBackupCredentials } from "./secret-settings.ts";
+import { prefersSetEngine } from "./workload-defaults.ts";
 
 /** The hosts of a cluster, in the form that its resources take. */
 export interface SshClusterHosts extends Pick<ClusterTraits, "machine"> {
@@ -106,7 +107,7 @@ export function declareCluster(
     name,
     clusterId: () => cluster.clusterId,
     kubeconfig: () =>
-      args.platform?.engine === "set" && !api.isBehindBastion ? cluster.kubeconfig : api.kubeconfig(),
+      prefersSetEngine(args.platform?.engine) && !api.isBehindBastion ? cluster.kubeconfig : api.kubeconfig(),
   });
   const backup = monitoredBackup(given);
   const addOns = planPlatform(name, args.platform ?? {}, {

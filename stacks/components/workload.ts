@@ -39,6 +39,7 @@ import { type PlacedCluster, placeOn } from "./placed-clusters.ts";
 import type { SetOptions } from "./set-engine.ts";
 import { SetEngine } from "./set-workload.ts";
 import { StartedRun } from "./started-run.ts";
+import { defaultEngine, formerNames, withSetDefaults } from "./workload-defaults.ts";
 
 // This runs on import, so that a program that has removed its last Workload is checked too.
 checkAtExit();
@@ -76,7 +77,7 @@ export interface WorkloadArgs {
   /**
    * How objects are applied. With "objects", each object is its own Pulumi resource. With "set", each cluster has one
    * resource for the whole app, which keelson applies itself and tracks in an inventory in the cluster.
-   * @default "objects"
+   * @default - "set" for new Workloads of a project with `keelson:defaults: recommended`, otherwise "objects"
    */
   readonly engine?: "objects" | "set";
   /**
@@ -91,7 +92,7 @@ export interface WorkloadArgs {
    * @default false
    */
   readonly allowRemoval?: boolean;
-  /** Options of the "set" engine. They require `engine: "set"`. @default {} */
+  /** Options of the "set" engine. @default {} */
   readonly set?: SetOptions;
 }
 
@@ -114,6 +115,7 @@ const argsSchema = properties<WorkloadArgs>({
     force: true,
     ignore: true,
     wait: true,
+    maxUnreachable: true,
     timeoutSeconds: true,
     health: true,
     allowRemoval: true,
@@ -138,6 +140,7 @@ const argsSchema = properties<WorkloadArgs>({
 export class Workload extends pulumi.ComponentResource {
   readonly addresses: pulumi.Output<Addresses>;
   readonly #name: string;
+  readonly #formerNames: readonly string[];
   readonly #args: WorkloadArgs;
   readonly #patience: Pick<pulumi.CustomResourceOptions, "customTimeouts">;
   readonly #objects: Promise<KubernetesObject | undefined>[] = [];
@@ -147,7 +150,9 @@ export class Workload extends pulumi.ComponentResource {
     rejectUnknownArguments("Workload", name, args, argsSchema);
     super("keelson:index:Workload", name, {}, options);
     this.#name = name;
-    this.#args = args;
+    this.#formerNames = formerNames(options);
+    const names = [name, ...this.#formerNames];
+    this.#args = { ...args, engine: args.engine ?? defaultEngine((stored) => names.includes(stored)) };
     this.#patience = options?.customTimeouts === undefined ? {} : { customTimeouts: options.customTimeouts };
     const sets = this.#setEngine();
     const placed = sets?.place(args.clusters) ?? placeOn(name, args.clusters, undefined);
@@ -179,7 +184,9 @@ export class Workload extends pulumi.ComponentResource {
     const { engine, set, allowRemoval } = this.#args;
     if (engine !== "set" && set !== undefined) throw setOptionsWithoutSetEngine(this.#name);
     const options = { ...set, ...(allowRemoval === true && { allowRemoval: true }) };
-    return engine === "set" ? new SetEngine(this.#name, options, this) : undefined;
+    return engine === "set"
+      ? new SetEngine(this.#name, withSetDefaults(options), this, this.#formerNames)
+      : undefined;
   }
 
   #render({ cluster, replicas, isWanted }: PlacedCluster<Cluster>): RenderedApp {
@@ -267,7 +274,14 @@ export class Workload extends pulumi.ComponentResource {
 
   #register({ cluster, isWanted, late, result }: RenderedApp, engine: SetEngine | StartedRun): Services {
     const namespace = this.#args.namespace?.name ?? this.#name;
-    const rendered = { workload: this.#name, namespace, cluster, plan: result.plan, late };
+    const rendered = {
+      workload: this.#name,
+      formerNames: this.#formerNames,
+      namespace,
+      cluster,
+      plan: result.plan,
+      late,
+    };
     const patience = this.#patience;
     if (engine instanceof SetEngine) return engine.register(rendered, { isWanted, patience });
     const { allowRemoval = false } = this.#args;

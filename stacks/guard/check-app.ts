@@ -1,9 +1,13 @@
+import { isDeepStrictEqual } from "node:util";
+import type { Inventory } from "../../delivery/apply-set.ts";
 import type { Problem } from "../../errors.ts";
 import type { OrderedObject } from "../objects/order.ts";
 import { promiseOf } from "../pulumi-internals/promise-of.ts";
 import { declaredAccess, storedAccess } from "./access.ts";
 import { checkJoiningSet, checkLeavingSet } from "./between-engines.ts";
-import { clusterRenamed, engineChanged, throwIfProblems } from "./problems.ts";
+import { checkCredentials } from "./check-cluster.ts";
+import { checkOwner } from "./check-owner.ts";
+import { aliasMovesApp, clusterRenamed, engineChanged, inventoryTaken, throwIfProblems } from "./problems.ts";
 import { checkClusterData, checkObjects, checkSet, type Deleted, type Removal } from "./removals.ts";
 import { dropMovedHooks, movedReleases } from "./moved-charts.ts";
 import { isReplaced } from "./replaced.ts";
@@ -18,13 +22,15 @@ export interface PreviousUrns {
   readonly objects: ReadonlyMap<OrderedObject, string>;
   readonly set: string | undefined;
   readonly guard: string | undefined;
+  /** The inventory that a set keeps, even if its Workload was renamed. */
+  readonly inventory: Inventory | undefined;
   /** The Helm releases that the app loses to another one. */
   readonly movedReleases?: readonly string[];
 }
 
 /**
- * Compares an app with the stack's state before any of its resources is registered. It contacts the cluster only if
- * Pulumi would delete something, and rejects if that includes data without consent or objects that the program still
+ * Compares an app with the stack's state before any of its resources is registered. It rejects if the app is on another
+ * cluster or belongs to another stack, or if Pulumi would delete data without consent or objects that the program still
  * declares.
  */
 export function checkApp(declaration: AppDeclaration): Promise<PreviousUrns> {
@@ -43,32 +49,60 @@ interface Comparison {
 }
 
 async function check(run: ProgramRun, app: DeclaredApp): Promise<PreviousUrns> {
-  if ((await run.stored).length === 0) return { objects: new Map(), set: undefined, guard: undefined };
   const comparison = await compare(run, app);
   const taken = matchObjects(comparison);
   const before = comparison.own ?? predecessorOf(comparison, taken);
-  if (before !== undefined) {
-    run.continued.add(before);
-    throwIfAppProblems(app, await checkChange(comparison, before, taken));
-  }
+  if (before !== undefined) run.continued.add(before);
+  await checkLocation(comparison, before);
+  if (before !== undefined) throwIfAppProblems(app, await checkChange(comparison, before, taken));
   // An undeclared app may still be declared after an `await`. If the set is in the state too, the two have coexisted
   // before.
   const others = comparison.beside.filter((each) => comparison.own === undefined || !isUndeclared(run, each));
   if (app.set !== undefined) throwIfAppProblems(app, checkJoiningSet(run, app, others));
   const { own, beside } = comparison;
-  await dropMovedHooks(run, app, own === undefined ? beside : [own, ...beside]);
+  await dropMovedHooks(
+    run,
+    app,
+    own === undefined ? beside.filter((each) => each !== before) : [own, ...beside],
+  );
   const objects = new Map([...taken].map(([object, { urn }]) => [object, urn]));
   return {
     objects,
     set: before?.set?.urn,
     guard: before?.guard,
+    inventory: keptInventory(app, before),
     movedReleases: own === undefined ? [] : await movedReleases(run, own),
   };
+}
+
+/** Rejects another cluster, another stack's app, and another set's inventory. */
+async function checkLocation(
+  { run, app, own, beside }: Comparison,
+  before: StoredApp | undefined,
+): Promise<void> {
+  // The two engines reach a cluster behind a bastion in different ways.
+  const alike = [...(own ? [own] : []), ...beside].filter(
+    ({ set }) => (set === undefined) === (app.set === undefined),
+  );
+  const access = alike.length === 0 ? undefined : await declaredAccess(app);
+  if (access !== undefined) await checkCredentials(run, alike, access, app.parent);
+  await checkOwner(app, before);
+  const inventory = keptInventory(app, before);
+  const holder = alike.find(
+    (each) =>
+      each !== before && each.workload !== app.workload && isDeepStrictEqual(each.inventory, inventory),
+  );
+  if (inventory && holder) throwIfAppProblems(app, [inventoryTaken(holder.workload, inventory)]);
+}
+
+function keptInventory({ set }: DeclaredApp, before: StoredApp | undefined): Inventory | undefined {
+  return set && before?.inventory?.namespace === set.namespace ? before.inventory : set;
 }
 
 /** Finds what the state has on the app's cluster. Rejects if the state knows that cluster by another ID. */
 async function compare(run: ProgramRun, app: DeclaredApp): Promise<Comparison> {
   const stored = await run.stored;
+  if (stored.length === 0) return { run, app, own: undefined, beside: [] };
   const namesake = await findStoredByName(run, app);
   const id = await idOf(app, namesake);
   const isHere = ({ clusterId, cluster }: StoredApp): boolean =>
@@ -137,7 +171,7 @@ function predecessorOf(
   const inherited = new Set(taken.values());
   const free = beside.filter((each) => isUndeclared(run, each) && !run.continued.has(each));
   return (
-    free.find(({ workload }) => workload === app.workload) ??
+    free.find(({ workload }) => workload === app.workload || app.formerNames?.includes(workload) === true) ??
     free.find(({ objects }) => objects.some((each) => inherited.has(each)))
   );
 }
@@ -152,10 +186,13 @@ async function checkChange(
   const neighbours = run.declared.filter(({ cluster }) => cluster.name === app.cluster.name);
   const removal = { ...removalOf(run, app, before), neighbours, access: () => declaredAccess(app) };
   const namespace = before.set?.target?.inventory.namespace ?? app.namespace;
+  if (namespace !== app.namespace && before.workload !== app.workload)
+    return [aliasMovesApp(before, namespace)];
   // A set in another namespace replaces the old one, which is deleted first.
   if (namespace !== app.namespace)
     return checkSet({ ...removal, neighbours: [], allowRemoval: before.allowRemoval });
-  if (app.set !== undefined) return checkLeavingSet(run, app, app.set);
+  const inventory = keptInventory(app, before);
+  if (inventory !== undefined) return checkLeavingSet(run, app, inventory);
   return checkObjects(removal, await deletedBy(app, removal, taken));
 }
 

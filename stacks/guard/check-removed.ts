@@ -3,7 +3,7 @@ import type { Problem } from "../../errors.ts";
 import { parallel } from "../../remote/parallel.ts";
 import { promiseOf } from "../pulumi-internals/promise-of.ts";
 import { redeclareToAllowRemoval } from "../provider/consent.ts";
-import { declaredAccess, storedAccess } from "./access.ts";
+import { storedAccess } from "./access.ts";
 import { throwIfProblems } from "./problems.ts";
 import { checkClusterData, checkObjects, checkSet } from "./removals.ts";
 import { type DeclaredApp, ProgramRun } from "./program-run.ts";
@@ -60,10 +60,7 @@ async function checkRemoved(
 ): Promise<readonly Problem[]> {
   if (app.ownCluster !== undefined && neighbours.length === 0 && !(await isRegistered(app.ownCluster)))
     return checkDestroyed(run, app);
-  // The program's credentials may be newer than the state's.
-  const alike = neighbours.find(({ set }) => (set === undefined) === (app.set === undefined));
-  const access = async (): ReturnType<typeof declaredAccess> =>
-    (alike && (await declaredAccess(alike))) ?? storedAccess(app);
+  const access = (): ReturnType<typeof storedAccess> => storedAccess(app);
   const { allowRemoval } = app;
   const removal = { run, app, neighbours, access, allowRemoval, consent: redeclareToAllowRemoval };
   const deleted = app.objects.filter(({ urn }) => !run.carried.has(urn)).map((object) => ({ object }));

@@ -1,28 +1,28 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { Cluster } from "../cluster/cluster.ts";
-import { traitsOf } from "../cluster/traits.ts";
 import type { DeletionGuardInputs } from "../provider/resources/deletion-guard.ts";
 import { withProviderVersion } from "../sdk/resources.ts";
 import { guardType } from "./stored-apps.ts";
+import { currentStackId } from "../sdk/current-stack.ts";
+import { accessInput } from "./access.ts";
 
 /** The app that a guard protects. */
 export interface GuardArgs extends Pick<DeletionGuardInputs, "allowRemoval" | "objects" | "inventory"> {
   readonly workload: string;
   readonly cluster: Cluster;
-  readonly kubeconfig: pulumi.Output<string>;
   /** The ID of the guarded set. */
   readonly set?: pulumi.Output<string>;
 }
 
 /** Registers the guard of an app. It must depend on the app's resources, so that Pulumi deletes it before them. */
 export function registerGuard(
-  { workload, cluster, kubeconfig, ...guarded }: GuardArgs,
+  { workload, cluster, ...guarded }: GuardArgs,
   options: pulumi.CustomResourceOptions,
 ): void {
   const { name, clusterId } = cluster;
   const deletedWith = cluster.deletedWith ?? cluster.destroyedWith;
-  const { machine } = traitsOf(cluster);
-  const inputs = { cluster: name, clusterId, machine, kubeconfig: pulumi.secret(kubeconfig), ...guarded };
+  const place = guarded.objects && { access: accessInput(cluster, "objects"), stack: currentStackId() };
+  const inputs = { cluster: name, clusterId, ...place, ...guarded };
   new DeletionGuard(`${name}/${workload}`, inputs, { ...options, ...(deletedWith && { deletedWith }) });
 }
 

@@ -1,3 +1,4 @@
+import type { Inventory } from "../../delivery/apply-set.ts";
 import { type Problem, ProblemsError } from "../../errors.ts";
 import { quote } from "../../remote/quote.ts";
 import type { DeclaredApp } from "./program-run.ts";
@@ -34,6 +35,26 @@ export function clusterRenamed(before: StoredApp, { cluster }: DeclaredApp): Pro
     where: before.label,
     message: `cluster "${cluster.name}" is already in the Pulumi state as "${id}", probably because it was renamed. Pulumi would deploy the app to the new name and then delete it from the old one, which is the same cluster`,
     fix: `If it is an ExistingCluster, keep its old identity with clusterId: "${id}". Otherwise remove the app from the Pulumi state, which leaves its objects running: run \`${stateDeleteAppCommand(before)}\` first`,
+  };
+}
+
+/** An alias promises to keep the objects, but the default namespace follows the Workload's name. */
+export function aliasMovesApp(before: StoredApp, namespace: string): Problem {
+  return {
+    code,
+    where: before.label,
+    message: `the Workload was renamed from "${before.workload}", which also changes its namespace. The app would be deleted from namespace "${namespace}"`,
+    fix: `Add namespace: { name: "${namespace}" } to the Workload, or remove the alias to start with a new, empty app`,
+  };
+}
+
+/** Two sets with one inventory would prune each other's objects. */
+export function inventoryTaken(by: string, { name, namespace }: Inventory): Problem {
+  return {
+    code,
+    where: `Secret ${namespace}/${name}`,
+    message: `this is the inventory of workload "${by}", which had the same name before it was renamed`,
+    fix: `Give the Workload another name or namespace. To rename "${by}" back, add aliases: [{ name: "${by}" }]`,
   };
 }
 

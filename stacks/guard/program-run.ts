@@ -2,17 +2,20 @@ import * as pulumi from "@pulumi/pulumi";
 import type { Hosting } from "../../clusters/cluster.ts";
 import type { Inventory } from "../../delivery/apply-set.ts";
 import { idOf, idText } from "../../delivery/object-id.ts";
+import type { RecordedAccess } from "../../fleet/store/stack-records.ts";
 import type { KubeObject } from "../../kube/object.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import type { LateValues } from "../objects/late-values.ts";
 import type { OrderedObject } from "../objects/order.ts";
-import { readStackState } from "../pulumi-internals/stack-state.ts";
+import { stateBeforeRun } from "../sdk/stack-facts.ts";
 import { type StoredApp, storedApps } from "./stored-apps.ts";
 
 /** A Workload on one cluster, as the program declares it. */
 export interface AppDeclaration {
   readonly parent: pulumi.Resource;
   readonly workload: string;
+  /** The names in the Workload's `aliases`. */
+  readonly formerNames?: readonly string[];
   readonly namespace: string;
   readonly cluster: Cluster;
   readonly objects: readonly OrderedObject[];
@@ -35,7 +38,7 @@ const runs = new WeakMap<object, ProgramRun>();
 /** What one run of a program declares, and what the state had before it. */
 export class ProgramRun {
   /** Read once, before the first object or set is registered. */
-  readonly #state = readStackState().then((resources) => ({
+  readonly #state = stateBeforeRun().then((resources) => ({
     apps: storedApps(resources),
     hosted: resources.filter(({ type }) => type === "keelson:index:HostedEndpoint").map(({ name }) => name),
   }));
@@ -47,6 +50,8 @@ export class ProgramRun {
   readonly continued = new Set<StoredApp>();
   /** URNs of the state that the program registers again, or takes over by an alias. */
   readonly carried = new Set<string>();
+  /** The program's credentials for each stored app that was checked, if they are new and lead to its cluster. */
+  readonly newCredentials = new Map<StoredApp, Promise<RecordedAccess | undefined>>();
   readonly #byLabel = new Map<string, DeclaredApp[]>();
   #storedByLabel: Promise<ReadonlyMap<string, readonly StoredApp[]>> | undefined;
 

@@ -9,12 +9,12 @@ import type { UninstallPlan } from "../../delivery/uninstall-plan.ts";
 import type { Problem } from "../../errors.ts";
 import type { RecordedAccess } from "../../fleet/store/stack-records.ts";
 import type { OrderedObject } from "../objects/order.ts";
-import { deletesUnreachable } from "../provider/consent.ts";
+import { deletesUnreachable, withRemovalAdvice } from "../provider/consent.ts";
 import { skippedDeleteHooks } from "../provider/skipped-hooks.ts";
 import { currentStackId } from "../sdk/current-stack.ts";
 import { openReleases } from "../state/releases.ts";
 import { movedReleases } from "./moved-charts.ts";
-import { ignoreUnreachable, inventoryOf, withClusterSession, storedAccess } from "./access.ts";
+import { ignoreGone, ignoreUnreachable, inventoryOf, withClusterSession, storedAccess } from "./access.ts";
 import { stateDeleteCommand, stateDeleteAppCommand, stillDeclared } from "./problems.ts";
 import type { DeclaredApp, ProgramRun } from "./program-run.ts";
 import type { StoredApp, StoredObject } from "./stored-apps.ts";
@@ -55,8 +55,8 @@ export async function checkObjects(removal: Removal, all: readonly Deleted[]): P
   const found = await withClusterSession(access, (session) =>
     findLossesOf(session, objects, isLeaving),
   ).catch((error: unknown) => {
-    if (!deletesUnreachable()) throw error;
-    ignoreUnreachable(error);
+    if (!deletesUnreachable()) throw withRemovalAdvice(error);
+    ignoreGone(error);
     return [];
   });
   const byKey = new Map(deleted.map((each) => [each.object.key, each]));
@@ -89,7 +89,7 @@ export async function checkSet(removal: Removal, namespace?: string): Promise<re
   const { leftovers = [], uninstalls } =
     (await withClusterSession(access, (session) =>
       planRemoval(session, inventoryOf(app, namespace), options),
-    ).catch(ignoreUnreachable)) ?? {};
+    ).catch(ignoreGone)) ?? {};
   const problems = leftovers.flatMap(({ object, stays }) => {
     const [other] = stays ? [] : wantedBy(keyOf(object));
     return other === undefined ? [] : [stillDeclared(keyOf(object), other, stateDeleteAppCommand(app))];
@@ -107,11 +107,13 @@ async function skippedHooksOf({ run, app }: Removal): ReturnType<typeof skippedD
   if (run.continued.has(app)) return true;
   const change = {
     stack: currentStackId(),
+    store: app.set?.target?.store,
+    workload: app.workload,
     cluster: app.cluster,
     inventory: inventoryOf(app),
     release: null,
   };
-  const skipped = await skippedDeleteHooks(await openReleases(app.set?.target?.store), change);
+  const skipped = await skippedDeleteHooks(openReleases, change);
   return skipped === true || [...skipped, ...(await movedReleases(run, app))];
 }
 

@@ -1,10 +1,13 @@
+import type { Inventory } from "../../delivery/apply-set.ts";
 import { text } from "../../delivery/fields.ts";
 import { keyOf } from "../../delivery/object-id.ts";
 import { helmKeepAnnotation, isKept } from "../../delivery/retention.ts";
 import type { KubeObject } from "../../kube/object.ts";
 import type { RecordedAccess } from "../../fleet/store/stack-records.ts";
 import { retainsClaims } from "../objects/keep.ts";
-import type { SetTarget } from "../provider/resources/applied-set.ts";
+import type { SetTarget } from "../provider/resources/set-properties.ts";
+import type { SetServices } from "../provider/resources/set-services.ts";
+import { type AppLocation, unpackAccess } from "../state/app-location.ts";
 import type { ChartRelease } from "./match-moves.ts";
 import type { StoredResource } from "../pulumi-internals/stack-state.ts";
 import { inputsOf } from "../pulumi-internals/kubernetes-state.ts";
@@ -19,17 +22,29 @@ export interface StoredApp {
   readonly scope: string;
   /** Undefined for a user's own `Cluster` implementation in the state of an older keelson version. */
   readonly clusterId: string | undefined;
-  /** With the engine "objects", how its provider last reached the cluster. */
+  /** How it last reached the cluster, if the state has that. */
   readonly access: RecordedAccess | undefined;
+  readonly location: Partial<AppLocation>;
+  /** Older keelson versions did not record it. */
+  readonly inventory: Inventory | undefined;
   /** The URN of the cluster's component, if this stack creates and destroys the cluster. */
   readonly ownCluster: string | undefined;
   readonly allowRemoval: boolean;
   readonly objects: readonly StoredObject[];
-  /** Older keelson versions recorded no target. */
-  readonly set: { readonly urn: string; readonly target: SetTarget | undefined } | undefined;
+  readonly set: StoredSet | undefined;
   readonly guard: string | undefined;
   /** The charts of its set that have delete hooks. */
   readonly charts: readonly ChartRelease[];
+}
+
+/** An AppliedSet. */
+interface StoredSet {
+  readonly urn: string;
+  /** Older keelson versions recorded no target. */
+  readonly target: SetTarget | undefined;
+  readonly services: SetServices | undefined;
+  /** Whether an older keelson version applied it, and so kept its kubeconfig in the release store. */
+  readonly isLegacy: boolean;
 }
 
 /** An object of the engine "objects". */
@@ -81,11 +96,12 @@ function appOf(
     workload: label.slice(cluster.length + 1),
     scope: first.scope,
     clusterId: firstText(records, ["clusterId", "clusterIdentifier"]),
-    access: accessIn(cluster, guard ?? provider[0]),
+    access: accessIn(cluster, set ?? guard ?? provider[0]),
+    ...locationIn(set ?? guard),
     ownCluster: namesakes.find(({ type }) => ownClusterType.test(type))?.urn,
     allowRemoval: (target ?? guard?.outputs)?.["allowRemoval"] === true,
     objects: objectsOf(parts.filter(isObject), guard === undefined),
-    set: set && { urn: set.urn, target },
+    set: set && setOf(set),
     guard: guard?.urn,
     charts: parts
       .filter(({ type }) => type === deleteHooksType)
@@ -130,7 +146,28 @@ function isObject({ type, outputs }: StoredResource): boolean {
   return type.startsWith("kubernetes:") && text(outputs, "metadata.name") !== "";
 }
 
+function setOf({ urn, outputs }: StoredResource): StoredSet {
+  const { target, services } = outputs as Partial<StoredSet>;
+  return {
+    urn,
+    target,
+    services,
+    isLegacy: outputs["applied"] !== undefined && outputs["access"] === undefined,
+  };
+}
+
+function locationIn(resource: StoredResource | undefined): Pick<StoredApp, "location" | "inventory"> {
+  const outputs = resource?.outputs ?? {};
+  const { inventory } = (outputs["target"] ?? outputs) as Partial<SetTarget>;
+  return {
+    location: { clusterUid: text(outputs, "clusterUid"), ownerId: text(outputs, "ownerId") },
+    inventory,
+  };
+}
+
 function accessIn(name: string, resource: StoredResource | undefined): RecordedAccess | undefined {
+  const packed = text(resource?.outputs, "access");
+  if (packed !== "") return unpackAccess(packed);
   const { kubeconfig, machine } = (resource?.outputs ?? {}) as Partial<RecordedAccess>;
   return kubeconfig === undefined ? undefined : { name, kubeconfig, ...(machine && { machine }) };
 }

@@ -45,7 +45,8 @@ export interface ProviderBackend {
 }
 
 /** The operations of delivery/index.ts, with access to release stores and clusters. */
-export interface Delivery extends Pick<typeof delivery, "apply" | "preview" | "remove" | "readHealth"> {
+export interface Delivery
+  extends Pick<typeof delivery, "apply" | "preview" | "remove" | "readHealth">, DeliveryMemory {
   readonly openStore: (
     reference: string,
     options: { readonly signal: AbortSignal },
@@ -53,8 +54,21 @@ export interface Delivery extends Pick<typeof delivery, "apply" | "preview" | "r
   readonly connect: (kubeconfig: string, ssh?: SshRoute) => Promise<delivery.KubeClient>;
   /** Whether this run checks a cluster for drift even if its release is unchanged. */
   readonly isWatched: (cluster: string) => boolean;
-  /** The errors of the clusters that were unreachable in this run, by ID, so that each costs only one timeout. */
+}
+
+/** What the sets of one run share. */
+export interface DeliveryMemory {
+  /** The errors of the clusters that were unreachable, so that each costs one timeout to read and one to change. */
   readonly unreachableClusters: Map<string, KeelsonError>;
+  /** The clusters that did not get their release, by app. */
+  readonly skippedClusters: Map<string, Set<string>>;
+  /** The IDs of the sets whose DeletionGuard was deleted. */
+  readonly unguardedSets: Set<string>;
+}
+
+/** The memory of a new run. */
+export function deliveryMemory(): DeliveryMemory {
+  return { unreachableClusters: new Map(), skippedClusters: new Map(), unguardedSets: new Set() };
 }
 
 /** The operations of bootstrap/index.ts. */

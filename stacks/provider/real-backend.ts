@@ -12,7 +12,7 @@ import { stateDirectory } from "../state/state-folder.ts";
 import { cacheClients } from "./client-cache.ts";
 import { failFastPool } from "./unreachable-hosts.ts";
 import { watchedClusters } from "./watched-clusters.ts";
-import type { ProviderBackend } from "./backend.ts";
+import { deliveryMemory, type ProviderBackend } from "./backend.ts";
 
 /** The production backend. */
 export function realBackend(): ProviderBackend {
@@ -33,12 +33,13 @@ export function realBackend(): ProviderBackend {
       openStore: openReleases,
       connect: cacheClients((kubeconfig, ssh) => connectRecorded({ kubeconfig, ...(ssh && { ssh }) })),
       isWatched: watchedClusters(),
-      unreachableClusters: new Map(),
+      ...deliveryMemory(),
     },
     openPool: (masker, onFirstContact) =>
       failFastPool(
         new SshPool({
           masker,
+          defersPins: true,
           onFirstContact,
           knownHosts: join(stateDirectory(), "known_hosts"),
           beforeDial: assertHostMachineRunning,

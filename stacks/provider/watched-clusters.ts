@@ -1,6 +1,14 @@
 /** The clusters that a `keelson fleet` run checks for drift, as a JSON array. Empty means all clusters. */
 export const watchedVariable = "KEELSON_FLEET_WATCHED";
 
+/** Set to "true" in every Pulumi command that `keelson fleet` runs. */
+export const drivenVariable = "KEELSON_FLEET_DRIVEN";
+
+/** Whether `keelson fleet` runs this command. It needs the release store, and has its own rules for unreachable clusters. */
+export function isDrivenByFleet(): boolean {
+  return process.env[drivenVariable] === "true";
+}
+
 /** Linux limits an environment variable to 128 KiB. */
 const longest = 100_000;
 

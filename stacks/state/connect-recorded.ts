@@ -25,7 +25,12 @@ export function connectRecorded({
 
 async function connectThroughSsh(kubeconfig: string, { apiPort, hosts }: SshRoute): Promise<KubeClient> {
   const knownHosts = join(stateDirectory(), "known_hosts");
-  const pool = new SshPool({ knownHosts, dialDeadlineMs, beforeDial: assertHostMachineRunning });
+  const pool = new SshPool({
+    knownHosts,
+    defersPins: true,
+    dialDeadlineMs,
+    beforeDial: assertHostMachineRunning,
+  });
   const controlPlane = Object.entries(hosts).map(([name, host]) => ({ name, ...host }));
   const client = await openClient({ pool }, { kubeconfig, controlPlane, apiPort }, { maxWaiting: 2 });
   const opened = openFirstConnection(client);

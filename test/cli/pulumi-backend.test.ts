@@ -87,7 +87,7 @@ describe("PulumiFleetBackend", () => {
 
     assert.deepEqual([...offers.keys()], ["shop"]);
     assert.deepEqual(commands, [
-      "stack export --non-interactive --stack prod",
+      "stack export --show-secrets --non-interactive --stack prod",
       "this-run [] true preview --json --color=never --non-interactive --stack prod",
       "stack --show-name --fully-qualify-stack-names --non-interactive --stack prod",
     ]);
@@ -107,7 +107,7 @@ describe("PulumiFleetBackend", () => {
 
     assert.deepEqual(commands, [
       "up --yes --skip-preview --continue-on-error --non-interactive --stack prod",
-      "stack export --non-interactive --stack prod",
+      "stack export --show-secrets --non-interactive --stack prod",
     ]);
   });
 
@@ -180,7 +180,7 @@ describe("PulumiFleetBackend", () => {
 
   it("reports a cluster whose kubeconfig is not in the store", async () => {
     await assert.rejects(
-      fleet.onCluster({ clusterId: "stranger" }, () => Promise.resolve()),
+      fleet.onCluster({ cluster: "edge", clusterId: "stranger" }, () => Promise.resolve()),
       { code: "KEELSON_RELEASE_MISSING" },
     );
   });

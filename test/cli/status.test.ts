@@ -5,6 +5,8 @@ import { type SetState, setsIn, withRunning } from "../../cli/fleet/pulumi/stack
 import { formatRows, statusRows } from "../../cli/fleet/status.ts";
 import { emptyLock, startRollout, withReleases } from "../../clusters/index.ts";
 import { digestOf } from "../support/fake-fleet.ts";
+import { packManifests } from "../../stacks/state/manifests.ts";
+import { configMap } from "../support/objects.ts";
 
 describe("keelson fleet status", () => {
   it("shows each cluster with its wave, its state and its locked release", () => {
@@ -81,7 +83,7 @@ describe("keelson fleet", () => {
     assert.deepEqual([...setsIn(JSON.stringify({ version: 3, deployment: {} }))], []);
   });
 
-  it("adds running releases to a missing lock, and keeps existing entries", () => {
+  it("adds running releases to a missing lock, and keeps existing entries", async () => {
     const set = (digest: string): SetState => ({
       inputs: { cluster: "", store: "", release: digest, inventory: { name: "a", namespace: "b" } },
       outputs: { applied: digest },
@@ -89,11 +91,25 @@ describe("keelson fleet", () => {
     const sets = new Map([
       ["eu1/shop", set(digestOf("1"))],
       ["us1/shop", set(digestOf("2"))],
+      [
+        "eu1/blog",
+        { inputs: { ...set(digestOf("5")).inputs, manifests: packManifests([configMap("a")]) }, outputs: {} },
+      ],
       ["eu1/docs", set(digestOf("3"))],
     ]);
     const lock = withReleases(emptyLock, "docs", { us1: digestOf("4") });
 
-    assert.deepEqual(withRunning(lock, sets).releases, {
+    const stored: unknown[] = [];
+    const put = (objects: unknown): Promise<string> => {
+      stored.push(objects);
+      return Promise.resolve(digestOf("6"));
+    };
+
+    const { releases } = await withRunning(lock, sets, { put });
+
+    assert.deepEqual(stored, [[configMap("a")]]);
+    assert.deepEqual(releases, {
+      blog: { eu1: digestOf("6") },
       docs: { us1: digestOf("4") },
       shop: { eu1: digestOf("1"), us1: digestOf("2") },
     });

@@ -9,6 +9,8 @@ import { accessRecord, recordPath } from "../../fleet/store/stack-records.ts";
 import type { ValueRecord } from "../../stacks/provider/values.ts";
 import { MemoryCluster } from "../support/memory-cluster.ts";
 import { MemoryStack } from "../support/memory-stack.ts";
+import type { ResourceState } from "../../stacks/provider/state.ts";
+import { pickDefined } from "../../validation/pick-defined.ts";
 
 const settings = (chart: Chart): void => {
   const metadata = { name: "settings" };
@@ -81,12 +83,14 @@ describe("Two stacks that share a release store", () => {
     const age = async (stack: MemoryStack, last: MemoryCluster): Promise<void> => {
       const releases = await openReleases(store);
       await releases.writeRecord(accessRecord("cloud"), { name: "cloud", kubeconfig: last.kubeconfig });
-      const id = `${stack.project}/${stack.stack}`;
-      for (const name of [accessRecord("cloud", id), recordPath(id, "apps", "shop")])
-        await releases.removeRecord(name);
-      for (const [name, { inputs, ...rest }] of stack.state) {
-        const { stack: _, ...older } = inputs as ValueRecord;
-        stack.state.set(name, { ...rest, inputs: older });
+      const inventory = (stack.stack === "dev" ? dev : prod).objects.get(
+        "/api/v1/namespaces/shop/secrets/keelson-shop",
+      );
+      Reflect.deleteProperty(inventory?.metadata.annotations ?? {}, "keelson.dev/owner");
+      for (const [name, { id: setId, inputs, outputs }] of stack.state) {
+        const older = pickDefined(inputs as ValueRecord, ["cluster", "clusterId", "release", "inventory"]);
+        const kept = pickDefined(outputs as ValueRecord, ["applied", "version", "services", "pending"]);
+        stack.state.set(name, { id: setId, inputs: { ...older, store }, outputs: kept } as ResourceState);
       }
     };
 
@@ -111,16 +115,28 @@ describe("Two stacks that share a release store", () => {
       });
     }
 
-    it("refuses where another stack has the same set, and nothing tells the clusters apart", async () => {
-      const [one, two] = [stackOf("shop", "dev", dev), stackOf("shop", "prod", prod)];
-      await one.run();
-      await two.run();
-      await age(one, prod);
+    for (const [title, isUpdated, message] of [
+      ["and nothing tells the clusters apart", false, /may belong to that stack/],
+      ["and is recorded as its owner", true, /belongs to stack "shop\/prod"/],
+    ] as const) {
+      it(`refuses where another stack has the same set, ${title}`, async () => {
+        const [one, two] = [stackOf("shop", "dev", dev), stackOf("shop", "prod", prod)];
+        await one.run();
+        await two.run();
+        await age(one, prod);
+        if (!isUpdated) {
+          await age(two, prod);
+          const cloud = { clusterId: "cloud", inventory: { name: "keelson-shop", namespace: "shop" } };
+          await (
+            await openReleases(store)
+          ).writeRecord(recordPath("shop/prod", "apps", "shop"), { version: 2, clusters: { cloud } });
+        }
 
-      await assert.rejects(one.destroy(), { message: /may belong to that stack/ });
+        await assert.rejects(one.destroy(), { message });
 
-      assert.ok(prod.objects.size > 0);
-    });
+        assert.ok(prod.objects.size > 0);
+      });
+    }
 
     it("destroys if the stored kubeconfig is the stack's own", async () => {
       const one = stackOf("shop", "dev", dev, web("10.96.0.9"));

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { mkdtemp, rm } from "node:fs/promises";
+import { mkdtemp, readdir, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -16,11 +16,12 @@ import {
 import type { Cluster } from "../../stacks/cluster/cluster.ts";
 import type { SetOptions } from "../../stacks/components/set-engine.ts";
 import { Workload, type WorkloadArgs } from "../../stacks/components/workload.ts";
-import { readAccess, recordPath } from "../../fleet/store/stack-records.ts";
+import { recordPath } from "../../fleet/store/stack-records.ts";
 import { lateSecret } from "../../stacks/sdk/late.ts";
 import { type MockedEngine, mockEngine } from "../support/mocked-engine.ts";
 import { addWeb, web } from "../support/mocked-workload.ts";
-import { findSecret } from "../support/secret-search.ts";
+import { treatMocksAsEngine } from "../../stacks/pulumi-internals/current-run.ts";
+import { unpackManifests } from "../../stacks/state/manifests.ts";
 
 const key = "0f".repeat(32);
 const password = "correct horse battery staple";
@@ -45,7 +46,7 @@ describe("Workload on the engine of sets", () => {
     await rm(folder, { recursive: true, force: true });
   });
 
-  it("registers one resource for each cluster, without a provider of its own, and with digests in place of objects", async () => {
+  it("registers one resource for each cluster, without a provider of its own", async () => {
     await deploy({ clusters: [cluster("edge"), cluster("cloud")], app: addWeb });
 
     assert.deepEqual(
@@ -57,15 +58,16 @@ describe("Workload on the engine of sets", () => {
     );
     const { inputs } = engine.find("edge/shop");
     assert.deepEqual(Object.keys(inputs).sort(), [
+      "access",
       "cluster",
       "clusterId",
       "inventory",
+      "manifests",
       "release",
       "stack",
-      "store",
     ]);
     assert.deepEqual(inputs["inventory"], { name: "keelson-shop", namespace: "shop" });
-    const objects = await (await store()).get(String(inputs["release"]));
+    const objects = released("edge/shop");
     assert.deepEqual(objects.map(({ kind }) => kind).toSorted(), [
       "Deployment",
       "Namespace",
@@ -87,7 +89,7 @@ describe("Workload on the engine of sets", () => {
     await deploy(app, { wait: true, health: [rule] });
 
     assert.equal(engine.find("edge/shop").inputs["wait"], true);
-    const marked = (await released("edge/shop")).filter(
+    const marked = released("edge/shop").filter(
       ({ metadata }) => metadata.annotations?.["keelson.dev/ready-when"] === rule.ready,
     );
     assert.deepEqual(
@@ -109,15 +111,17 @@ describe("Workload on the engine of sets", () => {
     assert.deepEqual(await released(), first);
   });
 
-  it("writes the cluster's kubeconfig to the store, and nowhere else", async () => {
+  it("writes nothing to the store without a lock file, or under mocks", async () => {
+    await deploy({ clusters: [cluster("edge")], app: addWeb }, { lock: emptyLock });
+    engine.close();
+    engine = await mockEngine();
+    treatMocksAsEngine();
     await deploy({ clusters: [cluster("edge")], app: addWeb });
 
-    const record = await readAccess(await store(), { stack: "project/stack", clusterId: "edge-id" });
-    assert.deepEqual(record, { version: 1, name: "edge", kubeconfig: "kubeconfig of edge" });
-    assert.doesNotMatch(JSON.stringify(engine.find("edge/shop").inputs), /kubeconfig/);
+    assert.deepEqual(await readdir(folder), []);
   });
 
-  it("carries late secrets into the store alone", async () => {
+  it("passes the kubeconfig and the objects as secrets", async () => {
     const env = { PASSWORD: lateSecret(pulumi.secret(password)) };
     await deploy({
       clusters: [cluster("edge")],
@@ -126,14 +130,14 @@ describe("Workload on the engine of sets", () => {
       },
     });
 
-    const { inputs } = engine.find("edge/shop");
-    const objects = await (await store()).get(String(inputs["release"]));
+    const objects = released("edge/shop");
     const [secret] = objects.filter(({ kind }) => kind === "Secret");
     assert.ok(
       JSON.stringify(secret).includes(password) || JSON.stringify(secret).includes(encoded(password)),
     );
     assert.doesNotMatch(JSON.stringify(engine.registered), new RegExp(password));
-    assert.deepEqual(await findSecret(password, [folder]), []);
+    for (const name of ["access", "manifests"])
+      assert.ok(pulumi.runtime.isRpcSecret(engine.find("edge/shop").inputs[name]), name);
   });
 
   it("keeps the order that the program asks for, and what must stay", async () => {
@@ -151,7 +155,7 @@ describe("Workload on the engine of sets", () => {
       },
     });
 
-    const objects = await released("edge/shop");
+    const objects = released("edge/shop");
     const annotations = (name: string): Readonly<Record<string, string>> =>
       objects.find(({ metadata }) => metadata.name === name)?.metadata.annotations ?? {};
     assert.equal(annotations("second")[dependsOnAnnotation], "/namespaces/shop/ConfigMap/first");
@@ -163,6 +167,8 @@ describe("Workload on the engine of sets", () => {
 
   describe("with a lock", () => {
     const lock = withReleases(emptyLock, "shop", { edge: digest("1") });
+
+    beforeEach(treatMocksAsEngine);
 
     it("gives each cluster what the lock says, and nothing to those that it does not name", async () => {
       await deploy({ clusters: [cluster("edge"), cluster("cloud")], app: addWeb }, { lock });
@@ -249,7 +255,9 @@ describe("Workload on the engine of sets", () => {
     const unknown = pulumi.output(pulumi.unknown) as unknown as Cluster["kubeconfig"];
     const edge = cluster("edge", {}, unknown);
 
-    await deploy({ clusters: [edge], app: addWeb });
+    treatMocksAsEngine();
+
+    await deploy({ clusters: [edge], app: addWeb }, { lock: emptyLock });
 
     assert.equal(await (await store()).readRecord(recordPath("project/stack", "apps", "shop")), undefined);
   });
@@ -305,8 +313,8 @@ describe("Workload on the engine of sets", () => {
     return openReleaseStore({ reference: pathToFileURL(folder).href, key });
   }
 
-  async function released(name: string): Promise<readonly KubeObject[]> {
-    return (await store()).get(String(engine.find(name).inputs["release"]));
+  function released(name: string): readonly KubeObject[] {
+    return unpackManifests(pulumi.runtime.unwrapRpcSecret(engine.find(name).inputs["manifests"]) as string);
   }
 });
 

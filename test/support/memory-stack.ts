@@ -7,7 +7,8 @@ import { Provider } from "../../stacks/provider/provider.ts";
 import { realBackend } from "../../stacks/provider/real-backend.ts";
 import { resources } from "../../stacks/provider/resources/index.ts";
 import type { ResourceState } from "../../stacks/provider/state.ts";
-import { reveal, toValue } from "../../stacks/provider/values.ts";
+import { fromWire, reveal, type Wire } from "../../stacks/provider/values.ts";
+import { treatMocksAsEngine } from "../../stacks/pulumi-internals/current-run.ts";
 
 const setType = "keelson:index:AppliedSet";
 
@@ -109,6 +110,7 @@ export class MemoryStack {
         },
       };
       await pulumi.runtime.setMocks(mocks, this.project, this.stack, preview);
+      treatMocksAsEngine();
       const members = Object.entries(clusters).map(
         ([name, kubeconfig]) => new ExistingCluster(name, { kubeconfig, profile: { kubernetes: "1.35" } }),
       );
@@ -121,7 +123,10 @@ export class MemoryStack {
 
   /** Handles a registered resource as the engine would. */
   async #bring(provider: Provider, name: string, news: unknown, preview: boolean): Promise<ResourceState> {
-    const [subject, inputs] = [{ urn: this.#urnOf(name), timeout: 0 }, toValue(news)];
+    const [subject, inputs] = [
+      { urn: this.#urnOf(name), timeout: 0 },
+      fromWire(JSON.parse(JSON.stringify(news)) as Wire),
+    ];
     const old = this.state.get(name);
     if (old === undefined) {
       const created = await provider.create(subject, inputs, preview);

@@ -6,8 +6,7 @@ import { type AppOffer, readOffer } from "../../../fleet/store/app-offer.ts";
 import { lockVariable, runVariable } from "../../../stacks/components/set-workload.ts";
 import { assertApiMachineRunning } from "../../../stacks/state/absent-machines.ts";
 import { connectRecorded } from "../../../stacks/state/connect-recorded.ts";
-import { readAccess, recordPath } from "../../../fleet/store/stack-records.ts";
-import type { AppliedSetInputs } from "../../../stacks/provider/resources/applied-set.ts";
+import { recordPath } from "../../../fleet/store/stack-records.ts";
 import { isReserved } from "../../../stacks/provider/resources/reserved-set.ts";
 import { waitUntilHealthy } from "../../../fleet/health/health-gate.ts";
 import { readLockFile, writeLockFile } from "../../../fleet/lock/lock-file.ts";
@@ -22,6 +21,7 @@ import type {
   Update,
   HealthResult,
 } from "../../../fleet/driver/backend.ts";
+import { accessOfSet, type SetSources } from "../../../stacks/state/set-inputs.ts";
 
 const probeMs = 5000;
 
@@ -74,7 +74,7 @@ export class PulumiFleetBackend implements FleetBackend {
   readonly render = async (): Promise<ReadonlyMap<string, AppOffer>> => {
     // The program reads the lock file. If there is none yet, it must list the apps that already run, or they would be
     // removed.
-    await this.writeLock(withRunning(await this.readLock(), await this.readSets()));
+    await this.writeLock(await withRunning(await this.readLock(), await this.readSets(), this.store));
     await this.#updates.preview({ [runVariable]: this.#options.run });
     const { store, run } = this.#options;
     const folder = recordPath(await this.#stackId(), "apps", "");
@@ -108,21 +108,12 @@ export class PulumiFleetBackend implements FleetBackend {
     return this.#updates.readSets();
   }
 
-  /** Runs `work` on the cluster of an AppliedSet, with the kubeconfig from the release store. */
+  /** Runs `work` on the cluster of an AppliedSet. */
   async onCluster<Result>(
-    inputs: Pick<AppliedSetInputs, "clusterId" | "stack">,
+    inputs: SetSources,
     work: (target: TargetCluster) => Promise<Result>,
   ): Promise<Result> {
-    const access = await readAccess(this.#options.store, inputs);
-    if (access === undefined) {
-      throw new KeelsonError(
-        "KEELSON_RELEASE_MISSING",
-        `Cannot connect to cluster "${inputs.clusterId ?? ""}": the kubeconfig that \`pulumi up\` saves for later rollouts is missing from the release store "${this.#options.store.place}"`,
-        {
-          fix: "Check that --store or KEELSON_STORE names the store that this stack uses, or run `pulumi up` to save the kubeconfig again",
-        },
-      );
-    }
+    const access = await accessOfSet(inputs, () => Promise.resolve(this.store));
     await assertApiMachineRunning(access);
     const client = await connectRecorded(access);
     try {

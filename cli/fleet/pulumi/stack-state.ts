@@ -1,5 +1,13 @@
 import { type FleetLock, withReleases } from "../../../fleet/lock/lock.ts";
-import type { AppliedSetInputs, AppliedSetOutputs } from "../../../stacks/provider/resources/applied-set.ts";
+import type {
+  AppliedSetInputs,
+  AppliedSetOutputs,
+} from "../../../stacks/provider/resources/set-properties.ts";
+import type { ReleaseStore } from "../../../delivery/index.ts";
+import { parseExport } from "../../../stacks/pulumi-internals/stack-export.ts";
+import { parseUrn } from "../../../stacks/pulumi-internals/urn.ts";
+import { unpackManifests } from "../../../stacks/state/manifests.ts";
+import { pickDefined } from "../../../validation/pick-defined.ts";
 
 export const setType = "keelson:index:AppliedSet";
 
@@ -9,32 +17,37 @@ export interface SetState {
   readonly outputs: Partial<AppliedSetOutputs> & { readonly unfinished?: { readonly reason?: string } };
 }
 
-/** The AppliedSets in the output of `pulumi stack export`, by `<cluster>/<app>`. */
+/** The AppliedSets in the output of `pulumi stack export --show-secrets`, by `<cluster>/<app>`. */
 export function setsIn(exported: string): ReadonlyMap<string, SetState> {
-  const { deployment } = JSON.parse(exported) as Export;
-  const sets = (deployment?.resources ?? []).filter(({ type }) => type === setType);
+  const sets = parseExport(exported, "reveal").resources.filter(
+    (each) => each.type === setType && each.delete !== true,
+  );
   return new Map(
-    sets.map(({ urn, inputs, outputs }) => [urn.slice(urn.lastIndexOf("::") + 2), { inputs, outputs }]),
+    sets.map(({ urn, inputs, outputs = {} }) => {
+      // The credentials among the inputs may never have been checked against the cluster.
+      const checked = { ...inputs, ...pickDefined(outputs, ["access"]) } as AppliedSetInputs;
+      return [parseUrn(urn).name, { inputs: checked, outputs }];
+    }),
   );
 }
 
-/** Adds the running releases of apps that the lock does not list yet. */
-export function withRunning(lock: FleetLock, sets: ReadonlyMap<string, SetState>): FleetLock {
+/** Adds the running releases of apps that the lock does not list yet, and copies them from the state to the store. */
+export async function withRunning(
+  lock: FleetLock,
+  sets: ReadonlyMap<string, SetState>,
+  store: Pick<ReleaseStore, "put">,
+): Promise<FleetLock> {
   const known = new Set(Object.keys(lock.releases));
   const running = new Map<string, Record<string, string>>();
   for (const [name, { inputs, outputs }] of sets) {
     const [cluster = "", app = ""] = name.split("/");
-    const digest = outputs.applied ?? inputs.release;
-    if (known.has(app) || digest === undefined) continue;
-    running.set(app, Object.assign(running.get(app) ?? {}, { [cluster]: digest }));
+    if (known.has(app)) continue;
+    const { manifests, release } = inputs;
+    const digest =
+      manifests === undefined ? (outputs.applied ?? release) : await store.put(unpackManifests(manifests));
+    if (digest !== undefined) running.set(app, Object.assign(running.get(app) ?? {}, { [cluster]: digest }));
   }
   let complete = lock;
   for (const [app, digests] of running) complete = withReleases(complete, app, digests);
   return complete;
-}
-
-interface Export {
-  readonly deployment?: {
-    readonly resources?: readonly (SetState & { readonly urn: string; readonly type: string })[];
-  };
 }

@@ -56,7 +56,7 @@ export class StackUpdates {
   }
 
   async readSets(): Promise<ReadonlyMap<string, SetState>> {
-    this.#sets = setsIn(await this.#pulumi({}).read(["stack", "export"]));
+    this.#sets = setsIn(await this.#pulumi({}).read(["stack", "export", "--show-secrets"]));
     return this.#sets;
   }
 

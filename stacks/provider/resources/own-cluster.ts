@@ -1,42 +1,31 @@
 import { KeelsonError } from "../../../errors.ts";
-import type { Inventory, ReleaseStore, SetHealth, TargetCluster } from "../../../delivery/index.ts";
+import type { ReleaseStore, SetHealth, TargetCluster } from "../../../delivery/index.ts";
 import { readOffer } from "../../../fleet/store/app-offer.ts";
 import { recordKind } from "../../../fleet/store/stack-records.ts";
-import type { Prior } from "../resource.ts";
+import type { AppliedSetInputs, PriorSet } from "./set-properties.ts";
 import { readServices, type SetServices } from "./set-services.ts";
-
-/** The inputs of an AppliedSet that identify it. */
-interface SetIdentity {
-  readonly cluster: string;
-  readonly clusterId?: string;
-  readonly stack?: string;
-  readonly inventory: Inventory;
-}
-
-type SetPrior = Prior<SetIdentity, { readonly version: string; readonly services: SetServices }>;
 
 /** What the check reads from. */
 export interface ClusterView {
   readonly target: TargetCluster;
-  readonly store: Pick<ReleaseStore, "readRecord" | "listRecords">;
+  readonly openStore: () => Promise<Pick<ReleaseStore, "readRecord" | "listRecords">>;
   readonly readHealth: () => Promise<SetHealth>;
 }
 
 /**
- * Makes sure that a set is deleted from its own stack's cluster. The first keelson release stored one kubeconfig per
- * cluster name for all stacks that share a store, and the last writer won. For a state of that release, the cluster
- * must match what the state recorded.
+ * Makes sure that a set of an older keelson version is deleted from its own stack's cluster. Its state has no cluster
+ * identity, and its kubeconfig is in the release store, where a preview or another stack may have replaced it. The
+ * cluster must therefore match what the state recorded.
  *
  * @throws KeelsonError KEELSON_RELEASE_MISSING if it is another cluster, or if that cannot be ruled out
  */
-export async function requireOwnCluster({ inputs, outputs }: SetPrior, view: ClusterView): Promise<void> {
-  if (inputs.stack !== undefined) return;
+export async function requireOwnCluster({ inputs, outputs }: PriorSet, view: ClusterView): Promise<void> {
   const isSame = await hasSameServices(view.target, inputs, outputs.services ?? {});
-  if (isSame === true) return;
+  if (isSame ?? inputs.stack !== undefined) return;
   const { release, objects } = await view.readHealth();
   if (objects.length === 0) return;
   const isOther = isSame === false || (outputs.version !== undefined && outputs.version !== release);
-  if (!isOther && !(await hasNeighbour(inputs, view.store))) return;
+  if (!isOther && !(await hasNeighbour(inputs, view))) return;
   const { cluster, inventory } = inputs;
   const set = `${inventory.namespace}/${inventory.name}`;
   const state = isOther
@@ -52,9 +41,9 @@ export async function requireOwnCluster({ inputs, outputs }: SetPrior, view: Clu
 }
 
 /** Whether the Services have the cluster IPs that the state recorded; undefined if there is nothing to compare. */
-async function hasSameServices(
+export async function hasSameServices(
   { client }: TargetCluster,
-  { inventory }: SetIdentity,
+  { inventory }: Pick<AppliedSetInputs, "inventory">,
   known: SetServices,
 ): Promise<boolean | undefined> {
   const services = Object.keys(known).map((name) => ({
@@ -72,9 +61,10 @@ async function hasSameServices(
 
 /** Whether a stack with records of its own has the same set on a cluster of the same name. */
 async function hasNeighbour(
-  { clusterId, inventory }: SetIdentity,
-  store: ClusterView["store"],
+  { clusterId, inventory }: AppliedSetInputs,
+  { openStore }: ClusterView,
 ): Promise<boolean> {
+  const store = await openStore();
   const names = (await store.listRecords("stacks/")).filter((name) => recordKind(name) === "apps");
   const offers = await Promise.all(names.map(async (name) => readOffer(await store.readRecord(name))));
   return offers

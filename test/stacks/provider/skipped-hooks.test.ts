@@ -17,7 +17,14 @@ describe("skippedDeleteHooks", () => {
       const readRecord = (name: string): Promise<unknown> =>
         Promise.resolve(name === recordPath(app.stack, "rollouts", "db") ? record : undefined);
 
-      assert.deepEqual(await skippedDeleteHooks({ readRecord }, { ...app, release }), expected);
+      assert.deepEqual(
+        await skippedDeleteHooks(() => Promise.resolve({ readRecord }), {
+          ...app,
+          store: "s3://releases",
+          release,
+        }),
+        expected,
+      );
     });
   }
 });

@@ -17,6 +17,7 @@ import type { MemoryCluster } from "../memory-cluster.ts";
 import { createData } from "./controllers.ts";
 import { declareProgram, type Program } from "./program.ts";
 import type { DataStack, Outcome } from "./scenarios.ts";
+import { deliveryMemory } from "../../../stacks/provider/backend.ts";
 
 interface Entry {
   readonly urn: string;
@@ -60,7 +61,7 @@ export class SimulatedStack implements DataStack {
       openStore: openReleases,
       connect,
       isWatched: () => true,
-      unreachableClusters: new Map(),
+      ...deliveryMemory(),
     };
     const log = ({ message, ephemeral }: { message: string; ephemeral: boolean }): Promise<void> =>
       Promise.resolve(void (ephemeral || this.#lines.push(message)));

@@ -4,8 +4,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import * as delivery from "../../../../delivery/index.ts";
-import { writeAccess } from "../../../../fleet/store/stack-records.ts";
-import type { Delivery } from "../../../../stacks/provider/backend.ts";
+import { type Delivery, deliveryMemory } from "../../../../stacks/provider/backend.ts";
+import { packAccess } from "../../../../stacks/state/app-location.ts";
 import type { ValueRecord } from "../../../../stacks/provider/values.ts";
 import { MemoryCluster } from "../../../support/memory-cluster.ts";
 import { configMap, secret } from "../../../support/objects.ts";
@@ -29,14 +29,12 @@ describe("An applied set, from the store to the API", () => {
     folder = await mkdtemp(join(tmpdir(), "keelson-whole-"));
     reference = pathToFileURL(folder).href;
     store = await delivery.openReleaseStore({ reference, key });
-    const { kubeconfig } = cluster;
-    await writeAccess(store, { stack: "shop/prod", clusterId: "edge-id" }, { name: "edge", kubeconfig });
     const whole: Delivery = {
       ...delivery,
       openStore: () => Promise.resolve(store),
       connect: (kubeconfig) => delivery.kubeClient({ kubeconfig }),
       isWatched: () => true,
-      unreachableClusters: new Map(),
+      ...deliveryMemory(),
     };
     Object.assign(harness.world, { delivery: whole });
   });
@@ -50,6 +48,7 @@ describe("An applied set, from the store to the API", () => {
   const inputs = (release: string): ValueRecord => ({
     cluster: "edge",
     clusterId: "edge-id",
+    access: packAccess({ name: "edge", kubeconfig: cluster.kubeconfig }),
     store: reference,
     stack: "shop/prod",
     release,
@@ -112,8 +111,9 @@ describe("An applied set, from the store to the API", () => {
 
     const { outputs } = await harness.create(type, inputs(release));
 
-    const { target: _, ...rest } = outputs as ValueRecord;
-    assert.deepEqual(rest, { pending: [{ host: "edge", what: `apply release ${release}` }] });
+    assert.deepEqual((outputs as ValueRecord)["pending"], [
+      { host: "edge", what: `apply release ${release}` },
+    ]);
     assert.match(harness.notes.join("\n"), /"edge" is unreachable/);
   }).timeout(30_000);
 });

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { KubeObject } from "../../../../delivery/index.ts";
 import { KeelsonError } from "../../../../errors.ts";
-import type { ValueRecord } from "../../../../stacks/provider/values.ts";
+import { Secret, type ValueRecord } from "../../../../stacks/provider/values.ts";
 import { configMap } from "../../../support/objects.ts";
 import { failureOf, Harness, openText, type State } from "../support/harness.ts";
 
@@ -9,6 +9,7 @@ const type = "AppliedSet";
 const first = `sha256:${"1".repeat(64)}`;
 const second = `sha256:${"2".repeat(64)}`;
 const inventory = { name: "keelson-shop", namespace: "shop" };
+const access = new Secret(JSON.stringify({ kubeconfig: "kubeconfig of edge", name: "edge" }));
 const target = { clusterId: "edge-id", inventory, store: "file:///var/lib/keelson/releases" };
 
 describe("An applied set", () => {
@@ -16,7 +17,6 @@ describe("An applied set", () => {
 
   beforeEach(async () => {
     harness = await Harness.start();
-    harness.world.delivery.know("edge", "edge-id");
     harness.world.delivery.releases.set(first, [configMap("one"), service]);
     harness.world.delivery.releases.set(second, [configMap("two")]);
   });
@@ -34,7 +34,12 @@ describe("An applied set", () => {
     const { id, outputs } = await create();
 
     assert.equal(id, "edge-id/shop/keelson-shop");
-    assert.deepEqual(outputs, {
+    const { ownerId, ...others } = outputs as ValueRecord;
+    assert.match(ownerId as string, /^[0-9a-f-]{36}$/u);
+    assert.deepEqual(others, {
+      keelsonFormat: 2,
+      access,
+      clusterUid: "",
       applied: first,
       version: "version of one,web",
       objects: 2,
@@ -103,7 +108,11 @@ describe("An applied set", () => {
       const { id, outputs } = await harness.create(type, inputs());
       const state = { id, inputs: inputs(), outputs };
 
-      assert.deepEqual(outputs, { pending: [{ host: "edge", what: `apply release ${first}` }], target });
+      assert.deepEqual(outputs, {
+        pending: [{ host: "edge", what: `apply release ${first}` }],
+        target,
+        keelsonFormat: 2,
+      });
       assert.match(harness.notes.join("\n"), /"edge" is unreachable, so the next run will apply its release/);
       assert.deepEqual((await harness.diff(type, state, inputs())).properties, ["pending"]);
       const { outputs: read } = await harness.read(type, state);
@@ -126,7 +135,7 @@ describe("An applied set", () => {
       assert.deepEqual([applied, pending], [first, [{ host: "edge", what: `apply release ${second}` }]]);
     });
 
-    it("previews with a warning, and reads as it was", async () => {
+    it("previews with a warning, and a read leaves it pending", async () => {
       const state = await create();
       harness.world.delivery.silent.add("edge");
 
@@ -134,18 +143,41 @@ describe("An applied set", () => {
       const { outputs } = await harness.read(type, state);
 
       assert.match(harness.notes.join("\n"), /"edge" is unreachable/);
-      assert.deepEqual(outputs, state.outputs);
+      assert.deepEqual((await harness.diff(type, { ...state, outputs }, inputs())).properties, ["unread"]);
     });
 
-    it("is waited for once in a run", async () => {
+    it("is tried again after a failed read, because the run may have opened a firewall", async () => {
       const state = await create();
-      harness.world.delivery.silent.add("edge");
-      harness.world.delivery.calls.length = 0;
-
+      const { delivery } = harness.world;
+      delivery.silent.add("edge");
       await harness.read(type, state);
+      await harness.read(type, state);
+      delivery.silent.clear();
+
       await harness.update(type, state, inputs(second));
 
-      assert.deepEqual(harness.world.delivery.calls, ["readHealth edge", "close"]);
+      assert.equal(delivery.live.get("edge"), "version of two");
+      assert.equal(delivery.calls.filter((each) => each === "readHealth edge").length, 1);
+    });
+
+    it("fails the update, but not its preview, once more clusters are unreachable than tolerated", async () => {
+      const on = (name: string): ValueRecord => {
+        harness.world.delivery.silent.add(name);
+        return {
+          ...inputs(),
+          cluster: name,
+          clusterId: name,
+          access: JSON.stringify({ name }),
+          maxUnreachable: 1,
+        };
+      };
+      await harness.create(type, on("east"));
+      await harness.create(type, on("west"), { preview: true });
+
+      await assert.rejects(
+        harness.create(type, on("west")),
+        /"west" is unreachable, and set.maxUnreachable is 1/,
+      );
     });
 
     it("stays pending in a run for other clusters, unless its release changes", async () => {
@@ -169,7 +201,10 @@ describe("An applied set", () => {
       const state = await create();
       harness.world.delivery.silent.add("edge");
 
-      await assert.rejects(harness.delete(type, state), /KEELSON_API_UNAVAILABLE/);
+      await assert.rejects(
+        harness.delete(type, state),
+        /KEELSON_API_UNAVAILABLE.*PULUMI_K8S_DELETE_UNREACHABLE/s,
+      );
     });
   });
 
@@ -205,10 +240,6 @@ describe("An applied set", () => {
     const missing = `sha256:${"3".repeat(64)}`;
 
     await assert.rejects(harness.create(type, inputs(missing)), /KEELSON_RELEASE_MISSING/);
-    await assert.rejects(
-      harness.create(type, { ...inputs(), clusterId: "stranger" }),
-      /the kubeconfig .* is missing from the release store/,
-    );
   });
 
   it("finds drift during a refresh", async () => {
@@ -257,7 +288,7 @@ describe("An applied set", () => {
 
     assert.deepEqual(
       problems.map((problem) => problem.split(" ")[0]),
-      ["release", "store", "inventory.name", "drift"],
+      ["release", "inventory.name", "store", "drift"],
     );
   });
 });
@@ -274,6 +305,7 @@ function inputs(release = first): ValueRecord {
     cluster: "edge",
     clusterId: "edge-id",
     store: "file:///var/lib/keelson/releases",
+    access,
     release,
     inventory: { name: "keelson-shop", namespace: "shop" },
   };

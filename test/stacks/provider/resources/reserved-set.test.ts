@@ -5,7 +5,14 @@ import { Harness } from "../support/harness.ts";
 
 const release = `sha256:${"1".repeat(64)}`;
 const inventory = { name: "keelson-shop", namespace: "shop" };
-const inputs = { cluster: "edge", clusterId: "edge-id", store: "file:///releases", release, inventory };
+const inputs = {
+  cluster: "edge",
+  clusterId: "edge-id",
+  store: "file:///releases",
+  release,
+  inventory,
+  access: '{"name":"edge"}',
+};
 
 describe("A new set in a bulk update", () => {
   let harness: Harness;
@@ -13,7 +20,6 @@ describe("A new set in a bulk update", () => {
   beforeEach(async () => {
     process.env[bulkVariable] = "true";
     harness = await Harness.start();
-    harness.world.delivery.know("edge", "edge-id");
     harness.world.delivery.releases.set(release, [configMap("one")]);
   });
 
@@ -25,8 +31,8 @@ describe("A new set in a bulk update", () => {
   it("enters the state alone, and is applied by the next update, whatever that is about", async () => {
     const { delivery } = harness.world;
     const { id, outputs } = await harness.create("AppliedSet", inputs);
-    const { target: _, ...rest } = outputs as Readonly<Record<string, unknown>>;
-    assert.deepEqual([rest, delivery.live.size], [reservedOutputs("edge"), 0]);
+    const { pending } = outputs as Readonly<Record<string, unknown>>;
+    assert.deepEqual([{ pending }, delivery.live.size], [reservedOutputs("edge"), 0]);
     delivery.isWatched = () => false;
 
     await harness.update("AppliedSet", { id, inputs, outputs }, inputs);

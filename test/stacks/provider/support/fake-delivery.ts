@@ -24,6 +24,8 @@ export class FakeDelivery implements Delivery {
   onChange: (cluster: string) => void = () => undefined;
   previews: readonly Preview[] = [];
   readonly unreachableClusters = new Map<string, KeelsonError>();
+  readonly skippedClusters = new Map<string, Set<string>>();
+  readonly unguardedSets = new Set<string>();
   isWatched: Delivery["isWatched"] = () => true;
 
   readonly #access = new Map<string, object>();

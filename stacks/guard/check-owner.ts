@@ -1,0 +1,64 @@
+import { createHash } from "node:crypto";
+import * as pulumi from "@pulumi/pulumi";
+import type { Inventory } from "../../delivery/apply-set.ts";
+import { findAllLive } from "../../delivery/live-state.ts";
+import type { Session } from "../../delivery/session.ts";
+import { assertOwner, otherOwner } from "../../delivery/stack-owner.ts";
+import { isUnreachable } from "../../delivery/unreachable.ts";
+import { KeelsonError } from "../../errors.ts";
+import type { KubeObject } from "../../kube/object.ts";
+import { findOwnerRecord } from "../provider/resources/owner-record.ts";
+import { isMocked } from "../pulumi-internals/current-run.ts";
+import { currentStackId } from "../sdk/current-stack.ts";
+import { usesRecommendedDefaults } from "../sdk/project-settings.ts";
+import { declaredAccess, withClusterSession } from "./access.ts";
+import { assertClusterOfObjects } from "./check-cluster.ts";
+import type { DeclaredApp } from "./program-run.ts";
+import type { StoredApp } from "./stored-apps.ts";
+
+/** The inventory of a Workload. The "objects" engine accepts Workload names that a Secret cannot have. */
+export function inventoryFor(workload: string, namespace: string): Inventory {
+  const isValid = /^[a-z0-9-]{0,54}[a-z0-9]$/u.test(workload);
+  const name = isValid ? workload : createHash("sha256").update(workload).digest("hex").slice(0, 16);
+  return { name: `keelson-${name}`, namespace };
+}
+
+/**
+ * Checks the cluster and the owner of an app of the "objects" engine before Pulumi applies it. The provider does that
+ * for a set.
+ *
+ * @throws KeelsonError KEELSON_APP_OWNED, KEELSON_WRONG_CLUSTER, KEELSON_API_UNAVAILABLE
+ */
+export async function checkOwner(app: DeclaredApp, before: StoredApp | undefined): Promise<void> {
+  const access = app.set !== undefined || isMocked() ? undefined : await declaredAccess(app);
+  if (access === undefined) return;
+  try {
+    await withClusterSession(access, (session) => compare(session, app, before));
+  } catch (error) {
+    if (!KeelsonError.is(error) || !isTolerated(error, app)) throw error;
+    await pulumi.log.warn(`${app.label}: the app could not be checked: ${error.message}`, app.parent);
+  }
+}
+
+async function compare(session: Session, app: DeclaredApp, before: StoredApp | undefined): Promise<void> {
+  const found = await findOwnerRecord(session, inventoryFor(app.workload, app.namespace));
+  // A cluster that this stack creates is identified by its keys, even after its data was lost.
+  if (before?.location.clusterUid && before.ownCluster === undefined)
+    await assertClusterOfObjects(session, before, found);
+  const owner = { stack: currentStackId(), id: before?.location.ownerId ?? "" };
+  if (otherOwner(found.parent, owner) === undefined) return;
+  // Workloads of two stacks may share a name and a namespace, as long as neither takes the other's objects.
+  const known = new Set(before?.objects.map(({ key }) => app.wanted.get(key)));
+  const added = app.objects.filter((object) => !known.has(object)) as KubeObject[];
+  if (owner.id !== "" || (await findAllLive(session, added)).length > 0)
+    assertOwner(app.cluster.name, found.parent, owner);
+}
+
+/** Pulumi's Kubernetes provider fails by itself if it has to change anything on an unreachable cluster. */
+function isTolerated(error: KeelsonError, { cluster }: DeclaredApp): boolean {
+  const isPreview = pulumi.runtime.isDryRun();
+  if (error.code === "KEELSON_APP_OWNED") return false;
+  if (isUnreachable(error)) return isPreview || !usesRecommendedDefaults();
+  // The preview of a CA rotation has credentials that do not work yet.
+  return isPreview && (cluster.deletedWith ?? cluster.destroyedWith) !== undefined;
+}

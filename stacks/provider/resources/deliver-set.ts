@@ -1,0 +1,189 @@
+import type { ApplyOptions, DeliveryEvent } from "../../../delivery/index.ts";
+import { type Session, targetOf } from "../../../delivery/session.ts";
+import { assertOwner, recordedOwner, type StackOwner } from "../../../delivery/stack-owner.ts";
+import { isUnreachable } from "../../../delivery/unreachable.ts";
+import { KeelsonError } from "../../../errors.ts";
+import { pickDefined } from "../../../validation/pick-defined.ts";
+import { findApp, type FoundApp, isRecordedCluster } from "../../state/app-location.ts";
+import { objectsOfSet } from "../../state/set-inputs.ts";
+import { onCluster, ownerOf } from "../app-cluster.ts";
+import type { Call, Drifting } from "../resource.ts";
+import { skippedDeleteHooks } from "../skipped-hooks.ts";
+import { unfinishedKey } from "../state.ts";
+import { isDrivenByFleet } from "../watched-clusters.ts";
+import { hasSameServices } from "./own-cluster.ts";
+import { previewSet } from "./preview-set.ts";
+import { storesOf } from "./read-set.ts";
+import { reservedOutputs } from "./reserved-set.ts";
+import type { AppliedSetInputs, AppliedSetOutputs } from "./set-properties.ts";
+import { awaitAddresses, readServices, type SetServices } from "./set-services.ts";
+
+type Outputs = Partial<AppliedSetOutputs>;
+
+/** The actions that change something. */
+const changingActions = new Set(["created", "changed", "corrected", "pruned", "kept", "terminating"]);
+
+/** Applies or previews a set's release. `before` has the outputs of the last run. */
+export async function deliver(
+  call: Call,
+  inputs: AppliedSetInputs,
+  before: Outputs,
+  { isUnrecorded = false } = {},
+): Promise<Outputs> {
+  const { release, cluster, access } = inputs;
+  if (release === undefined || access === undefined) {
+    call.inform(
+      `${cluster}: cannot preview the app's changes until the cluster exists and all its values are known`,
+    );
+    return {};
+  }
+  const progress = { hasBegun: false };
+  const report = progressReporter(call, inputs);
+  const onEvent = (event: DeliveryEvent): void => {
+    progress.hasBegun ||= event.type === "begins";
+    report(event);
+  };
+  const owner = ownerOf(call, before);
+  try {
+    return await onCluster(call, access, async (session) => {
+      const found = await findApp(session, inputs.inventory);
+      await checkDestination(call, session, { inputs, before, found, owner });
+      const location = !call.operation.preview && { access, clusterUid: found.clusterUid, ownerId: owner.id };
+      // A reserved set may be deleted by a rollback, so it must be new, and its cluster must grant access.
+      if (isUnrecorded && found.parent === undefined) return { ...reservedOutputs(cluster), ...location };
+      return {
+        ...(await applyRelease(call, session, { ...inputs, release }, { owner, onEvent })),
+        ...location,
+      };
+    });
+  } catch (error) {
+    // The release may be why the cluster has stopped responding, and `wait` promises that the app is ready.
+    if (!isUnreachable(error) || (inputs.wait === true && progress.hasBegun)) throw error;
+    return postpone(call, inputs, error);
+  }
+}
+
+interface Destination {
+  readonly inputs: AppliedSetInputs;
+  readonly before: Outputs;
+  readonly found: FoundApp;
+  readonly owner: StackOwner;
+}
+
+/** The program has already refused a different cluster if the app still runs on the recorded one. */
+async function checkDestination(
+  { warn }: Call,
+  session: Session,
+  { inputs, before, found, owner }: Destination,
+): Promise<void> {
+  const { cluster, inventory } = inputs;
+  assertOwner(cluster, found.parent, owner);
+  if (isRecordedCluster(before, found) === false)
+    warn(
+      `Cluster "${cluster}" was replaced, so the app is deployed to the new cluster. If the former cluster still exists, the app and its data remain there`,
+    );
+  // Older keelson versions recorded neither an identity nor an owner, which leaves the addresses of the Services.
+  if (before.ownerId || found.parent === undefined || recordedOwner(found.parent) !== undefined) return;
+  if ((await hasSameServices(targetOf(session), inputs, before.services ?? {})) !== false) return;
+  throw new KeelsonError(
+    "KEELSON_WRONG_CLUSTER",
+    `Cannot update app "${inventory.namespace}/${inventory.name}" on cluster "${cluster}": its Services have different addresses than this stack recorded, so it may be another stack's app`,
+    {
+      fix: `Check the kubeconfig. If the app does belong to this stack, run \`kubectl annotate secret ${inventory.name} --namespace ${inventory.namespace} keelson.dev/owner=${owner.stack}\``,
+    },
+  );
+}
+
+async function applyRelease(
+  call: Call,
+  session: Session,
+  inputs: AppliedSetInputs & { readonly release: string },
+  given: Pick<ApplyOptions, "owner" | "onEvent">,
+): Promise<Outputs> {
+  const { release, cluster, inventory, movedReleases = [] } = inputs;
+  const objects = await objectsOfSet(inputs, storesOf(call));
+  const skipped = await skippedDeleteHooks(storesOf(call), inputs);
+  const options: ApplyOptions = {
+    ...given,
+    ...pickDefined(inputs, ["adopt", "drift", "force", "ignore", "allowRemoval", "wait", "timeoutSeconds"]),
+    inventory,
+    skipDeleteHooks: skipped === true || [...skipped, ...movedReleases],
+    signal: call.operation.signal,
+  };
+  const done = { applied: release, objects: objects.length, pending: [] };
+  if (call.operation.preview)
+    return (await previewSet(call, targetOf(session), objects, options)) ? done : {};
+  const result = await call.backend.delivery.apply(targetOf(session), objects, options);
+  const read = (): Promise<SetServices> => readServices(session.client, objects, inventory.namespace);
+  const services = await (inputs.awaitsAddresses === true
+    ? awaitAddresses(call, cluster, objects, read)
+    : read());
+  return { ...done, version: result.release, services };
+}
+
+/** Leaves the release of an unreachable cluster pending, if the program tolerates that many. */
+function postpone(call: Call, inputs: AppliedSetInputs, cause: KeelsonError): Outputs {
+  const { cluster, inventory, maxUnreachable = Infinity } = inputs;
+  const [why = ""] = cause.message.split("\n");
+  // The update may first start a machine or open a firewall, so a preview does not fail.
+  if (call.operation.preview) {
+    call.warn(`Cluster "${cluster}" is unreachable, so its changes cannot be previewed: ${why}`);
+    return {};
+  }
+  const app = `${inventory.namespace}/${inventory.name}`;
+  const { skippedClusters } = call.backend.delivery;
+  const skipped = (skippedClusters.get(app) ?? new Set()).add(cluster);
+  skippedClusters.set(app, skipped);
+  if (skipped.size > maxUnreachable && !isDrivenByFleet()) {
+    throw new KeelsonError(
+      "KEELSON_API_UNAVAILABLE",
+      `Cannot deploy app "${app}": cluster "${cluster}" is unreachable, and set.maxUnreachable is ${maxUnreachable}: ${why}`,
+      {
+        fix: "Check the cluster and its firewall (on a cloud, apiFrom and sshFrom), then run the same command again. To tolerate the outage, raise the Workload's set.maxUnreachable",
+        cause,
+      },
+    );
+  }
+  call.warn(`Cluster "${cluster}" is unreachable, so the next run will apply its release: ${why}`);
+  return { pending: [pendingRelease(inputs)] };
+}
+
+/** Shows delivery events as progress, and records that the cluster was changed. */
+export function progressReporter(
+  { operation, warn }: Call,
+  { cluster, inventory }: AppliedSetInputs,
+): (event: DeliveryEvent) => void {
+  const warned = new Set<string>();
+  return (event) => {
+    if (event.type === "waiting") operation.log(cluster, event.why);
+    else if (event.type === "hook") operation.log(cluster, `running ${event.phase} hook ${event.object}`);
+    else if (event.type === "warning") {
+      const warning = describeWarning(cluster, event);
+      if (!warned.has(warning)) warn(warning);
+      warned.add(warning);
+    } else if (event.type === "begins") {
+      const what = `update the objects of app "${inventory.namespace}/${inventory.name}"`;
+      operation.onIntent({ host: cluster, what });
+    } else if (changingActions.has(event.action)) operation.log(cluster, `${event.action} ${event.object}`);
+  };
+}
+
+function describeWarning(cluster: string, { object, message }: { object: string; message: string }): string {
+  const fix = message.includes("PodSecurity")
+    ? ". A namespace that enforces this level rejects the pods. Correct their securityContext, or set the Workload's namespace.podSecurity"
+    : "";
+  return `${cluster}: ${object}: ${message}${fix}`;
+}
+
+function pendingRelease({ cluster, release = "" }: AppliedSetInputs): Drifting["pending"][number] {
+  // This text is stored in the state, and `isOnlyPending` and `readPending` match on it.
+  return { host: cluster, what: `apply release ${release}` };
+}
+
+/** Whether the release is pending only because the cluster was unreachable. */
+export function isOnlyPending(inputs: AppliedSetInputs, outputs: Partial<AppliedSetOutputs>): boolean {
+  const { pending = [] } = outputs;
+  const { what } = pendingRelease(inputs);
+  const isWhole = !Object.hasOwn(outputs, unfinishedKey);
+  return isWhole && pending.length > 0 && pending.every((each) => each.what === what);
+}

@@ -1,0 +1,113 @@
+import { setTimeout } from "node:timers/promises";
+import { partOfLabel, setId } from "../../../delivery/apply-set.ts";
+import { findLosses, type IsLeaving } from "../../../delivery/data-loss.ts";
+import { annotateFix, lossProblems } from "../../../delivery/describe-losses.ts";
+import { findAllLive } from "../../../delivery/live-state.ts";
+import { groupOf } from "../../../delivery/object-id.ts";
+import { isKept } from "../../../delivery/retention.ts";
+import { type Session, signalOf } from "../../../delivery/session.ts";
+import { type Problem, ProblemsError } from "../../../errors.ts";
+import type { KubeObject } from "../../../kube/object.ts";
+import { redeclareToAllowRemoval } from "../consent.ts";
+import type { Call } from "../resource.ts";
+import { appliedSet } from "./applied-set.ts";
+
+/** The inputs of a DeletionGuard that decide what an app of the "objects" engine may delete. */
+export interface GuardedObjects {
+  /** Unknown in the preview of a new cluster. */
+  readonly clusterId?: string;
+  readonly allowRemoval: boolean;
+  /** Undefined with the engine "set". */
+  readonly objects?: readonly GuardedObject[];
+}
+
+/** A reference to an object. */
+export interface GuardedObject {
+  readonly apiVersion: string;
+  readonly kind: string;
+  readonly name: string;
+  readonly namespace?: string;
+  /** Whether Pulumi leaves it in the cluster. @default false */
+  readonly retained?: boolean;
+}
+
+/**
+ * Pulumi deletes independent guards in parallel. This is how long to wait for the guard of the app that owns a CRD's
+ * instances.
+ */
+const otherGuardsMs = 1000;
+
+/** What this run does with the other apps on a cluster. Without that knowledge, the check only refuses more. */
+interface Neighbours {
+  /** Whether another app has taken over an object, so that Pulumi does not delete it. */
+  readonly hasMoved: (live: KubeObject) => boolean;
+  readonly isLeaving: IsLeaving;
+}
+
+function neighboursOf(recorded: Call["recorded"], { clusterId }: GuardedObjects): Neighbours {
+  const guards = recorded<GuardedObjects, object>({ type: "keelson:index:DeletionGuard" }).filter(
+    ({ inputs }) => inputs.clusterId === clusterId,
+  );
+  const sets = recorded(appliedSet).filter(({ inputs }) => inputs.clusterId === clusterId);
+  const staying = new Set(
+    sets.filter((set) => set.isDeclared()).map(({ inputs }) => setId(inputs.inventory)),
+  );
+  const going = new Set(sets.map(({ inputs }) => setId(inputs.inventory)).filter((id) => !staying.has(id)));
+  return {
+    hasMoved: (live) =>
+      guards.some(({ inputs, declaredInputs: wanted }) => lists(wanted(), live) && !lists(inputs, live)),
+    isLeaving: (live) =>
+      !isKept(live) &&
+      !guards.some(({ declaredInputs: wanted }) => lists(wanted(), live)) &&
+      (guards.some(({ inputs }) => lists(inputs, live)) ||
+        going.has(live.metadata.labels?.[partOfLabel] ?? "")),
+  };
+}
+
+/** A guard lists a cluster-scoped object with the namespace of its chart. */
+function lists(guard: GuardedObjects | undefined, { apiVersion, kind, metadata }: KubeObject): boolean {
+  return (guard?.objects ?? []).some(
+    (each) =>
+      each.kind === kind &&
+      each.name === metadata.name &&
+      groupOf(each.apiVersion) === groupOf(apiVersion) &&
+      (metadata.namespace === undefined || each.namespace === metadata.namespace),
+  );
+}
+
+/** @throws ProblemsError if deleting an app's objects would delete data without consent */
+export async function assertNoDataLoss(
+  { recorded }: Call,
+  session: Session,
+  guard: GuardedObjects,
+): Promise<void> {
+  const { objects = [], allowRemoval } = guard;
+  const [retained, others] = await Promise.all(
+    [true, false].map((wanted) =>
+      findAllLive(session, objects.filter(({ retained = false }) => retained === wanted).map(objectOf)),
+    ),
+  );
+  // A failed update may have removed an object's keep annotation without updating the guard.
+  const doomed = [...(others ?? []), ...(retained ?? []).filter((live) => !isKept(live))];
+  const fix = `${redeclareToAllowRemoval}, or ${annotateFix}, to delete data that is not retained. To keep the app in the cluster, remove its Workload from the state with \`pulumi state delete --target-dependents\``;
+  const findProblems = async (): Promise<readonly Problem[]> => {
+    const { hasMoved, isLeaving } = neighboursOf(recorded, guard);
+    const losses = await findLosses(
+      session,
+      doomed.filter((live) => !hasMoved(live)),
+      isLeaving,
+    );
+    return lossProblems(losses, { allowRemoval, fix: () => fix });
+  };
+  let problems = await findProblems();
+  if (problems.some(({ where }) => where.includes("CustomResourceDefinition "))) {
+    await setTimeout(otherGuardsMs, undefined, signalOf(session));
+    problems = await findProblems();
+  }
+  if (problems.length > 0)
+    throw new ProblemsError(`remove the app from cluster "${session.cluster}"`, problems);
+}
+
+export function objectOf({ apiVersion, kind, name, namespace }: GuardedObject): KubeObject {
+  return { apiVersion, kind, metadata: { name, ...(namespace !== undefined && { namespace }) } };
+}

@@ -1,0 +1,76 @@
+import { keyOf } from "../../../delivery/object-id.ts";
+import { type Session, targetOf } from "../../../delivery/session.ts";
+import { recordedOwner } from "../../../delivery/stack-owner.ts";
+import { isExemptFromWait } from "../../../delivery/wait-until-ready.ts";
+import { pickDefined } from "../../../validation/pick-defined.ts";
+import { findApp, packAccess } from "../../state/app-location.ts";
+import { accessOfSet, objectsOfSet } from "../../state/set-inputs.ts";
+import { locateApp, type LocatedApp, onCluster } from "../app-cluster.ts";
+import type { Call, Drifting } from "../resource.ts";
+import type { AppliedSetInputs, PriorSet } from "./set-properties.ts";
+
+type OpenStore = (reference: string) => ReturnType<Call["backend"]["delivery"]["openStore"]>;
+
+/** Opens release stores for a call. */
+export function storesOf({ backend, operation: { signal } }: Call): OpenStore {
+  return (reference) => backend.delivery.openStore(reference, { signal });
+}
+
+/** Finds the cluster to which a set was applied. */
+export async function locateSet(call: Call, { inputs, outputs }: PriorSet): Promise<LocatedApp> {
+  return locateApp(call, {
+    clusterId: inputs.clusterId,
+    access: packAccess(await accessOfSet(inputs, storesOf(call))),
+    location: outputs,
+    find: (session) => findApp(session, inputs.inventory),
+  });
+}
+
+/** What the next update has to do for a set. */
+export async function readPending(call: Call, prior: PriorSet): Promise<Partial<Drifting>> {
+  const { cluster, inventory } = prior.inputs;
+  // A wave only checks its own clusters. The others keep their last known state.
+  if (!call.backend.delivery.isWatched(cluster)) return {};
+  const { version, ownerId, pending = [] } = prior.outputs;
+  // A release that was never applied stays pending.
+  if (version === undefined || pending.some(({ what }) => what.startsWith("apply "))) return { pending };
+  const todo = (what: string): Drifting => ({
+    pending: [{ host: cluster, what: `${what} app "${inventory.namespace}/${inventory.name}"` }],
+  });
+  const { access, parent, isReplaced } = await locateSet(call, prior);
+  if (isReplaced) return todo("the cluster was replaced: deploy");
+  if (parent && ownerId && recordedOwner(parent)?.id !== ownerId)
+    return todo("record this stack as the owner of");
+  const repair = await onCluster(call, access, (session) => findRepair(call, session, prior.inputs, version));
+  return repair === undefined ? { pending: [] } : todo(repair);
+}
+
+/** Missing objects show with one list request for each kind and namespace. Changed fields take a second pass. */
+async function findRepair(
+  call: Call,
+  session: Session,
+  inputs: AppliedSetInputs,
+  version: string,
+): Promise<string | undefined> {
+  const { delivery } = call.backend;
+  const options = { inventory: inputs.inventory, signal: call.operation.signal };
+  const restore = "restore the changed or deleted objects of";
+  const health = await delivery.readHealth(targetOf(session), { ...options, release: version });
+  if (health.release !== version) return restore;
+  const unready = health.objects.filter(
+    ({ status }) => inputs.wait === true && status !== "Current" && status !== "Paused",
+  );
+  const comparesFields = inputs.drift === "correct" || inputs.drift === "halt";
+  if (unready.length === 0 && !comparesFields) return undefined;
+  const objects = await objectsOfSet(inputs, storesOf(call));
+  if (comparesFields) {
+    const previews = await delivery.preview(targetOf(session), objects, {
+      ...options,
+      ...pickDefined(inputs, ["ignore"]),
+    });
+    if (previews.some(({ action }) => action === "changed")) return restore;
+  }
+  const exempt = new Set(objects.filter(isExemptFromWait).map(keyOf));
+  const awaited = unready.find(({ object }) => !exempt.has(object));
+  return awaited && `wait for ${awaited.object} of`;
+}

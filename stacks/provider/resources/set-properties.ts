@@ -1,0 +1,45 @@
+import type { Adoption, DriftRule, IgnoredField, Inventory } from "../../../delivery/index.ts";
+import type { AppLocation } from "../../state/app-location.ts";
+import type { SetSources } from "../../state/set-inputs.ts";
+import type { Drifting, Prior } from "../resource.ts";
+import type { SetServices } from "./set-services.ts";
+
+export interface AppliedSetInputs extends SetSources {
+  readonly inventory: Inventory;
+  /** The Workload's name, under which the release store has its rollout. @default - taken from the inventory's name */
+  readonly workload?: string;
+  readonly adopt?: Adoption;
+  readonly drift?: DriftRule;
+  readonly force?: boolean;
+  readonly ignore?: readonly IgnoredField[];
+  /** Whether Namespaces, CRDs and objects that hold data may be deleted, by a new release or with the set. */
+  readonly allowRemoval?: boolean;
+  /** Whether to wait until its objects are ready. */
+  readonly wait?: boolean;
+  readonly timeoutSeconds?: number;
+  /** How many of the Workload's clusters may be unreachable before the run fails. @default - all */
+  readonly maxUnreachable?: number;
+  /** Whether to wait until its Services have the addresses of their load balancers. */
+  readonly awaitsAddresses?: boolean;
+  /** The Helm releases that move to another set in this run, so that their delete hooks must not run. */
+  readonly movedReleases?: readonly string[];
+}
+
+/**
+ * The inputs that a program needs to check a set that it no longer declares. They are outputs too, since it cannot read
+ * inputs.
+ */
+export type SetTarget = Pick<AppliedSetInputs, "clusterId" | "store" | "inventory" | "allowRemoval">;
+
+export interface AppliedSetOutputs extends Drifting, AppLocation {
+  readonly target: SetTarget;
+  /** The `release` that was last fully applied. */
+  readonly applied: string;
+  /** The release digest that the live objects should have. Health checks compare against it. */
+  readonly version: string;
+  readonly objects: number;
+  readonly services: SetServices;
+}
+
+/** A set as an earlier run left it. */
+export type PriorSet = Prior<AppliedSetInputs, AppliedSetOutputs>;

@@ -1,0 +1,22 @@
+import { createHash } from "node:crypto";
+import { gunzipSync, gzipSync } from "node:zlib";
+import { keyOf } from "../../delivery/object-id.ts";
+import { digestOfRelease } from "../../delivery/store/release-store.ts";
+import { Seal } from "../../delivery/store/seal.ts";
+import type { KubeObject } from "../../kube/object.ts";
+import { compareStrings, stableJson } from "../../validation/stable-json.ts";
+
+/** An app's objects as Pulumi's state holds them: compressed, in the order of the release store. This is a secret. */
+export function packManifests(objects: readonly KubeObject[]): string {
+  const sorted = objects.toSorted((left, right) => compareStrings(keyOf(left), keyOf(right)));
+  return gzipSync(stableJson(sorted)).toString("base64");
+}
+
+export function unpackManifests(packed: string): KubeObject[] {
+  return JSON.parse(gunzipSync(Buffer.from(packed, "base64")).toString()) as KubeObject[];
+}
+
+/** The digest of an app's objects. It is not a secret, because the values of Secrets cannot be guessed without the key. */
+export function digestOfManifests(objects: readonly KubeObject[], digestKey: string): string {
+  return digestOfRelease(objects, new Seal(createHash("sha256").update(digestKey).digest("hex")));
+}
