@@ -15,6 +15,7 @@ import { isChartHook } from "./helm/hook-order.ts";
 import type { RenderedSet, SetRegistration } from "./set-engine.ts";
 import type { StartedRun } from "./started-run.ts";
 import { takeOverFields } from "./take-over-fields.ts";
+import { type Pin, pinOf, pins } from "../provider/pinned-objects.ts";
 
 /** The settings that are the same for all clusters of a Workload. */
 export interface ObjectsRegistration extends Pick<SetRegistration, "parent" | "patience"> {
@@ -87,6 +88,7 @@ export function registerObjects(
       inventory: inventoryFor(workload, namespace),
       allowRemoval,
       objects: objects.map(guarded),
+      ...pinsOf(objects, made),
     },
     { parent, dependsOn: existing(all), ...aliasOf(formerly.then(({ guard }) => guard)) },
   );
@@ -106,12 +108,21 @@ function skipsAwait(plan: RenderedSet["plan"], index: number, object: OrderedObj
 function optionsOf(object: OrderedObject, cluster: Cluster): pulumi.CustomResourceOptions {
   return {
     provider: cluster.provider,
+    // A forced replacement would otherwise apply the object again, and then delete it as the old copy.
+    deleteBeforeReplace: true,
     retainOnDelete: isKept(object),
     // A cluster-scoped object also carries the chart's namespace. Changing that must not replace it.
     ...(object.metadata.namespace !== undefined && { ignoreChanges: ["metadata.namespace"] }),
     ...(cluster.deletedWith !== undefined &&
       !outlivesCluster(object, cluster) && { deletedWith: cluster.deletedWith }),
   };
+}
+
+/** Constants that depend on the objects which Pulumi must not replace. */
+function pinsOf(objects: readonly OrderedObject[], made: RegisteredObjects["made"]): pulumi.Inputs {
+  const urnsOf = (pin: Pin): pulumi.Output<string>[] =>
+    objects.flatMap((object, index) => (pinOf(object) === pin ? (made[index]?.urn ?? []) : []));
+  return Object.fromEntries(pins.map((pin) => [pin, pulumi.all(urnsOf(pin)).apply(() => true)]));
 }
 
 async function existing(pending: RegisteredObjects["all"]): Promise<KubernetesObject[]> {

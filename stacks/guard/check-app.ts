@@ -16,6 +16,8 @@ import { findOnSameCluster } from "./same-cluster.ts";
 import { scopeBelow } from "../pulumi-internals/urn.ts";
 import type { StoredApp, StoredObject } from "./stored-apps.ts";
 import { asRunError } from "../pulumi-internals/run-error.ts";
+import { pins } from "../provider/pinned-objects.ts";
+import { releasePins } from "./deletion-guard.ts";
 
 /** The URNs of an app's resources in the state. They become aliases, so that a rename deletes nothing. */
 export interface PreviousUrns {
@@ -193,7 +195,10 @@ async function checkChange(
     return checkSet({ ...removal, neighbours: [], allowRemoval: before.allowRemoval });
   const inventory = keptInventory(app, before);
   if (inventory !== undefined) return checkLeavingSet(run, app, inventory);
-  return checkObjects(removal, await deletedBy(app, removal, taken));
+  const deleted = await deletedBy(app, removal, taken);
+  if (app.allowRemoval || deleted.some(({ successor }) => successor !== undefined))
+    await releasePins(before, ["pinsData"], app.parent);
+  return checkObjects(removal, deleted);
 }
 
 /** The objects that an app drops, and those that its changes replace. */
@@ -240,6 +245,7 @@ async function checkReplacedCluster(
   before: StoredApp,
 ): Promise<readonly Problem[]> {
   run.continued.add(before);
+  await releasePins(before, pins, app.parent);
   if (before.ownCluster !== undefined) {
     const fix = `Cluster "${before.cluster}" would be replaced by an empty one. Undo the change that replaces it, or set allowRemoval: true on workload "${app.workload}"`;
     return app.allowRemoval ? [] : checkClusterData(before, fix);

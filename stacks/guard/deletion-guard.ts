@@ -2,9 +2,12 @@ import * as pulumi from "@pulumi/pulumi";
 import type { Cluster } from "../cluster/cluster.ts";
 import type { DeletionGuardInputs } from "../provider/resources/deletion-guard.ts";
 import { withProviderVersion } from "../sdk/resources.ts";
-import { guardType } from "./stored-apps.ts";
+import { guardType, type StoredApp } from "./stored-apps.ts";
 import { currentStackId } from "../sdk/current-stack.ts";
 import { accessInput } from "./access.ts";
+import type { Pin } from "../provider/pinned-objects.ts";
+import { version } from "../provider/version.ts";
+import { isMocked } from "../pulumi-internals/current-run.ts";
 
 /** The app that a guard protects. */
 export interface GuardArgs extends Pick<DeletionGuardInputs, "allowRemoval" | "objects" | "inventory"> {
@@ -31,6 +34,16 @@ export function registerGuard(
  */
 export function aliasOf(urn: Promise<string | undefined>): Pick<pulumi.ResourceOptions, "aliases"> {
   return { aliases: [urn.then((known) => known ?? {})] };
+}
+
+/** Lets Pulumi replace objects of a stored app in this run. The caller checks what that deletes. */
+export async function releasePins(
+  { guard }: StoredApp,
+  released: readonly Pin[],
+  parent: pulumi.Resource,
+): Promise<void> {
+  if (guard === undefined || isMocked()) return;
+  await pulumi.runtime.invoke("keelson:index:allowReplacement", { guard, released }, { parent, version });
 }
 
 class DeletionGuard extends pulumi.CustomResource {

@@ -20,6 +20,7 @@ import { mergeOutputs, type ResourceState, markedValues, priorOf } from "./state
 import { hasUnknown, isValueRecord, unwrapSecret, reveal, type Value } from "./values.ts";
 import type { ProviderBackend } from "./backend.ts";
 import { withClusterTimeouts } from "./cluster-timeouts.ts";
+import { allowReplacement, assertPinsHold } from "./pinned-objects.ts";
 
 export interface Outcome {
   readonly id: string;
@@ -46,6 +47,7 @@ export class Provider {
   readonly #existing = new Map<string, Prior<unknown, Record<string, unknown>>>();
   readonly #declared = new Map<string, Value>();
   readonly #stack = new StackView(this.#existing);
+  readonly #subjects: DeclaredSubjects;
   readonly #replacements: Replacements;
   readonly #wasRead = new Set<string>();
   /** The results of the reads that the engine skipped. It does not store them, so they wait here for Update. */
@@ -59,7 +61,8 @@ export class Provider {
 
   constructor(options: ProviderOptions) {
     this.#options = options;
-    this.#replacements = new Replacements(options.subjects ?? new Set());
+    this.#subjects = options.subjects ?? new Set();
+    this.#replacements = new Replacements(this.#subjects);
     this.#resources = new Map(options.resources.map((resource) => [resource.type, resource]));
   }
 
@@ -79,9 +82,9 @@ export class Provider {
 
   /** Runs one of the provider's functions. */
   invoke(token: string, args: Value): void {
-    if (token !== "keelson:index:useCredentials")
-      throw new KeelsonError("KEELSON_NOT_SUPPORTED", `keelson's provider has no function "${token}"`);
-    this.#currentAccess.use(args);
+    if (token === "keelson:index:useCredentials") this.#currentAccess.use(args);
+    else if (token === "keelson:index:allowReplacement") allowReplacement(this.#subjects, args);
+    else throw new KeelsonError("KEELSON_NOT_SUPPORTED", `keelson's provider has no function "${token}"`);
   }
 
   /** Keeps the facts that the program has added to a resource's inputs, and returns the inputs without them. */
@@ -140,6 +143,7 @@ export class Provider {
     // With unknown inputs and no Check, the engine asks whether to delete this resource ahead of one that it depends on.
     // replaceOnChanges would turn any difference into a yes, before Check could refuse.
     const isAskedAhead = !this.#declared.has(urn) && hasUnknown(news) && diff.replaces.length === 0;
+    if (isAskedAhead) assertPinsHold(this.#subjects, urn, news);
     const isProtected = replacementPolicies[resource.type]?.onReplace === "refuse";
     return isAskedAhead && isProtected ? { properties: [], replaces: [] } : diff;
   }
