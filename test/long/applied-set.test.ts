@@ -45,8 +45,8 @@ describeLong('The "set" engine, with Pulumi and real API servers', () => {
     for (const set of sets) {
       // Pulumi records where each resource was created, with paths whose length depends on the checkout.
       const size = JSON.stringify({ ...set, stackTrace: undefined, sourcePosition: undefined }).length;
-      // The size budget for three objects, although this app has six.
-      assert.ok(size <= 1024 + 3 * 100, `${size} bytes: ${JSON.stringify(set)}`);
+      // Most of it is the kubeconfig, as an input and an output, and the six compressed objects.
+      assert.ok(size <= 16 * 1024, `${size} bytes: ${JSON.stringify(set)}`);
     }
     const providers = resources.filter(({ type }) => type.startsWith("pulumi:providers:"));
     assert.deepEqual(

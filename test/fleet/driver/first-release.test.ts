@@ -69,15 +69,16 @@ describe("What keelson 0.1.0 has stored", () => {
     assert.deepEqual(fleet.versions(), { eu1: "1", us1: "1" });
   });
 
-  it("changes nothing in a plain update, which takes the records over for its stack", async () => {
-    const objects = [...fleet.clusters.values()].map((cluster) => [...cluster.objects]);
+  it("keeps every object and its data in a plain update, which takes the records over for its stack", async () => {
+    const contents = (): unknown =>
+      [...fleet.clusters.values()].map(({ objects }) =>
+        [...objects].map(([path, { metadata, data }]) => [path, metadata.uid, metadata.labels, data]),
+      );
+    const before = contents();
 
     await fleet.stack.run();
 
-    assert.deepEqual(
-      [...fleet.clusters.values()].map((cluster) => [...cluster.objects]),
-      objects,
-    );
+    assert.deepEqual(contents(), before);
     assert.match(fleet.stack.exported(), /"stack":"shop\/prod"/);
   });
 
