@@ -93,7 +93,9 @@ describeLong("the forced replacement of the resources of a running cluster", fun
 
       const name = /\w+::[^:]+$/.exec(urn)?.[0] ?? urn;
       console.log(`      ${name}: ${exitCode === 0 ? "replaced" : "refused"}`);
-      assert.match(output, exitCode === 0 ? /\d+ replaced/ : /KEELSON_(REMOVAL_REFUSED|DRAIN_BLOCKED)/);
+      if (exitCode !== 0) assert.match(output, /KEELSON_(REMOVAL_REFUSED|DRAIN_BLOCKED)/);
+      // Pulumi's summary leaves out default providers.
+      else if (!urn.includes("pulumi:providers:")) assert.match(output, /\d+ replaced/);
       assert.deepEqual(await appAndData(), original, output);
       if (exitCode !== 0) refused.push(name);
     }
