@@ -2,6 +2,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { poolLabel } from "../../bootstrap/api/node-settings.ts";
 import type { HostGroup } from "../components/machines.ts";
 import { readStackStateSync } from "../pulumi-internals/stack-state-sync.ts";
+import { runEnvironment } from "../pulumi-internals/workspace.ts";
 import {
   machineNumber,
   parsePoolCounts,
@@ -28,7 +29,7 @@ export function poolCount(
   { cluster, name: pool }: Pick<HostGroup, "cluster" | "name">,
   { min, max }: CountRange,
 ): number {
-  const asked = parsePoolCounts(process.env[poolCountsVariable])[poolKey({ cluster, pool })];
+  const asked = parsePoolCounts(runEnvironment()[poolCountsVariable])[poolKey({ cluster, pool })];
   return Math.min(max, Math.max(min, asked ?? storedCount(cluster, pool)));
 }
 
