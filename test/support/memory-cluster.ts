@@ -3,7 +3,7 @@ import { text } from "../../delivery/fields.ts";
 import type { TargetCluster } from "../../delivery/index.ts";
 import type { KubeRequest } from "../../kube/client.ts";
 import { hasStatus, KubeError } from "../../kube/errors.ts";
-import type { KubeObject } from "../../kube/object.ts";
+import type { KubeObject, ManagedFields } from "../../kube/object.ts";
 import { type Answer, type ApiServer, type RecordedRequest, startApiServer } from "./api-server.ts";
 import { mergeApplied, mergeUpdated } from "./field-owners.ts";
 
@@ -160,7 +160,25 @@ export class MemoryCluster {
     return { body: this.#keep(path, mergeUpdated(undefined, wanted, fieldManager), false) };
   }
 
+  /** Pulumi's Kubernetes provider takes over kubectl's fields with a JSON patch. No other one is supported. */
+  #replaceManagers(path: string, body: unknown, found: KubeObject | undefined): Answer {
+    if (found === undefined) return refusal(404, "NotFound");
+    const operations = (body ?? []) as readonly { op: string; path: string; value: ManagedFields[] }[];
+    if (operations.some((each) => each.op !== "replace" || each.path !== "/metadata/managedFields"))
+      return refusal(422, "Invalid");
+    const managedFields = operations.at(-1)?.value;
+    return {
+      body: this.#keep(
+        path,
+        { ...found, metadata: { ...found.metadata, ...(managedFields && { managedFields }) } },
+        false,
+      ),
+    };
+  }
+
   #patch({ path, query, body, headers }: RecordedRequest, found: KubeObject | undefined): Answer {
+    if (headers["content-type"] === "application/json-patch+json")
+      return this.#replaceManagers(path, body, found);
     const wanted = body as KubeObject;
     const { resourceVersion } = wanted.metadata;
     const { fieldManager: manager = "", force, dryRun } = query;

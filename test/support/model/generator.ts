@@ -150,7 +150,9 @@ function edit({ dice, program }: Scene): Action {
 
 function drift({ dice, program }: Scene): readonly Action[] {
   const paths = declaredApps(program).flatMap((id) => [...objectsOf(id, program.apps[id]).keys()]);
-  return paths.length === 0 ? [] : [{ event: "delete", path: dice.pick(paths) }];
+  if (paths.length === 0) return [];
+  const path = dice.pick(paths);
+  return [{ event: path.includes("/configmaps/") && !dice.oneIn(3) ? "change field" : "delete", path }];
 }
 
 const usualCommands = ["up", "up", "up", "up", "up", "up", "preview", "refresh", "destroy"] as const;

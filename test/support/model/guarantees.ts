@@ -13,6 +13,7 @@ import {
   type Outcome,
 } from "./model.ts";
 import { obstaclesTo } from "./obstacles.ts";
+import { changedField } from "./steps.ts";
 import type { LiveObject } from "./world.ts";
 
 /**
@@ -93,7 +94,8 @@ function* appIsInPlace(outcome: Outcome, app: AppId): Iterable<string> {
     const live = after.objects.find((each) => each.cluster === cluster && each.path === path);
     if (live === undefined) {
       if (!needsRefresh(outcome, app, path)) yield `${path} is missing on ${cluster}`;
-    } else if (!contains(live.object, wanted)) yield `${describe(live)} is not as declared`;
+    } else if (!contains(live.object, wanted) && !mayKeepDrift(outcome, app, live))
+      yield `${describe(live)} is not as declared`;
     else if (![stack.id, "released", undefined].includes(model.owners.get(live.uid)))
       yield `${describe(live)} belongs to the other stack`;
   }
@@ -102,6 +104,13 @@ function* appIsInPlace(outcome: Outcome, app: AppId): Iterable<string> {
 /** Pulumi's Kubernetes provider compares the program with the state, and reads the cluster only in a refresh. */
 function needsRefresh({ model, stack, command }: Outcome, app: AppId, path: string): boolean {
   return model.engineOf(stack, app) === "objects" && command.refresh !== true && stack.unnoticed.has(path);
+}
+
+/** Without the project setting, a set looks only for missing objects. */
+function mayKeepDrift(outcome: Outcome, app: AppId, { object, path }: LiveObject): boolean {
+  const { model, stack } = outcome;
+  if (!contains(object, changedField)) return false;
+  return model.engineOf(stack, app) === "set" ? !model.isRecommended : needsRefresh(outcome, app, path);
 }
 
 /** Whether a set's release has to wait for its cluster. */

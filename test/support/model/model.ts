@@ -48,6 +48,7 @@ export class Model {
     for (const { path } of missingFrom(after, before)) stack.unnoticed.add(path);
     if (event.event === "cluster reachable") this.isReachable[stack.id] = event.is;
     if (event.event === "worker reachable") this.isReachable.worker = event.is;
+    if (event.event === "change field") stack.unnoticed.add(event.path);
     if (event.event === "revoke token") stack.hasOldToken = true;
     if (event.event === "replace cluster") {
       stack.hasLostCluster = true;
@@ -98,7 +99,7 @@ export class StackModel {
   recorded: ReadonlyMap<AppId, "set" | "objects"> = new Map();
   /** The values that the state may have for `allowRemoval`. A failed update leaves either the old or the new one. */
   readonly consents = { shop: new Set<boolean>(), blog: new Set<boolean>(), wiki: new Set<boolean>() };
-  /** The paths of objects that were deleted without Pulumi's knowledge since the last refresh. */
+  /** The paths of objects that were deleted or changed without Pulumi's knowledge since the last refresh. */
   readonly unnoticed = new Set<string>();
   /** The UIDs of objects whose creation was killed, so that Pulumi may not have recorded it. */
   readonly unrecorded = new Set<string>();

@@ -1,4 +1,4 @@
-import { type AppId, declaredApps } from "./declarations.ts";
+import { appAt, type AppId, declaredApps } from "./declarations.ts";
 import { type Attempt, consentFor, isClaim, isWanted } from "./model.ts";
 import type { LiveObject } from "./world.ts";
 
@@ -34,12 +34,12 @@ const obstacles: Readonly<Record<string, (attempt: Attempt) => boolean>> = {
   // Pulumi rejects a target that needs an untargeted resource which does not exist yet, such as its provider.
   "the target is not in the state": ({ command: { target }, stack }) =>
     target !== undefined && !stack.recorded.has(target),
-  // Pulumi's Kubernetes provider trusts the state until a refresh, so it creates objects in a Namespace that is gone.
-  "Pulumi has not noticed a deleted Namespace": ({ model, stack, command }) =>
-    command.run === "up" &&
+  // Pulumi's Kubernetes provider trusts the state until a refresh, and fails to update what is no longer there.
+  "Pulumi has not noticed drift": ({ model, stack, command }) =>
+    ["up", "preview"].includes(command.run) &&
     command.refresh !== true &&
     declaredApps(stack.program).some(
-      (app) => model.engineOf(stack, app) === "objects" && stack.unnoticed.has(`/api/v1/namespaces/${app}`),
+      (app) => model.engineOf(stack, app) === "objects" && [...stack.unnoticed].map(appAt).includes(app),
     ),
 };
 

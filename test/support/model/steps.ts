@@ -24,10 +24,17 @@ export type Edit =
 
 /** Something that happens to the stack's own cluster, to its hosts or to the project. */
 export type Event =
-  | { readonly event: "delete" | "annotate consent"; readonly path: string; readonly cluster?: StackId }
+  | {
+      readonly event: "delete" | "change field" | "annotate consent";
+      readonly path: string;
+      readonly cluster?: StackId;
+    }
   | { readonly event: "replace cluster"; readonly sameAddress: boolean }
   | { readonly event: "cluster reachable" | "worker reachable"; readonly is: boolean }
   | { readonly event: "revoke token" | "host drift" | "project setting" };
+
+/** What the event "change field" writes to a ConfigMap. */
+export const changedField = { data: { version: "by hand" } };
 
 /** A step, without the stack that it applies to. */
 export type Action = Command | Edit | Event;

@@ -20,7 +20,7 @@ import {
   stackIds,
 } from "./declarations.ts";
 import type { ProgramFile } from "./program.ts";
-import type { Command, Event } from "./steps.ts";
+import { changedField, type Command, type Event } from "./steps.ts";
 
 type HostId = "controlPlane" | "worker" | "spare";
 
@@ -134,7 +134,11 @@ export class World {
       case "delete":
         return cluster.client.request({ method: "DELETE", path: event.path });
       case "annotate consent":
-        return cluster.client.request({ ...annotateConsent, path: event.path });
+        return patch(cluster, event.path, {
+          metadata: { annotations: { "keelson.dev/when-deleted": "Delete" } },
+        });
+      case "change field":
+        return patch(cluster, event.path, changedField);
       case "replace cluster":
         await cluster.stop();
         this.#clusters[stack] = await ServedCluster.start(event.sameAddress ? cluster.address : undefined);
@@ -213,12 +217,10 @@ export class World {
   }
 }
 
-const annotateConsent = {
-  method: "PATCH",
-  contentType: "application/merge-patch+json",
-  query: { fieldManager: "kubectl-annotate" },
-  body: { metadata: { annotations: { "keelson.dev/when-deleted": "Delete" } } },
-} as const;
+function patch({ client }: ServedCluster, path: string, body: object): Promise<void> {
+  const query = { fieldManager: "kubectl-patch" };
+  return client.request({ method: "PATCH", contentType: "application/merge-patch+json", path, query, body });
+}
 
 async function apiWithVolume(): Promise<FakeCluster> {
   const api = await FakeCluster.start([]);
