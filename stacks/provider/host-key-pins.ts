@@ -21,13 +21,17 @@ export function withPins(hosts: HostRecord, pins: Pins = {}): HostRecord {
 
 /** Makes a resource's changes, but not their previews, save this run's pins on this computer for `keelson reset`. */
 export function savingPins(resource: AnyResource): AnyResource {
-  const save = async ({ operation }: Call): Promise<void> => {
-    if (!operation.preview) await operation.pool.savePins?.();
+  const saveAfter = async <Result>({ operation }: Call, work: Promise<Result>): Promise<Result> => {
+    try {
+      return await work;
+    } finally {
+      if (!operation.preview) await operation.pool.savePins?.();
+    }
   };
   return {
     ...resource,
-    create: (call, inputs) => resource.create(call, inputs).finally(() => save(call)),
-    update: (call, inputs, prior) => resource.update(call, inputs, prior).finally(() => save(call)),
+    create: (call, inputs) => saveAfter(call, resource.create(call, inputs)),
+    update: (call, inputs, prior) => saveAfter(call, resource.update(call, inputs, prior)),
   };
 }
 

@@ -11,7 +11,6 @@ import { deleteUnlessGone } from "../gone-cluster.ts";
 import { isOutage } from "../outages.ts";
 import type { Call, Resource } from "../resource.ts";
 import { anyObject, nonEmptyText, resourceInputs } from "../schemas.ts";
-import { clusterServices } from "./cluster-services.ts";
 
 export interface CloudCleanupInputs {
   readonly cluster: { readonly name: string; readonly timeoutScale?: number };
@@ -61,7 +60,8 @@ export const cloudCleanup: Resource<CloudCleanupInputs, object> = {
   delete: (call, { inputs }) =>
     deleteWith(call, inputs, async (resources, client) => {
       // A destroy that failed here has already removed the guard from the state.
-      if (isClusterDeclared(call, inputs)) return assertNone(call, resources, inputs);
+      if (call.declares("keelson:index:ClusterHosts", inputs.clusterId ?? ""))
+        return assertNone(call, resources, inputs);
       const { signal, log } = call.operation;
       const { name } = inputs.cluster;
       const kept = await releaseAll(client, resources, {
@@ -125,10 +125,6 @@ function isRetained(object: KubeObject): boolean {
   const { name, namespace, labels, ownerReferences = [] } = object.metadata;
   const isOfStatefulSet = namespace !== undefined && labels !== undefined && /-\d+$/.test(name);
   return isKept(object) || (isOfStatefulSet && ownerReferences.length === 0 && !allowsDeletion(object));
-}
-
-function isClusterDeclared({ recorded }: Call, { clusterId }: CloudCleanupInputs): boolean {
-  return recorded(clusterServices).some((each) => each.inputs.clusterId === clusterId && each.isDeclared());
 }
 
 async function assertNone(

@@ -149,7 +149,8 @@ export const workerNode: Resource<WorkerNodeInputs, WorkerNodeOutputs> = {
       byHand: `If the cluster still exists, run \`kubectl delete node ${inputs.host.nodeName}\``,
     };
     // A cluster that the program still declares is not gone. Only drain.force gives up the volumes of its workers.
-    await (declaredCluster(call, inputs.clusterId) ? remove() : deleteUnlessGone(call, deletion, remove));
+    const isDeclared = call.declares("keelson:index:ClusterHosts", request.clusterId);
+    await (isDeclared ? remove() : deleteUnlessGone(call, deletion, remove));
   },
 };
 

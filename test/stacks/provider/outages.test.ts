@@ -3,7 +3,7 @@ import { KeelsonError } from "../../../errors.ts";
 import { buildKubeconfig } from "../../../stacks/provider/managed-kubeconfig.ts";
 import type { ValueRecord } from "../../../stacks/provider/values.ts";
 import { Harness, type State } from "./support/harness.ts";
-import { services, worker } from "./support/inputs.ts";
+import { clusterHosts, services, worker } from "./support/inputs.ts";
 
 describe("an unreachable host or cluster", () => {
   const outage = new KeelsonError("KEELSON_API_UNAVAILABLE", "Cannot reach the API server");
@@ -87,7 +87,7 @@ describe("an unreachable host or cluster", () => {
   });
 
   it("is not gone if it rejects the login, or if the program still declares it", async () => {
-    const cluster = await unread("ClusterServices", services());
+    failWith(outage);
     const state = { id: "w1", inputs: worker(), outputs: {} };
     process.env["PULUMI_K8S_DELETE_UNREACHABLE"] = "true";
     await harness.delete("WorkerNode", state);
@@ -95,7 +95,7 @@ describe("an unreachable host or cluster", () => {
     failWith(rejection);
     await assert.rejects(harness.delete("WorkerNode", state), /KEELSON_HOST_AUTH_FAILED/);
     failWith(outage);
-    await harness.check("ClusterServices", cluster.inputs);
+    await harness.check("ClusterHosts", clusterHosts());
     await assert.rejects(harness.delete("WorkerNode", state), /Cannot reach/);
   });
 

@@ -13,7 +13,7 @@ describe("the cleanup of a managed cluster's load balancers", () => {
     return {
       operation: { signal: new AbortController().signal, preview: false },
       backend: { delivery: { connect: () => Promise.resolve({ request, close: () => undefined }) } },
-      recorded: () => [],
+      declares: () => false,
       warn: (line: string) => warnings.push(line),
     } as unknown as Call;
   }
