@@ -3,7 +3,14 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import type { ModuleHooks } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { reveal, fromWire, type Value, type ValueRecord, type Wire } from "../../stacks/provider/values.ts";
+import {
+  reveal,
+  fromWire,
+  Secret,
+  type Value,
+  type ValueRecord,
+  type Wire,
+} from "../../stacks/provider/values.ts";
 import { version } from "../../stacks/provider/version.ts";
 import { inspectHosts } from "../../bootstrap/index.ts";
 import { fakePool } from "../support/fake-runner.ts";
@@ -18,6 +25,13 @@ const debian = host.replace(/^=== /gm, "\u001e");
 
 /** Resource types that an existing stack may gain. Creating them changes neither hosts nor apps. */
 const addedLater: ReadonlySet<string> = new Set(["CloudCleanup", "CloudCleanupGuard"]);
+
+/** The inputs that the first `up` may update in place, by resource type. */
+const mayChange: Readonly<Record<string, readonly string[]>> = {
+  // An app's objects may improve. Its credentials and its owner move into the state.
+  AppliedSet: ["release", "access", "stack"],
+  ClusterIdentity: ["recoverable"],
+};
 
 for (const commit of commits) {
   describe(`a stack that ${commit} made`, () => {
@@ -58,13 +72,15 @@ for (const commit of commits) {
         };
         harness.world.delivery.know("cloud", "cloud", stack);
         harness.world.delivery.releases.set(release, []);
+        const { version: applied = "" } = reveal(state.outputs) as { readonly version?: string };
+        harness.world.delivery.live.set("cloud", applied);
         harness.world.machineStates.set(state.id, "running");
 
         assert.deepEqual(await harness.check(type, inputs), []);
         assert.deepEqual(await harness.diff(type, state, inputs), { properties: [], replaces: [] });
         const { outputs, id } = await harness.read(type, state);
         assert.equal(id, state.id);
-        await harness.update(type, { ...state, outputs }, inputs);
+        await harness.update(type, { ...state, outputs }, withAccess(state));
         await harness.delete(type, state);
 
         // Only a cluster with off-site backups has something to say when it is deleted.
@@ -96,8 +112,7 @@ for (const commit of commits) {
       for (const { type, name, inputs } of wanted.filter(isServed)) {
         const before = known.get(labelOf({ type, name })) as Recorded;
         const { properties, replaces } = await harness.diff(type, before, inputs);
-        // What an app is made of may become better; what a cluster is made of stays, but for a new recovery key.
-        const changed = properties.filter((path) => path !== "release" && path !== "recoverable");
+        const changed = properties.filter((path) => mayChange[type]?.includes(path) !== true);
         assert.deepEqual([labelOf({ type, name }), changed, replaces], [labelOf({ type, name }), [], []]);
       }
     });
@@ -125,6 +140,12 @@ for (const commit of commits) {
       }
     });
   });
+}
+
+/** Today's program always gives an AppliedSet the credentials of its cluster. */
+function withAccess({ type, inputs }: Recorded): Value {
+  const access = new Secret(JSON.stringify({ name: "cloud", kubeconfig: "kubeconfig of cloud" }));
+  return type === "AppliedSet" ? { ...(inputs as ValueRecord), access } : inputs;
 }
 
 function isMachine({ type }: Recorded): boolean {

@@ -1,12 +1,10 @@
 import assert from "node:assert/strict";
-import { mkdtemp, readFile, rm } from "node:fs/promises";
+import { readFile } from "node:fs/promises";
 import { registerHooks } from "node:module";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { pathToFileURL } from "node:url";
 import * as pulumi from "@pulumi/pulumi";
 import { at, listAt } from "../../constructs/values/manifest-fields.ts";
-import { type KubeObject, openReleaseStore } from "../../delivery/index.ts";
+import type { KubeObject } from "../../delivery/index.ts";
+import { unpackManifests } from "../../stacks/state/manifests.ts";
 import { type MockedEngine, mockEngine } from "../support/mocked-engine.ts";
 
 const file = new URL("../../examples/whole-system/index.ts", import.meta.url);
@@ -20,22 +18,18 @@ describe("The example of a whole system", () => {
   let objects: readonly KubeObject[];
 
   before(async () => {
-    const folder = await mkdtemp(join(tmpdir(), "keelson-example-"));
-    const store = { reference: pathToFileURL(folder).href, key: "0f".repeat(32) };
-    const { KEELSON_STORE = "", KEELSON_STORE_KEY = "" } = process.env;
-    Object.assign(process.env, { KEELSON_STORE: store.reference, KEELSON_STORE_KEY: store.key });
     engine = await mockEngine();
+    pulumi.runtime.setAllConfig({ "keelson:defaults": "recommended" });
     const hooks = registerHooks({
       resolve: (name, context, next) => next(replacements[name] ?? name, context),
     });
     try {
       await import(file.href);
       await pulumi.runtime.disconnect();
-      const set = engine.registered.find(({ name }) => name === "edge/shop");
-      objects = await (await openReleaseStore(store)).get(String(set?.inputs["release"]));
+      const { manifests } = engine.find("edge/shop").inputs;
+      objects = unpackManifests(String(pulumi.runtime.unwrapRpcSecret(manifests)));
     } finally {
-      Object.assign(process.env, { KEELSON_STORE, KEELSON_STORE_KEY });
-      await rm(folder, { recursive: true });
+      pulumi.runtime.setAllConfig({});
       hooks.deregister();
       engine.close();
     }

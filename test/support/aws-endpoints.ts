@@ -12,7 +12,8 @@ type Answer = readonly [status: number, body: string | Buffer];
 export class AwsEndpoints {
   /** `<access key> <region> <session token>` of each request to the bucket. */
   readonly signers: string[] = [];
-  readonly #objects = new Map<string, Buffer>();
+  /** The bucket's objects, by the path of their URL. */
+  readonly objects = new Map<string, Buffer>();
   readonly #server = createServer((request, response) => {
     void buffer(request).then((data) => {
       const isBucket = request.url?.startsWith("/releases/") === true;
@@ -49,8 +50,8 @@ export class AwsEndpoints {
     const [, key, region] = /Credential=([^/]+)\/\d+\/([^/]+)\/s3\//.exec(headers.authorization ?? "") ?? [];
     if (key === undefined) return [403, ""];
     this.signers.push([key, region, headers["x-amz-security-token"]].join(" ").trim());
-    if (method === "PUT") this.#objects.set(url, data);
-    const object = this.#objects.get(url);
+    if (method === "PUT") this.objects.set(url, data);
+    const object = this.objects.get(url);
     return object === undefined ? [404, ""] : [200, object];
   }
 }
