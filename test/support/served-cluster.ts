@@ -15,7 +15,7 @@ export const brokenImage = "registry.example/web:broken";
 /** Below the ephemeral range, so that no other test's server gets the port while a cluster is unreachable. */
 const port = 16443;
 
-const moreKinds: Groups = {
+export const moreKinds: Groups = {
   "/api/v1": {
     events: { kind: "Event", namespaced: true },
     nodes: { kind: "Node", namespaced: false },

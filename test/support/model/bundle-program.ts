@@ -6,25 +6,33 @@ import { bundleSources } from "../bundle-sources.ts";
 
 const built = new Map<string, Promise<string>>();
 
-/** Bundles program.ts with a checkout's library, once per process, so that no command has to load hundreds of files. */
-export function bundledProgram(checkout: string): Promise<string> {
-  const file = built.get(checkout) ?? bundle(checkout);
-  built.set(checkout, file);
+/** Bundles a program with a checkout's library, once per process, so that no command has to load hundreds of files. */
+export function bundledProgram(
+  checkout: string,
+  entry = join(import.meta.dirname, "program.ts"),
+): Promise<string> {
+  const file = built.get(`${checkout} ${entry}`) ?? bundle(checkout, entry);
+  built.set(`${checkout} ${entry}`, file);
   return file;
 }
 
-async function bundle(checkout: string): Promise<string> {
+async function bundle(checkout: string, entry: string): Promise<string> {
   const folder = mkdtempSync(join(tmpdir(), "keelson-model-program-"));
   process.once("exit", () => {
     rmSync(folder, { recursive: true, force: true });
   });
   await symlink(join(checkout, "node_modules"), join(folder, "node_modules"));
   await bundleSources(checkout, {
-    entryPoints: [join(import.meta.dirname, "program.ts")],
+    entryPoints: { program: entry },
     outdir: folder,
     outExtension: { ".js": ".mjs" },
     splitting: true,
-    alias: { "keelson/stacks": "./stacks/index.ts", cdk8s: "cdk8s" },
+    alias: {
+      "keelson/stacks": "./stacks/index.ts",
+      "keelson/constructs": "./constructs/index.ts",
+      "keelson/clouds": "./stacks/clouds",
+      cdk8s: "cdk8s",
+    },
     external: ["@pulumi/*"],
   });
   return join(folder, "program.mjs");

@@ -16,7 +16,7 @@ interface Target {
   readonly host: ReachableHost;
 }
 
-/** The operations of bootstrap/index.ts on simulated hosts, for clusters with one control plane host. */
+/** The operations of bootstrap/index.ts on simulated hosts. There are no drains, upgrades or restores. */
 export const simulatedBootstrap: Bootstrap = {
   async inspectHosts(operation, { cluster, identity: { clusterId }, hosts }) {
     const facts: Record<string, HostFacts> = {};
@@ -25,17 +25,20 @@ export const simulatedBootstrap: Bootstrap = {
     return facts;
   },
   async applyControlPlane(operation, { cluster, identity, hosts, exists, allowNewCluster, admin }) {
-    const [host, ...others] = hosts;
-    if (host === undefined || others.length > 0) throw new Error("A simulated control plane has one host");
-    const target = { cluster, clusterId: identity.clusterId, host };
-    const state = await preflight(operation, target);
-    if (state.etcd === undefined && exists === true && allowNewCluster !== true)
+    const targets = hosts.map((host) => ({ cluster, clusterId: identity.clusterId, host }));
+    const found = await Promise.all(
+      targets.map(async (target) => ({ target, state: await preflight(operation, target) })),
+    );
+    if (found.every(({ state }) => state.etcd === undefined) && exists === true && allowNewCluster !== true)
       throw new KeelsonError(
         "KEELSON_CLUSTER_MAY_EXIST",
         `No host has the etcd data of cluster "${cluster.name}"`,
       );
-    await setUpNode(operation, target, state);
-    if (state.etcd === undefined) await changeHost(operation, host, { what: "initialize", ca: identity.ca });
+    for (const { target, state } of found) {
+      await setUpNode(operation, target, state);
+      if (state.etcd === undefined)
+        await changeHost(operation, target.host, { what: "initialize", ca: identity.ca });
+    }
     return {
       ...(admin ?? (await mintKubeconfig(identity, cluster))),
       caCertificate: identity.ca.certificate,

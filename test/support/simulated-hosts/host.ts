@@ -17,7 +17,7 @@ export interface NodeApi {
 
 export interface NodeOptions {
   /** Starts the API server when the host initializes a cluster. A reset stops it. @default - a `MemoryCluster` */
-  readonly startApi?: () => Promise<NodeApi>;
+  readonly startApi?: (ca: Identity["ca"]) => Promise<NodeApi>;
   /** The loopback address of a machine that already has an SSH server. @default - a new address and SSH server */
   readonly machine?: string;
 }
@@ -67,6 +67,10 @@ export class SimulatedNode {
   /** The host's entry in the `hosts` of a `BareMetalCluster`. */
   get args(): { address: string; ssh: { port: number; privateKey: string } } {
     return { address: this.address, ssh: { port: 2222, privateKey: this.#keys.login.privateKey } };
+  }
+
+  get isReachable(): boolean {
+    return this.#agent.listening;
   }
 
   get hostKey(): string {
@@ -130,7 +134,7 @@ export class SimulatedNode {
   async #initialize(ca: Identity["ca"]): Promise<void> {
     const { startApi = () => MemoryCluster.start() } = this.#options;
     await this.#cluster?.api.stop();
-    this.#cluster = { api: await startApi(), ca };
+    this.#cluster = { api: await startApi(ca), ca };
     this.state.etcd = randomUUID();
     this.state.snapshots.push(`snapshot-${this.state.etcd}`);
     await this.#updateApi();

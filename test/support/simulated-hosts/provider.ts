@@ -1,15 +1,9 @@
 import { mkdtempSync, rmSync } from "node:fs";
-import { readFile, writeFile } from "node:fs/promises";
+import { writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join, relative } from "node:path";
-import { pathToFileURL } from "node:url";
-import { build, type Plugin } from "esbuild";
-import {
-  commonJsNames,
-  dropUnusedModels,
-  requireHttp,
-  withoutWhitespace,
-} from "../../../stacks/provider/build.ts";
+import type { Plugin } from "esbuild";
+import { bundleSources } from "../bundle-sources.ts";
 
 const here = import.meta.dirname;
 const root = join(here, "../../..");
@@ -18,6 +12,8 @@ const root = join(here, "../../..");
 const substitutes: Readonly<Record<string, string>> = {
   "stacks/provider/real-backend.ts": "backend.ts",
   "remote/pool.ts": "pool.ts",
+  "machines/index.ts": "machines.ts",
+  "bootstrap/hosted/control-plane.ts": "hosted.ts",
 };
 
 const built = new Map<string, Promise<string>>();
@@ -34,19 +30,10 @@ async function bundle(checkout: string): Promise<string> {
   process.once("exit", () => {
     rmSync(folder, { recursive: true, force: true });
   });
-  await build({
+  await bundleSources(checkout, {
     entryPoints: [join(checkout, "stacks/provider/main.ts")],
     outfile: join(folder, "provider.mjs"),
-    absWorkingDir: checkout,
-    bundle: true,
-    platform: "node",
-    format: "esm",
-    ...withoutWhitespace,
-    conditions: ["keelson-source"],
-    alias: { undici: "undici" },
-    external: ["cpu-features", "*.node"],
-    banner: { js: commonJsNames },
-    plugins: [simulate(checkout), dropUnusedModels(), requireHttp()],
+    plugins: [simulate(checkout)],
   });
   const launcher = `#!/bin/sh\nNODE_COMPILE_CACHE="${folder}/cache" exec "${process.execPath}" "${folder}/provider.mjs" "$@"\n`;
   await writeFile(join(folder, "pulumi-resource-keelson"), launcher, { mode: 0o755 });
@@ -64,19 +51,6 @@ function simulate(checkout: string): Plugin {
         if (resolveDir === here) return { path: join(checkout, relative(root, target)) };
         const substitute = substitutes[relative(checkout, target)];
         return substitute === undefined ? undefined : { path: join(here, substitute) };
-      });
-      // Modules locate nearby files with `import.meta`.
-      builder.onLoad({ filter: /\.ts$/ }, async ({ path }) => {
-        const meta = JSON.stringify({
-          url: pathToFileURL(path).href,
-          filename: path,
-          dirname: dirname(path),
-        });
-        const source = await readFile(path, "utf8");
-        return {
-          contents: source.replaceAll(/import\.meta(?=\.(url|filename|dirname)\b)/g, `(${meta})`),
-          loader: "ts",
-        };
       });
     },
   };
