@@ -1,4 +1,4 @@
-import type * as pulumi from "@pulumi/pulumi";
+import * as pulumi from "@pulumi/pulumi";
 import { isKept } from "../../delivery/retention.ts";
 import { checkApp } from "../guard/check-app.ts";
 import { aliasOf, registerGuard } from "../guard/deletion-guard.ts";
