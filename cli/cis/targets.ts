@@ -10,6 +10,7 @@ import { accessTo } from "../stack/access.ts";
 import { clustersIn, resourcesIn, type StackCluster } from "../stack/clusters.ts";
 import type { Target } from "./evidence/gather.ts";
 import { accessOfSet } from "../../stacks/state/set-inputs.ts";
+import { parseUrn } from "../../stacks/pulumi-internals/urn.ts";
 
 /** Every cluster in a stack export: those on keelson's hosts, and managed and existing ones, of which only the API is known. */
 export function targetsIn(exported: string, pool: RunnerPool, signal: AbortSignal): readonly Target[] {
@@ -73,5 +74,5 @@ function kubeconfigIn(properties: unknown): string | undefined {
 }
 
 function nameIn(urn: string): string {
-  return urn.split("::").slice(3).join("::");
+  return parseUrn(urn).name;
 }

@@ -24,6 +24,7 @@ import { withOutput } from "./output.ts";
 import { lockAfter, newRollout, release, rollBack } from "../../fleet/driver/release.ts";
 import { formatRows, statusRows } from "./status.ts";
 import { objectsOfSet } from "../../stacks/state/set-inputs.ts";
+import { loadStoreConfig } from "../../stacks/pulumi-cli/store-config.ts";
 
 /** The context of a fleet subcommand. */
 export interface Session {
@@ -61,6 +62,7 @@ const unset = { [runVariable]: "", [lockVariable]: "", [watchedVariable]: "", [b
 async function openFleet(args: FleetArguments, signal: AbortSignal): Promise<PulumiFleetBackend> {
   const directory = resolve(args.directory);
   const openPulumi = await preparePulumi(directory, signal);
+  await loadStoreConfig(openPulumi(), args.stack);
   // The Pulumi program must write its releases to the store that this command reads.
   process.env["KEELSON_STORE"] = args.store ?? storeReference();
   return new PulumiFleetBackend({

@@ -4,6 +4,7 @@ import type { InitArguments, templates } from "./options.ts";
 import { projectFiles } from "./project.ts";
 import { collectAnswers } from "./questions.ts";
 import { packageSource } from "./source.ts";
+import { isInWorkspace } from "./workspace.ts";
 
 /** `keelson init`: writes a project without overwriting any file, and prints the next steps. */
 export async function runInit(args: InitArguments, print: (text: string) => void): Promise<void> {
@@ -17,6 +18,7 @@ export async function runInit(args: InitArguments, print: (text: string) => void
     ci: args.ci,
     policy: args.policy,
     source,
+    isInWorkspace: isInWorkspace(folder),
   });
   const kept: string[] = [];
   for (const [path, text] of files) {
@@ -37,7 +39,7 @@ export async function runInit(args: InitArguments, print: (text: string) => void
 /** Writes a file. Returns false if it already exists. */
 async function create(path: string, text: string): Promise<boolean> {
   try {
-    await writeFile(path, text, { flag: "wx" });
+    await writeFile(path, text, { flag: "wx", mode: text.startsWith("#!") ? 0o777 : 0o666 });
     return true;
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === "EEXIST") return false;

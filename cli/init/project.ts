@@ -14,6 +14,8 @@ export interface Choices {
   readonly policy: boolean;
   /** The npm specifier of keelson for the project's package.json. */
   readonly source: string;
+  /** Whether keelson may be installed in a parent folder. @default false */
+  readonly isInWorkspace?: boolean;
 }
 
 /** The contents of a project's files, by relative path. */
@@ -37,14 +39,20 @@ export function projectFiles(choices: Choices): ReadonlyMap<string, string> {
   ]);
 }
 
-function stackFiles({ name, template, policy }: Choices): readonly ProjectFile[] {
+function stackFiles({ name, template, policy, isInWorkspace = false }: Choices): readonly ProjectFile[] {
   const own = Object.entries(settings[template] ?? {}).map(
     ([key, value]) => [`${name}:${key}`, value] as const,
   );
   const note =
     '# Configuration of the "dev" stack. Add values with `pulumi config set`, and secrets with --secret.\n';
   return [
-    ["Pulumi.yaml", pulumiFile(name)],
+    [
+      "Pulumi.yaml",
+      pulumiFile(name, isInWorkspace ? "plugin" : "node_modules/keelson/dist/stacks/provider/bin"),
+    ],
+    ...(isInWorkspace
+      ? [["plugin/pulumi-resource-keelson", readTemplate("pulumi-resource-keelson")] as const]
+      : []),
     ...(own.length > 0
       ? [["Pulumi.dev.yaml", note + stringify({ config: Object.fromEntries(own) })] as const]
       : []),
@@ -123,7 +131,7 @@ function packageFile(choices: Choices, isPulumi: boolean): string {
   return `${JSON.stringify(content, undefined, 2)}\n`;
 }
 
-function pulumiFile(name: string): string {
+function pulumiFile(name: string, plugin: string): string {
   return `name: ${name}
 description: Kubernetes clusters and their apps
 runtime:
@@ -140,6 +148,6 @@ config:
 plugins:
   providers:
     - name: keelson
-      path: node_modules/keelson/dist/stacks/provider/bin
+      path: ${plugin}
 `;
 }

@@ -3,10 +3,11 @@ import type { KubeObject } from "../../kube/object.ts";
 import { openReleases } from "../../stacks/state/releases.ts";
 import { checkObjects } from "../../stacks/policy/check-objects.ts";
 import { type SetState, setsIn } from "../fleet/pulumi/stack-state.ts";
-import { isSecret } from "../../stacks/pulumi-internals/stack-export.ts";
+import { parseExport } from "../../stacks/pulumi-internals/stack-export.ts";
 import type { AppDetails, AppRow } from "./report.ts";
 import { trafficOf } from "./traffic.ts";
 import { objectsOfSet } from "../../stacks/state/set-inputs.ts";
+import { parseUrn } from "../../stacks/pulumi-internals/urn.ts";
 
 /**
  * The apps of both engines in a stack export: the release on each cluster, and each app's objects on its first cluster.
@@ -52,21 +53,12 @@ function placedSet(name: string, { inputs, outputs }: SetState, signal: AbortSig
   };
 }
 
-interface Resource {
-  readonly urn: string;
-  readonly inputs: KubeObject;
-  readonly initErrors?: readonly string[];
-}
-
 function placedObjects(exported: string): readonly Placed[] {
   // Reports get shared, so secrets are dropped before a finding could quote them.
-  const { deployment } = JSON.parse(exported, (_, value: unknown) =>
-    isSecret(value) ? undefined : value,
-  ) as { readonly deployment?: { readonly resources?: readonly Resource[] } };
-  const own = (deployment?.resources ?? []).filter(({ urn }) =>
+  const own = parseExport(exported, "omit").resources.filter(({ urn }) =>
     urn.includes("keelson:index:Workload$kubernetes:"),
   );
-  return [...Map.groupBy(own, ({ urn }) => (urn.split("::")[3] ?? "").split("/", 2).join("/"))].map(
+  return [...Map.groupBy(own, ({ urn }) => parseUrn(urn).name.split("/", 2).join("/"))].map(
     ([name, resources]) => {
       const [cluster = "", app = ""] = name.split("/");
       return {
@@ -74,7 +66,7 @@ function placedObjects(exported: string): readonly Placed[] {
         cluster,
         release: `${resources.length} objects`,
         isPending: resources.some(({ initErrors = [] }) => initErrors.length > 0),
-        objects: () => Promise.resolve(resources.map(({ inputs }) => inputs)),
+        objects: () => Promise.resolve(resources.map(({ inputs }) => inputs as KubeObject)),
       };
     },
   );

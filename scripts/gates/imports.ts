@@ -4,6 +4,7 @@ import { constructEntryPoints } from "../packaging/construct-entry-points.ts";
 import { findCycles, findFolderCycles } from "./cycles.ts";
 import { readImports } from "./read-imports.ts";
 import type { SourceImport } from "./read-imports.ts";
+import { findPrivatePulumiUses } from "./pulumi-internals.ts";
 
 /** Which folders a folder may import from, besides itself; `errors` is the file of that name. */
 const mayImport: Readonly<Record<string, readonly string[]>> = {
@@ -85,6 +86,7 @@ export function checkImports(sources: ReadonlyMap<string, string>): readonly str
   return [
     ...problems,
     ...severalImporters(imports),
+    ...findPrivatePulumiUses(sources),
     ...findCycles(imports),
     ...layered.flatMap((part) => findFolderCycles(part, imports)),
   ];

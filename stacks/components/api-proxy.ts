@@ -12,7 +12,7 @@ export interface ApiProxyArgs {
   readonly parent: pulumi.Resource;
   readonly deletedWith: pulumi.Resource;
   readonly name: string;
-  readonly identity: pulumi.Output<Identity>;
+  readonly identity: pulumi.Output<Identity | undefined>;
   readonly kubeconfig: pulumi.Output<string>;
   /** The port on which the API servers listen. */
   readonly apiPort: number;
@@ -27,14 +27,7 @@ export interface ApiProxyArgs {
  */
 export function proxiedKubeconfig(args: ApiProxyArgs): pulumi.Output<string> {
   const { parent, deletedWith, name, identity, kubeconfig, apiPort, controlPlane } = args;
-  const login = identity.apply(({ clusterId, ca, accepted = [] }) => ({
-    port: args.port ?? firstPort + (createHash("sha256").update(clusterId).digest().readUInt32BE() % ports),
-    user: clusterId,
-    password: passwordOf(clusterId, ca),
-    ...(accepted.length > 0 && {
-      formerPasswords: accepted.map((former) => passwordOf(clusterId, former.ca)),
-    }),
-  }));
+  const login = identity.apply((known) => loginOf(known, args.port));
   const settings = pulumi
     .all([login, sshRoute(controlPlane, apiPort)])
     .apply(([mine, route]) => JSON.stringify({ ...mine, apiPort, hosts: route.hosts }));
@@ -48,6 +41,27 @@ export function proxiedKubeconfig(args: ApiProxyArgs): pulumi.Output<string> {
     { kubeconfig, proxyUrl: pulumi.secret(proxyUrl) },
     { parent, provider, deletedWith },
   ).kubeconfig;
+}
+
+interface Login {
+  readonly port: number;
+  readonly user: string;
+  readonly password: string;
+  readonly formerPasswords?: readonly string[];
+}
+
+function loginOf(identity: Identity | undefined, port: number | undefined): Login {
+  // Mocks that return their inputs create no identity.
+  if (identity === undefined) return { port: port ?? firstPort, user: "", password: "" };
+  const { clusterId, ca, accepted = [] } = identity;
+  return {
+    port: port ?? firstPort + (createHash("sha256").update(clusterId).digest().readUInt32BE() % ports),
+    user: clusterId,
+    password: passwordOf(clusterId, ca),
+    ...(accepted.length > 0 && {
+      formerPasswords: accepted.map((former) => passwordOf(clusterId, former.ca)),
+    }),
+  };
 }
 
 function passwordOf(clusterId: string, ca: KeyPair): string {

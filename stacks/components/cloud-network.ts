@@ -58,6 +58,8 @@ export function publicKubeconfig(
     publicAddress,
   }));
   return pulumi.all([kubeconfig, pulumi.output(addresses), balancer]).apply(([text, known, front]) => {
+    // Mocks that return their inputs create no kubeconfig.
+    if (!text) return text;
     const config = parse(text) as { clusters: { cluster: { server: string } }[] };
     for (const [index, { cluster }] of config.clusters.entries()) {
       const { hostname } = new URL(cluster.server);

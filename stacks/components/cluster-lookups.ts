@@ -11,6 +11,7 @@ import type { PlatformCluster } from "../../platform/add-on.ts";
 import { duplicateControllerWarning } from "../../platform/validate.ts";
 import { type ExistingStorageClass, isOnlyDefault } from "../../platform/storage/default-class.ts";
 import { late } from "../sdk/late.ts";
+import { isMocked } from "../pulumi-internals/current-run.ts";
 
 /** Reads an object from a cluster. The result is undefined if it does not exist. */
 type Find = <Found>(path: string) => pulumi.Output<Found | undefined>;
@@ -37,7 +38,7 @@ export function adoptedClusterLookups({ name, clusterId, kubeconfig }: SelfManag
   readonly canBeDefaultClass: PlatformCluster["canBeDefaultClass"];
 } {
   const isAdopted = (): pulumi.Output<boolean> =>
-    pulumi.unsecret(clusterId().apply((id) => isAdoptedId(name, id)));
+    pulumi.unsecret(clusterId().apply((id) => !isMocked() && isAdoptedId(name, id)));
   const findIfAdopted: Find = <Found>(path: string) => {
     const access = kubeconfig();
     const read = (): pulumi.Output<Found | undefined> =>
@@ -88,8 +89,7 @@ async function findOrUnknown<Found>(kubeconfig: string, path: string): Promise<F
 }
 
 async function find<Found>(kubeconfig: string | undefined, path: string): Promise<Found | undefined> {
-  // Unit tests of programs pass a placeholder word, and never contact the cluster.
-  if (kubeconfig === undefined || /^[\w-]+$/u.test(kubeconfig)) return undefined;
+  if (kubeconfig === undefined || isMocked()) return undefined;
   const { kubeClient } = await import("../../kube/client.ts");
   const client = await kubeClient({ kubeconfig });
   try {

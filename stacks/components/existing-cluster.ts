@@ -11,6 +11,7 @@ import type { Cluster } from "../cluster/cluster.ts";
 import { createKubernetesProvider } from "../cluster/kubernetes-provider.ts";
 import { checkCredentials } from "../guard/check-cluster.ts";
 import { ProgramRun } from "../guard/program-run.ts";
+import { isMocked } from "../pulumi-internals/current-run.ts";
 
 export interface ExistingClusterArgs {
   /**
@@ -109,7 +110,7 @@ function normalizeKubeconfig(kubeconfig: unknown, context: string | undefined): 
     return portableKubeconfig(kubeconfig, { context });
   } catch (error) {
     // Unit tests of programs pass a placeholder word, and never contact the cluster.
-    if (typeof kubeconfig === "string" && /^[\w-]+$/u.test(kubeconfig)) return kubeconfig;
+    if (isMocked() && typeof kubeconfig === "string" && /^[\w-]+$/u.test(kubeconfig)) return kubeconfig;
     throw error;
   }
 }

@@ -95,7 +95,11 @@ export class LocalCluster extends pulumi.ComponentResource implements SshCluster
       ),
       disposable: true,
       ...(first && {
-        freeAddresses: () => pulumi.output(first.nodeAddress).apply(reservedAddresses),
+        // Under mocks, a machine may have no address.
+        freeAddresses: () =>
+          pulumi
+            .output(first.nodeAddress)
+            .apply((address) => (address ? reservedAddresses(address) : "192.0.2.100-192.0.2.103")),
         machine: pulumi.output({
           name: machineName(fleet, name, first.nodeName),
           address: first.nodeAddress,

@@ -20,6 +20,7 @@ import {
 import { currentStackId } from "../sdk/current-stack.ts";
 import { isDrivenByFleet } from "../provider/watched-clusters.ts";
 import { isMocked } from "../pulumi-internals/current-run.ts";
+import { runEnvironment } from "../pulumi-internals/workspace.ts";
 
 /** Holds the ID of the `keelson fleet` run that started the program. */
 export const runVariable = "KEELSON_FLEET_RUN";
@@ -57,7 +58,8 @@ export class SetEngine {
     this.#options = options;
     this.#parent = parent;
     this.#store = options.store ?? storeReference();
-    this.#lock = options.lock === undefined ? undefined : lockOf(process.env[lockVariable] || options.lock);
+    this.#lock =
+      options.lock === undefined ? undefined : lockOf(runEnvironment()[lockVariable] || options.lock);
     this.#isOffered = isDrivenByFleet() || (this.#lock !== undefined && !isMocked());
     assertRenamedInLock(name, formerNames, this.#lock);
   }
@@ -105,7 +107,7 @@ export class SetEngine {
     const clusters = [...this.#offers].map(([name, { labels }]) => fleetClusterOf(name, labels));
     const { waves, rules } = this.#options.rollout ?? safeWaves();
     const resolved = resolveWaves(waves, clusters);
-    const run = process.env[runVariable] ?? "";
+    const run = runEnvironment()[runVariable] ?? "";
     // Only `keelson fleet` reads the offers of a preview.
     if (!this.#isOffered || (pulumi.runtime.isDryRun() && run === "")) return pulumi.output(true);
     const offers = [...this.#offers].map(([name, { offer }]) => [name, offer] as const);

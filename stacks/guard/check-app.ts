@@ -15,7 +15,6 @@ import { type AppDeclaration, type DeclaredApp, ProgramRun } from "./program-run
 import { findOnSameCluster } from "./same-cluster.ts";
 import { scopeBelow } from "../pulumi-internals/urn.ts";
 import type { StoredApp, StoredObject } from "./stored-apps.ts";
-import { asRunError } from "../pulumi-internals/run-error.ts";
 import { pins } from "../provider/pinned-objects.ts";
 import { releasePins } from "./deletion-guard.ts";
 
@@ -37,7 +36,7 @@ export interface PreviousUrns {
  */
 export function checkApp(declaration: AppDeclaration): Promise<PreviousUrns> {
   const run = ProgramRun.current();
-  return check(run, run.declare(declaration)).catch(asRunError);
+  return check(run, run.declare(declaration));
 }
 
 /** An app and the state, side by side. */

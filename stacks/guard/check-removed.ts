@@ -9,7 +9,6 @@ import { checkClusterData, checkObjects, checkSet } from "./removals.ts";
 import { type DeclaredApp, ProgramRun } from "./program-run.ts";
 import { isRegistered } from "../pulumi-internals/stack-state.ts";
 import type { StoredApp } from "./stored-apps.ts";
-import { asRunError } from "../pulumi-internals/run-error.ts";
 import { afterProgram } from "../pulumi-internals/after-program.ts";
 
 /** Runs `checkRemovedApps` when the program has finished, before Pulumi deletes anything. */
@@ -20,29 +19,24 @@ export function checkAtExit(): void {
 /** Checks the stored apps that a finished program did not declare. Rejects if deleting them lacks consent. */
 export async function checkRemovedApps(): Promise<void> {
   const run = ProgramRun.current();
-  const checkAll = async (): Promise<void> => {
-    await warnOfRemovedHosted(run);
-    const removed = (await run.stored).filter((app) => !run.continued.has(app));
-    if (removed.length === 0) return;
-    const ids = await Promise.all(run.declared.map(({ cluster }) => promiseOf(cluster.clusterId)));
-    const problems = await parallel(
-      removed,
-      { what: "check the removed workloads", where: ({ label }) => label, limit: 16 },
-      (app) => {
-        const neighbours = run.declared.filter(({ cluster }, index) =>
-          ids[index] === undefined || app.clusterId === undefined
-            ? cluster.name === app.cluster
-            : ids[index] === app.clusterId,
-        );
-        return checkRemoved(run, app, neighbours);
-      },
-    );
-    const labels = removed
-      .filter((_, index) => problems[index]?.length !== 0)
-      .map(({ label }) => `"${label}"`);
-    throwIfProblems(`remove ${labels.join(", ")}`, problems.flat());
-  };
-  await checkAll().catch(asRunError);
+  await warnOfRemovedHosted(run);
+  const removed = (await run.stored).filter((app) => !run.continued.has(app));
+  if (removed.length === 0) return;
+  const ids = await Promise.all(run.declared.map(({ cluster }) => promiseOf(cluster.clusterId)));
+  const problems = await parallel(
+    removed,
+    { what: "check the removed workloads", where: ({ label }) => label, limit: 16 },
+    (app) => {
+      const neighbours = run.declared.filter(({ cluster }, index) =>
+        ids[index] === undefined || app.clusterId === undefined
+          ? cluster.name === app.cluster
+          : ids[index] === app.clusterId,
+      );
+      return checkRemoved(run, app, neighbours);
+    },
+  );
+  const labels = removed.filter((_, index) => problems[index]?.length !== 0).map(({ label }) => `"${label}"`);
+  throwIfProblems(`remove ${labels.join(", ")}`, problems.flat());
 }
 
 /** Pulumi previews a deletion without asking the provider, so only the program can say what it destroys. */

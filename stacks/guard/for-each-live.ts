@@ -6,6 +6,7 @@ import { providerKubeconfig } from "../cluster/kubernetes-provider.ts";
 import type { OrderedObject } from "../objects/order.ts";
 import { promiseOf } from "../pulumi-internals/promise-of.ts";
 import { withClusterSession } from "./access.ts";
+import { isMocked } from "../pulumi-internals/current-run.ts";
 
 /** Runs `work` on those objects that are in a cluster. A result is undefined if the object, or the cluster, is missing. */
 export async function forEachLive<Result>(
@@ -14,8 +15,7 @@ export async function forEachLive<Result>(
   work: (session: Session, live: KubeObject) => Promise<Result>,
 ): Promise<readonly (Result | undefined)[]> {
   const kubeconfig = objects.length === 0 ? undefined : await promiseOf(providerKubeconfig(cluster));
-  // Unit tests of programs pass a placeholder word, and never contact the cluster.
-  if (kubeconfig === undefined || /^[\w-]+$/u.test(kubeconfig)) return [];
+  if (kubeconfig === undefined || isMocked()) return [];
   return await withClusterSession({ name: cluster.name, kubeconfig }, (session) =>
     Promise.all(
       objects.map(async ({ apiVersion, kind, metadata }) => {

@@ -1,4 +1,4 @@
-import * as pulumi from "@pulumi/pulumi";
+import type * as pulumi from "@pulumi/pulumi";
 import type { Hosting } from "../../clusters/cluster.ts";
 import type { Inventory } from "../../delivery/apply-set.ts";
 import { idOf, idText } from "../../delivery/object-id.ts";
@@ -9,6 +9,7 @@ import type { LateValues } from "../objects/late-values.ts";
 import type { OrderedObject } from "../objects/order.ts";
 import { stateBeforeRun } from "../sdk/stack-facts.ts";
 import { type StoredApp, storedApps } from "./stored-apps.ts";
+import { currentRun } from "../pulumi-internals/current-run.ts";
 
 /** A Workload on one cluster, as the program declares it. */
 export interface AppDeclaration {
@@ -57,7 +58,7 @@ export class ProgramRun {
 
   /** The Automation API runs several programs in one process, each with a monitor of its own. */
   static current(): ProgramRun {
-    const monitor = pulumi.runtime.getMonitor() ?? runs;
+    const monitor = currentRun();
     const run = runs.get(monitor) ?? new ProgramRun();
     runs.set(monitor, run);
     return run;

@@ -60,7 +60,8 @@ export function serviceAddress(
   const wanted = nodePortOf((object as { readonly spec?: ServiceSpec }).spec);
   const nodePort = wanted === undefined ? spec.apply(nodePortOf) : pulumi.output(wanted);
   const clusterIp = spec.apply((actual) => (actual?.clusterIP === "None" ? undefined : actual?.clusterIP));
-  const nodes = pulumi.all(Object.values(cluster.nodeAddresses));
+  // Under mocks, machines have no addresses.
+  const nodes = pulumi.all(Object.values(cluster.nodeAddresses)).apply((all) => all.filter(Boolean));
   // Other Services never get a load balancer, so their URLs must not be unknown in a preview because of it.
   const loadBalancer = isLoadBalancerService(object)
     ? spec.apply((actual) => actual?.loadBalancer)

@@ -13,6 +13,7 @@ import type { Call, CallMode, Prior } from "./resource.ts";
 import type { StackView } from "./stack-view.ts";
 import { isPublicPem, plainTexts, reveal, secretTexts, type Value } from "./values.ts";
 import type { ProviderBackend } from "./backend.ts";
+import { parseUrn } from "../pulumi-internals/urn.ts";
 
 /** The resource that a request is about. */
 export interface CallTarget {
@@ -23,13 +24,13 @@ export interface CallTarget {
 
 /** The resource type of a URN. */
 export function typeOf(urn: string): string {
-  return urn.split("::")[2]?.split("$").at(-1) ?? urn;
+  return parseUrn(urn).type || urn;
 }
 
 /** The project and stack of a URN, which bootstrap records on each host as its owner. */
 function ownerOf(urn: string): { readonly owner: { readonly project: string; readonly stack: string } } {
-  const [stack = "", project = ""] = urn.split("::");
-  return { owner: { project, stack: stack.slice("urn:pulumi:".length) } };
+  const { stack, project } = parseUrn(urn);
+  return { owner: { project, stack } };
 }
 
 /** What all calls of one provider share. */

@@ -1,6 +1,7 @@
 import { isGone } from "../../delivery/unreachable.ts";
 import { KeelsonError, messageOf } from "../../errors.ts";
 import { hasStatus } from "../../kube/errors.ts";
+import { runEnvironment } from "../pulumi-internals/workspace.ts";
 
 /** How to allow deleting the data of an app that the program no longer declares. */
 export const redeclareToAllowRemoval =
@@ -8,7 +9,7 @@ export const redeclareToAllowRemoval =
 
 /** Whether the user has asked to drop what is on unreachable clusters from the state. */
 export function deletesUnreachable(): boolean {
-  return process.env["PULUMI_K8S_DELETE_UNREACHABLE"] === "true";
+  return runEnvironment()["PULUMI_K8S_DELETE_UNREACHABLE"] === "true";
 }
 
 /** Adds the way out to the error of an app's removal, if its cluster is gone or rejects the recorded credentials. */

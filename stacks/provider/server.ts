@@ -13,6 +13,7 @@ import type { Outcome, Provider } from "./provider.ts";
 import { isValueRecord, unwrapSecret, type Value } from "./values.ts";
 import { version } from "./version.ts";
 import { fromStruct, toStruct } from "./wire.ts";
+import { configureStore } from "../state/releases.ts";
 
 const messageLimit = 400 * 1024 * 1024;
 
@@ -78,7 +79,9 @@ function providerHandlers(provider: Provider, engine: EngineConnection): object 
     // A difference makes Pulumi configure the provider again, since the previous run's settings may no longer work.
     diffConfig: unaryHandler<pb.DiffRequest>((request) => diffConfig(request)),
     configure: unaryHandler<pb.ConfigureRequest>(async (request) => {
-      await provider.configure(fromStruct(request.getArgs()));
+      const config = fromStruct(request.getArgs());
+      configureStore(() => ({ storeKey: settingOf(config, "storeKey") }));
+      await provider.configure(config);
       const response = new messages.ConfigureResponse();
       response.setAcceptsecrets(true);
       response.setSupportspreview(true);
@@ -192,17 +195,19 @@ function fill<Response extends pb.CreateResponse | pb.UpdateResponse | pb.ReadRe
 }
 
 function diffConfig(request: pb.DiffRequest): ReturnType<typeof toDiffResponse> {
-  const [before, after] = [fromStruct(request.getOlds()), fromStruct(request.getNews())].map((config) =>
-    unwrapSecret(isValueRecord(config) ? config["apiProxy"] : undefined),
-  );
-  const change = { path: "apiProxy", kind: "update", replaces: false, input: true } as const;
-  return toDiffResponse({ properties: before === after ? [] : [change], replaces: [] });
+  const [before, after] = [fromStruct(request.getOlds()), fromStruct(request.getNews())];
+  const properties = ["apiProxy", "storeKey"]
+    .filter((path) => settingOf(before, path) !== settingOf(after, path))
+    .map((path) => ({ path, kind: "update", replaces: false, input: true }) as const);
+  return toDiffResponse({ properties, replaces: [] });
+}
+
+function settingOf(config: Value, name: string): Value | undefined {
+  return unwrapSecret(isValueRecord(config) ? config[name] : undefined);
 }
 
 function assertSameVersion(config: Value): void {
-  const asked = unwrapSecret(
-    typeof config === "object" && config !== null ? (config as { version?: Value }).version : null,
-  );
+  const asked = settingOf(config, "version");
   if (typeof asked !== "string" || asked === version) return;
   throw new KeelsonError(
     "KEELSON_PROVIDER_MISMATCH",

@@ -43,7 +43,7 @@ export function parseExport(exported: string, secrets: "reveal" | "omit"): Expor
 }
 
 /** Whether a value is a secret as Pulumi serializes it. */
-export function isSecret(value: unknown): value is Readonly<Record<string, unknown>> {
+function isSecret(value: unknown): value is Readonly<Record<string, unknown>> {
   return (
     isRecord(value) &&
     "4dabf18193072939515e22adb298388d" in value &&

@@ -3,6 +3,7 @@ import { access, mkdir, writeFile } from "node:fs/promises";
 import { homedir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
+import { runEnvironment } from "../pulumi-internals/workspace.ts";
 
 /** The folder that holds the state of the stacks that keelson's own commands run. */
 export interface StateFolder {
@@ -15,7 +16,7 @@ export interface StateFolder {
 }
 
 /** Where state is kept: KEELSON_STATE, or `keelson` below the XDG state folder. */
-export function stateDirectory(env: NodeJS.ProcessEnv = process.env): string {
+export function stateDirectory(env: NodeJS.ProcessEnv = runEnvironment()): string {
   if (env["KEELSON_STATE"]) return env["KEELSON_STATE"];
   return join(env["XDG_STATE_HOME"] || join(env["HOME"] || homedir(), ".local/state"), "keelson");
 }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse } from "yaml";
@@ -49,6 +49,25 @@ describe("keelson init", () => {
     assert.partialDeepStrictEqual(parse(await read("Pulumi.yaml")), {
       config: { "keelson:defaults": "recommended" },
     });
+  });
+
+  it("writes a plugin path that finds a package that the workspace has hoisted", async () => {
+    const [member, installed] = [join(folder, "packages/infra"), join(folder, "node_modules/keelson")];
+    await mkdir(join(installed, "dist/stacks/provider/bin"), { recursive: true });
+    await writeFile(join(installed, "package.json"), "{}");
+    await writeFile(
+      join(installed, "dist/stacks/provider/bin/pulumi-resource-keelson"),
+      'echo "started with $1"',
+    );
+    await writeFile(join(folder, "package.json"), JSON.stringify({ workspaces: ["packages/*"] }));
+    const program = new KeelsonCommand("keelson");
+    addInit(program, (args) => runInit(args, () => {}));
+
+    await program.parseAsync(["init", member, "--yes", "-t", "metal"], { from: "user" });
+
+    const [, path = ""] = /path: (.*)/.exec(await read("packages/infra/Pulumi.yaml")) ?? [];
+    const output = execFileSync(join(member, path, "pulumi-resource-keelson"), ["engine"]);
+    assert.equal(String(output), "started with engine\n");
   });
 
   it("chooses the metal template when hosts are given", async () => {

@@ -129,6 +129,18 @@ describe("The npm package", function () {
       assert.match(output, /kubernetes:apps\/v1:Deployment lab\/blog\/Deployment\/blog\/web create/);
     });
 
+    it("runs the unit test of the guide for Pulumi users", async () => {
+      const guide = await readFile(join(root, "docs/guides/pulumi.md"), "utf8");
+      await writeFile(
+        join(home, "stack.test.js"),
+        firstBlock(guide.slice(guide.indexOf("## Unit tests")), "ts"),
+      );
+
+      const { stdout } = await run(process.execPath, ["stack.test.js"], { cwd: home });
+
+      assert.match(stdout, /pass 1/);
+    });
+
     it("exports values and types from every entry point", async () => {
       const program = [
         'import { type Cluster, defineCluster, type HostFacts, type Profile } from "keelson/clusters";',

@@ -10,6 +10,13 @@ function problemsOf(tree: Readonly<Record<string, string>>): readonly string[] {
 describe("checkImports()", () => {
   const refused: readonly (readonly [title: string, path: string, text: string, reason: RegExp])[] = [
     ["errors importing anything", "errors.ts", 'import "./clusters/a.ts";', /errors may import nothing/],
+    [
+      "a private interface of Pulumi outside its folder",
+      "stacks/guard/a.ts",
+      'invoke("pulumi:pulumi:getResource");',
+      /only stacks\/pulumi-internals/,
+    ],
+    ["splitting a URN outside that folder", "cli/a.ts", 'urn.split("::");', /only stacks\/pulumi-internals/],
     ["clusters importing remote", "clusters/a.ts", 'import "../remote/b.ts";', /clusters may import errors/],
     [
       "a type import against the direction",

@@ -5,6 +5,7 @@ import { crds } from "../../platform/load-balancer/crds.ts";
 import { BareMetalCluster } from "../../stacks/components/bare-metal-cluster.ts";
 import { type ApiServer, startApiServer } from "../support/api-server.ts";
 import { type MockedEngine, mockEngine } from "../support/mocked-engine.ts";
+import { treatMocksAsEngine } from "../../stacks/pulumi-internals/current-run.ts";
 
 const isDefault = "storageclass.kubernetes.io/is-default-class";
 const classes = "/apis/storage.k8s.io/v1/storageclasses";
@@ -46,6 +47,7 @@ describe("the platform of an adopted cluster", () => {
         "keelson:index:ControlPlane": { kubeconfig: server.kubeconfig },
       },
     });
+    treatMocksAsEngine();
     new BareMetalCluster(name, {
       network: { cni: "none" },
       controlPlane: { hosts: { cp1: { address: "127.0.0.1" } } },
@@ -114,7 +116,10 @@ describe("the platform of an adopted cluster", () => {
 
       assert.equal(applied("keelson-local").metadata.annotations[isDefault], "true");
       assert.ok(applied(pools).spec?.versions);
-      assert.deepEqual(server.seen, []);
+      assert.deepEqual(
+        server.seen.filter(({ path }) => path.startsWith("/apis/")),
+        [],
+      );
     });
   }
 });

@@ -126,7 +126,7 @@ function declareGroup(group: CloudGroup, args: OpenstackArgs): MachineFactory {
           .address
       : undefined;
     const providerId = pulumi.interpolate`openstack:///${server.id}`;
-    const privateAddress = port.allFixedIps.apply(([first = ""]) => first);
+    const privateAddress = port.allFixedIps.apply((all: readonly string[] | undefined) => all?.[0] ?? "");
     return { resource: server, id: server.id, providerId, publicAddress, privateAddress };
   };
   const balancer =

@@ -1,0 +1,1 @@
+export { type MockedResource, type MockedStack, mockStack, type MockStackOptions } from "./mock-stack.ts";
