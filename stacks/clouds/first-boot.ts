@@ -2,7 +2,6 @@ import * as pulumi from "@pulumi/pulumi";
 import type { BareMetalHost } from "../components/bare-metal-args.ts";
 import type { EtcdMachines } from "../provider/etcd-machines.ts";
 import type { ConnectionArgs } from "../sdk/resources.ts";
-import type { IngressRule } from "./ingress-rules.ts";
 import { FirstBoot, type SshKey } from "./resources.ts";
 
 /** The SSH user on clouds whose images do not allow root to log in. */
@@ -53,7 +52,7 @@ export interface CloudMachine {
 
 interface BootSettings {
   readonly keys: MachineKeys;
-  readonly ingressRules: readonly IngressRule[];
+  readonly ingressRules: readonly { readonly port: number; readonly from: pulumi.Input<string>[] }[];
   /** Set for a machine that is resized in place. */
   readonly size: string | undefined;
   /** Set for a control plane machine. */
