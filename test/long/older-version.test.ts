@@ -11,6 +11,7 @@ import { type CommandResult, runCommand, succeed } from "../support/command.ts";
 import { hasCommit } from "../support/commit-sources.ts";
 import { type EarlierRelease, earlierRelease } from "../support/earlier-release.ts";
 import { describeLong } from "../support/long.ts";
+import { describeMigration } from "../support/migration-cases.ts";
 import { pulumiStack } from "../support/pulumi-cli.ts";
 import { skipBecause, skipWithoutLocalMachines } from "../support/skip.ts";
 import { watch } from "../support/watch.ts";
@@ -25,7 +26,7 @@ const fleet = fleetName(project, "test");
 const ports = { objects: 30_080, set: 30_081 };
 
 /** The commits that keelson stays compatible with. */
-const commits = (await readdir(join(root, "test/promises"))).filter((name) => /^[0-9a-f]{7}$/.test(name));
+const commits = (await readdir(join(root, "test/promises"))).filter((name) => /^[0-9a-f]{7,8}$/.test(name));
 
 for (const commit of commits) {
   describeLong(`A stack with a cluster and apps created by ${commit}`, () => {
@@ -160,6 +161,8 @@ for (const commit of commits) {
     });
   });
 }
+
+describeMigration("155048ff");
 
 interface Node {
   readonly status: { readonly nodeInfo: { readonly kubeletVersion: string } };

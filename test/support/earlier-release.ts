@@ -1,3 +1,4 @@
+import { existsSync } from "node:fs";
 import { copyFile, rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -12,7 +13,7 @@ export interface EarlierRelease {
   readonly env: Readonly<Record<string, string>>;
 }
 
-/** Replaces the commit's `toolchain/go-build.ts`. */
+/** Replaces the commit's `go-build.ts`. */
 const borrowing = `import { borrowBuild } from "./borrow-build.ts";
 import { buildFromSource as build } from "./own-go-build.ts";
 export * from "./own-go-build.ts";
@@ -34,9 +35,10 @@ export async function clearBuildCache() {}
 export async function earlierRelease(commit: string, present: readonly string[]): Promise<EarlierRelease> {
   const folder = await sourcesOf(commit, present);
   const inToolchain = (name: string): string => join(folder, "toolchain", name);
-  await rename(inToolchain("go-build.ts"), inToolchain("own-go-build.ts"));
-  await writeFile(inToolchain("go-build.ts"), borrowing);
-  await copyFile(join(import.meta.dirname, "borrow-build.ts"), inToolchain("borrow-build.ts"));
+  const builds = inToolchain(existsSync(inToolchain("go-build.ts")) ? "." : "source-build");
+  await rename(join(builds, "go-build.ts"), join(builds, "own-go-build.ts"));
+  await writeFile(join(builds, "go-build.ts"), borrowing);
+  await copyFile(join(import.meta.dirname, "borrow-build.ts"), join(builds, "borrow-build.ts"));
 
   const load = (name: string): Promise<unknown> => import(pathToFileURL(inToolchain(name)).href);
   const { defaultKubernetes } = (await load("versions.ts")) as { readonly defaultKubernetes: string };
