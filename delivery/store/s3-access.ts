@@ -23,7 +23,9 @@ export async function bucketAccess(
     throw new KeelsonError(
       "KEELSON_INVALID_INPUT",
       `Cannot use the release store "${reference}": AWS_ACCESS_KEY_ID or AWS_SECRET_ACCESS_KEY is not set`,
-      { fix: "Set both in `env`, or omit `env` to use AWS's default credential chain" },
+      {
+        fix: "Set both. To use an AWS profile or role, set its variables in the process's own environment, not in `env` or a workspace's `envVars`",
+      },
     );
   }
   return await accessByChain(reference, region);

@@ -48,11 +48,19 @@ export function openReleases(
   stores.set(env, opened);
   const known = opened.get(reference);
   if (known !== undefined) return known;
-  const store = storeKey(env).then((key) => openReleaseStore({ reference, key, env }, options));
+  const store = storeKey(env).then((key) =>
+    openReleaseStore({ reference, key, env: awsEnvironment(env) }, options),
+  );
   opened.set(reference, store);
   // A failure is not cached, because its cause may be fixed before the next call.
   store.catch(() => opened.delete(reference));
   return store;
+}
+
+/** AWS's credential chain reads only `process.env`, so it serves a workspace that changes none of AWS's variables. */
+function awsEnvironment(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
+  const names = Object.keys({ ...process.env, ...env }).filter((name) => /^(AWS_|HOME$)/u.test(name));
+  return names.every((name) => env[name] === process.env[name]) ? process.env : env;
 }
 
 async function storeKey(env: NodeJS.ProcessEnv): Promise<string> {
