@@ -7,6 +7,8 @@ import { type Problem, ProblemsError } from "../../errors.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { createKubernetesProvider } from "../cluster/kubernetes-provider.ts";
 import { declareCleanup } from "../components/cloud-cleanup.ts";
+import { managedKeySuffix } from "../provider/stack-facts.ts";
+import { promiseOf } from "../pulumi-internals/promise-of.ts";
 import { placementLabels } from "./common.ts";
 import { logCostEstimate } from "./cost.ts";
 import { type ManagedArgs, type ManagedPool, rangeOf } from "./managed-args.ts";
@@ -101,7 +103,10 @@ export abstract class ManagedCluster<Args extends ManagedArgs>
     super(`keelson:index:${service.kind}`, name, {}, options);
     const pools = poolsOf(service.cloud, args.pools as Readonly<Record<string, Args["pools"][string]>>);
     const fixed = service.fixedSettings(args);
-    const checked = requireSameSettings(this, `${service.kind} "${name}"`, fixed).then(() => []);
+    // The key refuses a rename, so the cloud's resources wait for it.
+    const key = new SshKey(name + managedKeySuffix, { parent: this });
+    const checks = [requireSameSettings(this, `${service.kind} "${name}"`, fixed), promiseOf(key.urn)];
+    const checked = Promise.all(checks).then(() => []);
     const { resource, kubeconfig, parts, nodeGroups, identities, listPrice } = service.declare(
       { cluster: name, parent: this, checked },
       args,
@@ -140,7 +145,7 @@ export abstract class ManagedCluster<Args extends ManagedArgs>
       declareCleanup(cleanup, { parent: this, dependsOn: [resource, ...parts], destroyedWith: resource });
     }
     // A random secret that does not change with the credentials.
-    this.digestKey = pulumi.secret(new SshKey(`${name}-digests`, { parent: this }).privateKey.apply(digest));
+    this.digestKey = pulumi.secret(key.privateKey.apply(digest));
     this.registerOutputs({ kubeconfig: this.kubeconfig, clusterId: this.clusterId, fixed });
   }
 

@@ -1,8 +1,10 @@
 import { openClient } from "../../bootstrap/api/cluster-api.ts";
+import type { ClusterAccess } from "../../bootstrap/host/operation.ts";
 import { KeelsonError } from "../../errors.ts";
 import { claimedVolumes, claimOf } from "../../kube/local-volumes.ts";
 import { clusterAccessOf, clusterOrPlaceholder } from "./hosts.ts";
 import type { Call, Stored } from "./resource.ts";
+import { managedKeySuffix, managedTypes } from "./stack-facts.ts";
 import { requireInputs, type SharedControlPlane, storedControlPlanes } from "./stack-view.ts";
 
 const maxListedClaims = 5;
@@ -19,15 +21,33 @@ export async function assertNotRenamedCluster(call: Call, name: string): Promise
     const { name: former, scope } = controlPlane;
     if (!removed.some((identity) => identity.name === former && identity.scope === scope)) continue;
     const loss = await describeLoss(call, controlPlane);
-    if (loss === undefined) continue;
-    throw new KeelsonError(
-      "KEELSON_REMOVAL_REFUSED",
-      `Cannot create cluster "${name}": the same run would delete cluster "${former}" with ${loss}`,
-      {
-        fix: `A cluster cannot be renamed or moved: restore the name "${former}" and its parent. To replace it, declare both clusters, move the data, and remove "${former}" in a later run`,
-      },
-    );
+    if (loss !== undefined) throw renameRefused(name, former, loss);
   }
+}
+
+/**
+ * Applies the same rule to a new managed cluster, whose key is about to be created. Other keys pass.
+ *
+ * @throws KeelsonError KEELSON_REMOVAL_REFUSED
+ */
+export async function assertNotRenamedManagedCluster(call: Call, key: string): Promise<void> {
+  if (!key.endsWith(managedKeySuffix)) return;
+  for (const { name, outputs, isRemoved } of managedTypes.flatMap((type) => call.stored.ofType(type))) {
+    const { kubeconfig } = outputs;
+    if (isRemoved !== true || kubeconfig === undefined) continue;
+    const volumes = await describeVolumes(call, { kubeconfig, controlPlane: [], isDirect: true });
+    if (volumes !== undefined) throw renameRefused(key.slice(0, -managedKeySuffix.length), name, volumes);
+  }
+}
+
+function renameRefused(name: string, former: string, loss: string): KeelsonError {
+  return new KeelsonError(
+    "KEELSON_REMOVAL_REFUSED",
+    `Cannot create cluster "${name}": the same run would delete cluster "${former}" with ${loss}`,
+    {
+      fix: `A cluster cannot be renamed or moved: restore the name "${former}" and its parent. To replace it, declare both clusters, move the data, and remove "${former}" in a later run`,
+    },
+  );
 }
 
 /** What deleting a cluster destroys. Undefined if its hosts stay, or it has no volumes. */
@@ -39,8 +59,12 @@ async function describeLoss(
   const { cluster } = inputs;
   if (cluster.hosted)
     return `all of its objects, which are in namespace "${cluster.hosted.namespace}" of cluster "${cluster.hosted.on}"`;
-  if (!hasMachines(call, controlPlane)) return undefined;
-  const volumes = await describeVolumes(call, inputs, controlPlane.outputs.kubeconfig);
+  const { kubeconfig } = controlPlane.outputs;
+  if (kubeconfig === undefined || !hasMachines(call, controlPlane)) return undefined;
+  const volumes = await describeVolumes(
+    call,
+    clusterAccessOf(clusterOrPlaceholder(cluster), kubeconfig, inputs.hosts),
+  );
   return volumes && `its machines and ${volumes}`;
 }
 
@@ -52,16 +76,8 @@ function hasMachines({ stored }: Call, { scope, name }: Stored<unknown>): boolea
 }
 
 /** Undefined if the cluster has no volumes. */
-async function describeVolumes(
-  { operation }: Call,
-  inputs: SharedControlPlane,
-  kubeconfig: string | undefined,
-): Promise<string | undefined> {
-  if (kubeconfig === undefined) return undefined;
-  const client = await openClient(
-    operation,
-    clusterAccessOf(clusterOrPlaceholder(inputs.cluster), kubeconfig, inputs.hosts),
-  );
+async function describeVolumes({ operation }: Call, access: ClusterAccess): Promise<string | undefined> {
+  const client = await openClient(operation, access);
   try {
     const claims = (await claimedVolumes(client, operation.signal)).map(claimOf);
     if (claims.length === 0) return undefined;

@@ -24,7 +24,7 @@ export interface StoredFacts {
   readonly type: string;
   readonly name: string;
   readonly outputs: Partial<Record<(typeof consultedOutputs)[number], string>>;
-  /** Set, for the ClusterHosts of a new cluster, on each ClusterIdentity that the program no longer declares. */
+  /** Set, for a new resource, on each ClusterIdentity and managed cluster that the program no longer declares. */
   readonly isRemoved?: true;
 }
 
@@ -36,6 +36,14 @@ export const sharedInputs: Readonly<Record<string, readonly string[]>> = {
   "keelson:index:ControlPlane": ["cluster", "hosts"],
   "keelson:index:PoolDrain": ["pool", "drain"],
 };
+
+const managedKinds = ["EksCluster", "GkeCluster", "AksCluster"];
+
+/** The components of managed clusters. */
+export const managedTypes: readonly string[] = managedKinds.map((kind) => `keelson:index:${kind}`);
+
+/** Ends the name of a managed cluster's SshKey. Like a ClusterIdentity, that key is declared as soon as its cluster is. */
+export const managedKeySuffix = "-digests";
 
 const consulted: Readonly<Record<string, readonly string[]>> = {
   "keelson:index:ClusterIdentity": [],
@@ -50,7 +58,7 @@ const consulted: Readonly<Record<string, readonly string[]>> = {
   "keelson:index:WorkerNode": [],
   "keelson:index:HostedEndpoint": [],
   "keelson:index:LocalMachine": [],
-  "keelson:index:SshKey": ["ControlPlane"],
+  "keelson:index:SshKey": ["ControlPlane", ...managedKinds],
   "keelson:index:ResizeGate": ["ControlPlane"],
   "keelson:index:PoolDrain": ["PoolDrain"],
 };

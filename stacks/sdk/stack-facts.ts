@@ -5,6 +5,8 @@ import {
   consultedOutputs,
   consultedTypes,
   factsKey,
+  managedKeySuffix,
+  managedTypes,
   type StackFacts,
   type StoredFacts,
 } from "../provider/stack-facts.ts";
@@ -55,13 +57,21 @@ async function gatherFacts(
   const own = await findOwn(args, state);
   const others = state.filter(({ type }) => types.includes(type)).map(factsOf);
   if (own !== undefined) {
-    run.declared.add(own.urn);
+    const cluster = others.find(
+      ({ type, name, scope }) =>
+        managedTypes.includes(type) && own.name === name + managedKeySuffix && own.scope.startsWith(scope),
+    );
+    run.declared.add((cluster ?? own).urn);
     return { own: factsOf(own), others };
   }
-  const isRemoved = (each: StoredFacts): boolean => each.type === identityType && !run.declared.has(each.urn);
+  const isRemoved = (each: StoredFacts): boolean => standsForCluster(each) && !run.declared.has(each.urn);
   for (const end = performance.now() + graceMs; others.some(isRemoved) && performance.now() < end;)
     await pause(100);
   return { others: others.map((each) => (isRemoved(each) ? { ...each, isRemoved: true } : each)) };
+}
+
+function standsForCluster({ type, outputs }: StoredFacts): boolean {
+  return type === identityType || (managedTypes.includes(type) && outputs.kubeconfig !== undefined);
 }
 
 function factsOf({ urn, scope, type, name, outputs }: StoredResource): StoredFacts {

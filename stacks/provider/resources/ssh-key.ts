@@ -2,6 +2,7 @@ import { KeelsonError } from "../../../errors.ts";
 import { newKeyPair, type KeyPair } from "../../../remote/new-key.ts";
 import { oneOf } from "../../../validation/schema.ts";
 import { assertSameNetwork, type FixedNetwork } from "../fixed-network.ts";
+import { assertNotRenamedManagedCluster } from "../renamed-cluster.ts";
 import type { Resource } from "../resource.ts";
 import { nonEmptyText, resourceInputs } from "../schemas.ts";
 
@@ -33,6 +34,7 @@ export const sshKey: Resource<SshKeyInputs, SshKeyOutputs> = {
   },
   inputs: resourceInputs({ name: nonEmptyText }, { arch: oneOf("arm64") }),
   id: ({ name }) => name,
+  admit: (call, { name }) => assertNotRenamedManagedCluster(call, name),
   create: ({ operation }, { run }) =>
     Promise.resolve({
       outputs: { ...(!operation.preview && newKeyPair()), defaults: 1, ...(run && { run }) },
