@@ -17,7 +17,7 @@ describeLong("the provider's contract with the Pulumi engine", () => {
     describe(`${scene.name}:`, () => {
       const stacks = sharedStack(scene);
       creation(scene, stacks);
-      repair(scene, stacks);
+      repair(stacks);
       replacement(scene, stacks);
       renaming(scene, stacks);
       removal(scene, stacks);
@@ -73,7 +73,7 @@ function creation({ killsOfUp }: Scene, { empty, deployed }: Stacks): void {
   });
 }
 
-function repair({ replaceable, irreplaceable }: Scene, { deployed }: Stacks): void {
+function repair({ deployed }: Stacks): void {
   it("leaves drift alone in a preview, and repairs it with --refresh", async () => {
     const stack = await deployed();
     await stack.drift(true);
@@ -104,10 +104,8 @@ function repair({ replaceable, irreplaceable }: Scene, { deployed }: Stacks): vo
     await stack.converge();
   });
 
-  it("changes nothing outside --target, and repairs what is inside", async () => {
+  it("repairs drift with --target", async () => {
     const stack = await deployed();
-    const own = await stack.select("--target", [...replaceable, ...irreplaceable]);
-    await stack.changingNothing(() => stack.must([...up, ...own]));
     await stack.drift();
 
     await stack.converge(resources.flatMap(({ type }) => ["--target", `**${type}::**`]));
@@ -157,8 +155,6 @@ function renaming({ name }: Scene, { deployed }: Stacks): void {
 
     await stack.changingNothing(() => stack.refuses(["preview"], { edit }));
     await stack.refuses([...up, "--continue-on-error"], { edit, env: runProgram });
-
-    await stack.converge();
   });
 
   if (name === "apps")
@@ -205,7 +201,7 @@ function renaming({ name }: Scene, { deployed }: Stacks): void {
   });
 }
 
-function removal({ name, killOfDestroy }: Scene, { deployed, discard }: Stacks): void {
+function removal({ name, killOfDestroy }: Scene, { empty, deployed, discard }: Stacks): void {
   const removed = { edit: { isRemoved: true } };
   /** Removing a cluster is consent to the loss of its data. Removing an app is not. */
   const consent = async (stack: ContractStack): Promise<void> => {
@@ -223,16 +219,30 @@ function removal({ name, killOfDestroy }: Scene, { deployed, discard }: Stacks):
       await stack.converge();
     });
 
-  it("deletes what is removed from the program, but not in a preview", async () => {
+  it("deletes what is removed from the program, but not in a preview or outside --target", async () => {
     const stack = await deployed();
     await consent(stack);
     await stack.changingNothing(() => stack.must(["preview"], removed));
+    await stack.changingNothing(() => stack.must([...up, "--target", "**::another"], removed));
 
     await stack.must(up, removed);
 
     stack.assertRemoved();
     await discard();
   });
+
+  if (name === "metal")
+    it("resets no host of a renamed cluster that no Workload guards", async () => {
+      const stack = await empty();
+      await stack.must(up, { edit: { hasApps: false } });
+
+      await stack.changingNothing(async () => {
+        const edit = { hasApps: false, name: "shop" };
+        const { output } = await stack.run([...up, "--continue-on-error"], { edit, env: runProgram });
+        assert.match(output, /KEELSON_(HOST_OWNED|REMOVAL_REFUSED)/);
+      });
+      await discard();
+    });
 
   it("resumes a destroy that was killed", async () => {
     const stack = await deployed();

@@ -207,6 +207,8 @@ export class MemoryCluster {
     const before = this.objects.get(path);
     const { uid = randomUUID(), resourceVersion } = before?.metadata ?? {};
     const metadata = { ...wanted.metadata, uid, ...(resourceVersion !== undefined && { resourceVersion }) };
+    // A real API server drops it too, on which the "objects" engine relies after an interrupted run.
+    Reflect.deleteProperty(metadata, "selfLink");
     const same = { ...wanted, ...(wanted.kind === "CustomResourceDefinition" && served), metadata };
     if (before !== undefined && sorted(before) === sorted(same)) return before;
     if (isDry) return same;

@@ -23,6 +23,8 @@ export interface ProgramSettings {
   readonly hosts?: Readonly<Record<string, BareMetalHost>>;
   /** Leads to the existing cluster. */
   readonly kubeconfig?: string;
+  /** @default true */
+  readonly hasApps?: boolean;
   readonly image?: string;
   /** Consents to the loss of the apps' volumes. */
   readonly deletesData?: boolean;
@@ -80,6 +82,7 @@ function existingCluster(): Cluster {
 
 /** Adds an app with a volume and a password for each engine. */
 function withApps(cluster: Cluster, prefix: string): Cluster {
+  if (settings.hasApps === false) return cluster;
   for (const engine of ["set", "objects"] as const)
     new Workload(
       `${prefix}-${engine}`,
