@@ -1,7 +1,8 @@
 import type { OpenCall } from "./call.ts";
+import { priorOf } from "./prior.ts";
 import type { AnyResource } from "./resource.ts";
 import { sharedOutput } from "./stack-view.ts";
-import { mergeOutputs, priorOf, type ResourceState } from "./state.ts";
+import { mergeOutputs, type ResourceState } from "./state.ts";
 import { reveal, type Value, type ValueRecord } from "./values.ts";
 
 /** A resource's outputs after a read. */

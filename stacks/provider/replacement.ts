@@ -1,7 +1,8 @@
 // Pulumi can replace any resource without asking Diff: --replace, a taint, replaceOnChanges, deletedWith. It then creates
 // a copy that stands for the same hosts or objects, and deletes the old copy, in either order and perhaps in a later
 // run. Whatever the flags, it calls Check for the declared resource before both steps, and without old inputs if it is
-// going to create it. An error in Check ends the run, even with --continue-on-error.
+// going to create it. An error in Check ends the run, even with --continue-on-error. The exception is a resource that
+// a program ties, with deletedWith or replaceWith, to another one that is deleted first: it goes before its own Check.
 import { KeelsonError } from "../../errors.ts";
 import type { DeclaredSubjects } from "./declared-subjects.ts";
 import { type Copy, replacementPolicies, subjectWithId } from "./replacement-policies.ts";
@@ -57,7 +58,7 @@ export class Replacements {
 
 /** How to withdraw a forced replacement. */
 const undoReplacement =
-  "Run `pulumi up` without the flag or resource option that replaces it, and undo a taint with `pulumi state untaint`";
+  "Run `pulumi up` without the flag or resource option that replaces it, and undo a taint with `pulumi state untaint`. If `pulumi stack export` shows pendingReplacement on resources that still exist, remove those fields and import the state again";
 
 function subjectOf(copy: Copy): string | undefined {
   return replacementPolicies[copy.resource.type]?.subject?.(copy);

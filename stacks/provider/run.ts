@@ -11,7 +11,8 @@ const orphanCheckMs = 2000;
 export async function runProvider(resources: readonly AnyResource[]): Promise<void> {
   const parent = process.ppid;
   const engine = new EngineConnection();
-  const address = process.argv.slice(2).find((argument) => !argument.startsWith("-"));
+  // The address comes last, after options that may have values.
+  const address = process.argv.slice(2).findLast((argument) => !argument.startsWith("-"));
   if (address !== undefined) engine.attach(address);
   const subjects = new SharedSubjects(address ?? String(parent));
   process.on("exit", () => {

@@ -1,9 +1,7 @@
-import type { AnyResource, Prior } from "./resource.ts";
+import type { AnyResource } from "./resource.ts";
 import { sharedKey } from "./stack-facts.ts";
-import { migrate } from "./state-migrations.ts";
 import {
   isValueRecord,
-  reveal,
   Secret,
   secretTexts,
   toValue,
@@ -83,26 +81,8 @@ export function markedValues({ inputs, outputs }: ResourceState): readonly Value
   return secretTexts(tried).length > 0 ? [inputs, others, tried] : [inputs, outputs];
 }
 
-/**
- * Uses the latest inputs that were attempted: those of a failed update, which Pulumi does not store, or else the stored
- * ones.
- */
-export function priorOf(
-  resource: AnyResource,
-  stored: ResourceState,
-): Prior<unknown, Record<string, unknown>> {
-  const outputs: ValueRecord = isValueRecord(stored.outputs) ? stored.outputs : {};
-  const tried = triedInputs(outputs);
-  return {
-    id: stored.id,
-    inputs: reveal(tried === undefined ? stored.inputs : migrate(resource, "inputs", tried)),
-    lastCompleted: reveal(stored.inputs),
-    outputs: reveal(outputs) as Record<string, unknown>,
-  };
-}
-
 /** The inputs of a failed update, if these outputs have them. */
-function triedInputs(outputs: ValueRecord): Value | undefined {
+export function triedInputs(outputs: ValueRecord): Value | undefined {
   const unfinished = unwrapSecret(outputs[unfinishedKey]);
   return isValueRecord(unfinished) ? unwrapSecret(unfinished["inputs"]) : undefined;
 }
