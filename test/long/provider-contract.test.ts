@@ -165,6 +165,13 @@ function renaming({ name }: Scene, { deployed }: Stacks): void {
       await stack.converge([], { edit: { formerName: edit.name }, env: runProgram });
     });
 
+  if (name === "managed")
+    it("does not mistake a second cluster for a new name", async () => {
+      const stack = await deployed();
+
+      await stack.changingNothing(() => stack.must(["preview"], { edit: { secondName: edit.name } }));
+    });
+
   it("still manages everything after `stack rename`", async () => {
     const stack = await deployed();
 

@@ -78,7 +78,8 @@ export function mergeUpdated(live: KubeObject | undefined, next: KubeObject, man
   const changed = [...after.keys()].filter(
     (path) => JSON.stringify(before.get(path)) !== JSON.stringify(after.get(path)),
   );
-  const entries = (live?.metadata.managedFields ?? []).map(readEntry);
+  // Unlike an apply, an update may replace the field managers.
+  const entries = (next.metadata.managedFields ?? live?.metadata.managedFields ?? []).map(readEntry);
   const own = entries.find(({ entry }) => entry.manager === manager && entry.operation === "Update");
   const managedFields = [
     ...entries

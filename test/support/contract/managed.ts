@@ -20,6 +20,7 @@ export async function startEks(world: World): Promise<Record<string, string>> {
   await create(cluster, "Service", service, "/namespaces/default");
   await addVolume(cluster);
   const server = await startApiServer(async (request) => {
+    if (request.path === "/readyz") return { body: "ok" };
     await registerNodes(cluster, eks);
     if (!(await isAuthenticated(cluster, eks, request))) return refusal(401, "Unauthorized");
     return request.method === "GET" ? cluster.answer(request) : write(world, cluster, request);

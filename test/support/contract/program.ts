@@ -20,6 +20,8 @@ export interface ProgramSettings {
   readonly name?: string;
   /** Gives the Workloads an alias. */
   readonly formerName?: string;
+  /** Adds another managed cluster. */
+  readonly secondName?: string;
   readonly hosts?: Readonly<Record<string, BareMetalHost>>;
   /** Leads to the existing cluster. */
   readonly kubeconfig?: string;
@@ -69,6 +71,8 @@ const scenes = {
     const { EksCluster } = await import("keelson/clouds/eks");
     const pool = { size: "m7i.large" };
     const zones = ["eu-central-1a", "eu-central-1b"];
+    if (settings.secondName !== undefined)
+      new EksCluster(settings.secondName, { kubernetes: "1.35", zones, pools: { general: pool } });
     return new EksCluster(name, { kubernetes: "1.35", zones, pools: { general: pool, batch: pool } });
   },
 };

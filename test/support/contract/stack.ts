@@ -15,6 +15,8 @@ export interface CommandOptions extends Pick<EngineOptions, "env" | "kill"> {
   readonly edit?: Partial<ProgramSettings>;
 }
 
+const refusal = /KEELSON_(REMOVAL_REFUSED|HOST_OWNED|OBJECT_FOREIGN)/;
+
 /** Without its own preview, an update relies on the guards alone. */
 export const up = ["up", "--yes", "--skip-preview"];
 
@@ -72,13 +74,13 @@ export class ContractStack {
     this.assertWorks();
   }
 
-  /** Runs a command that must fail with an error of keelson, keep all data and leave everything working. */
+  /** Runs a command that a guard must refuse. It must keep all data and leave everything working. */
   async refuses(args: readonly string[], options?: CommandOptions): Promise<void> {
     const cloud = this.world.listCloud();
     const { code, output } = await this.keepingData(() => this.run(args, options));
     this.#assertNone("Deleted", without(cloud, this.world.listCloud()));
     this.assertWorks();
-    assert.ok(code !== 0 && /KEELSON_[A-Z_]+/.test(output), `Not refused: ${this.#lastCommand}`);
+    assert.ok(code !== 0 && refusal.test(output), `Not refused: ${this.#lastCommand}`);
   }
 
   /** Kills a command at a change of the world, or between the program's last registration and the first deletion. */
