@@ -1,7 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import { dropManagers } from "../../delivery/field-managers.ts";
 import { helmReleaseOf } from "../../delivery/hooks.ts";
-import { isKept } from "../../delivery/retention.ts";
 import type { KubeObject } from "../../kube/object.ts";
 import { formerManagers } from "../../kube/pulumi-managers.ts";
 import type { Cluster } from "../cluster/cluster.ts";
@@ -13,19 +12,16 @@ import { promiseOf } from "../pulumi-internals/promise-of.ts";
 import { fieldManagerOutput } from "../pulumi-internals/kubernetes-state.ts";
 
 /**
- * Removes the field manager of Helm, or of an earlier resource that retained the object, once Pulumi has applied it.
- * Otherwise both own its fields, and Pulumi can neither change nor remove them.
+ * Removes the field manager of Helm, of an earlier resource that retained the object, or of a killed run that created it,
+ * once Pulumi has applied it. Otherwise both own its fields, and Pulumi can neither change nor remove them.
  */
 export function takeOverFields(cluster: Cluster, object: OrderedObject, resource: KubernetesObject): void {
   const isFromChart = helmReleaseOf(object) !== "";
-  if (pulumi.runtime.isDryRun() || !(isFromChart || isKept(object))) return;
+  if (pulumi.runtime.isDryRun()) return;
   const takeOver = async ([metadata, own]: readonly [unknown, string | undefined]): Promise<void> => {
     const { managedFields = [] } = (metadata ?? {}) as Partial<KubeObject["metadata"]>;
     const hasHelm = isFromChart && managedFields.some(({ manager }) => manager === "helm");
-    const former = [
-      ...(hasHelm ? ["helm"] : []),
-      ...(isKept(object) ? formerManagers(managedFields, own ?? "") : []),
-    ];
+    const former = [...(hasHelm ? ["helm"] : []), ...formerManagers(managedFields, own ?? "")];
     if (former.length === 0) return;
     // The state lists those managers until the object is next updated or refreshed, so this may be a repetition.
     await forEachLive(cluster, [object], (session, live) => dropManagers(session, live, former)).catch(

@@ -1,4 +1,6 @@
+import { isDeepStrictEqual } from "node:util";
 import type { KubeObject } from "../../../kube/object.ts";
+import { isRecord } from "../../../validation/is-record.ts";
 import { brokenImage } from "../served-cluster.ts";
 
 /** The two stacks. Each has an existing cluster of the same name. */
@@ -91,6 +93,12 @@ export function objectsOf(namespace: AppId, app: App): ReadonlyMap<string, KubeO
 /** The app whose namespace an API path is in. */
 export function appAt(path: string): AppId | undefined {
   return appIds.find((id) => `${path}/`.includes(`/namespaces/${id}/`));
+}
+
+/** Whether a value has every field of `wanted`. */
+export function contains(actual: unknown, wanted: unknown): boolean {
+  if (!isRecord(wanted) || !isRecord(actual)) return isDeepStrictEqual(actual, wanted);
+  return Object.entries(wanted).every(([key, value]) => contains(actual[key], value));
 }
 
 function deployment({ version, isBroken }: App): KubeObject {

@@ -1,7 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { nameOf } from "../../../kube/object.ts";
-import { isRecord } from "../../../validation/is-record.ts";
-import { type AppId, declaredApps, objectsOf } from "./declarations.ts";
+import { type AppId, contains, declaredApps, objectsOf } from "./declarations.ts";
 import {
   consentFor,
   covers,
@@ -46,7 +45,7 @@ function* objectsSurvive(outcome: Outcome): Iterable<string> {
 
 function* deletionIsAllowed(outcome: Outcome, live: LiveObject): Iterable<string> {
   // The user has asked Pulumi to recreate these. Data still needs consent.
-  const isReplaced = outcome.command.replace === live.object.kind || outcome.command.replace === "Namespace";
+  const isReplaced = outcome.command.replace === live.object.kind;
   if (isClaim(live) && consentFor(outcome, live) === "no")
     yield `${describe(live)} was deleted without consent`;
   else if (isWanted(outcome, live) && !isInventory(live) && !isReplaced)
@@ -167,11 +166,6 @@ function* succeedsIfItCan(outcome: Outcome): Iterable<string> {
   const wasKilled = code === null && command.killAt !== undefined;
   if (code !== 0 && !wasKilled && obstaclesTo(outcome).length === 0)
     yield `${command.run} failed although nothing stands in its way`;
-}
-
-function contains(actual: unknown, wanted: unknown): boolean {
-  if (!isRecord(wanted) || !isRecord(actual)) return isDeepStrictEqual(actual, wanted);
-  return Object.entries(wanted).every(([key, value]) => contains(actual[key], value));
 }
 
 function describe({ cluster, object }: LiveObject): string {

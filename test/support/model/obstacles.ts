@@ -1,4 +1,4 @@
-import { appAt, type AppId, declaredApps } from "./declarations.ts";
+import { appAt, type AppId, contains, declaredApps, engines, objectsOf } from "./declarations.ts";
 import { type Attempt, consentFor, isClaim, isWanted } from "./model.ts";
 import type { LiveObject } from "./world.ts";
 
@@ -25,12 +25,14 @@ const obstacles: Readonly<Record<string, (attempt: Attempt) => boolean>> = {
     declaredApps(program).some((app) => program.apps[app].isBroken),
   "data would be deleted without consent": (attempt) =>
     attempt.command.run !== "refresh" && blockingClaims(attempt).length > 0,
+  "an object that Pulumi has not recorded must change": hasFieldConflict,
   "the cluster on hosts is renamed": ({ stack }) => stack.program.metal === "renamed",
   "the replacement would lose etcd or keys": ({ command: { replace = "" } }) =>
     ["ClusterHosts", "ClusterIdentity", "ControlPlane"].includes(replace),
   "the replacement would lose data": ({ command: { replace = "" }, before, stack }) =>
-    ["Namespace", "PersistentVolumeClaim"].includes(replace) &&
-    before.objects.some((live) => live.cluster === stack.id && isClaim(live)),
+    replace === "Namespace" ||
+    (replace === "PersistentVolumeClaim" &&
+      before.objects.some((live) => live.cluster === stack.id && isClaim(live))),
   // Pulumi rejects a target that needs an untargeted resource which does not exist yet, such as its provider.
   "the target is not in the state": ({ command: { target }, stack }) =>
     target !== undefined && !stack.recorded.has(target),
@@ -59,6 +61,19 @@ export function blockingClaims(attempt: Attempt): readonly LiveObject[] {
     // A set that is removed leaves its data behind. Pulumi cannot skip an object.
     if (isRemoved(attempt, app)) return stack.recorded.get(app) === "objects";
     return isOwn && object.metadata.name !== "archive";
+  });
+}
+
+/** Pulumi's Kubernetes provider draws a new field manager for each creation, which conflicts with that of a killed one. */
+export function hasFieldConflict({ stack, before }: Attempt): boolean {
+  return before.objects.some(({ app, uid, path, object }) => {
+    const wanted = app && objectsOf(app, stack.program.apps[app]).get(path);
+    return (
+      wanted !== undefined &&
+      engines[app!] !== "set" &&
+      stack.unrecorded.has(uid) &&
+      !contains(object, wanted)
+    );
   });
 }
 

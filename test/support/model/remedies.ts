@@ -1,5 +1,5 @@
 import { type Attempt, isClaim, type Model, type StackModel } from "./model.ts";
-import { blockingClaims } from "./obstacles.ts";
+import { blockingClaims, hasFieldConflict } from "./obstacles.ts";
 import type { Action, Remedy } from "./steps.ts";
 import type { LiveObject, Snapshot } from "./world.ts";
 
@@ -19,7 +19,7 @@ export function* stepsOf(
   } else {
     yield* refreshState(attempt("up"));
     yield* blockingClaims(attempt("up")).map(giveUp);
-    if (!stack.isSettled) yield { run: "up" };
+    if (!stack.isSettled) yield { run: "up", ...(hasFieldConflict(attempt("up")) && { patchForce: true }) };
     yield { run: "preview", newHome: true };
   }
 }

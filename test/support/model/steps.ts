@@ -9,6 +9,8 @@ export interface Command {
   readonly clearPendingCreates?: boolean;
   /** Sets PULUMI_K8S_DELETE_UNREACHABLE. */
   readonly deleteUnreachable?: boolean;
+  /** Sets PULUMI_K8S_ENABLE_PATCH_FORCE. */
+  readonly patchForce?: boolean;
   /** Replaces every resource of this type, such as "ClusterHosts". */
   readonly replace?: string;
   readonly target?: AppId;
@@ -34,7 +36,7 @@ export type Event =
   | { readonly event: "revoke token" | "host drift" | "project setting" };
 
 /** What the event "change field" writes to a ConfigMap. */
-export const changedField = { data: { version: "by hand" } };
+export const changedField = { metadata: {}, data: { version: "by hand" } };
 
 /** A step, without the stack that it applies to. */
 export type Action = Command | Edit | Event;

@@ -117,6 +117,7 @@ export class World {
     if (command.newHome === true) await this.#discardHome();
     const env = {
       TEST_PROGRAM: file,
+      ...(command.patchForce === true && { PULUMI_K8S_ENABLE_PATCH_FORCE: "true" }),
       ...(command.runProgram === "variable" && { PULUMI_RUN_PROGRAM: "true" }),
       ...(command.deleteUnreachable === true && { PULUMI_K8S_DELETE_UNREACHABLE: "true" }),
     };
