@@ -7,7 +7,8 @@ import { type GroupKind, groupKindText, parseGroupKind } from "./object-id.ts";
 import { ownerAnnotations, type StackOwner } from "./stack-owner.ts";
 
 const prefix = "applyset.kubernetes.io";
-const idLabel = `${prefix}/id`;
+/** The label of an inventory, with the ID of its set. */
+export const idLabel = `${prefix}/id`;
 const toolingAnnotation = `${prefix}/tooling`;
 const kindsAnnotation = `${prefix}/contains-group-kinds`;
 const namespacesAnnotation = `${prefix}/additional-namespaces`;

@@ -87,7 +87,7 @@ async function checkLocation(
   );
   const access = alike.length === 0 ? undefined : await declaredAccess(app);
   if (access !== undefined) await checkCredentials(run, alike, access, app.parent);
-  await checkOwner(app, before);
+  await checkOwner(app, before, beside);
   const inventory = keptInventory(app, before);
   const holder = alike.find(
     (each) =>

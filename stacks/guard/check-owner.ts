@@ -1,13 +1,13 @@
 import { createHash } from "node:crypto";
 import * as pulumi from "@pulumi/pulumi";
-import type { Inventory } from "../../delivery/apply-set.ts";
+import { type Inventory, partOfLabel, setId } from "../../delivery/apply-set.ts";
 import { findAllLive } from "../../delivery/live-state.ts";
 import type { Session } from "../../delivery/session.ts";
 import { assertOwner, otherOwner } from "../../delivery/stack-owner.ts";
 import { isUnreachable } from "../../delivery/unreachable.ts";
 import { KeelsonError } from "../../errors.ts";
 import type { KubeObject } from "../../kube/object.ts";
-import { findOwnerRecord } from "../provider/resources/owner-record.ts";
+import { findOwnerRecord, listInventories, listsObject } from "../provider/resources/owner-record.ts";
 import { isMocked } from "../pulumi-internals/current-run.ts";
 import { currentStackId } from "../sdk/current-stack.ts";
 import { usesRecommendedDefaults } from "../sdk/project-settings.ts";
@@ -29,29 +29,59 @@ export function inventoryFor(workload: string, namespace: string): Inventory {
  *
  * @throws KeelsonError KEELSON_APP_OWNED, KEELSON_WRONG_CLUSTER, KEELSON_API_UNAVAILABLE
  */
-export async function checkOwner(app: DeclaredApp, before: StoredApp | undefined): Promise<void> {
+export async function checkOwner(
+  app: DeclaredApp,
+  before: StoredApp | undefined,
+  beside: readonly StoredApp[],
+): Promise<void> {
   const access = app.set !== undefined || isMocked() ? undefined : await declaredAccess(app);
   if (access === undefined) return;
   try {
-    await withClusterSession(access, (session) => compare(session, app, before));
+    await withClusterSession(access, (session) => compare(session, app, before, beside));
   } catch (error) {
     if (!KeelsonError.is(error) || !isTolerated(error, app)) throw error;
     await pulumi.log.warn(`${app.label}: the app could not be checked: ${error.message}`, app.parent);
   }
 }
 
-async function compare(session: Session, app: DeclaredApp, before: StoredApp | undefined): Promise<void> {
+async function compare(
+  session: Session,
+  app: DeclaredApp,
+  before: StoredApp | undefined,
+  beside: readonly StoredApp[],
+): Promise<void> {
   const found = await findOwnerRecord(session, inventoryFor(app.workload, app.namespace));
   // A cluster that this stack creates is identified by its keys, even after its data was lost.
   if (before?.location.clusterUid && before.ownCluster === undefined)
     await assertClusterOfObjects(session, before, found);
   const owner = { stack: currentStackId(), id: before?.location.ownerId ?? "" };
-  if (otherOwner(found.parent, owner) === undefined) return;
-  // Workloads of two stacks may share a name and a namespace, as long as neither takes the other's objects.
-  const known = new Set(before?.objects.map(({ key }) => app.wanted.get(key)));
+  if (owner.id !== "") assertOwner(app.cluster.name, found.parent, owner);
+  await assertNothingTaken(session, app, before === undefined ? beside : [before, ...beside], found.parent);
+}
+
+/** Workloads of two stacks may share a name and a namespace, as long as neither takes the other's objects. */
+async function assertNothingTaken(
+  session: Session,
+  app: DeclaredApp,
+  stored: readonly StoredApp[],
+  namesake: KubeObject | undefined,
+): Promise<void> {
+  const known = new Set(stored.flatMap(({ objects }) => objects.map(({ key }) => app.wanted.get(key))));
   const added = app.objects.filter((object) => !known.has(object)) as KubeObject[];
-  if (owner.id !== "" || (await findAllLive(session, added)).length > 0)
-    assertOwner(app.cluster.name, found.parent, owner);
+  if (added.length === 0) return;
+  const owner = { stack: currentStackId(), id: "" };
+  const ids = ["", ...stored.map(({ location }) => location.ownerId ?? "")];
+  const listed = await listInventories(session, app.namespace);
+  for (const parent of namesake === undefined ? listed : [namesake, ...listed]) {
+    if (ids.some((id) => otherOwner(parent, { ...owner, id }) === undefined)) continue;
+    const isMember = ({ metadata }: KubeObject): boolean =>
+      metadata.labels?.[partOfLabel] === setId({ name: parent.metadata.name, namespace: app.namespace });
+    if (
+      added.some((object) => listsObject(parent, object)) ||
+      (await findAllLive(session, added)).some(isMember)
+    )
+      assertOwner(app.cluster.name, parent, owner);
+  }
 }
 
 /** Pulumi's Kubernetes provider fails by itself if it has to change anything on an unreachable cluster. */

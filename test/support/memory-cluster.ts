@@ -150,7 +150,11 @@ export class MemoryCluster {
     const [key = "", value] = selector.split("=");
     return [...this.objects]
       .filter(([each]) => collectionsOf(each).includes(path))
-      .filter(([, { metadata }]) => selector === "" || metadata.labels?.[key] === value)
+      .filter(
+        ([, { metadata }]) =>
+          selector === "" ||
+          (value === undefined ? key in { ...metadata.labels } : metadata.labels?.[key] === value),
+      )
       .map(([, object]) => object);
   }
 

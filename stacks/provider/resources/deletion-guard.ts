@@ -107,7 +107,9 @@ async function record(
   const known = pickDefined(inputs, echoed);
   if (call.operation.preview || access === undefined || inventory === undefined) return known;
   try {
-    const written = await onCluster(call, access, (session) => recordOwner(call, session, inventory, before));
+    const written = await onCluster(call, access, (session) =>
+      recordOwner(call, session, { ...inputs, inventory }, before),
+    );
     return { ...known, pending: [], ...written };
   } catch (error) {
     if (!isUnreachable(error)) throw error;
@@ -120,7 +122,7 @@ async function record(
 async function recordOwner(
   call: Call,
   session: Session,
-  inventory: Inventory,
+  { inventory, objects = [] }: GuardedObjects & { readonly inventory: Inventory },
   before: Partial<Outputs>,
 ): Promise<Partial<Outputs>> {
   const { parent, clusterUid } = await findOwnerRecord(session, inventory);
@@ -128,7 +130,7 @@ async function recordOwner(
   const other = otherOwner(parent, owner);
   const obstacle =
     other === undefined
-      ? await writeOwnerRecord(session, { inventory, owner }, parent)
+      ? await writeOwnerRecord(session, { inventory, owner, objects }, parent)
       : `stack "${other}" has a Workload with the same name in this namespace`;
   if (obstacle !== undefined)
     call.warn(

@@ -1,13 +1,54 @@
-/** An app of the "objects" engine has an inventory without members, which only records the stack that owns it. */
-import { defaultManager, type Inventory, readParent } from "../../../delivery/apply-set.ts";
+/** An app of the "objects" engine has an inventory without members, which records its objects and the stack that owns them. */
+import { createHash } from "node:crypto";
+import {
+  defaultManager,
+  idLabel,
+  type Inventory,
+  parentPath,
+  readParent,
+} from "../../../delivery/apply-set.ts";
 import { readClusterUid } from "../../../delivery/live-state.ts";
+import { idText, groupOf } from "../../../delivery/object-id.ts";
 import { removeParent, writeParent } from "../../../delivery/parent.ts";
-import type { Session } from "../../../delivery/session.ts";
+import { type Session, signalOf } from "../../../delivery/session.ts";
 import { recordedOwner, type StackOwner } from "../../../delivery/stack-owner.ts";
 import { KeelsonError } from "../../../errors.ts";
 import { hasStatus } from "../../../kube/errors.ts";
 import type { KubeObject } from "../../../kube/object.ts";
 import { findApp, type FoundApp } from "../../state/app-location.ts";
+
+const objectsAnnotation = "keelson.dev/objects";
+
+/** An object as a program declares it. */
+type Reference = Pick<KubeObject, "apiVersion" | "kind"> & Pick<KubeObject["metadata"], "name" | "namespace">;
+
+interface OwnerRecord {
+  readonly inventory: Inventory;
+  readonly owner: StackOwner;
+  readonly objects: readonly Reference[];
+}
+
+/** The inventories of both engines in a namespace. Empty without the permission to list Secrets. */
+export async function listInventories(session: Session, namespace: string): Promise<readonly KubeObject[]> {
+  try {
+    const { items } = await session.client.request<{ readonly items: readonly KubeObject[] }>({
+      path: `/api/v1/namespaces/${namespace}/secrets`,
+      query: { labelSelector: idLabel },
+      ...signalOf(session),
+    });
+    return items;
+  } catch (error) {
+    if (hasStatus(error, 403) || hasStatus(error, 404)) return [];
+    throw error;
+  }
+}
+
+/** Whether an inventory lists a declared object. */
+export function listsObject(parent: KubeObject, { apiVersion, kind, metadata }: KubeObject): boolean {
+  return (parent.metadata.annotations?.[objectsAnnotation] ?? "").includes(
+    digestOf({ apiVersion, kind, ...metadata }),
+  );
+}
 
 /** Like `findApp`. This engine does not require the permission to read Secrets, and older guards name no inventory. */
 export async function findOwnerRecord(session: Session, inventory: Inventory | undefined): Promise<FoundApp> {
@@ -22,12 +63,23 @@ export async function findOwnerRecord(session: Session, inventory: Inventory | u
 /** Records the owner. Returns the reason if the cluster does not allow that, or the namespace does not exist. */
 export async function writeOwnerRecord(
   session: Session,
-  { inventory, owner }: { readonly inventory: Inventory; readonly owner: StackOwner },
+  { inventory, owner, objects }: OwnerRecord,
   before: KubeObject | undefined,
 ): Promise<string | undefined> {
   try {
     const writer = { inventory, manager: defaultManager(inventory), stack: owner };
     await writeParent(session, writer, { record: readParent(inventory, before), before });
+    const digests = objects.map(digestOf).sort().join();
+    if (before?.metadata.annotations?.[objectsAnnotation] !== digests)
+      await session.client.request({
+        method: "PATCH",
+        path: parentPath(inventory),
+        query: { fieldManager: writer.manager },
+        contentType: "application/merge-patch+json",
+        body: { metadata: { annotations: { [objectsAnnotation]: digests } } },
+        isRepeatable: true,
+        ...signalOf(session),
+      });
     return undefined;
   } catch (error) {
     const refusals = [
@@ -49,4 +101,12 @@ export async function deleteOwnerRecord(
 ): Promise<void> {
   const { parent } = await findOwnerRecord(session, inventory);
   if (parent && recordedOwner(parent)?.id === ownerId) await removeParent(session, inventory, parent);
+}
+
+/** Names would exceed the size limit of annotations in a large app. */
+function digestOf(object: Reference): string {
+  return createHash("sha256")
+    .update(idText({ ...object, group: groupOf(object.apiVersion) }))
+    .digest("base64url")
+    .slice(0, 8);
 }
