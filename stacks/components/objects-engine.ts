@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { isKept } from "../../delivery/retention.ts";
 import { checkApp } from "../guard/check-app.ts";
-import { aliasOf, registerGuard } from "../guard/deletion-guard.ts";
+import { aliasOf, holdPins, registerGuard } from "../guard/deletion-guard.ts";
 import { backendsOf, isAwaitedClaim } from "../objects/backends.ts";
 import { markKept } from "../objects/keep.ts";
 import { KubernetesObject, type ObjectInputs } from "../objects/kubernetes-object.ts";
@@ -10,6 +10,7 @@ import type { GuardedObject } from "../provider/resources/guarded-objects.ts";
 import { inventoryFor } from "../guard/check-owner.ts";
 import { type Cluster, crdDependencies } from "../cluster/cluster.ts";
 import { outlivesCluster } from "../cluster/traits.ts";
+import { promiseOf } from "../pulumi-internals/promise-of.ts";
 import { ChartHooks, type HookResource } from "./helm/chart-hooks.ts";
 import { isChartHook } from "./helm/hook-order.ts";
 import type { RenderedSet, SetRegistration } from "./set-engine.ts";
@@ -81,6 +82,12 @@ export function registerObjects(
     all.push(hook?.then((due) => due && register(due)) ?? Promise.resolve(made[index]));
   }
   void hooks?.cleanUp(existing(all));
+  const formerGuard = formerly.then(async ({ guard }) => {
+    // Pulumi itself reports a resource that fails.
+    await Promise.allSettled(made.flatMap((resource) => (resource ? [promiseOf(resource.urn)] : [])));
+    await holdPins(guard, [], parent);
+    return guard;
+  });
   registerGuard(
     {
       workload,
@@ -90,7 +97,7 @@ export function registerObjects(
       objects: objects.map(guarded),
       ...pinsOf(objects, made),
     },
-    { parent, dependsOn: existing(all), ...aliasOf(formerly.then(({ guard }) => guard)) },
+    { parent, dependsOn: existing(all), ...aliasOf(formerGuard) },
   );
   return { made, all };
 }

@@ -16,7 +16,7 @@ import { findOnSameCluster } from "./same-cluster.ts";
 import { scopeBelow } from "../pulumi-internals/urn.ts";
 import type { StoredApp, StoredObject } from "./stored-apps.ts";
 import { pins } from "../provider/pinned-objects.ts";
-import { releasePins } from "./deletion-guard.ts";
+import { holdPins } from "./deletion-guard.ts";
 
 /** The URNs of an app's resources in the state. They become aliases, so that a rename deletes nothing. */
 export interface PreviousUrns {
@@ -195,8 +195,8 @@ async function checkChange(
   const inventory = keptInventory(app, before);
   if (inventory !== undefined) return checkLeavingSet(run, app, inventory);
   const deleted = await deletedBy(app, removal, taken);
-  if (app.allowRemoval || deleted.some(({ successor }) => successor !== undefined))
-    await releasePins(before, ["pinsData"], app.parent);
+  const mayReplaceData = app.allowRemoval || deleted.some(({ successor }) => successor !== undefined);
+  await holdPins(before.guard, mayReplaceData ? ["pinsNamespaces"] : pins, app.parent);
   return checkObjects(removal, deleted);
 }
 
@@ -244,7 +244,6 @@ async function checkReplacedCluster(
   before: StoredApp,
 ): Promise<readonly Problem[]> {
   run.continued.add(before);
-  await releasePins(before, pins, app.parent);
   if (before.ownCluster !== undefined) {
     const fix = `Cluster "${before.cluster}" would be replaced by an empty one. Undo the change that replaces it, or set allowRemoval: true on workload "${app.workload}"`;
     return app.allowRemoval ? [] : checkClusterData(before, fix);

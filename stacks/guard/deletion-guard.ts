@@ -2,7 +2,7 @@ import * as pulumi from "@pulumi/pulumi";
 import type { Cluster } from "../cluster/cluster.ts";
 import type { DeletionGuardInputs } from "../provider/resources/deletion-guard.ts";
 import { withProviderVersion } from "../sdk/resources.ts";
-import { guardType, type StoredApp } from "./stored-apps.ts";
+import { guardType } from "./stored-apps.ts";
 import { currentStackId } from "../sdk/current-stack.ts";
 import { accessInput } from "./access.ts";
 import type { Pin } from "../provider/pinned-objects.ts";
@@ -36,14 +36,14 @@ export function aliasOf(urn: Promise<string | undefined>): Pick<pulumi.ResourceO
   return { aliases: [urn.then((known) => known ?? {})] };
 }
 
-/** Lets Pulumi replace objects of a stored app in this run. The caller checks what that deletes. */
-export async function releasePins(
-  { guard }: StoredApp,
-  released: readonly Pin[],
+/** Sets which objects of a stored app Pulumi must not replace. `guard` is the URN of its guard in the state. */
+export async function holdPins(
+  guard: string | undefined,
+  held: readonly Pin[],
   parent: pulumi.Resource,
 ): Promise<void> {
   if (guard === undefined || isMocked()) return;
-  await pulumi.runtime.invoke("keelson:index:allowReplacement", { guard, released }, { parent, version });
+  await pulumi.runtime.invoke("keelson:index:holdPins", { guard, held }, { parent, version });
 }
 
 class DeletionGuard extends pulumi.CustomResource {

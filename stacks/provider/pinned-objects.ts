@@ -42,17 +42,23 @@ export function pinOf({
   return dataKinds.has(kind) || (group.includes(".") && !group.endsWith(".k8s.io")) ? "pinsData" : undefined;
 }
 
-/** Takes the arguments of `keelson:index:allowReplacement`, with which a program releases pins for one run. */
-export function allowReplacement(allowed: DeclaredSubjects, args: Value): void {
-  const { guard, released } = reveal(args) as { guard: string; released: readonly Pin[] };
-  for (const pin of released) allowed.add(`${pin} ${guard}`);
+/**
+ * Takes the arguments of `keelson:index:holdPins`. A program holds pins only while it registers the app's objects, because
+ * the engine calls the same Diff later for everything that `--target` names.
+ */
+export function holdPins(subjects: DeclaredSubjects, args: Value): void {
+  const { guard, held } = reveal(args) as { guard: string; held: readonly Pin[] };
+  for (const pin of pins) {
+    if (held.includes(pin)) subjects.add(`${pin} ${guard}`);
+    else subjects.delete(`${pin} ${guard}`);
+  }
 }
 
 /** @throws KeelsonError KEELSON_REMOVAL_REFUSED if the engine is about to replace a pinned object */
-export function assertPinsHold(allowed: DeclaredSubjects, urn: string, news: Value): void {
+export function assertPinsHold(subjects: DeclaredSubjects, urn: string, news: Value): void {
   // The replacement of a whole cluster has its own guards.
   if (!isValueRecord(news) || hasUnknown(news["clusterId"])) return;
-  const broken = pins.find((pin) => hasUnknown(news[pin]) && !allowed.has(`${pin} ${urn}`));
+  const broken = pins.find((pin) => hasUnknown(news[pin]) && subjects.has(`${pin} ${urn}`));
   if (broken === undefined) return;
   const [what, instead] = refusals[broken];
   throw new KeelsonError("KEELSON_REMOVAL_REFUSED", `Cannot replace ${what}`, {

@@ -21,7 +21,7 @@ import { mergeOutputs, type ResourceState, markedValues } from "./state.ts";
 import { hasUnknown, isValueRecord, unwrapSecret, reveal, type Value } from "./values.ts";
 import type { ProviderBackend } from "./backend.ts";
 import { withClusterTimeouts } from "./cluster-timeouts.ts";
-import { allowReplacement, assertPinsHold } from "./pinned-objects.ts";
+import { assertPinsHold, holdPins } from "./pinned-objects.ts";
 
 export interface Outcome {
   readonly id: string;
@@ -84,7 +84,7 @@ export class Provider {
   /** Runs one of the provider's functions. */
   invoke(token: string, args: Value): void {
     if (token === "keelson:index:useCredentials") this.#currentAccess.use(args);
-    else if (token === "keelson:index:allowReplacement") allowReplacement(this.#subjects, args);
+    else if (token === "keelson:index:holdPins") holdPins(this.#subjects, args);
     else throw new KeelsonError("KEELSON_NOT_SUPPORTED", `keelson's provider has no function "${token}"`);
   }
 

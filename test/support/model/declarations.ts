@@ -71,6 +71,11 @@ export function declaredApps({ apps }: Program): readonly AppId[] {
   return appIds.filter((id) => apps[id].isDeclared);
 }
 
+/** The names that a Workload had before. */
+export function formerNames(id: AppId, { renames }: App): readonly string[] {
+  return Array.from({ length: renames }, (_, index) => `${id}${index}`);
+}
+
 /** The objects of an app by their API paths, with the Namespace that keelson adds. */
 export function objectsOf(namespace: AppId, app: App): ReadonlyMap<string, KubeObject> {
   if (!app.isDeclared) return new Map();

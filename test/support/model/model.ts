@@ -1,9 +1,11 @@
+import { parseUrn } from "../../../stacks/pulumi-internals/urn.ts";
 import type { StateResource } from "../engine/project.ts";
 import {
   type AppId,
   appIds,
   declaredApps,
   engines,
+  formerNames,
   initialProgram,
   objectsOf,
   type Program,
@@ -97,6 +99,8 @@ export class StackModel {
   program: Program;
   /** The apps that have resources in Pulumi's state, with their engines. */
   recorded: ReadonlyMap<AppId, "set" | "objects"> = new Map();
+  /** The names of the Workloads in the state. */
+  workloads: readonly string[] = [];
   /** The values that the state may have for `allowRemoval`. A failed update leaves either the old or the new one. */
   readonly consents = { shop: new Set<boolean>(), blog: new Set<boolean>(), wiki: new Set<boolean>() };
   /** The paths of objects that were deleted or changed without Pulumi's knowledge since the last refresh. */
@@ -114,12 +118,22 @@ export class StackModel {
     this.program = initialProgram(id);
   }
 
+  /** Whether the state has a Workload under a name that is now an alias. */
+  get hasPendingRename(): boolean {
+    return declaredApps(this.program).some((id) =>
+      formerNames(id, this.program.apps[id]).some((name) => this.workloads.includes(name)),
+    );
+  }
+
   noteEdit(edit: Edit): void {
     this.program = edited(this.program, edit);
     this.isSettled = false;
   }
 
   noteState(resources: readonly StateResource[]): void {
+    this.workloads = resources
+      .filter(({ type }) => type.endsWith(":Workload"))
+      .map(({ urn }) => parseUrn(urn).name);
     this.recorded = new Map(
       appIds.flatMap((app) => {
         const own = resources.filter(({ urn }) => urn.includes(`::edge/${app}`));

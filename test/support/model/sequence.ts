@@ -97,7 +97,7 @@ class Sequence {
 
   async #take(step: Step, isRemedy: boolean): Promise<void> {
     const stack = this.#model.stacks[step.stack];
-    if ("run" in step) return this.#run(stack, step, isRemedy);
+    if ("run" in step) return this.#run(stack, avoidEngineCrash(stack, step), isRemedy);
     if (!this.#isPossible(step)) return;
     this.taken.push(step);
     if ("edit" in step) {
@@ -138,4 +138,10 @@ class Sequence {
     stack.noteState(await this.#world.resources(stack.id));
     if (code === null) await this.#run(stack, { run: "cancel" }, true);
   }
+}
+
+/** Pulumi 3.259 panics with "had not been marked as seen" if it refreshes a component while the program renames it. */
+function avoidEngineCrash({ hasPendingRename }: StackModel, command: Command): Command {
+  const crashes = hasPendingRename && command.refresh === true && command.runProgram !== undefined;
+  return crashes ? { ...command, refresh: false } : command;
 }

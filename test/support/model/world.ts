@@ -14,6 +14,7 @@ import {
   type AppId,
   declaredApps,
   engines,
+  formerNames,
   objectsOf,
   type Program,
   type StackId,
@@ -190,7 +191,7 @@ export class World {
       const engine = engines[id];
       return {
         name: `${id}${app.renames}`,
-        formerNames: Array.from({ length: app.renames }, (_, index) => `${id}${index}`),
+        formerNames: formerNames(id, app),
         args: {
           namespace: { name: id, podSecurity: "baseline" as const },
           allowRemoval: app.allowRemoval,
