@@ -23,8 +23,12 @@ const obstacles: Readonly<Record<string, (attempt: Attempt) => boolean>> = {
     command.run === "up" &&
     model.isRecommended &&
     declaredApps(program).some((app) => program.apps[app].isBroken),
-  "data would be deleted without consent": (attempt) =>
-    attempt.command.run !== "refresh" && blockingClaims(attempt).length > 0,
+  "data would be deleted without consent": (attempt) => {
+    const { run, runProgram } = attempt.command;
+    // A program is not told which command runs it, so it always checks what an update would delete.
+    const asUpdate = runProgram === undefined ? [] : blockingClaims({ ...attempt, command: { run: "up" } });
+    return asUpdate.length > 0 || (run !== "refresh" && blockingClaims(attempt).length > 0);
+  },
   "an object that Pulumi has not recorded must change": hasFieldConflict,
   "the cluster on hosts is renamed": ({ stack }) => stack.program.metal === "renamed",
   "the replacement would lose etcd or keys": ({ command: { replace = "" } }) =>

@@ -17,8 +17,8 @@ export function* stepsOf(
     yield* blockingClaims(attempt("destroy")).map(giveUp);
     yield { run: "destroy", newHome: true };
   } else {
-    yield* refreshState(attempt("up"));
     yield* blockingClaims(attempt("up")).map(giveUp);
+    yield* refreshState(attempt("up"));
     if (!stack.isSettled) yield { run: "up", ...(hasFieldConflict(attempt("up")) && { patchForce: true }) };
     yield { run: "preview", newHome: true };
   }
