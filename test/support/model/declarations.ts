@@ -83,7 +83,7 @@ export function objectsOf(namespace: AppId, app: App): ReadonlyMap<string, KubeO
   const data = { version: String(app.version) };
   return new Map<string, KubeObject>([
     [core, { apiVersion: "v1", kind: "Namespace", metadata: { name: namespace } }],
-    [`/apis/apps/v1/namespaces/${namespace}/deployments/web`, deployment(app)],
+    [`/apis/apps/v1/namespaces/${namespace}/deployments/web`, deployment(app, engines[namespace] === "set")],
     ...app.configMaps.map(
       (name) =>
         [
@@ -106,13 +106,14 @@ export function contains(actual: unknown, wanted: unknown): boolean {
   return Object.entries(wanted).every(([key, value]) => contains(actual[key], value));
 }
 
-function deployment({ version, isBroken }: App): KubeObject {
+/** Pulumi's Kubernetes provider would wait for pods, which these clusters lack. A set reads the Deployment's status. */
+function deployment({ version, isBroken }: App, isAwaited: boolean): KubeObject {
   const labels = { app: "web" };
   const containers = [{ name: "web", image: isBroken ? brokenImage : `registry.example/web:${version}` }];
   return {
     apiVersion: "apps/v1",
     kind: "Deployment",
-    metadata: { name: "web", annotations: { "pulumi.com/skipAwait": "true" } },
+    metadata: { name: "web", ...(!isAwaited && { annotations: { "pulumi.com/skipAwait": "true" } }) },
     spec: {
       replicas: 1,
       selector: { matchLabels: labels },
