@@ -52,8 +52,7 @@ interface Comparison {
 async function check(run: ProgramRun, app: DeclaredApp): Promise<PreviousUrns> {
   const comparison = await compare(run, app);
   const taken = matchObjects(comparison);
-  const before = comparison.own ?? predecessorOf(comparison, taken);
-  if (before !== undefined) run.continued.add(before);
+  const before = continueStored(comparison, taken);
   await checkLocation(comparison, before);
   if (before !== undefined) throwIfAppProblems(app, await checkChange(comparison, before, taken));
   // An undeclared app may still be declared after an `await`. If the set is in the state too, the two have coexisted
@@ -162,6 +161,31 @@ function matchObjects({ run, app, own, beside }: Comparison): ReadonlyMap<Ordere
     run.carried.add(stored.urn);
   }
   return taken;
+}
+
+/** Finds the stored app that this one continues. An interrupted rename has moved objects to the new name, but not their guard. */
+function continueStored(
+  comparison: Comparison,
+  taken: ReadonlyMap<OrderedObject, StoredObject>,
+): StoredApp | undefined {
+  const { run, app, own, beside } = comparison;
+  const found = own ?? predecessorOf(comparison, taken);
+  if (found === undefined) return undefined;
+  run.continued.add(found);
+  if (found.guard !== undefined || found.set !== undefined) return found;
+  const guarded = beside.filter(
+    (each) =>
+      each.set === undefined &&
+      each.inventory?.namespace === app.namespace &&
+      isUndeclared(run, each) &&
+      !run.continued.has(each),
+  );
+  const rest =
+    predecessorOf({ ...comparison, beside: guarded }, taken) ??
+    guarded.find(({ objects }) => objects.length === 0);
+  if (rest === undefined) return found;
+  run.continued.add(rest);
+  return { ...rest, objects: [...found.objects, ...rest.objects] };
 }
 
 /** The stored app that was renamed to this one, and that the program no longer declares. */

@@ -26,6 +26,13 @@ const cases: Readonly<Record<string, readonly ((Action | Remedy) & { readonly st
     { edit: "blog", to: { version: 2 } },
     { remedy: "converge" },
   ],
+  "the rename of a Workload with data is killed": [
+    { edit: "blog", to: { claims: ["uploads"] } },
+    up,
+    { edit: "blog", to: { renames: 1, version: 2 } },
+    { ...up, killAt: 2 },
+    { remedy: "converge" },
+  ],
   "objects that must not be replaced are destroyed with --target": [
     { edit: "blog", to: { claims: ["uploads"] } },
     up,
