@@ -80,7 +80,6 @@ export class Model {
     if (command.clearPendingCreates === true) stack.wasKilled = false;
     if (command.target !== undefined || stack.program.kubeconfig !== stack.id) return;
     if (command.run === "refresh" || command.refresh === true) stack.unnoticed.clear();
-    if (command.run === "up" || command.deleteUnreachable === true) stack.hasLostCluster = false;
     if (command.run === "up") stack.noteUpdate(this.isReachable.worker);
   }
 
@@ -154,6 +153,7 @@ export class StackModel {
 
   noteUpdate(hasReachedHosts: boolean): void {
     this.hasOldToken = false;
+    this.hasLostCluster = false;
     this.unrecorded.clear();
     this.isSettled = hasReachedHosts && this.unnoticed.size === 0;
     for (const app of declaredApps(this.program))

@@ -19,9 +19,19 @@ export function* stepsOf(
   } else {
     yield* blockingClaims(attempt("up")).map(giveUp);
     yield* refreshState(attempt("up"));
-    if (!stack.isSettled) yield { run: "up", ...(hasFieldConflict(attempt("up")) && { patchForce: true }) };
+    if (!stack.isSettled) yield update(attempt("up"));
     yield { run: "preview", newHome: true };
   }
+}
+
+function update(attempt: Attempt): Action {
+  const { hasLostCluster, recorded, program } = attempt.stack;
+  const removesApp = [...recorded.keys()].some((app) => !program.apps[app].isDeclared);
+  return {
+    run: "up",
+    ...(hasLostCluster && removesApp && { deleteUnreachable: true }),
+    ...(hasFieldConflict(attempt) && { patchForce: true }),
+  };
 }
 
 function* refreshState({ stack }: Attempt): Iterable<Action> {

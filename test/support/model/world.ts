@@ -142,9 +142,7 @@ export class World {
       case "change field":
         return patch(cluster, event.path, changedField);
       case "replace cluster":
-        await cluster.stop();
-        this.#clusters[stack] = await ServedCluster.start(event.sameAddress ? cluster.address : undefined);
-        return;
+        return this.#replaceCluster(stack, event.sameAddress);
       case "cluster reachable":
         return cluster.setReachable(event.is);
       case "worker reachable":
@@ -165,6 +163,12 @@ export class World {
 
   get #servers(): readonly (ServedCluster | SimulatedNode)[] {
     return [...Object.values(this.#clusters), ...Object.values(this.#hosts)];
+  }
+
+  async #replaceCluster(stack: StackId, sameAddress: boolean): Promise<void> {
+    const old = this.#clusters[stack];
+    await old.stop();
+    this.#clusters[stack] = await ServedCluster.start(sameAddress ? old.address : undefined);
   }
 
   /** A path in the state must not lead a new computer to the files of the last one. */
