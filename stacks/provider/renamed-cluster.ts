@@ -3,6 +3,7 @@ import type { ClusterAccess } from "../../bootstrap/host/operation.ts";
 import { KeelsonError } from "../../errors.ts";
 import { claimedVolumes, claimOf } from "../../kube/local-volumes.ts";
 import { clusterAccessOf, clusterOrPlaceholder } from "./hosts.ts";
+import { ownsMachine } from "./machine-owner.ts";
 import type { Call, Stored } from "./resource.ts";
 import { managedKeySuffix, managedTypes } from "./stack-facts.ts";
 import { requireInputs, type SharedControlPlane, storedControlPlanes } from "./stack-view.ts";
@@ -60,7 +61,8 @@ async function describeLoss(
   if (cluster.hosted)
     return `all of its objects, which are in namespace "${cluster.hosted.namespace}" of cluster "${cluster.hosted.on}"`;
   const { kubeconfig } = controlPlane.outputs;
-  if (kubeconfig === undefined || !hasMachines(call, controlPlane)) return undefined;
+  const losesMachines = Object.values(inputs.hosts).some(ownsMachine) || hasMachines(call, controlPlane);
+  if (kubeconfig === undefined || !losesMachines) return undefined;
   const volumes = await describeVolumes(
     call,
     clusterAccessOf(clusterOrPlaceholder(cluster), kubeconfig, inputs.hosts),
