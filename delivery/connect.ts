@@ -1,4 +1,4 @@
-import { kubeClient, type KubeClient } from "../kube/client.ts";
+import { kubeClient, type KubeClient, type KubeClientOptions } from "../kube/client.ts";
 
 /**
  * The connection timeout, which is all that an unreachable cluster costs. It allows for one lost SYN, which TCP
@@ -12,6 +12,9 @@ const connectingMs = 3000;
  *
  * @throws the errors of `kubeClient`
  */
-export function connectCluster(kubeconfig: string): Promise<KubeClient> {
-  return kubeClient({ kubeconfig, maxWaiting: 2, connectingMs });
+export function connectCluster(
+  kubeconfig: string,
+  options: Pick<KubeClientOptions, "env"> = {},
+): Promise<KubeClient> {
+  return kubeClient({ ...options, kubeconfig, maxWaiting: 2, connectingMs });
 }

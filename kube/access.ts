@@ -25,7 +25,7 @@ export interface Access {
  *
  * @throws KeelsonError KEELSON_INVALID_INPUT if it is not a kubeconfig or has no HTTPS server
  */
-export function readAccess(given: unknown, choice: ContextChoice = {}): Access {
+export function readAccess(given: unknown, choice: ContextChoice = {}, env?: NodeJS.ProcessEnv): Access {
   const config = readKubeconfig(given, choice);
   const { context, cluster } = config;
   const { "proxy-url": proxyUrl, "tls-server-name": servername } = cluster;
@@ -42,7 +42,7 @@ export function readAccess(given: unknown, choice: ContextChoice = {}): Access {
       ...(isInsecure && { rejectUnauthorized: false }),
       ...(isText(servername) && { servername }),
     },
-    credentials: credentialsOf(config, mask),
+    credentials: credentialsOf(config, mask, env),
     ...(isText(proxyUrl) && { proxyUrl }),
     mask,
   };

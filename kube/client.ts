@@ -5,7 +5,7 @@ import { readAccess } from "./access.ts";
 import { DialingAgent } from "./dialing-agent.ts";
 import type { Dial } from "./dialing-agent.ts";
 import { hasStatus } from "./errors.ts";
-import { proxyDial } from "./proxy.ts";
+import { environmentProxy, proxyDial } from "./proxy.ts";
 import type { KubeRequest } from "./request.ts";
 import { quickMs, withRetries } from "./retries.ts";
 import { describeRequest, sendRequest, type ReportProblem } from "./send-request.ts";
@@ -39,6 +39,11 @@ export interface KubeClientOptions {
    * @default - the request's timeout
    */
   readonly connectingMs?: number;
+  /**
+   * The environment variables of a credential plugin. Their HTTPS_PROXY is tried if there is no direct connection.
+   * @default - a plugin gets `process.env`, and HTTPS_PROXY is not used
+   */
+  readonly env?: Readonly<Record<string, string | undefined>>;
 }
 
 /** A thin client: raw JSON in and out, so no field is lost that a model does not know. */
@@ -70,12 +75,13 @@ export function kubeClient(options: KubeClientOptions): Promise<KubeClient> {
 
 function openClient(options: KubeClientOptions): KubeClient {
   const { serverName: servername, dials, maxWaiting = 0, connectingMs = Infinity } = options;
-  const read = readAccess(options.kubeconfig, options);
+  const read = readAccess(options.kubeconfig, options, options.env);
   const access = servername === undefined ? read : { ...read, tls: { ...read.tls, servername } };
   const { proxyUrl } = access;
-  const direct = proxyUrl === undefined ? dialDirectly : proxyDial(proxyUrl);
+  const usual =
+    proxyUrl === undefined ? [dialDirectly, ...environmentProxy(access, options.env)] : [proxyDial(proxyUrl)];
   const agent = new DialingAgent(access, {
-    dials: dials ?? [direct],
+    dials: dials ?? usual,
     isThroughHosts: dials !== undefined,
     maxWaiting,
   });

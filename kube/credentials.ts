@@ -28,13 +28,17 @@ const tokenLifeMs = 60_000;
  * The credentials of a kubeconfig's user. As with kubectl, static credentials take precedence over an exec plugin. The
  * plugin's error output is passed through `mask`.
  */
-export function credentialsOf(config: Kubeconfig, mask: (text: string) => string): CredentialSource {
+export function credentialsOf(
+  config: Kubeconfig,
+  mask: (text: string) => string,
+  env?: NodeJS.ProcessEnv,
+): CredentialSource {
   const { user } = config;
   const impersonation = impersonationOf(user);
   const cert = dataOf(user, "client-certificate");
   const key = dataOf(user, "client-key");
   const pair = { ...(cert !== undefined && { cert }), ...(key !== undefined && { key }) };
-  const source = headerSource(config, mask);
+  const source = headerSource(config, mask, env);
   const current = async (): Promise<Credentials> => {
     const { headers, ...own } = await source();
     return { ...own, ...pair, headers: { ...headers, ...impersonation } };
@@ -42,7 +46,11 @@ export function credentialsOf(config: Kubeconfig, mask: (text: string) => string
   return Object.assign(current, { forget: () => source.forget() });
 }
 
-function headerSource(config: Kubeconfig, mask: (text: string) => string): CredentialSource {
+function headerSource(
+  config: Kubeconfig,
+  mask: (text: string) => string,
+  env?: NodeJS.ProcessEnv,
+): CredentialSource {
   const { user, cluster } = config;
   const { token, tokenFile, username, password, exec } = user;
   if (isText(tokenFile)) {
@@ -59,7 +67,7 @@ function headerSource(config: Kubeconfig, mask: (text: string) => string): Crede
   const hasCertificate = isText(user["client-certificate"]) || isText(user["client-certificate-data"]);
   if (isRecord(exec) && !hasCertificate) {
     return cachedUntilExpiry(async () => {
-      const given = await runPlugin(exec, cluster, mask);
+      const given = await runPlugin(exec, cluster, mask, env);
       const { expirationTimestamp: end } = given;
       return [fromPlugin(given), end === undefined ? Infinity : Date.parse(end)];
     });

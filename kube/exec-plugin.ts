@@ -27,6 +27,7 @@ export async function runPlugin(
   exec: Fields,
   cluster: Fields,
   mask: (text: string) => string,
+  inherited: NodeJS.ProcessEnv = process.env,
 ): Promise<PluginCredential> {
   const {
     command,
@@ -48,7 +49,7 @@ export async function runPlugin(
   });
   const { code, stdout, stderr } = await run(command, listOf(args).map(String), {
     interactive,
-    env: { ...process.env, ...Object.fromEntries(own), KUBERNETES_EXEC_INFO: request },
+    env: { ...inherited, ...Object.fromEntries(own), KUBERNETES_EXEC_INFO: request },
     ...(typeof installHint === "string" && { installHint }),
   });
   const failed = (why: string): KeelsonError =>

@@ -2,7 +2,8 @@ import { request as httpRequest } from "node:http";
 import { request as httpsRequest } from "node:https";
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
-import { KeelsonError } from "../errors.ts";
+import { KeelsonError, messageOf } from "../errors.ts";
+import { proxySetting } from "../toolchain/download/proxy.ts";
 import type { Dial } from "./dialing-agent.ts";
 import { invalidKubeconfig } from "./kubeconfig-text.ts";
 import { connectThroughSocks } from "./socks.ts";
@@ -19,11 +20,36 @@ export function proxyDial(proxyUrl: string): Dial {
   if (url?.protocol === "socks5:" || url?.protocol === "socks5h:")
     return (host, port) => connectThroughSocks(url, host, port, connectTimeoutMs);
   if (url?.protocol === "http:" || url?.protocol === "https:")
-    return (host, port) => tunnel(url, `${host.includes(":") ? `[${host}]` : host}:${String(port)}`);
+    return (host, port) => tunnel(url, authority(host, port));
   throw invalidKubeconfig(
     "proxy-url is not a supported URL",
     "Set proxy-url to an http://, https:// or socks5:// URL with a host and port",
   );
+}
+
+/**
+ * The way through HTTPS_PROXY, if it applies to a server. As in client-go, it never applies to loopback. It is only a
+ * fallback, so a refusal by the proxy leaves the server unreachable.
+ */
+export function environmentProxy(
+  server: { readonly host: string; readonly port: number },
+  env: NodeJS.ProcessEnv = {},
+): readonly Dial[] {
+  if (/^(localhost|127\.[\d.]+|::1)$/u.test(server.host)) return [];
+  const proxyUrl = proxySetting(new URL(`https://${authority(server.host, server.port)}`), env);
+  if (proxyUrl === undefined) return [];
+  const dial: Dial = async (host, port) => {
+    try {
+      return await proxyDial(proxyUrl)(host, port);
+    } catch (cause) {
+      throw new Error(`HTTPS_PROXY: ${messageOf(cause)}`, { cause });
+    }
+  };
+  return [dial];
+}
+
+function authority(host: string, port: number): string {
+  return `${host.includes(":") ? `[${host}]` : host}:${String(port)}`;
 }
 
 /** Asks an HTTP proxy for a connection (RFC 9110, CONNECT). */

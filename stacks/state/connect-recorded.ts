@@ -7,6 +7,7 @@ import type { KubeClient } from "../../kube/client.ts";
 import { SshPool } from "../../remote/pool.ts";
 import { assertHostMachineRunning } from "./absent-machines.ts";
 import { stateDirectory } from "./state-folder.ts";
+import { runEnvironment } from "../pulumi-internals/workspace.ts";
 
 /** Short enough that the reason of a failed login arrives before a request times out. */
 const dialDeadlineMs = 4000;
@@ -20,7 +21,9 @@ export function connectRecorded({
   kubeconfig,
   ssh,
 }: Pick<RecordedAccess, "kubeconfig" | "ssh">): Promise<KubeClient> {
-  return ssh === undefined ? connectCluster(kubeconfig) : connectThroughSsh(kubeconfig, ssh);
+  return ssh === undefined
+    ? connectCluster(kubeconfig, { env: runEnvironment() })
+    : connectThroughSsh(kubeconfig, ssh);
 }
 
 async function connectThroughSsh(kubeconfig: string, { apiPort, hosts }: SshRoute): Promise<KubeClient> {

@@ -177,6 +177,26 @@ describe("Authentication and proxies of a kubeconfig", () => {
     assert.deepEqual(opened, [`127.0.0.1:${String(server.port)}`]);
   });
 
+  it("tries HTTPS_PROXY without a direct connection, unless NO_PROXY names the server", async () => {
+    const { port, opened } = await startProxy("deploy:secret");
+    // This address leads to the same computer, but does not count as loopback. Nothing listens on port 1.
+    const kubeconfig = server.kubeconfig.replace(`127.0.0.1:${String(server.port)}`, "0.0.0.0:1");
+    const send = async (NO_PROXY: string): Promise<unknown> => {
+      const env = { HTTPS_PROXY: `http://deploy:secret@127.0.0.1:${String(port)}`, NO_PROXY };
+      const client = await kubeClient({ kubeconfig, env });
+      ends.push(() => {
+        client.close();
+      });
+      return client.request({ method: "POST", path: "/api" });
+    };
+
+    await assert.rejects(send("0.0.0.0"), { code: "KEELSON_API_UNAVAILABLE" });
+    // Only the proxy leads to the server, whose certificate is for another address.
+    await assert.rejects(send(""), /not valid for this host name or address/);
+
+    assert.deepEqual(opened, ["0.0.0.0:1"]);
+  });
+
   it("reports a proxy's refusal without the password", async () => {
     const { port } = await startProxy("somebody:else");
     const proxyUrl = `http://deploy:hunter2-secret@127.0.0.1:${String(port)}`;
