@@ -12,6 +12,8 @@ import { createKubernetesProvider } from "../cluster/kubernetes-provider.ts";
 import { checkCredentials } from "../guard/check-cluster.ts";
 import { ProgramRun } from "../guard/program-run.ts";
 import { isMocked } from "../pulumi-internals/current-run.ts";
+import type { StoredResource } from "../pulumi-internals/stack-state.ts";
+import { stateBeforeRun } from "../sdk/stack-facts.ts";
 
 export interface ExistingClusterArgs {
   /**
@@ -33,7 +35,7 @@ export interface ExistingClusterArgs {
   /**
    * A long random secret. It keys the digests of secret values in pod templates, so that nobody can guess the values
    * from them.
-   * @default - derived from the kubeconfig, so new credentials restart the pods that use secrets once
+   * @default - derived from the first kubeconfig, and then kept in the state
    */
   readonly digestKey?: pulumi.Input<string>;
 }
@@ -76,14 +78,16 @@ export class ExistingCluster extends pulumi.ComponentResource implements Cluster
     this.labels = labels;
     this.profile = profile;
     const given = pulumi.secret(pulumi.all([args.kubeconfig as pulumi.Input<unknown>, args.context]));
-    const run = ProgramRun.current();
+    const [run, state] = [ProgramRun.current(), stateBeforeRun()];
     this.kubeconfig = given.apply(([kubeconfig, context]) =>
       this.#checked(run, clusterId, normalizeKubeconfig(kubeconfig, context)),
     );
     this.clusterId = pulumi.output(clusterId);
-    this.digestKey = pulumi.secret(args.digestKey ?? given.apply(([kubeconfig]) => digest(kubeconfig)));
+    this.digestKey = pulumi.secret(
+      args.digestKey ?? given.apply(([kubeconfig]) => keptDigestKey(state, clusterId, kubeconfig)),
+    );
     this.#openProvider = () => createKubernetesProvider(name, this.kubeconfig, clusterId, { parent: this });
-    this.registerOutputs({ clusterId: this.clusterId });
+    this.registerOutputs({ clusterId: this.clusterId, digestKey: this.digestKey });
   }
 
   get provider(): k8s.Provider {
@@ -113,6 +117,19 @@ function normalizeKubeconfig(kubeconfig: unknown, context: string | undefined): 
     if (isMocked() && typeof kubeconfig === "string" && /^[\w-]+$/u.test(kubeconfig)) return kubeconfig;
     throw error;
   }
+}
+
+/** Another key would restart every pod that uses a secret, so new credentials keep the stored one. */
+async function keptDigestKey(
+  state: Promise<readonly StoredResource[]>,
+  clusterId: string,
+  kubeconfig: unknown,
+): Promise<string> {
+  const stored = (await state).find(
+    ({ type, outputs }) => type === "keelson:index:ExistingCluster" && outputs["clusterId"] === clusterId,
+  );
+  const key = stored?.outputs["digestKey"];
+  return typeof key === "string" ? key : digest(kubeconfig);
 }
 
 function digest(secret: unknown): string {

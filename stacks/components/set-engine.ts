@@ -101,11 +101,13 @@ export function registerSet(
   parse(list(healthRuleSchema), health, `read set.health of workload "${workload}"`);
   const objects = annotateObjects(plan, health);
   const filled = pulumi.output(late.fill(objects) as object) as pulumi.Output<readonly KubeObject[]>;
-  // The digest is not a secret, because it is computed over encrypted values.
+  // The digest is not a secret, because it is computed over encrypted values. A default digestKey alone may be guessable.
   const release = pulumi.unsecret(
     isOffered
       ? filled.apply(async (all) => (await openReleases(store)).put(all))
-      : cluster.digestKey.apply((key) => filled.apply((all) => digestOfManifests(all, key))),
+      : pulumi
+          .concat(cluster.digestKey, cluster.kubeconfig)
+          .apply((key) => filled.apply((all) => digestOfManifests(all, key))),
   );
   const clusterId = pulumi.unsecret(cluster.clusterId);
   const inventory = inventoryFor(workload, namespace);
