@@ -1,4 +1,4 @@
-import * as pulumi from "@pulumi/pulumi";
+import type * as pulumi from "@pulumi/pulumi";
 import { isKept } from "../../delivery/retention.ts";
 import { checkApp } from "../guard/check-app.ts";
 import { aliasOf, holdPins, registerGuard } from "../guard/deletion-guard.ts";
@@ -16,7 +16,8 @@ import { isChartHook } from "./helm/hook-order.ts";
 import type { RenderedSet, SetRegistration } from "./set-engine.ts";
 import type { StartedRun } from "./started-run.ts";
 import { takeOverFields } from "./take-over-fields.ts";
-import { type Pin, pinOf, pins } from "../provider/pinned-objects.ts";
+import { pinOf } from "../provider/pinned-objects.ts";
+import type { KubeObject } from "../../kube/object.ts";
 
 /** The settings that are the same for all clusters of a Workload. */
 export interface ObjectsRegistration extends Pick<SetRegistration, "parent" | "patience"> {
@@ -127,9 +128,13 @@ function optionsOf(object: OrderedObject, cluster: Cluster): pulumi.CustomResour
 
 /** Constants that depend on the objects which Pulumi must not replace. */
 function pinsOf(objects: readonly OrderedObject[], made: RegisteredObjects["made"]): pulumi.Inputs {
-  const urnsOf = (pin: Pin): pulumi.Output<string>[] =>
-    objects.flatMap((object, index) => (pinOf(object) === pin ? (made[index]?.urn ?? []) : []));
-  return Object.fromEntries(pins.map((pin) => [pin, pulumi.all(urnsOf(pin)).apply(() => true)]));
+  const entries = objects.flatMap((object, index) => {
+    const [pin, resource] = [pinOf(object as KubeObject), made[index]];
+    return pin === undefined || resource === undefined
+      ? []
+      : [[pin, resource.urn.apply(() => true)] as const];
+  });
+  return Object.fromEntries(entries);
 }
 
 async function existing(pending: RegisteredObjects["all"]): Promise<KubernetesObject[]> {

@@ -15,8 +15,9 @@ import { type AppDeclaration, type DeclaredApp, ProgramRun } from "./program-run
 import { findOnSameCluster } from "./same-cluster.ts";
 import { scopeBelow } from "../pulumi-internals/urn.ts";
 import type { StoredApp, StoredObject } from "./stored-apps.ts";
-import { pins } from "../provider/pinned-objects.ts";
+import { pinGroups, pinOf } from "../provider/pinned-objects.ts";
 import { holdPins } from "./deletion-guard.ts";
+import type { KubeObject } from "../../kube/object.ts";
 
 /** The URNs of an app's resources in the state. They become aliases, so that a rename deletes nothing. */
 export interface PreviousUrns {
@@ -219,9 +220,17 @@ async function checkChange(
   const inventory = keptInventory(app, before);
   if (inventory !== undefined) return checkLeavingSet(run, app, inventory);
   const deleted = await deletedBy(app, removal, taken);
-  const mayReplaceData = app.allowRemoval || deleted.some(({ successor }) => successor !== undefined);
-  await holdPins(before.guard, mayReplaceData ? ["pinsNamespaces"] : pins, app.parent);
+  await holdPins(
+    before.guard,
+    app.allowRemoval ? ["namespaces"] : pinGroups,
+    app.parent,
+    pinsOfReplaced(deleted),
+  );
   return checkObjects(removal, deleted);
+}
+
+function pinsOfReplaced(deleted: readonly Deleted[]): readonly string[] {
+  return deleted.flatMap(({ successor }) => (successor && pinOf(successor as KubeObject)) ?? []);
 }
 
 /** The objects that an app drops, and those that its changes replace. */

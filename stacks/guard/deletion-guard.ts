@@ -5,9 +5,9 @@ import { withProviderVersion } from "../sdk/resources.ts";
 import { guardType } from "./stored-apps.ts";
 import { currentStackId } from "../sdk/current-stack.ts";
 import { accessInput } from "./access.ts";
-import type { Pin } from "../provider/pinned-objects.ts";
 import { version } from "../provider/version.ts";
 import { isMocked } from "../pulumi-internals/current-run.ts";
+import type { PinGroup } from "../provider/pinned-objects.ts";
 
 /** The app that a guard protects. */
 export interface GuardArgs extends Pick<DeletionGuardInputs, "allowRemoval" | "objects" | "inventory"> {
@@ -39,11 +39,12 @@ export function aliasOf(urn: Promise<string | undefined>): Pick<pulumi.ResourceO
 /** Sets which objects of a stored app Pulumi must not replace. `guard` is the URN of its guard in the state. */
 export async function holdPins(
   guard: string | undefined,
-  held: readonly Pin[],
+  held: readonly PinGroup[],
   parent: pulumi.Resource,
+  except: readonly string[] = [],
 ): Promise<void> {
   if (guard === undefined || isMocked()) return;
-  await pulumi.runtime.invoke("keelson:index:holdPins", { guard, held }, { parent, version });
+  await pulumi.runtime.invoke("keelson:index:holdPins", { guard, held, except }, { parent, version });
 }
 
 class DeletionGuard extends pulumi.CustomResource {

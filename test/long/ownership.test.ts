@@ -15,7 +15,8 @@ const app = (chart) => {
   new ApiObject(chart, "files", { apiVersion: "v1", kind: "PersistentVolumeClaim", metadata: { name: "files" }, spec });
 };
 const args = { clusters: [edge], engine: ENGINE, namespace: { name: NAMESPACE }, allowRemoval: Boolean(ALLOW), app };
-new Workload(NAME, args, { aliases: ALIAS ? [{ name: ALIAS }] : [] });`;
+new Workload(NAME, args, { aliases: ALIAS ? [{ name: ALIAS }] : [] });
+export const { digestKey } = edge;`;
 
 const up = "up --yes --skip-preview";
 const destroy = "destroy --yes --skip-preview";
@@ -97,7 +98,7 @@ for (const engine of ["set", "objects"]) {
 
     if (engine === "objects") {
       it("recreates a replaced object, and refuses to replace its Namespace or its claim", async () => {
-        await refuses(/Cannot replace a Namespace/, "second", `${up} --replace **:Namespace::**`);
+        await refuses(/Cannot replace Namespace shop/, "second", `${up} --replace **:Namespace::**`);
         await refuses(/may hold data/, "second", `${up} --replace **:PersistentVolumeClaim::**`);
 
         await must("second", `${up} --replace **:ConfigMap::**`);
@@ -108,8 +109,19 @@ for (const engine of ["set", "objects"]) {
       });
     }
 
-    it("moves to another cluster only with a new clusterId", async () => {
+    it("keeps the key of its pods' digests when the credentials change", async () => {
+      const key = async (): Promise<string> =>
+        (await run("second", "stack output digestKey --show-secrets")).output;
+      const before = await key();
+      cluster.revokeToken();
+
       await must("second", up, { ALLOW: "true" });
+
+      assert.match(before, /^[0-9a-f]{64}$/mu);
+      assert.equal(await key(), before);
+    });
+
+    it("moves to another cluster only with a new clusterId", async () => {
       const former = cluster;
       cluster = await ServedCluster.start();
       try {
