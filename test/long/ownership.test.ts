@@ -115,8 +115,10 @@ for (const engine of ["set", "objects"]) {
       const before = await key();
       cluster.revokeToken();
 
-      await must("second", up, { ALLOW: "true" });
+      const { code, output } = await run("second", `${up} --debug`, { ALLOW: "true" });
 
+      assert.equal(code, 0, output);
+      assert.doesNotMatch(output, /certificate-authority-data/, "the debug log has no kubeconfig");
       assert.match(before, /^[0-9a-f]{64}$/mu);
       assert.equal(await key(), before);
     });

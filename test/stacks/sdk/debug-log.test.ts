@@ -8,6 +8,10 @@ describe("withoutResponse", () => {
     assert.equal(withoutResponse(`${line}urn,,a-key\n-----END-----\n, resp: more`), `${line}[hidden]`);
   });
 
+  it("hides the arguments of a function, which the SDK logs without a prefix", () => {
+    assert.equal(withoutResponse(', obj={"access":"a-kubeconfig"}'), ", obj=[hidden]");
+  });
+
   it("leaves every other line as it is", () => {
     const line = "Registering resource: t=a, name=b, custom=true, remote=false";
 
