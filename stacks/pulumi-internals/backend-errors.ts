@@ -3,6 +3,7 @@ const refusals = [
   /the stack is currently locked/,
   // Pulumi Cloud answers "[409] Conflict: Another update is currently in progress.", and its other errors have that form too.
   /error: (?:[\w ]+: )*\[(?:401|403|409|429|5\d\d)\] /,
+  /pulumi service: request rate-limit exceeded/,
   /PULUMI_ACCESS_TOKEN must be set for login|this command requires logging in|SAML SSO authentication is required/,
 ];
 

@@ -16,6 +16,7 @@ describe("A wave whose update fails", () => {
   for (const stderr of [
     "error: the stack is currently locked by 1 lock(s).",
     "error: [409] Conflict: Another update is currently in progress.",
+    "error: pulumi service: request rate-limit exceeded",
     "error: getting stack tags: [503] Service Unavailable",
     "error: this command requires logging in; try running `pulumi login` first",
   ]) {
