@@ -67,7 +67,7 @@ function headerSource(
   const hasCertificate = isText(user["client-certificate"]) || isText(user["client-certificate-data"]);
   if (isRecord(exec) && !hasCertificate) {
     return cachedUntilExpiry(async () => {
-      const given = await runPlugin(exec, cluster, mask, env);
+      const given = await runPlugin(exec, cluster, mask, env ?? process.env);
       const { expirationTimestamp: end } = given;
       return [fromPlugin(given), end === undefined ? Infinity : Date.parse(end)];
     });

@@ -27,7 +27,7 @@ export async function runPlugin(
   exec: Fields,
   cluster: Fields,
   mask: (text: string) => string,
-  inherited: NodeJS.ProcessEnv = process.env,
+  inherited: NodeJS.ProcessEnv,
 ): Promise<PluginCredential> {
   const {
     command,

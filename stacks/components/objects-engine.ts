@@ -35,20 +35,12 @@ export interface RegisteredObjects {
 
 /** Registers each object of an app on one cluster as its own Pulumi resource, and the deletion guard for their data. */
 export function registerObjects(
-  { workload, formerNames = [], namespace, cluster, plan, late }: RenderedSet,
+  rendered: RenderedSet,
   { run, allowRemoval, parent, patience }: ObjectsRegistration,
 ): RegisteredObjects {
+  const { workload, namespace, cluster, plan, late } = rendered;
   const objects = markKept(plan.objects);
-  const formerly = checkApp({
-    parent,
-    workload,
-    formerNames,
-    namespace,
-    cluster,
-    objects,
-    late,
-    allowRemoval,
-  });
+  const formerly = checkApp({ ...rendered, parent, objects, allowRemoval });
   const hooks = objects.some(isChartHook)
     ? new ChartHooks(`${cluster.name}/${workload}`, { ...plan, objects }, { cluster, late, run }, parent)
     : undefined;

@@ -96,8 +96,7 @@ function appOf(
     workload: label.slice(cluster.length + 1),
     scope: first.scope,
     clusterId: firstText(records, ["clusterId", "clusterIdentifier"]),
-    access: accessIn(cluster, set ?? guard ?? provider[0]),
-    ...locationIn(set ?? guard),
+    ...locationIn(cluster, [set, guard, ...provider]),
     ownCluster: namesakes.find(({ type }) => ownClusterType.test(type))?.urn,
     allowRemoval: (target ?? guard?.outputs)?.["allowRemoval"] === true,
     objects: objectsOf(parts.filter(isObject), guard === undefined),
@@ -156,10 +155,15 @@ function setOf({ urn, outputs }: StoredResource): StoredSet {
   };
 }
 
-function locationIn(resource: StoredResource | undefined): Pick<StoredApp, "location" | "inventory"> {
+function locationIn(
+  cluster: string,
+  candidates: readonly (StoredResource | undefined)[],
+): Pick<StoredApp, "access" | "location" | "inventory"> {
+  const resource = candidates.find((each) => each !== undefined);
   const outputs = resource?.outputs ?? {};
   const { inventory } = (outputs["target"] ?? outputs) as Partial<SetTarget>;
   return {
+    access: accessIn(cluster, resource),
     location: { clusterUid: text(outputs, "clusterUid"), ownerId: text(outputs, "ownerId") },
     inventory,
   };

@@ -9,7 +9,6 @@ import { accessRecord, recordPath } from "../../fleet/store/stack-records.ts";
 import type { ValueRecord } from "../../stacks/provider/values.ts";
 import { MemoryCluster } from "../support/memory-cluster.ts";
 import { MemoryStack } from "../support/memory-stack.ts";
-import type { ResourceState } from "../../stacks/provider/state.ts";
 import { pickDefined } from "../../validation/pick-defined.ts";
 
 const settings = (chart: Chart): void => {
@@ -90,7 +89,7 @@ describe("Two stacks that share a release store", () => {
       for (const [name, { id: setId, inputs, outputs }] of stack.state) {
         const older = pickDefined(inputs as ValueRecord, ["cluster", "clusterId", "release", "inventory"]);
         const kept = pickDefined(outputs as ValueRecord, ["applied", "version", "services", "pending"]);
-        stack.state.set(name, { id: setId, inputs: { ...older, store }, outputs: kept } as ResourceState);
+        stack.state.set(name, { id: setId, inputs: { ...older, store }, outputs: kept });
       }
     };
 

@@ -51,7 +51,7 @@ describe("The credential plugin of a CI job", () => {
     const { exec } = readKubeconfig(toOidcKubeconfig(admin, oidcLogin(edge, "shop"))).user;
     const all = { KEELSON_ID_TOKEN: "", ACTIONS_ID_TOKEN_REQUEST_URL: "", ...variables };
     const env = Object.entries(all).map(([name, value]) => ({ name, value }));
-    return runPlugin({ ...(exec as Fields), env }, {}, (text) => text);
+    return runPlugin({ ...(exec as Fields), env }, {}, (text) => text, process.env);
   }
 
   it("presents the token in the variable, with an expiry", async () => {

@@ -21,7 +21,9 @@ export interface ClusterView {
  */
 export async function requireOwnCluster({ inputs, outputs }: PriorSet, view: ClusterView): Promise<void> {
   const isSame = await hasSameServices(view.target, inputs, outputs.services ?? {});
-  if (isSame ?? inputs.stack !== undefined) return;
+  if (isSame === true) return;
+  // Only the first keelson version shared one kubeconfig between stacks.
+  if (isSame === undefined && inputs.stack !== undefined) return;
   const { release, objects } = await view.readHealth();
   if (objects.length === 0) return;
   const isOther = isSame === false || (outputs.version !== undefined && outputs.version !== release);

@@ -27,7 +27,7 @@ export interface ProgramSettings {
   readonly kubeconfig?: string;
   /** @default true */
   readonly hasApps?: boolean;
-  readonly image?: string;
+  readonly image?: `${string}:${string}`;
   /** Consents to the loss of the apps' volumes. */
   readonly deletesData?: boolean;
   /** Declares nothing. */

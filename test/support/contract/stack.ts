@@ -94,8 +94,12 @@ export class ContractStack {
       if (at instanceof RegExp && at.test(change)) killer.abort();
     };
     const edit = at instanceof RegExp ? {} : { beforeExit: server.url };
-    const { code } = await this.run(args, { edit, kill: killer.signal }).finally(server.stop);
-    assert.ok(code === null, `Ended before the kill at ${String(at)}: ${this.#lastCommand}`);
+    try {
+      const { code } = await this.run(args, { edit, kill: killer.signal });
+      assert.ok(code === null, `Ended before the kill at ${String(at)}: ${this.#lastCommand}`);
+    } finally {
+      await server.stop();
+    }
     await this.project.must(this.name, ["cancel", "--yes"]);
   }
 
