@@ -67,9 +67,8 @@ describeLong("local machines, from an empty home folder", () => {
     const { state } = defaultLayout();
     await rename(state, `${state}.moved`);
 
-    const { code, output } = await project
-      .run("test", destroy)
-      .finally(() => rename(`${state}.moved`, state));
+    const { code, output } = await project.run("test", destroy);
+    await rename(`${state}.moved`, state);
 
     assert.notEqual(code, 0);
     assert.match(output, /it is still running/);

@@ -138,10 +138,14 @@ describe("With mocks that return their inputs", () => {
     it(`nothing connects to a real kubeconfig's cluster with the "${engine}" engine`, async () => {
       const served = await ServedCluster.start();
 
-      await run(() => {
-        const cluster = new ExistingCluster("prod", { kubeconfig: served.kubeconfig, profile });
-        declareShop(new Platform(cluster, { gateway: true, engine }), engine);
-      }).finally(() => served.stop());
+      try {
+        await run(() => {
+          const cluster = new ExistingCluster("prod", { kubeconfig: served.kubeconfig, profile });
+          declareShop(new Platform(cluster, { gateway: true, engine }), engine);
+        });
+      } finally {
+        await served.stop();
+      }
 
       assert.equal(sockets, 0);
     });
