@@ -196,6 +196,7 @@ export class Workload extends pulumi.ComponentResource {
     const chart = new Chart(app, this.#name, { namespace: namespace.name, disableResourceNameHashes: true });
     const { name, labels } = cluster;
     const { podSecurity } = namespace;
+    requireProfile(cluster);
     const profile = podSecurity === undefined ? cluster.profile : { ...cluster.profile, podSecurity };
     useProfile(app, profile);
     useChartEngine(
@@ -322,6 +323,14 @@ interface RenderedApp {
   readonly late: LateValues;
   readonly result: Rendered;
   readonly imports: readonly ClusterSetService[];
+}
+
+/** Node runs programs without type checking. */
+function requireProfile({ name, profile }: Pick<Cluster, "name"> & Partial<Pick<Cluster, "profile">>): void {
+  if (profile !== undefined) return;
+  throw new KeelsonError("KEELSON_INVALID_INPUT", `Cannot deploy to cluster "${name}": it has no profile`, {
+    fix: 'Give it one with its Kubernetes version, such as profile: { kubernetes: "1.35" }',
+  });
 }
 
 function importsIn(app: App): readonly ClusterSetService[] {

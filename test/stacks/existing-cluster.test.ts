@@ -43,6 +43,15 @@ describe("An existing cluster", () => {
     });
   }
 
+  it("needs a profile to take a Workload", () => {
+    const cluster = new ExistingCluster("cloud", { kubeconfig: text } as never);
+
+    assert.throws(
+      () => new Workload("shop", { clusters: [cluster], app: () => undefined }),
+      /it has no profile/,
+    );
+  });
+
   it("takes one context of many, and no credentials of the others", async () => {
     const two = JSON.parse(
       text.replaceAll('"test"', '"other"').replace("a-test-token", "another-token"),
