@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { stateDirectory } from "../../stacks/state/state-folder.ts";
 import type { FleetSettings } from "../e2e/programs/fleet/index.ts";
 import { succeed } from "../support/command.ts";
 import { FleetStack } from "../support/fleet-stack.ts";
@@ -40,7 +41,7 @@ describeLong('The "set" engine behind a bastion, with Pulumi and a real API serv
 
     assert.equal(await fleet.image("eu1"), "ghcr.io/acme/web:1");
     assert.ok(bastion.connections() > 0);
-    assert.deepEqual(await findSecret(key.privateKey.split("\n")[3] ?? "", [fleet.store]), []);
+    assert.deepEqual(await findSecret(key.privateKey.split("\n")[3] ?? "", [stateDirectory()]), []);
     succeed(await fleet.pulumi(["preview", "--expect-no-changes"], settings()));
   });
 

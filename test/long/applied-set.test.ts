@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { existsSync } from "node:fs";
 import { stateDirectory } from "../../stacks/state/state-folder.ts";
 import { succeed } from "../support/command.ts";
 import { FleetStack } from "../support/fleet-stack.ts";
@@ -54,7 +55,8 @@ describeLong('The "set" engine, with Pulumi and real API servers', () => {
       // The engine's built-in provider reads the previous state, and starts no process.
       ["pulumi:providers:keelson", "pulumi:providers:pulumi"],
     );
-    assert.deepEqual(await findSecret(fleet.password, [stateDirectory(), fleet.store]), []);
+    assert.deepEqual(await findSecret(fleet.password, [stateDirectory()]), []);
+    assert.ok(!existsSync(fleet.store), "an app without a lock file needs no release store");
   });
 
   it("has nothing to do the second time", async () => {
