@@ -123,14 +123,14 @@ export function registerSet(
     cluster.profile.lacks?.includes("loadBalancer") === false && objects.some(isLoadBalancerService);
   const rules = { ...pickDefined(options, applyOptions), ...(awaitsAddresses && { awaitsAddresses }) };
   const source =
-    releases === undefined ? { manifests: pulumi.secret(filled.apply(packManifests)) } : { store, workload };
+    releases === undefined ? { manifests: pulumi.secret(filled.apply(packManifests)) } : { store };
   const place = {
     cluster: cluster.name,
     clusterId,
     access: accessInput(cluster, "set"),
     stack: currentStackId(),
   };
-  const args = { ...place, ...source, release: wanted, inventory, ...rules };
+  const args = { ...place, ...source, workload, release: wanted, inventory, ...rules };
   const set = registerGuarded({ ...rendered, objects }, args, { parent, ...patience });
   return { services: servicesOf(objects, set, cluster), offer };
 }

@@ -65,6 +65,7 @@ describe("Workload on the engine of sets", () => {
       "manifests",
       "release",
       "stack",
+      "workload",
     ]);
     assert.deepEqual(inputs["inventory"], { name: "keelson-shop", namespace: "shop" });
     const objects = released("edge/shop");

@@ -123,14 +123,14 @@ async function applyRelease(
 
 /** Leaves the release of an unreachable cluster pending, if the program tolerates that many. */
 function postpone(call: Call, inputs: AppliedSetInputs, cause: KeelsonError): Outputs {
-  const { cluster, inventory, maxUnreachable = Infinity } = inputs;
+  const { cluster, inventory, workload = inventory.name, maxUnreachable = Infinity } = inputs;
   const [why = ""] = cause.message.split("\n");
   // The update may first start a machine or open a firewall, so a preview does not fail.
   if (call.operation.preview) {
     call.warn(`Cluster "${cluster}" is unreachable, so its changes cannot be previewed: ${why}`);
     return {};
   }
-  const app = `${inventory.namespace}/${inventory.name}`;
+  const app = `${inventory.namespace}/${workload}`;
   const { skippedClusters } = call.backend.delivery;
   const skipped = (skippedClusters.get(app) ?? new Set()).add(cluster);
   skippedClusters.set(app, skipped);

@@ -6,7 +6,7 @@ import type { SetServices } from "./set-services.ts";
 
 export interface AppliedSetInputs extends SetSources {
   readonly inventory: Inventory;
-  /** The Workload's name, under which the release store has its rollout. @default - taken from the inventory's name */
+  /** The Workload's name, which after a rename differs from the inventory's. @default - taken from the inventory's name */
   readonly workload?: string;
   readonly adopt?: Adoption;
   readonly drift?: DriftRule;

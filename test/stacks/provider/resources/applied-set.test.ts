@@ -169,6 +169,9 @@ describe("An applied set", () => {
           clusterId: name,
           access: JSON.stringify({ name }),
           maxUnreachable: 1,
+          // After a rename, the inventories of one Workload can have different names.
+          workload: "shop",
+          inventory: { name, namespace: "shop" },
         };
       };
       await harness.create(type, on("east"));
