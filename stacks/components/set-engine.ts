@@ -82,6 +82,8 @@ export interface RenderedSet {
   readonly cluster: Cluster;
   readonly plan: Plan<OrderedObject>;
   readonly late: LateValues;
+  /** Rejects if the app was rendered before it had all of its constructs. */
+  readonly complete?: Promise<void>;
 }
 
 /** What is known of a set once it is registered. */

@@ -61,7 +61,7 @@ export interface AppContext {
 export interface WorkloadArgs {
   /** The clusters to deploy to. With a lock file, the app runs only on those that it is placed on. */
   readonly clusters: readonly Cluster[];
-  /** Adds the app's constructs to the chart. It is called once for each cluster. */
+  /** Adds the app's constructs to the chart. It is called once for each cluster, and must not `await` before it adds one. */
   readonly app: (chart: Chart, context: AppContext) => void;
   /**
    * The app's namespace. Unless `create` is false, keelson creates it with the Pod Security level `podSecurity`, or else
@@ -211,7 +211,8 @@ export class Workload extends pulumi.ComponentResource {
     );
     const set = this.#args.clusterSet?.contextOf(this.#name, cluster);
     if (set !== undefined) useClusterSet(app, set);
-    this.#args.app(chart, { name, labels, profile, replicas });
+    const define: (chart: Chart, context: AppContext) => unknown = this.#args.app;
+    const returned = define(chart, { name, labels, profile, replicas });
     const extra =
       namespace.create === false
         ? []
@@ -219,7 +220,8 @@ export class Workload extends pulumi.ComponentResource {
     const rendered = renderApp(app, late, extra);
     // A set finds its operators when it is applied.
     const plan = this.#args.engine === "set" ? rendered.plan : afterOperators(rendered.plan);
-    return { cluster, isWanted, late, result: { ...rendered, plan }, imports: importsIn(app) };
+    const complete = assertComplete(this.#name, app, returned);
+    return { cluster, isWanted, complete, late, result: { ...rendered, plan }, imports: importsIn(app) };
   }
 
   /** Records the app's exports and imports in its ClusterSet, and returns the exports. */
@@ -273,7 +275,10 @@ export class Workload extends pulumi.ComponentResource {
     );
   }
 
-  #register({ cluster, isWanted, late, result }: RenderedApp, engine: SetEngine | StartedRun): Services {
+  #register(
+    { cluster, isWanted, complete, late, result }: RenderedApp,
+    engine: SetEngine | StartedRun,
+  ): Services {
     const namespace = this.#args.namespace?.name ?? this.#name;
     const rendered = {
       workload: this.#name,
@@ -281,6 +286,7 @@ export class Workload extends pulumi.ComponentResource {
       namespace,
       cluster,
       plan: result.plan,
+      complete,
       late,
     };
     const patience = this.#patience;
@@ -320,9 +326,25 @@ export class Workload extends pulumi.ComponentResource {
 interface RenderedApp {
   readonly cluster: Cluster;
   readonly isWanted: boolean;
+  readonly complete: Promise<void>;
   readonly late: LateValues;
   readonly result: Rendered;
   readonly imports: readonly ClusterSetService[];
+}
+
+/** An async `app` is rendered at its first `await`. What it adds later would be missing, and so be deleted. */
+async function assertComplete(workload: string, app: App, returned: unknown): Promise<void> {
+  if (!(returned instanceof Promise)) return;
+  const rendered = app.node.findAll().length;
+  await returned;
+  if (app.node.findAll().length === rendered) return;
+  throw new KeelsonError(
+    "KEELSON_INVALID_INPUT",
+    `Cannot deploy workload "${workload}": its app function adds constructs after an await`,
+    {
+      fix: "Await the value before you create the Workload, or pass it to the construct with late()",
+    },
+  );
 }
 
 /** Node runs programs without type checking. */

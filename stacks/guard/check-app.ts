@@ -51,6 +51,7 @@ interface Comparison {
 }
 
 async function check(run: ProgramRun, app: DeclaredApp): Promise<PreviousUrns> {
+  await app.complete;
   const comparison = await compare(run, app);
   const taken = matchObjects(comparison);
   const before = continueStored(comparison, taken);

@@ -21,6 +21,8 @@ export interface AppDeclaration {
   readonly cluster: Cluster;
   readonly objects: readonly OrderedObject[];
   readonly late: LateValues;
+  /** Rejects if the app was rendered before it had all of its constructs. */
+  readonly complete?: Promise<void>;
   readonly allowRemoval: boolean;
   /** Its inventory. Undefined with the engine "objects". */
   readonly set?: Inventory;

@@ -7,9 +7,10 @@ import { ServedCluster } from "../support/served-cluster.ts";
 const program = `
 import { ApiObject } from "cdk8s";
 import { ExistingCluster, Workload } from "keelson/stacks";
-const { CLUSTER, ENGINE, ID, NAME = "shop", ALIAS, NAMESPACE = "shop", ALLOW } = process.env;
+const { CLUSTER, ENGINE, ID, NAME = "shop", ALIAS, NAMESPACE = "shop", ALLOW, AWAITS } = process.env;
 const edge = new ExistingCluster("edge", { kubeconfig: CLUSTER, clusterId: ID, profile: { kubernetes: "1.35" } });
-const app = (chart) => {
+const app = async (chart) => {
+  if (AWAITS) await new Promise((resolve) => setTimeout(resolve, 500));
   new ApiObject(chart, "settings", { apiVersion: "v1", kind: "ConfigMap", metadata: { name: "settings" }, data: { a: "b" } });
   const spec = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } } };
   new ApiObject(chart, "files", { apiVersion: "v1", kind: "PersistentVolumeClaim", metadata: { name: "files" }, spec });
@@ -64,6 +65,12 @@ for (const engine of ["set", "objects"]) {
       await must("first", "stack init");
 
       await must("first", up, { ALLOW: "true" });
+
+      assert.deepEqual(uids(), original);
+    });
+
+    it("is not emptied by an app function that adds its constructs after an await", async () => {
+      await refuses(/adds constructs after an await/, "first", up, { ALLOW: "true", AWAITS: "true" });
 
       assert.deepEqual(uids(), original);
     });
