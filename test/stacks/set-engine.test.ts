@@ -258,7 +258,11 @@ describe("Workload on the engine of sets", () => {
 
     treatMocksAsEngine();
 
-    await deploy({ clusters: [edge], app: addWeb }, { lock: emptyLock });
+    const app: WorkloadArgs["app"] = (chart) => {
+      new WebService(chart, "web", { ...web, env: { PASSWORD: lateSecret(unknown) } });
+    };
+
+    await deploy({ clusters: [edge], app }, { lock: emptyLock });
 
     assert.equal(await (await store()).readRecord(recordPath("project/stack", "apps", "shop")), undefined);
   });
