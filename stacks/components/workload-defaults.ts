@@ -10,7 +10,14 @@ import type { SetOptions } from "./set-engine.ts";
  */
 export function defaultEngine(isSameWorkload: (name: string) => boolean): "objects" | "set" {
   if (!usesRecommendedDefaults()) return "objects";
-  const hasObjects = readStackStateSync().some(({ scope, type, name }) => {
+  const state = readStackStateSync();
+  const sets = new Set(
+    state.flatMap(({ type, name }) => (type === "keelson:index:AppliedSet" ? [name] : [])),
+  );
+  const hasObjects = state.some(({ scope, type, name }) => {
+    // Only the guard is left after a refresh that has found none of the objects.
+    if (type === "keelson:index:DeletionGuard")
+      return !sets.has(name) && isSameWorkload(name.slice(name.indexOf("/") + 1));
     // The resource of an object is named `<cluster>/<workload>/<Kind>/…`.
     const workload = name.slice(name.indexOf("/") + 1, name.lastIndexOf(`/${type.split(":").at(-1) ?? ""}/`));
     return (

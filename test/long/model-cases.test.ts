@@ -33,6 +33,13 @@ const cases: Readonly<Record<string, readonly ((Action | Remedy) & { readonly st
     { ...up, killAt: 2 },
     { remedy: "converge" },
   ],
+  "the cluster of a Workload that is older than the project setting is replaced": [
+    { edit: "wiki", to: { isDeclared: true } },
+    up,
+    { event: "project setting" },
+    { event: "replace cluster", sameAddress: false },
+    { remedy: "converge" },
+  ],
   "objects that must not be replaced are destroyed with --target": [
     { edit: "blog", to: { claims: ["uploads"] } },
     up,
