@@ -35,7 +35,9 @@ export async function startLocalMachines(world: World): Promise<Record<string, s
   });
   world.listCloud = () =>
     [...world.nodes].map(({ name, isReachable }) => `${name} ${isReachable ? "on" : "off"}`);
-  world.atEnd(() => server.stop());
+  world.atEnd(() => {
+    server.stop();
+  });
   return { SIMULATED_MACHINES_URL: server.url };
 }
 

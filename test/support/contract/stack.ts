@@ -98,7 +98,7 @@ export class ContractStack {
       const { code } = await this.run(args, { edit, kill: killer.signal });
       assert.ok(code === null, `Ended before the kill at ${String(at)}: ${this.#lastCommand}`);
     } finally {
-      await server.stop();
+      server.stop();
     }
     await this.project.must(this.name, ["cancel", "--yes"]);
   }
