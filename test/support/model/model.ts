@@ -81,6 +81,8 @@ export class Model {
     if (command.target !== undefined || stack.program.kubeconfig !== stack.id) return;
     if (command.run === "refresh" || command.refresh === true) stack.unnoticed.clear();
     if (command.run === "up") stack.noteUpdate(this.isReachable.worker);
+    // Pulumi's Kubernetes provider stores this variable as an input, until an update runs without it.
+    if (command.deleteUnreachable === true) stack.isSettled = false;
   }
 
   #handOver(outcome: Outcome): void {

@@ -1,6 +1,6 @@
 import { type Attempt, isClaim, type Model, type StackModel } from "./model.ts";
 import { blockingClaims, hasFieldConflict } from "./obstacles.ts";
-import type { Action, Remedy } from "./steps.ts";
+import type { Action, Command, Remedy } from "./steps.ts";
 import type { LiveObject, Snapshot } from "./world.ts";
 
 /** The steps that the manual prescribes. Each is chosen after the previous one has run, and each command must succeed. */
@@ -19,12 +19,14 @@ export function* stepsOf(
   } else {
     yield* blockingClaims(attempt("up")).map(giveUp);
     yield* refreshState(attempt("up"));
-    if (!stack.isSettled) yield update(attempt("up"));
+    const repair = update(attempt("up"));
+    if (!stack.isSettled) yield repair;
+    if (repair.deleteUnreachable === true) yield { run: "up" };
     yield { run: "preview", newHome: true };
   }
 }
 
-function update(attempt: Attempt): Action {
+function update(attempt: Attempt): Command {
   const { hasLostCluster, recorded, program } = attempt.stack;
   const removesApp = [...recorded.keys()].some((app) => !program.apps[app].isDeclared);
   return {
