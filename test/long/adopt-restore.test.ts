@@ -77,6 +77,8 @@ describe("a stack that loses its state, and then its control plane", function ()
 
   it("restores the cluster on a new machine, with the app and its data", async () => {
     const one = cluster("cp1");
+    // Only the newest snapshot is verified, so the first scheduled one must not follow the one taken here.
+    await stack.run("cp1", "timeout 90 sh -c 'until ls /var/lib/keelson/backups/*.backup; do sleep 1; done'");
     await stack.run("cp1", `${kubectl} create configmap precious --from-literal=data=kept`);
     const taken = succeed(await stack.keelson(["snapshot", "--to", local], one)).stdout.trim();
     const listed = succeed(await stack.keelson(["snapshots", "ha"], one)).stdout;
