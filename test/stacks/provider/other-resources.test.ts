@@ -44,13 +44,10 @@ describe("what a resource knows of the rest of its run", () => {
   });
 
   /** What a run leaves in the state of a cluster with three control planes. The engine reads none of it. */
-  async function stored(settings: ValueRecord = {}): Promise<StoredFacts> {
+  async function stored(settings: ValueRecord = {}, labels: ValueRecord = cloud): Promise<StoredFacts> {
     const inputs = controlPlane();
     const hosts = Object.fromEntries(
-      planes.map(({ host }) => [
-        host,
-        { ...(inputs.hosts["cp1"] as ValueRecord), nodeName: host, labels: cloud },
-      ]),
+      planes.map(({ host }) => [host, { ...(inputs.hosts["cp1"] as ValueRecord), nodeName: host, labels }]),
     );
     const cluster = { ...(inputs["cluster"] as ValueRecord), ...settings };
     const { outputs } = await provider.create(subject("ControlPlane"), { ...inputs, hosts, cluster }, false);
@@ -183,7 +180,7 @@ describe("what a resource knows of the rest of its run", () => {
     });
 
     it("replaces one without volumes, or one whose hosts stay", async () => {
-      await create(await stored(), removed);
+      await create(await stored({}, {}), removed);
 
       api.lists["persistentvolumes"] = [];
       await create(await stored(), removed, machine);
