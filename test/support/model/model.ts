@@ -80,9 +80,17 @@ export class Model {
     if (command.clearPendingCreates === true) stack.wasKilled = false;
     if (command.target !== undefined || stack.program.kubeconfig !== stack.id) return;
     if (command.run === "refresh" || command.refresh === true) stack.unnoticed.clear();
-    if (command.run === "up") stack.noteUpdate(this.isReachable.worker);
-    // Pulumi's Kubernetes provider stores this variable as an input, until an update runs without it.
-    if (command.deleteUnreachable === true) stack.isSettled = false;
+    if (command.run === "up")
+      stack.noteUpdate(this.isReachable.worker && !this.#leavesProviderChange(outcome));
+  }
+
+  /** Whether the next update changes the Kubernetes provider in the state. No cluster is affected by that. */
+  #leavesProviderChange({ stack, command }: Outcome): boolean {
+    // The provider stores this variable as an input, until an update runs without it.
+    if (command.deleteUnreachable === true) return true;
+    // Pulumi gives new credentials only to a declared provider, so the run that deletes its last objects must keep it.
+    const isUsed = declaredApps(stack.program).some((app) => this.engineOf(stack, app) === "objects");
+    return stack.hasOldToken && !isUsed && [...stack.recorded.values()].includes("objects");
   }
 
   #handOver(outcome: Outcome): void {
@@ -153,11 +161,11 @@ export class StackModel {
       if (app !== undefined && this.recorded.get(app) !== "set") this.unrecorded.add(uid);
   }
 
-  noteUpdate(hasReachedHosts: boolean): void {
+  noteUpdate(isComplete: boolean): void {
     this.hasOldToken = false;
     this.hasLostCluster = false;
     this.unrecorded.clear();
-    this.isSettled = hasReachedHosts && this.unnoticed.size === 0;
+    this.isSettled = isComplete && this.unnoticed.size === 0;
     for (const app of declaredApps(this.program))
       this.consents[app] = new Set([this.program.apps[app].allowRemoval]);
   }

@@ -19,9 +19,8 @@ export function* stepsOf(
   } else {
     yield* blockingClaims(attempt("up")).map(giveUp);
     yield* refreshState(attempt("up"));
-    const repair = update(attempt("up"));
-    if (!stack.isSettled) yield repair;
-    if (repair.deleteUnreachable === true) yield { run: "up" };
+    // The first update may leave a change to the Kubernetes provider.
+    for (let count = 0; count < 2 && !stack.isSettled; count += 1) yield update(attempt("up"));
     yield { run: "preview", newHome: true };
   }
 }
