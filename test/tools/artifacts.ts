@@ -1,6 +1,8 @@
 import { type Artifact, localTarget } from "../../internal/toolchain/artifact.ts";
 import { apiServerArtifact, apiServerVersions, checkerArtifact, checkers } from "./checkers.ts";
 import { githubArtifacts } from "./ci-tools.ts";
+import { fluxArtifact, fluxControllers } from "./flux.ts";
+import { istioArtifact } from "./istio.ts";
 import { slothArtifact } from "./sloth.ts";
 import { sparkOperatorArtifact } from "./spark-operator.ts";
 
@@ -37,6 +39,8 @@ export function testArtifacts(): readonly Artifact[] {
     sparkOperatorArtifact(),
     kubeloginArtifact(),
     slothArtifact(),
+    ...fluxControllers.map(fluxArtifact),
+    istioArtifact(),
     ...githubArtifacts(),
   ];
 }

@@ -1,9 +1,6 @@
 import { join } from "node:path";
 import { type Artifact, hostTarget } from "../../internal/toolchain/artifact.ts";
-import { execute } from "../../internal/toolchain/execute.ts";
-import { moduleDirectory } from "../../internal/toolchain/go-module.ts";
-import { settings } from "../../internal/toolchain/settings.ts";
-import { goEnvironment } from "../../internal/toolchain/source-build/go-environment.ts";
+import { moduleSource } from "./module-source.ts";
 
 const upstream = "github.com/kubeflow/spark-operator/v2";
 
@@ -16,12 +13,5 @@ export function sparkOperatorArtifact(): Artifact {
 
 /** The folder of the operator's own Helm chart, inside its Go module, which Go downloads and verifies. */
 export async function sparkOperatorChart(): Promise<string> {
-  const artifact = sparkOperatorArtifact();
-  const options = {
-    cwd: moduleDirectory(artifact.build.module),
-    env: await goEnvironment(artifact, settings()),
-  };
-  const { code, stdout, tail } = await execute("go", ["mod", "download", "-json", upstream], options);
-  if (code !== 0) throw new Error(`Cannot download ${upstream}: ${tail}`);
-  return join((JSON.parse(stdout) as { Dir: string }).Dir, "charts", "spark-operator-chart");
+  return join(await moduleSource(sparkOperatorArtifact(), upstream), "charts", "spark-operator-chart");
 }
