@@ -97,7 +97,7 @@ export type {
 export type { NodePort, WebServicePatch, WebServiceProps } from "./workloads/web-service/props.ts";
 export { WebService } from "./workloads/web-service/web-service.ts";
 export { Job } from "./workloads/job/job.ts";
-export type { JobPatch, JobProps, RunProps } from "./workloads/job/props.ts";
+export type { JobPatch, JobProps, Migration, MigrationProps, RunProps } from "./workloads/job/props.ts";
 export { NodeAgent } from "./workloads/node-agent/node-agent.ts";
 export type { NodeAgentPatch, NodeAgentProps } from "./workloads/node-agent/props.ts";
 export type { Schedule, ScheduledJobPatch, ScheduledJobProps } from "./workloads/scheduled-job/props.ts";

@@ -32,3 +32,6 @@ export const monitoringConfigMaps = {
   label: "keelson.dev/monitoring",
   keys: { rules: "rules.yaml", dashboard: "dashboard.json" },
 } as const;
+
+/** An annotation of a Job. The Job runs again when this value changes, and not for any other change of its manifest. */
+export const jobRevisionAnnotation = "keelson.dev/job-revision";

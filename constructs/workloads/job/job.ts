@@ -5,11 +5,12 @@ import type { JobProps } from "./props.ts";
 import { job } from "./recipe.ts";
 
 /**
- * A task that runs to completion once, such as a database migration. It renders a Kubernetes Job, a ServiceAccount and
- * a NetworkPolicy. The Job's name ends in a hash of its spec, so it runs again only when the spec changes.
+ * A task that runs to completion once, such as an import. It renders a Kubernetes Job, a ServiceAccount and
+ * a NetworkPolicy. The Job's name ends in a hash of its spec, so it runs again only when the spec changes or it
+ * has failed. Constructs that depend on it wait until it has completed.
  *
  * @example
- * new Job(chart, "migrate", { image: "ghcr.io/acme/shop:1.4.2", command: ["/migrate"] });
+ * new Job(chart, "import", { image: "ghcr.io/acme/shop:1.4.2", command: ["/import"] });
  * @see https://kubernetes.io/docs/concepts/workloads/controllers/job/
  */
 export class Job extends Application {

@@ -3,10 +3,11 @@ import type { Context, Recipe } from "../base/recipe.ts";
 import { digest } from "../../values/digest.ts";
 import { applyPatch } from "../../core/patch/merge-patch.ts";
 import type { Job } from "../../kubernetes/types.ts";
-import { isLate } from "../../values/late.ts";
+import { asString, isLate, type Late, lateDigest } from "../../values/late.ts";
 import { podLabels } from "../pod/pod-template.ts";
 import type { JobProps } from "./props.ts";
 import { checkRun, jobSpecOf, runProperties } from "./run.ts";
+import { jobRevisionAnnotation } from "../../../internal/names/platform-constants.ts";
 
 const podSpec = ["spec", "template", "spec"] as const;
 
@@ -27,17 +28,39 @@ export const job: Recipe<JobProps> = {
   },
 };
 
-// A Job's pod template is immutable, so a changed Job needs a new name.
 function jobOf(context: Context, props: JobProps): Job {
   const { name } = context.identity;
   const metadata = { name, labels: podLabels(context.identity, props) };
-  const spec = jobSpecOf(context, props, "job.spec");
+  const spec = jobSpecOf(context, { ...props, keepSeconds: props.keepSeconds ?? formerTtl }, "job.spec");
   const draft: Job = { apiVersion: "batch/v1", kind: "Job", metadata, spec };
   const patches = context.patches.get("job") ?? [];
-  const content = textOf(patches.reduce<unknown>(applyPatch, draft));
-  return { ...draft, metadata: { ...metadata, name: `${name}-${digest(content)}` } };
+  const { hash, revision } = versionOf(patches.reduce<unknown>(applyPatch, draft));
+  const { ttlSecondsAfterFinished: _, ...lasting } = spec;
+  // A JSON patch fails if the field that it replaces or removes is missing.
+  const expires =
+    props.keepSeconds !== undefined || JSON.stringify(patches).includes("ttlSecondsAfterFinished");
+  return {
+    ...draft,
+    // A Job's pod template is immutable, so a changed Job needs a new name.
+    metadata: { ...metadata, name: `${name}-${hash}`, annotations: { [jobRevisionAnnotation]: revision } },
+    spec: expires ? spec : lasting,
+  };
 }
 
-function textOf(manifest: unknown): string {
-  return JSON.stringify(manifest, (_key, value: unknown) => (isLate(value) ? "late" : value));
+/** What the name is computed from is a stored format: another name would run a finished Job again. */
+const formerTtl = 86_400;
+
+/** A name cannot wait for late values, so only the revision covers them. */
+function versionOf(manifest: unknown): { readonly hash: string; readonly revision: string } {
+  const late: Late<string>[] = [];
+  const text = JSON.stringify(manifest, (_key, value: unknown) => {
+    if (!isLate(value)) return value;
+    late.push(value as Late<string>);
+    return "late";
+  });
+  const hash = digest(text);
+  return {
+    hash,
+    revision: late.length === 0 ? hash : asString(lateDigest(Object.fromEntries(late.entries()))),
+  };
 }

@@ -12,11 +12,12 @@ import type {
 } from "../../kubernetes/types.ts";
 import type { PodMonitor } from "../../kubernetes/types-custom.ts";
 import type { MainPort } from "../pod/main-port.ts";
+import type { MigrationProps } from "../job/props.ts";
 import type { Health, PodProps, Spread } from "../pod/props.ts";
 import type { MountedVolume, PodVolume, WhenDeleted } from "../../storage/props.ts";
 
 /** Properties of a `StatefulService`. Only `image`, `port` and `volumes` are required. */
-export interface StatefulServiceProps extends PodProps {
+export interface StatefulServiceProps extends PodProps, MigrationProps {
   /**
    * The main container port, from 1 to 65535. The Service uses the same number. The port is named `main`, unless you
    * name it: `{ postgres: 5432 }`.

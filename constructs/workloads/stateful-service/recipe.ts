@@ -18,6 +18,7 @@ export const statefulService: Recipe<StatefulServiceProps> = {
     ports: true,
     retention: true,
     replicas: true,
+    migrate: true,
     spread: true,
     health: true,
     expose: true,

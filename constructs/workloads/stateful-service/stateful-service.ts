@@ -1,5 +1,7 @@
 import type { Construct } from "constructs";
 import { Application } from "../base/application.ts";
+import type { Job } from "../job/job.ts";
+import { addMigration } from "../job/migration.ts";
 import { blueprint } from "../base/recipe.ts";
 import type { AppReference } from "../../networking/access.ts";
 import type { StatefulServiceProps } from "./props.ts";
@@ -21,8 +23,11 @@ import { statefulService } from "./recipe.ts";
 export class StatefulService extends Application implements AppReference {
   /** The main container port, which is also the Service port. */
   declare readonly port: number;
+  /** The Job of `migrate`. Other workloads wait for it with `node.addDependency`. */
+  readonly migration: Job | undefined;
 
   constructor(scope: Construct, id: string, props: StatefulServiceProps) {
     super(scope, id, blueprint(statefulService, scope, props));
+    this.migration = addMigration(this, props);
   }
 }

@@ -16,13 +16,14 @@ import type {
 } from "../../kubernetes/types.ts";
 import type { PodMonitor } from "../../kubernetes/types-custom.ts";
 import type { MainPort } from "../pod/main-port.ts";
+import type { MigrationProps } from "../job/props.ts";
 import type { Health } from "../pod/props.ts";
 import type { RolloutStrategy } from "../../networking/rollout/rollout.ts";
 
 /** Properties of a `WebService`. Only `image` and `port` are required. */
 export type WebServiceProps = WebServiceOptions & Scale;
 
-export interface WebServiceOptions extends DeploymentProps {
+export interface WebServiceOptions extends DeploymentProps, MigrationProps {
   /**
    * The main container port, from 1 to 65535. The Service exposes it as port 80. For protocols other than HTTP, name
    * the port, as in `{ redis: 6379 }`: the Service then uses the same name and number.

@@ -25,6 +25,7 @@ export const webService: Recipe<WebServiceProps> = {
     port: true,
     ports: true,
     replicas: true,
+    migrate: true,
     autoscale: true,
     spread: true,
     health: true,

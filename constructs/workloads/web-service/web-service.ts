@@ -1,5 +1,7 @@
 import type { Construct } from "constructs";
 import { Application } from "../base/application.ts";
+import type { Job } from "../job/job.ts";
+import { addMigration } from "../job/migration.ts";
 import { blueprint } from "../base/recipe.ts";
 import type { AppReference } from "../../networking/access.ts";
 import { allow } from "../../core/exceptions.ts";
@@ -29,9 +31,12 @@ export class WebService extends Application implements AppReference {
   declare readonly port: number;
   /** The progressive delivery strategy, or undefined for a rolling update. */
   readonly rollout: RolloutStrategy | undefined;
+  /** The Job of `migrate`. Other workloads wait for it with `node.addDependency`. */
+  readonly migration: Job | undefined;
 
   constructor(scope: Construct, id: string, props: WebServiceProps) {
     super(scope, id, blueprint(webService, scope, props));
+    this.migration = addMigration(this, props);
     // With invalid properties no objects are rendered, so a route has nothing to roll out.
     const service = props.rollout && this.node.tryFindChild("service");
     this.rollout = service ? props.rollout : undefined;

@@ -13,12 +13,13 @@ import type {
   ServiceAccount,
 } from "../../kubernetes/types.ts";
 import type { PodMonitor } from "../../kubernetes/types-custom.ts";
+import type { MigrationProps } from "../job/props.ts";
 import type { Health } from "../pod/props.ts";
 
 /** Properties of a `Worker`. Only `image` is required. */
 export type WorkerProps = WorkerOptions & Scale;
 
-export interface WorkerOptions extends DeploymentProps {
+export interface WorkerOptions extends DeploymentProps, MigrationProps {
   /**
    * Readiness and liveness probes. This workload has no main port, so use `exec` or give each check a port number.
    *

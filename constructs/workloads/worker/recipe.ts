@@ -13,6 +13,7 @@ export const worker: Recipe<WorkerProps> = {
   properties: {
     ...podProperties,
     replicas: true,
+    migrate: true,
     autoscale: true,
     spread: true,
     health: true,

@@ -1,5 +1,7 @@
 import type { Construct } from "constructs";
 import { Application } from "../base/application.ts";
+import type { Job } from "../job/job.ts";
+import { addMigration } from "../job/migration.ts";
 import { blueprint } from "../base/recipe.ts";
 import type { WorkerProps } from "./props.ts";
 import { worker } from "./recipe.ts";
@@ -13,7 +15,11 @@ import { worker } from "./recipe.ts";
  * @see https://kubernetes.io/docs/concepts/workloads/controllers/deployment/
  */
 export class Worker extends Application {
+  /** The Job of `migrate`. Other workloads wait for it with `node.addDependency`. */
+  readonly migration: Job | undefined;
+
   constructor(scope: Construct, id: string, props: WorkerProps) {
     super(scope, id, blueprint(worker, scope, props));
+    this.migration = addMigration(this, props);
   }
 }

@@ -32,6 +32,8 @@ spec:
 apiVersion: batch/v1
 kind: Job
 metadata:
+  annotations:
+    keelson.dev/job-revision: 94d712cf
   labels:
     app.kubernetes.io/instance: app
     app.kubernetes.io/managed-by: keelson
@@ -87,4 +89,3 @@ spec:
         - emptyDir:
             sizeLimit: 256Mi
           name: tmp
-  ttlSecondsAfterFinished: 86400
