@@ -2,6 +2,7 @@ import { type Problem, ProblemsError } from "../internal/errors.ts";
 import type { KubeObject } from "../internal/kube/model/object.ts";
 import { parallel } from "../internal/waiting/parallel.ts";
 import { type Inventory, partOfLabel, setId } from "./apply-set.ts";
+import { addedChartMarks, adoptionAdvice } from "./chart-adoption.ts";
 import { diffObjects, type FieldChange } from "./diff.ts";
 import { appliedDigest, digestAnnotation } from "./digest.ts";
 import { guardLeftovers, removalProblems } from "./guard-leftovers.ts";
@@ -168,26 +169,25 @@ async function planAdoption(session: Session, step: Step, rules: Rules): Promise
   }
   if (rules.adopt === "never")
     return foreign('it already exists, was not applied by this app, and adopt is "never"');
-  const fields = (await wouldChange(session, step, rules)).map(({ path }) => path);
-  if (fields.length === 0) return { step };
-  const helmRelease = live?.metadata.annotations?.["meta.helm.sh/release-name"];
+  const changes = await wouldChange(session, step, rules, addedChartMarks(wanted.object, live));
+  if (changes.length === 0) return { step };
+  const fields = changes.map(({ path }) => path).join(", ");
   return foreign(
-    `it already exists, was not applied by this app, and differs in ${fields.join(", ")}`,
-    helmRelease === undefined
-      ? 'Rename the object, or set adopt: "always" to overwrite the existing one'
-      : `To adopt Helm release "${helmRelease}", first deploy the chart version and values that it has now. Or set adopt: "always" to overwrite it`,
+    `it already exists, was not applied by this app, and differs in ${fields}`,
+    adoptionAdvice(wanted.object, live),
   );
 }
 
-/** What applying would change in a live object, apart from keelson's own label and annotation. */
+/** What applying would change in a live object, apart from keelson's own label and annotation, and from `ignore`. */
 async function wouldChange(
   session: Session,
   { wanted, live, ignoredPaths }: Step,
   { manager }: Rules,
+  ignore: typeof ownMetadataPaths = [],
 ): Promise<readonly FieldChange[]> {
   const sent = preserveIgnoredFields(wanted.object, live, { paths: ignoredPaths, manager });
   const after = await sendOver(session, { object: sent, live }, { manager, force: true, dryRun: true });
-  return diffObjects(live, after, { ignore: ownMetadataPaths });
+  return diffObjects(live, after, { ignore: [...ownMetadataPaths, ...ignore] });
 }
 
 /** An object belongs to the set if it has the set's label, or if the set applied it and the label was removed. */
