@@ -15,6 +15,8 @@ export interface ClusterTraits {
   readonly machine?: pulumi.Output<KnownMachine>;
   /** How the "set" engine reaches the API through SSH. @default - it connects directly */
   readonly ssh?: pulumi.Output<SshRoute>;
+  /** The kubeconfig that works from this computer. It may declare a proxy. @default - the cluster's own */
+  readonly localKubeconfig?: () => pulumi.Output<string>;
   /** Whether the platform's MetalLB gives Services their addresses. @default false */
   readonly hasMetalLb?: boolean;
   /** Whether the platform's cloud controller does, whose cleanup deletes the Services. @default false */

@@ -88,6 +88,7 @@ export function declareCluster(
   };
   recordTraits(cluster, {
     readCrd: lookups.lookUpCrd,
+    localKubeconfig: api.kubeconfig,
     managed: {
       component: parent,
       cluster: access.cluster,

@@ -4,7 +4,7 @@ import { findLive } from "../../delivery/live-state.ts";
 import type { Session } from "../../delivery/session.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
 import type { Cluster } from "../cluster/cluster.ts";
-import { providerKubeconfig } from "../cluster/kubernetes-provider.ts";
+import { traitsOf } from "../cluster/traits.ts";
 import { promiseOf } from "../pulumi-internals/promise-of.ts";
 import { ignoreUnreachable, withClusterSession } from "./access.ts";
 import { isMocked } from "../pulumi-internals/current-run.ts";
@@ -15,9 +15,8 @@ export async function forEachLive<Result>(
   objects: readonly KubeObject[],
   work: (session: Session, live: KubeObject) => Promise<Result>,
 ): Promise<readonly (Result | undefined)[]> {
-  const kubeconfig = objects.length === 0 ? undefined : await promiseOf(providerKubeconfig(cluster));
-  if (kubeconfig === undefined || isMocked()) return [];
-  return await withClusterSession({ name: cluster.name, kubeconfig }, (session) =>
+  if (objects.length === 0) return [];
+  const results = await withLiveCluster(cluster, (session) =>
     Promise.all(
       objects.map(async ({ apiVersion, kind, metadata }) => {
         const live = await findLive(session, { apiVersion, kind, metadata });
@@ -25,6 +24,18 @@ export async function forEachLive<Result>(
       }),
     ),
   );
+  return results ?? [];
+}
+
+/** Connects to a cluster for the duration of `work`. Undefined under mocks, and if a preview does not know the cluster. */
+export async function withLiveCluster<Result>(
+  cluster: Cluster,
+  work: (session: Session) => Promise<Result>,
+): Promise<Result | undefined> {
+  // Reading `cluster.provider` would start Pulumi's Kubernetes plugin, which the "set" engine does not need.
+  const kubeconfig = await promiseOf(traitsOf(cluster).localKubeconfig?.() ?? cluster.kubeconfig);
+  if (kubeconfig === undefined || isMocked()) return undefined;
+  return await withClusterSession({ name: cluster.name, kubeconfig }, work);
 }
 
 /** Waits until an object is in the cluster, or until Pulumi is done with its resource, which may take much longer. */
