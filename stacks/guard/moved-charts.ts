@@ -11,7 +11,11 @@ import type { StoredApp } from "./stored-apps.ts";
 export async function movedReleases(run: ProgramRun, from: StoredApp): Promise<readonly string[]> {
   if (from.charts.length === 0) return [];
   const lostBy = ({ label, charts }: StoredApp): readonly ChartRelease[] => {
-    const staying = new Set(run.declaredAs(label).flatMap(({ objects }) => objects.map(helmReleaseIdOf)));
+    const staying = new Set(
+      run
+        .declaredAs(label)
+        .flatMap((app) => [...app.objects.map(helmReleaseIdOf), ...unrendered(app).map(({ id }) => id)]),
+    );
     return charts.filter(({ id }) => !staying.has(id));
   };
   if (lostBy(from).length === 0) return [];
@@ -23,7 +27,7 @@ export async function movedReleases(run: ProgramRun, from: StoredApp): Promise<r
     const has = app.objects
       .filter(isDeleteHook)
       .map((hook) => ({ id: helmReleaseIdOf(hook), chart: chartOf(hook) }));
-    gained.push(...has.filter(({ id }) => !had.includes(id)));
+    gained.push(...[...has, ...unrendered(app)].filter(({ id }) => !had.includes(id)));
   }
   const lost = (await run.stored).filter(({ cluster }) => cluster === from.cluster).flatMap(lostBy);
   const moved = matchMoves(lost, gained);
@@ -47,6 +51,10 @@ export async function dropMovedHooks(
     dropped.set(from, dropping);
     await dropping;
   }
+}
+
+function unrendered({ provisional }: DeclaredApp): readonly ChartRelease[] {
+  return provisional?.unrendered ?? [];
 }
 
 const dropped = new WeakMap<StoredApp, Promise<void>>();

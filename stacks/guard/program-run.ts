@@ -7,6 +7,7 @@ import type { KubeObject } from "../../internal/kube/model/object.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import type { LateValues } from "../objects/late-values.ts";
 import { stateBeforeRun } from "../sdk/stack-facts.ts";
+import type { ChartRelease } from "./match-moves.ts";
 import { type StoredApp, storedApps } from "./stored-apps.ts";
 import { currentRun } from "../pulumi-internals/current-run.ts";
 
@@ -25,6 +26,11 @@ export interface AppDeclaration {
   readonly allowRemoval: boolean;
   /** Its inventory. Undefined with the engine "objects". */
   readonly set?: Inventory;
+  /** Set if the app is declared again once its charts have read the cluster. @default - this declaration is final */
+  readonly provisional?: {
+    /** The charts that cannot be rendered until then, so that `objects` lacks theirs. */
+    readonly unrendered: readonly ChartRelease[];
+  };
 }
 
 /** A declaration that has been registered with the run. */
@@ -68,8 +74,10 @@ export class ProgramRun {
   declare(declaration: AppDeclaration): DeclaredApp {
     const wanted = new Map(declaration.objects.flatMap((each) => keysOf(each).map((key) => [key, each])));
     const app = { ...declaration, label: `${declaration.cluster.name}/${declaration.workload}`, wanted };
-    this.declared.push(app);
-    this.#byLabel.set(app.label, [...this.declaredAs(app.label), app]);
+    const former = this.declaredAs(app.label).find((each) => each.provisional && each.parent === app.parent);
+    if (former === undefined) this.declared.push(app);
+    else this.declared[this.declared.indexOf(former)] = app;
+    this.#byLabel.set(app.label, [...this.declaredAs(app.label).filter((each) => each !== former), app]);
     return app;
   }
 
