@@ -25,9 +25,8 @@ import { workloadsIn } from "../capacity/workloads.ts";
  * Runs the checks that span constructs, raw objects included: schema validation, duplicate objects, file name clashes,
  * duplicate node ports and inconsistent references.
  */
-export function findInTree(scope: IConstruct): readonly Finding[] {
+export function findInTree(scope: IConstruct, rendered = renderScope(scope)): readonly Finding[] {
   const objects = scope.node.findAll().filter((construct) => ApiObject.isApiObject(construct));
-  const rendered = renderScope(scope);
   const workloads = workloadsIn(rendered);
   const isWhole = scope === scope.node.root;
   const related = findInRelations(isWhole ? rendered : renderScope(scope.node.root));

@@ -2,6 +2,8 @@ import type { App } from "cdk8s";
 import type { IConstruct } from "constructs";
 import type { Draft, FilledDefault } from "../core/draft.ts";
 import { describeFinding, describeFindings, type Finding } from "../core/finding.ts";
+import { protectRetained } from "../core/protect-retained.ts";
+import { renderScope } from "../core/rendered.ts";
 import { findInTree } from "./check-tree.ts";
 import { writeCharts } from "./write-charts.ts";
 
@@ -66,7 +68,15 @@ function reportersOf(scope: IConstruct): readonly Reporter[] {
 function addTreeValidation(root: IConstruct): void {
   if (reporter in root) return;
   Object.defineProperty(root, reporter, { value: { defaults: () => [], findings: () => [] } });
-  root.node.addValidation({ validate: () => checkOnce(root, () => findInTree(root)) });
+  // Validation is the only step that cdk8s runs before every way to synthesize an app or a chart.
+  const checkAndProtect = (): readonly Finding[] => {
+    const rendered = renderScope(root);
+    const findings = findInTree(root, rendered);
+    if (findings.every(({ severity, excuse }) => severity !== "error" || excuse !== undefined))
+      protectRetained(rendered);
+    return findings;
+  };
+  root.node.addValidation({ validate: () => checkOnce(root, checkAndProtect) });
   for (const name of ["synth", "synthYaml"] as const) cacheChecksDuring(root, name);
 }
 

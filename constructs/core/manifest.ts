@@ -12,6 +12,7 @@ import type { PatchResult } from "./patch/json-patch.ts";
 import type { PlacedPatch } from "./patch/merge-patch.ts";
 import { keepMountedVolumes } from "./mounted-volumes.ts";
 import { profileOf } from "./profile.ts";
+import { renderUnprotected } from "./protect-retained.ts";
 import { checkDepth } from "./size-limits.ts";
 import { PlainObject } from "./plain-object.ts";
 import { applyUserPatch, findOverridden, isMerge, targetsOf } from "./patch/user-patch.ts";
@@ -52,7 +53,7 @@ export class PatchedObject {
   /** Reports patches that fail or that the output does not reflect, so that no patch is dropped silently. */
   findLostPatches(): readonly Finding[] {
     if (this.#patches.length === 0) return [];
-    const rendered: unknown = this.object.toJson();
+    const rendered = renderUnprotected(this.object);
     return this.#steps().flatMap(({ patch, made, error }) => {
       if (made === undefined) {
         const flaw = {

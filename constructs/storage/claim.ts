@@ -1,4 +1,5 @@
 import type { Profile } from "../../clusters/profile.ts";
+import { helmKeepAnnotation, whenDeletedAnnotation } from "../../internal/kube/model/retention.ts";
 import type { PersistentVolumeClaim } from "../kubernetes/types.ts";
 import type { OwnVolume, StorageRequest, WhenDeleted } from "./props.ts";
 import { storageFor } from "./storage.ts";
@@ -22,17 +23,14 @@ export function claimOf(
 }
 
 /**
- * Returns a claim's retention annotation. Helm, Argo CD and keelson all honour Helm's `keep` policy. keelson's own
- * annotation records consent to delete the data.
+ * Returns a claim's retention annotation. Helm and keelson honour Helm's `keep` policy, and synthesis adds the
+ * annotations of Flux and Argo CD to it. keelson's own annotation records consent to delete the data.
  */
 export function retentionAnnotations(whenDeleted: WhenDeleted | undefined): {
   readonly annotations: Readonly<Record<string, string>>;
 } {
   return {
-    annotations:
-      whenDeleted === "Delete"
-        ? { "keelson.dev/when-deleted": "Delete" }
-        : { "helm.sh/resource-policy": "keep" },
+    annotations: whenDeleted === "Delete" ? { [whenDeletedAnnotation]: "Delete" } : { ...helmKeepAnnotation },
   };
 }
 

@@ -4,7 +4,7 @@ import { keyOf } from "../../internal/kube/model/object-id.ts";
 import { helmKeepAnnotation, isKept } from "../../delivery/retention.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
 import type { RecordedAccess } from "../../fleet/store/stack-records.ts";
-import { retainsClaims } from "../objects/keep.ts";
+import { retainsClaims } from "../../internal/kube/model/retention.ts";
 import type { SetTarget, SetServices } from "../provider/resources/set-properties.ts";
 import { type AppLocation, unpackAccess } from "../state/app-location.ts";
 import type { ChartRelease } from "./match-moves.ts";

@@ -91,7 +91,10 @@ describe("A volume", () => {
   it("is retained by default when its workload is deleted", () => {
     const annotations = (whenDeleted?: "Delete"): unknown =>
       claimOf({ path: "/data", size: "1Gi", ...(whenDeleted && { whenDeleted }) }).metadata?.annotations;
-    assert.deepEqual(annotations(), { "helm.sh/resource-policy": "keep" });
+    assert.deepEqual(annotations(), {
+"argocd.argoproj.io/sync-options": "Prune=false,Delete=false",
+"helm.sh/resource-policy": "keep",
+"kustomize.toolkit.fluxcd.io/prune": "disabled" });
     assert.deepEqual(annotations("Delete"), { "keelson.dev/when-deleted": "Delete" });
   });
 

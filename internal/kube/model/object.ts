@@ -66,3 +66,10 @@ export interface ManagedFields {
 export function nameOf({ kind, metadata: { name, namespace } }: KubeObject): string {
   return `${kind} ${namespace === undefined ? "" : `${namespace}/`}${name}`;
 }
+
+/** A copy of an object with more annotations, which replace those of the same names. */
+export function withAnnotations(object: KubeObject, added: Labels): KubeObject {
+  if (Object.keys(added).length === 0) return object;
+  const { metadata } = object;
+  return { ...object, metadata: { ...metadata, annotations: { ...metadata.annotations, ...added } } };
+}

@@ -6,7 +6,7 @@ import {
   Volume,
   type VolumeProps,
 } from "../../../constructs/index.ts";
-import { keptOf } from "../../../stacks/objects/keep.ts";
+import { keptOf } from "../../../internal/kube/model/retention.ts";
 import type { KubeObject } from "../../../internal/kube/model/object.ts";
 import { validWebProps } from "../../support/constructs/constructs.ts";
 import { namespace, widget, widgetDefinition } from "../../support/delivery/objects.ts";
