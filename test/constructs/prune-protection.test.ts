@@ -1,7 +1,15 @@
 import assert from "node:assert/strict";
 import { ApiObject, App as StockApp, Chart, JsonPatch, Testing } from "cdk8s";
 import { parseAllDocuments } from "yaml";
-import { App, Postgres, RawObject, StatefulService, Volume, Worker } from "../../constructs/index.ts";
+import {
+  App,
+  Postgres,
+  RawObject,
+  StatefulService,
+  useProfile,
+  Volume,
+  Worker,
+} from "../../constructs/index.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
 
 const image = "ghcr.io/acme/shop:1.4.2";
@@ -57,6 +65,7 @@ describe("prune protection in synthesized manifests", () => {
   it("marks a Postgres cluster, unless its data may be deleted", () => {
     const [kept, deleted] = (["Retain", "Delete"] as const).map((whenDeleted) => {
       const chart = chartIn(new StockApp());
+      useProfile(chart, { kubernetes: "1.35", postgres: { namespace: "cnpg-system", backups: true } });
       new Postgres(chart, "db", { version: 17, size: "1Gi", whenDeleted });
       return Testing.synth(chart) as KubeObject[];
     });
