@@ -30,6 +30,11 @@ END
   {"type": "portmap", "snat": true, "backend": "nftables", "capabilities": {"portMappings": true}}
 ]}
 END
-  mv $target/.10-canal $target/10-canal.conflist
+  # A service mesh adds its own plugin to the installed file, so the comparison is with what was last written.
+  if ! grep -qs '"calico"' $target/10-canal.conflist ||
+    [ "$(cat $target/.10-canal)" != "$(cat $target/calico-last-written 2>/dev/null)" ]; then
+    cp $target/.10-canal $target/.10-canal.new && mv $target/.10-canal.new $target/10-canal.conflist
+  fi
+  mv $target/.10-canal $target/calico-last-written
   sleep __REFRESH_SECONDS__ & wait $!
 done
