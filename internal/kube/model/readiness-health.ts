@@ -89,6 +89,7 @@ const wellKnown = new Map<string, Tests>([
       failed:
         "status.phase=Cluster is unrecoverable and needs manual intervention|Invalid cluster definition",
       detail: "status.phaseReason",
+      refine: refineArchiving,
     },
   ],
   ...strimziKinds.map((kind) => [`kafka.strimzi.io/${kind}`, strimzi] as const),
@@ -132,6 +133,12 @@ export function statusByRule(object: KubeObject, now: Date): ObjectStatus | unde
     return { status: "InProgress", message: "its operator has not reacted to the latest change yet" };
   const verdict = verdictOf(object, tests);
   return tests.refine?.(object, verdict) ?? verdict;
+}
+
+/** The phase stays healthy while WAL archiving fails. That is not final, because it also fails during a switchover. */
+function refineArchiving(cluster: KubeObject, verdict: ObjectStatus): ObjectStatus {
+  const { passes, found } = evaluate(cluster, "condition=ContinuousArchiving=False");
+  return passes && verdict.status === "Current" ? { status: "InProgress", message: found } : verdict;
 }
 
 function verdictOf(object: KubeObject, tests: Tests): ObjectStatus {

@@ -24,6 +24,25 @@ describe("Health rules", () => {
     });
   }
 
+  it("waits for a healthy database until its WAL archiving works, and reports the cause", () => {
+    const statusWith = (status: string, message: string) =>
+      statusOf({
+        apiVersion: "postgresql.cnpg.io/v1",
+        kind: "Cluster",
+        metadata: { name: "db" },
+        status: {
+          phase: "Cluster in healthy state",
+          conditions: [{ type: "ContinuousArchiving", status, message }],
+        },
+      });
+
+    assert.deepEqual(statusWith("False", "exit status 4"), {
+      status: "InProgress",
+      message: "condition ContinuousArchiving is False: exit status 4",
+    });
+    assert.equal(statusWith("True", "").status, "Current");
+  });
+
   it("reports the cause of a Strimzi resource that is not ready", () => {
     const status = { conditions: [{ type: "NotReady", status: "True", message: "no such plugin" }] };
     const object = {
