@@ -3,6 +3,7 @@ import type { Profile } from "../../clusters/profile.ts";
 import { KeelsonError } from "../../internal/errors.ts";
 import { profileOf } from "../core/profile.ts";
 import { renderScope } from "../core/rendered.ts";
+import { admitted } from "./admitted.ts";
 import { type Workload, workloadsIn } from "./workloads.ts";
 import { nodesOf } from "./nodes.ts";
 import { countMissing, pack } from "./pack.ts";
@@ -42,8 +43,9 @@ export function capacityOf(scope: IConstruct, options: CapacityOptions = {}): Ca
     );
   }
   const nodes = nodesOf(pools);
+  const rendered = renderScope(scope);
   const counts = new Map(
-    workloadsIn(renderScope(scope)).map((workload) => [workload, countOf(workload, load)] as const),
+    admitted(rendered, workloadsIn(rendered)).map((workload) => [workload, countOf(workload, load)] as const),
   );
   const spread = pack(nodes, counts, "spread");
   if (countMissing(spread.groups) === 0) return reportOf(spread, "spread");

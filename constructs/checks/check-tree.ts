@@ -10,6 +10,7 @@ import { findInRelations } from "./relations/relations.ts";
 import { type Rendered, renderScope } from "../core/rendered.ts";
 import { findUnschedulable } from "./rules/capacity-rules.ts";
 import { findInIncludes } from "./rules/include-rules.ts";
+import { findInInjected } from "./rules/injected-rules.ts";
 import { findInLimits } from "./rules/limit-range-rules.ts";
 import { findInMetadata } from "./rules/metadata-rules.ts";
 import { findUnknownNamespaces } from "./rules/namespace-rules.ts";
@@ -49,6 +50,7 @@ const objectRules = [
   findInPodSecurity,
   findInVolumes,
   findInScale,
+  findInInjected,
   findInLimits,
   findInQuotas,
   findUnknownNamespaces,

@@ -1,12 +1,13 @@
+import { backupSidecar } from "../capacity/injected-containers.ts";
 import type { Draft } from "../core/draft.ts";
 import type { Identity } from "../core/identity.ts";
+import { resourcesOf } from "../core/size.ts";
 import { retentionAnnotations } from "../storage/claim.ts";
 import { digestOf } from "../values/digest.ts";
 import { isLate } from "../values/late.ts";
 import type { OperatorResource, PostgresArchive, PostgresBackup, PostgresProps } from "./props.ts";
 
-/** The name under which the operator knows the Barman Cloud plugin. */
-const plugin = "barman-cloud.cloudnative-pg.io";
+const { plugin } = backupSidecar;
 
 /** Many S3-compatible services reject the checksums that the AWS SDK sends by default. */
 const withoutChecksums = ["AWS_REQUEST_CHECKSUM_CALCULATION", "AWS_RESPONSE_CHECKSUM_VALIDATION"].map(
@@ -83,7 +84,7 @@ export function objectStoreOf(
         data: { compression: "gzip" },
       },
       ...(maxAge !== undefined && { retentionPolicy: maxAge }),
-      ...(env.length > 0 && { instanceSidecarConfiguration: { env } }),
+      instanceSidecarConfiguration: { ...(env.length > 0 && { env }), resources: resourcesOf(backupSidecar.size) },
     },
   };
 }

@@ -316,6 +316,9 @@ describe("Postgres", () => {
       });
       assert.deepEqual(at(find("ObjectStore", "copy-restore"), "spec"), {
         configuration: at(find("ObjectStore", "db-backup"), "spec", "configuration"),
+        instanceSidecarConfiguration: {
+          resources: { requests: { cpu: "100m", memory: "512Mi" }, limits: { memory: "512Mi" } },
+        },
       });
     });
   });

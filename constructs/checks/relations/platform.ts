@@ -45,7 +45,7 @@ const needs: readonly Need[] = [
     "metrics",
     (spec) =>
       spec["minReplicas"] !== spec["maxReplicas"] &&
-      listAt(spec, "metrics").some(({ type }) => type === "Resource"),
+      listAt(spec, "metrics").some(({ type }) => type === "Resource" || type === "ContainerResource"),
     "the HorizontalPodAutoscaler will get no CPU or memory metrics",
   ],
 ];

@@ -1,4 +1,5 @@
 import { schedulingPodOf } from "../../../internal/kube/model/scheduling-pod.ts";
+import { admitted } from "../../capacity/admitted.ts";
 import { whyUnschedulable } from "../../capacity/unschedulable.ts";
 import { nodesOf } from "../../capacity/nodes.ts";
 import { findAt } from "../../core/exceptions.ts";
@@ -9,10 +10,10 @@ import type { Workload } from "../../capacity/workloads.ts";
 
 /** Reports pods that fit on none of the profile's nodes, even empty ones. */
 export function findUnschedulable(
-  _rendered: readonly Rendered[],
+  all: readonly Rendered[],
   workloads: readonly Workload[],
 ): readonly Finding[] {
-  return workloads.flatMap(({ rendered, pod, path, name, namespace, labels }) => {
+  return admitted(all, workloads).flatMap(({ rendered, pod, path, name, namespace, labels }) => {
     const { nodes: pools } = profileOf(rendered.object);
     const reason = pools && whyUnschedulable(schedulingPodOf(pod, namespace, labels), nodesOf(pools));
     if (reason === undefined) return [];

@@ -9,6 +9,7 @@ import {
   type LooseContainer,
   podAmounts,
 } from "../../../internal/kube/model/resources-of-pod.ts";
+import { admitted, type AdmittedWorkload } from "../../capacity/admitted.ts";
 import type { Workload } from "../../capacity/workloads.ts";
 
 /** Reports pods and claims that violate a LimitRange in their namespace. */
@@ -19,26 +20,28 @@ export function findInLimits(
   if (!rendered.some(({ json }) => json["kind"] === "LimitRange")) return [];
   const boundsIn = boundsByNamespace(rendered);
   return [
-    ...workloads.flatMap((workload) => inWorkload(workload, boundsIn(workload.namespace))),
+    ...admitted(rendered, workloads).flatMap((workload) => inWorkload(workload, boundsIn(workload.namespace))),
     ...rendered.flatMap((each) => inClaims(each, boundsIn(namespaceOf(each)))),
   ];
 }
 
-function inWorkload(workload: Workload, bounds: readonly Bounds[]): readonly Finding[] {
+function inWorkload(workload: AdmittedWorkload, bounds: readonly Bounds[]): readonly Finding[] {
   if (bounds.length === 0) return [];
   const { init, main } = containersOf(workload.pod, (container) => withLimitRangeDefaults(container, bounds));
-  const find = (fieldPath: string, message: string): Finding =>
-    findAt(workload.rendered.object, "limits-violated", fieldPath, { message, fix });
+  const find = (fieldPath: string, message: string, remedy = fix): Finding =>
+    findAt(workload.rendered.object, "limits-violated", fieldPath, { message, fix: remedy });
   const ofContainers = (
     [
       ["initContainers", init],
       ["containers", main],
     ] as const
   ).flatMap(([list, containers]) =>
-    containers.flatMap((container, index) => {
-      const path = `${workload.path}.${list}.${index}.resources`;
+    containers.flatMap((container) => {
+      const source = workload.added.get(container.name);
+      const index = containers.filter(({ name }) => !workload.added.has(name)).indexOf(container);
+      const path = source?.fieldPath ?? `${workload.path}.${list}.${index}.resources`;
       return problemsOf(container, bounds).map((message) =>
-        find(path, `container "${container.name}" ${message}`),
+        find(path, `container "${container.name}" ${message}`, source && `${source.fix}, or change the LimitRange`),
       );
     }),
   );

@@ -1,10 +1,11 @@
 import { findAt } from "../../core/exceptions.ts";
 import type { Finding } from "../../core/finding.ts";
-import { at, listAt, nameOf, namespaceOf } from "../../values/manifest-fields.ts";
+import { at, listAt, nameOf, namespaceOf, partAt } from "../../values/manifest-fields.ts";
 import type { Rendered } from "../../core/rendered.ts";
 import { type Amounts, amountsOf, formatAmount, times } from "../../../internal/kube/model/resources.ts";
 import { boundsByNamespace, withLimitRangeDefaults } from "./limit-ranges.ts";
 import { containersOf, podAmounts } from "../../../internal/kube/model/resources-of-pod.ts";
+import { admitted, type AdmittedWorkload } from "../../capacity/admitted.ts";
 import type { Workload } from "../../capacity/workloads.ts";
 
 /** How much of a ResourceQuota one object uses. */
@@ -15,7 +16,7 @@ interface QuotaUsage {
 
 /**
  * Reports ResourceQuotas that the namespace's volumes or pods can exceed, counting autoscaler maximums and rolling
- * update surge. Also reports pods that lack a request or limit that a quota requires.
+ * update surge and injected containers. Also reports pods that lack a request or limit that a quota requires.
  */
 export function findInQuotas(
   rendered: readonly Rendered[],
@@ -24,12 +25,13 @@ export function findInQuotas(
   const quotas = rendered.filter(({ json }) => json["kind"] === "ResourceQuota");
   if (quotas.length === 0) return [];
   const boundsIn = boundsByNamespace(rendered);
+  const all = admitted(rendered, workloads);
   return quotas.flatMap((quota) => {
     const namespace = namespaceOf(quota);
     // A scoped quota counts only some pods, so it is not checked.
     if (at(quota.json, "spec", "scopes") ?? at(quota.json, "spec", "scopeSelector")) return [];
     const hard = amountsOf(at(quota.json, "spec", "hard"));
-    const own = workloads.filter((workload) => workload.namespace === namespace);
+    const own = all.filter((workload) => workload.namespace === namespace);
     const bounds = boundsIn(namespace);
     const fill = (
       container: Parameters<typeof withLimitRangeDefaults>[0],
@@ -47,7 +49,7 @@ export function findInQuotas(
 
 type Fill = NonNullable<Parameters<typeof containersOf>[1]>;
 
-function podShare(workload: Workload, fill: Fill): QuotaUsage {
+function podShare(workload: AdmittedWorkload, fill: Fill): QuotaUsage {
   const amounts = new Map<string, number>([["pods", 1000]]);
   for (const [resource, amount] of podAmounts(workload.pod, "requests", fill)) {
     amounts.set(`requests.${resource}`, amount);
@@ -59,7 +61,9 @@ function podShare(workload: Workload, fill: Fill): QuotaUsage {
   const { maxPods, surge, kind, name } = workload;
   const count =
     surge > 0 ? `${maxPods} pods + ${surge} surge` : `${maxPods} ${maxPods === 1 ? "pod" : "pods"}`;
-  return { owner: `${kind} "${name}" (${count})`, amounts: times(amounts, maxPods + surge) };
+  const sidecars = containersOf(workload.pod).init.filter((each) => workload.added.has(each.name));
+  const added = sidecars.map((each) => `, with the injected ${each.name}`).join("");
+  return { owner: `${kind} "${name}" (${count}${added})`, amounts: times(amounts, maxPods + surge) };
 }
 
 function claimShares(
@@ -79,7 +83,14 @@ function claimShares(
       amounts: times(claimAmounts(template), maxPods),
     })),
   );
-  return [...single, ...templates];
+  const databases = workloads
+    .filter(({ kind }) => kind === "Cluster")
+    .map(({ rendered: { json }, name, maxPods }) => {
+      const { size: storage, storageClass: storageClassName } = partAt(json, "spec", "storage");
+      const claim = { spec: { storageClassName, resources: { requests: { storage } } } };
+      return { owner: `Cluster "${name}" (${maxPods} pods)`, amounts: times(claimAmounts(claim), maxPods) };
+    });
+  return [...single, ...templates, ...databases];
 }
 
 function claimAmounts(claim: unknown): Amounts {
@@ -123,7 +134,7 @@ function findExceededQuota(
 
 /** The API server rejects a pod that lacks a request or limit that the quota tracks. */
 function findMissingRequests(
-  workload: Workload,
+  workload: AdmittedWorkload,
   quota: Rendered,
   counted: readonly string[],
   fill: Fill,
@@ -136,15 +147,19 @@ function findMissingRequests(
       ? []
       : [[of === "limits" ? of : "requests", resource] as const];
   });
-  const missing = kinds.filter(([of, resource]) =>
-    [...init, ...main].some((container) => !container[of].has(resource)),
-  );
-  if (missing.length === 0) return [];
-  const names = missing.map(([of, resource]) => `${of}.${resource}`).join(", ");
-  return [
-    findAt(workload.rendered.object, "request-missing", `${workload.path}.containers`, {
-      message: `ResourceQuota "${nameOf(quota)}" requires ${names}, but a container does not set it, so the API server will reject the pods`,
-      fix: "Set it in every container's resources, or add a LimitRange with defaults to the namespace",
-    }),
-  ];
+  const bySource = Map.groupBy([...init, ...main], ({ name }) => workload.added.get(name));
+  return [...bySource].flatMap(([source, containers]) => {
+    const missing = kinds.filter(([of, resource]) => containers.some((each) => !each[of].has(resource)));
+    if (missing.length === 0) return [];
+    const names = missing.map(([of, resource]) => `${of}.${resource}`).join(", ");
+    const who = source ? `container "${containers[0]?.name ?? ""}"` : "a container";
+    const { fieldPath = `${workload.path}.containers`, fix = "Set it in every container's resources" } =
+      source ?? {};
+    return [
+      findAt(workload.rendered.object, "request-missing", fieldPath, {
+        message: `ResourceQuota "${nameOf(quota)}" requires ${names}, but ${who} does not set it, so the API server will reject the pods`,
+        fix: `${fix}, or add a LimitRange with defaults to the namespace`,
+      }),
+    ];
+  });
 }

@@ -42,7 +42,7 @@ function inAutoscaler(scaler: Rendered, workloads: readonly Workload[]): readonl
           }),
     ];
   }
-  return [...inTarget(target, scaler), ...withoutRequests(target, scaler)];
+  return [...inTarget(target, scaler), ...withoutRequests(target, scaler), ...withoutContainer(target, scaler)];
 }
 
 function inTarget({ rendered, name }: Workload, scaler: Rendered): readonly Finding[] {
@@ -68,6 +68,20 @@ function withoutRequests({ pod, rendered, path }: Workload, scaler: Rendered): r
       fix: `Set resources.requests.${resource} on every container`,
     }),
   );
+}
+
+function withoutContainer({ pod, name }: Workload, scaler: Rendered): readonly Finding[] {
+  const { init, main } = containersOf(pod);
+  return listAt(scaler.json, "spec", "metrics").flatMap((metric, index) => {
+    const wanted = at(metric, "containerResource", "container");
+    if (typeof wanted !== "string" || [...init, ...main].some((each) => each.name === wanted)) return [];
+    return [
+      findAt(scaler.object, "target-missing", `spec.metrics.${index}.containerResource.container`, {
+        message: `the autoscaler measures container "${wanted}", which the pod template of "${name}" does not have`,
+        fix: "Use the name of one of its containers. If that container is injected, suppress this finding with the construct's `allow` property",
+      }),
+    ];
+  });
 }
 
 function inBudgets(budgets: readonly Rendered[], workloads: readonly Workload[]): readonly Finding[] {

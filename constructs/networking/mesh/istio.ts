@@ -1,3 +1,4 @@
+import { istioProxy, sizeAnnotations } from "../../capacity/injected-containers.ts";
 import type { Identity } from "../../core/identity.ts";
 import type { Client, Inbound, InboundPort, Mesh, MeshObjects } from "./mesh.ts";
 import {
@@ -19,6 +20,11 @@ export const istio: Mesh = {
   controlPlane: { namespace: "istio-system", ports: [15_012] },
   mergedMetricsPort: 15_020,
   injection: () => ({ labels: { "sidecar.istio.io/inject": "true" } }),
+  proxyAnnotations: {
+    ...sizeAnnotations(istioProxy),
+    // Without a CPU limit, Envoy would start a worker for each core of the node. Istio's own limit gives it two.
+    "proxy.istio.io/config": '{"concurrency":2}',
+  },
   authorization,
   resilience,
 };

@@ -1,3 +1,4 @@
+import { linkerdProxy, sizeAnnotations } from "../../capacity/injected-containers.ts";
 import type { Identity } from "../../core/identity.ts";
 import type { Client, Inbound, InboundPort, Mesh, MeshObjects } from "./mesh.ts";
 import {
@@ -26,6 +27,7 @@ export const linkerd: Mesh = {
       ...(hasMtls && { "config.linkerd.io/default-inbound-policy": "deny" }),
     },
   }),
+  proxyAnnotations: sizeAnnotations(linkerdProxy),
   authorization,
   resilience,
   serviceAnnotations,

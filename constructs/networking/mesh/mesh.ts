@@ -16,6 +16,8 @@ export interface Mesh {
   readonly admitsAllProbes: boolean;
   /** What makes the mesh inject its proxy into a pod. */
   readonly injection: (hasMtls: boolean) => PodMetadata;
+  /** The pod annotations that give the proxy its resources. */
+  readonly proxyAnnotations: Readonly<Record<string, string>>;
   /** Renders the objects that require mTLS and authorize clients. Their ids must not depend on the clients. */
   readonly authorization: (identity: Identity, inbound: Inbound) => MeshObjects;
   /** Renders the objects that apply `resilience` to a port of the workload's Service. */

@@ -54,6 +54,11 @@ export interface TrafficPlan {
 
 const meshes = new Map<unknown, Mesh>(Object.entries({ istio, linkerd }));
 
+/** Whether a pod annotation is one with which keelson sizes a mesh's proxy, and has keelson's value. */
+export function isProxyDefault(key: string, value: unknown): boolean {
+  return [...meshes.values()].some(({ proxyAnnotations }) => proxyAnnotations[key] === value);
+}
+
 /** Applies a workload's `mtls` and `resilience` through the cluster's service mesh, or else through its gateway. */
 export class Traffic {
   readonly #workload: Workload;
@@ -84,7 +89,9 @@ export class Traffic {
 
   /** The labels and annotations for the pod template. */
   get pods(): PodMetadata {
-    return this.#hasProxy ? (this.#mesh?.injection(this.#hasMtls) ?? {}) : {};
+    if (this.#mesh === undefined || !this.#hasProxy) return {};
+    const { labels = {}, annotations } = this.#mesh.injection(this.#hasMtls);
+    return { labels, annotations: { ...annotations, ...this.#mesh.proxyAnnotations } };
   }
 
   /** Returns the ingress for the NetworkPolicy, with the ports of the mesh or the gateway's proxies. */

@@ -3,11 +3,18 @@ import type { Identity } from "../../core/identity.ts";
 import type { HorizontalPodAutoscaler, MetricSpec } from "../../kubernetes/types.ts";
 import type { Autoscale, Metric } from "./scale.ts";
 
+interface Target {
+  readonly kind: string;
+  readonly autoscale: Autoscale;
+  /** Whether a mesh can add a proxy to the pods, also through their namespace. */
+  readonly hasMesh: boolean;
+}
+
 /** Renders the HorizontalPodAutoscaler. The workload then omits `spec.replicas`. */
 export function autoscalerOf(
   draft: Draft,
   { name, labels }: Identity,
-  target: { readonly kind: string; readonly autoscale: Autoscale },
+  target: Target,
 ): HorizontalPodAutoscaler {
   const { min, max, behavior } = target.autoscale;
   const minReplicas = draft.withDefault(
@@ -24,13 +31,13 @@ export function autoscalerOf(
       scaleTargetRef: { apiVersion: "apps/v1", kind: target.kind, name },
       minReplicas,
       maxReplicas: max,
-      metrics: metricsOf(draft, target.autoscale),
+      metrics: metricsOf(draft, target),
       ...(behavior && { behavior }),
     },
   };
 }
 
-function metricsOf(draft: Draft, { cpu, memory, metrics }: Autoscale): readonly MetricSpec[] {
+function metricsOf(draft: Draft, { autoscale: { cpu, memory, metrics }, hasMesh }: Target): readonly MetricSpec[] {
   const hasNoTarget = cpu === undefined && memory === undefined && metrics === undefined;
   const cpuTarget = hasNoTarget
     ? draft.withDefault(
@@ -41,14 +48,18 @@ function metricsOf(draft: Draft, { cpu, memory, metrics }: Autoscale): readonly 
       )
     : cpu;
   return [
-    ...(cpuTarget === undefined ? [] : [resource("cpu", cpuTarget)]),
-    ...(memory === undefined ? [] : [resource("memory", memory)]),
+    ...(cpuTarget === undefined ? [] : [resource("cpu", cpuTarget, hasMesh)]),
+    ...(memory === undefined ? [] : [resource("memory", memory, hasMesh)]),
     ...(metrics ?? []).map(custom),
   ];
 }
 
-function resource(name: "cpu" | "memory", averageUtilization: number): MetricSpec {
-  return { type: "Resource", resource: { name, target: { type: "Utilization", averageUtilization } } };
+/** An idle proxy would dilute the utilization of the whole pod, and one without requests would leave it undefined. */
+function resource(name: "cpu" | "memory", averageUtilization: number, hasMesh: boolean): MetricSpec {
+  const target = { type: "Utilization", averageUtilization };
+  return hasMesh
+    ? { type: "ContainerResource", containerResource: { name, container: "app", target } }
+    : { type: "Resource", resource: { name, target } };
 }
 
 function custom({ pods, external, labels, average }: Metric): MetricSpec {

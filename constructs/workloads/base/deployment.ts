@@ -31,7 +31,8 @@ export function deploymentObjects(
   const { draft, identity } = context;
   const { autoscale } = props;
   const deployment = deploymentOf(context, props, pods);
-  const autoscaler = autoscale && autoscalerOf(draft, identity, { kind: "Deployment", autoscale });
+  const hasMesh = context.profile().mesh !== undefined;
+  const autoscaler = autoscale && autoscalerOf(draft, identity, { kind: "Deployment", autoscale, hasMesh });
   const isMany = minimumReplicas(props) > 1;
   return {
     deployment: () => deployment,

@@ -4,6 +4,8 @@ import { digest } from "../../values/digest.ts";
 import { applyPatch } from "../../core/patch/merge-patch.ts";
 import type { Job } from "../../kubernetes/types.ts";
 import { asString, isLate, type Late, lateDigest } from "../../values/late.ts";
+import { isProxyDefault } from "../../networking/mesh/traffic.ts";
+import { partAt } from "../../values/manifest-fields.ts";
 import { podLabels } from "../pod/pod-template.ts";
 import type { JobProps } from "./props.ts";
 import { checkRun, jobSpecOf, runProperties } from "./run.ts";
@@ -34,7 +36,7 @@ function jobOf(context: Context, props: JobProps): Job {
   const spec = jobSpecOf(context, { ...props, keepSeconds: props.keepSeconds ?? formerTtl }, "job.spec");
   const draft: Job = { apiVersion: "batch/v1", kind: "Job", metadata, spec };
   const patches = context.patches.get("job") ?? [];
-  const { hash, revision } = versionOf(patches.reduce<unknown>(applyPatch, draft));
+  const { hash, revision } = versionOf(patches.reduce<unknown>(applyPatch, withoutProxySize(draft)));
   const { ttlSecondsAfterFinished: _, ...lasting } = spec;
   // A JSON patch fails if the field that it replaces or removes is missing.
   const expires =
@@ -49,6 +51,17 @@ function jobOf(context: Context, props: JobProps): Job {
 
 /** What the name is computed from is a stored format: another name would run a finished Job again. */
 const formerTtl = 86_400;
+
+/** Earlier releases gave a mesh's proxy no resources, so its default ones are not part of the name. */
+function withoutProxySize(manifest: Job): unknown {
+  const all = Object.entries(partAt(manifest, "spec", "template", "metadata", "annotations"));
+  const kept = all.filter(([key, value]) => !isProxyDefault(key, value));
+  if (kept.length === all.length) return manifest;
+  const { spec } = manifest;
+  const annotations = kept.length === 0 ? undefined : Object.fromEntries(kept);
+  const metadata = { ...spec?.template.metadata, annotations };
+  return { ...manifest, spec: { ...spec, template: { ...spec?.template, metadata } } };
+}
 
 /** A name cannot wait for late values, so only the revision covers them. */
 function versionOf(manifest: unknown): { readonly hash: string; readonly revision: string } {
