@@ -42,7 +42,6 @@ export async function awaitAddresses(
   const wanted = objects.filter(isLoadBalancerService);
   const what = `a load balancer address for Service "${wanted.map(({ metadata }) => metadata.name).join('", "')}"`;
   let pending = wanted;
-  let services: SetServices = {};
   const log = (line: string): void => {
     operation.log(cluster, line);
   };
@@ -53,7 +52,7 @@ export async function awaitAddresses(
       deadlineMs: wait ? 1000 * timeoutSeconds : briefMs,
       signal: operation.signal,
       probe: async () => {
-        services = await readServices(client, objects, namespace);
+        const services = await readServices(client, objects, namespace);
         pending = wanted.filter(({ metadata }) => services[metadata.name]?.loadBalancer === undefined);
         return pending.length === 0 ? services : undefined;
       },
@@ -66,7 +65,8 @@ export async function awaitAddresses(
       "Run `kubectl describe service` to see why. With MetalLB, check that platform.loadBalancer.addresses has a free address";
     if (wait) throw new KeelsonError(error.code, `${cluster}: ${error.message}`, { fix, cause: error });
     warn(`${cluster}: ${error.message}. ${fix}`);
-    return services;
+    // The cause may be an unreachable API server, which must not leave the outputs empty.
+    return readServices(client, objects, namespace);
   }
 }
 
