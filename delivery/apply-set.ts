@@ -14,6 +14,7 @@ const kindsAnnotation = `${prefix}/contains-group-kinds`;
 const namespacesAnnotation = `${prefix}/additional-namespaces`;
 const releaseAnnotation = "keelson.dev/release";
 const hooksAnnotation = "keelson.dev/hooks";
+const jobsAnnotation = "keelson.dev/jobs";
 const runAnnotation = "keelson.dev/run";
 const tool = "keelson";
 /** The version of the inventory format, which is independent of keelson's version. */
@@ -38,6 +39,15 @@ export interface SetRecord {
   readonly release: string;
   /** For each Helm release with hooks, the digest for which they last succeeded. @default - none */
   readonly hooks?: ReadonlyMap<string, string>;
+  /** The Jobs of that release that must not run again, by their identity. @default - none */
+  readonly jobs?: ReadonlyMap<string, FinishedJob>;
+}
+
+/** A Job that has run, and that may no longer exist. */
+export interface FinishedJob {
+  readonly revision: string;
+  /** The digest of its manifest, which is part of the release digest. */
+  readonly digest: string;
 }
 
 /**
@@ -85,6 +95,7 @@ export function parentObject(
         [namespacesAnnotation]: others.sort(compareStrings).join(","),
         [releaseAnnotation]: record.release,
         ...(hooksText(record) !== "" && { [hooksAnnotation]: hooksText(record) }),
+        ...(jobsText(record) !== "" && { [jobsAnnotation]: jobsText(record) }),
         ...(run !== undefined && { [runAnnotation]: run }),
         ...ownerAnnotations(stack),
       },
@@ -140,8 +151,13 @@ const readers: readonly ((inventory: Inventory, annotations: Annotations) => Set
 
 function readVersion1({ namespace }: Inventory, annotations: Annotations): SetRecord {
   const hooks = new Map(new URLSearchParams(annotations[hooksAnnotation]));
+  const jobs = [...new URLSearchParams(annotations[jobsAnnotation])].map(([key, value]) => {
+    const [digest = "", ...revision] = value.split(".");
+    return [key, { digest, revision: revision.join(".") }] as const;
+  });
   return {
     ...(hooks.size > 0 && { hooks }),
+    ...(jobs.length > 0 && { jobs: new Map(jobs) }),
     kinds: new Set(split(annotations[kindsAnnotation])),
     namespaces: new Set([namespace, ...split(annotations[namespacesAnnotation])]),
     release: annotations[releaseAnnotation] ?? "",
@@ -154,6 +170,7 @@ export function mergeRecords(before: SetRecord, wanted: Omit<SetRecord, "release
     kinds: new Set([...before.kinds, ...wanted.kinds]),
     namespaces: new Set([...before.namespaces, ...wanted.namespaces]),
     release: before.release,
+    ...(before.jobs && { jobs: before.jobs }),
   };
 }
 
@@ -161,6 +178,7 @@ export function isSameRecord(left: SetRecord, right: SetRecord): boolean {
   return (
     left.release === right.release &&
     hooksText(left) === hooksText(right) &&
+    jobsText(left) === jobsText(right) &&
     isSame(left.kinds, right.kinds) &&
     isSame(left.namespaces, right.namespaces)
   );
@@ -183,7 +201,15 @@ export function scopeOf(
 }
 
 function hooksText({ hooks = new Map<string, string>() }: SetRecord): string {
-  const parameters = new URLSearchParams([...hooks]);
+  return queryText([...hooks]);
+}
+
+function jobsText({ jobs = new Map<string, FinishedJob>() }: SetRecord): string {
+  return queryText([...jobs].map(([key, { digest, revision }]) => [key, `${digest}.${revision}`]));
+}
+
+function queryText(entries: [string, string][]): string {
+  const parameters = new URLSearchParams(entries);
   parameters.sort();
   return parameters.toString();
 }

@@ -5,7 +5,7 @@ import { appliedDigest } from "./digest.ts";
 import { valueAt } from "../internal/kube/model/fields.ts";
 import { waitForDeletion } from "./wait-for-deletion.ts";
 import { preserveIgnoredFields } from "./ignored-fields.ts";
-import { ownMetadataPaths, type Rules, type Step } from "./plan.ts";
+import { ownMetadataPaths, type Rules } from "./plan.ts";
 import { retry } from "../internal/waiting/retry.ts";
 import { findLive } from "./live-state.ts";
 import { dropManagers, installers } from "./field-managers.ts";
@@ -14,6 +14,8 @@ import { ConflictError } from "./send.ts";
 import { sendOver } from "./send-over.ts";
 import type { Action, Session } from "./session.ts";
 import { describeCommand } from "../internal/kube/model/object-id.ts";
+import type { Step } from "./step.ts";
+import { deleteAndWait } from "./jobs.ts";
 
 const maxRereads = 3;
 
@@ -21,6 +23,8 @@ export interface StepOptions {
   readonly rules: Rules;
   /** How long to wait for a terminating object to disappear, in milliseconds. */
   readonly briefTimeoutMs: number;
+  /** How long the pods of a Job that is replaced may take to stop, in milliseconds. */
+  readonly timeoutMs: number;
 }
 
 /** Applies one step of a plan and returns what happened to the object. */
@@ -30,6 +34,7 @@ export async function applyStep(session: Session, step: Step, options: StepOptio
     session.emit({ type: "object", object: wanted.key, action: "drifted", changes: step.drift });
     return "drifted";
   }
+  for (const obsolete of step.deleteFirst) await deleteAndWait(session, obsolete, options.timeoutMs);
   if (step.isUpToDate) {
     session.emit({ type: "object", object: wanted.key, action: "unchanged", changes: [] });
     return "unchanged";
@@ -71,7 +76,7 @@ interface Sent {
  * An ignored field is sent with its live value as long as keelson is its only manager. If the value changes in the
  * meantime, the apply conflicts: the object is then read again, and the field is left to its new manager.
  */
-function sendStep(session: Session, step: Step, { manager }: Rules): Promise<Sent> {
+function sendStep(session: Session, step: Step, { manager, revertsEdits }: Rules): Promise<Sent> {
   const { wanted, ignoredPaths, force } = step;
   let { live } = step;
   let [isHeld, takesOver] = [false, false];
@@ -82,7 +87,7 @@ function sendStep(session: Session, step: Step, { manager }: Rules): Promise<Sen
       const object = preserveIgnoredFields(wanted.object, live, { paths: ignoredPaths, manager });
       isHeld =
         !takesOver && live !== undefined && ignoredPaths.some((path) => valueAt(object, path) !== undefined);
-      const options = { manager, force: force && !isHeld, isExpected: wanted.isExpected };
+      const options = { manager, revertsEdits, force: force && !isHeld, isExpected: wanted.isExpected };
       return { live, after: await sendOver(session, { object, live }, options) };
     },
     pauseAfter: async (error, attempts) => {

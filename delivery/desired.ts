@@ -87,7 +87,12 @@ function isApplied(object: KubeObject): boolean {
 
 type Scope = "Namespaced" | "Cluster";
 
-function markObject(object: KubeObject, inventory: Inventory, made: ReadonlySet<string>): DesiredObject {
+/** Marks an object as a member of a set. `made` has the namespaces and custom kinds that the set creates. */
+export function markObject(
+  object: KubeObject,
+  inventory: Inventory,
+  made: ReadonlySet<string> = new Set(),
+): DesiredObject {
   const { metadata } = object;
   const digest = objectDigest(object);
   return {

@@ -20,9 +20,10 @@ export async function dropManagers(
   session: Session,
   object: KubeObject,
   names: readonly string[],
+  ofSubresource = "",
 ): Promise<void> {
   const isDropped = ({ manager, subresource = "" }: ManagedFields): boolean =>
-    subresource === "" && names.includes(manager);
+    subresource === ofSubresource && names.includes(manager);
   if (!(object.metadata.managedFields ?? []).some(isDropped)) return;
   await retryCall({
     what: `take over the fields of ${nameOf(object)} on cluster "${session.cluster}"`,

@@ -57,8 +57,17 @@ function describeData({ action, losses = [] }: Preview): readonly string[] {
   return (action === "kept" ? describeKept : describeDeleted)(losses).map((line) => `! ${line}`);
 }
 
-function describe({ object, action, changes, conflicts, isVerified, hook }: Preview): readonly string[] {
+function describe({
+  object,
+  action,
+  changes,
+  conflicts,
+  isVerified,
+  hook,
+  runsAgain,
+}: Preview): readonly string[] {
   if (hook !== undefined) return [`+ ${object} (runs as a ${hook} hook)`];
+  if (runsAgain === true) return [`+ ${object} (runs again, because it has failed or changed)`];
   const sign = signs[action];
   const refused = conflicts.map(({ field, owner }) => `    ! ${field} is owned by field manager ${owner}`);
   if (sign === undefined) return refused.length === 0 ? [] : [`! ${object}`, ...refused];

@@ -1,7 +1,8 @@
 import type { KubeObject } from "../internal/kube/model/object.ts";
 import { isRecord } from "../internal/validation/is-record.ts";
-import { type Field, text, valueAt, without, withValue } from "../internal/kube/model/fields.ts";
+import { type Field, valueAt, without, withValue } from "../internal/kube/model/fields.ts";
 import { groupOf } from "../internal/kube/model/object-id.ts";
+import { autoscalersOf, replicasField } from "../internal/kube/model/autoscaling.ts";
 
 /**
  * A field that keelson sets only when it creates the object, because a controller or a person manages it afterwards.
@@ -17,19 +18,12 @@ export interface IgnoredField {
   readonly path: string;
 }
 
-/** The `spec.replicas` field of every target of the HorizontalPodAutoscalers among these objects. */
-export function scaledFields(objects: readonly KubeObject[]): readonly IgnoredField[] {
-  return objects
-    .filter(
-      ({ apiVersion, kind }) => groupOf(apiVersion) === "autoscaling" && kind === "HorizontalPodAutoscaler",
-    )
-    .map((scaler) => ({
-      group: groupOf(text(scaler, "spec.scaleTargetRef.apiVersion")),
-      kind: text(scaler, "spec.scaleTargetRef.kind"),
-      name: text(scaler, "spec.scaleTargetRef.name"),
-      ...(scaler.metadata.namespace !== undefined && { namespace: scaler.metadata.namespace }),
-      path: "spec.replicas",
-    }));
+/**
+ * The path of the replicas, if one of these autoscalers has the object as its target. It counts even if the manifest does
+ * not set it, because the API server resets a field to its default when its last manager stops sending it.
+ */
+export function scaledIn(object: KubeObject, autoscalers: readonly KubeObject[]): readonly string[] {
+  return autoscalersOf(object, autoscalers).length === 0 ? [] : [replicasField];
 }
 
 /** The paths of the ignored fields that an object sets. */

@@ -7,7 +7,7 @@ import { parallel } from "../internal/waiting/parallel.ts";
 import { isRecord } from "../internal/validation/is-record.ts";
 import { type Inventory, readParent, type SetRecord } from "./apply-set.ts";
 import { valueAt } from "../internal/kube/model/fields.ts";
-import { type IgnoredField, scaledFields } from "./ignored-fields.ts";
+import { isAutoscaler } from "../internal/kube/model/autoscaling.ts";
 import { listMembers } from "./members.ts";
 import { keyOf } from "../internal/kube/model/object-id.ts";
 import { type Session, signalOf } from "./session.ts";
@@ -26,8 +26,8 @@ export interface LiveState {
   readonly members: ReadonlyMap<string, KubeObject>;
   /** Desired objects that exist but are not members, or were listed in another API version. */
   readonly others: ReadonlyMap<string, KubeObject>;
-  /** The fields that HorizontalPodAutoscalers manage. */
-  readonly scaled: readonly IgnoredField[];
+  /** The HorizontalPodAutoscalers that exist after the release, including those of others. */
+  readonly autoscalers: readonly KubeObject[];
 }
 
 /** Reads the parent of a set; undefined if there is none. */
@@ -78,8 +78,7 @@ export async function readLiveState(
   const [others, scalers] = await Promise.all([readOthers(session, unknown), readScalers(session, wanted)]);
   // The set's own live autoscalers are skipped: this release either removes them or has them among its objects.
   const foreign = scalers.filter((scaler) => !members.has(keyOf(scaler)));
-  const scaled = scaledFields([...foreign, ...objects]);
-  return { parent, record, members, others, scaled };
+  return { parent, record, members, others, autoscalers: [...foreign, ...objects.filter(isAutoscaler)] };
 }
 
 /** Reads one live object; undefined if it does not exist or its kind is not served. */

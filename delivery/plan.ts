@@ -6,7 +6,7 @@ import { addedChartMarks, adoptionAdvice } from "./chart-adoption.ts";
 import { diffObjects, type FieldChange } from "./diff.ts";
 import { appliedDigest, digestAnnotation } from "./digest.ts";
 import { guardLeftovers, removalProblems } from "./guard-leftovers.ts";
-import { type IgnoredField, ignoredIn, preserveIgnoredFields } from "./ignored-fields.ts";
+import { type IgnoredField, ignoredIn, preserveIgnoredFields, scaledIn } from "./ignored-fields.ts";
 import { type Leftover, leftoversOf } from "./leftovers.ts";
 import type { LiveState } from "./live-state.ts";
 import { sendOver } from "./send-over.ts";
@@ -15,6 +15,11 @@ import { isObjectUpToDate } from "./up-to-date.ts";
 import { isAppliedBy, isMember } from "./membership.ts";
 import type { Release, DesiredObject } from "./desired.ts";
 import type { StackOwner } from "./stack-owner.ts";
+import type { Step } from "./step.ts";
+import { autoscalersOf, isAutoscaler, withInitialReplicas } from "../internal/kube/model/autoscaling.ts";
+import { isJob } from "../internal/kube/model/job.ts";
+import { forbiddenChange } from "./forbidden-changes.ts";
+import { planJob } from "./job-plan.ts";
 
 /**
  * When to adopt an object that already exists but is not in the set: always, only if applying it changes nothing, or
@@ -34,25 +39,11 @@ export interface Rules {
   readonly adopt: Adoption;
   readonly drift: DriftRule;
   readonly force: boolean;
+  /** Whether a new release also overwrites changes that were made with kubectl. */
+  readonly revertsEdits: boolean;
   readonly ignore: readonly IgnoredField[];
   readonly allowRemoval: boolean;
   readonly skipDeleteHooks: boolean | readonly string[];
-}
-
-/** The plan for one object. */
-export interface Step {
-  readonly wanted: DesiredObject;
-  readonly live: KubeObject | undefined;
-  /** Whether to force conflicts with other field managers. */
-  readonly force: boolean;
-  /** Whether the object exists, but is not in the set yet. */
-  readonly isAdopted: boolean;
-  /** The fields that keep their live values. */
-  readonly ignoredPaths: readonly string[];
-  /** Whether the live object shows that applying it would change nothing, so that no request is needed. */
-  readonly isUpToDate: boolean;
-  /** Drift that is reported but not corrected; undefined if the object is applied. */
-  readonly drift: readonly FieldChange[] | undefined;
 }
 
 export interface Plan {
@@ -77,6 +68,8 @@ export async function planApply(session: Session, input: PlanInput): Promise<Pla
   const wantedObjects = [...release.objects, ...release.hooks].map(({ object }) => object);
   const unwanted = leftoversOf([...seen.members.values()], wantedObjects, rules.inventory);
   const leftovers = await guardLeftovers(session, unwanted);
+  const dropped = leftovers.flatMap(({ object, stays }) => (stays ? [] : [object]));
+  const facts = { ...input, dropped, autoscalers: wantedObjects.filter(isAutoscaler) };
   const planned = await parallel(
     release.objects,
     {
@@ -85,7 +78,7 @@ export async function planApply(session: Session, input: PlanInput): Promise<Pla
       limit: session.limit,
       ...signalOf(session),
     },
-    async (wanted) => planObject(session, stepFor(wanted, input), input),
+    async (wanted) => planStep(session, stepFor(wanted, facts), facts),
   );
   const problems = [
     ...planned.flatMap(({ problem }) => problem ?? []),
@@ -99,6 +92,15 @@ export interface PlanInput {
   readonly rules: Rules;
   readonly seen: LiveState;
   readonly release: Release;
+  /** The last release that was fully applied, if it is known. */
+  readonly previous: Release | undefined;
+}
+
+interface Facts extends PlanInput {
+  /** The members that the release deletes. */
+  readonly dropped: readonly KubeObject[];
+  /** The autoscalers of the release. */
+  readonly autoscalers: readonly KubeObject[];
 }
 
 interface PlannedStep {
@@ -106,13 +108,16 @@ interface PlannedStep {
   readonly problem?: Problem;
 }
 
-function stepFor(wanted: DesiredObject, { seen, rules }: PlanInput): Step {
+function stepFor(declared: DesiredObject, { seen, rules, dropped, autoscalers }: Facts): Step {
+  const wanted = { ...declared, object: withInitialReplicas(declared.object, autoscalers) };
   const live = seen.others.get(wanted.key) ?? seen.members.get(wanted.key);
   const isOurs = live !== undefined && belongsTo(live, rules);
   // If this manifest was already applied, any difference is drift.
   const isApplied = isOurs && appliedDigest(live) === wanted.digest;
   const isTakenOver = live !== undefined && !isOurs && rules.adopt === "always";
-  const ignoredPaths = ignoredIn(wanted.object, [...seen.scaled, ...rules.ignore]);
+  const ignoredPaths = [
+    ...new Set([...ignoredIn(wanted.object, rules.ignore), ...scaledIn(wanted.object, seen.autoscalers)]),
+  ];
   const { manager } = rules;
   const sent = preserveIgnoredFields(wanted.object, live, { paths: ignoredPaths, manager });
   return {
@@ -122,8 +127,23 @@ function stepFor(wanted: DesiredObject, { seen, rules }: PlanInput): Step {
     force: rules.force || (isApplied && rules.drift === "correct") || isTakenOver,
     isAdopted: live !== undefined && !isOurs,
     ignoredPaths,
+    deleteFirst: autoscalersOf(wanted.object, dropped),
     drift: undefined,
   };
+}
+
+async function planStep(session: Session, step: Step, facts: Facts): Promise<PlannedStep> {
+  const { wanted, live } = step;
+  const { rules } = facts;
+  const isOwn = live === undefined || belongsTo(live, rules);
+  if (isOwn && isJob(wanted.object)) {
+    const job = await planJob(session, step, { ...facts, manager: rules.manager });
+    // A Job that has expired or that is replaced has not drifted.
+    const isDecided = job.live === undefined && (job.isUpToDate || live !== undefined);
+    return isDecided ? { step: job } : planObject(session, job, facts);
+  }
+  const problem = isOwn ? await forbiddenChange(session, step, rules.manager) : undefined;
+  return problem === undefined ? planObject(session, step, facts) : { step, problem };
 }
 
 async function planObject(session: Session, step: Step, input: PlanInput): Promise<PlannedStep> {

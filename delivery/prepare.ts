@@ -9,6 +9,7 @@ import type { Session } from "./session.ts";
 import { planUninstalls, type UninstallPlan } from "./uninstall-plan.ts";
 import { type Release, resolveRelease } from "./desired.ts";
 import { assertOwner, type StackOwner } from "./stack-owner.ts";
+import { isJob } from "../internal/kube/model/job.ts";
 
 /** Controls how an app's objects are applied. */
 export interface DeliveryRules {
@@ -34,6 +35,12 @@ export interface DeliveryRules {
   readonly allowRemoval?: boolean;
   /** Prunes all Helm releases, or those with these names, without running their delete hooks. @default false */
   readonly skipDeleteHooks?: boolean | readonly string[];
+  /**
+   * The objects of the last release. Older versions of keelson did not record which Jobs have run, so without them, a Job
+   * that has expired runs again in the first release that changes.
+   * @default - they are not known
+   */
+  readonly previous?: () => Promise<readonly KubeObject[] | undefined>;
 }
 
 /** Everything that is known before the first change. */
@@ -50,7 +57,20 @@ export function rulesOf(options: DeliveryRules): Rules {
   const { fieldManager, namespace = inventory.namespace, allowRemoval = false } = options;
   const manager = fieldManager ?? defaultManager(inventory);
   const { skipDeleteHooks = false, owner } = options;
-  return { inventory, owner, namespace, manager, adopt, drift, force, ignore, allowRemoval, skipDeleteHooks };
+  const revertsEdits = options.drift === "correct";
+  return {
+    inventory,
+    revertsEdits,
+    owner,
+    namespace,
+    manager,
+    adopt,
+    drift,
+    force,
+    ignore,
+    allowRemoval,
+    skipDeleteHooks,
+  };
 }
 
 /** Reads the live state and plans the apply, without changing anything. Throws the validation errors of `apply`. */
@@ -58,17 +78,33 @@ export async function prepareApply(
   session: Session,
   objects: readonly KubeObject[],
   rules: Rules,
+  readPrevious?: DeliveryRules["previous"],
 ): Promise<PreparedApply> {
   // This request comes first and has a short timeout, so that an unreachable cluster fails fast.
   const parent = await readParentOf(session, rules.inventory);
   assertOwner(session.cluster, parent, rules.owner);
   const release = await resolveRelease(session, objects, rules);
   const seen = await readLiveState(session, { inventory: rules.inventory, parent, wanted: release.objects });
-  const plan = await planApply(session, { release, seen, rules });
+  const lacksJob = release.objects.some(({ key, object }) => isJob(object) && !seen.members.has(key));
+  const earlier = lacksJob && seen.record.release !== "" ? await readPrevious?.() : undefined;
+  const previous = earlier && (await placeRelease(session, earlier, rules));
+  const plan = await planApply(session, { release, previous, seen, rules });
   const hooks = await planHooks(session, { release, seen, inventory: rules.inventory });
   const wanted = [...release.objects, ...release.hooks].map(({ object }) => object);
   const uninstalls = await planUninstalls(session, { ...rules, seen, leftovers: plan.leftovers, wanted });
   if (uninstalls.problems.length > 0)
     throw new ProblemsError(`apply objects to cluster "${session.cluster}"`, uninstalls.problems);
   return { ...plan, release, seen, hooks, uninstalls };
+}
+
+/** An earlier release may no longer be valid, as when the cluster has stopped serving one of its API versions. */
+function placeRelease(
+  session: Session,
+  objects: readonly KubeObject[],
+  rules: Rules,
+): Promise<Release | undefined> {
+  return resolveRelease(session, objects, rules).catch((error: unknown) => {
+    if (error instanceof ProblemsError) return undefined;
+    throw error;
+  });
 }

@@ -5,7 +5,7 @@ import type { Loss } from "./data-loss.ts";
 import { prepareApply, rulesOf } from "./prepare.ts";
 import { diffObjects, type FieldChange } from "./diff.ts";
 import { preserveIgnoredFields } from "./ignored-fields.ts";
-import { ownMetadataPaths, type Rules, type Step } from "./plan.ts";
+import { ownMetadataPaths, type Rules } from "./plan.ts";
 import type { Leftover } from "./leftovers.ts";
 import { keyOf } from "../internal/kube/model/object-id.ts";
 import { ConflictError, type FieldConflict, RefusedError } from "./send.ts";
@@ -14,6 +14,7 @@ import type { HookPhase } from "./hooks.ts";
 import { sendOver } from "./send-over.ts";
 import { warnOfSkippedHooks } from "./uninstall.ts";
 import { type Action, openSession, type Session, signalOf, type TargetCluster } from "./session.ts";
+import type { Step } from "./step.ts";
 
 /** What applying would do with an object. */
 export interface Preview {
@@ -30,6 +31,8 @@ export interface Preview {
   readonly losses?: readonly Loss[];
   /** The phase in which the object runs as a Helm hook. Hooks get no dry run. @default - it is not a hook */
   readonly hook?: HookPhase;
+  /** Whether a Job that has failed or changed is deleted and created again. It gets no dry run. @default false */
+  readonly runsAgain?: boolean;
 }
 
 /**
@@ -46,7 +49,12 @@ export async function preview(
 ): Promise<readonly Preview[]> {
   const session = openSession(cluster, objects, options);
   const rules = rulesOf(options);
-  const { steps, leftovers, hooks, uninstalls } = await prepareApply(session, objects, rules);
+  const { steps, leftovers, hooks, uninstalls } = await prepareApply(
+    session,
+    objects,
+    rules,
+    options.previous,
+  );
   warnOfSkippedHooks(session, uninstalls);
   const previews = await parallel(
     steps,
@@ -84,6 +92,8 @@ async function previewStep(session: Session, step: Step, rules: Rules): Promise<
   const outcome = { object: wanted.key, conflicts: [], isVerified: true };
   if (step.drift !== undefined) return { ...outcome, action: "drifted", changes: step.drift };
   if (step.isUpToDate) return { ...outcome, action: "unchanged", changes: [] };
+  if (step.deleteFirst.some((each) => keyOf(each) === wanted.key))
+    return { ...outcome, action: "created", changes: [], isVerified: false, runsAgain: true };
   const { after, conflicts, isVerified } = await dryRunStep(session, step, rules);
   const changes = diffObjects(live, after, { ignore: ownMetadataPaths });
   if (live === undefined) return { ...outcome, action: "created", changes, conflicts, isVerified };
@@ -97,11 +107,15 @@ interface DryRunResult {
   readonly isVerified: boolean;
 }
 
-async function dryRunStep(session: Session, step: Step, { manager }: Rules): Promise<DryRunResult> {
+async function dryRunStep(
+  session: Session,
+  step: Step,
+  { manager, revertsEdits }: Rules,
+): Promise<DryRunResult> {
   const { wanted, live, ignoredPaths, force } = step;
   const object = preserveIgnoredFields(wanted.object, live, { paths: ignoredPaths, manager });
   const ask = async (forced: boolean): Promise<KubeObject> =>
-    sendOver(session, { object, live }, { manager, force: forced, dryRun: true });
+    sendOver(session, { object, live }, { manager, revertsEdits, force: forced, dryRun: true });
   try {
     return { after: await ask(force), conflicts: [], isVerified: true };
   } catch (error) {

@@ -2,7 +2,7 @@ import { KeelsonError, ProblemsError } from "../internal/errors.ts";
 import { hasStatus } from "../internal/kube/errors.ts";
 import { type KubeObject, nameOf } from "../internal/kube/model/object.ts";
 import { defaultManager, type Inventory } from "./apply-set.ts";
-import type { Applied } from "./apply.ts";
+import type { Applied } from "./apply-batches.ts";
 import type { Loss } from "./data-loss.ts";
 import { type GuardOptions, guardLeftovers, removalProblems } from "./guard-leftovers.ts";
 import { helmReleaseOf } from "./hooks.ts";

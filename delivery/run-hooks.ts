@@ -2,26 +2,22 @@ import { KeelsonError } from "../internal/errors.ts";
 import { type KubeObject, nameOf } from "../internal/kube/model/object.ts";
 import type { DesiredObject } from "./desired.ts";
 import { appliedDigest } from "./digest.ts";
-import { conditionsOf, text, valueAt, without } from "../internal/kube/model/fields.ts";
+import { valueAt, without } from "../internal/kube/model/fields.ts";
 import type { HookBatch } from "./hook-plan.ts";
 import { hasDeletePolicy } from "./hooks.ts";
 import { findLive } from "./live-state.ts";
-import { describeCommand } from "../internal/kube/model/object-id.ts";
 import { isFoundation } from "../internal/kube/model/order-rules.ts";
-import { poll } from "./poll.ts";
-import { deleteObject } from "./prune.ts";
-import { retryCall } from "../internal/kube/retry-call.ts";
 import { sendObject } from "./send.ts";
 import type { Session } from "./session.ts";
 import { findSameObject } from "./wait-for-deletion.ts";
+import { resultOf, ttlField } from "../internal/kube/model/job.ts";
+import { deleteAndWait, waitForResult } from "./jobs.ts";
 
 export interface HookOptions {
   readonly manager: string;
   /** How long each hook may run, in milliseconds. */
   readonly timeoutMs: number;
 }
-
-const ttl = "spec.ttlSecondsAfterFinished";
 
 /**
  * Runs the hooks of one phase, one at a time, and waits for each Job and Pod to finish. As in Helm, `hook-succeeded`
@@ -60,9 +56,9 @@ async function runHook(
   if (!runsToCompletion(object))
     return { live: await sendObject(session, object, sendOptions), problem: undefined };
   // A Job that expires as soon as it finishes would take its result with it, so its TTL is set afterwards.
-  const live = await sendObject(session, without(object, ttl) as KubeObject, sendOptions);
-  const problem = await waitForResult(session, live, options);
-  if (valueAt(object, ttl) !== undefined && (await findSameObject(session, live)) !== undefined)
+  const live = await sendObject(session, without(object, ttlField) as KubeObject, sendOptions);
+  const problem = await waitForResult(session, live, { ...options, what: `hook ${nameOf(live)} to finish` });
+  if (valueAt(object, ttlField) !== undefined && (await findSameObject(session, live)) !== undefined)
     await sendObject(session, object, sendOptions);
   return { live, problem };
 }
@@ -72,39 +68,6 @@ function mustReplace(old: KubeObject, object: KubeObject, digest: string): boole
   if (old.metadata.deletionTimestamp !== undefined) return true;
   if (!runsToCompletion(object)) return hasDeletePolicy(object, "before-hook-creation");
   return appliedDigest(old) !== digest || resultOf(old) !== undefined;
-}
-
-/** Returns why the hook failed, or undefined if it succeeded. */
-async function waitForResult(
-  session: Session,
-  hook: KubeObject,
-  { timeoutMs }: HookOptions,
-): Promise<string | undefined> {
-  let problem: string | undefined;
-  await poll(session, {
-    what: `hook ${nameOf(hook)} to finish`,
-    deadlineMs: timeoutMs,
-    objects: [hook],
-    check: async () => {
-      const live = await findSameObject(session, hook);
-      const result = live === undefined ? { problem: "it was deleted before it finished" } : resultOf(live);
-      problem = result?.problem;
-      return result === undefined
-        ? [`${nameOf(hook)}: it has not finished, see \`${describeCommand(hook)}\``]
-        : [];
-    },
-  });
-  return problem;
-}
-
-/** Undefined while the Job or Pod has not finished. */
-function resultOf(live: KubeObject): { readonly problem?: string } | undefined {
-  const met = (conditionsOf(live) ?? []).filter((each) => text(each, "status") === "True");
-  const failed = met.find((each) => text(each, "type") === "Failed");
-  const phase = text(live, "status.phase");
-  if (failed !== undefined || phase === "Failed")
-    return { problem: text(failed, "message") || text(live, "status.message") || "it exited with an error" };
-  return phase === "Succeeded" || met.some((each) => text(each, "type") === "Complete") ? {} : undefined;
 }
 
 function runsToCompletion({ apiVersion, kind }: KubeObject): boolean {
@@ -118,20 +81,7 @@ export async function deleteHook(
   { timeoutMs }: Pick<HookOptions, "timeoutMs">,
 ): Promise<void> {
   if (isFoundation(live) || ["PersistentVolumeClaim", "PersistentVolume"].includes(live.kind)) return;
-  await retryCall({
-    what: `delete hook ${nameOf(live)} on cluster "${session.cluster}"`,
-    signal: session.signal,
-    send: async () => {
-      const current = await findSameObject(session, live);
-      if (current !== undefined) await deleteObject(session, current);
-    },
-  });
-  await poll(session, {
-    what: `hook ${nameOf(live)} to be deleted`,
-    deadlineMs: timeoutMs,
-    check: async () =>
-      (await findSameObject(session, live)) === undefined ? [] : [`${nameOf(live)} is still terminating`],
-  });
+  await deleteAndWait(session, live, timeoutMs);
 }
 
 function fixFor({ kind, metadata: { name, namespace = "" } }: KubeObject, isDeleted: boolean): string {

@@ -2,7 +2,7 @@ import { KeelsonError } from "../internal/errors.ts";
 import type { HookBatch, HookRun } from "./hook-plan.ts";
 import { isFoundation } from "../internal/kube/model/order-rules.ts";
 import type { Dependencies } from "../internal/kube/model/order.ts";
-import type { Step } from "./plan.ts";
+import type { Step } from "./step.ts";
 
 /** One part of an apply: either ordinary objects, or the hooks of one phase. */
 export type Batch = { readonly steps: readonly Step[] } | HookBatch;

@@ -5,7 +5,7 @@ import { dropManagers } from "./field-managers.ts";
 import { text, valueAt, without } from "../internal/kube/model/fields.ts";
 import { formerSetManagers } from "./former-sets.ts";
 import { retryCall } from "../internal/kube/retry-call.ts";
-import { ConflictError, RefusedError, sendObject, type SendOptions } from "./send.ts";
+import { ConflictError, type FieldConflict, RefusedError, sendObject, type SendOptions } from "./send.ts";
 import type { Session } from "./session.ts";
 import { findSameObject } from "./wait-for-deletion.ts";
 
@@ -31,7 +31,7 @@ export async function sendOver(
   } catch (error) {
     if (live === undefined) throw error;
     const former = [...formerManagers, ...formerSetManagers(live, options.manager)];
-    if (!isConflictOnlyWith(former, error)) {
+    if (!isSettledByForce(error, former, options)) {
       if (!needsUpdate(error, object, options)) throw error;
       const updated = await update(session, { object, live, error }, options);
       if (options.dryRun === true) return updated;
@@ -42,8 +42,17 @@ export async function sendOver(
   }
 }
 
-function isConflictOnlyWith(managers: readonly string[], error: unknown): boolean {
-  return error instanceof ConflictError && error.conflicts.every(({ owner }) => managers.includes(owner));
+/** The replicas of an autoscaler's target are never sent, so the autoscaler that still owns them here is gone. */
+function isSettledByForce(
+  error: unknown,
+  former: readonly string[],
+  { revertsEdits = false }: SendOptions,
+): boolean {
+  const yields = ({ field, owner }: FieldConflict): boolean =>
+    former.includes(owner) ||
+    (field === ".spec.replicas" && owner === "kube-controller-manager") ||
+    (revertsEdits && /^kubectl(?:-|$)/u.test(owner));
+  return error instanceof ConflictError && error.conflicts.every(yields);
 }
 
 /** The API server reports conflicts before it validates, so the update overrides no owner that the apply would not. */

@@ -56,6 +56,8 @@ export interface SendOptions {
   readonly dryRun?: boolean;
   /** Whether the same run creates the object's CRD or Namespace. @default false */
   readonly isExpected?: boolean;
+  /** Whether `sendOver` takes over fields that were changed with kubectl. @default false */
+  readonly revertsEdits?: boolean;
 }
 
 /**

@@ -1,4 +1,5 @@
 import type { KubeObject } from "../internal/kube/model/object.ts";
+import type { SetRecord } from "./apply-set.ts";
 import { appliedDigest, releaseDigest } from "./digest.ts";
 import { valueAt } from "../internal/kube/model/fields.ts";
 import { isHook } from "./hooks.ts";
@@ -33,13 +34,18 @@ export function evaluateSetHealth(
   members: readonly KubeObject[],
   wantedRelease: string,
   now: Date = new Date(),
+  finishedJobs: SetRecord["jobs"] = new Map(),
 ): SetHealth {
   // Hooks come and go, so they do not count, unless an older keelson applied them as part of this very release.
   const hasOldHooks = members.some(isHook) && releaseDigest(members.map(appliedDigest)) === wantedRelease;
-  const counted = hasOldHooks ? members : members.filter((member) => !isHook(member));
-  const release = releaseDigest(counted.map(appliedDigest));
+  const isExpiring = (member: KubeObject): boolean =>
+    member.metadata.deletionTimestamp !== undefined && finishedJobs.has(keyOf(member));
+  const counted = members.filter((member) => (hasOldHooks || !isHook(member)) && !isExpiring(member));
+  const present = new Set(counted.map(keyOf));
+  const expired = [...finishedJobs].flatMap(([key, { digest }]) => (present.has(key) ? [] : [digest]));
+  const release = releaseDigest([...counted.map(appliedDigest), ...expired]);
   const problems = [
-    ...(members.length === 0 ? ["the app has no objects in the cluster"] : []),
+    ...(members.length + expired.length === 0 ? ["the app has no objects in the cluster"] : []),
     ...(release === wantedRelease ? [] : ["some objects are missing or belong to another release"]),
   ];
   return { ...evaluateObjects(counted, now, problems), release };

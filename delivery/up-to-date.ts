@@ -105,7 +105,7 @@ function readItems(managed: Field): ManagedItems {
  * Whether a live value matches the sent one, allowing for added defaults, omitted empty values and normalised
  * quantities.
  */
-function containsValue(live: unknown, sent: unknown): boolean {
+export function containsValue(live: unknown, sent: unknown): boolean {
   if (isRecord(sent)) {
     return (
       (live === undefined || isRecord(live)) &&

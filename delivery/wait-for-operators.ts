@@ -5,7 +5,7 @@ import { findLive } from "./live-state.ts";
 import { keyOf } from "../internal/kube/model/object-id.ts";
 import { findOperators, isOperatorWorkload, type Operator } from "../internal/kube/model/order-operators.ts";
 import type { Dependencies } from "../internal/kube/model/order.ts";
-import type { Step } from "./plan.ts";
+import type { Step } from "./step.ts";
 import { poll } from "./poll.ts";
 import type { Session } from "./session.ts";
 import { statusOf } from "../internal/kube/model/readiness.ts";

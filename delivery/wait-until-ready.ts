@@ -9,6 +9,8 @@ import { poll } from "./poll.ts";
 import type { Session } from "./session.ts";
 import type { ObjectStatus } from "../internal/kube/model/readiness-rules.ts";
 import { statusOf } from "../internal/kube/model/readiness.ts";
+import { isJob, resultOf } from "../internal/kube/model/job.ts";
+import { jobFailedError } from "./jobs.ts";
 
 /**
  * Waits until these members of a set are ready, their Jobs have completed and their canaries are promoted.
@@ -39,6 +41,7 @@ export async function waitUntilReady(
 
 /** The error for an object that has failed while a release waits for it. */
 export function releaseFailedError(session: Session, object: KubeObject, why: string): KeelsonError {
+  if (isJob(object)) return jobFailedError(session, object, why);
   return new KeelsonError(
     "KEELSON_RELEASE_FAILED",
     `Cannot complete the release on cluster "${session.cluster}": ${nameOf(object)} has failed: ${session.mask(why)}`,
@@ -55,18 +58,13 @@ function readinessOf(
 ): ObjectStatus {
   const key = keyOf(object);
   const live = members.get(key);
-  const isJob = key.startsWith("batch/Job ");
-  if (live === undefined) {
-    return isJob && valueAt(object, "spec.ttlSecondsAfterFinished") !== undefined
-      ? { status: "Current", message: "it has expired" }
-      : { status: "InProgress", message: "it does not exist" };
-  }
+  if (live === undefined) return { status: "InProgress", message: "it does not exist" };
   if (key.startsWith("flagger.app/Canary ")) return canaryVerdict(live, [...members.values()], waitedMs);
   const judgement = statusOf(live);
   // kstatus is content with a Job that runs and a Pod that has failed.
   if (key.startsWith("Pod ") && text(live, "status.phase") === "Failed")
     return { ...judgement, status: "Failed" };
-  const isRunning = isJob ? text(live, "status.completionTime") === "" : isRunningSparkJob(live);
+  const isRunning = isJob(live) ? resultOf(live) === undefined : isRunningSparkJob(live);
   return isRunning && judgement.status === "Current" ? { ...judgement, status: "InProgress" } : judgement;
 }
 

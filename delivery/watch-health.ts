@@ -19,7 +19,7 @@ export interface HealthOptions extends DeliveryOptions {
 export async function readHealth(cluster: TargetCluster, options: HealthOptions): Promise<SetHealth> {
   const session = openSession(cluster, [], options);
   const { record, members } = await readSet(session, options.inventory);
-  return evaluateSetHealth([...members.values()], options.release ?? record.release);
+  return evaluateSetHealth([...members.values()], options.release ?? record.release, new Date(), record.jobs);
 }
 
 /**

@@ -15,7 +15,7 @@ import { inventoryFor } from "../guard/check-owner.ts";
 import { type Cluster, crdDependencies } from "../cluster/cluster.ts";
 import { outlivesCluster } from "../cluster/traits.ts";
 import { promiseOf } from "../pulumi-internals/promise-of.ts";
-import { ChartHooks, type HookResource } from "./helm/chart-hooks.ts";
+import { ChartHooks } from "./helm/chart-hooks.ts";
 import { isChartHook } from "./helm/hook-order.ts";
 import type { DeployedApps, Engine, RenderedApp } from "./engine.ts";
 import { Members } from "./rollout/members.ts";
@@ -23,6 +23,11 @@ import { StartedRun } from "./started-run.ts";
 import { takeOverFields } from "./take-over-fields.ts";
 import { pinOf } from "../provider/pinned-objects.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
+import { isJob } from "../../internal/kube/model/job.ts";
+import { isWorkload } from "../../internal/kube/model/transition.ts";
+import { JobRuns } from "./release/job-runs.ts";
+import { ObjectsRollout } from "./release/objects-rollout.ts";
+import { type Registration } from "./release/registration.ts";
 
 /** Deploys one Workload with the "objects" engine: each object is a resource of Pulumi's Kubernetes provider. */
 export class ObjectsEngine implements Engine {
@@ -44,14 +49,17 @@ export class ObjectsEngine implements Engine {
       app.plan.objects.map((object) => [logicalName(app, object), comparableDigest(object)] as const),
     );
     const run = new StartedRun(this.#name, Object.fromEntries(digests), this.#parent);
-    const settings = { run, allowRemoval: this.#allowRemoval, parent: this.#parent };
+    const hasJobs = apps.some(({ plan }) => plan.objects.some(isPlainJob));
+    const jobs = hasJobs ? new JobRuns(run, this.#parent) : undefined;
+    const settings = { run, jobs, allowRemoval: this.#allowRemoval, parent: this.#parent };
     const registered = apps.map((app) => ({ app, ...registerObjects(app, settings) }));
     const services = registered.map(
-      ({ app, made }) => [app.cluster.name, servicesOf(app, made, run)] as const,
+      ({ app, ...resources }) => [app.cluster.name, servicesOf(app, resources, run)] as const,
     );
+    const completed = run.completedRun(registered.flatMap(({ all }) => all));
     return {
       services: Object.fromEntries(services),
-      outputs: { run: run.completedRun(registered.flatMap(({ all }) => all)) },
+      outputs: { run: completed, ...(jobs && { jobs: jobs.record(completed) }) },
     };
   }
 }
@@ -59,22 +67,24 @@ export class ObjectsEngine implements Engine {
 /** The settings that are the same for all clusters of a Workload. */
 interface ObjectsRegistration {
   readonly run: StartedRun;
+  /** Undefined if the Workload has no Jobs. */
+  readonly jobs: JobRuns | undefined;
   readonly allowRemoval: boolean;
   readonly parent: pulumi.Resource;
 }
 
 /** The resources of an app's objects, in the order of its plan. */
 interface RegisteredObjects {
-  /** Without Helm hooks, which are registered once the stack's state shows whether they are due. */
+  /** Without Helm hooks, Jobs and workloads, whose options depend on the stack's state. */
   readonly made: readonly (KubernetesObject | undefined)[];
-  /** With the hooks that are due. */
+  /** With those that are due. */
   readonly all: readonly Promise<KubernetesObject | undefined>[];
 }
 
 /** Registers each object of an app on one cluster as its own Pulumi resource, and the deletion guard for their data. */
 function registerObjects(
   rendered: RenderedApp,
-  { run, allowRemoval, parent }: ObjectsRegistration,
+  { run, jobs, allowRemoval, parent }: ObjectsRegistration,
 ): RegisteredObjects {
   const { workload, namespace, cluster, plan, late } = rendered;
   const objects = markKept(plan.objects);
@@ -82,7 +92,8 @@ function registerObjects(
   const hooks = objects.some(isChartHook)
     ? new ChartHooks(`${cluster.name}/${workload}`, { ...plan, objects }, { cluster, late, run }, parent)
     : undefined;
-  const before = hooks?.before ?? Promise.resolve(dependenciesIn(plan));
+  const rollout = new ObjectsRollout(rendered, objects, formerly, run);
+  const before = rollout.order(hooks?.before ?? Promise.resolve(dependenciesIn(plan)));
   const made: (KubernetesObject | undefined)[] = [];
   const all: Promise<KubernetesObject | undefined>[] = [];
   for (const [index, object] of objects.entries()) {
@@ -90,10 +101,11 @@ function registerObjects(
     const filled = run.reapplyIfUncertain(name, late.fill(object) as ObjectInputs);
     const inputs = skipsAwait(plan, index, object) ? run.skipAwait(name, filled) : filled;
     const crds = crdDependencies(cluster, [object]);
-    const dependsOn = before.then(async (edges) => [
-      ...(await awaitedResources(rendered, index, edges[index] ?? [], all)),
-      ...crds,
-    ]);
+    const dependsOn = before.then(async (edges) => {
+      const awaited = await awaitedResources(rendered, index, edges[index] ?? [], all);
+      await rollout.waitForTurn(object, awaited);
+      return [...awaited, ...crds];
+    });
     const options: pulumi.CustomResourceOptions = {
       parent,
       ...optionsOf(object, cluster),
@@ -101,19 +113,29 @@ function registerObjects(
       ...aliasOf(formerly.then((former) => former.objects.get(object))),
       ...rendered.timeouts,
     };
-    const hook = isChartHook(object) ? hooks?.resourceOf(name, object, inputs) : undefined;
-    const register = (final: HookResource): KubernetesObject => {
+    const register = (final: Registration): KubernetesObject => {
       const resource = new KubernetesObject(name, final.inputs, { ...options, ...final.options });
       takeOverFields(cluster, object, resource);
       return resource;
     };
-    made.push(hook === undefined ? register({ inputs, options }) : undefined);
-    all.push(hook?.then((due) => due && register(due)) ?? Promise.resolve(made[index]));
+    const registerLater = (): Promise<KubernetesObject | undefined> | undefined => {
+      if (isChartHook(object))
+        return hooks?.resourceOf(name, object, inputs).then((due) => due && register(due));
+      if (isJob(object))
+        return jobs?.register({ app: rendered, name, object, inputs, stored: formerly }, register);
+      return isWorkload(object) ? rollout.resourceOf(object, inputs).then(register) : undefined;
+    };
+    const later = registerLater();
+    made.push(later === undefined ? register({ inputs, options }) : undefined);
+    all.push(later ?? Promise.resolve(made[index]));
   }
+  void rollout.finish(existing(all));
   void hooks?.cleanUp(existing(all));
   const formerGuard = formerly.then(async ({ guard: former }) => {
     // Pulumi itself reports a resource that fails.
-    await Promise.allSettled(made.flatMap((resource) => (resource ? [promiseOf(resource.urn)] : [])));
+    await Promise.allSettled(
+      all.map((pending) => pending.then((resource) => resource && promiseOf(resource.urn))),
+    );
     await holdPins(former, [], parent);
     return former;
   });
@@ -124,7 +146,7 @@ function registerObjects(
       inventory: inventoryFor(workload, namespace),
       allowRemoval,
       objects: objects.map(guarded),
-      ...pinsOf(objects, made),
+      ...pinsOf(objects, all),
     },
     { parent, dependsOn: existing(all), ...aliasOf(formerGuard) },
   );
@@ -151,12 +173,12 @@ async function awaitedResources(
  * The address of a new Service resolves once its pods are ready. A ClusterSet does not wait for that, because the pods
  * may need their imports to become ready.
  */
-function servicesOf(app: RenderedApp, made: RegisteredObjects["made"], run: StartedRun): Services {
+function servicesOf(app: RenderedApp, { made, all }: RegisteredObjects, run: StartedRun): Services {
   const entries = app.plan.objects.flatMap((object, index) => {
     const resource = made[index];
     if (resource === undefined || object.apiVersion !== "v1" || object.kind !== "Service") return [];
     const spec = assignedServiceSpec(object, resource);
-    const backends = backendsOf(app.plan, index).flatMap((backend) => made[backend] ?? []);
+    const backends = backendsOf(app.plan, index).flatMap((backend) => all[backend] ?? []);
     const served = run.waitForBackends(logicalName(app, object), backends);
     const servedSpec = spec.apply((given) => served.then(() => given));
     return [
@@ -170,6 +192,10 @@ function servicesOf(app: RenderedApp, made: RegisteredObjects["made"], run: Star
 function logicalName({ cluster, workload }: RenderedApp, { kind, metadata }: KubeObject): string {
   const namespace = metadata.namespace === undefined ? [] : [metadata.namespace];
   return [cluster.name, workload, kind, ...namespace, metadata.name].join("/");
+}
+
+function isPlainJob(object: KubeObject): boolean {
+  return isJob(object) && !isChartHook(object);
 }
 
 function skipsAwait(plan: Plan, index: number, object: KubeObject): boolean {
@@ -190,12 +216,12 @@ function optionsOf(object: KubeObject, cluster: Cluster): pulumi.CustomResourceO
 }
 
 /** Constants that depend on the objects which Pulumi must not replace. */
-function pinsOf(objects: readonly KubeObject[], made: RegisteredObjects["made"]): pulumi.Inputs {
+function pinsOf(objects: readonly KubeObject[], all: RegisteredObjects["all"]): pulumi.Inputs {
   const entries = objects.flatMap((object, index) => {
-    const [pin, resource] = [pinOf(object), made[index]];
-    return pin === undefined || resource === undefined
+    const pin = isChartHook(object) ? undefined : pinOf(object);
+    return pin === undefined
       ? []
-      : [[pin, resource.urn.apply(() => true)] as const];
+      : [[pin, all[index]?.then((resource) => resource?.urn.apply(() => true))] as const];
   });
   return Object.fromEntries(entries);
 }

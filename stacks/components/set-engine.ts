@@ -75,7 +75,7 @@ export interface SetOptions {
    * @default - 0 with the recommended defaults, otherwise all
    */
   readonly maxUnreachable?: number;
-  /** How long each Helm hook, and each wait of the Workload's `wait`, may take. @default 600 */
+  /** How long each Helm hook, each Job with dependents, and each wait of the Workload's `wait`, may take. @default 600 */
   readonly timeoutSeconds?: number;
   /** When the objects of a kind are ready or have failed, for `wait` and for the health gate of a release. @default [] */
   readonly health?: readonly HealthRule[];

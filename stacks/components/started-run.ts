@@ -18,6 +18,10 @@ export class StartedRun extends pulumi.ComponentResource {
   readonly id = randomBytes(6).toString("hex");
   /** The ID of the Workload's last completed run. */
   readonly lastCompleted: Promise<unknown>;
+  /** Whether the last run has failed or was interrupted. */
+  readonly followsFailure: Promise<boolean>;
+  /** The digests of the last run's objects, if it has completed. */
+  readonly completedObjects: Promise<RunRecord["objects"]>;
   readonly #doubtful: Promise<ReadonlySet<string>>;
   readonly #last: Promise<Partial<RunRecord>>;
   /** The objects that were applied without the skipAwait annotation, and that this run has no other reason to update. */
@@ -29,9 +33,12 @@ export class StartedRun extends pulumi.ComponentResource {
     this.#last = last;
     const workload = lastOutputs(parent);
     this.lastCompleted = workload.then(({ run }) => run);
-    this.#doubtful = Promise.all([last, this.lastCompleted]).then(([last, finished]) =>
-      possiblyStaleObjects(objects, { last, finished }),
+    const both = Promise.all([this.#last, this.lastCompleted]);
+    this.followsFailure = both.then(([{ run }, finished]) => run !== undefined && run !== finished);
+    this.completedObjects = both.then(([{ run, objects: all = {} }, finished]) =>
+      run === finished ? all : {},
     );
+    this.#doubtful = both.then(([last, finished]) => possiblyStaleObjects(objects, { last, finished }));
     this.#awaited = Promise.all([last, workload, this.#doubtful]).then(([last, { addresses }, doubtful]) =>
       stillAwaited(objects, last, addresses !== undefined).filter((key) => !doubtful.has(key)),
     );
@@ -63,10 +70,15 @@ export class StartedRun extends pulumi.ComponentResource {
    * Waits for the backends of a new Service that the provider does not wait for. This returns a promise, because with
    * an Output every consumer of the address would be replaced together with a backend.
    */
-  async waitForBackends(name: string, backends: readonly pulumi.Resource[]): Promise<void> {
+  async waitForBackends(
+    name: string,
+    backends: readonly Promise<pulumi.Resource | undefined>[],
+  ): Promise<void> {
     const isNew = (await this.#last).objects?.[name] === undefined;
     if (isNew && !(await this.#awaited).includes(name))
-      await Promise.allSettled(backends.map(({ urn }) => promiseOf(urn)));
+      await Promise.allSettled(
+        backends.map((pending) => pending.then((made) => made && promiseOf(made.urn))),
+      );
   }
 
   /** The ID of the Workload's last completed run: this run's if all of the resources succeed, else the previous one. */

@@ -17,6 +17,7 @@ import type { StoredApp, StoredObject } from "./stored-apps.ts";
 import { pinGroups, pinOf } from "../provider/pinned-objects.ts";
 import { holdPins } from "./deletion-guard.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
+import { checkForbiddenChanges } from "./forbidden-changes.ts";
 
 /** The URNs of an app's resources in the state. They become aliases, so that a rename deletes nothing. */
 export interface PreviousUrns {
@@ -29,12 +30,20 @@ export interface PreviousUrns {
   readonly movedReleases?: readonly string[];
 }
 
+/** What the state has of an app of the "objects" engine. */
+export interface StoredObjects {
+  /** By the object that the program declares in its place. */
+  readonly kept: ReadonlyMap<KubeObject, StoredObject>;
+  /** The objects that Pulumi deletes from the cluster. */
+  readonly dropped: readonly StoredObject[];
+}
+
 /**
  * Compares an app with the stack's state before any of its resources is registered. It rejects if the app is on another
  * cluster or belongs to another stack, or if Pulumi would delete data without consent or objects that the program still
  * declares.
  */
-export function checkApp(declaration: AppDeclaration): Promise<PreviousUrns> {
+export function checkApp(declaration: AppDeclaration): Promise<PreviousUrns & StoredObjects> {
   const run = ProgramRun.current();
   return check(run, run.declare(declaration));
 }
@@ -49,7 +58,7 @@ interface Comparison {
   readonly beside: readonly StoredApp[];
 }
 
-async function check(run: ProgramRun, app: DeclaredApp): Promise<PreviousUrns> {
+async function check(run: ProgramRun, app: DeclaredApp): Promise<PreviousUrns & StoredObjects> {
   await app.complete;
   const comparison = await compare(run, app);
   const taken = matchObjects(comparison);
@@ -66,9 +75,13 @@ async function check(run: ProgramRun, app: DeclaredApp): Promise<PreviousUrns> {
     app,
     own === undefined ? beside.filter((each) => each !== before) : [own, ...beside],
   );
+  const isDeclared = (key: string): boolean =>
+    run.declared.some(({ cluster, wanted }) => cluster.name === app.cluster.name && wanted.has(key));
   const objects = new Map([...taken].map(([object, { urn }]) => [object, urn]));
   return {
     objects,
+    kept: taken,
+    dropped: (before?.objects ?? []).filter(({ key, isRetained }) => !isRetained && !isDeclared(key)),
     set: before?.set?.urn,
     guard: before?.guard,
     inventory: keptInventory(app, before),
@@ -226,7 +239,8 @@ async function checkChange(
     app.parent,
     pinsOfReplaced(deleted),
   );
-  return checkObjects(removal, deleted);
+  const losses = await checkObjects(removal, deleted);
+  return losses.length > 0 ? losses : checkForbiddenChanges(app, taken);
 }
 
 function pinsOfReplaced(deleted: readonly Deleted[]): readonly string[] {

@@ -55,8 +55,25 @@ const immutable: Readonly<Record<string, readonly string[]>> = {
 /** Whether a change replaces an object that can hold data. False if a preview does not know a value yet. */
 export async function isReplaced(before: object, wanted: KubeObject, late: LateValues): Promise<boolean> {
   const fields = Object.hasOwn(immutable, wanted.kind) ? (immutable[wanted.kind] ?? []) : [];
-  if (fields.length === 0) return false;
-  const pick = (object: object): readonly unknown[] => fields.map((path) => valueAt(object, `spec.${path}`));
+  return (
+    fields.length > 0 &&
+    (await hasChanged(
+      before,
+      wanted,
+      fields.map((path) => `spec.${path}`),
+      late,
+    ))
+  );
+}
+
+/** Whether the program has changed any of these fields. False if a preview does not know a value yet. */
+export async function hasChanged(
+  before: object,
+  wanted: KubeObject,
+  paths: readonly string[],
+  late: LateValues,
+): Promise<boolean> {
+  const pick = (object: object): readonly unknown[] => paths.map((path) => valueAt(object, path));
   const after = await promiseOf(pulumi.output(late.fill(pick(wanted))));
   return after !== undefined && !isSameData(withoutEmpty(pick(before)), withoutEmpty(after));
 }

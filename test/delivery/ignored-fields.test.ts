@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { valueAt } from "../../internal/kube/model/fields.ts";
-import { ignoredIn, scaledFields, preserveIgnoredFields } from "../../delivery/ignored-fields.ts";
+import { scaledIn, preserveIgnoredFields } from "../../delivery/ignored-fields.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
 import { deployment, scaler } from "../support/delivery/objects.ts";
 
@@ -23,12 +23,12 @@ const autoscaler = { manager: "kube-controller-manager", operation: "Update" } a
 
 describe("The replicas of what an autoscaler scales", () => {
   it("are ignored in the object that the autoscaler names, and in no other one", () => {
-    const fields = scaledFields([scaler("web"), deployment("web")]);
+    const autoscalers = [scaler("web"), deployment("web")];
 
-    assert.deepEqual(ignoredIn(deployment("web"), fields), paths);
-    assert.deepEqual(ignoredIn(deployment("api"), fields), []);
-    assert.deepEqual(ignoredIn(deployment("web", { metadata: { namespace: "other" } }), fields), []);
-    assert.deepEqual(ignoredIn(deployment("web", { spec: { replicas: undefined } }), fields), []);
+    assert.deepEqual(scaledIn(deployment("web"), autoscalers), paths);
+    assert.deepEqual(scaledIn(deployment("api"), autoscalers), []);
+    assert.deepEqual(scaledIn(deployment("web", { metadata: { namespace: "other" } }), autoscalers), []);
+    assert.deepEqual(scaledIn(deployment("web", { spec: { replicas: undefined } }), autoscalers), paths);
   });
 
   it("start with the program's values", () => {

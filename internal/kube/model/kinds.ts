@@ -77,6 +77,9 @@ export const StatefulSet = namespacedKind<StatefulSet>("apps/v1", "StatefulSet",
 export type DaemonSet = pods.PodController;
 export const DaemonSet = namespacedKind<DaemonSet>("apps/v1", "DaemonSet", "daemonsets");
 
+export type Job = NamespacedObject;
+export const Job = namespacedKind<Job>("batch/v1", "Job", "jobs");
+
 export type HorizontalPodAutoscaler = NamespacedObject;
 export const HorizontalPodAutoscaler = namespacedKind<HorizontalPodAutoscaler>(
   "autoscaling/v2",

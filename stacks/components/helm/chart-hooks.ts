@@ -10,12 +10,7 @@ import type { KubeObject } from "../../../internal/kube/model/object.ts";
 import type { Plan } from "../../objects/plan.ts";
 import { isChartHook, orderWithHooks } from "./hook-order.ts";
 import { type HookedRelease, type HookRun, HookRuns } from "./hook-runs.ts";
-
-/** How a hook's resource differs from that of an ordinary object. */
-export interface HookResource {
-  readonly inputs: ObjectInputs;
-  readonly options: pulumi.CustomResourceOptions;
-}
+import { annotated, type Registration } from "../release/registration.ts";
 
 /** The Helm hooks of one app on one cluster, in the "objects" engine. */
 export class ChartHooks {
@@ -45,7 +40,7 @@ export class ChartHooks {
   }
 
   /** The resource of a hook, or undefined if this run must not create it. `name` is its logical name. */
-  async resourceOf(name: string, hook: KubeObject, inputs: ObjectInputs): Promise<HookResource | undefined> {
+  async resourceOf(name: string, hook: KubeObject, inputs: ObjectInputs): Promise<Registration | undefined> {
     const run = (await this.#runs).get(helmReleaseOf(hook));
     const isStored = (await this.#stored).has(name);
     // An older keelson has created test, delete and rollback hooks. A new spec would run such a hook again.
@@ -63,18 +58,13 @@ export class ChartHooks {
     inputs: ObjectInputs,
     run: HookRun,
     isStored: boolean,
-  ): Promise<HookResource | undefined> {
+  ): Promise<Registration | undefined> {
     if (run.isDone && (!isStored || (await this.#isGone(hook)))) return undefined;
     // Helm leaves its hooks in the cluster, and a Job that has finished would not run again.
     if (!isStored) await deleteHooks(this.#cluster, [hook]);
     if (!run.isDone && isDisposable(hook)) this.#disposable.push(hook);
-    const { annotations } = inputs.metadata;
-    const metadata = {
-      ...inputs.metadata,
-      annotations: { ...annotations, [attemptAnnotation]: run.attempt },
-    };
     return {
-      inputs: { ...inputs, metadata },
+      inputs: annotated(inputs, { [attemptAnnotation]: run.attempt }),
       options: {
         replaceOnChanges: [`metadata.annotations["${attemptAnnotation}"]`],
         deleteBeforeReplace: true,

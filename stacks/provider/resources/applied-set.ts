@@ -91,10 +91,13 @@ export const appliedSet: Resource<AppliedSetInputs, AppliedSetOutputs> = {
       },
     };
   },
-  async update(call, inputs, { outputs }) {
+  async update(call, inputs, { inputs: previous, outputs }) {
     // A cluster that was unreachable is only retried by its own wave, or by a run that covers all clusters.
     const staysPending = !call.backend.delivery.isWatched(inputs.cluster) && isOnlyPending(inputs, outputs);
-    return { ...(!staysPending && (await deliver(call, inputs, outputs))), target: setTarget(inputs) };
+    return {
+      ...(!staysPending && (await deliver(call, inputs, outputs, { previous }))),
+      target: setTarget(inputs),
+    };
   },
   read: async (call, prior) => ({ ...(await readPending(call, prior)), target: setTarget(prior.inputs) }),
   delete: (call, prior) => removeUnlessGone(call, prior.inputs.cluster, () => removeSet(call, prior)),

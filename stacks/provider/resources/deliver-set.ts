@@ -1,4 +1,4 @@
-import type { ApplyOptions, DeliveryEvent } from "../../../delivery/index.ts";
+import type { ApplyOptions, DeliveryEvent, KubeObject } from "../../../delivery/index.ts";
 import { type Session, targetOf } from "../../../delivery/session.ts";
 import { assertOwner, recordedOwner, type StackOwner } from "../../../delivery/stack-owner.ts";
 import { isUnreachable } from "../../../delivery/unreachable.ts";
@@ -28,7 +28,10 @@ export async function deliver(
   call: Call,
   inputs: AppliedSetInputs,
   before: Outputs,
-  { isUnrecorded = false } = {},
+  {
+    isUnrecorded = false,
+    previous,
+  }: { readonly isUnrecorded?: boolean; readonly previous?: AppliedSetInputs } = {},
 ): Promise<Outputs> {
   const { release, cluster, access } = inputs;
   if (release === undefined || access === undefined) {
@@ -52,7 +55,12 @@ export async function deliver(
       // A reserved set may be deleted by a rollback, so it must be new, and its cluster must grant access.
       if (isUnrecorded && found.parent === undefined) return { ...reservedOutputs(cluster), ...location };
       return {
-        ...(await applyRelease(call, session, { ...inputs, release }, { owner, onEvent })),
+        ...(await applyRelease(
+          call,
+          session,
+          { ...inputs, release },
+          { owner, onEvent, previous: () => lastObjects(call, previous) },
+        )),
         ...location,
       };
     });
@@ -98,7 +106,7 @@ async function applyRelease(
   call: Call,
   session: Session,
   inputs: AppliedSetInputs & { readonly release: string },
-  given: Pick<ApplyOptions, "owner" | "onEvent">,
+  given: Pick<ApplyOptions, "owner" | "onEvent" | "previous">,
 ): Promise<Outputs> {
   const { release, inventory, movedReleases = [] } = inputs;
   const objects = await objectsOfSet(inputs, storesOf(call));
@@ -118,6 +126,19 @@ async function applyRelease(
     ? awaitAddresses(call, session.client, objects, inputs)
     : readServices(session.client, objects, inventory.namespace));
   return { ...done, version: result.release, services };
+}
+
+/** The first versions of keelson kept the objects in a release store, which may be on another computer. */
+async function lastObjects(
+  call: Call,
+  previous: AppliedSetInputs | undefined,
+): Promise<readonly KubeObject[] | undefined> {
+  try {
+    return previous && (await objectsOfSet(previous, storesOf(call)));
+  } catch (error) {
+    if (KeelsonError.is(error) && error.code === "KEELSON_RELEASE_MISSING") return undefined;
+    throw error;
+  }
 }
 
 /** Leaves the release of an unreachable cluster pending, if the program tolerates that many. */

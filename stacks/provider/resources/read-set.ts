@@ -57,6 +57,10 @@ async function findRepair(
   const restore = "restore the changed or deleted objects of";
   const health = await delivery.readHealth(targetOf(session), { ...options, release: version });
   if (health.release !== version) return restore;
+  const failedJob = health.objects.find(
+    ({ object, status }) => status === "Failed" && object.startsWith("batch/Job "),
+  );
+  if (failedJob !== undefined) return `rerun ${failedJob.object} of`;
   const unready = health.objects.filter(
     ({ status }) => inputs.wait === true && status !== "Current" && status !== "Paused",
   );

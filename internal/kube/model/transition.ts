@@ -1,0 +1,115 @@
+// While a release replaces pods, the old and the new ones run side by side, and both must keep their clients and servers.
+import { stableJson } from "../../validation/stable-json.ts";
+import { isKeelsons } from "./autoscaling.ts";
+import { integer, text, valueAt } from "./fields.ts";
+import { selects } from "./label-selector.ts";
+import { kindOf } from "./object-id.ts";
+import type { KubeObject } from "./object.ts";
+import { podTemplateIn } from "./pod-template.ts";
+import { statusOf } from "./readiness.ts";
+import { allowsMore, copyOf, isAllowList, openServer } from "./transition-policies.ts";
+
+/** One object of an app, before and after a release. */
+export interface Change {
+  /** As the cluster has it. Undefined for a new object. */
+  readonly before: KubeObject | undefined;
+  /** As the release declares it. Undefined if the release deletes it. */
+  readonly after: KubeObject | undefined;
+  /** False if the manifest is known to be the same as before. */
+  readonly isChanged: boolean;
+}
+
+/** The steps around a rollout. Objects that the release drops are deleted after all of them. */
+export interface Transition {
+  /** Restrictions that the release drops, and that the new pods would not meet. They are deleted first. */
+  readonly lifted: readonly KubeObject[];
+  /** Policies that exist only during the rollout, and allow what the old pods need. */
+  readonly temporary: readonly KubeObject[];
+  /** The workloads and Canaries that must be ready, and whose old pods must be gone, before the last step. */
+  readonly awaited: readonly KubeObject[];
+  /** Objects that are applied last, because the old pods would not work with them. */
+  readonly deferred: readonly KubeObject[];
+}
+
+const workloadKinds = ["apps/Deployment", "apps/StatefulSet", "apps/DaemonSet", "flagger.app/Canary"];
+const restrictionKinds = ["security.istio.io/PeerAuthentication", "security.istio.io/AuthorizationPolicy"];
+
+/** Plans the steps that keep clients connected. Undefined if no running pod is replaced, or none could lose a connection. */
+export function planTransition(changes: readonly Change[]): Transition | undefined {
+  const workloads = changes.filter(({ before, after }) => isWorkload(after ?? before));
+  const retires = workloads.some(({ before, after }) => after === undefined && isServing(before));
+  // A run that failed has left its rollouts unfinished, and its new workloads unready.
+  const successors = workloads.filter(({ before, after }) => retires && after && !isReady(before));
+  const replaced = workloads.filter(
+    ({ before, after, isChanged }) => after && isServing(before) && (isChanged || hasOldPods(before)),
+  );
+  const awaited = [...new Set([...successors, ...replaced])].flatMap(({ after }) => after ?? []);
+  if (awaited.length === 0) return undefined;
+  const running = workloads.flatMap(({ before, after }) => (before && after ? [before] : []));
+  const guardsRunning = (policy: KubeObject): boolean => running.some((each) => guards(policy, each));
+  const added = changes.flatMap(({ before, after }) => (before === undefined && after ? [after] : []));
+  const dropped = changes.flatMap(({ before, after }) => (after === undefined && before ? [before] : []));
+  const hasSuccessor = successors.length > 0;
+  const lifted = dropped.filter(isRestriction).filter(guardsRunning);
+  const temporary = [
+    ...changes.flatMap(narrowedPolicy),
+    ...[...added, ...dropped].filter(isLinkerdServer).filter(guardsRunning).flatMap(openServer),
+  ];
+  const deferred = [
+    ...added.filter(isRestriction).filter(guardsRunning),
+    ...(hasSuccessor ? changes.flatMap(redirectedService) : []),
+  ];
+  const isNeeded =
+    hasSuccessor || dropped.some(isAllowList) || [lifted, temporary, deferred].flat().length > 0;
+  return isNeeded ? { lifted, temporary, awaited, deferred } : undefined;
+}
+
+/** Whether an object runs pods that serve until they are replaced. */
+export function isWorkload(object: KubeObject | undefined): boolean {
+  return object !== undefined && workloadKinds.includes(kindOf(object));
+}
+
+/** Whether an object makes a mesh refuse clients that have no proxy. */
+export function isRestriction(object: KubeObject): boolean {
+  return restrictionKinds.includes(kindOf(object)) && isKeelsons(object);
+}
+
+function isLinkerdServer(object: KubeObject): boolean {
+  return kindOf(object) === "policy.linkerd.io/Server" && isKeelsons(object);
+}
+
+function isReady(live: KubeObject | undefined): boolean {
+  return live !== undefined && statusOf(live).status === "Current";
+}
+
+function hasOldPods(live: KubeObject | undefined): boolean {
+  return (integer(live, "status.updatedReplicas") ?? 0) < (integer(live, "status.replicas") ?? 0);
+}
+
+/** A Canary stands for the primary pods, which Flagger creates. */
+function isServing(live: KubeObject | undefined): boolean {
+  const ready = integer(live, "status.readyReplicas") ?? integer(live, "status.numberReady") ?? 0;
+  return ready > 0 || text(live, "status.lastPromotedSpec") !== "";
+}
+
+function guards(policy: KubeObject, workload: KubeObject): boolean {
+  const selector = valueAt(policy, "spec.selector") ?? valueAt(policy, "spec.podSelector");
+  return (
+    policy.metadata.namespace === workload.metadata.namespace &&
+    selects(selector, podTemplateIn(workload)?.labels)
+  );
+}
+
+function narrowedPolicy({ before, after, isChanged }: Change): readonly KubeObject[] {
+  return isChanged && before && after && isAllowList(before) && allowsMore(before, after)
+    ? [copyOf(before)]
+    : [];
+}
+
+/** A headless Service is left out, because the new pods may need it to find each other. */
+function redirectedService({ before, after }: Change): readonly KubeObject[] {
+  if (!before || !after || kindOf(after) !== "Service" || text(before, "spec.clusterIP") === "None")
+    return [];
+  const [old, next] = [before, after].map((each) => stableJson(valueAt(each, "spec.selector") ?? {}));
+  return old === next ? [] : [after];
+}

@@ -1,0 +1,231 @@
+// The steps around a rollout in the "objects" engine. Pulumi applies each object once, and deletes at the very end.
+import * as pulumi from "@pulumi/pulumi";
+import { dropManagers } from "../../../delivery/field-managers.ts";
+import { deleteAndWait } from "../../../delivery/jobs.ts";
+import { findLive } from "../../../delivery/live-state.ts";
+import { waitForOldPods } from "../../../delivery/pods.ts";
+import { sendObject } from "../../../delivery/send.ts";
+import type { Session } from "../../../delivery/session.ts";
+import {
+  autoscalersOf,
+  isAutoscaler,
+  replicasField,
+  withInitialReplicas,
+} from "../../../internal/kube/model/autoscaling.ts";
+import { text, valueAt } from "../../../internal/kube/model/fields.ts";
+import type { KubeObject } from "../../../internal/kube/model/object.ts";
+import { OrderGraph } from "../../../internal/kube/model/order-graph.ts";
+import { isAllowList, temporaryKinds } from "../../../internal/kube/model/transition-policies.ts";
+import {
+  type Change,
+  isRestriction,
+  isWorkload,
+  planTransition,
+  type Transition,
+} from "../../../internal/kube/model/transition.ts";
+import { isSameData } from "../../../internal/validation/stable-json.ts";
+import type { StoredObjects } from "../../guard/check-app.ts";
+import { withLiveCluster } from "../../guard/for-each-live.ts";
+import type { ObjectInputs } from "../../objects/kubernetes-object.ts";
+import { fieldManagerOutput } from "../../pulumi-internals/kubernetes-state.ts";
+import { promiseOf } from "../../pulumi-internals/promise-of.ts";
+import type { RenderedApp } from "../engine.ts";
+import type { StartedRun } from "../started-run.ts";
+import { annotated, type Registration, resolved } from "./registration.ts";
+
+type Edges = readonly (readonly number[])[];
+
+/** The label of a temporary policy, with the name of its Workload. */
+const temporaryLabel = "keelson.dev/rollout-of";
+const timeoutMs = 600_000;
+
+/** One release of an app on one cluster. */
+export class ObjectsRollout {
+  readonly #app: RenderedApp;
+  readonly #objects: readonly KubeObject[];
+  readonly #stored: Promise<StoredObjects>;
+  readonly #run: StartedRun;
+  /** Its objects are those of the app, without their late values. Resolves once the temporary policies exist. */
+  readonly #transition: Promise<Transition | undefined>;
+
+  constructor(
+    app: RenderedApp,
+    objects: readonly KubeObject[],
+    stored: Promise<StoredObjects>,
+    run: StartedRun,
+  ) {
+    this.#app = app;
+    this.#objects = objects;
+    this.#stored = stored;
+    this.#run = run;
+    this.#transition = this.#start();
+  }
+
+  /** Adds that the deferred objects come after the new pods, unless the program says otherwise. */
+  async order(edges: Promise<Edges>): Promise<Edges> {
+    const [before, transition] = await Promise.all([edges, this.#transition]);
+    if (transition === undefined) return before;
+    const graph = new OrderGraph(before.entries());
+    const awaited = transition.awaited.map((object) => this.#objects.indexOf(object));
+    for (const object of transition.deferred) graph.imply(this.#objects.indexOf(object), awaited);
+    return before.map((_, index) => graph.before(index));
+  }
+
+  /** For a deferred object, waits until Pulumi has updated its dependencies and their old pods are gone. */
+  async waitForTurn(object: KubeObject, dependencies: readonly pulumi.Resource[]): Promise<void> {
+    const { deferred = [], awaited = [] } = (await this.#transition) ?? {};
+    if (!deferred.includes(object) || !(await succeed(dependencies))) return;
+    await this.#change((session) => waitForOldPods(session, awaited, timeoutMs));
+  }
+
+  /** The resource of a workload. A resource hook deletes what is in its way, because it runs only if Pulumi updates it. */
+  async resourceOf(object: KubeObject, given: ObjectInputs): Promise<Registration> {
+    const [{ dropped }, transition] = await Promise.all([this.#stored, this.#transition]);
+    const isScaled = autoscalersOf(object, this.#objects).length > 0;
+    const scalers = isScaled
+      ? []
+      : autoscalersOf(
+          object,
+          dropped.map(({ live }) => live),
+        );
+    const obsolete = [
+      ...(transition?.awaited.includes(object) === true ? transition.lifted : []),
+      ...scalers,
+    ];
+    const prepare = (): Promise<void> =>
+      this.#change(async (session) => {
+        for (const each of obsolete) await deleteAndWait(session, each, timeoutMs);
+        const live = scalers.length === 0 ? undefined : await findLive(session, object);
+        if (live !== undefined) await dropManagers(session, live, ["kube-controller-manager"], "scale");
+      });
+    return {
+      inputs: scalers.length > 0 ? withOwnReplicas(given) : withInitialReplicas(given, this.#objects),
+      options: {
+        // The provider sends the live value until the autoscaler owns the field, and omits it from then on.
+        ...(isScaled && { ignoreChanges: ["metadata.namespace", replicasField] }),
+        ...(obsolete.length > 0 && { hooks: { beforeUpdate: [prepare] } }),
+      },
+    };
+  }
+
+  /** Deletes the temporary policies, also those of a run that failed, once all resources of the app have succeeded. */
+  async finish(resources: Promise<readonly pulumi.Resource[]>): Promise<void> {
+    const [registered] = await Promise.allSettled([resources]);
+    if (registered.status === "rejected" || !(await succeed(registered.value))) return;
+    if ((await this.#transition) === undefined && !(await this.#run.followsFailure)) return;
+    await this.#change(async (session) => {
+      const temporary = await this.#listTemporary(session);
+      const awaited =
+        temporary.length > 0 ? this.#objects.filter(isWorkload) : ((await this.#transition)?.awaited ?? []);
+      await waitForOldPods(session, awaited, timeoutMs);
+      for (const policy of temporary) await deleteAndWait(session, policy, timeoutMs);
+    });
+  }
+
+  async #start(): Promise<Transition | undefined> {
+    const { kept, dropped } = await this.#stored;
+    if (kept.size === 0) return undefined;
+    await this.#restoreDeleted(kept);
+    const changes = await Promise.all(
+      this.#objects.filter(takesPart).map((object) => this.#changeOf(object, kept)),
+    );
+    const gone = dropped.map(({ live }) => ({ before: live, after: undefined, isChanged: true }));
+    const planned = planTransition([...changes, ...gone]);
+    if (planned === undefined) return undefined;
+    const labels = { [temporaryLabel]: this.#app.workload };
+    await this.#change(async (session) => {
+      for (const policy of planned.temporary)
+        await sendObject(
+          session,
+          { ...policy, metadata: { ...policy.metadata, labels } },
+          { manager: "keelson", force: true },
+        );
+    });
+    const declared = (objects: readonly KubeObject[]): readonly KubeObject[] =>
+      changes.filter(({ after }) => objects.includes(after)).map(({ object }) => object);
+    return { ...planned, awaited: declared(planned.awaited), deferred: declared(planned.deferred) };
+  }
+
+  async #changeOf(
+    object: KubeObject,
+    kept: StoredObjects["kept"],
+  ): Promise<Change & { object: KubeObject; after: KubeObject }> {
+    const stored = kept.get(object);
+    const after = (await resolved(object, this.#app.late)) ?? object;
+    const path = valueAt(object, "spec.template") === undefined ? "spec" : "spec.template";
+    return {
+      object,
+      before: stored?.live,
+      after,
+      isChanged: !isSameData(valueAt(stored?.inputs, path), valueAt(after, path)),
+    };
+  }
+
+  /** A run that failed may have deleted these ahead of Pulumi, which would not notice if the program is then reverted. */
+  async #restoreDeleted(kept: StoredObjects["kept"]): Promise<void> {
+    const candidates = [...kept].filter(([object]) => isAutoscaler(object) || isRestriction(object));
+    if (candidates.length === 0 || !(await this.#run.followsFailure)) return;
+    await this.#change(async (session) => {
+      for (const [object, { live }] of candidates) {
+        const wanted = await resolved(object, this.#app.late);
+        if (wanted !== undefined && (await findLive(session, wanted)) === undefined)
+          await sendObject(session, wanted, {
+            manager: text(live, fieldManagerOutput) || "keelson",
+            force: false,
+          });
+      }
+    });
+  }
+
+  async #listTemporary(session: Session): Promise<readonly KubeObject[]> {
+    const policies = [...this.#objects, ...(await this.#stored).dropped.map(({ live }) => live)].filter(
+      isAllowList,
+    );
+    const namespaces = new Set(policies.map(({ metadata }) => metadata.namespace));
+    const found: KubeObject[] = [];
+    for (const { apiVersion, kind } of namespaces.size === 0 ? [] : temporaryKinds) {
+      const served = await session.paths.find(apiVersion, kind, session.signal);
+      const isUsed = policies.some((each) => each.apiVersion === apiVersion);
+      if (served === undefined || !isUsed) continue;
+      for (const namespace of namespaces)
+        found.push(
+          ...(await session.api.list(served, {
+            namespace,
+            labels: { [temporaryLabel]: this.#app.workload },
+          })),
+        );
+    }
+    return found;
+  }
+
+  async #change(work: (session: Session) => Promise<void>): Promise<void> {
+    if (!pulumi.runtime.isDryRun()) await withLiveCluster(this.#app.cluster, work);
+  }
+}
+
+function takesPart(object: KubeObject): boolean {
+  return (
+    isWorkload(object) ||
+    isAllowList(object) ||
+    isRestriction(object) ||
+    ["Service", "Server"].includes(object.kind)
+  );
+}
+
+/**
+ * The state may already have these replicas, so a field that the API server drops causes the update. In a preview, the
+ * autoscaler still owns them.
+ */
+function withOwnReplicas(inputs: ObjectInputs): ObjectInputs {
+  const updated = {
+    ...inputs,
+    metadata: { ...inputs.metadata, selfLink: "reapplied because its autoscaler is removed" },
+  };
+  return pulumi.runtime.isDryRun() ? annotated(updated, { "pulumi.com/patchForce": "true" }) : updated;
+}
+
+/** Pulumi itself reports a resource that fails. */
+async function succeed(resources: readonly pulumi.Resource[]): Promise<boolean> {
+  const ended = await Promise.allSettled(resources.map(({ urn }) => promiseOf(urn)));
+  return ended.every(({ status }) => status === "fulfilled");
+}

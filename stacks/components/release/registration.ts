@@ -1,0 +1,24 @@
+import * as pulumi from "@pulumi/pulumi";
+import type { KubeObject } from "../../../internal/kube/model/object.ts";
+import type { LateValues } from "../../objects/late-values.ts";
+import type { ObjectInputs } from "../../objects/kubernetes-object.ts";
+import { promiseOf } from "../../pulumi-internals/promise-of.ts";
+
+/** How an object's resource differs from the usual one. */
+export interface Registration {
+  readonly inputs: ObjectInputs;
+  readonly options: pulumi.CustomResourceOptions;
+}
+
+/** An object with its late values. Undefined if a preview does not know one. */
+export function resolved(object: KubeObject, late: LateValues): Promise<KubeObject | undefined> {
+  return promiseOf(pulumi.output(late.fill(object))) as Promise<KubeObject | undefined>;
+}
+
+/** Adds annotations to inputs whose own annotations are not a promise. */
+export function annotated(inputs: ObjectInputs, added: Readonly<Record<string, string>>): ObjectInputs {
+  return {
+    ...inputs,
+    metadata: { ...inputs.metadata, annotations: { ...inputs.metadata.annotations, ...added } },
+  };
+}
