@@ -1,0 +1,89 @@
+import { type ChildProcess, spawn } from "node:child_process";
+import { once } from "node:events";
+import { join } from "node:path";
+import { setTimeout as pause } from "node:timers/promises";
+import { KubeApi } from "../../../internal/kube/api.ts";
+import { hasStatus } from "../../../internal/kube/errors.ts";
+import { text } from "../../../internal/kube/model/fields.ts";
+import { Pod } from "../../../internal/kube/model/kinds.ts";
+import { kubernetesServers } from "../../../internal/toolchain/kubernetes.ts";
+import { resolveArtifact } from "../../../internal/toolchain/resolve.ts";
+import { settings } from "../../../internal/toolchain/settings.ts";
+import { defaultKubernetes } from "../../../internal/toolchain/versions.ts";
+import { type RealApiServer, startRealApiServer } from "./real-api-server.ts";
+
+const startupMs = 1500;
+
+/** A real API server and controller manager. Only the kubelet is emulated: a pod is ready, or done, after a moment. */
+export class ControlledCluster {
+  readonly server: RealApiServer;
+  readonly api: KubeApi;
+  /** Gets all pods, several times a second. */
+  onPods: (pods: readonly Pod[]) => Promise<void> = () => Promise.resolve();
+  readonly #children: ChildProcess[] = [];
+  readonly #stopped = new AbortController();
+  readonly #kubelet: Promise<void>;
+
+  private constructor(server: RealApiServer) {
+    this.server = server;
+    this.api = new KubeApi(server.client);
+    this.#kubelet = this.#runPods();
+  }
+
+  static async start(): Promise<ControlledCluster> {
+    const { directory } = await resolveArtifact(kubernetesServers(defaultKubernetes), settings({}));
+    const cluster = new ControlledCluster(await startRealApiServer());
+    cluster.run(join(directory, "kube-controller-manager"), [
+      `--kubeconfig=${cluster.server.kubeconfigPath}`,
+      "--controllers=deployment,replicaset,statefulset,job,horizontalpodautoscaling,endpoint,endpointslice,garbagecollector,namespace,serviceaccount",
+      "--horizontal-pod-autoscaler-sync-period=2s",
+      "--kube-api-qps=200",
+      "--leader-elect=false",
+      "--secure-port=0",
+    ]);
+    return cluster;
+  }
+
+  /** Runs another controller until the cluster stops. */
+  run(binary: string, args: readonly string[]): void {
+    this.#children.push(spawn(binary, args, { stdio: "ignore", env: {} }));
+  }
+
+  async stop(): Promise<void> {
+    this.#stopped.abort();
+    for (const child of this.#children.filter(({ exitCode }) => exitCode === null)) {
+      child.kill("SIGKILL");
+      await once(child, "exit");
+    }
+    await this.#kubelet.finally(() => this.server.stop());
+  }
+
+  async #runPods(): Promise<void> {
+    const seenAt = new Map<unknown, number>();
+    while (!this.#stopped.signal.aborted) {
+      const pods = await this.api.list(Pod);
+      await this.onPods(pods);
+      for (const pod of pods.filter((each) => text(each, "status.phase") === "Pending")) {
+        const since = seenAt.get(pod.metadata.uid) ?? performance.now();
+        seenAt.set(pod.metadata.uid, since);
+        if (performance.now() - since > startupMs) await this.#start(pod, seenAt.size);
+      }
+      await pause(250);
+    }
+  }
+
+  async #start(pod: Pod, number: number): Promise<void> {
+    const isJob = text(pod, "spec.restartPolicy") === "Never";
+    const conditions = [
+      { type: "Ready", status: isJob ? "False" : "True", lastTransitionTime: new Date().toISOString() },
+    ];
+    const status = {
+      phase: isJob ? "Succeeded" : "Running",
+      podIP: `192.0.2.${1 + (number % 250)}`,
+      conditions,
+    };
+    await this.api.patch(Pod, pod.metadata, { status }, { subresource: "status" }).catch((error: unknown) => {
+      if (!hasStatus(error, 404)) throw error;
+    });
+  }
+}
