@@ -19,7 +19,7 @@ export function entriesOf(folder: string): readonly Dirent[] {
 export function readText(path: string): string {
   const stats = attempt(path, () => statSync(path));
   // A pipe would block, and would be empty for the second cluster.
-  if (!stats.isFile()) throw cannotRead(path, "it is not a regular file", "Save the manifests in a file");
+  if (!stats.isFile()) throw cannotRead(path, "it is not a regular file", "Save the content in a file");
   checkSize({ length: stats.size }, sizeLimits.manifests, `"${path}"`);
   const bytes = attempt(path, () => readFileSync(path));
   const mark = bytes.subarray(0, 2).toString("hex");

@@ -63,11 +63,14 @@ export class SetEngine implements Engine {
     assertRenamedInLock(name, formerNames, this.lock);
   }
 
-  deploy(apps: readonly RenderedApp[]): DeployedApps {
+  /** Adds the app's probes to the health gates of cluster upgrades. */
+  declareProbes(namespace: string): void {
     const { http = [], prometheus = [] } = this.#waves.rules;
-    const namespace = apps[0]?.namespace;
-    if (namespace !== undefined && http.length + prometheus.length > 0)
+    if (http.length + prometheus.length > 0)
       Members.current().probes.push({ app: this.#name, namespace, http, prometheus });
+  }
+
+  deploy(apps: readonly RenderedApp[]): DeployedApps {
     const services = Object.fromEntries(apps.map((app) => [app.cluster.name, this.register(app)]));
     return { services, outputs: { offered: this.offer() } };
   }

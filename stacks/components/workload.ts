@@ -9,9 +9,10 @@ import {
   useProfile,
 } from "../../constructs/index.ts";
 import { useWorkloadNamespace } from "../../constructs/core/workload-namespace.ts";
-import { useChartEngine } from "../../constructs/manifests/helm/engine.ts";
+import { type PendingChart, useChartEngine } from "../../constructs/manifests/helm/engine.ts";
 import { KeelsonError } from "../../internal/errors.ts";
 import { collectedNeeds } from "../../internal/toolchain/air-gap/needs.ts";
+import { inventoryFor } from "../guard/check-owner.ts";
 import { checkAtExit } from "../guard/check-removed.ts";
 import { mapValues } from "../sdk/map-values.ts";
 import type { ServiceAddress, Services } from "../objects/addresses.ts";
@@ -26,6 +27,7 @@ import type { Cluster } from "../cluster/cluster.ts";
 import type { ClusterSet } from "./cluster-set.ts";
 import { type ServiceExport, serviceExportsIn } from "./service-exports.ts";
 import { chartEngine } from "./helm/chart-engine.ts";
+import { declareProvisionally, finishCharts, type WaitingApp } from "./helm/waiting-app.ts";
 import type { Engine, RenderedApp } from "./engine.ts";
 import { ObjectsEngine } from "./objects-engine.ts";
 import { type PlacedCluster, placeOn } from "./placed-clusters.ts";
@@ -142,20 +144,32 @@ export class Workload extends pulumi.ComponentResource {
   readonly #name: string;
   readonly #args: WorkloadArgs;
   readonly #engine: Engine;
+  readonly #shared: Required<Pick<RenderedApp, "formerNames" | "timeouts">>;
   readonly #renders = new Map<string, unknown>();
+  /** Set if the resources are registered only after the constructor has returned. */
+  readonly #registered: Promise<unknown> | undefined;
 
   constructor(name: string, args: WorkloadArgs, options?: pulumi.ComponentResourceOptions) {
     rejectUnknownArguments("Workload", name, args, argsSchema);
     super("keelson:index:Workload", name, {}, options);
     this.#name = name;
     this.#args = args;
-    const shared = {
+    this.#shared = {
       formerNames: formerNames(options),
       timeouts: options?.customTimeouts === undefined ? {} : { customTimeouts: options.customTimeouts },
     };
-    this.#engine = engineFor(name, args, this, shared.formerNames);
-    const rendered = placeOn(name, args.clusters, this.#engine.lock).map((each) => this.#render(each));
-    this.#report(rendered.flatMap(({ findings }) => findings));
+    this.#engine = engineFor(name, args, this, this.#shared.formerNames);
+    const built = placeOn(name, args.clusters, this.#engine.lock).map((each) => this.#build(each));
+    if (this.#engine instanceof SetEngine && built[0] !== undefined)
+      this.#engine.declareProbes(built[0].namespace);
+    if (built.some(({ charts }) => charts.length > 0)) {
+      const deployed = this.#deployLater(built);
+      this.#registered = deployed;
+      this.addresses = pulumi.output(deployed.then(({ addresses }) => addresses));
+      this.registerOutputs(deployed);
+      return;
+    }
+    const rendered = this.#render(built);
     for (const { cluster, plan } of rendered)
       declareImages({ name, resource: this }, cluster.name, plan.objects);
     if (collectedNeeds() !== undefined) {
@@ -163,14 +177,41 @@ export class Workload extends pulumi.ComponentResource {
       this.addresses = pulumi.output(pulumi.unknown) as unknown as pulumi.Output<Addresses>;
       return;
     }
-    const exports = this.#claimExports(rendered);
-    const { services, outputs } = this.#engine.deploy(rendered.map((app) => ({ ...app, ...shared })));
-    this.addresses = pulumi.output(mapValues(services, (each) => mapValues(each, ({ address }) => address)));
-    this.#connect(exports, services);
-    this.registerOutputs({ addresses: this.addresses, ...outputs });
+    const outputs = this.#deploy(rendered);
+    this.addresses = outputs.addresses;
+    this.registerOutputs(outputs);
   }
 
-  #render({ cluster, replicas, isWanted }: PlacedCluster<Cluster>): CheckedApp {
+  /** Pulumi waits for this before it lists the children that a `dependsOn` on the Workload stands for. */
+  protected override async initialize(): Promise<object> {
+    // The base class calls this before the constructor has run.
+    await Promise.resolve();
+    await this.#registered;
+    return {};
+  }
+
+  /** Other components are told now what they may need to know before the clusters have answered. */
+  async #deployLater(built: readonly BuiltApp[]): Promise<WorkloadOutputs> {
+    for (const app of built) {
+      const { workload, namespace, cluster, isWanted } = app;
+      const set = this.#engine instanceof SetEngine && { set: inventoryFor(workload, namespace) };
+      const objects = declareProvisionally({ ...app, ...set });
+      declareImages({ name: workload, resource: this }, cluster.name, objects);
+      if (isWanted) this.#args.clusterSet?.claim(workload, serviceExportsIn(cluster, objects));
+    }
+    await Promise.all(built.map(finishCharts));
+    return this.#deploy(this.#render(built));
+  }
+
+  #deploy(rendered: readonly CheckedApp[]): WorkloadOutputs {
+    const exports = this.#claimExports(rendered);
+    const { services, outputs } = this.#engine.deploy(rendered);
+    const addresses = pulumi.output(mapValues(services, (each) => mapValues(each, ({ address }) => address)));
+    this.#connect(exports, services);
+    return { addresses, ...outputs };
+  }
+
+  #build({ cluster, replicas, isWanted }: PlacedCluster<Cluster>): BuiltApp {
     const { namespace = { name: this.#name } }: Pick<WorkloadArgs, "namespace"> = this.#args;
     const late = new LateValues(cluster.digestKey);
     const app = new App({ resolvers: [late] });
@@ -180,12 +221,14 @@ export class Workload extends pulumi.ComponentResource {
     requireProfile(cluster);
     const profile = podSecurity === undefined ? cluster.profile : { ...cluster.profile, podSecurity };
     useProfile(app, profile);
+    const charts: PendingChart[] = [];
     useChartEngine(
       app,
       chartEngine({
         cluster,
         late,
         parent: this,
+        pending: charts,
         renders: this.#renders,
         runsHooksByPhase: this.#engine.runsHooksByPhase,
       }),
@@ -194,20 +237,32 @@ export class Workload extends pulumi.ComponentResource {
     if (set !== undefined) useClusterSet(app, set);
     const define: (chart: Chart, context: AppContext) => unknown = this.#args.app;
     const returned = define(chart, { name, labels, profile, replicas });
-    const extra =
-      namespace.create === false
-        ? []
-        : useWorkloadNamespace(app, namespaceObject(namespace.name, profile), podSecurity !== undefined);
     return {
-      ...renderApp(app, late, extra),
+      ...this.#shared,
       workload: this.#name,
       namespace: namespace.name,
+      parent: this,
+      allowRemoval: this.#args.allowRemoval ?? false,
       cluster,
       isWanted,
       late,
       complete: assertComplete(this.#name, app, returned),
-      imports: importsIn(app),
+      app,
+      charts,
+      ownNamespace: namespace.create === false ? undefined : namespaceObject(namespace.name, profile),
     };
+  }
+
+  /** @throws KeelsonError KEELSON_INVALID_CONSTRUCT with the findings of all clusters */
+  #render(built: readonly BuiltApp[]): readonly CheckedApp[] {
+    const isLevelExplicit = this.#args.namespace?.podSecurity !== undefined;
+    const rendered = built.map(({ app, ownNamespace, ...rest }) => {
+      const extra =
+        ownNamespace === undefined ? [] : useWorkloadNamespace(app, ownNamespace, isLevelExplicit);
+      return { ...rest, ...renderApp(app, rest.late, extra), imports: importsIn(app) };
+    });
+    this.#report(rendered.flatMap(({ findings }) => findings));
+    return rendered;
   }
 
   /** Records the app's exports and imports in its ClusterSet, and returns the exports. */
@@ -249,6 +304,14 @@ export class Workload extends pulumi.ComponentResource {
       if (spec !== undefined) this.#args.clusterSet?.connect(each, spec);
     }
   }
+}
+
+type WorkloadOutputs = pulumi.Inputs & Pick<Workload, "addresses">;
+
+interface BuiltApp extends WaitingApp {
+  readonly isWanted: boolean;
+  /** The Namespace that the Workload creates. */
+  readonly ownNamespace: KubeObject | undefined;
 }
 
 interface CheckedApp extends RenderedApp {

@@ -1,11 +1,18 @@
 import { KeelsonError } from "../../../internal/errors.ts";
+import type { Manifest } from "../../core/manifest.ts";
 import { apiVersionsOf } from "./api-versions.ts";
-import { mayMention } from "./chart-text.ts";
 import { findLookups, type Lookup } from "./lookups.ts";
 import { compareWithUpgrade, type UpgradeDifferences } from "./upgrade.ts";
 import { changedFields, type Fields, fieldsOf, listIds, unmatchedFields } from "./fields.ts";
-import { isFromCrdsFolder, type Release, type Rendering, template } from "./template.ts";
-import { fillValues, type LateInput, placeholder } from "./values.ts";
+import {
+  isFromCrdsFolder,
+  mentions,
+  type Release,
+  type Rendering,
+  template,
+  upgradeWords,
+} from "./template.ts";
+import { fillValues, type LateInput, placeholder, withPlaceholders } from "./values.ts";
 
 /** A chart as it renders with placeholders for its late values, and the fields that are not final. */
 export interface Analysis extends Rendering {
@@ -17,7 +24,14 @@ export interface Analysis extends Rendering {
   /** The late values that each field depends on, by the field's ID. */
   readonly dependent: ReadonlyMap<string, readonly LateInput[]>;
   readonly upgrade: UpgradeDifferences;
+  /** The calls of `lookup` that no cluster has answered. */
   readonly lookups: readonly Lookup[];
+  /** The name of the cluster that should have answered them. @default - there is none */
+  readonly unreachable?: string;
+  /** The IDs of the fields that the data of looked-up Secrets has reached. @default - none */
+  readonly fromSecrets?: ReadonlySet<string>;
+  /** The objects and fields that would differ if `lookup` found all of the chart's own objects. @default [] */
+  readonly withheld?: readonly string[];
 }
 
 /**
@@ -34,15 +48,8 @@ export function analyse(given: Release, values: unknown, inputs: readonly LateIn
     .flatMap(({ manifest }) => apiVersionsOf(manifest as object));
   const asInstall = { ...given, apiVersions: [...given.apiVersions, ...own] };
   const install = sample(asInstall, own.length === 0 ? trial : render(asInstall), render);
-  const stated = fillValues(
-    values,
-    inputs,
-    inputs.map((input) => placeholder(input, "A")),
-  );
-  // A chart may render its values as templates.
-  const uses = (...words: readonly string[]): boolean =>
-    words.some((word) => JSON.stringify(stated).includes(word)) || mayMention(given.source, words);
-  const upgrade = uses("IsUpgrade", "IsInstall")
+  const stated = withPlaceholders(values, inputs);
+  const upgrade = mentions(given, stated, upgradeWords)
     ? compareWithUpgrade(asInstall, install, () => render(asInstall, { isUpgrade: true }))
     : { hooks: [], ignored: [] };
   const release = { ...asInstall, upgradeHooks: upgrade.hooks };
@@ -59,8 +66,19 @@ export function analyse(given: Release, values: unknown, inputs: readonly LateIn
     if (ids.length === 0 && generated.size === 0) throw reachesNoField(release, input);
     for (const id of ids) dependent.set(id, [...(dependent.get(id) ?? []), input]);
   }
-  const lookups = uses("lookup") ? findLookups(release, stated) : [];
+  const lookups = release.withCluster === undefined ? findLookups(release, stated, true) : [];
   return { ...first, release, dependent, upgrade, lookups };
+}
+
+/** The objects in which a chart generates passwords or certificates. It looks them up to keep those, as keelson does. */
+export function keptObjects({ fields, generated }: Analysis): readonly Manifest[] {
+  return [...generated]
+    .flatMap((id) => fields.get(id) ?? [])
+    .filter(
+      ({ manifest, path }) =>
+        path.at(-1) === "caBundle" || (/^(Secret|ConfigMap)$/u.test(manifest.kind) && path[0] !== "metadata"),
+    )
+    .map(({ manifest }) => manifest);
 }
 
 interface RenderOptions {
@@ -91,7 +109,7 @@ function renderWithPlaceholders(
   release: Release,
   values: unknown,
   inputs: readonly LateInput[],
-  { varied, isUpgrade = false }: RenderOptions = {},
+  { varied, isUpgrade = release.isUpgrade ?? false }: RenderOptions = {},
 ): Rendering {
   if (inputs.length === 0) return template(release, values, { isUpgrade });
   const words = inputs.map((input) => placeholder(input, input === varied ? "B" : "A"));

@@ -5,6 +5,15 @@ import type { ChartSource } from "./chart-source.ts";
 
 /** Whether a chart or one of its subcharts may contain one of these words. It saves renders for those that do not. */
 export function mayMention(source: ChartSource, words: readonly string[]): boolean {
+  return search(source, words, true);
+}
+
+/** Whether a chart is known to contain this text. */
+export function surelyMentions(source: ChartSource, text: string): boolean {
+  return search(source, [text], false);
+}
+
+function search(source: ChartSource, words: readonly string[], ifUnsure: boolean): boolean {
   const isIn = (path: string): boolean => {
     if (statSync(path).isDirectory())
       return readdirSync(path).some((name) => name !== ".git" && isIn(join(path, name)));
@@ -13,13 +22,13 @@ export function mayMention(source: ChartSource, words: readonly string[]): boole
       return words.some((word) => content.includes(word));
     const unpacked = gunzipSync(content, { maxOutputLength: maxUnpackedBytes });
     // An archive inside an archive is not searched.
-    return [gzipStart, ...words].some((word) => unpacked.includes(word));
+    return [...(ifUnsure ? [gzipStart] : []), ...words].some((word) => unpacked.includes(word));
   };
   try {
     return source.use(isIn);
   } catch {
     // Helm may ignore the file that cannot be read.
-    return true;
+    return ifUnsure;
   }
 }
 

@@ -1,7 +1,8 @@
 /** Warns where a chart depends on something that Helm does and keelson does not. */
 import type { Draft } from "../../core/draft.ts";
-import type { Analysis } from "./analysis.ts";
+import { type Analysis, keptObjects } from "./analysis.ts";
 import { listIds } from "./fields.ts";
+import { isTarget, listLookups, type Lookup } from "./lookups.ts";
 import { isDeleteHook } from "./template.ts";
 
 /** Reports delete hooks that will not run, lookups that find nothing, and objects that Helm would change in an upgrade. */
@@ -23,6 +24,14 @@ export function reportDifferences(draft: Draft, analysis: Analysis): void {
   });
 }
 
+/** The unanswered calls of `lookup`, without those for generated values. */
+export function unexplainedLookups(analysis: Analysis): readonly Lookup[] {
+  const kept = keptObjects(analysis);
+  return analysis.lookups.filter(
+    (lookup) => !kept.some((manifest) => isTarget(lookup, manifest, analysis.release.namespace)),
+  );
+}
+
 /** Helm runs tests only on request, and a rollback is an upgrade here, so nothing is missing without those hooks. */
 function reportHooks(draft: Draft, { release, objects, skipped }: Analysis): void {
   const all = [...objects.map(({ manifest }) => manifest), ...skipped];
@@ -34,17 +43,23 @@ function reportHooks(draft: Draft, { release, objects, skipped }: Analysis): voi
   });
 }
 
-/** A chart looks up its own objects to keep their generated values, which keelson does for it. */
-function reportLookups(draft: Draft, { lookups, objects }: Analysis): void {
-  const names = lookups
-    .filter(
-      ({ kind, name }) =>
-        !objects.some(({ manifest }) => manifest.kind === kind && manifest.metadata.name === name),
-    )
-    .map(({ kind, namespace, name }) => [kind, namespace, name].filter((part) => part !== "").join("/"));
-  if (names.length === 0) return;
+function reportLookups(draft: Draft, analysis: Analysis): void {
+  const { unreachable, withheld = [] } = analysis;
+  const lookups = unreachable === undefined ? unexplainedLookups(analysis) : analysis.lookups;
+  if (lookups.length > 0) {
+    const cause =
+      unreachable === undefined ? "there is no cluster to ask" : `cluster "${unreachable}" is unreachable`;
+    draft.report("lookup-empty", "", {
+      message: `the chart calls lookup for ${listLookups(lookups)}, and finds nothing, because ${cause}. So its checks of those objects do not run`,
+      fix:
+        unreachable === undefined
+          ? "A Workload answers these calls once its cluster exists. Elsewhere, pass what the chart would find in its values"
+          : "Run the command again when the cluster is reachable",
+    });
+  }
+  if (withheld.length === 0) return;
   draft.report("lookup-empty", "", {
-    message: `the chart calls lookup for ${listIds(names)}, and finds nothing whatever the cluster has`,
-    fix: "Pass what the chart would find in its values, or install it with Pulumi's helm.v3.Release",
+    message: `Helm would render ${listIds(withheld)} differently, because here lookup does not find the chart's own objects with generated or late values`,
+    fix: "Set values that have the same effect",
   });
 }

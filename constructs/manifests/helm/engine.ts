@@ -1,5 +1,6 @@
 /** What a deployment engine does for a `HelmChart`, which cannot wait for a value or remember one by itself. */
 import type { IConstruct } from "constructs";
+import type { Manifest } from "../../core/manifest.ts";
 import type { Late } from "../../values/late.ts";
 
 /** The services of a deployment engine for the charts of one app on one cluster. */
@@ -14,6 +15,37 @@ export interface ChartEngine {
   readonly runsHooksByPhase: boolean;
   /** Returns a late value for each open field of a chart, by the field's ID. */
   readonly complete: (chart: OpenChart) => ReadonlyMap<string, Late<unknown>>;
+  /** Takes a chart that calls `lookup`, and finishes it before the app is used. @default - no cluster can answer */
+  readonly defer?: ((chart: PendingChart) => void) | undefined;
+}
+
+/** A chart whose objects are provisional. */
+export interface PendingChart {
+  /** If it has no objects so far: its release as `<namespace>/<name>`, and the chart's name. */
+  readonly unrendered: { readonly id: string; readonly chart: string } | undefined;
+  /** Gives the chart its final objects and findings. */
+  readonly finish: (cluster: LiveCluster) => Promise<void>;
+}
+
+/** Reads the cluster of a chart. Its methods reject with KEELSON_API_UNAVAILABLE if that is unreachable. */
+export interface LiveCluster {
+  readonly name: string;
+  /** Whether nothing will be applied that this run renders. */
+  readonly isPreview: boolean;
+  /** False in the preview that creates the cluster. */
+  readonly exists: () => Promise<boolean>;
+  /** Sends a GET request for each path. */
+  readonly get: (paths: readonly string[]) => Promise<ReadonlyMap<string, ApiAnswer>>;
+  /** Those of these objects that exist, and that would not outlast their chart. */
+  readonly findRemovable: (objects: readonly OpenField["object"][]) => Promise<readonly Manifest[]>;
+  /** Waits for late values. Undefined if a preview does not know them. */
+  readonly resolve: (values: readonly Late<unknown>[]) => Promise<readonly unknown[] | undefined>;
+}
+
+/** A response of an API server. */
+export interface ApiAnswer {
+  readonly status: number;
+  readonly body?: object;
 }
 
 /** A chart with fields whose values are known only during deployment. */
@@ -22,7 +54,7 @@ export interface OpenChart {
   readonly path: string;
   readonly lateValues: readonly Late<unknown>[];
   readonly fields: readonly OpenField[];
-  /** A digest of the chart's plain values. */
+  /** A digest of the chart's plain values and values files. */
   readonly valuesDigest: string;
   /** A digest of the fixed fields in the Secrets and ConfigMaps that also have generated ones. */
   readonly configDigest: string;
@@ -30,7 +62,7 @@ export interface OpenChart {
   readonly render: (resolved: readonly unknown[]) => ReadonlyMap<string, unknown>;
 }
 
-/** A field that depends on a late value, or that differs between two renders. */
+/** A field that depends on a late value or a looked-up Secret, or that differs between two renders. */
 export interface OpenField {
   /** For example `Secret/db:data.password`. */
   readonly id: string;
@@ -43,7 +75,7 @@ export interface OpenField {
   readonly isGenerated: boolean;
   /** Whether it is an annotation that holds a hash. */
   readonly isChecksum: boolean;
-  /** Whether it depends on a `lateSecret`. */
+  /** Whether it depends on a `lateSecret` or a looked-up Secret. */
   readonly usesSecret: boolean;
   /** The field's entries in the chart's `regenerate` property. */
   readonly generation: string;

@@ -1,5 +1,6 @@
 import { type ApiObject, Chart } from "cdk8s";
 import { Construct } from "constructs";
+import { KeelsonError } from "../../../internal/errors.ts";
 import { reportDraft } from "../../checks/findings.ts";
 import { Draft } from "../../core/draft.ts";
 import type { Manifest } from "../../core/manifest.ts";
@@ -8,14 +9,19 @@ import { addObjects } from "../add-objects.ts";
 import { analyse, type Analysis } from "./analysis.ts";
 import { apiVersionsAt } from "./api-versions.ts";
 import { openChart } from "./chart-source.ts";
+import { analyseDeferred, identityOf, withoutAnswers } from "./deferred.ts";
 import { reportDifferences } from "./differences.ts";
-import { type ChartEngine, chartEngineOf } from "./engine.ts";
+import { type ChartEngine, chartEngineOf, type PendingChart } from "./engine.ts";
 import { listIds, withValue } from "./fields.ts";
+import type { LookingChart } from "./live-analysis.ts";
+import { findLookups, type Lookup } from "./lookups.ts";
 import { type ChartInputs, describeOpenChart } from "./open-chart.ts";
 import { checkProps, type HelmChartProps } from "./props.ts";
+import { addProvisional } from "./replace-objects.ts";
 import { findHelm } from "./run-helm.ts";
 import { type ChartObject, isFromCrdsFolder, phasesOf, type Release } from "./template.ts";
-import { findLateInputs } from "./values.ts";
+import { copyValues, findLateInputs, withPlaceholders } from "./values.ts";
+import { readValuesFile } from "./values-files.ts";
 
 /**
  * The objects of a Helm chart, rendered by `helm` for the namespace and the cluster profile of its scope.
@@ -27,32 +33,70 @@ import { findLateInputs } from "./values.ts";
  *   version: "6.9.2",
  *   values: { replicaCount: 2 },
  * });
- * @throws KeelsonError if helm is missing, or if the chart cannot be downloaded, verified or rendered
+ * @throws KeelsonError if helm or a values file is missing, or if the chart cannot be downloaded, verified or rendered
  */
 export class HelmChart extends Construct {
-  /** The chart's objects, including the hooks that can run. Empty if the input is invalid. */
-  readonly objects: readonly ApiObject[];
+  #objects: readonly ApiObject[] = [];
+  /** The findings about the rendered chart, which may come after the constructor has returned. */
+  readonly #rendered = new Draft(this);
 
   constructor(scope: Construct, id: string, props: HelmChartProps) {
     super(scope, id);
     const draft = new Draft(this, Array.isArray(props.allow) ? props.allow : []);
     checkProps(draft, id, props);
-    this.objects = draft.hasErrors ? [] : addObjects(this, this.#render(draft, props));
-    reportDraft(this, draft);
+    if (!draft.hasErrors) this.#render(draft, props);
+    reportDraft(this, draft, () => this.#rendered.findings);
   }
 
-  #render(draft: Draft, props: HelmChartProps): readonly Manifest[] {
+  /**
+   * The chart's objects, including the hooks that can run. Empty if the input is invalid. In a Workload's `app` function,
+   * they are rendered as if `lookup` found nothing.
+   */
+  get objects(): readonly ApiObject[] {
+    return this.#objects;
+  }
+
+  #render(draft: Draft, props: HelmChartProps): void {
     const engine = chartEngineOf(this);
     const { values = {}, regenerate = {} } = props;
-    const inputs = { values, regenerate, late: findLateInputs(draft, values) };
-    for (const { name } of engine === undefined ? inputs.late : []) {
+    const late = findLateInputs(draft, values);
+    for (const { name } of engine === undefined ? late : []) {
       draft.report("late-outside-stack", name, {
         message: "a late value is known only when Pulumi deploys the app",
         fix: "Pass a plain value, or deploy the chart with a Workload from keelson/stacks",
       });
     }
-    if (draft.hasErrors) return [];
-    const analysis = analyseOnce(this.#release(props, engine), inputs, engine);
+    if (draft.hasErrors) return;
+    // The program may change its object before the last render.
+    const inputs = { values: copyValues(values), regenerate, late };
+    const release = this.#release(props, engine);
+    const { offline, lookups } = analyseOffline(release, inputs, engine);
+    if (engine?.defer !== undefined && lookups.length > 0)
+      engine.defer(this.#pending({ release, inputs, offline }, lookups, engine));
+    else if (KeelsonError.is(offline)) throw withoutAnswers(offline, lookups);
+    else this.#objects = addObjects(this, this.#complete(offline, inputs, engine));
+  }
+
+  #pending(chart: LookingChart, lookups: readonly Lookup[], engine: ChartEngine): PendingChart {
+    const { release, inputs, offline } = chart;
+    const rendered = KeelsonError.is(offline) ? [] : offline.objects;
+    const { objects, replace } = addProvisional(
+      this,
+      rendered.map((object) => asPartOf(release, object, object.manifest)),
+    );
+    this.#objects = objects;
+    return {
+      unrendered: KeelsonError.is(offline) ? identityOf(release) : undefined,
+      finish: async (cluster) => {
+        this.#objects = replace(
+          this.#complete(await analyseDeferred(chart, lookups, cluster), inputs, engine),
+        );
+      },
+    };
+  }
+
+  #complete(analysis: Analysis, inputs: ChartInputs, engine: ChartEngine | undefined): readonly Manifest[] {
+    const draft = this.#rendered;
     reportProblems(draft, analysis, engine);
     const open = describeOpenChart(draft, analysis, inputs);
     if (draft.findings.some(({ severity }) => severity === "error")) return [];
@@ -79,9 +123,28 @@ export class HelmChart extends Construct {
       namespace: props.namespace ?? Chart.of(this).namespace ?? "default",
       kubernetes: profileOf(this).kubernetes,
       apiVersions: [...new Set([...apiVersionsAt(this), ...(props.apiVersions ?? [])])],
+      valuesFiles: (props.valuesFiles ?? []).map(readValuesFile),
       skipCrds: props.skipCrds ?? false,
       isRunByPhase: engine?.runsHooksByPhase ?? false,
       upgradeHooks: [],
+    };
+  }
+}
+
+/** A chart may fail only because `lookup` has found nothing. */
+function analyseOffline(
+  release: Release,
+  inputs: ChartInputs,
+  engine: ChartEngine | undefined,
+): { readonly offline: Analysis | KeelsonError; readonly lookups: readonly Lookup[] } {
+  try {
+    const offline = analyseOnce(release, inputs, engine);
+    return { offline, lookups: offline.lookups };
+  } catch (error) {
+    if (!KeelsonError.is(error) || error.code === "KEELSON_TIMEOUT") throw error;
+    return {
+      offline: error,
+      lookups: findLookups(release, withPlaceholders(inputs.values, inputs.late), false),
     };
   }
 }

@@ -27,8 +27,8 @@ export interface ChartInputs {
 
 /** Lists a chart's open fields, and reports secrets outside Secrets and unknown keys of `regenerate`. */
 export function describeOpenChart(draft: Draft, analysis: Analysis, inputs: ChartInputs): OpenChart {
-  const { release, generated, dependent } = analysis;
-  const open = [...analysis.fields].filter(([id]) => generated.has(id) || dependent.has(id));
+  const { release, generated, dependent, fromSecrets = new Set() } = analysis;
+  const open = [...analysis.fields].filter(([id]) => generated.has(id) || dependent.has(id) || fromSecrets.has(id));
   const fields = open.map(([id, field]) => openField(id, field, analysis, inputs));
   for (const field of fields) checkExposure(draft, field, dependent.get(field.id) ?? []);
   const owners = new Set(open.flatMap(([id, { owner }]) => (generated.has(id) ? [owner] : [])));
@@ -40,6 +40,8 @@ export function describeOpenChart(draft: Draft, analysis: Analysis, inputs: Char
       fix: generated.size === 0 ? "Remove the key" : `Use one of ${listIds([...generated])}`,
     });
   }
+  const files = release.valuesFiles.map(({ text }) => text);
+  const plain = fillValues(inputs.values, inputs.late, []);
   const ids = new Set(fields.map(({ id }) => id));
   const config = [...analysis.fields].filter(
     ([id, { owner, manifest }]) =>
@@ -49,7 +51,8 @@ export function describeOpenChart(draft: Draft, analysis: Analysis, inputs: Char
     path: release.path,
     lateValues: inputs.late.map(({ late }) => late),
     fields,
-    valuesDigest: digestOf(fillValues(inputs.values, inputs.late, [])),
+    // States have the digest of the values alone.
+    valuesDigest: digestOf(files.length === 0 ? plain : [files, plain]),
     configDigest: digestOf(config.map(([id, { value }]) => [id, value])),
     render: (resolved) => {
       const real = renderResolved(analysis, inputs, resolved, ids);
@@ -70,19 +73,28 @@ function openField(id: string, field: Field, analysis: Analysis, { regenerate }:
     isGenerated: analysis.generated.has(id),
     isChecksum:
       path.at(-2) === "annotations" && typeof value === "string" && /^[0-9a-f]{40,128}$/u.test(value),
-    usesSecret: analysis.dependent.get(id)?.some(({ late }) => late.secret) ?? false,
+    usesSecret:
+      analysis.fromSecrets?.has(id) === true ||
+      (analysis.dependent.get(id)?.some(({ late }) => late.secret) ?? false),
     generation: [regenerate[owner], regenerate[id]].join("/"),
     valueIn: (live) => liveValueOf(id, field, live),
   };
 }
 
 function checkExposure(draft: Draft, field: OpenField, inputs: readonly LateInput[]): void {
-  const { id, object, path, isChecksum, isGenerated } = field;
+  const { id, object, path, isChecksum, isGenerated, usesSecret } = field;
   if (isChecksum || (isSecret(object) && path[0] !== "metadata")) return;
   for (const { name } of inputs.filter(({ late }) => late.secret)) {
     draft.report("late-secret-exposed", name, {
       message: `the chart writes this secret to "${id}", where anyone who can read the object can see it`,
       fix: "Create a Secret with the value, and pass its name to the chart, often as existingSecret",
+    });
+  }
+  if (usesSecret && !isGenerated && !inputs.some(({ late }) => late.secret)) {
+    draft.report("secret-suspected", id, {
+      message:
+        "the chart copies data of a Secret to this field, so the cluster and the release store hold it unencrypted",
+      fix: "If it is a credential, have the chart's pods read it from the Secret",
     });
   }
   if (isGenerated && !path.includes("metadata") && path.at(-1) !== "caBundle") {

@@ -28,6 +28,12 @@ export interface HelmChartProps {
   readonly repo?: string;
   /** Values that override the chart's own. In a Workload, they may contain `late()` and `lateSecret()`. @default {} */
   readonly values?: Readonly<Record<string, unknown>>;
+  /**
+   * Values files, as for `helm --values`. A later file overrides an earlier one, and `values` overrides them all. A
+   * relative path starts at the working directory.
+   * @default []
+   */
+  readonly valuesFiles?: readonly string[];
   /** The release name, from which most charts derive their objects' names. @default - the construct's id */
   readonly releaseName?: string;
   /** The release's namespace. @default - that of the Workload or cdk8s chart, or else "default" */
@@ -87,6 +93,7 @@ const fields = onDemand(() =>
         { secret: true },
       ),
       values: anything,
+      valuesFiles: list(text(/^(?!.*:\/\/).+$/u, "the path of a local file", { secret: true })),
       releaseName,
       namespace: text(/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/u, "a namespace name"),
       apiVersions: list(text(/^\w[-./\w]*$/u, 'an API such as "monitoring.coreos.com/v1"')),

@@ -49,6 +49,7 @@ export function withTemporaryFolder<Result>(work: (folder: string) => Result): R
 
 const timeoutMs = 300_000;
 const maxOutputBytes = 256 * 2 ** 20;
+const noise = /^Error: |\s*Use --debug flag.*$|^level=\w+ msg="(This chart or one of|unable to (get|retrieve)).*\n/gmu;
 const versionsByPath = new Map<string | undefined, string>();
 
 function versionOnPath(): string {
@@ -74,7 +75,7 @@ function run(program: string, { action, args, env, input = "", fix }: HelmComman
   if (status === 0 && error === undefined) return stdout;
   if (error !== undefined && "code" in error && error.code === "ETIMEDOUT")
     throw new KeelsonError("KEELSON_TIMEOUT", `Cannot ${action}: helm did not finish in 5 minutes`, { fix });
-  const said = status === null ? "" : stderr.replace(/^Error: |\s*Use --debug flag.*$/gmu, "").trim();
+  const said = status === null ? "" : stderr.replace(noise, "").trim();
   const cause = said || (error?.message ?? "helm ended without a message");
   throw new KeelsonError("KEELSON_COMMAND_FAILED", `Cannot ${action}: ${cause}`, { fix });
 }

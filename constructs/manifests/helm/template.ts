@@ -2,10 +2,12 @@ import { yamlSafeJson } from "../../../internal/validation/yaml-safe-json.ts";
 import type { Manifest } from "../../core/manifest.ts";
 import { parseManifests } from "../parse/parse-manifests.ts";
 import type { ChartSource } from "./chart-source.ts";
+import { mayMention } from "./chart-text.ts";
 import { ownerOf, withValue } from "./fields.ts";
 import type { Helm } from "./run-helm.ts";
+import { type ValuesFile, withValuesFlags } from "./values-files.ts";
 
-/** Everything but the values that decides what a chart renders. */
+/** Everything but the `values` property that decides what a chart renders. */
 export interface Release {
   readonly helm: Helm;
   readonly source: ChartSource;
@@ -16,12 +18,23 @@ export interface Release {
   /** The Kubernetes minor version. */
   readonly kubernetes: string;
   readonly apiVersions: readonly string[];
+  readonly valuesFiles: readonly ValuesFile[];
   readonly skipCrds: boolean;
   /** Whether hooks are created only when they run. Then a chart may have delete hooks, and one hook for each phase. */
   readonly isRunByPhase: boolean;
   /** The IDs of the hooks that differ with `.Release.IsUpgrade`, such as `Job/migrate`. */
   readonly upgradeHooks: readonly string[];
+  /** Whether every render is that of an upgrade. @default false */
+  readonly isUpgrade?: boolean;
+  /** Runs helm so that `lookup` is answered. @default - it finds nothing */
+  readonly withCluster?: (run: RunHelm) => string;
 }
+
+/** Runs `helm template` with more flags and environment variables, and returns its output. */
+export type RunHelm = (flags: readonly string[], env?: Readonly<Record<string, string>>) => string;
+
+/** The words by which a template tells an upgrade from an installation. */
+export const upgradeWords = ["IsUpgrade", "IsInstall"];
 
 /** An object of a chart, and the line of helm's output for its template. */
 export type ChartObject = ReturnType<typeof parseManifests>[number];
@@ -34,16 +47,17 @@ export interface Rendering {
   readonly skipped: readonly Manifest[];
 }
 
-/** Renders a chart without contacting a cluster: as an installation, but for the release's `upgradeHooks`. */
+/** Renders a chart as an installation, but for the release's `upgradeHooks`. */
 export function template(
   release: Release,
   values: unknown,
-  { checksSchema = true, isUpgrade = false } = {},
+  { checksSchema = true, isUpgrade = release.isUpgrade ?? false } = {},
 ): Rendering {
-  const render = (...flags: readonly string[]): readonly ChartObject[] =>
-    parseOutput(
-      runTemplate(release, values, [...flags, ...(checksSchema ? [] : ["--skip-schema-validation"])]),
-    );
+  const render = (...own: readonly string[]): readonly ChartObject[] => {
+    const run: RunHelm = (flags, env) =>
+      runTemplate(release, values, [...own, ...flags, ...(checksSchema ? [] : ["--skip-schema-validation"])], env);
+    return parseOutput(release.withCluster?.(run) ?? run([]));
+  };
   const own = isUpgrade ? render("--is-upgrade") : render();
   const all =
     release.upgradeHooks.length === 0 ? own : withUpgradeHooks(release, own, render("--is-upgrade"));
@@ -58,6 +72,12 @@ export function template(
   };
 }
 
+/** Whether a chart or its values, which it may render as templates, may contain one of these words. */
+export function mentions(release: Release, values: unknown, words: readonly string[]): boolean {
+  const text = JSON.stringify([release.valuesFiles, values]);
+  return words.some((word) => text.includes(word)) || mayMention(release.source, words);
+}
+
 /** Runs `helm template`, and returns its output. The values travel by stdin. */
 export function runTemplate(
   release: Release,
@@ -65,7 +85,7 @@ export function runTemplate(
   flags: readonly string[],
   env: Readonly<Record<string, string>> = {},
 ): string {
-  return release.source.use((path) =>
+  const run = (path: string, files: readonly string[]): string =>
     release.helm({
       action: `render chart "${release.path}"`,
       args: [
@@ -77,14 +97,15 @@ export function runTemplate(
         ...release.apiVersions.map((each) => `--api-versions=${each}`),
         release.skipCrds ? "--skip-crds" : "--include-crds",
         ...flags,
+        ...files,
         "--values=-",
       ],
       env,
       // Helm 4 ignores a last line without a line feed if its length is a multiple of 4096 bytes.
       input: `${yamlSafeJson(values)}\n`,
       fix: "Correct the chart's values, or the template that the message names",
-    }),
-  );
+    });
+  return release.source.use((path) => withValuesFlags(release.valuesFiles, (files) => run(path, files)));
 }
 
 /** Whether an object comes from the `crds/` folder of the chart or of a subchart. */

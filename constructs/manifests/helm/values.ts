@@ -30,9 +30,22 @@ export function findLateInputs(draft: Draft, value: unknown, path: Field["path"]
   return [];
 }
 
+/** A deep copy, which has the same late values. */
+export function copyValues(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(copyValues);
+  if (!isPlainObject(value) || isLate(value)) return value;
+  return Object.fromEntries(Object.entries(value).map(([key, inner]) => [key, copyValues(inner)]));
+}
+
 /** The values with one replacement for each late value. */
 export function fillValues(values: unknown, inputs: readonly LateInput[], by: readonly unknown[]): unknown {
   return inputs.reduce((filled, { path }, index) => withValue(filled, path, by[index]), values);
+}
+
+/** The values with a placeholder for each late value. */
+export function withPlaceholders(values: unknown, inputs: readonly LateInput[]): unknown {
+  const words = inputs.map((input) => placeholder(input, "A"));
+  return fillValues(values, inputs, words);
 }
 
 /** A word that stands for a late value. A field that differs between the two variants depends on that value. */

@@ -1,11 +1,13 @@
 import { join } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
-import type { ChartEngine, OpenChart } from "../../../constructs/manifests/helm/engine.ts";
+import type { ChartEngine, OpenChart, PendingChart } from "../../../constructs/manifests/helm/engine.ts";
 import { type Late, lateValue } from "../../../constructs/values/late.ts";
+import { collectedNeeds } from "../../../internal/toolchain/air-gap/needs.ts";
 import { prepareToolNow } from "../../../internal/toolchain/on-demand.ts";
 import { cacheDirectory } from "../../../internal/toolchain/settings.ts";
 import type { Cluster } from "../../cluster/cluster.ts";
 import type { LateValues } from "../../objects/late-values.ts";
+import { isMocked } from "../../pulumi-internals/current-run.ts";
 import { type FieldValues, GeneratedSecrets } from "./generated-secrets.ts";
 
 /** Where the charts of an app are deployed. */
@@ -13,6 +15,8 @@ export interface ChartTarget extends Pick<ChartEngine, "renders" | "runsHooksByP
   readonly cluster: Cluster;
   readonly late: LateValues;
   readonly parent: pulumi.Resource;
+  /** Receives the charts that wait for the cluster's answers to `lookup`. */
+  readonly pending: PendingChart[];
 }
 
 /** Completes the charts of one app on one cluster with Pulumi. */
@@ -23,6 +27,9 @@ export function chartEngine(target: ChartTarget): ChartEngine {
     renders: target.renders,
     runsHooksByPhase: target.runsHooksByPhase,
     complete: (chart) => complete(chart, target),
+    // Neither mocks nor `keelson bundle create` may contact a cluster.
+    defer:
+      isMocked() || collectedNeeds() !== undefined ? undefined : (chart) => void target.pending.push(chart),
   };
 }
 

@@ -48,6 +48,15 @@ export class HookRuns extends pulumi.ComponentResource {
   }
 }
 
+/** Whether an object shows that its chart is installed. What an uninstall leaves behind does not. */
+export function showsInstallation(object: KubeObject): boolean {
+  return (
+    !isHook(object) &&
+    !isKept(object) &&
+    !/^(Namespace|CustomResourceDefinition|PersistentVolume(Claim)?)$/u.test(object.kind)
+  );
+}
+
 async function decide(
   { cluster, objects, late, run }: HookedRelease,
   last: HookRun | undefined,
@@ -64,13 +73,7 @@ async function decide(
   return last.isDone ? last : { ...last, isDone: true };
 }
 
-/** Helm may have installed the chart. What an uninstall leaves behind does not count. */
+/** Helm may have installed the chart. */
 async function isInstalled(cluster: Cluster, objects: readonly KubeObject[]): Promise<boolean> {
-  const signs = objects.filter(
-    (object) =>
-      !isHook(object) &&
-      !isKept(object) &&
-      !/^(Namespace|CustomResourceDefinition|PersistentVolume(Claim)?)$/u.test(object.kind),
-  );
-  return (await readLive(cluster, signs)).some((found) => found !== undefined);
+  return (await readLive(cluster, objects.filter(showsInstallation))).some((found) => found !== undefined);
 }

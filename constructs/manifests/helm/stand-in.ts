@@ -1,0 +1,117 @@
+/**
+ * Renders a chart against a stand-in for a cluster, so that `lookup` works. Helm never gets a cluster's credentials, and
+ * all renders of a chart see the same answers.
+ *
+ * Helm reads `.Capabilities` from aggregated discovery, which describes the profile here. Only `lookup` uses the older
+ * discovery of one API, so its requests can be told from the others.
+ */
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { KeelsonError } from "../../../internal/errors.ts";
+import type { ApiAnswer } from "./engine.ts";
+import { withTemporaryFolder } from "./run-helm.ts";
+import { withServer } from "./stand-in-server.ts";
+import type { Release, RunHelm } from "./template.ts";
+
+/** What the stand-in tells helm. */
+export interface StandIn extends Pick<Release, "kubernetes" | "apiVersions"> {
+  /** The answers to `lookup`, by path. */
+  readonly answers: ReadonlyMap<string, ApiAnswer>;
+}
+
+/** Helm's output or error, and the paths that `lookup` has requested, in order. */
+export interface StandInResult {
+  readonly output: string | KeelsonError;
+  readonly paths: readonly string[];
+}
+
+export function runAgainst({ kubernetes, apiVersions, answers }: StandIn, run: RunHelm): StandInResult {
+  const [major, minor] = kubernetes.split(".");
+  const version = { status: 200, body: { major, minor, gitVersion: `v${kubernetes}.0` } };
+  const served = {
+    answers: new Map([...answers, ["/version", version]]),
+    discovery: aggregatedDiscovery(apiVersions),
+  };
+  const requested: string[] = [];
+  let output: StandInResult["output"];
+  try {
+    output = withServer(served, requested, (server) => runWith(server, run));
+  } catch (error) {
+    if (!KeelsonError.is(error)) throw error;
+    output = error;
+  }
+  const paths = requested.filter((path) => path !== "/version" && !path.includes(`/${unread}`));
+  return { output, paths };
+}
+
+/** The kinds that helm has rendered but could not find in discovery, as entries of `apiVersions`. */
+export function unmappedKinds({ output }: StandInResult): readonly string[] {
+  const matches = KeelsonError.is(output)
+    ? output.message.matchAll(/no matches for kind "(\w+)" in version "([-./\w]+)"/gu)
+    : [];
+  return [...matches].map(([, kind = "", apiVersion = ""]) => `${apiVersion}/${kind}`);
+}
+
+/** The discovery of each API, as `lookup` requests it. A resource is named like its kind, so that paths show the kind. */
+export function discoveryOf(apiVersions: readonly string[]): ReadonlyMap<string, ApiAnswer> {
+  return new Map(
+    [...kindsByApi(apiVersions)].map(([groupVersion, kinds]) => {
+      const resources = kinds.map((kind) => ({ name: kind, kind, namespaced: true, verbs: ["get", "list"] }));
+      const path = `/${groupVersion.includes("/") ? "apis" : "api"}/${groupVersion}`;
+      return [path, { status: 200, body: { kind: "APIResourceList", groupVersion, resources } }];
+    }),
+  );
+}
+
+/** The prefix of the resources in which helm checks that the rendered objects are new. They are never found. */
+const unread = "keelson-unread-";
+
+function runWith(server: string, run: RunHelm): string {
+  return withTemporaryFolder((folder) => {
+    const kubeconfig = join(folder, "kubeconfig");
+    const config = {
+      apiVersion: "v1",
+      kind: "Config",
+      clusters: [{ name: "stand-in", cluster: { server } }],
+      contexts: [{ name: "stand-in", context: { cluster: "stand-in" } }],
+    };
+    writeFileSync(kubeconfig, JSON.stringify(config), { mode: 0o600 });
+    // The user's own settings could name a real cluster or database.
+    const flags = [`--kubeconfig=${kubeconfig}`, "--kube-context=stand-in"];
+    const env = { HELM_KUBEAPISERVER: server, HELM_DRIVER: "secret", KUBECACHEDIR: folder };
+    return run(["--dry-run=server", "--disable-openapi-validation", ...flags], env);
+  });
+}
+
+function kindsByApi(apiVersions: readonly string[]): ReadonlyMap<string, readonly string[]> {
+  const byApi = Map.groupBy(new Set(apiVersions), (each) => each.replace(/\/[A-Z]\w*$/u, ""));
+  return new Map(
+    [...byApi].map(([api, all]) => [api, all.flatMap((each) => each.slice(api.length + 1) || [])]),
+  );
+}
+
+function aggregatedDiscovery(apiVersions: readonly string[]): ReadonlyMap<string, object> {
+  const versions = [...kindsByApi(apiVersions)].map(([api, kinds]) => {
+    const [group, version] = [api.slice(0, Math.max(0, api.indexOf("/"))), api.slice(api.indexOf("/") + 1)];
+    const resources = kinds.map((kind) => ({
+      resource: unread + kind.toLowerCase(),
+      responseKind: { group, version, kind },
+      scope: "Namespaced",
+      verbs: ["get"],
+    }));
+    return { group, served: { version, resources } };
+  });
+  const items = [...Map.groupBy(versions, ({ group }) => group)].map(([name, all]) => ({
+    metadata: { name },
+    versions: all.map(({ served }) => served),
+  }));
+  const list = (isCore: boolean): object => ({
+    apiVersion: "apidiscovery.k8s.io/v2",
+    kind: "APIGroupDiscoveryList",
+    items: items.filter(({ metadata }) => (metadata.name === "") === isCore),
+  });
+  return new Map([
+    ["/api", list(true)],
+    ["/apis", list(false)],
+  ]);
+}
