@@ -18,15 +18,15 @@ export interface IgnoredField {
   readonly path: string;
 }
 
-/**
- * The path of the replicas, if one of these autoscalers has the object as its target. It counts even if the manifest does
- * not set it, because the API server resets a field to its default when its last manager stops sending it.
- */
+/** The path of the replicas, if one of these autoscalers has the object as its target. */
 export function scaledIn(object: KubeObject, autoscalers: readonly KubeObject[]): readonly string[] {
   return autoscalersOf(object, autoscalers).length === 0 ? [] : [replicasField];
 }
 
-/** The paths of the ignored fields that an object sets. */
+/**
+ * The paths of an object's ignored fields. A field counts even if the manifest does not set it, because the API server
+ * resets a field when its last manager stops sending it.
+ */
 export function ignoredIn(object: KubeObject, fields: readonly IgnoredField[]): readonly string[] {
   const { name, namespace } = object.metadata;
   const found = fields.filter(
@@ -34,8 +34,7 @@ export function ignoredIn(object: KubeObject, fields: readonly IgnoredField[]): 
       field.kind === object.kind &&
       field.group === groupOf(object.apiVersion) &&
       (field.name ?? name) === name &&
-      (field.namespace ?? namespace) === namespace &&
-      valueAt(object, field.path) !== undefined,
+      (field.namespace ?? namespace) === namespace,
   );
   return [...new Set(found.map(({ path }) => path))];
 }

@@ -32,6 +32,7 @@ import { promiseOf } from "../../pulumi-internals/promise-of.ts";
 import type { RenderedApp } from "../engine.ts";
 import type { StartedRun } from "../started-run.ts";
 import { annotated, type Registration, resolved } from "./registration.ts";
+import { ignoreUnreachable } from "../../guard/access.ts";
 
 type Edges = readonly (readonly number[])[];
 
@@ -112,7 +113,11 @@ export class ObjectsRollout {
   async finish(resources: Promise<readonly pulumi.Resource[]>): Promise<void> {
     const [registered] = await Promise.allSettled([resources]);
     if (registered.status === "rejected" || !(await succeed(registered.value))) return;
-    if ((await this.#transition) === undefined && !(await this.#run.followsFailure)) return;
+    if ((await this.#transition) !== undefined) await this.#deleteTemporary();
+    else if (await this.#run.followsFailure) await this.#deleteTemporary().catch(ignoreUnreachable);
+  }
+
+  async #deleteTemporary(): Promise<void> {
     await this.#change(async (session) => {
       const temporary = await this.#listTemporary(session);
       const awaited =
@@ -125,7 +130,8 @@ export class ObjectsRollout {
   async #start(): Promise<Transition | undefined> {
     const { kept, dropped } = await this.#stored;
     if (kept.size === 0) return undefined;
-    await this.#restoreDeleted(kept);
+    // Pulumi reports a cluster that is unreachable, and can continue with the others.
+    await this.#restoreDeleted(kept).catch(ignoreUnreachable);
     const changes = await Promise.all(
       this.#objects.filter(takesPart).map((object) => this.#changeOf(object, kept)),
     );
@@ -140,7 +146,7 @@ export class ObjectsRollout {
           { ...policy, metadata: { ...policy.metadata, labels } },
           { manager: "keelson", force: true },
         );
-    });
+    }).catch(ignoreUnreachable);
     const declared = (objects: readonly KubeObject[]): readonly KubeObject[] =>
       changes.filter(({ after }) => objects.includes(after)).map(({ object }) => object);
     return { ...planned, awaited: declared(planned.awaited), deferred: declared(planned.deferred) };
