@@ -3,7 +3,7 @@ export { Config, type ConfigPatch, type ConfigProps } from "./config/config.ts";
 export { SecretRef, type SecretRefOptions } from "./config/secret-ref.ts";
 export { Secret, type SecretPatch, type SecretProps } from "./config/secret.ts";
 export type { StoredKey } from "./config/secret-store-objects.ts";
-export type { TextData } from "./config/text-data.ts";
+export type { TextData } from "./config/data.ts";
 export type { ConfigSource, ConfigValue } from "./config/source.ts";
 export { StoredSecret, type StoredSecretPatch, type StoredSecretProps } from "./config/stored-secret.ts";
 export type {
@@ -80,6 +80,7 @@ export {
   type CanaryOptions,
   type RolloutStrategy,
 } from "./networking/rollout/rollout.ts";
+export type { PortNumber } from "./networking/ports.ts";
 export type { MainPort } from "./workloads/pod/main-port.ts";
 export type {
   Check,
@@ -89,8 +90,11 @@ export type {
   Nodes,
   PodField,
   PodProps,
+  ProbeTiming,
+  SharedDirectory,
   SideContainer,
   Spread,
+  Tmp,
   Traces,
   User,
 } from "./workloads/pod/props.ts";
@@ -137,6 +141,7 @@ export type {
   PostgresVersion,
 } from "./postgres/props.ts";
 export type {
+  Mount,
   MountedVolume,
   OwnVolume,
   PodVolume,

@@ -3,6 +3,7 @@ import { defaultImplementation } from "./gateway/options.ts";
 import { imageName, imageOverride, type PlatformImages } from "./images.ts";
 import { type AddOnArgs, type AddOnKey, addOns } from "./registry.ts";
 import { collectorProfile } from "./traces/index.ts";
+import { useDefaults } from "../constructs/index.ts";
 
 /** The add-ons of a platform, and the settings that apply to all of them. */
 export interface PlatformSpec<Secret = unknown> extends AddOnArgs<Secret> {
@@ -48,6 +49,11 @@ export function planAddOns(spec: PlatformSpec, cluster: PlatformCluster): readon
     const plan = addOn.plan(options, context);
     return {
       ...plan,
+      render: (chart) => {
+        // No add-on runs Ruby, so the variables would only restart its pods.
+        useDefaults(chart.node.root, { tmp: { setEnv: false } });
+        plan.render(chart);
+      },
       dependsOn: [...(plan.dependsOn ?? []), ...cloudDependencies(key, spec)],
       images: plan.images.filter((image) => imageOverride(image, spec.images) === undefined),
     };

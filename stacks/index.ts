@@ -10,6 +10,7 @@ export { ClusterRollout, type ClusterRolloutArgs } from "./components/cluster-ro
 export { ClusterSet, type ClusterSetArgs } from "./components/cluster-set.ts";
 export { ExistingCluster, type ExistingClusterArgs } from "./components/existing-cluster.ts";
 export { HostedCluster, type HostedClusterArgs } from "./components/hosted-cluster.ts";
+export type { LoadImageArgs, NodeImage } from "./components/load-image.ts";
 export { LocalCluster, type LocalClusterArgs } from "./components/local-cluster.ts";
 export { oidcKubeconfig, type OidcKubeconfigOptions } from "./cluster/oidc-kubeconfig.ts";
 export { Platform, type PlatformArgs } from "./components/platform.ts";

@@ -6,19 +6,32 @@ import { digestOf } from "../values/digest.ts";
 import { Draft } from "../core/draft.ts";
 import type { Exception } from "../core/finding.ts";
 import { reportDraft } from "../checks/findings.ts";
-import { type Identity, identify } from "../core/identity.ts";
+import { identify } from "../core/identity.ts";
 import { PatchedObjects } from "../core/patched-objects.ts";
 import type { Patch } from "../core/patch/user-patch.ts";
 import type { ConfigMap } from "../kubernetes/types.ts";
-import { asString, isLate, type Late, lateDigest } from "../values/late.ts";
+import type { Late } from "../values/late.ts";
 import { checkLiteralSecret } from "./literal-secret.ts";
 import type { ConfigSource, ConfigValue } from "./source.ts";
-import { checkData, findLateData } from "./text-data.ts";
+import { type EnvFiles, readContent, revisionOf } from "./data.ts";
 
 /** Properties of a `Config`. */
 export interface ConfigProps {
-  /** The ConfigMap's `data`. Each key can be mounted as a file or used as an environment variable. */
-  readonly data: Readonly<Record<string, string | Late<string>>>;
+  /**
+   * The ConfigMap's data. Each key can be mounted as a file or used as an environment variable. A Buffer goes into
+   * `binaryData`, and can only be mounted.
+   *
+   * @default - none, which requires `envFile`
+   */
+  readonly data?: Readonly<Record<string, string | Uint8Array | Late<string>>>;
+  /**
+   * One or more `.env` files in Docker Compose's syntax. Later files override earlier ones, and `data` overrides them
+   * all. A relative path starts at the working directory.
+   *
+   * @default - none
+   * @see https://docs.docker.com/reference/compose-file/services/#env_file-format
+   */
+  readonly envFile?: EnvFiles;
   /**
    * The name of the Kubernetes objects. Set it to keep the name stable when you rename or move the construct.
    *
@@ -55,31 +68,38 @@ export class Config extends Construct implements ConfigSource {
   readonly objectName: string;
   readonly namespace: string | undefined;
   readonly keys: readonly string[];
+  readonly binaryKeys: readonly string[];
   readonly revision: Late<string> | undefined;
 
   constructor(scope: Construct, id: string, props: ConfigProps) {
     super(scope, id);
     const draft = new Draft(this, props.allow);
     const identity = identify(this, draft, props.name);
-    // JavaScript callers can omit it. Validation reports that.
-    const data = (props as Partial<ConfigProps>).data ?? {};
-    checkConfig(draft, props);
+    checkProperties(draft, "", props, ["data", "envFile", "name", "allow", "patch"]);
+    checkExceptions(draft, props.allow ?? []);
+    const content = readContent(draft, props, (path, key, value) => {
+      const fix = path.startsWith("envFile") ? "Read this file with a Secret instead of a Config" : undefined;
+      checkLiteralSecret(draft, path, key, value, fix);
+    });
     const objects = new PatchedObjects(draft, props.patch, ["configMap"]);
-    reportDraft(this, draft, () => [...findLateData(this, data), ...objects.findLost()]);
+    reportDraft(this, draft, () => objects.findLost());
     const patch = draft.hasErrors ? undefined : props.patch;
-    const isFixed = Object.values(data).some(isLate);
     this.namespace = Chart.of(this).namespace;
-    this.keys = Object.keys(data);
-    // The empty key cannot collide with a data key.
-    this.revision = isFixed
-      ? lateDigest({ ...data, ...(patch && { "": JSON.stringify(patch) }) })
-      : undefined;
+    this.keys = content.keys;
+    this.binaryKeys = Object.keys(content.binary);
+    this.revision = revisionOf(content, patch);
+    const isFixed = this.revision !== undefined;
     this.objectName =
-      isFixed || draft.hasErrors
-        ? identity.name
-        : `${identity.name}-${digestOf(Object.entries(data).sort(), patch)}`;
+      isFixed || draft.hasErrors ? identity.name : `${identity.name}-${digestOf(content.entries, patch)}`;
     if (draft.hasErrors) return;
-    const object = configMapOf(identity, this.objectName, data);
+    const object: ConfigMap = {
+      apiVersion: "v1",
+      kind: "ConfigMap",
+      metadata: { name: this.objectName, labels: identity.labels },
+      ...(!isFixed && { immutable: true }),
+      data: content.text,
+      ...(this.binaryKeys.length > 0 && { binaryData: content.binary }),
+    };
     objects.add(this, "configMap", () => object);
   }
 
@@ -87,24 +107,4 @@ export class Config extends Construct implements ConfigSource {
   value(key: string): ConfigValue {
     return { source: this, key };
   }
-}
-
-function configMapOf({ labels }: Identity, name: string, data: ConfigProps["data"]): ConfigMap {
-  const text = Object.entries(data).map(([key, value]) => [key, asString(value)]);
-  const isFixed = Object.values(data).some(isLate);
-  return {
-    apiVersion: "v1",
-    kind: "ConfigMap",
-    metadata: { name, labels },
-    ...(!isFixed && { immutable: true }),
-    data: Object.fromEntries(text) as Readonly<Record<string, string>>,
-  };
-}
-
-function checkConfig(draft: Draft, props: ConfigProps): void {
-  checkProperties(draft, "", props, ["data", "name", "allow", "patch"]);
-  checkExceptions(draft, props.allow ?? []);
-  checkData(draft, props.data, (path, key, value) => {
-    checkLiteralSecret(draft, path, key, value);
-  });
 }

@@ -10,17 +10,29 @@ import { identify } from "../core/identity.ts";
 import { PatchedObjects } from "../core/patched-objects.ts";
 import type { Secret as SecretObject } from "../kubernetes/types.ts";
 import type { Patch } from "../core/patch/user-patch.ts";
-import { asString, isLate, type Late, lateDigest } from "../values/late.ts";
+import type { Late } from "../values/late.ts";
 import type { ConfigSource, ConfigValue } from "./source.ts";
-import { checkData, findLateData, type TextData } from "./text-data.ts";
+import { type TextData, type EnvFiles, readContent, revisionOf } from "./data.ts";
 
 /** Properties of a `Secret`. */
 export interface SecretProps {
   /**
-   * The Secret's `stringData`. Each key can be mounted as a file or used as an environment variable. An undefined
+   * The Secret's strings and Buffers. Each key can be mounted as a file or used as an environment variable. An undefined
    * value, such as an unset `process.env.DB_PASSWORD`, is an error.
+   *
+   * @default - none, which requires `envFile`
    */
-  readonly data: TextData;
+  readonly data?: TextData;
+  /**
+   * One or more `.env` files in Docker Compose's syntax. Later files override earlier ones, and `data` overrides them
+   * all. A relative path starts at the working directory.
+   *
+   * @default - none
+   * @see https://docs.docker.com/reference/compose-file/services/#env_file-format
+   */
+  readonly envFile?: EnvFiles;
+  /** The Secret's `type`, such as `"kubernetes.io/dockerconfigjson"` for `pullSecrets`. @default "Opaque" */
+  readonly type?: string;
   /**
    * The object's name, without the hash suffix. Set it to keep the name stable when you rename or move the construct.
    *
@@ -29,7 +41,7 @@ export interface SecretProps {
   readonly name?: string;
   /** Findings to suppress for this construct, each with a reason. @default - none */
   readonly allow?: readonly Exception[];
-  /** Patches the rendered Secret, for example to set its `type`. @default - no patches */
+  /** Patches the rendered Secret, for fields that have no property. @default - no patches */
   readonly patch?: SecretPatch;
 }
 
@@ -58,33 +70,30 @@ export class Secret extends Construct implements ConfigSource {
     super(scope, id);
     const draft = new Draft(this, props.allow);
     const { name, labels } = identify(this, draft, props.name);
-    // JavaScript callers can omit it. Validation reports that.
-    const data = (props as Partial<SecretProps>).data ?? {};
-    checkProperties(draft, "", props, ["data", "name", "allow", "patch"]);
+    checkProperties(draft, "", props, ["data", "envFile", "type", "name", "allow", "patch"]);
     checkExceptions(draft, props.allow ?? []);
-    checkData(draft, props.data);
+    const content = readContent(draft, props);
+    const { type } = props;
+    if (type !== undefined) checkType(draft, type, content.keys);
     const objects = new PatchedObjects(draft, props.patch, ["secret"]);
-    reportDraft(this, draft, () => [...findLateData(this, data), ...objects.findLost()]);
+    reportDraft(this, draft, () => objects.findLost());
     const patch = draft.hasErrors ? undefined : props.patch;
-    const isFixed = Object.values(data).some(isLate);
     this.namespace = Chart.of(this).namespace;
-    this.keys = Object.keys(data);
-    // The empty key cannot collide with a data key.
-    this.revision = isFixed
-      ? lateDigest({ ...(data as Texts), ...(patch && { "": JSON.stringify(patch) }) })
-      : undefined;
+    this.keys = content.keys;
+    this.revision = revisionOf(content, patch);
+    const isFixed = this.revision !== undefined;
     const place = `${this.namespace ?? ""}/${name}`;
-    this.objectName = isFixed || draft.hasErrors ? name : `${name}-${slowDigest(place, [data, patch])}`;
+    const hashed = [content.entries, patch, ...(type === undefined ? [] : [type])];
+    this.objectName = isFixed || draft.hasErrors ? name : `${name}-${slowDigest(place, hashed)}`;
     if (draft.hasErrors) return;
-    const stringData = Object.fromEntries(
-      Object.entries(data as Texts).map(([key, value]) => [key, asString(value)]),
-    );
     const object: SecretObject = {
       apiVersion: "v1",
       kind: "Secret",
       metadata: { name: this.objectName, labels },
       ...(!isFixed && { immutable: true }),
-      stringData,
+      ...(type !== undefined && { type }),
+      stringData: content.text,
+      ...(Object.keys(content.binary).length > 0 && { data: content.binary }),
     };
     objects.add(this, "secret", () => object);
   }
@@ -95,13 +104,25 @@ export class Secret extends Construct implements ConfigSource {
   }
 }
 
-type Texts = Readonly<Record<string, string | Late<string>>>;
+const requiredKeys = new Map([
+  ["kubernetes.io/dockerconfigjson", [".dockerconfigjson"]],
+  ["kubernetes.io/tls", ["tls.crt", "tls.key"]],
+]);
+
+function checkType(draft: Draft, type: string, keys: readonly string[]): void {
+  for (const key of requiredKeys.get(type) ?? []) {
+    if (keys.includes(key)) continue;
+    draft.report("invalid-value", "data", {
+      message: `a Secret of type "${type}" needs the key "${key}"`,
+      fix: "Add the key to data",
+    });
+  }
+}
 
 /**
  * Returns eight hex digits that identify a version of a Secret. More people can read names than Secrets, so the hash
  * is deliberately slow (scrypt) to make guessing passwords from it impractical.
  */
-function slowDigest(place: string, [data, patch]: readonly [TextData, object | undefined]): string {
-  const content = JSON.stringify([Object.entries(data).sort(), patch]);
-  return scryptSync(content, `keelson ${place}`, 4).toString("hex");
+function slowDigest(place: string, content: readonly unknown[]): string {
+  return scryptSync(JSON.stringify(content), `keelson ${place}`, 4).toString("hex");
 }

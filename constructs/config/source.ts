@@ -10,6 +10,8 @@ export interface ConfigSource {
   readonly namespace: string | undefined;
   /** The available keys, or undefined if they are unknown. */
   readonly keys: readonly string[] | undefined;
+  /** The keys that only files can use. @default - none */
+  readonly binaryKeys?: readonly string[];
   /** Changes with the content when the name is fixed, and so triggers a rolling update. */
   readonly revision: string | Late<string> | undefined;
 }

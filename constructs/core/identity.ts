@@ -1,6 +1,7 @@
 import { Chart } from "cdk8s";
 import type { IConstruct } from "constructs";
 import type { Draft } from "./draft.ts";
+import type { Late } from "../values/late.ts";
 
 /** A workload's name, selector and labels. */
 export interface Identity {
@@ -33,8 +34,9 @@ export function identify(construct: IConstruct, draft: Draft, pinned?: string): 
   return identityOf(typeof name === "string" ? name : nameFromPath(construct));
 }
 
-/** Returns the image tag, or undefined if there is none or it is not a valid label value. */
-export function versionOf(image: string): string | undefined {
+/** Returns the image tag, or undefined if there is none, it is late, or it is not a valid label value. */
+export function versionOf(image: string | Late<string>): string | undefined {
+  if (typeof image !== "string") return undefined;
   const tag = /:([^/:@]+)(@|$)/.exec(image)?.[1];
   return tag !== undefined && tag.length <= 63 && /^[A-Za-z0-9]([\w.-]*[A-Za-z0-9])?$/.test(tag)
     ? tag

@@ -16,6 +16,8 @@ import { renderUnprotected } from "./protect-retained.ts";
 import { checkDepth } from "./size-limits.ts";
 import { PlainObject } from "./plain-object.ts";
 import { applyUserPatch, findOverridden, isMerge, targetsOf } from "./patch/user-patch.ts";
+import { canResolveLate, latesIn } from "../values/late.ts";
+import { findUnresolvable } from "./late-findings.ts";
 
 /** A Kubernetes object as plain data. */
 export interface Manifest {
@@ -53,6 +55,8 @@ export class PatchedObject {
   /** Reports patches that fail or that the output does not reflect, so that no patch is dropped silently. */
   findLostPatches(): readonly Finding[] {
     if (this.#patches.length === 0) return [];
+    // The object cannot be rendered, which `late-outside-stack` reports.
+    if (!canResolveLate(this.#scope) && latesIn(this.#patched(), "").length > 0) return [];
     const rendered = renderUnprotected(this.object);
     return this.#steps().flatMap(({ patch, made, error }) => {
       if (made === undefined) {
@@ -118,10 +122,11 @@ export function checkPatches(draft: Draft, kind: string, patches: readonly UserP
     if (broken !== undefined) {
       draft.report("invalid-value", broken, {
         message: "the patch contains a value that cannot be written as YAML",
-        fix: "Use only strings, finite numbers, booleans, arrays and plain objects, without the keys constructor and __proto__. To remove a field, use null",
+        fix: "Use only strings, finite numbers, booleans, arrays and plain objects, without the keys constructor and __proto__. Wrap a Pulumi Output in late(). To remove a field, use null",
       });
       continue;
     }
+    findUnresolvable(draft, fieldPath, value);
     for (const [path] of targets) {
       const target = [...at, ...path].join(".");
       if (/^(|metadata|apiVersion|kind|metadata\.(name|namespace))$/.test(target)) {

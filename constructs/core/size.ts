@@ -19,9 +19,10 @@ export interface Size {
   /** The memory request and limit, such as `"256Mi"`. */
   readonly memory: Bytes;
   /**
-   * The `ephemeral-storage` request and limit, which covers logs, `/tmp` and `shared` directories.
+   * The `ephemeral-storage` request and limit, which covers logs, `/tmp` and `shared` directories. It is also the
+   * default size of those directories.
    *
-   * @default - unlimited
+   * @default - no request, and 256Mi for each directory
    */
   readonly ephemeralStorage?: Bytes;
   /** Extended resources by name, such as `{ "nvidia.com/gpu": 1 }`. @default - none */
@@ -41,7 +42,7 @@ const sizes = {
 } as const satisfies Readonly<Record<string, Size>>;
 
 const preset = oneOf(...Object.keys(sizes));
-const bytes = text(/^[1-9]\d*(\.\d+)?(Ki|Mi|Gi)$/, 'a quantity in Ki, Mi or Gi such as "256Mi"');
+export const bytes = text(/^[1-9]\d*(\.\d+)?(Ki|Mi|Gi)$/, 'a quantity in Ki, Mi or Gi such as "256Mi"');
 const resources = objectLiteral(
   {
     cpu: satisfying(

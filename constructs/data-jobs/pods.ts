@@ -5,6 +5,7 @@ import type { Container, PodTemplateSpec } from "../kubernetes/types.ts";
 import type { Context } from "../workloads/base/recipe.ts";
 import { podTemplateOf } from "../workloads/pod/pod-template.ts";
 import type { DataJobProps } from "./props.ts";
+import { sharedDirectories } from "../workloads/pod/scratch.ts";
 
 /** The size of a pod that runs a JVM. It needs at least 1Gi of memory, so the smaller presets do not apply. */
 export type JvmSize = "large" | Size;
@@ -39,6 +40,8 @@ export function dataPodOf(context: Context, props: DataJobProps, role: Role): Po
       labels: pods.labels,
       probes: {},
       drains: false,
+      // The operators run a job again when its template changes.
+      keepsOldDefaults: true,
       extra: { automountServiceAccountToken: role.hasToken },
     },
     { ...props, size: role.size },
@@ -46,9 +49,14 @@ export function dataPodOf(context: Context, props: DataJobProps, role: Role): Po
   const [main, ...others] = spec?.containers ?? [];
   // `args` are those of the job's program, which the custom resource passes on.
   const kept = Object.entries(main ?? {}).filter(([field]) => field !== "args");
+  const sized: readonly string[] = [{ ...props.tmp, path: "/tmp" }, ...sharedDirectories(props)]
+    .filter(({ size, medium }) => size !== undefined || medium === "Memory")
+    .map(({ path }) => path);
   // Both engines spill data and keep logs, and the kubelet would evict a pod that exceeds the usual limit.
   const unlimited = (main?.volumeMounts ?? [])
-    .filter(({ mountPath }) => mountPath === "/tmp" || mountPath === role.unlimited)
+    .filter(
+      ({ mountPath }) => (mountPath === "/tmp" || mountPath === role.unlimited) && !sized.includes(mountPath),
+    )
     .map(({ name }) => name);
   return {
     ...(metadata && { metadata }),
@@ -56,7 +64,7 @@ export function dataPodOf(context: Context, props: DataJobProps, role: Role): Po
       ...spec,
       containers: [{ ...Object.fromEntries(kept), ...role.container }, ...others],
       volumes: (spec?.volumes ?? []).map((each) =>
-        unlimited.includes(each.name) ? { name: each.name, emptyDir: {} } : each,
+        unlimited.includes(each.name) && each.emptyDir ? { name: each.name, emptyDir: {} } : each,
       ),
     },
   };

@@ -4,7 +4,7 @@ import { isAbsolute, join, resolve } from "node:path";
 import { KeelsonError } from "../../internal/errors.ts";
 import { sizeLimits } from "../../internal/validation/input-limits.ts";
 import { at } from "../values/manifest-fields.ts";
-import { isFolder, readText } from "./files.ts";
+import { isFolder, readText } from "../core/files.ts";
 import { parseDocuments } from "./parse/parse-manifests.ts";
 
 /** The file names that Kustomize recognises. */

@@ -3,7 +3,7 @@ import { basename, dirname, extname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { KeelsonError } from "../../internal/errors.ts";
 import { checkSize, sizeLimits } from "../../internal/validation/input-limits.ts";
-import { entriesOf, isFolder, readText } from "./files.ts";
+import { entriesOf, isFolder, readText } from "../core/files.ts";
 import {
   buildKustomization,
   findEmptyResources,

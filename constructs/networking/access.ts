@@ -3,6 +3,7 @@ import { checkHostName } from "../core/names.ts";
 import type { Draft } from "../core/draft.ts";
 import type { Late } from "../values/late.ts";
 import { isPlainObject } from "../values/json.ts";
+import type { PortNumber } from "./ports.ts";
 
 /**
  * The workload's NetworkPolicy rules. If you name another workload as a peer, its NetworkPolicy gets the matching rule
@@ -53,6 +54,8 @@ export interface AppReference extends CallerReference {
   readonly port: number;
   /** All container ports by name. @default - only `port` */
   readonly ports?: Readonly<Record<string, number>>;
+  /** The names of the ports that use UDP. @default - none */
+  readonly udpPorts?: readonly string[];
   /** The Service's ports, keyed by the same names. @default - the container ports */
   readonly servicePorts?: Readonly<Record<string, number>>;
   /** The URL scheme of the main port, such as `http`. @default - unknown */
@@ -74,8 +77,8 @@ export interface RemoteApp {
 export interface AddressRange {
   /** The range in CIDR notation, such as `203.0.113.0/24`. */
   readonly cidr: string;
-  /** The allowed TCP ports. @default - all ports */
-  readonly ports?: readonly number[];
+  /** The allowed ports, such as `[443, "123/udp"]`. @default - all ports */
+  readonly ports?: readonly PortNumber[];
 }
 
 /**
@@ -85,8 +88,8 @@ export interface AddressRange {
 export interface ExternalHost {
   /** The DNS name, such as `api.example.com`. */
   readonly host: string;
-  /** The allowed TCP ports. @default [443] */
-  readonly ports?: readonly number[];
+  /** The allowed ports, such as `[443, "123/udp"]`. @default [443] */
+  readonly ports?: readonly PortNumber[];
 }
 
 /** The whole node port range on some nodes. The actual port is allocated only when the Service is created. */

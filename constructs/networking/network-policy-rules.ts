@@ -2,11 +2,11 @@ import type {
   NetworkPolicyEgressRule,
   NetworkPolicyIngressRule,
   NetworkPolicyPeer,
-  NetworkPolicyPort,
 } from "../kubernetes/types.ts";
 import { type Caller, isHost, isWorkload, type NodePorts, type Peer } from "./access.ts";
 import { nameLabel } from "../core/identity.ts";
 import { trafficMarkOf } from "./mesh/marks.ts";
+import { type Listener, policyPorts, type PortNumber } from "./ports.ts";
 
 /** A peer, and the destination ports allowed for it. */
 export interface AllowedPeer<P> {
@@ -25,11 +25,12 @@ export function addAllowedPeer<P>(openings: AllowedPeer<P>[], added: AllowedPeer
   if (!isCovered) openings.push(added);
 }
 
-/** Renders one ingress rule per distinct set of ports. `numbers` lists all container ports. */
+/** Renders one ingress rule per distinct set of ports. `numbers` lists all container ports, and `listener` has their protocols. */
 export function ingressRules(
   openings: readonly AllowedPeer<Caller>[],
   numbers: readonly number[],
   own: string | undefined,
+  listener?: Listener,
 ): readonly NetworkPolicyIngressRule[] {
   const groups = new Map<string, { readonly ports: readonly number[]; readonly peers: Caller[] }>();
   for (const { peer, ports = numbers } of openings) {
@@ -39,7 +40,7 @@ export function ingressRules(
     group.peers.push(peer);
   }
   return [...groups.values()].map(({ ports, peers }) => {
-    const open = { ports: tcp(ports) };
+    const open = { ports: policyPorts(ports, listener) };
     return peers.includes("anywhere")
       ? open
       : { ...open, from: peers.flatMap((peer) => selectPeer(peer, own) ?? []) };
@@ -56,7 +57,10 @@ export function egressRules(
     if (typeof peer === "object" && "nodes" in peer) return nodePortRule(peer);
     const open = ports ?? portsOf(peer);
     const to = selectPeer(peer, own);
-    return { ...(to && { to: [to] }), ...(open && { ports: tcp(open) }) };
+    return {
+      ...(to && { to: [to] }),
+      ...(open && { ports: policyPorts(open, isWorkload(peer) ? peer : {}) }),
+    };
   });
   return [dns, ...rules];
 }
@@ -114,13 +118,9 @@ function selectPeer(peer: Caller | Peer, own: string | undefined): NetworkPolicy
 }
 
 /** Returns the ports that egress to a peer is limited to, or undefined for all ports. */
-export function portsOf(peer: Peer): readonly number[] | undefined {
+export function portsOf(peer: Peer): readonly PortNumber[] | undefined {
   if (typeof peer === "string") return undefined;
   if ("name" in peer) return peer.ports === undefined ? [peer.port] : Object.values(peer.ports);
   if (isHost(peer)) return peer.ports ?? [443];
   return "cidr" in peer ? peer.ports : undefined;
-}
-
-function tcp(ports: readonly number[]): readonly NetworkPolicyPort[] {
-  return ports.map((port) => ({ port, protocol: "TCP" }));
 }

@@ -24,9 +24,12 @@ import { isLate } from "../values/late.ts";
 import { checkImage } from "../workloads/pod/check-image.ts";
 import { checkNodes, checkSpread } from "../workloads/pod/check.ts";
 import { isSchedule } from "../workloads/scheduled-job/schedule.ts";
-import { defaultInstances, releases } from "./cluster.ts";
+import { checkImageVersion, defaultInstances, releases } from "./cluster.ts";
 import { checkParameters } from "./parameters.ts";
 import type { PostgresProps } from "./props.ts";
+import { Chart } from "cdk8s";
+import { checkPullSecrets } from "../workloads/pod/pull-secrets.ts";
+import { checkExtensions } from "./extensions.ts";
 
 /** Validates each property. Returns false if they are too malformed to be read. */
 export function checkPostgres(draft: Draft, props: PostgresProps): boolean {
@@ -39,15 +42,12 @@ export function checkPostgres(draft: Draft, props: PostgresProps): boolean {
   checkNodes(draft, props.nodes);
   checkPeers(draft, "from", props.access?.from ?? []);
   if (image !== undefined) checkImage(draft, "image", image);
+  checkPullSecrets(draft, props, Chart.of(draft.construct).namespace);
   checkMaxAge(draft, props.backup);
   if (draft.hasErrors) return false;
   checkParameters(draft, props, instances);
-  if (image !== undefined && !new RegExp(`^[^@]+:${version}(?!\\d)[^/:@]*(@|$)`).test(image)) {
-    draft.report("invalid-value", "image", {
-      message: `the tag of "${image}" does not start with ${version}, and CloudNativePG reads the version from it`,
-      fix: `Use a tag such as "${releases[version]}", or change version`,
-    });
-  }
+  checkExtensions(draft, props);
+  if (typeof image === "string") checkImageVersion(draft, image, version);
   if (instances === 1) {
     draft.report("single-replica", "instances", {
       message: "with one instance, every node failure or drain causes downtime",
@@ -125,6 +125,8 @@ const schema = onDemand(() =>
           (value) => typeof value === "string" || typeof value === "boolean" || Number.isFinite(value),
         ),
       ),
+      extensions: list(text(/^[\w-]{1,63}$/, 'the name of an extension, such as "vector"')),
+      sharedPreloadLibraries: list(text(/^[\w$./-]+$/, 'the name of one library, such as "vchord"')),
       backup: objectLiteral(
         { to: bucket, credentials },
         {
@@ -153,7 +155,7 @@ const schema = onDemand(() =>
       alerts: record(anyText, anything),
       access: objectLiteral({}, { from: list(anything) }),
       ...Object.fromEntries(
-        "size class storageClass whenDeleted resources image spread nodes name allow patch"
+        "size class storageClass whenDeleted resources image pullSecrets spread nodes name allow patch"
           .split(" ")
           .map((property) => [property, anything]),
       ),

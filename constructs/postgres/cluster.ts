@@ -11,6 +11,9 @@ import { archiveOf, pluginOf, sourceOf } from "./backup.ts";
 import { metricsPort } from "./network.ts";
 import { defaultResources, parametersOf } from "./parameters.ts";
 import type { OperatorResource, PostgresProps, PostgresVersion } from "./props.ts";
+import type { Late } from "../values/late.ts";
+import { checkedImage } from "../workloads/pod/check-image.ts";
+import { pullSecretsOf } from "../workloads/pod/pull-secrets.ts";
 
 /** The release that each major version runs. */
 export const releases: Readonly<Record<PostgresVersion, string>> = {
@@ -44,7 +47,16 @@ export function clusterOf(
     "enough for a small database",
   );
   const standardImage = `ghcr.io/cloudnative-pg/postgresql:${releases[props.version]}-standard-trixie`;
-  const imageName = draft.withDefault("image", props.image, standardImage, "the release that keelson pins");
+  const image = draft.withDefault<string | Late<string>>(
+    "image",
+    props.image,
+    standardImage,
+    "the release that keelson pins",
+  );
+  const imageName = checkedImage(draft, "image", image, (late, known) => {
+    checkImageVersion(late, known, props.version);
+  });
+  const { sharedPreloadLibraries: libraries = [] } = props;
   const spread = draft.withDefault("spread", props.spread, "preferred" as const, "does not block scheduling");
   const archive = archiveOf(name, props);
   return (profile) => {
@@ -56,6 +68,7 @@ export function clusterOf(
       spec: {
         instances,
         imageName,
+        ...pullSecretsOf(props),
         inheritedMetadata: inheritedMetadataOf(whenDeleted, profile),
         storage: { size: props.size, ...(storageClass !== undefined && { storageClass }) },
         resources: resourcesOf(resources),
@@ -69,12 +82,25 @@ export function clusterOf(
         enablePDB: instances > 1,
         // A restarting primary refuses new connections while it waits for pooled ones to close, by default for 180 s.
         smartShutdownTimeout: 10,
-        postgresql: { parameters: parametersOf(props), ...replicationOf(instances) },
+        postgresql: {
+          parameters: parametersOf(props),
+          ...(libraries.length > 0 && { shared_preload_libraries: libraries }),
+          ...replicationOf(instances),
+        },
         ...bootstrapOf(name, props),
         ...(archive && { plugins: [{ ...pluginOf(name, "backup", archive), isWALArchiver: true }] }),
       },
     };
   };
+}
+
+/** Reports an image whose tag names another major version. */
+export function checkImageVersion(draft: Draft, image: string, version: PostgresVersion): void {
+  if (new RegExp(`^[^@]+:${version}(?!\\d)[^/:@]*(@|$)`).test(image)) return;
+  draft.report("invalid-value", "image", {
+    message: `the tag of "${image}" does not start with ${version}, and CloudNativePG reads the version from it`,
+    fix: `Use a tag such as "${releases[version]}", or change version`,
+  });
 }
 
 const kept = "the data survives if the construct is removed by mistake";

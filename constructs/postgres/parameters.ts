@@ -29,6 +29,12 @@ export function checkParameters(draft: Draft, props: PostgresProps, instances: n
 type Report = (name: string, message: string, fix?: string) => void;
 
 function checkSetting(report: Report, name: string, value: string): void {
+  if (name.toLowerCase() === "shared_preload_libraries")
+    report(
+      name,
+      "CloudNativePG builds this setting from a list",
+      "Remove the setting, and list the libraries in sharedPreloadLibraries",
+    );
   if (managed.test(name.toLowerCase())) report(name, "CloudNativePG manages this setting");
   if (amounts.includes(name) && bytesOf(value) === undefined)
     report(name, `"${value}" is not an amount with a unit`, 'Use kB, MB, GB or TB, as in "512MB"');
@@ -63,7 +69,7 @@ const managed = new RegExp(
     "ssl(_(ca|cert|crl|dh_params|key)_file|_ecdh_curve|_passphrase_command.*|_prefer_server_ciphers)?",
     "log_(destination|directory|file_mode|filename|rotation_.+|truncate_on_rotation)",
     "logging_collector|syslog_.+|event_source",
-    "allow_system_table_mods|data_sync_retry|jit_provider|restart_after_crash|shared_preload_libraries",
+    "allow_system_table_mods|data_sync_retry|jit_provider|restart_after_crash",
   ].join("|")})$`,
 );
 

@@ -22,6 +22,7 @@ import { checkCluster, checkPostgres } from "./check.ts";
 import { clusterOf, defaultDatabase } from "./cluster.ts";
 import { metricsPort, networkPolicyOf, podSelectorOf, postgresPort } from "./network.ts";
 import type { PostgresArchive, PostgresProps, PostgresVersion } from "./props.ts";
+import { databaseOf } from "./extensions.ts";
 
 /**
  * A replicated PostgreSQL database that the CloudNativePG operator runs. A workload that names it in `uses` gets its
@@ -140,6 +141,7 @@ export class Postgres extends Construct implements AppReference {
       objects.add(this, "restoreStore", () => objectStoreOf(identity, "restore", source, { whenDeleted }));
     const cluster = clusterOf(draft, identity, props);
     objects.add(this, "cluster", () => cluster(profileOf(this)));
+    this.#addExtensions(identity, props, objects);
     if (archive && backup) {
       const maxAge = maxAgeOf(draft, backup);
       const schedule = scheduledBackupOf(draft, identity, archive, backup);
@@ -152,6 +154,11 @@ export class Postgres extends Construct implements AppReference {
       const selector = { ...this.podSelector, "cnpg.io/podRole": "instance" };
       objects.add(this, "podMonitor", () => podMonitorOf({ ...identity, selector }, metricsPort, monitoring));
     }
+  }
+
+  #addExtensions(identity: Identity, { extensions = [] }: PostgresProps, objects: PatchedObjects): void {
+    if (extensions.length === 0) return;
+    objects.add(this, "database", () => databaseOf(identity, this.database, extensions));
   }
 
   #checkAtSynthesis(props: PostgresProps): readonly Finding[] {
@@ -173,6 +180,7 @@ export class Postgres extends Construct implements AppReference {
 
 const patchable = [
   "cluster",
+  "database",
   "objectStore",
   "restoreStore",
   "scheduledBackup",

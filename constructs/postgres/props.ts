@@ -30,6 +30,15 @@ interface PostgresOptions {
    * @default - `shared_buffers` is a quarter of the memory
    */
   readonly parameters?: Readonly<Record<string, string | number | boolean>>;
+  /**
+   * The extensions to create in the app's database, in this order, such as `["vector"]`. The image must contain them.
+   * Removing one from the list does not drop it.
+   *
+   * @default - none
+   */
+  readonly extensions?: readonly string[];
+  /** Libraries to add to `shared_preload_libraries`. Changing them restarts the instances. @default - none */
+  readonly sharedPreloadLibraries?: readonly string[];
   /** Archives the write-ahead log (WAL) continuously and takes base backups on a schedule. @default - no backups */
   readonly backup?: PostgresBackup;
   /** Creates the database from a backup. Only a new cluster reads it. @default - the database starts empty */
@@ -49,7 +58,9 @@ interface PostgresOptions {
    *
    * @default - CloudNativePG's "standard" image, in the minor version that this keelson release pins
    */
-  readonly image?: Image;
+  readonly image?: Image | Late<string>;
+  /** The Secrets with credentials for the registry of `image`, as names or secret constructs. @default - none */
+  readonly pullSecrets?: readonly (string | ConfigSource)[];
   /** Whether the instances should or must run on different nodes. @default "preferred" */
   readonly spread?: Spread;
   /** The nodes that the instances may run on. @default - any node without taints */
@@ -116,6 +127,8 @@ export interface PostgresArchive extends PostgresBucketAccess {
 export interface PostgresPatch {
   /** @see https://cloudnative-pg.io/docs/1.30/cloudnative-pg.v1 */
   readonly cluster?: Patch<OperatorResource>;
+  /** Patches the `Database` of `extensions`. */
+  readonly database?: Patch<OperatorResource>;
   /** Patches the `ObjectStore` of `backup`. */
   readonly objectStore?: Patch<OperatorResource>;
   /** Patches the `ObjectStore` of `restore`. */

@@ -1,16 +1,26 @@
 import type { Volume, VolumeMount } from "../kubernetes/types.ts";
 import type { Profile } from "../../clusters/profile.ts";
 import { claimName, isOwnVolume } from "./claim.ts";
-import type { Mounting } from "./props.ts";
+import type { Mount, Mounting, Path } from "./props.ts";
 import { isSingleNodeMode, storageFor } from "./storage.ts";
+import { pickDefined } from "../../internal/validation/pick-defined.ts";
 
 /** Renders the main container's volumeMounts for `volumes`. */
 export function mountsOf({ volumes = {} }: Mounting): readonly VolumeMount[] {
   return Object.entries(volumes).map(([name, volume]) => ({
     name,
     mountPath: volume.path,
-    ...(volume.readOnly !== undefined && { readOnly: volume.readOnly }),
+    ...pickDefined(volume, ["readOnly", "subPath"]),
   }));
+}
+
+/** Renders the volumeMounts for a container's `mounts`. */
+export function extraMountsOf(mounts: Readonly<Record<Path, Mount>> = {}): readonly VolumeMount[] {
+  return Object.entries(mounts).map(([mountPath, mount]) =>
+    typeof mount === "string"
+      ? { name: mount, mountPath }
+      : { name: mount.volume, mountPath, ...pickDefined(mount, ["readOnly", "subPath"]) },
+  );
 }
 
 /** True if the pod mounts a volume that only one node can mount at a time. */

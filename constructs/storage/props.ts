@@ -6,11 +6,22 @@ import type { PersistentVolumeClaim } from "../kubernetes/types.ts";
 /** An absolute path in the container. */
 export type Path = `/${string}`;
 
-/** The pod properties that define mounts. */
+/** The pod property that defines persistent volumes. */
 export interface Mounting {
   readonly volumes?: Readonly<Record<string, OwnVolume | MountedVolume>>;
-  readonly shared?: readonly Path[];
-  readonly files?: object;
+}
+
+/** A container's mount of one of the workload's `volumes`: its name, or its name with options. */
+export type Mount = string | MountOptions;
+
+/** The long form of a `Mount`. */
+export interface MountOptions {
+  /** A key of the workload's `volumes`. */
+  readonly volume: string;
+  /** The directory or file in the volume to mount. A missing directory is created. @default - the volume's root */
+  readonly subPath?: string;
+  /** Mounts the volume read-only. @default false */
+  readonly readOnly?: boolean;
 }
 
 /** A quantity of storage or memory, such as `"10Gi"`. */
@@ -55,6 +66,8 @@ export type StorageChoice =
 export type OwnVolume = StorageRequest & {
   /** The mount path in the main container. */
   readonly path: Path;
+  /** The directory in the volume to mount at `path`. It is created if it is missing. @default - the volume's root */
+  readonly subPath?: string;
   /** Whether to keep or delete the claim and its data when the workload is deleted. @default "Retain" */
   readonly whenDeleted?: WhenDeleted;
   readonly volume?: never;
@@ -69,6 +82,8 @@ export interface MountedVolume {
   /** The mount path in the main container. */
   readonly path: Path;
   readonly volume: VolumeSource;
+  /** The directory in the volume to mount at `path`. It is created if it is missing. @default - the volume's root */
+  readonly subPath?: string;
   /** Mounts the volume read-only. @default false */
   readonly readOnly?: boolean;
   readonly size?: never;
@@ -91,12 +106,21 @@ export interface VolumeSource {
   readonly accessMode: AccessMode | undefined;
   /** True if the claim is created outside this app. */
   readonly isForeign: boolean;
+  /** The pods that mount a claim of this group run on one node. @default - they may run on any nodes */
+  readonly nodeGroup?: string | undefined;
 }
 
 /** Properties of a `Volume`. Only `size` is required. */
 export type VolumeProps = StorageRequest & {
   /** Whether to keep or delete the claim and its data when the Volume is deleted. @default "Retain" */
   readonly whenDeleted?: WhenDeleted;
+  /**
+   * Keeps all pods that mount the volume on one node, so that they can share a `ReadWriteOnce` volume. If a pod mounts
+   * several such volumes, give them the same group name instead of `true`.
+   *
+   * @default false
+   */
+  readonly sameNode?: boolean | string;
   /**
    * The name of the Kubernetes objects. Set it to keep the name stable when you rename or move the construct.
    *

@@ -1,5 +1,6 @@
 import type { AccessMode } from "../../clusters/profile.ts";
 import type { VolumeSource } from "./props.ts";
+import { nodeGroupOf } from "./same-node.ts";
 
 /**
  * A reference to an existing PersistentVolumeClaim that is managed outside this app. It renders no object.
@@ -12,11 +13,13 @@ export class VolumeRef implements VolumeSource {
   readonly namespace: undefined;
   readonly accessMode: AccessMode | undefined;
   readonly isForeign = true;
+  readonly nodeGroup: string | undefined;
 
   /** `claimName` is the name of a claim in the workload's namespace. */
   constructor(claimName: string, options: VolumeRefOptions = {}) {
     this.claimName = claimName;
     this.accessMode = options.accessMode;
+    this.nodeGroup = nodeGroupOf(claimName, options.sameNode);
   }
 }
 
@@ -28,4 +31,6 @@ export interface VolumeRefOptions {
    * @default - unknown
    */
   readonly accessMode?: AccessMode;
+  /** Keeps all pods that mount the claim on one node, as for a `Volume`. @default false */
+  readonly sameNode?: boolean | string;
 }

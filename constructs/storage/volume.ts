@@ -1,6 +1,6 @@
 import { Chart } from "cdk8s";
 import { Construct } from "constructs";
-import { checkProperties } from "../core/check.ts";
+import { check, checkProperties } from "../core/check.ts";
 import { checkExceptions } from "../core/check-exceptions.ts";
 import type { AccessMode } from "../../clusters/profile.ts";
 import { Draft } from "../core/draft.ts";
@@ -13,6 +13,7 @@ import { checkRequest, requestProperties } from "./check.ts";
 import { claimOf, retentionAnnotations } from "./claim.ts";
 import type { VolumeProps, VolumeSource } from "./props.ts";
 import { checkStorageOffered, storageFor } from "./storage.ts";
+import { nodeGroupOf, sameNodeSchema } from "./same-node.ts";
 
 /**
  * A standalone PersistentVolumeClaim that several workloads can mount. The claim is kept when you remove the
@@ -31,17 +32,27 @@ export class Volume extends Construct implements VolumeSource {
   readonly namespace: string | undefined;
   readonly accessMode: AccessMode;
   readonly isForeign = false;
+  readonly nodeGroup: string | undefined;
 
   constructor(scope: Construct, id: string, props: VolumeProps) {
     super(scope, id);
     const draft = new Draft(this, props.allow);
     const { name, labels } = identify(this, draft, props.name);
     this.claimName = name;
+    this.nodeGroup = nodeGroupOf(name, props.sameNode);
     this.namespace = Chart.of(this).namespace;
     this.accessMode = storageFor(profileOf(this), props).accessMode;
-    checkProperties(draft, "", props, [...requestProperties, "whenDeleted", "name", "allow", "patch"]);
+    checkProperties(draft, "", props, [
+      ...requestProperties,
+      "whenDeleted",
+      "sameNode",
+      "name",
+      "allow",
+      "patch",
+    ]);
     checkExceptions(draft, props.allow ?? []);
     checkRequest(draft, "", props);
+    if (props.sameNode !== undefined) check(draft, "sameNode", props.sameNode, sameNodeSchema);
     const objects = new PatchedObjects(draft, props.patch, ["claim"]);
     reportDraft(this, draft, () => [...this.#findUnserved(props), ...objects.findLost()]);
     if (draft.hasErrors) return;

@@ -1,4 +1,5 @@
 import { isPlainObject } from "../../internal/validation/is-record.ts";
+import { isLate, isLateToken } from "./late.ts";
 
 export { isPlainObject };
 
@@ -15,10 +16,11 @@ export function leavesOf(value: unknown): readonly (readonly [readonly string[],
 
 /**
  * Returns the dotted path of the first value that cannot be rendered: anything that JSON cannot represent (undefined,
- * a function, NaN, a class instance), or a reserved key.
+ * a function, NaN, a class instance that is not a late value), or a reserved key.
  */
 export function findUnrenderable(value: unknown, path: string): string | undefined {
   if (value === null || typeof value === "string" || typeof value === "boolean") return undefined;
+  if (isLate(value)) return undefined;
   if (typeof value === "number") return Number.isFinite(value) ? undefined : path;
   if (!Array.isArray(value) && !isPlainObject(value)) return path;
   for (const [key, inner] of Object.entries(value)) {
@@ -33,7 +35,7 @@ export function isReservedKey(key: string): boolean {
   return key === "constructor" || key === "__proto__";
 }
 
-/** Compares two JSON values, ignoring key order. */
+/** Compares two JSON values, ignoring key order. A late value equals any placeholder for one. */
 export function isSameJson(left: unknown, right: unknown): boolean {
   if (Array.isArray(left) && Array.isArray(right)) {
     return left.length === right.length && left.every((item, index) => isSameJson(item, right[index]));
@@ -45,5 +47,5 @@ export function isSameJson(left: unknown, right: unknown): boolean {
       keys.every((key) => Object.hasOwn(right, key) && isSameJson(left[key], right[key]))
     );
   }
-  return left === right;
+  return left === right || (isLateToken(left) && isLate(right));
 }

@@ -1,6 +1,7 @@
 import { App } from "cdk8s";
 import type { Construct } from "constructs";
 import { KeelsonError } from "../../internal/errors.ts";
+import { isPlainObject } from "../../internal/validation/is-record.ts";
 
 /** The symbol that marks a late value. All copies of this package share it. */
 export const lateMark: unique symbol = Symbol.for("keelson.late");
@@ -17,9 +18,13 @@ export interface Late<T> {
   readonly type?: T;
 }
 
-/** The source of a late value: a deployment engine's own deferred value, or a hash of other values. */
+/** A part of a manifest in which each string, number and boolean may be late. */
+export type WithLate<T> = T extends object ? { readonly [K in keyof T]: WithLate<T[K]> } : T | Late<T>;
+
+/** The source of a late value: a deployment engine's own deferred value, a hash of other values, or a checked value. */
 export type LateSource =
   | { readonly kind: "value"; readonly value: unknown }
+  | { readonly kind: "checked"; readonly of: Late<unknown>; readonly check: (value: unknown) => void }
   | { readonly kind: "digest"; readonly of: Readonly<Record<string, string | Late<string>>> };
 
 /**
@@ -35,6 +40,18 @@ export function lateValue<T>(value: unknown, options: { readonly secret: boolean
  */
 export function lateDigest(of: Readonly<Record<string, string | Late<string>>>): Late<string> {
   return new LateValue<string>({ kind: "digest", of }, false);
+}
+
+/** Returns the same value, which the engine passes to `check` before it uses it. `check` throws to reject it. */
+export function lateChecked<T>(of: Late<T>, check: (value: unknown) => void): Late<T> {
+  return new LateValue<T>({ kind: "checked", of, check }, of.secret);
+}
+
+/** Lists the late values in plain data, each with its dotted path below `path`. */
+export function latesIn(value: unknown, path: string): readonly (readonly [string, Late<unknown>])[] {
+  if (isLate(value)) return [[path, value]];
+  if (!Array.isArray(value) && !isPlainObject(value)) return [];
+  return Object.entries(value).flatMap(([key, inner]) => latesIn(inner, `${path}.${key}`));
 }
 
 /** Returns true for a late value, including one from another copy of this package. */

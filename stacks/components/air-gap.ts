@@ -15,6 +15,7 @@ import { imagesOf } from "../objects/images.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
 import { clusterSettingsSchema } from "../provider/schemas.ts";
 import type { SshClusterArgs } from "./ssh-cluster-args.ts";
+import type { LateValues } from "../objects/late-values.ts";
 
 /** A cluster that is installed from an air-gap bundle. */
 interface BundledCluster {
@@ -72,6 +73,7 @@ export function declareImages(
   workload: { readonly name: string; readonly resource: pulumi.Resource },
   clusterName: string,
   objects: readonly KubeObject[],
+  late: LateValues,
 ): void {
   const [cluster, needs] = [bundledClusters().get(clusterName), collectedNeeds()];
   if (cluster === undefined && needs === undefined) return;
@@ -79,17 +81,25 @@ export function declareImages(
     const where = `${clusterName}/${workload.name}/${object.kind}/${object.metadata.name}`;
     return imagesOf(object).map((used) => ({ ...used, where }));
   });
-  const known = all.filter(({ image }) => !isLateToken(image));
-  const uses = known.filter(({ image }) => !isExternal(image, cluster?.source.externalImages));
-  needs?.images.push(...uses);
-  needs?.unknownImages.push(...all.filter((each) => !known.includes(each)).map(({ where }) => where));
-  if (cluster === undefined) return;
-  cluster.uses.push(...uses);
-  for (const { image, where, isAlwaysPulled } of cluster.source.preloadImages === false ? [] : uses) {
-    const message = `${where} always pulls "${image}", so the copy from the bundle is not used. Set imagePullPolicy to "IfNotPresent"`;
-    if (isAlwaysPulled) void pulumi.log.warn(message, workload.resource);
+  const declare = (known: typeof all): void => {
+    const uses = known.filter(({ image }) => !isExternal(image, cluster?.source.externalImages));
+    needs?.images.push(...uses);
+    if (cluster === undefined) return;
+    cluster.uses.push(...uses);
+    for (const { image, where, isAlwaysPulled } of cluster.source.preloadImages === false ? [] : uses) {
+      const message = `${where} always pulls "${image}", so the copy from the bundle is not used. Set imagePullPolicy to "IfNotPresent"`;
+      if (isAlwaysPulled) void pulumi.log.warn(message, workload.resource);
+    }
+    requireImages(clusterName, cluster);
+  };
+  declare(all.filter(({ image }) => !isLateToken(image)));
+  for (const use of all.filter(({ image }) => isLateToken(image))) {
+    needs?.unknownImages.push(use.where);
+    late.whenKnown(use.image, (image) => {
+      needs?.unknownImages.splice(needs.unknownImages.indexOf(use.where), 1);
+      declare([{ ...use, image: String(image) }]);
+    });
   }
-  requireImages(clusterName, cluster);
 }
 
 /** Records the resources that make a cluster's nodes ready. */

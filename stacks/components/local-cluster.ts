@@ -6,7 +6,12 @@ import type { ControlPlaneSettings } from "../../clusters/settings/control-plane
 import { type HostState, hostStateSettings } from "../../clusters/settings/host-state.ts";
 import type { KubeletSettings } from "../../clusters/settings/kubelet.ts";
 import { reservedAddresses } from "../../internal/machines/free-subnet.ts";
-import { type HostArgs, type WorkerRemovalArgs, LocalMachine } from "../sdk/resources.ts";
+import {
+  type HostArgs,
+  type HostRecordArgs,
+  type WorkerRemovalArgs,
+  LocalMachine,
+} from "../sdk/resources.ts";
 import { properties } from "../../internal/validation/property-names.ts";
 import { rejectUnknownArguments } from "./arguments.ts";
 import {
@@ -19,6 +24,7 @@ import {
 import type { Cluster } from "../cluster/cluster.ts";
 import { fleetName } from "./fleet-name.ts";
 import { declareCluster, type SshCluster } from "./ssh-cluster.ts";
+import { declareLoadedImage, type LoadImageArgs, type NodeImage } from "./load-image.ts";
 
 /** `packages`, `kernelModules`, `sysctls` and `containerd` apply to all nodes, which share this computer's kernel. */
 export interface LocalClusterArgs extends SshClusterArgs, HostState<pulumi.Input<string>> {
@@ -76,6 +82,8 @@ export class LocalCluster extends pulumi.ComponentResource implements SshCluster
   readonly definitions: Cluster["definitions"];
   readonly gatewayAddress: Cluster["gatewayAddress"];
   readonly #cluster: Cluster;
+  readonly #hosts: HostRecordArgs;
+  readonly #nodes: pulumi.Resource[];
 
   constructor(name: string, args: LocalClusterArgs = {}, options?: pulumi.ComponentResourceOptions) {
     rejectUnknownArguments("LocalCluster", name, args, argsSchema);
@@ -95,11 +103,12 @@ export class LocalCluster extends pulumi.ComponentResource implements SshCluster
         },
       ]);
     const controlPlane = Object.fromEntries(hosts("controlPlane", "cp", controlPlanes));
+    const workerHosts = hosts("worker", "w", workers);
     const [first] = Object.values(controlPlane);
     const cluster = declareCluster(this, name, args, {
       controlPlane,
       workers: Object.fromEntries(
-        hosts("worker", "w", workers).map(([key, host]) => [key, { host, ...pickDefined(args, ["drain"]) }]),
+        workerHosts.map(([key, host]) => [key, { host, ...pickDefined(args, ["drain"]) }]),
       ),
       disposable: true,
       ...(first && {
@@ -121,6 +130,8 @@ export class LocalCluster extends pulumi.ComponentResource implements SshCluster
     this.kubeconfig = cluster.kubeconfig;
     this.certificates = cluster.certificates;
     this.#cluster = cluster;
+    this.#hosts = { ...controlPlane, ...Object.fromEntries(workerHosts) };
+    this.#nodes = [cluster.services, ...Object.values(cluster.workers)];
     this.profile = cluster.profile;
     this.clusterId = cluster.clusterId;
     this.nodeAddresses = cluster.nodeAddresses;
@@ -133,6 +144,23 @@ export class LocalCluster extends pulumi.ComponentResource implements SshCluster
 
   get provider(): k8s.Provider {
     return this.#cluster.provider;
+  }
+
+  /**
+   * Loads an image from an archive on every node, so that pods can run it without a registry. A changed archive is
+   * loaded again, and so is an image that a node lacks.
+   *
+   * @example
+   * const { ref } = lab.loadImage("web", { archive: "web.tar" });
+   * new Workload("shop", { clusters: [lab], app: (chart) => new Worker(chart, "web", { image: late(ref) }) });
+   */
+  loadImage(name: string, args: LoadImageArgs): NodeImage {
+    const options = {
+      parent: this,
+      dependsOn: this.#nodes,
+      ...(this.deletedWith && { deletedWith: this.deletedWith }),
+    };
+    return declareLoadedImage(`${this.name}-${name}`, args, this.#hosts, options);
   }
 
   #machine(cluster: string, host: string, fleet: string): Omit<HostArgs, "role"> {

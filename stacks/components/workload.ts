@@ -170,8 +170,8 @@ export class Workload extends pulumi.ComponentResource {
       return;
     }
     const rendered = this.#render(built);
-    for (const { cluster, plan } of rendered)
-      declareImages({ name, resource: this }, cluster.name, plan.objects);
+    for (const { cluster, plan, late } of rendered)
+      declareImages({ name, resource: this }, cluster.name, plan.objects, late);
     if (collectedNeeds() !== undefined) {
       // `keelson bundle create` needs only the images. The engines would read the cluster and write to the release store.
       this.addresses = pulumi.output(pulumi.unknown) as unknown as pulumi.Output<Addresses>;
@@ -196,7 +196,7 @@ export class Workload extends pulumi.ComponentResource {
       const { workload, namespace, cluster, isWanted } = app;
       const set = this.#engine instanceof SetEngine && { set: inventoryFor(workload, namespace) };
       const objects = declareProvisionally({ ...app, ...set });
-      declareImages({ name: workload, resource: this }, cluster.name, objects);
+      declareImages({ name: workload, resource: this }, cluster.name, objects, app.late);
       if (isWanted) this.#args.clusterSet?.claim(workload, serviceExportsIn(cluster, objects));
     }
     await Promise.all(built.map(finishCharts));

@@ -2,6 +2,7 @@ import { hookPhasesOf } from "../../delivery/hooks.ts";
 import { containerLists } from "../../internal/kube/model/pod-template.ts";
 import { isRecord } from "../../internal/validation/is-record.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
+import { isLateToken } from "../../constructs/values/late.ts";
 
 /** An image that an object makes nodes run. */
 export interface UsedImage {
@@ -43,5 +44,7 @@ function ownImage(value: Readonly<Record<string, unknown>>, key: string): string
       : undefined;
   if (typeof certain === "string" && certain !== "") return certain;
   const possible = [...imageFields].map((field) => value[field]);
-  return possible.find((each): each is string => typeof each === "string" && pinnedImage.test(each));
+  return possible.find(
+    (each): each is string => typeof each === "string" && (pinnedImage.test(each) || isLateToken(each)),
+  );
 }

@@ -5,6 +5,7 @@ import {
   isLate,
   isLateToken,
   type Late,
+  lateChecked,
   lateMark,
   lateResolverMark,
   lateTokenStart,
@@ -68,6 +69,14 @@ export class LateValues implements IResolver {
     return Object.fromEntries(Object.entries(rendered).map(([key, inner]) => [key, this.fill(inner)]));
   }
 
+  /** Calls `check` once the value behind a token is known. If it throws, no object gets the value. */
+  whenKnown(token: string, check: (value: unknown) => void): void {
+    const value = this.#valueOf(token);
+    if (value === undefined) return;
+    const output = this.outputOf(lateChecked(value, check));
+    this.#values[indexOf(token)] = lateValue<unknown>(output, { secret: value.secret });
+  }
+
   #adopt(output: pulumi.Output<unknown>): Late<unknown> {
     const adopted = lateValue<unknown>(output, { secret: false });
     this.#unwrapped.add(adopted);
@@ -76,13 +85,19 @@ export class LateValues implements IResolver {
 
   #valueOf(rendered: unknown): Late<unknown> | undefined {
     if (typeof rendered !== "string" || !isLateToken(rendered)) return undefined;
-    return this.#values[Number(rendered.slice(lateTokenStart.length, -tokenEnd.length))];
+    return this.#values[indexOf(rendered)];
   }
 
   /** The Output behind a late value. */
   outputOf(value: Late<unknown>): pulumi.Output<unknown> {
     const source = value[lateMark];
     if (source.kind === "digest") return this.#digest(source.of);
+    if (source.kind === "checked") {
+      return this.outputOf(source.of).apply((known) => {
+        source.check(known);
+        return known;
+      });
+    }
     const output = pulumi.output(source.value);
     return value.secret || this.#concealed.has(value) ? output : assertNotSecret(output);
   }
@@ -100,6 +115,10 @@ export class LateValues implements IResolver {
 }
 
 const tokenEnd = "\u{E001}";
+
+function indexOf(token: string): number {
+  return Number(token.slice(lateTokenStart.length, -tokenEnd.length));
+}
 
 function assertNotSecret(output: pulumi.Output<unknown>): pulumi.Output<unknown> {
   return pulumi.output(pulumi.isSecret(output)).apply((isSecret) => {

@@ -9,6 +9,7 @@ import type {
   ResetHosts,
   CompleteEndpointChange,
 } from "../../bootstrap/host/operation.ts";
+import type * as images from "../../bootstrap/artifacts/load-image.ts";
 import type { RunLeases } from "../../bootstrap/lease/run-leases.ts";
 import type { checkNetwork } from "../../bootstrap/network-check/check-network.ts";
 import type { Cluster } from "../../clusters/cluster.ts";
@@ -73,7 +74,7 @@ export function deliveryMemory(): DeliveryMemory {
 }
 
 /** The operations of bootstrap/index.ts. */
-export interface Bootstrap {
+export interface Bootstrap extends Pick<typeof images, "loadImage" | "hostsWithoutImage" | "releaseImage"> {
   readonly inspectHosts: InspectHosts;
   readonly checkDrains: typeof checkDrains;
   readonly applyControlPlane: ApplyControlPlane;

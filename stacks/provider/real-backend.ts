@@ -1,5 +1,6 @@
 import { join } from "node:path";
 import * as bootstrap from "../../bootstrap/index.ts";
+import { hostsWithoutImage, loadImage, releaseImage } from "../../bootstrap/artifacts/load-image.ts";
 import { runLeases } from "../../bootstrap/lease/run-leases.ts";
 import * as delivery from "../../delivery/index.ts";
 import { localMachines } from "../../internal/machines/index.ts";
@@ -17,7 +18,7 @@ import { deliveryMemory, type ProviderBackend } from "./backend.ts";
 /** The production backend. */
 export function realBackend(): ProviderBackend {
   return {
-    bootstrap,
+    bootstrap: { ...bootstrap, hostsWithoutImage, loadImage, releaseImage },
     createIdentity: bootstrap.createIdentity,
     rotateIdentity: bootstrap.rotateIdentity,
     mintKubeconfig: bootstrap.mintKubeconfig,

@@ -113,6 +113,7 @@ export const replacementPolicies: Readonly<Record<string, ReplacementPolicy>> = 
   "keelson:index:CloudCleanupGuard": cleanup,
   "keelson:index:ClusterServices": harmless,
   "keelson:index:NetworkCheck": harmless,
+  "keelson:index:LoadedImage": { onReplace: "reapply", subject: byUrnAndId },
   "keelson:index:ClusterEndpoint": harmless,
   "keelson:index:ApiProxy": harmless,
   "keelson:index:FirstBoot": { onReplace: "reapply", subject: byUrnAndId },

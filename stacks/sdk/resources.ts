@@ -366,6 +366,24 @@ export class NetworkCheck extends pulumi.CustomResource {
   }
 }
 
+interface LoadedImageArgs {
+  readonly hosts: HostRecordArgs;
+  readonly archive: pulumi.Input<string>;
+  readonly sha256: pulumi.Input<string>;
+  readonly image?: pulumi.Input<string>;
+}
+
+/** An image from an archive, on every node of a LocalCluster. */
+export class LoadedImage extends pulumi.CustomResource {
+  declare readonly tag: pulumi.Output<string>;
+  declare readonly ref: pulumi.Output<string>;
+
+  constructor(name: string, args: LoadedImageArgs, options?: pulumi.CustomResourceOptions) {
+    const inputs = { ...args, hosts: hostsWithSecrets(args.hosts), tag: undefined, ref: undefined };
+    super("keelson:index:LoadedImage", name, inputs, withProviderVersion(options));
+  }
+}
+
 function withHostSecrets(args: ClusterEndpointArgs): pulumi.Inputs {
   const { kubeconfig, controlPlane, hosts } = args;
   const secrets = { kubeconfig: pulumi.secret(kubeconfig), controlPlane: hostsWithSecrets(controlPlane) };

@@ -13,6 +13,8 @@ export function placeholderOutputs(type: string, name: string): object {
       return { address, port: 22, user: "root" };
     case "keelson:index:HostedEndpoint":
       return { ip: address };
+    case "keelson:index:LoadedImage":
+      return { tag: "placeholder:1", ref: `placeholder:1@sha256:${"0".repeat(64)}` };
     default:
       return {};
   }

@@ -11,6 +11,7 @@ import {
   StatefulService,
   useProfile,
   WebService,
+  jsonPatch,
   Worker,
   type WorkerProps,
 } from "../../constructs/index.ts";
@@ -157,7 +158,7 @@ describe("capacityOf()", () => {
     assert.deepEqual(db?.places, { "general-1": 2, "general-2": 2, "general-3": 2 });
   });
 
-  it("counts a tainted node as an empty domain, as the scheduler does, but invents no zone for it", () => {
+  it("counts a tainted node as an empty domain only for a constraint that ignores taints, as the scheduler does", () => {
     const gpu: NodePool = {
       count: 1,
       cpu: 4,
@@ -165,10 +166,13 @@ describe("capacityOf()", () => {
       taints: [{ key: "gpu", effect: "NoSchedule" }],
     };
     const { chart } = newApp({ general: { ...general, count: 6 }, gpu });
-    new Worker(chart, "app", { image, replicas: 7, spread: "required" });
+    const pod = jsonPatch({ op: "remove", path: "/topologySpreadConstraints/0/nodeTaintsPolicy" });
+    new Worker(chart, "app", { image, replicas: 7, spread: "required", patch: { pod } });
+    new Worker(chart, "honoring", { image, replicas: 7, spread: "required" });
 
-    const [app] = capacityOf(chart, { load: "rest" }).workloads;
+    const [app, honoring] = capacityOf(chart, { load: "rest" }).workloads;
 
+    assert.equal(honoring?.missing, 0);
     assert.equal(app?.missing, 1);
     assert.match(app.reason ?? "", /topology spread constraint/);
   });

@@ -11,7 +11,14 @@ import {
   type WebServiceProps,
   Worker,
 } from "../../constructs/index.ts";
-import { appOf, appFindingsOf, newChart, objectOf, validWebProps } from "../support/constructs/constructs.ts";
+import {
+  appOf,
+  appFindingsOf,
+  newChart,
+  objectOf,
+  validWebProps,
+  ownEnv,
+} from "../support/constructs/constructs.ts";
 import { assertGolden } from "../support/harness/golden.ts";
 import { validWorkloads } from "../support/constructs/workloads.ts";
 
@@ -116,13 +123,15 @@ describe("a service that is exported to a cluster set", () => {
 describe("a service that is imported from a cluster set", () => {
   it("sets the cluster set host name, the port, and an HTTP URL for the default port", () => {
     const env = (port?: number): unknown =>
-      objectOf(
-        new WebService(chartIn("nodePort"), "web", {
-          ...validWebProps,
-          uses: { api: { imported: "api", namespace: "shop", ...(port && { port }) } },
-        }),
-        "Deployment",
-      ).spec?.template.spec?.containers[0]?.env;
+      ownEnv(
+        objectOf(
+          new WebService(chartIn("nodePort"), "web", {
+            ...validWebProps,
+            uses: { api: { imported: "api", namespace: "shop", ...(port && { port }) } },
+          }),
+          "Deployment",
+        ).spec?.template.spec?.containers[0]?.env,
+      );
 
     assert.deepEqual(env(), [
       { name: "API_HOST", value: "api.shop.svc.clusterset.local" },

@@ -19,6 +19,7 @@ import {
   objectOf,
   validWebProps,
   webService,
+  ownEnv,
 } from "../support/constructs/constructs.ts";
 import { workload } from "../support/constructs/workloads.ts";
 
@@ -95,7 +96,7 @@ describe("A named main port", () => {
       { name: "redis", port: 6379, targetPort: "redis", protocol: "TCP" },
     ]);
     assert.deepEqual(
-      (containerOf(worker).env ?? []).map(({ value }) => value),
+      ownEnv(containerOf(worker).env).map(({ value }) => value),
       ["redis.shop", "6379", "redis://redis.shop:6379"],
     );
     assert.deepEqual([redis.port, redis.url], [6379, "redis://redis.shop:6379"]);
@@ -143,7 +144,7 @@ describe("Defaults of an app", () => {
     const worker = new Worker(chart, "worker", { image, user: 3000, autoscale: { max: 4 } });
 
     const { env, securityContext, resources, readinessProbe } = containerOf(web);
-    assert.deepEqual(env, [
+    assert.deepEqual(ownEnv(env), [
       { name: "REGION", value: "eu" },
       { name: "LEVEL", value: "debug" },
     ]);

@@ -1,7 +1,14 @@
 import assert from "node:assert/strict";
 import { App, Chart } from "cdk8s";
 import { Config, findingsOf, lateValue, SecretRef, WebService, Worker } from "../../constructs/index.ts";
-import { appOf, appFindingsOf, newChart, objectOf, validWebProps } from "../support/constructs/constructs.ts";
+import {
+  appOf,
+  appFindingsOf,
+  newChart,
+  objectOf,
+  validWebProps,
+  ownEnv,
+} from "../support/constructs/constructs.ts";
 import { workload } from "../support/constructs/workloads.ts";
 
 const image = "ghcr.io/acme/app:1.4.2";
@@ -33,7 +40,7 @@ describe("A Config", () => {
     });
     const { containers, initContainers = [], volumes = [] } = podOf(worker);
     const name = config.objectName;
-    assert.deepEqual(containers[0]?.env, [
+    assert.deepEqual(ownEnv(containers[0]?.env), [
       { name: "MODE", valueFrom: { configMapKeyRef: { name, key: "MODE" } } },
     ]);
     assert.deepEqual(volumes.at(-1), { name: "files-0", configMap: { name } });
@@ -103,7 +110,7 @@ describe("A SecretRef", () => {
         files: { "/etc/db": secret },
       });
       const template = objectOf(worker, "Deployment").spec?.template;
-      assert.deepEqual(template?.spec?.containers[0]?.env, [
+      assert.deepEqual(ownEnv(template?.spec?.containers[0]?.env), [
         { name: "PASSWORD", valueFrom: { secretKeyRef: { name: "db", key: "password" } } },
       ]);
       assert.deepEqual(template.spec.volumes?.at(-1), { name: "files-0", secret: { secretName: "db" } });

@@ -5,6 +5,7 @@ import { consecutiveErrors } from "../../constructs/networking/mesh/resilience.t
 import { render, type Rendering } from "../../constructs/testing/index.ts";
 import { at, listAt } from "../../constructs/values/manifest-fields.ts";
 import { meshSample } from "../support/constructs/mesh-sample.ts";
+import { ownEnv } from "../support/constructs/constructs.ts";
 
 const image = "ghcr.io/acme/shop:1.4.2";
 const service = { image, port: 8080, health: { ready: "tcp" } } as const;
@@ -276,9 +277,9 @@ describe("resilience without a mesh", () => {
     url = api.url;
   });
   const envOf = (name: string) =>
-    listAt(listAt(app.get("Deployment", name), "spec", "template", "spec", "containers")[0], "env").map(
-      ({ value }) => value,
-    );
+    ownEnv(
+      listAt(listAt(app.get("Deployment", name), "spec", "template", "spec", "containers")[0], "env"),
+    ).map(({ value }) => value);
 
   it("gives clients of the main port the gateway's address, and leaves other ports and routes alone", () => {
     const [rule] = listAt(app.get("HTTPRoute"), "spec", "rules");

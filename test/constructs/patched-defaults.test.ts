@@ -8,6 +8,7 @@ import {
   objectOf,
   validWebProps,
   webService,
+  ownEnv,
 } from "../support/constructs/constructs.ts";
 import { workload } from "../support/constructs/workloads.ts";
 
@@ -51,7 +52,7 @@ describe("A patch beside defaults", () => {
     const worker = new Worker(chart, "worker", { image: "a:1", uses: { web } });
     new Route(chart, "route", { host: "shop.example.com", to: web });
 
-    const env = Object.fromEntries((containerOf(worker).env ?? []).map(({ name, value }) => [name, value]));
+    const env = Object.fromEntries(ownEnv(containerOf(worker).env).map(({ name, value }) => [name, value]));
     assert.deepEqual(env, { WEB_HOST: "web.shop", WEB_PORT: "8000", WEB_URL: "http://web.shop:8000" });
     assert.equal(web.url, "http://web.shop:8000");
     assert.match(appOf(web).synthYaml(), /service:\n +name: web\n +port:\n +number: 8000/);

@@ -13,7 +13,7 @@ import {
 import { render } from "../../constructs/testing/index.ts";
 import { lateValue } from "../../constructs/values/late.ts";
 import { at, listAt } from "../../constructs/values/manifest-fields.ts";
-import { newChart, webService } from "../support/constructs/constructs.ts";
+import { newChart, webService, ownEnv } from "../support/constructs/constructs.ts";
 
 type Changes = Partial<Omit<PostgresProps, "storageClass">>;
 
@@ -117,7 +117,7 @@ describe("Postgres", () => {
       new Worker(chart, "stranger", { image });
     };
     const envOf = (deployment: unknown) =>
-      listAt(listAt(at(deployment, "spec", "template", "spec"), "containers")[0], "env");
+      ownEnv(listAt(listAt(at(deployment, "spec", "template", "spec"), "containers")[0], "env"));
 
     it("gives the address and the operator's credentials", () => {
       const { find, findings } = rendered(app);
@@ -436,4 +436,39 @@ describe("Postgres", () => {
       });
     }
   });
+});
+
+describe("The extensions of a Postgres", () => {
+  it("are created through a Database that never drops the data, with their libraries preloaded", () => {
+    const { find, findings } = database({
+      extensions: ["vector", "vchord"],
+      sharedPreloadLibraries: ["vchord"],
+      pullSecrets: ["registry"],
+    });
+
+    assert.deepEqual(findings, []);
+    assert.deepEqual(at(find("Database"), "spec"), {
+      cluster: { name: "db" },
+      name: "app",
+      owner: "app",
+      databaseReclaimPolicy: "retain",
+      extensions: ["vector", "vchord"].map((name) => ({ name, ensure: "present" })),
+    });
+    assert.deepEqual(at(find("Cluster"), "spec", "postgresql", "shared_preload_libraries"), ["vchord"]);
+    assert.deepEqual(at(find("Cluster"), "spec", "imagePullSecrets"), [{ name: "registry" }]);
+  });
+
+  for (const [field, props] of Object.entries<Changes>({
+    "extensions.0": { extensions: ["pg_stat_statements"] },
+    "extensions.1": { extensions: ["vector", "earthdistance", "cube"] },
+    "sharedPreloadLibraries.0": { sharedPreloadLibraries: ["a, b"] },
+    "parameters.shared_preload_libraries": { parameters: { shared_preload_libraries: "vchord" } },
+  })) {
+    it(`are refused at ${field}`, () => {
+      assert.deepEqual(
+        findingsFor((chart) => new Postgres(chart, "db", { ...base, ...props })),
+        [`invalid-value ${field}`],
+      );
+    });
+  }
 });

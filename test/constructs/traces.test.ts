@@ -13,6 +13,7 @@ import {
 } from "../../constructs/index.ts";
 import { render } from "../../constructs/testing/index.ts";
 import { at, listAt } from "../../constructs/values/manifest-fields.ts";
+import { ownEnv } from "../support/constructs/constructs.ts";
 
 const image = "ghcr.io/acme/app:1.4.2";
 const collector: TracesProfile = {
@@ -36,7 +37,7 @@ function variablesOf({ objects }: Rendered): Readonly<Record<string, unknown>> {
   const pod = objects
     .map((object) => at(at(object, "spec", "jobTemplate") ?? object, "spec", "template", "spec"))
     .find((spec) => spec !== undefined);
-  const env = listAt(listAt(pod, "containers")[0], "env");
+  const env = ownEnv(listAt(listAt(pod, "containers")[0], "env"));
   return Object.fromEntries(
     env.map((each) => [
       String(at(each, "name")),

@@ -4,7 +4,13 @@ import fc from "fast-check";
 import { SecretRef, StatefulService, WebService, Worker } from "../../constructs/index.ts";
 import type { EnvVar, NetworkPolicy } from "../../constructs/kubernetes/types.ts";
 import { variableName } from "../../constructs/networking/uses/variables.ts";
-import { appFindingsOf, newChart, objectOf, validWebProps } from "../support/constructs/constructs.ts";
+import {
+  appFindingsOf,
+  newChart,
+  objectOf,
+  validWebProps,
+  ownEnv,
+} from "../support/constructs/constructs.ts";
 import { validWorkloads } from "../support/constructs/workloads.ts";
 
 const image = "ghcr.io/acme/app:1.4.2";
@@ -147,7 +153,7 @@ describe("uses", () => {
 });
 
 function envOf(worker: Worker): readonly EnvVar[] {
-  return objectOf(worker, "Deployment").spec?.template.spec?.containers[0]?.env ?? [];
+  return ownEnv(objectOf(worker, "Deployment").spec?.template.spec?.containers[0]?.env);
 }
 
 function policyOf(workload: Parameters<typeof objectOf>[0]): NonNullable<NetworkPolicy["spec"]> {

@@ -11,6 +11,7 @@ import {
   appKindsOf,
   validWebProps,
   webService,
+  ownEnv,
 } from "../support/constructs/constructs.ts";
 import { assertGolden } from "../support/harness/golden.ts";
 import { findRestricted, type Pod } from "../support/constructs/pod-security.ts";
@@ -163,7 +164,7 @@ describe("WebService", () => {
 
   it("supports Downward API variables", () => {
     const { env } = containerOf(webService({ env: { NODE: { field: "spec.nodeName" }, A: "1" } }));
-    assert.deepEqual(env, [
+    assert.deepEqual(ownEnv(env), [
       { name: "NODE", valueFrom: { fieldRef: { fieldPath: "spec.nodeName" } } },
       { name: "A", value: "1" },
     ]);

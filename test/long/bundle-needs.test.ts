@@ -47,6 +47,7 @@ describe("What keelson bundle create finds in a program", () => {
       export const address = addresses.apply((all) => all.other.none.url);
       new Workload("shop", { clusters: [edge], app: (chart) => {
         new Worker(chart, "own", { image: "inside/own:1" });
+        new Worker(chart, "known", { image: late(pulumi.output("late:1")) });
         new RawObject(chart, "late", { apiVersion: "example.org/v1", kind: "Thing", metadata: { name: "late" },
           spec: { containers: [{ image: late(edge.clusterId) }] } });
       } });`;
@@ -64,7 +65,7 @@ describe("What keelson bundle create finds in a program", () => {
       images.map(({ image }) => image).filter((image) => !ofAddOns.includes(fullImageName(image))),
     );
     assert.ok(extraImages.includes("traefik") && images.length > 8);
-    assert.deepEqual([...others].sort(), ["dns:1", "ghcr.io/acme/queue:7", "started:1"]);
+    assert.deepEqual([...others].sort(), ["dns:1", "ghcr.io/acme/queue:7", "late:1", "started:1"]);
     assert.deepEqual(registries, { "ghcr.io": { auth: { username: "ops", password: "the token" } } });
     assert.deepEqual([unknownImages, readdirSync(store)], [["edge/shop/Thing/late"], []]);
   });

@@ -46,12 +46,18 @@ function checkBackend(backend: BackendRef, inventory: Inventory, network: Networ
     };
     return [findAt(object, "target-missing", `${path}.name`, flaw)];
   }
-  const given = servicePort(service, port);
+  const usable = listAt(service.spec, "ports").filter(
+    ({ protocol }) => protocol !== "UDP" || route.kind === "UDPRoute",
+  );
+  const given = usable.find((each) => each["name"] === port || each["port"] === port);
   if (given === undefined) {
-    const ports = listAt(service.spec, "ports").map((each) => String(each["port"]));
+    const ports = usable.map((each) => String(each["port"]));
     const flaw = {
-      message: `Service "${service.name}" has no port ${String(port)}`,
-      fix: `Use ${ports.join(" or ")}`,
+      message: `Service "${service.name}" has no ${servicePort(service, port) ? "TCP " : ""}port ${String(port)}`,
+      fix:
+        ports.length === 0
+          ? "Give the Service a TCP port, or expose its UDP port directly"
+          : `Use ${ports.join(" or ")}`,
     };
     return [findAt(object, "port-missing", portPath, flaw)];
   }

@@ -4,6 +4,7 @@ import { findAt, type FindingText } from "../../core/exceptions.ts";
 import type { Finding, FindingCode } from "../../core/finding.ts";
 import type { Rendered } from "../../core/rendered.ts";
 import { at, type Part, partAt, podPartOf, textOf } from "../../values/manifest-fields.ts";
+import { isLateToken } from "../../values/late.ts";
 
 /**
  * Reports names, namespaces, labels and annotations that the API server would reject. A value that a chart sets on all
@@ -70,15 +71,17 @@ type Place = readonly [construct: IConstruct, fieldPath: string];
 function findLabels({ object, json }: Rendered): readonly Finding[] {
   const pods = podPartOf(json);
   const template = pods === undefined ? undefined : pods.path.replace(/(^|\.)spec$/, "$1metadata");
-  const annotations = at(json, "metadata", "annotations");
+  const places = [...new Set(["metadata", template ?? "metadata"])];
   return [
     ...checkLabels(object, "metadata.labels", partAt(json, "metadata", "labels")),
     ...(template === undefined || template === "metadata"
       ? []
       : checkLabels(object, `${template}.labels`, pods?.labels ?? {})),
-    ...Object.keys(annotations ?? {})
-      .filter((key) => !isQualified(key.toLowerCase()))
-      .map((key) => findAt(object, "invalid-name", `metadata.annotations.${key}`, describeInvalidKey(key))),
+    ...places.flatMap((place) =>
+      Object.keys(at(json, ...place.split("."), "annotations") ?? {})
+        .filter((key) => !isQualified(key.toLowerCase()))
+        .map((key) => findAt(object, "invalid-name", `${place}.annotations.${key}`, describeInvalidKey(key))),
+    ),
   ];
 }
 
@@ -91,7 +94,7 @@ function checkLabels(object: ApiObject, path: string, labels: Part): readonly Fi
       findAt(place, code, field, flaw),
     ];
     if (!isQualified(key)) return find("invalid-name", describeInvalidKey(key));
-    if (typeof value !== "string" || isLabelValue(value)) return [];
+    if (typeof value !== "string" || isLateToken(value) || isLabelValue(value)) return [];
     const message = `${JSON.stringify(value)} is not a valid label value`;
     const fix = 'Use at most 63 letters, digits, "-", "_" and ".", and start and end with a letter or digit';
     return find("invalid-value", { message, fix });

@@ -1,4 +1,4 @@
-import { findAt } from "../../core/exceptions.ts";
+import { findAt, type FindingText } from "../../core/exceptions.ts";
 import type { Finding } from "../../core/finding.ts";
 import { at, listAt, nameOf, namespaceOf, type Part, textAt } from "../../values/manifest-fields.ts";
 import type { Rendered } from "../../core/rendered.ts";
@@ -6,6 +6,7 @@ import { quantityOf, thousandths } from "../../../internal/validation/quantity.t
 import { profileOf } from "../../core/profile.ts";
 import { offersOf } from "../../core/storage-offers.ts";
 import type { Workload } from "../../capacity/workloads.ts";
+import { selects } from "../../../internal/kube/model/label-selector.ts";
 
 /** A workload's reference to a PersistentVolumeClaim. */
 interface ClaimMount {
@@ -54,18 +55,43 @@ function findContendedClaims(
     if (isShared) return [];
     const first = seen.get(key);
     seen.set(key, first ?? user);
-    const reason =
-      first === undefined ? whyMultiplePods(user.workload) : `"${first.workload.name}" also mounts it`;
-    if (reason === undefined) return [];
-    return [
-      findAt(user.workload.rendered.object, "volume-contended", user.fieldPath, {
-        message: `PersistentVolumeClaim "${user.claim}" can be mounted on only one node, but ${reason}`,
-        fix: fixes[user.workload.kind] ?? manyFix,
-      }),
-    ];
+    const flaw = contentionOf(user.workload, first?.workload, String(modes) === "ReadWriteOncePod");
+    if (flaw === undefined) return [];
+    const message = `PersistentVolumeClaim "${user.claim}" can be mounted ${flaw.message}`;
+    return [findAt(user.workload.rendered.object, "volume-contended", user.fieldPath, { ...flaw, message })];
   });
 }
 
+function contentionOf(
+  workload: Workload,
+  first: Workload | undefined,
+  isForOnePod: boolean,
+): FindingText | undefined {
+  const reason = first === undefined ? whyMultiplePods(workload) : `"${first.name}" also mounts it`;
+  if (reason === undefined) return undefined;
+  if (!isForOnePod && first !== workload && shareNode(workload, first ?? workload)) return undefined;
+  const message = `${isForOnePod ? "by only one pod" : "on only one node"}, but ${reason}`;
+  if (first === undefined) return { message, fix: fixes[workload.kind] ?? manyFix };
+  return { message, fix: isForOnePod ? manyFix : sameNodeFix };
+}
+
+/** True if a required pod affinity keeps all pods of both workloads on one node, and nothing forces them apart. */
+function shareNode(...workloads: readonly Workload[]): boolean {
+  const isByNode = (term: Part): boolean => term["topologyKey"] === "kubernetes.io/hostname";
+  return workloads.every(({ kind, pod, maxPods }) => {
+    const terms = listAt(pod, "affinity", "podAffinity", "requiredDuringSchedulingIgnoredDuringExecution");
+    const isSpread = listAt(pod, "topologySpreadConstraints").some(
+      (each) => each["whenUnsatisfiable"] === "DoNotSchedule",
+    );
+    if (kind === "DaemonSet" || (isSpread && maxPods > 1)) return false;
+    return terms.some(
+      (term) => isByNode(term) && workloads.every(({ labels }) => selects(term["labelSelector"], labels)),
+    );
+  });
+}
+
+const sameNodeFix =
+  'Set sameNode: true on the Volume to keep its pods on one node (not with spread: "required" or a NodeAgent), or use a ReadWriteMany volume';
 const manyFix = "Use a StorageClass that supports ReadWriteMany, or mount the claim in only one pod";
 
 const fixes: Readonly<Record<string, string>> = {

@@ -1,13 +1,17 @@
 import { KeelsonError } from "../../../internal/errors.ts";
 import { isPlainObject, isSameJson, type Json } from "../../values/json.ts";
+import type { Late } from "../../values/late.ts";
 
 /**
  * One JSON Patch (RFC 6902) operation. Paths are JSON Pointers such as `/spec/ports/0`; `-` means the end of an array.
  */
 export type JsonPatchOperation =
-  | { readonly op: "add" | "replace" | "test"; readonly path: string; readonly value: Json }
+  | { readonly op: "add" | "replace" | "test"; readonly path: string; readonly value: PatchValue }
   | { readonly op: "remove"; readonly path: string }
   | { readonly op: "move" | "copy"; readonly from: string; readonly path: string };
+
+/** JSON that may contain late values. */
+type PatchValue = Json | Late<unknown> | readonly PatchValue[] | { readonly [key: string]: PatchValue };
 
 /** A patched document, and the paths that the patch changed. */
 export interface PatchResult {
@@ -106,7 +110,7 @@ function changeList(list: readonly unknown[], path: readonly string[], to: Chang
 function mustBe(
   document: unknown,
   path: readonly string[],
-  wanted: { readonly path: string; readonly value: Json },
+  wanted: { readonly path: string; readonly value: PatchValue },
 ): unknown {
   const value = valueAt(document, path);
   if (isSameJson(value, wanted.value)) return document;

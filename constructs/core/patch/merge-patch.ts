@@ -1,14 +1,15 @@
 import { isPlainObject, isSameJson, leavesOf } from "../../values/json.ts";
+import type { WithLate } from "../../values/late.ts";
 
 /**
  * A typed JSON Merge Patch (RFC 7396): objects are merged key by key, arrays and scalars are replaced, and `null`
  * removes a field.
  */
 export type MergePatch<T> = T extends readonly unknown[]
-  ? T
+  ? WithLate<T>
   : T extends object
     ? { readonly [K in keyof T]?: MergePatch<NonNullable<T[K]>> | null }
-    : T;
+    : WithLate<T>;
 
 /** A patch and the path in the object where it applies. */
 export interface PlacedPatch {

@@ -5,6 +5,8 @@ import { optionsOf, uriOf } from "../options.ts";
 import { amountsOf, dataPodOf, type JvmSize, sizeOf } from "../pods.ts";
 import type { FlinkJobProps } from "./props.ts";
 import { stateOptions } from "./state.ts";
+import { checkedImage } from "../../workloads/pod/check-image.ts";
+import { sharedDirectories } from "../../workloads/pod/scratch.ts";
 
 /** The default port of Flink's Prometheus reporter. */
 export const metricsPort = 9249;
@@ -24,7 +26,7 @@ export function flinkDeploymentOf(
     kind: "FlinkDeployment",
     metadata: { name: identity.name, labels: podLabels(identity, props) },
     spec: {
-      image,
+      image: checkedImage(context.draft, "image", image),
       flinkVersion: `v${version.replace(".", "_")}`,
       serviceAccount: identity.name,
       flinkConfiguration: {
@@ -73,7 +75,8 @@ const logFolder = "/opt/flink/log";
 function roleOf(context: Context, props: FlinkJobProps, role: string, size: JvmSize): object {
   const { cores, mebibytes } = amountsOf(size);
   // Flink's web interface shows the log files, which it writes next to the console.
-  const shared = [...new Set([...(props.shared ?? []), logFolder] as const)];
+  const hasLogs = sharedDirectories(props).some(({ path }) => path === logFolder);
+  const shared = [...(props.shared ?? []), ...(hasLogs ? [] : ([logFolder] as const))];
   return {
     resource: { cpu: cores, memory: `${mebibytes}m` },
     podTemplate: dataPodOf(

@@ -4,6 +4,7 @@ import { podLabels } from "../../workloads/pod/pod-template.ts";
 import { optionsOf, uriOf } from "../options.ts";
 import { amountsOf, dataPodOf, sizeOf } from "../pods.ts";
 import type { SparkJobProps } from "./props.ts";
+import { checkedImage } from "../../workloads/pod/check-image.ts";
 
 /**
  * Renders the SparkApplication. Everything about its pods is in pod templates: the resource's other pod fields are
@@ -31,7 +32,7 @@ export function sparkApplicationOf(
       mode: "cluster",
       // Required, but the operator only checks that it is recent enough for pod templates.
       sparkVersion: "4.2.1",
-      image,
+      image: checkedImage(context.draft, "image", image),
       mainApplicationFile: uriOf(main),
       ...(mainClass !== undefined && { mainClass }),
       ...(args !== undefined && { arguments: args }),

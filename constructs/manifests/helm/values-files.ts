@@ -2,7 +2,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { KeelsonError } from "../../../internal/errors.ts";
-import { readText } from "../files.ts";
+import { readText } from "../../core/files.ts";
 import { withTemporaryFolder } from "./run-helm.ts";
 
 /** A values file. It is read once, so that all renders of a chart agree. */

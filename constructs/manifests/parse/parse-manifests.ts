@@ -1,6 +1,6 @@
 import { checkSize, sizeLimits } from "../../../internal/validation/input-limits.ts";
 import { isPlainObject, type Json } from "../../values/json.ts";
-import { type Fail, lineFinder, unreadable } from "./source.ts";
+import { type Fail, lineFinder, unreadable } from "../../core/source.ts";
 import { yamlDocuments } from "./yaml-documents.ts";
 import { YamlValues } from "./yaml-values.ts";
 

@@ -1,7 +1,7 @@
 import { Composer, CST, type Document, type ErrorCode, Parser, type YAMLError } from "yaml";
 import { depthLimit } from "../../../internal/validation/input-limits.ts";
 import { lexemesOf } from "./lexemes.ts";
-import type { Fail } from "./source.ts";
+import type { Fail } from "../../core/source.ts";
 
 /** The most tokens in one YAML document. Each takes a few hundred bytes of memory, however short its text is. */
 const tokenLimit = 2_000_000;

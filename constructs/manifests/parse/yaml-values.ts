@@ -11,7 +11,7 @@ import {
 import { depthLimit } from "../../../internal/validation/input-limits.ts";
 import { isPlainObject, isReservedKey, type Json } from "../../values/json.ts";
 import { resolveScalar } from "./scalars.ts";
-import type { Fail } from "./source.ts";
+import type { Fail } from "../../core/source.ts";
 
 /** How much the aliases of one input may add to it, in values and in characters. */
 const aliasLimits = { values: 1_000_000, characters: 64 * 1024 * 1024 };

@@ -2,6 +2,7 @@ import type { Caller, NodePorts, Peer } from "../access.ts";
 import { type AllowedPeer, portsOf } from "../network-policy-rules.ts";
 import type { Client, InboundPort, Mesh } from "./mesh.ts";
 import { trafficMarkOf } from "./marks.ts";
+import { numberOf } from "../ports.ts";
 
 /** A workload's allowed ingress. */
 export type Callers = readonly AllowedPeer<Caller>[];
@@ -33,7 +34,7 @@ export function withTunnel(from: Callers, mesh: Mesh, all: readonly number[], ha
 /** Adds the mesh's control plane and the tunnel port of other pods to restricted egress. */
 export function withMeshEgress(to: Destinations, { tunnelPort, controlPlane }: Mesh): Destinations {
   const tunnelled = to.map((each) => {
-    const ports = isPods(each.peer) ? (each.ports ?? portsOf(each.peer)) : undefined;
+    const ports = isPods(each.peer) ? (each.ports ?? portsOf(each.peer)?.map(numberOf)) : undefined;
     return ports === undefined ? each : { peer: each.peer, ports: [...ports, tunnelPort] };
   });
   return [...tunnelled, { peer: { namespace: controlPlane.namespace }, ports: controlPlane.ports }];

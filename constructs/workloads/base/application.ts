@@ -27,7 +27,8 @@ import { Traffic } from "../../networking/mesh/traffic.ts";
 import { profileOf } from "../../core/profile.ts";
 import type { NetworkPolicy } from "../../kubernetes/types.ts";
 import { addAlerts } from "../../monitoring/alerts.ts";
-import { canResolveLate, isLate } from "../../values/late.ts";
+import { findUnresolvable } from "../../core/late-findings.ts";
+import { udpPortsOf } from "../../networking/ports.ts";
 import { checkPod } from "../pod/check.ts";
 import { usesOf, variablesOf } from "../pod/env.ts";
 import type { Ports } from "../pod/probes.ts";
@@ -53,6 +54,8 @@ export abstract class Application extends Construct implements CallerReference {
   readonly port: number | undefined;
   /** All container ports by name. */
   readonly ports: Ports;
+  /** The names of the ports that use UDP. */
+  readonly udpPorts: readonly string[];
   /** The Service's ports after patches, keyed by the names of the container ports. */
   readonly servicePorts: Ports;
   /** The URL scheme of the main port, such as `http`, or undefined if it is unknown. */
@@ -76,6 +79,7 @@ export abstract class Application extends Construct implements CallerReference {
     this.namespace = Chart.of(this).namespace;
     this.ports = plan.ports;
     this.servicePorts = plan.servicePorts;
+    this.udpPorts = udpPortsOf(plan.props);
     this.scheme = plan.scheme;
     this.port = Object.values(plan.ports)[0];
     this.#profile = profileOf(this);
@@ -249,14 +253,7 @@ export abstract class Application extends Construct implements CallerReference {
     if (this.#to !== undefined && this.#spans !== undefined) checkCollectorEgress(late, this.#spans);
     this.#findImports(late);
     this.#traffic.checkCallers(late);
-    for (const [fieldPath, value] of variablesOf(this.#plan.props)) {
-      if (!isLate(value) || canResolveLate(this)) continue;
-      late.report("late-outside-stack", fieldPath, {
-        message:
-          "this value comes from late() or lateSecret(), so it is known only when Pulumi deploys the app",
-        fix: "Pass a plain value, or deploy the construct with a Workload from keelson/stacks",
-      });
-    }
+    for (const [fieldPath, value] of variablesOf(this.#plan.props)) findUnresolvable(late, fieldPath, value);
     return [...late.findings, ...this.#objects.flatMap((object) => object.findLostPatches())];
   }
 

@@ -6,7 +6,20 @@ import { isPlainObject } from "../../values/json.ts";
 /** Default properties for the workloads of an app or chart. See `useDefaults`. */
 export interface Defaults extends Pick<
   PodProps,
-  "user" | "size" | "env" | "priority" | "nodes" | "shutdownSeconds" | "traces" | "mtls"
+  | "user"
+  | "size"
+  | "env"
+  | "priority"
+  | "nodes"
+  | "shutdownSeconds"
+  | "traces"
+  | "mtls"
+  | "envFrom"
+  | "tmp"
+  | "writableRoot"
+  | "pullSecrets"
+  | "podLabels"
+  | "podAnnotations"
 > {
   /** Applies to WebService, StatefulService and Worker. */
   readonly spread?: Spread;
@@ -23,6 +36,12 @@ const known: Readonly<Record<keyof Defaults, true>> = {
   user: true,
   size: true,
   env: true,
+  envFrom: true,
+  tmp: true,
+  writableRoot: true,
+  pullSecrets: true,
+  podLabels: true,
+  podAnnotations: true,
   priority: true,
   nodes: true,
   shutdownSeconds: true,
@@ -38,7 +57,8 @@ const builtMark = Symbol.for("keelson.workloads");
 
 /**
  * Sets default properties for the workloads that are created in a scope after this call. A workload's own properties
- * override the defaults, and an inner scope overrides an outer one. `env` is merged by variable name.
+ * override the defaults, and an inner scope overrides an outer one. `env`, `tmp`, `podLabels` and `podAnnotations` are
+ * merged by key.
  *
  * @throws KeelsonError if the scope already contains workloads, or a property is unknown
  * @example
@@ -91,7 +111,8 @@ export function withDefaults<P extends object>(
 
 function merge(outer: Defaults, inner: Defaults): Defaults {
   const defined = Object.entries(inner).filter(([, value]) => value !== undefined);
-  const env =
-    isPlainObject(inner.env) && outer.env !== undefined ? { env: { ...outer.env, ...inner.env } } : {};
-  return { ...outer, ...Object.fromEntries(defined), ...env };
+  const maps = (["env", "tmp", "podLabels", "podAnnotations"] as const)
+    .filter((key) => isPlainObject(inner[key]) && outer[key] !== undefined)
+    .map((key) => [key, { ...outer[key], ...inner[key] }] as const);
+  return { ...outer, ...Object.fromEntries([...defined, ...maps]) };
 }

@@ -3,9 +3,10 @@ import { anything, object, text } from "../../../internal/validation/schema.ts";
 import type { Draft } from "../../core/draft.ts";
 import type { Identity } from "../../core/identity.ts";
 import type { PodMonitor } from "../../kubernetes/types-custom.ts";
-import type { Ports } from "../pod/probes.ts";
+import { type Ports, tcpPortsOf } from "../pod/probes.ts";
 import type { PodProps } from "../pod/props.ts";
 import type { Profile } from "../../../clusters/profile.ts";
+import { numbersOf } from "../../networking/ports.ts";
 
 /**
  * The workload's Prometheus metrics endpoint. It renders a PodMonitor or `prometheus.io/*` annotations, depending on
@@ -47,7 +48,7 @@ export function scrapedPort(
 ): ScrapedPort | undefined {
   if (props.metrics === undefined) return undefined;
   const all = portsOfPod(props, ports);
-  const { port = Object.keys(ports)[0], path, intervalSeconds } = props.metrics;
+  const { port = Object.keys(tcpPortsOf(props, ports))[0], path, intervalSeconds } = props.metrics;
   const why = "the conventional path for Prometheus metrics";
   const place = { path: draft.withDefault("metrics.path", path, "/metrics", why), intervalSeconds };
   if (typeof port === "number") {
@@ -73,7 +74,7 @@ export function checkMetrics(
   const { metrics } = props;
   if (metrics === undefined || !checkIsObject(draft, "metrics", metrics, "{ port: 9090 }")) return;
   check(draft, "metrics", metrics, metricsSchema);
-  checkMetricsPort(draft, metrics.port, portsOfPod(props, ports), Object.keys(ports)[0]);
+  checkMetricsPort(draft, metrics.port, portsOfPod(props, ports), Object.keys(tcpPortsOf(props, ports))[0]);
   if (profile.monitoring !== undefined) return;
   draft.report("metrics-unscraped", "metrics", {
     message: "the metrics will not be scraped, because the cluster profile has no monitoring",
@@ -139,9 +140,14 @@ function checkMetricsPort(draft: Draft, port: unknown, all: Ports, main: string 
 }
 
 /**
- * Returns the pod's ports by name. Init containers are excluded, because they exit before the main container starts.
+ * Returns the pod's TCP ports by name. Init containers are excluded, because they exit before the main container starts.
  */
-function portsOfPod({ sidecars, containers }: PodProps, ports: Ports): Ports {
+function portsOfPod(props: PodProps, ports: Ports): Ports {
+  const { sidecars, containers } = props;
   const sides = [sidecars, containers].flatMap((group) => Object.values(group ?? {}));
-  return Object.assign({}, ports, ...sides.map((side) => side.ports ?? {})) as Ports;
+  return Object.assign(
+    {},
+    tcpPortsOf(props, ports),
+    ...sides.map((side) => tcpPortsOf(side, numbersOf(side.ports))),
+  ) as Ports;
 }

@@ -3,7 +3,7 @@ import type { Identity } from "../../core/identity.ts";
 import { egressRules, ingressRules, type AllowedPeer } from "../../networking/network-policy-rules.ts";
 import type { NetworkPolicy, PodDisruptionBudget, ServiceAccount } from "../../kubernetes/types.ts";
 import { envSecret } from "../pod/env.ts";
-import type { Ports } from "../pod/probes.ts";
+import type { Listener } from "../../networking/ports.ts";
 import type { PodProps } from "../pod/props.ts";
 import { rbacObjects } from "../rbac/objects.ts";
 import { claimName, claimOf, isOwnVolume, retentionAnnotations } from "../../storage/claim.ts";
@@ -76,7 +76,7 @@ export function disruptionBudgetOf({ name, labels, selector }: Identity): PodDis
 export function networkPolicyOf(
   { name, labels, selector }: Identity,
   { isExposed, from, to = [{ peer: "anywhere" }] }: Connections,
-  { ports, namespace }: CallerReference & { readonly ports: Ports },
+  { ports, udpPorts, namespace }: CallerReference & Required<Listener>,
 ): NetworkPolicy {
   const callers: readonly AllowedPeer<Caller>[] = isExposed ? [{ peer: "anywhere" }, ...from] : from;
   return {
@@ -86,7 +86,7 @@ export function networkPolicyOf(
     spec: {
       podSelector: { matchLabels: selector },
       policyTypes: ["Ingress", "Egress"],
-      ingress: ingressRules(callers, Object.values(ports), namespace),
+      ingress: ingressRules(callers, Object.values(ports), namespace, { ports, udpPorts }),
       egress: egressRules(to, namespace),
     },
   };

@@ -5,6 +5,7 @@ import { sourcesOf, usesOf } from "../pod/env.ts";
 import { apiServerPeer } from "../rbac/api-server-egress.ts";
 import { isImported, resolve } from "../../networking/uses/resolve.ts";
 import type { ApplicationProps } from "./recipe.ts";
+import type { ConfigSource } from "../../config/source.ts";
 
 /** Reports references to missing ConfigMap or Secret keys, and to objects in another namespace. */
 export function checkConfigReferences(draft: Draft, props: ApplicationProps, own: string | undefined): void {
@@ -17,6 +18,7 @@ export function checkConfigReferences(draft: Draft, props: ApplicationProps, own
         fix: 'Mount it instead: files: { "/etc/secrets": secret }',
       });
     }
+    if (isVariable) checkIsText(draft, fieldPath, source, key);
     if (key !== undefined && keys?.includes(key) === false) {
       draft.report("config-unreadable", fieldPath, {
         message: `the ConfigMap or Secret "${objectName}" has no key "${key}"`,
@@ -34,6 +36,14 @@ export function checkConfigReferences(draft: Draft, props: ApplicationProps, own
       });
     }
   }
+}
+
+function checkIsText(draft: Draft, fieldPath: string, source: ConfigSource, key: string | undefined): void {
+  if (key === undefined || source.binaryKeys?.includes(key) !== true) return;
+  draft.report("config-unreadable", fieldPath, {
+    message: `the key "${key}" of "${source.objectName}" is binary, so the kubelet cannot use it for an environment variable`,
+    fix: 'Mount it with files, or read the file as text: readFileSync(path, "utf8")',
+  });
 }
 
 /** Reports egress that is open to every IP address although `access.to` restricts the workload. */

@@ -10,6 +10,7 @@ import { podLabels } from "../pod/pod-template.ts";
 import type { JobProps } from "./props.ts";
 import { checkRun, jobSpecOf, runProperties } from "./run.ts";
 import { jobRevisionAnnotation } from "../../../internal/names/platform-constants.ts";
+import { Draft } from "../../core/draft.ts";
 
 const podSpec = ["spec", "template", "spec"] as const;
 
@@ -33,10 +34,18 @@ export const job: Recipe<JobProps> = {
 function jobOf(context: Context, props: JobProps): Job {
   const { name } = context.identity;
   const metadata = { name, labels: podLabels(context.identity, props) };
-  const spec = jobSpecOf(context, { ...props, keepSeconds: props.keepSeconds ?? formerTtl }, "job.spec");
+  const withTtl = { ...props, keepSeconds: props.keepSeconds ?? formerTtl };
+  const spec = jobSpecOf(context, withTtl, "job.spec");
+  // Its own draft keeps these defaults out of explain().
+  const hashed = jobSpecOf(
+    { ...context, draft: new Draft(context.draft.construct) },
+    withTtl,
+    "job.spec",
+    true,
+  );
   const draft: Job = { apiVersion: "batch/v1", kind: "Job", metadata, spec };
   const patches = context.patches.get("job") ?? [];
-  const { hash, revision } = versionOf(patches.reduce<unknown>(applyPatch, withoutProxySize(draft)));
+  const { hash, revision } = versionOf(patches.reduce<unknown>(applyPatch, withoutProxySize({ ...draft, spec: hashed })));
   const { ttlSecondsAfterFinished: _, ...lasting } = spec;
   // A JSON patch fails if the field that it replaces or removes is missing.
   const expires =

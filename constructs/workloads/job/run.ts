@@ -40,7 +40,12 @@ export function checkRun(draft: Draft, props: RunProps): void {
 }
 
 /** Renders a JobSpec. `path` is its field path for `explain()`, such as `job.spec`. */
-export function jobSpecOf({ draft, identity, pods }: Context, props: RunProps, path: string): JobSpec {
+export function jobSpecOf(
+  { draft, identity, pods }: Context,
+  props: RunProps,
+  path: string,
+  keepsOldDefaults = false,
+): JobSpec {
   const { timeoutSeconds, completions = 1, parallelism } = props;
   const isDisrupted = [
     { action: "Ignore", onPodConditions: [{ type: "DisruptionTarget", status: "True" }] },
@@ -75,6 +80,7 @@ export function jobSpecOf({ draft, identity, pods }: Context, props: RunProps, p
         ...pods,
         probes: {},
         drains: false,
+        keepsOldDefaults,
         extra: { restartPolicy: "Never" },
       },
       props,

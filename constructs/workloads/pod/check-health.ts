@@ -1,8 +1,23 @@
-import { check, checkProperties, checkIsObject, integer, portNumber, show } from "../../core/check.ts";
-import { anything, object } from "../../../internal/validation/schema.ts";
+import {
+  check,
+  checkProperties,
+  checkIsObject,
+  integer,
+  portNumber,
+  show,
+  someProperties,
+} from "../../core/check.ts";
+import {
+  anything,
+  object,
+  record as recordOf,
+  satisfying,
+  text,
+} from "../../../internal/validation/schema.ts";
 import type { Draft } from "../../core/draft.ts";
 import { isPlainObject } from "../../values/json.ts";
 import type { Ports } from "./probes.ts";
+import { checkLiteralSecret } from "../../config/literal-secret.ts";
 
 const healthSchema = object({}, { ready: anything, live: anything, startupSeconds: integer(1, 3600) });
 
@@ -47,9 +62,33 @@ function checkForm(
     return;
   }
   const hasPort = form !== "exec" && form !== "tcp";
-  checkProperties(draft, fieldPath, record, hasPort ? [form, "port"] : [form]);
+  const own = [form, ...(hasPort ? ["port"] : []), ...(form.startsWith("http") ? ["headers"] : [])];
+  checkProperties(draft, fieldPath, record, [...own, ...Object.keys(timing)]);
+  checkOptions(draft, fieldPath, record);
   if (form === "tcp") checkPort(draft, `${fieldPath}.tcp`, record["tcp"], ports);
   else if (hasPort) checkPort(draft, `${fieldPath}.port`, record["port"], ports);
+}
+
+const timing = {
+  periodSeconds: integer(1, 3600),
+  timeoutSeconds: integer(1, 3600),
+  failureThreshold: integer(1, 1000),
+};
+const headerValue = satisfying(
+  "a string on one line",
+  (value) => typeof value === "string" && !/[\r\n]/.test(value),
+  { secret: true },
+);
+const options = someProperties(
+  {},
+  { ...timing, headers: recordOf(text(/^[A-Za-z0-9-]+$/, "an HTTP header name"), headerValue) },
+);
+
+function checkOptions(draft: Draft, fieldPath: string, probe: Readonly<Record<string, unknown>>): void {
+  if (!check(draft, fieldPath, probe, options)) return;
+  const fix = "A probe cannot read a Secret. Use an endpoint without authentication, or an exec check";
+  for (const [name, value] of Object.entries(probe["headers"] ?? {}))
+    checkLiteralSecret(draft, `${fieldPath}.headers.${name}`, name, value, fix);
 }
 
 function reportInvalidProbe(draft: Draft, fieldPath: string, value: unknown): void {
@@ -71,8 +110,8 @@ function checkPort(draft: Draft, fieldPath: string, port: unknown, ports: Ports)
     draft.report("invalid-value", fieldPath, {
       message:
         port === undefined
-          ? "the health check needs a port, but the container has none"
-          : `the container has no port named ${show(port)}`,
+          ? "the health check needs a TCP port, but the container has none"
+          : `the container has no TCP port named ${show(port)}`,
       fix:
         names.length === 0
           ? "Set a port number in the check, or use {exec: [command, ...]}"

@@ -1,21 +1,28 @@
-import { check, checkProperties, checkIsObject, integer, portNumber, show } from "../../core/check.ts";
+import { check, checkProperties, checkIsObject, integer, show } from "../../core/check.ts";
 import { checkLabelName, checkPortName, checkObjectName } from "../../core/names.ts";
 import { checkExceptions } from "../../core/check-exceptions.ts";
 import { checkEnv } from "../../config/check-env.ts";
 import { checkImage } from "./check-image.ts";
-import { oneOf, satisfying } from "../../../internal/validation/schema.ts";
+import { flag, list, oneOf, satisfying } from "../../../internal/validation/schema.ts";
 import type { Draft } from "../../core/draft.ts";
 import { isPlainObject } from "../../values/json.ts";
 import { checkSize } from "../../core/size.ts";
 import { isLate } from "../../values/late.ts";
 import { type ConfigSource, isConfigSource, isConfigValue } from "../../config/source.ts";
 import { checkLiteralSecret, checkSecretArguments } from "../../config/literal-secret.ts";
-import { checkVolumes } from "../../storage/check.ts";
+import { checkMounts, checkVolumes } from "../../storage/check.ts";
 import { checkEscapes } from "./check-escapes.ts";
 import { checkHealth } from "./check-health.ts";
 import { checkUses } from "../../networking/uses/check.ts";
-import type { Ports } from "./probes.ts";
+import { type Ports, tcpPortsOf } from "./probes.ts";
 import type { ContainerProps, PodProps, SideContainer } from "./props.ts";
+import { Chart } from "cdk8s";
+import { numbersOf, type PortNumber, udpPortsOf } from "../../networking/ports.ts";
+import { at as valueAt } from "../../values/manifest-fields.ts";
+import { checkPodMetadata } from "./check-metadata.ts";
+import { checkShared, checkTmp } from "./check-scratch.ts";
+import { checkPortNumber } from "./main-port.ts";
+import { checkPullSecrets } from "./pull-secrets.ts";
 
 /** The properties that every workload has. */
 export const podProperties: Readonly<Record<keyof PodProps, true>> = {
@@ -23,6 +30,13 @@ export const podProperties: Readonly<Record<keyof PodProps, true>> = {
   command: true,
   args: true,
   env: true,
+  envFrom: true,
+  mounts: true,
+  tmp: true,
+  writableRoot: true,
+  pullSecrets: true,
+  podLabels: true,
+  podAnnotations: true,
   user: true,
   uses: true,
   size: true,
@@ -62,9 +76,13 @@ export function checkPod(draft: Draft, props: PodProps, ports: Ports): void {
   if (props.shutdownSeconds !== undefined)
     check(draft, "shutdownSeconds", props.shutdownSeconds, shutdownSeconds);
   checkSides(draft, props, ports);
-  checkShared(draft, props.shared ?? []);
-  checkFiles(draft, props);
-  checkVolumes(draft, props);
+  const shared = checkShared(draft, props.shared ?? []);
+  checkFiles(draft, props, shared);
+  const taken = [...shared, ...Object.keys(props.files ?? {})];
+  checkVolumes(draft, props, taken);
+  checkAllMounts(draft, props, taken);
+  checkPullSecrets(draft, props, Chart.of(draft.construct).namespace);
+  checkPodMetadata(draft, props);
   if (props.priority !== undefined) checkObjectName(draft, "priority", props.priority);
   checkNodes(draft, props.nodes);
 }
@@ -72,7 +90,7 @@ export function checkPod(draft: Draft, props: PodProps, ports: Ports): void {
 /** Ports that are already in use. */
 interface Taken {
   /** The pod's other ports by name. */
-  readonly own?: Ports;
+  readonly own?: Readonly<Record<string, PortNumber>>;
   /** Reserved port numbers, each with the reason. */
   readonly others?: Readonly<Record<number, string>>;
 }
@@ -89,7 +107,7 @@ export function checkPorts(
   for (const [name, port] of Object.entries(ports as Readonly<Record<string, unknown>>)) {
     const path = `${fieldPath}.${name}`;
     checkPortName(draft, path, name);
-    check(draft, path, port, portNumber);
+    checkPortNumber(draft, path, port);
     if (Object.hasOwn(own, name)) {
       draft.report("invalid-name", path, {
         message: `the name "${name}" is already used for port ${String(own[name])} of the pod`,
@@ -123,6 +141,17 @@ function checkContainer(draft: Draft, property: string, container: ContainerProp
   }
   checkUser(draft, at("user"), container.user);
   if (container.size !== undefined) checkSize(draft, at("size"), container.size);
+  checkTmp(draft, at("tmp"), container);
+  if (container.writableRoot !== undefined) check(draft, at("writableRoot"), container.writableRoot, flag);
+  checkVariables(draft, at, container);
+}
+
+const sources = list(
+  satisfying("a Config, Secret, SecretRef or StoredSecret", isConfigSource, { secret: true }),
+);
+
+function checkVariables(draft: Draft, at: (key: string) => string, container: ContainerProps): void {
+  if (container.envFrom !== undefined) check(draft, at("envFrom"), container.envFrom, sources);
   if (container.uses !== undefined) checkUses(draft, at("uses"), container.uses);
   if (container.env === undefined) return;
   checkEnv(draft, at("env"), container.env, isEnvValue);
@@ -132,7 +161,19 @@ function checkContainer(draft: Draft, property: string, container: ContainerProp
   }
 }
 
-const plain = ["image", "command", "args", "env", "user", "uses", "size"];
+const plain = [
+  "image",
+  "command",
+  "args",
+  "env",
+  "envFrom",
+  "user",
+  "uses",
+  "size",
+  "mounts",
+  "tmp",
+  "writableRoot",
+];
 
 function checkUser(draft: Draft, fieldPath: string, user: unknown): void {
   if (user === undefined) return;
@@ -148,7 +189,10 @@ function checkUser(draft: Draft, fieldPath: string, user: unknown): void {
 
 function checkSides(draft: Draft, props: PodProps, ports: Ports): void {
   const names = new Set(["app"]);
-  let taken = ports;
+  const udp = udpPortsOf(props);
+  let taken: NonNullable<Taken["own"]> = Object.fromEntries(
+    Object.entries(ports).map(([name, port]) => [name, udp.includes(name) ? (`${port}/udp` as const) : port]),
+  );
   for (const group of ["init", "sidecars", "containers"] as const) {
     const sides: unknown = props[group] ?? {};
     if (!checkIsObject(draft, group, sides, `{ name: { image } }`)) continue;
@@ -170,25 +214,25 @@ function checkSides(draft: Draft, props: PodProps, ports: Ports): void {
         checkPorts(draft, `${property}.ports`, side.ports, { own: taken });
         taken = { ...taken, ...side.ports };
       }
-      if (side.health !== undefined) checkHealth(draft, `${property}.health`, side.health, side.ports ?? {});
+      if (side.health !== undefined)
+        checkHealth(draft, `${property}.health`, side.health, tcpPortsOf(side, numbersOf(side.ports)));
     }
   }
 }
 
-function checkShared(draft: Draft, shared: readonly unknown[]): void {
-  shared.forEach((path, index) => {
-    const isFree = typeof path === "string" && /^\/[^/:]/.test(path) && !/^\/tmp\/?$/.test(path);
-    if (isFree && shared.indexOf(path) === index) return;
-    draft.report("invalid-value", `shared.${index}`, {
-      message: `${show(path)} cannot be a shared directory: it is not absolute, is reserved, or is listed twice`,
-      fix: 'List each absolute path once. "/tmp" is reserved, because each container has its own',
-    });
-  });
+function checkAllMounts(draft: Draft, props: PodProps, taken: readonly unknown[]): void {
+  const names = Object.keys(props.volumes ?? {});
+  const own = Object.values(props.volumes ?? {}).map((volume) => valueAt(volume, "path"));
+  checkMounts(draft, "mounts", props.mounts, { names, taken: [...taken, ...own] });
+  for (const group of ["init", "sidecars", "containers"] as const) {
+    for (const [name, side] of Object.entries(props[group] ?? {}))
+      checkMounts(draft, `${group}.${name}.mounts`, valueAt(side, "mounts"), { names, taken });
+  }
 }
 
-function checkFiles(draft: Draft, { files, shared = [] }: PodProps): void {
+function checkFiles(draft: Draft, { files }: PodProps, shared: readonly unknown[]): void {
   if (files === undefined || !checkIsObject(draft, "files", files, '{ "/etc/app": config }')) return;
-  const taken: readonly string[] = ["/tmp", ...shared];
+  const taken = ["/tmp", ...shared];
   for (const [path, source] of Object.entries(files)) {
     if (!/^\/[^/:]/.test(path) || taken.includes(path)) {
       draft.report("invalid-value", `files.${path}`, {

@@ -2,9 +2,11 @@ import type { Draft } from "../../core/draft.ts";
 import type { Identity } from "../../core/identity.ts";
 import { resourcesOf } from "../../core/size.ts";
 import type { Container, SecurityContext, VolumeMount } from "../../kubernetes/types.ts";
-import { envOf } from "./env.ts";
+import { envFromOf, envOf } from "./env.ts";
 import type { Ports } from "./probes.ts";
 import type { ContainerProps, User } from "./props.ts";
+import { protocolOf, udpPortsOf } from "../../networking/ports.ts";
+import { checkedImage } from "./check-image.ts";
 
 /** The inputs for rendering one container. */
 export interface ContainerPlan {
@@ -22,13 +24,15 @@ export interface ContainerPlan {
 /** Renders a container without probes. It meets the *restricted* Pod Security Standard. */
 export function containerOf(plan: ContainerPlan, props: ContainerProps): Container {
   const { draft, identity, property, path, name } = plan;
-  const { image, command, args } = props;
+  const { command, args, envFrom = [] } = props;
+  const image = checkedImage(draft, property === "" ? "image" : `${property}.image`, props.image);
   const env = envOf(props, identity, property === "" ? undefined : name);
   const sizePath = property === "" ? "size" : `${property}.size`;
   const why = "the scheduler needs resource requests to place the pods";
   const size = draft.withDefault(sizePath, props.size, "small" as const, why);
   const ports = Object.entries(plan.ports).map(
-    ([port, number]) => ({ name: port, containerPort: number, protocol: "TCP" }) as const,
+    ([port, number]) =>
+      ({ name: port, containerPort: number, protocol: protocolOf(port, udpPortsOf(props)) }) as const,
   );
   return {
     name,
@@ -43,6 +47,7 @@ export function containerOf(plan: ContainerPlan, props: ContainerProps): Contain
     ...(args && { args }),
     ...(ports.length > 0 && { ports }),
     ...(env.length > 0 && { env }),
+    ...(envFrom.length > 0 && { envFrom: envFrom.map(envFromOf) }),
     resources: resourcesOf(size),
     securityContext: {
       ...draft.withDefault(
@@ -51,7 +56,7 @@ export function containerOf(plan: ContainerPlan, props: ContainerProps): Contain
         {
           allowPrivilegeEscalation: false,
           capabilities: { drop: ["ALL"] },
-          readOnlyRootFilesystem: true,
+          ...(props.writableRoot !== true && { readOnlyRootFilesystem: true }),
         },
         "meets the restricted Pod Security Standard, and keeps the image's files read-only",
       ),

@@ -1,5 +1,5 @@
-import { type ConfigSource, type ConfigValue, isConfigValue } from "../../config/source.ts";
-import type { EnvVar, Secret } from "../../kubernetes/types.ts";
+import { type ConfigSource, type ConfigValue, isConfigSource, isConfigValue } from "../../config/source.ts";
+import type { EnvFromSource, EnvVar, Secret } from "../../kubernetes/types.ts";
 import type { Identity } from "../../core/identity.ts";
 import { asString, isLate, type Late, lateDigest } from "../../values/late.ts";
 import type { Dependency } from "../../networking/uses/props.ts";
@@ -30,6 +30,10 @@ export function envOf(container: ContainerProps, { name }: Identity, owner?: str
   });
 }
 
+export function envFromOf({ kind, objectName: name }: ConfigSource): EnvFromSource {
+  return kind === "secret" ? { secretRef: { name } } : { configMapRef: { name } };
+}
+
 /** Renders the Secret that holds a pod's late secrets, or undefined if there are none. Its name is fixed. */
 export function envSecret(pod: PodProps, { name, labels }: Identity): Secret | undefined {
   const secrets = secretsOf(pod);
@@ -58,12 +62,12 @@ export function digestOf(pod: PodProps): Readonly<Record<string, string>> | unde
 interface Source {
   readonly fieldPath: string;
   readonly source: ConfigSource;
-  /** Undefined if all keys are mounted as files. */
+  /** Undefined if all keys are used. */
   readonly key: string | undefined;
   readonly isVariable: boolean;
 }
 
-/** Lists the sources that a pod's `files` and `env` refer to. */
+/** Lists the sources that a pod's `files`, `env` and `envFrom` refer to. */
 export function sourcesOf(pod: PodProps): readonly Source[] {
   const files = Object.entries(pod.files ?? {}).map(([path, given]): Source => {
     const { source, key } = isConfigValue(given) ? given : { source: given, key: undefined };
@@ -72,7 +76,15 @@ export function sourcesOf(pod: PodProps): readonly Source[] {
   const values = variablesOf(pod).flatMap(([fieldPath, value]) =>
     isConfigValue(value) ? [{ fieldPath, source: value.source, key: value.key, isVariable: true }] : [],
   );
-  return [...files, ...values];
+  const whole = containersOf(pod).flatMap(([property, { envFrom }]) =>
+    // Validation reports anything else.
+    (Array.isArray(envFrom) ? envFrom : []).flatMap((source: unknown, index) =>
+      isConfigSource(source)
+        ? [{ fieldPath: `${property}envFrom.${index}`, source, key: undefined, isVariable: true }]
+        : [],
+    ),
+  );
+  return [...files, ...values, ...whole];
 }
 
 /** Lists the environment variables of all containers, each with its field path. */

@@ -4,10 +4,24 @@ import type { Container, PodSpec, PodTemplateSpec, Volume, VolumeMount } from ".
 import { type ConfigSource, isConfigValue } from "../../config/source.ts";
 import { containerOf, type ContainerPlan } from "./container.ts";
 import { digestOf } from "./env.ts";
-import { type Ports, probesOf } from "./probes.ts";
-import type { Env, PodProps, SideContainer, Spread } from "./props.ts";
-import { claimVolumesOf, mountsOf } from "../../storage/mounts.ts";
+import { type Ports, probesOf, tcpPortsOf } from "./probes.ts";
+import type { ContainerProps, Env, PodProps, SideContainer, Spread } from "./props.ts";
+import { claimVolumesOf, extraMountsOf, mountsOf } from "../../storage/mounts.ts";
 import { nodesOf, spreadOf } from "./scheduling.ts";
+import { numbersOf } from "../../networking/ports.ts";
+import { sameNodeOf } from "../../storage/same-node.ts";
+import { asString } from "../../values/late.ts";
+import { pullSecretsOf } from "./pull-secrets.ts";
+import {
+  sharedMounts,
+  sharedVolumes,
+  stickyTmpContainer,
+  tmpMount,
+  type TmpOwner,
+  tmpOwnersOf,
+  tmpVariables,
+  tmpVolume,
+} from "./scratch.ts";
 
 /** The pod settings that depend on the kind of workload. */
 export interface PodPlan {
@@ -36,9 +50,15 @@ export interface PodPlan {
   readonly extra?: Partial<PodSpec>;
   /** True if inline volumes come from a StatefulSet's volumeClaimTemplates. @default false */
   readonly isStateful?: boolean;
+  /**
+   * Leaves out the defaults that keelson gained after 0.4, where a changed template would run finished work again.
+   *
+   * @default false
+   */
+  readonly keepsOldDefaults?: boolean;
 }
 
-/** Returns the labels of the pods and their controller. The version label is the image tag. */
+/** Returns the labels of the pods and their controller. The version label is the image tag, unless that is late. */
 export function podLabels({ labels }: Identity, { image }: PodProps): Readonly<Record<string, string>> {
   const version = versionOf(image);
   return { ...labels, ...(version !== undefined && { "app.kubernetes.io/version": version }) };
@@ -46,15 +66,24 @@ export function podLabels({ labels }: Identity, { image }: PodProps): Readonly<R
 
 /** Renders the pod template of any workload. It meets the *restricted* Pod Security Standard. */
 export function podTemplateOf(plan: PodPlan, props: PodProps): PodTemplateSpec {
-  const annotations = { ...plan.annotations, ...digestOf(props) };
+  const annotations = { ...plan.annotations, ...textsOf(props.podAnnotations), ...digestOf(props) };
   const hasAny = Object.keys(annotations).length > 0;
   return {
     metadata: {
-      labels: { ...podLabels(plan.identity, props), ...plan.labels },
+      labels: {
+        ...podLabels(plan.identity, props),
+        ...textsOf(props.podLabels),
+        ...plan.labels,
+        ...sameNodeOf(props)?.labels,
+      },
       ...(hasAny && { annotations }),
     },
     spec: podOf(plan, props),
   };
+}
+
+function textsOf(values: PodProps["podLabels"] = {}): Readonly<Record<string, string>> {
+  return Object.fromEntries(Object.entries(values).map(([key, value]) => [key, asString(value)]));
 }
 
 function podOf(plan: PodPlan, props: PodProps): PodSpec {
@@ -65,34 +94,55 @@ function podOf(plan: PodPlan, props: PodProps): PodSpec {
     25,
     "leaves time to finish in-flight work after SIGTERM",
   );
-  const shared = sharedVolumes(props);
-  const starters = [
+  const { keepsOldDefaults = false } = plan;
+  const own = [
     ...sideContainers(plan, props, "sidecars").map((each) => ({ ...each, restartPolicy: "Always" })),
     ...sideContainers(plan, props, "init"),
   ];
+  const spread = spreadConstraintsOf(plan);
+  const containers = [mainContainer(plan, props), ...sideContainers(plan, props, "containers")];
+  const starters = [...stickyTmpContainers(props, [...own, ...containers]), ...own];
   return {
     serviceAccountName: identity.name,
     ...securityOf(plan, mountsOf(props).length > 0),
     ...(props.rights !== undefined && { automountServiceAccountToken: true }),
     terminationGracePeriodSeconds: shutdown + (plan.drains === false ? 0 : drainSeconds),
-    ...spreadConstraintsOf(plan),
-    ...(props.priority !== undefined && { priorityClassName: props.priority }),
-    ...nodesOf(props.nodes ?? {}),
+    ...placementOf(spread, props),
+    ...pullSecretsOf(props),
     ...(starters.length > 0 && { initContainers: starters }),
-    containers: [mainContainer(plan, props), ...sideContainers(plan, props, "containers")],
+    containers,
     volumes: [
       ...draft.withDefault(
         `${path}.volumes`,
         undefined,
-        [scratchVolume("tmp"), ...scratchNames(props).map(scratchVolume)],
+        tmpOwnersOf(props).map((owner) => tmpVolume(owner, keepsOldDefaults)),
         "the root file system is read-only, so /tmp is an emptyDir volume",
       ),
-      ...shared.map(({ name }) => scratchVolume(name)),
+      ...sharedVolumes(props, keepsOldDefaults),
       ...fileVolumes(props),
       ...claimVolumesOf(identity.name, props, plan.isStateful ?? false),
     ],
     ...plan.extra,
   };
+}
+
+function placementOf(spread: Partial<PodSpec>, props: PodProps): Partial<PodSpec> {
+  const sameNode = sameNodeOf(props);
+  return {
+    ...spread,
+    ...(sameNode && { affinity: { ...spread.affinity, ...sameNode.affinity } }),
+    ...(props.priority !== undefined && { priorityClassName: props.priority }),
+    ...nodesOf(props.nodes ?? {}),
+  };
+}
+
+function stickyTmpContainers(props: PodProps, containers: readonly Container[]): readonly Container[] {
+  return tmpOwnersOf(props).flatMap(({ volume, container }) => {
+    const owner = containers.find(({ volumeMounts = [] }) =>
+      volumeMounts.some(({ name }) => name === volume),
+    );
+    return container.tmp?.sticky === true && owner ? [stickyTmpContainer(volume, owner)] : [];
+  });
 }
 
 function securityOf({ draft, path }: PodPlan, hasVolumes: boolean): Partial<PodSpec> {
@@ -131,7 +181,7 @@ function spreadConstraintsOf({ draft, identity, path, spread }: PodPlan): Partia
 function mainContainer(plan: PodPlan, props: PodProps): Container {
   const path = `${plan.path}.containers.0`;
   const name = "app";
-  const mounts = [{ name: "tmp", mountPath: "/tmp" }, ...sharedMounts(props), ...mountsOf(props)];
+  const mounts = mountsIn(props, { volume: "tmp", container: props }, mountsOf(props));
   const { draft, identity, ports } = plan;
   const own: ContainerPlan = { draft, identity, ports, property: "", path, name, mounts };
   const preStop =
@@ -140,7 +190,7 @@ function mainContainer(plan: PodPlan, props: PodProps): Container {
       : { sleep: { seconds: drainSeconds } };
   const leave = { lifecycle: { preStop } };
   return {
-    ...containerOf(own, withVariables(props, plan.env)),
+    ...containerOf(own, withVariables(withTmpVariables(plan, props, props, path), plan.env)),
     ...plan.probes,
     ...(plan.drains !== false &&
       draft.withDefault(path, undefined, leave, "load balancers remove the pod before it receives SIGTERM")),
@@ -148,10 +198,27 @@ function mainContainer(plan: PodPlan, props: PodProps): Container {
 }
 
 /** The added variables come first, so that the container's own can refer to them with $(NAME). */
-function withVariables(props: PodProps, added: Env): PodProps {
+function withVariables(props: ContainerProps, added: Env): ContainerProps {
   const { env = {} } = props;
   const missing = Object.entries(added).filter(([name]) => !Object.hasOwn(env, name));
   return missing.length === 0 ? props : { ...props, env: { ...Object.fromEntries(missing), ...env } };
+}
+
+/** These variables come last, so that patches which address the others by index keep working. */
+function withTmpVariables(
+  plan: PodPlan,
+  pod: PodProps,
+  container: ContainerProps,
+  path: string,
+): ContainerProps {
+  const isWanted = container.tmp?.setEnv ?? pod.tmp?.setEnv ?? plan.keepsOldDefaults !== true;
+  const variables = isWanted ? tmpVariables(container) : {};
+  if (Object.keys(variables).length === 0) return container;
+  const why = "Ruby refuses a /tmp without the sticky bit, and falls back to TEMP";
+  return {
+    ...container,
+    env: { ...container.env, ...plan.draft.withDefault(`${path}.env`, undefined, variables, why) },
+  };
 }
 
 type Group = "sidecars" | "init" | "containers";
@@ -160,12 +227,13 @@ function sideContainers(plan: PodPlan, props: PodProps, group: Group): readonly 
   const entries: readonly (readonly [string, SideContainer])[] = Object.entries(props[group] ?? {});
   return entries.map(([name, side]) => {
     const property = `${group}.${name}`;
-    const ports = side.ports ?? {};
+    const ports = numbersOf(side.ports);
     const { draft, identity } = plan;
-    const mounts = [{ name: `tmp-${name}`, mountPath: "/tmp" }, ...sharedMounts(props)];
+    const mounts = mountsIn(props, { volume: `tmp-${name}`, container: side }, []);
     const path = `${plan.path}.${group === "containers" ? "containers" : "initContainers"}.${name}`;
-    const probes = side.health && probesOf(draft, `${property}.health`, side.health, ports);
-    return { ...containerOf({ draft, identity, property, path, name, ports, mounts }, side), ...probes };
+    const probes = side.health && probesOf(draft, `${property}.health`, side.health, tcpPortsOf(side, ports));
+    const container = withTmpVariables(plan, props, side, path);
+    return { ...containerOf({ draft, identity, property, path, name, ports, mounts }, container), ...probes };
   });
 }
 
@@ -186,26 +254,15 @@ const volumeOf: Readonly<Record<ConfigSource["kind"], (name: string) => Omit<Vol
   }),
 };
 
-function scratchNames({ init, sidecars, containers }: PodProps): readonly string[] {
-  return [sidecars, init, containers].flatMap((group) =>
-    Object.keys(group ?? {}).map((name) => `tmp-${name}`),
-  );
-}
-
-function scratchVolume(name: string): Volume {
-  return { name, emptyDir: { sizeLimit: "256Mi" } };
-}
-
-function sharedVolumes({ shared = [] }: PodProps): readonly { name: string; path: string }[] {
-  return shared.map((path, index) => ({ name: `shared-${index}`, path }));
-}
-
-function sharedMounts(props: PodProps): readonly VolumeMount[] {
+/** A persistent volume at /tmp takes the place of the emptyDir. */
+function mountsIn(props: PodProps, owner: TmpOwner, volumes: readonly VolumeMount[]): readonly VolumeMount[] {
   const files = Object.entries(props.files ?? {}).map(([path, given], index) => ({
     name: `files-${index}`,
     mountPath: path,
     readOnly: true,
     ...(isConfigValue(given) && { subPath: given.key }),
   }));
-  return [...sharedVolumes(props).map(({ name, path }) => ({ name, mountPath: path })), ...files];
+  const claims = [...volumes, ...extraMountsOf(owner.container.mounts)];
+  const tmp = claims.some(({ mountPath }) => mountPath === "/tmp") ? [] : [tmpMount(owner)];
+  return [...tmp, ...sharedMounts(props), ...files, ...claims];
 }

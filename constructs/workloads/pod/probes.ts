@@ -1,6 +1,8 @@
 import type { Draft } from "../../core/draft.ts";
-import type { Container, Probe } from "../../kubernetes/types.ts";
-import type { Check, Health, Port } from "./props.ts";
+import type { Container, HTTPGetAction, Probe } from "../../kubernetes/types.ts";
+import type { Check, Health, Port, ProbeTiming } from "./props.ts";
+import { pickDefined } from "../../../internal/validation/pick-defined.ts";
+import { udpPortsOf } from "../../networking/ports.ts";
 
 /** Renders the readiness probe, and liveness and startup probes if `live` is set. */
 export function probesOf(
@@ -9,21 +11,24 @@ export function probesOf(
   health: Health,
   ports: Ports,
 ): Pick<Container, "readinessProbe" | "livenessProbe" | "startupProbe"> {
-  const readinessProbe = { ...handlerOf(health.ready, ports), ...readinessTiming };
+  const readinessProbe = { ...handlerOf(health.ready, ports), ...readinessTiming, ...timingOf(health.ready) };
   if (health.live === undefined) return { readinessProbe };
   const why = "gives the container a minute to start before the liveness probe can restart it";
   const startup = draft.withDefault(`${fieldPath}.startupSeconds`, health.startupSeconds, 60, why);
   const live = handlerOf(health.live, ports);
+  const timing = timingOf(health.live);
+  const { timeoutSeconds = 5 } = timing;
   return {
     readinessProbe,
     // Liveness reacts more slowly than readiness, so an overloaded pod stops receiving traffic before it is restarted.
-    livenessProbe: { ...live, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6 },
-    startupProbe: { ...live, periodSeconds: 2, timeoutSeconds: 5, failureThreshold: Math.ceil(startup / 2) },
+    livenessProbe: { ...live, periodSeconds: 10, timeoutSeconds, failureThreshold: 6, ...timing },
+    startupProbe: { ...live, periodSeconds: 2, timeoutSeconds, failureThreshold: Math.ceil(startup / 2) },
   };
 }
 
 /**
  * Renders the probes of a workload with a Service. Without `health`, it uses a TCP readiness probe on the main port.
+ * `ports` are the TCP ports.
  */
 export function serviceProbes(
   draft: Draft,
@@ -32,11 +37,14 @@ export function serviceProbes(
   ports: Ports,
 ): ReturnType<typeof probesOf> {
   if (health !== undefined) return probesOf(draft, "health", health, ports);
+  const hasPort = Object.keys(ports).length > 0;
   draft.report("health-undeclared", "health", {
-    message:
-      "no health check is set, so the readiness probe only tests that the port accepts TCP connections",
+    message: !hasPort
+      ? "no health check is set and no port uses TCP, so a pod receives traffic as soon as it starts"
+      : "no health check is set, so the readiness probe only tests that the port accepts TCP connections",
     fix: 'Add an endpoint that reports readiness, such as health: { ready: "/readyz" }',
   });
+  if (!hasPort) return {};
   const path = `${podPath}.containers.0.readinessProbe`;
   const why = "without the `health` property, a pod receives traffic as soon as its port accepts connections";
   return {
@@ -52,6 +60,23 @@ const readinessTiming = { periodSeconds: 5, timeoutSeconds: 3, failureThreshold:
 /** Container ports by name. A health check without a port uses the first one. */
 export type Ports = Readonly<Record<string, number>>;
 
+/** Leaves out the UDP ports of a workload or container, which a probe cannot use. */
+export function tcpPortsOf(props: object, ports: Ports): Ports {
+  const udp = udpPortsOf(props);
+  return Object.fromEntries(Object.entries(ports).filter(([name]) => !udp.includes(name)));
+}
+
+function timingOf(check: Check): ProbeTiming {
+  return typeof check === "string"
+    ? {}
+    : pickDefined(check, ["periodSeconds", "timeoutSeconds", "failureThreshold"]);
+}
+
+function headersOf(headers: Readonly<Record<string, string>> = {}): Pick<HTTPGetAction, "httpHeaders"> {
+  const httpHeaders = Object.entries(headers).map(([name, value]) => ({ name, value }));
+  return httpHeaders.length === 0 ? {} : { httpHeaders };
+}
+
 function handlerOf(check: Check, ports: Ports): Probe {
   const main = Object.keys(ports)[0] ?? "";
   if (check === "tcp") return { tcpSocket: { port: main } };
@@ -64,8 +89,9 @@ function longHandlerOf(check: Exclude<Check, string>, main: string, ports: Ports
   if (check.exec) return { exec: { command: check.exec } };
   if (check.tcp !== undefined) return { tcpSocket: { port: check.tcp } };
   const port = check.port ?? main;
-  if (check.https !== undefined) return { httpGet: { path: check.https, port, scheme: "HTTPS" } };
-  if (check.http !== undefined) return { httpGet: { path: check.http, port } };
+  if (check.https !== undefined)
+    return { httpGet: { path: check.https, port, scheme: "HTTPS", ...headersOf(check.headers) } };
+  if (check.http !== undefined) return { httpGet: { path: check.http, port, ...headersOf(check.headers) } };
   return { grpc: { port: numberOf(port, ports), ...(check.grpc && { service: check.grpc }) } };
 }
 

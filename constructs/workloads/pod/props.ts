@@ -1,12 +1,13 @@
 import type { WorkloadAlerts } from "../../monitoring/alerts.ts";
 import type { ConfigSource, ConfigValue } from "../../config/source.ts";
 import type { Exception } from "../../core/finding.ts";
-import type { Size, SizeName } from "../../core/size.ts";
+import type { Bytes, Size, SizeName } from "../../core/size.ts";
 import type { Toleration } from "../../kubernetes/types.ts";
 import type { Right } from "../rbac/props.ts";
 import type { Late } from "../../values/late.ts";
 import type { Uses } from "../../networking/uses/props.ts";
-import type { MountedVolume, OwnVolume, Path } from "../../storage/props.ts";
+import type { Mount, MountedVolume, OwnVolume, Path } from "../../storage/props.ts";
+import type { PortNumber } from "../../networking/ports.ts";
 
 /** An image reference with a digest, or with a tag other than `latest`. */
 export type Image = `${string}:${string}`;
@@ -20,11 +21,12 @@ export type User = number | `${number}:${number}`;
 /** Properties of a container. */
 export interface ContainerProps {
   /**
-   * The container image, with a digest or a tag other than `latest`, such as `ghcr.io/acme/web:1.4.2`.
+   * The container image, with a digest or a tag other than `latest`, such as `ghcr.io/acme/web:1.4.2`. For an image
+   * that the same Pulumi program builds, pass `late(output)`.
    *
    * @see https://kubernetes.io/docs/concepts/containers/images/
    */
-  readonly image: Image;
+  readonly image: Image | Late<string>;
   /**
    * The container's `command`, which replaces the image's ENTRYPOINT.
    *
@@ -49,6 +51,31 @@ export interface ContainerProps {
    */
   readonly env?: Env;
   /**
+   * Sets a variable for every key of each `Config` or secret. Later entries override earlier ones, and `env` and `uses`
+   * override them all.
+   *
+   * @default - none
+   * @see https://kubernetes.io/docs/tasks/configure-pod-container/configure-pod-configmap/
+   */
+  readonly envFrom?: readonly ConfigSource[];
+  /**
+   * Mounts entries of the workload's `volumes` in this container, keyed by path. The main container already mounts each
+   * at its `path`.
+   *
+   * @default - none
+   * @example
+   * mounts: { "/data": "data", "/logs": { volume: "data", subPath: "logs", readOnly: true } }
+   */
+  readonly mounts?: Readonly<Record<Path, Mount>>;
+  /** The container's own `/tmp`. @default - on disk, limited to `size.ephemeralStorage` or else 256Mi */
+  readonly tmp?: Tmp;
+  /**
+   * Turns off `readOnlyRootFilesystem`, for an image that writes outside `/tmp`, `shared` and its volumes.
+   *
+   * @default false
+   */
+  readonly writableRoot?: boolean;
+  /**
    * The services that this container connects to. Each key is a prefix for environment variables: `{ db }` sets
    * `DB_HOST` and `DB_PORT`. The NetworkPolicies of both workloads allow the connection. `env` overrides the generated
    * variables.
@@ -60,10 +87,45 @@ export interface ContainerProps {
   readonly size?: SizeName | Size;
 }
 
+/** The size and medium of an `emptyDir` volume. */
+export interface Scratch {
+  /**
+   * The volume's `sizeLimit`. The kubelet evicts a pod that exceeds it on disk.
+   *
+   * @default - on disk, the container's `size.ephemeralStorage` or else 256Mi; in memory, the pod's memory limit
+   */
+  readonly size?: Bytes;
+  /** Files in `"Memory"` (a tmpfs) count against the memory limit of the container that writes them. @default "Disk" */
+  readonly medium?: "Disk" | "Memory";
+}
+
+/** A container's `/tmp`. */
+export interface Tmp extends Scratch {
+  /**
+   * Gives `/tmp` the sticky bit, without which Ruby does not use it. This adds an init container that runs the image's
+   * `mkdir`.
+   *
+   * @default false
+   */
+  readonly sticky?: boolean;
+  /**
+   * Sets `TMPDIR=/tmp` and `TEMP=/dev/shm`, so that Ruby falls back to `/dev/shm`. Turn it off to keep the image's own
+   * values.
+   *
+   * @default - as for the main container, where it is true
+   */
+  readonly setEnv?: boolean;
+}
+
+/** An `emptyDir` volume that every container of the pod mounts. */
+export interface SharedDirectory extends Scratch {
+  readonly path: Path;
+}
+
 /** A sidecar or additional container. */
 export interface SideContainer extends ContainerProps {
-  /** The container's ports by name, such as `{ metrics: 9090 }`. @default - none */
-  readonly ports?: Readonly<Record<string, number>>;
+  /** The container's ports by name, such as `{ metrics: 9090, statsd: "8125/udp" }`. @default - none */
+  readonly ports?: Readonly<Record<string, PortNumber>>;
   /** The container's readiness and liveness probes. @default - no probes */
   readonly health?: Health;
 }
@@ -90,9 +152,11 @@ export interface PodProps extends ContainerProps {
    * Paths at which every container mounts a shared, writable `emptyDir` volume.
    *
    * @default - none
+   * @example
+   * shared: ["/var/cache/app", { path: "/dev/shm", medium: "Memory", size: "256Mi" }]
    * @see https://kubernetes.io/docs/concepts/storage/volumes/#emptydir
    */
-  readonly shared?: readonly Path[];
+  readonly shared?: readonly (Path | SharedDirectory)[];
   /**
    * Mounts a `Config` or secret read-only in every container, keyed by directory. A single key, such as
    * `settings.value("nginx.conf")`, is mounted as one file with `subPath`, and does not hide the rest of its
@@ -122,6 +186,17 @@ export interface PodProps extends ContainerProps {
    * @see https://kubernetes.io/docs/concepts/storage/persistent-volumes/
    */
   readonly volumes?: Readonly<Record<string, OwnVolume | MountedVolume>>;
+  /**
+   * The Secrets with credentials for private registries (`imagePullSecrets`), as names or secret constructs.
+   *
+   * @default - none
+   * @see https://kubernetes.io/docs/tasks/configure-pod-container/pull-image-private-registry/
+   */
+  readonly pullSecrets?: readonly (string | ConfigSource)[];
+  /** Additional labels for the pods. @default - none */
+  readonly podLabels?: Readonly<Record<string, string | Late<string>>>;
+  /** Additional annotations for the pods. @default - none */
+  readonly podAnnotations?: Readonly<Record<string, string | Late<string>>>;
   /**
    * The pods' `priorityClassName`.
    *
@@ -244,11 +319,27 @@ export interface Health {
  * The long forms are `{ http }`, `{ https }`, `{ tcp }`, `{ grpc }` (a gRPC health service name, or `""` for the whole
  * server) and `{ exec }` (a command that must exit with 0).
  */
-export type Check = Path | "tcp" | "grpc" | OneOf<Handlers>;
+export type Check = Path | "tcp" | "grpc" | (OneOf<Handlers> & ProbeTiming);
+
+/** When a probe runs and fails. The long forms of a health check accept these. */
+export interface ProbeTiming {
+  /** The time between two checks. @default - 5 for `ready`, 10 for `live` */
+  readonly periodSeconds?: number;
+  /** How long one check may take. @default - 3 for `ready`, 5 for `live` */
+  readonly timeoutSeconds?: number;
+  /** How many checks in a row must fail. @default - 3 for `ready`, 6 for `live` */
+  readonly failureThreshold?: number;
+}
+
+interface HttpOptions {
+  readonly port?: Port;
+  /** Request headers, such as `{ Host: "shop.example.com" }`. @default - the kubelet's */
+  readonly headers?: Readonly<Record<string, string>>;
+}
 
 interface Handlers {
-  readonly http: { readonly http: Path; readonly port?: Port };
-  readonly https: { readonly https: Path; readonly port?: Port };
+  readonly http: { readonly http: Path } & HttpOptions;
+  readonly https: { readonly https: Path } & HttpOptions;
   readonly tcp: { readonly tcp: Port };
   readonly grpc: { readonly grpc: string; readonly port?: Port };
   readonly exec: { readonly exec: readonly string[] };

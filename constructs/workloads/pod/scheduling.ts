@@ -14,7 +14,13 @@ export function spreadOf(
   };
   const [node, zone] = ["kubernetes.io/hostname", "topology.kubernetes.io/zone"];
   if (spread === "required") {
-    const constraint = { maxSkew: 1, whenUnsatisfiable: "DoNotSchedule", ...pods } as const;
+    // By default, a tainted node counts as an empty domain, which would allow only one pod on each of the others.
+    const constraint = {
+      maxSkew: 1,
+      whenUnsatisfiable: "DoNotSchedule",
+      nodeTaintsPolicy: "Honor",
+      ...pods,
+    } as const;
     return {
       topologySpreadConstraints: [node, zone].map((topologyKey) => ({ ...constraint, topologyKey })),
     };

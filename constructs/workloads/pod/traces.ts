@@ -96,7 +96,7 @@ function endpointOf(
   return undefined;
 }
 
-function resourceVariables({ name }: Identity, image: string): Env {
+function resourceVariables({ name }: Identity, image: PodProps["image"]): Env {
   const version = versionOf(image);
   const attributes = [
     ...(version === undefined ? [] : [`service.version=${version}`]),

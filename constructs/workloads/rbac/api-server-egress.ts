@@ -16,7 +16,7 @@ export function apiServerPeer(
   const isThere = to.some((peer) => {
     if (typeof peer === "string") return peer === "anywhere";
     const isRange = "cidr" in peer || isHost(peer);
-    return isRange && (peer.ports === undefined || peer.ports.some((port) => ports.includes(port)));
+    return isRange && (peer.ports === undefined || peer.ports.some((port) => ports.includes(Number(port))));
   });
   return isThere ? undefined : { host: "kubernetes.default.svc", ports };
 }

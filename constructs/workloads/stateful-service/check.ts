@@ -5,9 +5,10 @@ import { isPlainObject } from "../../values/json.ts";
 import { checkPorts, checkSpread } from "../pod/check.ts";
 import { checkHealth } from "../pod/check-health.ts";
 import { checkMainPort, mainPort } from "../pod/main-port.ts";
-import type { Ports } from "../pod/probes.ts";
+import { type Ports, tcpPortsOf } from "../pod/probes.ts";
 import { retentionPolicy } from "../../storage/check.ts";
 import type { StatefulServiceProps } from "./props.ts";
+import { numbersOf } from "../../networking/ports.ts";
 
 const statefulSchema = someProperties(
   {},
@@ -26,7 +27,7 @@ export function checkStatefulService(draft: Draft, props: StatefulServiceProps):
   if (ports !== undefined) checkPorts(draft, "ports", ports, { own: { [name]: number } });
   check(draft, "", props, statefulSchema);
   checkSpread(draft, spread);
-  if (health !== undefined) checkHealth(draft, "health", health, portsOf(props));
+  if (health !== undefined) checkHealth(draft, "health", health, tcpPortsOf(props, portsOf(props)));
   if (!checkIsObject(draft, "volumes", volumes, '{ data: { path: "/data", size: "10Gi" } }')) return;
   for (const [name, volume] of Object.entries(volumes as Readonly<Record<string, unknown>>)) {
     if (!isPlainObject(volume) || volume["whenDeleted"] === undefined) continue;
@@ -40,5 +41,5 @@ export function checkStatefulService(draft: Draft, props: StatefulServiceProps):
 /** Returns the container ports by name, the main port first. */
 export function portsOf({ port, ports }: StatefulServiceProps): Ports {
   const [name, number] = mainPort(port, "main");
-  return { [name]: number, ...ports };
+  return numbersOf({ [name]: number, ...ports });
 }

@@ -15,6 +15,7 @@ import type { MainPort } from "../pod/main-port.ts";
 import type { MigrationProps } from "../job/props.ts";
 import type { Health, PodProps, Spread } from "../pod/props.ts";
 import type { MountedVolume, PodVolume, WhenDeleted } from "../../storage/props.ts";
+import type { PortNumber } from "../../networking/ports.ts";
 
 /** Properties of a `StatefulService`. Only `image`, `port` and `volumes` are required. */
 export interface StatefulServiceProps extends PodProps, MigrationProps {
@@ -23,8 +24,8 @@ export interface StatefulServiceProps extends PodProps, MigrationProps {
    * name it: `{ postgres: 5432 }`.
    */
   readonly port: MainPort;
-  /** Additional container ports by name. @default - none */
-  readonly ports?: Readonly<Record<string, number>>;
+  /** Additional container ports by name. Write a UDP port as `"53/udp"`. @default - none */
+  readonly ports?: Readonly<Record<string, PortNumber>>;
   /**
    * Persistent volumes by name. An inline volume becomes a `volumeClaimTemplate`, so each pod gets its own claim. A
    * `Volume` is mounted by all pods.

@@ -3,11 +3,12 @@ import type { Recipe } from "../base/recipe.ts";
 import { withNodePortExport, isExported, serviceExport } from "../../networking/cluster-set/export.ts";
 import { podProperties } from "../pod/check.ts";
 import { mainPort, schemeOf } from "../pod/main-port.ts";
-import { serviceProbes } from "../pod/probes.ts";
+import { serviceProbes, tcpPortsOf } from "../pod/probes.ts";
 import { checkStatefulService, portsOf } from "./check.ts";
 import type { StatefulServiceProps } from "./props.ts";
 import { headlessServiceOf, serviceOf } from "./services.ts";
 import { statefulSetPodPath, statefulSetOf } from "./stateful-set.ts";
+import { udpPortsOf } from "../../networking/ports.ts";
 
 const podSpec = ["spec", "template", "spec"] as const;
 
@@ -46,14 +47,15 @@ export const statefulService: Recipe<StatefulServiceProps> = {
   check: checkStatefulService,
   objects: (context, props) => {
     const { draft, identity, ports } = context;
-    const probes = serviceProbes(draft, statefulSetPodPath, props.health, ports);
+    const probes = serviceProbes(draft, statefulSetPodPath, props.health, tcpPortsOf(props, ports));
+    const udp = udpPortsOf(props);
     const statefulSet = statefulSetOf(context, props, probes);
     const isMany = (props.replicas ?? 1) > 1;
     return {
       ...supportingObjects(context, { ...props, volumes: {} }),
-      service: () => withNodePortExport(context, serviceOf(identity, ports), isExported(props.expose)),
+      service: () => withNodePortExport(context, serviceOf(identity, ports, udp), isExported(props.expose)),
       serviceExport: isExported(props.expose) ? serviceExport(context) : undefined,
-      peers: () => headlessServiceOf(identity, ports),
+      peers: () => headlessServiceOf(identity, ports, udp),
       statefulSet,
       podDisruptionBudget: isMany ? () => disruptionBudgetOf(identity) : undefined,
     };

@@ -19,6 +19,7 @@ import type { MainPort } from "../pod/main-port.ts";
 import type { MigrationProps } from "../job/props.ts";
 import type { Health } from "../pod/props.ts";
 import type { RolloutStrategy } from "../../networking/rollout/rollout.ts";
+import type { PortNumber } from "../../networking/ports.ts";
 
 /** Properties of a `WebService`. Only `image` and `port` are required. */
 export type WebServiceProps = WebServiceOptions & Scale;
@@ -29,8 +30,12 @@ export interface WebServiceOptions extends DeploymentProps, MigrationProps {
    * the port, as in `{ redis: 6379 }`: the Service then uses the same name and number.
    */
   readonly port: MainPort;
-  /** Additional container ports by name. The Service exposes them under the same numbers. @default - none */
-  readonly ports?: Readonly<Record<string, number>>;
+  /**
+   * Additional container ports by name. The Service exposes them under the same numbers. Write a UDP port as `"53/udp"`.
+   *
+   * @default - none
+   */
+  readonly ports?: Readonly<Record<string, PortNumber>>;
   /**
    * Readiness and liveness probes.
    *

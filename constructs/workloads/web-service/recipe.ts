@@ -10,12 +10,13 @@ import { isPlainObject } from "../../values/json.ts";
 import { checkPorts, checkSpread, podProperties } from "../pod/check.ts";
 import { checkHealth } from "../pod/check-health.ts";
 import { checkMainPort, isNamed, mainPort, schemeOf } from "../pod/main-port.ts";
-import { type Ports, serviceProbes } from "../pod/probes.ts";
+import { type Ports, serviceProbes, tcpPortsOf } from "../pod/probes.ts";
 import { checkRollout } from "../../networking/rollout/check.ts";
 import { selectPrimaryPods } from "../../networking/rollout/release.ts";
 import type { WebServiceProps } from "./props.ts";
 import { rolloutWorkloadObjects } from "./rollout-objects.ts";
 import { serviceOf } from "./service.ts";
+import { numbersOf } from "../../networking/ports.ts";
 
 const podSpec = ["spec", "template", "spec"] as const;
 
@@ -55,7 +56,7 @@ export const webService: Recipe<WebServiceProps> = {
   check: checkWebService,
   objects: (context, props) => {
     const { draft, identity, ports } = context;
-    const probes = serviceProbes(draft, deploymentPodPath, props.health, ports);
+    const probes = serviceProbes(draft, deploymentPodPath, props.health, tcpPortsOf(props, ports));
     const isReleased = props.rollout !== undefined;
     const service = serviceOf(identity, props, ports);
     return {
@@ -74,7 +75,7 @@ export const webService: Recipe<WebServiceProps> = {
 
 function portsOf({ port, ports }: WebServiceProps): Ports {
   const [name, number] = mainPort(port, "http");
-  return { [name]: number, ...ports };
+  return numbersOf({ [name]: number, ...ports });
 }
 
 const nodePortNumber = integer(30_000, 32_767);
@@ -93,7 +94,7 @@ function checkWebService(draft: Draft, props: WebServiceProps): void {
   checkScale(draft, props);
   checkRollout(draft, props.rollout);
   checkSpread(draft, spread);
-  if (health !== undefined) checkHealth(draft, "health", health, portsOf(props));
+  if (health !== undefined) checkHealth(draft, "health", health, tcpPortsOf(props, portsOf(props)));
   if (expose === undefined || ["cluster", "clusterSet", "loadBalancer"].includes(expose as string)) return;
   checkProperties(draft, "expose", expose, ["nodePort", "clusterSet"]);
   const toSet: unknown = isPlainObject(expose) ? expose.clusterSet : undefined;

@@ -6,6 +6,7 @@ import type { Deployment, HorizontalPodAutoscaler, NetworkPolicy } from "../../k
 import { asFlaggerTarget, releaseName } from "../../networking/rollout/release.ts";
 import { isTiedToNode } from "../../storage/mounts.ts";
 import type { WebServiceProps } from "./props.ts";
+import { udpPortsOf } from "../../networking/ports.ts";
 
 /**
  * Renders the Deployment of a service with a rollout. Flagger controls its replicas, so even a fixed count is
@@ -17,6 +18,7 @@ export function rolloutWorkloadObjects(
   pods: Parameters<typeof deploymentObjects>[2],
 ): Readonly<Record<string, Render | undefined>> {
   checkRolloutSupport(context, props);
+  checkRolloutPorts(context, props);
   checkRolloutCapacity(context, props);
   const { replicas = 2, autoscale = { min: replicas, max: replicas }, ...rest } = props;
   const { deployment, autoscaler, podDisruptionBudget } = deploymentObjects(
@@ -65,6 +67,15 @@ function checkRolloutCapacity({ draft }: Context, { autoscale, rollout }: WebSer
   });
 }
 
+function checkRolloutPorts({ draft }: Context, props: WebServiceProps): void {
+  for (const name of udpPortsOf(props)) {
+    draft.report("rollout-unsupported", "rollout", {
+      message: `port "${name}" uses UDP, but a rollout shifts and analyzes only HTTP traffic`,
+      fix: "Remove the rollout, or serve the UDP port from another workload",
+    });
+  }
+}
+
 function checkRolloutSupport(
   { draft, identity: { name }, namespace = "", profile }: Context,
   props: WebServiceProps,
@@ -91,7 +102,11 @@ function checkRolloutSupport(
       "Move the entries from sidecars to containers",
     );
   }
-  if (Object.values(props.init ?? {}).some(({ env = {} }) => Object.values(env).some(isConfigValue))) {
+  if (
+    Object.values(props.init ?? {}).some(
+      ({ env = {}, envFrom = [] }) => envFrom.length > 0 || Object.values(env).some(isConfigValue),
+    )
+  ) {
     refuse(
       "an init container reads an environment variable from a Config or secret, which Flagger does not copy for the primary version",
       "Mount the value with files instead",

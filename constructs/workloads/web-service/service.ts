@@ -3,13 +3,15 @@ import type { Service, ServicePort } from "../../kubernetes/types.ts";
 import { isNamed } from "../pod/main-port.ts";
 import type { Ports } from "../pod/probes.ts";
 import type { WebServiceProps } from "./props.ts";
+import { protocolOf, udpPortsOf } from "../../networking/ports.ts";
 
 /** Renders the Service. The main port is 80, unless it has an explicit name. */
 export function serviceOf(
   { name, labels, selector }: Identity,
-  { port, expose = "cluster" }: WebServiceProps,
+  props: WebServiceProps,
   ports: Ports,
 ): Service {
+  const { port, expose = "cluster" } = props;
   const opened = typeof expose === "string" ? undefined : expose.nodePort;
   const nodePort = opened === undefined || opened === "any" ? {} : { nodePort: opened };
   const type = opened === undefined ? (expose === "loadBalancer" ? "LoadBalancer" : "ClusterIP") : "NodePort";
@@ -18,7 +20,7 @@ export function serviceOf(
     name,
     port: number,
     targetPort: name,
-    protocol: "TCP",
+    protocol: protocolOf(name, udpPortsOf(props)),
   });
   return {
     apiVersion: "v1",

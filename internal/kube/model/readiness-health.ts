@@ -92,6 +92,7 @@ const wellKnown = new Map<string, Tests>([
       refine: refineArchiving,
     },
   ],
+  ["postgresql.cnpg.io/Database", { ready: "status.applied=true", detail: "status.message" }],
   ...strimziKinds.map((kind) => [`kafka.strimzi.io/${kind}`, strimzi] as const),
 ]);
 

@@ -13,6 +13,7 @@ import { controlPlane } from "./control-plane.ts";
 import { deletionGuard } from "./deletion-guard.ts";
 import { firstBoot } from "./first-boot.ts";
 import { hostedEndpoint } from "./hosted-endpoint.ts";
+import { loadedImage } from "./loaded-image.ts";
 import { localMachine } from "./local-machine.ts";
 import { memberWait } from "./member-wait.ts";
 import { networkCheck } from "./network-check.ts";
@@ -35,6 +36,7 @@ export const resources: readonly AnyResource[] = [
   remote(clusterServices),
   remote(workerNode),
   remote(networkCheck),
+  remote(loadedImage),
   remote(clusterEndpoint),
   remote(hostedEndpoint),
   anyResource(apiProxy),

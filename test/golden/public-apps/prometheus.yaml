@@ -191,6 +191,11 @@ spec:
         - args:
             - --config.file=/etc/prometheus/prometheus.yml
             - --storage.tsdb.path=/prometheus
+          env:
+            - name: TMPDIR
+              value: /tmp
+            - name: TEMP
+              value: /dev/shm
           image: prom/prometheus:v2.53.0
           imagePullPolicy: IfNotPresent
           lifecycle:

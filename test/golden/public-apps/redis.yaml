@@ -154,6 +154,10 @@ spec:
                 secretKeyRef:
                   key: password
                   name: credentials-712fe875
+            - name: TMPDIR
+              value: /tmp
+            - name: TEMP
+              value: /dev/shm
           image: redis:7.2.5
           imagePullPolicy: IfNotPresent
           lifecycle:

@@ -144,6 +144,10 @@ spec:
                 secretKeyRef:
                   key: password
                   name: mysql-pass-028afc33
+            - name: TMPDIR
+              value: /tmp
+            - name: TEMP
+              value: /dev/shm
           image: mysql:8.0
           imagePullPolicy: IfNotPresent
           lifecycle:
@@ -345,6 +349,10 @@ spec:
                 secretKeyRef:
                   key: password
                   name: mysql-pass-028afc33
+            - name: TMPDIR
+              value: /tmp
+            - name: TEMP
+              value: /dev/shm
           image: wordpress:6.2.1-apache
           imagePullPolicy: IfNotPresent
           lifecycle:

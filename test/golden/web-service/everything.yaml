@@ -115,7 +115,12 @@ spec:
               weight: 100
       automountServiceAccountToken: false
       containers:
-        - image: ghcr.io/acme/web:1.4.2
+        - env:
+            - name: TMPDIR
+              value: /tmp
+            - name: TEMP
+              value: /dev/shm
+          image: ghcr.io/acme/web:1.4.2
           imagePullPolicy: IfNotPresent
           lifecycle:
             preStop:
@@ -328,6 +333,10 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: spec.nodeName
+            - name: TMPDIR
+              value: /tmp
+            - name: TEMP
+              value: /dev/shm
           image: registry.example.com:5000/team/api:2.0.0
           imagePullPolicy: IfNotPresent
           lifecycle:

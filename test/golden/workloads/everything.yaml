@@ -58,7 +58,12 @@ spec:
     spec:
       automountServiceAccountToken: false
       containers:
-        - image: ghcr.io/acme/app:1.4.2
+        - env:
+            - name: TMPDIR
+              value: /tmp
+            - name: TEMP
+              value: /dev/shm
+          image: ghcr.io/acme/app:1.4.2
           imagePullPolicy: IfNotPresent
           name: app
           resources:
@@ -82,7 +87,12 @@ spec:
               name: tmp
             - mountPath: /var/cache/app
               name: shared-0
-        - image: ghcr.io/acme/side:2.0.0
+        - env:
+            - name: TMPDIR
+              value: /tmp
+            - name: TEMP
+              value: /dev/shm
+          image: ghcr.io/acme/side:2.0.0
           imagePullPolicy: IfNotPresent
           name: logs
           resources:
@@ -104,7 +114,12 @@ spec:
               name: shared-0
       enableServiceLinks: false
       initContainers:
-        - image: ghcr.io/acme/side:2.0.0
+        - env:
+            - name: TMPDIR
+              value: /tmp
+            - name: TEMP
+              value: /dev/shm
+          image: ghcr.io/acme/side:2.0.0
           imagePullPolicy: IfNotPresent
           name: proxy
           ports:
@@ -138,6 +153,11 @@ spec:
               name: shared-0
         - command:
             - /migrate
+          env:
+            - name: TMPDIR
+              value: /tmp
+            - name: TEMP
+              value: /dev/shm
           image: ghcr.io/acme/side:2.0.0
           imagePullPolicy: IfNotPresent
           name: migrate
@@ -177,6 +197,7 @@ spec:
           matchLabelKeys:
             - pod-template-hash
           maxSkew: 1
+          nodeTaintsPolicy: Honor
           topologyKey: kubernetes.io/hostname
           whenUnsatisfiable: DoNotSchedule
         - labelSelector:
@@ -185,11 +206,12 @@ spec:
           matchLabelKeys:
             - pod-template-hash
           maxSkew: 1
+          nodeTaintsPolicy: Honor
           topologyKey: topology.kubernetes.io/zone
           whenUnsatisfiable: DoNotSchedule
       volumes:
         - emptyDir:
-            sizeLimit: 256Mi
+            sizeLimit: 1Gi
           name: tmp
         - emptyDir:
             sizeLimit: 256Mi
@@ -201,7 +223,7 @@ spec:
             sizeLimit: 256Mi
           name: tmp-logs
         - emptyDir:
-            sizeLimit: 256Mi
+            sizeLimit: 1Gi
           name: shared-0
 ---
 apiVersion: policy/v1

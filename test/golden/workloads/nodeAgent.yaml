@@ -53,7 +53,12 @@ spec:
     spec:
       automountServiceAccountToken: false
       containers:
-        - image: ghcr.io/acme/app:1.4.2
+        - env:
+            - name: TMPDIR
+              value: /tmp
+            - name: TEMP
+              value: /dev/shm
+          image: ghcr.io/acme/app:1.4.2
           imagePullPolicy: IfNotPresent
           name: app
           resources:

@@ -114,7 +114,12 @@ spec:
               weight: 100
       automountServiceAccountToken: false
       containers:
-        - image: ghcr.io/acme/app:1.4.2
+        - env:
+            - name: TMPDIR
+              value: /tmp
+            - name: TEMP
+              value: /dev/shm
+          image: ghcr.io/acme/app:1.4.2
           imagePullPolicy: IfNotPresent
           lifecycle:
             preStop:

@@ -65,9 +65,9 @@ export const badKinds: BadInputs = {
     at: "suspend",
     good: { suspend: true },
   },
-  "a volume over the scratch directory": {
+  "a volume over a shared directory": {
     of: "statefulService",
-    bad: { volumes: { data: { path: "/tmp", size: "1Gi" } } },
+    bad: { shared: ["/data"], volumes: { data: { path: "/data", size: "1Gi" } } },
     at: "volumes.data.path",
     good: { volumes: { data: { path: "/data", size: "1Gi" } } },
   },

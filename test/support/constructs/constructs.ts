@@ -28,6 +28,19 @@ export const validWebProps = {
   access: { from: ["namespace"] },
 } as const satisfies WebServiceProps;
 
+/** The variables that every container gets for its temporary directories. */
+export const tmpEnv = [
+  { name: "TMPDIR", value: "/tmp" },
+  { name: "TEMP", value: "/dev/shm" },
+];
+
+/** A container's other variables. */
+export function ownEnv<Variable extends { readonly name?: unknown }>(
+  env: readonly Variable[] = [],
+): readonly Variable[] {
+  return env.filter(({ name }) => !tmpEnv.some((each) => each.name === name));
+}
+
 /** A chart "shop" in an app of its own. */
 export function newChart(props: ChartProps = { namespace: "shop" }): Chart {
   return new Chart(new App(), "shop", props);

@@ -56,7 +56,12 @@ const scenes = {
       "edge",
     ),
   // The default fleet is named after the stack, which could then not be renamed.
-  local: (): Cluster => new LocalCluster(name, { fleet: "lab" }),
+  local(): Cluster {
+    const cluster = new LocalCluster(name, { fleet: "lab" });
+    // Simulated hosts accept any file.
+    cluster.loadImage("web", { archive: import.meta.filename });
+    return cluster;
+  },
   hosted: (): Cluster =>
     new HostedCluster(name, { on: existingCluster(), pools: { general: { hosts: workers } } }),
   async cloud(): Promise<Cluster> {

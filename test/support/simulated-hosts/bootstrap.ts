@@ -82,6 +82,14 @@ export const simulatedBootstrap: Bootstrap = {
     operation.onIntent({ host: cluster.name, what: "check the network" });
     if (!operation.preview) for (const host of access.controlPlane) await readControlPlane(operation, host);
   },
+  loadImage(operation, { hosts, sha256 }) {
+    for (const { name } of hosts) operation.onIntent({ host: name, what: "load the image" });
+    return Promise.resolve(
+      operation.preview ? undefined : { tag: "web:dev", ref: `web:dev@sha256:${sha256}` },
+    );
+  },
+  hostsWithoutImage: () => Promise.resolve([]),
+  releaseImage: () => Promise.resolve(),
   completeEndpointChange: () => Promise.resolve([]),
   pendingControlPlane: (operation, request) =>
     listPending(operation, request.cluster.name, (quiet) =>

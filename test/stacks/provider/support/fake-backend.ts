@@ -75,6 +75,12 @@ export class FakeWorld implements ProviderBackend {
       this.#called("resetHosts", operation);
       return Promise.resolve({ reset: hosts.map(({ name }) => name), silent: [] });
     },
+    loadImage: async (operation, { sha256 }) => {
+      await this.#work("loadImage", operation, sha256);
+      return operation.preview ? undefined : { tag: "web:dev", ref: `web:dev@sha256:${sha256}` };
+    },
+    hostsWithoutImage: () => Promise.resolve([]),
+    releaseImage: (operation, _hosts, { ref }) => this.#work("releaseImage", operation, ref),
     checkNetwork: (operation, { cluster, only }) =>
       this.#work("checkNetwork", operation, only?.join() ?? cluster.name),
     completeEndpointChange: async (operation, { cluster }) => {

@@ -2,7 +2,7 @@ import { type Dirent, readdirSync, readFileSync, statSync } from "node:fs";
 import { isAbsolute } from "node:path";
 import { KeelsonError } from "../../internal/errors.ts";
 import { checkSize, sizeLimits } from "../../internal/validation/input-limits.ts";
-import { lineFinder, unreadable } from "./parse/source.ts";
+import { lineFinder, unreadable } from "./source.ts";
 
 /** @throws KeelsonError KEELSON_INVALID_INPUT if the path does not exist */
 export function isFolder(path: string): boolean {

@@ -1,6 +1,6 @@
-import { KeelsonError } from "../../../internal/errors.ts";
+import { KeelsonError } from "../../internal/errors.ts";
 
-/** The error for a fault on one line of a manifest. `problem` must not quote the text, which may hold a Secret. */
+/** The error for a fault on one line of a file. `problem` must not quote the text, which may hold a Secret. */
 export function unreadable(source: string, line: number, problem: string, fix: string): KeelsonError {
   return new KeelsonError("KEELSON_INVALID_INPUT", `Cannot read ${source}, line ${line}: ${problem}`, {
     fix,

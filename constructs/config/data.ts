@@ -1,0 +1,130 @@
+// The content of a `Config` or `Secret`.
+import { fileURLToPath } from "node:url";
+import { KeelsonError } from "../../internal/errors.ts";
+import { satisfying } from "../../internal/validation/schema.ts";
+import { check, checkIsObject, show } from "../core/check.ts";
+import type { Draft } from "../core/draft.ts";
+import { readText } from "../core/files.ts";
+import { findUnresolvable } from "../core/late-findings.ts";
+import { checkDataKey } from "../core/names.ts";
+import { dataLimit, describeOversize } from "../core/size-limits.ts";
+import { asString, isLate, type Late, lateDigest, latesIn } from "../values/late.ts";
+import { parseEnvFile } from "./parse-env-file.ts";
+
+/** The data of a ConfigMap or Secret, by key. */
+export type TextData = Readonly<Record<string, string | Uint8Array | Late<string> | undefined>>;
+
+/** The paths of one or more `.env` files. */
+export type EnvFiles = string | URL | readonly (string | URL)[];
+
+/** Valid data in the form that objects have. */
+export interface Content {
+  readonly keys: readonly string[];
+  readonly text: Readonly<Record<string, string>>;
+  /** In Base64. */
+  readonly binary: Readonly<Record<string, string>>;
+  /** The text's entries, then those of the binary data, sorted. */
+  readonly entries: readonly unknown[];
+}
+
+/** Reads and validates `envFile` and `data`. `checkValue` adds checks for each string value. */
+export function readContent(
+  draft: Draft,
+  props: { readonly data?: TextData; readonly envFile?: EnvFiles },
+  checkValue: (fieldPath: string, key: string, value: string) => void = () => undefined,
+): Content {
+  const { envFile, data = envFile === undefined ? undefined : {} } = props;
+  const own = checkIsObject(draft, "data", data, '{ "app.yaml": "text" }') ? { ...data } : {};
+  const all = Object.entries<TextData[string]>({
+    ...readEnvFiles(draft, envFile ?? [], Object.keys(own)),
+    ...own,
+  });
+  const bytes = all.reduce(
+    (sum, [, value]) => sum + (typeof value === "string" || isBinary(value) ? Buffer.byteLength(value) : 0),
+    0,
+  );
+  if (bytes > dataLimit.bytes) draft.report("too-large", "data", describeOversize(bytes, dataLimit));
+  for (const [key, value] of bytes > dataLimit.bytes ? [] : all) {
+    const path = `${Object.hasOwn(own, key) ? "data" : "envFile"}.${key}`;
+    checkDataKey(draft, path, key);
+    if (typeof value === "string") checkValue(path, key, value);
+    else checkOther(draft, path, value);
+  }
+  const text = all.flatMap(([key, value]) =>
+    isBinary(value) ? [] : [[key, asString(value ?? "")] as const],
+  );
+  const binary = all.flatMap(([key, value]) =>
+    isBinary(value) ? [[key, Buffer.from(value).toString("base64")] as const] : [],
+  );
+  return {
+    keys: all.map(([key]) => key),
+    text: Object.fromEntries(text),
+    binary: Object.fromEntries(binary),
+    // Sorting compares the entries as strings, which a late value refuses. Its object has no hash in its name.
+    entries: text.some(([, value]) => isLate(value))
+      ? []
+      : [...text.toSorted(), ...binary.toSorted().map((entry) => [...entry, "base64"])],
+  };
+}
+
+/** Returns the hash for the pods' annotation if a late value keeps the content out of the object's name. */
+export function revisionOf({ text, binary }: Content, patch: object | undefined): Late<string> | undefined {
+  // Neither the empty key nor one with a slash can collide with a data key.
+  const patched = latesIn(patch, "/") as readonly (readonly [string, Late<string>])[];
+  if (patched.length === 0 && !Object.values(text).some(isLate)) return undefined;
+  return lateDigest({
+    ...text,
+    ...binary,
+    ...(patch && { "": JSON.stringify(patch) }),
+    ...Object.fromEntries(patched),
+  });
+}
+
+function isBinary(value: unknown): value is Uint8Array {
+  return ArrayBuffer.isView(value) && "BYTES_PER_ELEMENT" in value && value.BYTES_PER_ELEMENT === 1;
+}
+
+function checkOther(draft: Draft, path: string, value: unknown): void {
+  if (isLate(value)) findUnresolvable(draft, path, value);
+  else if (value === undefined) {
+    draft.report("invalid-value", path, {
+      message: "the value is undefined",
+      fix: "Set the environment variable that provides the value, or remove the key",
+    });
+  } else if (!isBinary(value)) {
+    draft.report("invalid-value", path, {
+      message: `${show(value)} is not a string`,
+      fix: "Convert the value to a string, for example with JSON.stringify. For a binary file, pass a Buffer",
+    });
+  }
+}
+
+// A user may pass the file's text by mistake, so the message does not quote the value.
+const envFiles = satisfying(
+  "the path or file URL of a .env file, or an array of them",
+  (files) =>
+    [files]
+      .flat()
+      .every((file) =>
+        file instanceof URL ? file.protocol === "file:" : typeof file === "string" && /^[^\n=]+$/.test(file),
+      ),
+  { secret: true },
+);
+
+function readEnvFiles(draft: Draft, files: EnvFiles, supplied: readonly string[]): TextData {
+  if (!check(draft, "envFile", files, envFiles)) return {};
+  let earlier: ReadonlyMap<string, string> = new Map();
+  try {
+    for (const file of [files].flat()) {
+      const path = typeof file === "string" ? file : fileURLToPath(file);
+      earlier = parseEnvFile(readText(path), `"${path}"`, { earlier, supplied });
+    }
+  } catch (error) {
+    if (!KeelsonError.is(error)) throw error;
+    draft.report("invalid-value", "envFile", {
+      message: error.message,
+      fix: error.fix ?? "Correct the file",
+    });
+  }
+  return Object.fromEntries(earlier);
+}

@@ -1,0 +1,76 @@
+import type { ImageNames } from "../../../bootstrap/artifacts/load-image.ts";
+import { pickDefined } from "../../../internal/validation/pick-defined.ts";
+import { type HostRecord, toReachableHosts } from "../hosts.ts";
+import { isOutage } from "../outages.ts";
+import type { Call, Drifting, Resource } from "../resource.ts";
+import { hostsSchema, nonEmptyText, resourceInputs } from "../schemas.ts";
+import { unknown } from "../values.ts";
+
+export interface LoadedImageInputs {
+  readonly hosts: HostRecord;
+  /** The archive's path on this computer. */
+  readonly archive?: string;
+  readonly sha256?: string;
+  readonly image?: string;
+}
+
+type Outputs = ImageNames & Drifting;
+
+/** An image from an archive, on every node of a LocalCluster. */
+export const loadedImage: Resource<LoadedImageInputs, Outputs> = {
+  type: "keelson:index:LoadedImage",
+  outputs: ["tag", "ref", "pending"],
+  secretOutputs: [],
+  refreshBeforeUpdate: true,
+  // The checksum stands for the archive, whose path differs between computers.
+  diff: { ignores: ([head, ...rest]) => head === "archive" || (head === "hosts" && rest.length > 1) },
+  inputs: resourceInputs(
+    { hosts: hostsSchema, archive: nonEmptyText, sha256: nonEmptyText },
+    { image: nonEmptyText },
+  ),
+  id: () => "image",
+  create: async (call, inputs) => ({ outputs: await load(call, inputs) }),
+  async update(call, inputs, prior) {
+    const outputs = await load(call, inputs);
+    const before = prior.lastCompleted ?? prior.inputs;
+    if (call.operation.preview) {
+      const isSame = inputs.sha256 === before.sha256 && inputs.image === before.image;
+      // Only containerd knows the digest, and the old one would hide the rolling update from the preview.
+      return isSame ? {} : ({ tag: unknown, ref: unknown } as unknown as Outputs);
+    }
+    if (outputs.ref !== prior.outputs.ref) await release(call, inputs, prior.outputs);
+    return outputs;
+  },
+  async read({ backend, operation }, { inputs, outputs: { tag, ref } }) {
+    if (tag === undefined || ref === undefined) return "unchanged";
+    const missing = await backend.bootstrap.hostsWithoutImage(operation, toReachableHosts(inputs.hosts), {
+      tag,
+      ref,
+    });
+    return { pending: missing.map((host) => ({ host, what: "load the image" })) };
+  },
+  async delete(call, { inputs, outputs }) {
+    try {
+      await release(call, inputs, outputs);
+    } catch (error) {
+      if (!isOutage(error)) throw error;
+      call.warn(`The image stays on the nodes: ${error.message}`);
+    }
+  },
+};
+
+async function load({ backend, operation }: Call, inputs: LoadedImageInputs): Promise<Partial<Outputs>> {
+  const { hosts, archive = "", sha256 = "" } = inputs;
+  const request = { hosts: toReachableHosts(hosts), archive, sha256, ...pickDefined(inputs, ["image"]) };
+  const names = await backend.bootstrap.loadImage(operation, request);
+  return names === undefined ? {} : { ...names, pending: [] };
+}
+
+async function release(
+  { backend, operation }: Call,
+  { hosts }: LoadedImageInputs,
+  { tag, ref }: Partial<Outputs>,
+): Promise<void> {
+  if (tag !== undefined && ref !== undefined)
+    await backend.bootstrap.releaseImage(operation, toReachableHosts(hosts), { tag, ref });
+}
