@@ -9,6 +9,7 @@ import { addBundle } from "./bundle/options.ts";
 import { enableDebug } from "./debug.ts";
 import { addDoctor } from "./doctor/options.ts";
 import { addExamples } from "./examples.ts";
+import { addExport } from "./export/options.ts";
 import { addFleet } from "./fleet/options.ts";
 import { addImport } from "./import/options.ts";
 import { addInit } from "./init/options.ts";
@@ -47,6 +48,9 @@ export function keelson(signal: AbortSignal, onExit: (code: number) => void): Ke
     const { command } = args;
     if (command === "plan") onExit(await (await import("./fleet/plan.ts")).planFleet(args, print));
     else onExit(await (await import("./fleet/command.ts")).runFleet(command, args, signal));
+  });
+  addExport(program, async (args) => {
+    await (await import("./export/command.ts")).runExport(args, signal);
   });
   addAutoscale(program, async (args) => {
     onExit(await (await import("./autoscale/command.ts")).runAutoscale(args, signal));

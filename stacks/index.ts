@@ -9,6 +9,12 @@ export type { Cluster } from "./cluster/cluster.ts";
 export { ClusterRollout, type ClusterRolloutArgs } from "./components/cluster-rollout.ts";
 export { ClusterSet, type ClusterSetArgs } from "./components/cluster-set.ts";
 export { ExistingCluster, type ExistingClusterArgs } from "./components/existing-cluster.ts";
+export {
+  type GitOpsCluster,
+  GitOpsWorkload,
+  type GitOpsWorkloadArgs,
+  type SopsOptions,
+} from "./components/gitops-workload.ts";
 export { HostedCluster, type HostedClusterArgs } from "./components/hosted-cluster.ts";
 export type { LoadImageArgs, NodeImage } from "./components/load-image.ts";
 export { LocalCluster, type LocalClusterArgs } from "./components/local-cluster.ts";

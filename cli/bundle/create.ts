@@ -16,12 +16,11 @@ import { Downloader } from "../../internal/toolchain/download/downloader.ts";
 import { resolve as resolveTool } from "../../internal/toolchain/resolve.ts";
 import { settings, type ToolchainOptions } from "../../internal/toolchain/settings.ts";
 import { releaseOf } from "../../internal/toolchain/versions.ts";
-import { preparePulumi } from "../stack/prepare-pulumi.ts";
 import { requireWritableFolder } from "../writable-folder.ts";
 import { print, printToStderr } from "../stdio.ts";
 import type { CreateArguments } from "./options.ts";
 import { readPem } from "./read-pem.ts";
-import { programNeeds, type ProgramRun, readProject } from "./run-program.ts";
+import { programNeeds, readProject, readStack } from "./run-program.ts";
 import { describeSummary, summarize } from "./summary.ts";
 
 /** `keelson bundle create`. */
@@ -85,19 +84,6 @@ function requireExisting(path: string): string {
   throw new KeelsonError("KEELSON_INVALID_INPUT", `Cannot include "${path}": it does not exist`, {
     fix: "Pass --include a path relative to the folder of Pulumi.yaml",
   });
-}
-
-async function readStack(
-  args: CreateArguments,
-  signal: AbortSignal,
-): Promise<Pick<ProgramRun, "stack" | "config">> {
-  const pulumi = (await preparePulumi(resolve(args.directory), signal))();
-  const flags = ["--non-interactive", ...(args.stack === undefined ? [] : ["--stack", args.stack])];
-  const name = args.stack ?? (await pulumi.read(["stack", "--show-name", ...flags])).trim();
-  const config = JSON.parse(
-    await pulumi.read(["config", "--json", "--show-secrets", ...flags]),
-  ) as ProgramRun["config"];
-  return { stack: name.slice(name.lastIndexOf("/") + 1), config };
 }
 
 /** The program renders charts and kustomizations with the tools that the bundle gets, so both sides see the same images. */

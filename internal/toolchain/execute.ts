@@ -2,7 +2,7 @@ import { type ChildProcessByStdio, spawn } from "node:child_process";
 import { createWriteStream } from "node:fs";
 import { mkdir } from "node:fs/promises";
 import { dirname } from "node:path";
-import type { Readable } from "node:stream";
+import type { Readable, Writable } from "node:stream";
 import { StringDecoder } from "node:string_decoder";
 import { KeelsonError, throwIfAborted } from "../errors.ts";
 
@@ -12,6 +12,10 @@ export interface ExecuteOptions {
   readonly signal?: AbortSignal | undefined;
   /** A file that the command's output is appended to. Write errors are ignored. */
   readonly log?: string;
+  /** The command's stdin. @default - none */
+  readonly input?: string;
+  /** Gives the command a pipe as file descriptor 3, for data that must stay out of logs and errors. @default false */
+  readonly opensChannel?: boolean;
 }
 
 export interface ExecuteResult {
@@ -19,9 +23,11 @@ export interface ExecuteResult {
   readonly stdout: string;
   /** The last lines of stdout and stderr together. */
   readonly tail: string;
+  /** What it wrote to file descriptor 3. */
+  readonly channel: string;
 }
 
-type Child = ChildProcessByStdio<null, Readable, Readable>;
+type Child = ChildProcessByStdio<Writable | null, Readable, Readable>;
 
 const tailLines = 15;
 const graceMs = 3000;
@@ -35,15 +41,24 @@ export async function execute(
   args: readonly string[],
   options: ExecuteOptions = {},
 ): Promise<ExecuteResult> {
-  const { cwd, env = process.env, signal, log } = options;
+  const { cwd, env = process.env, signal, log, input, opensChannel } = options;
   if (log) await mkdir(dirname(log), { recursive: true });
   throwIfAborted(signal, `run "${file}"`);
   const child = spawn(file, args, {
     ...(cwd ? { cwd } : {}),
     env,
     detached: true,
-    stdio: ["ignore", "pipe", "pipe"],
-  });
+    stdio: [
+      input === undefined ? "ignore" : "pipe",
+      "pipe",
+      "pipe",
+      opensChannel === true ? "pipe" : "ignore",
+    ],
+  }) as Child;
+  // A command that exits without reading its input reports the failure with its exit code.
+  child.stdin?.on("error", () => undefined).end(input);
+  const sent: Buffer[] = [];
+  child.stdio[3]?.on("data", (chunk: Buffer) => sent.push(chunk));
   const output = collect(child, log);
   const end = (): void => {
     stopProcessGroup(child);
@@ -55,6 +70,7 @@ export async function execute(
     return {
       code,
       stdout: output.stdout,
+      channel: Buffer.concat(sent).toString(),
       tail: output.both.trimEnd().split("\n").slice(-tailLines).join("\n"),
     };
   } finally {

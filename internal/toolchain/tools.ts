@@ -54,6 +54,38 @@ export function kubectl(version: string, target = localTarget()): Artifact {
   };
 }
 
+/** sops, which only `keelson export` runs. It is not one of `tools`, so it is neither prepared in advance nor bundled. */
+export function sopsArtifact(): Artifact {
+  const version = versions.sops;
+  return {
+    name: "sops",
+    version,
+    target: localTarget(),
+    files: ["sops"],
+    // Earlier versions cannot read from stdin.
+    installed: { program: "sops", args: ["--disable-version-check", "--version"], atLeast: "3.10.0" },
+    download: ({ github }, { os, arch }) => {
+      const base = `${github}/getsops/sops/releases/download/v${version}/sops-v${version}`;
+      return {
+        kind: "files",
+        files: { sops: { url: `${base}.${os}.${arch}`, checksums: `${base}.checksums.txt` } },
+      };
+    },
+    condaForge: {
+      name: "go-sops",
+      build: "hfc2019e_1",
+      sha256: { sops: "c56a45521050e264c5dba4c17279a60615ac4c493f8b670dea36ad5f8ef7b922" },
+    },
+    // keelson has no Go module for sops, so conda-forge's package is the only fallback.
+    build: {
+      module: "sops",
+      packages: { sops: "github.com/getsops/sops/v3/cmd/sops" },
+      go: "1.25.0",
+      minutes: 0,
+    },
+  };
+}
+
 function helm(): Artifact {
   const version = versions.helm;
   return {

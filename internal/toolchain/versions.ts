@@ -17,6 +17,7 @@ export const versions = {
   pulumiLanguageNodejs: "3.60.0",
   pulumiKubernetes: "4.25.0",
   helm: "4.2.0",
+  sops: "3.13.1",
   containerd: "2.3.7",
   runc: "1.4.5",
   cniPlugins: "1.9.1",

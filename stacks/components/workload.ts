@@ -341,7 +341,7 @@ function engineFor(
 }
 
 /** An async `app` is rendered at its first `await`. What it adds later would be missing, and so be deleted. */
-async function assertComplete(workload: string, app: App, returned: unknown): Promise<void> {
+export async function assertComplete(workload: string, app: App, returned: unknown): Promise<void> {
   if (!(returned instanceof Promise)) return;
   const rendered = app.node.findAll().length;
   await returned;
@@ -356,7 +356,10 @@ async function assertComplete(workload: string, app: App, returned: unknown): Pr
 }
 
 /** Node runs programs without type checking. */
-function requireProfile({ name, profile }: Pick<Cluster, "name"> & Partial<Pick<Cluster, "profile">>): void {
+export function requireProfile({
+  name,
+  profile,
+}: Pick<Cluster, "name"> & Partial<Pick<Cluster, "profile">>): void {
   if (profile !== undefined) return;
   throw new KeelsonError("KEELSON_INVALID_INPUT", `Cannot deploy to cluster "${name}": it has no profile`, {
     fix: 'Give it one with its Kubernetes version, such as profile: { kubernetes: "1.35" }',
@@ -369,7 +372,8 @@ function importsIn(app: App): readonly ClusterSetService[] {
     .flatMap((construct) => (construct instanceof Application ? construct.imports : []));
 }
 
-function namespaceObject(name: string, { podSecurity = "restricted" }: Profile): KubeObject {
+/** The Namespace that a workload creates. */
+export function namespaceObject(name: string, { podSecurity = "restricted" }: Profile): KubeObject {
   const level = "pod-security.kubernetes.io";
   const labels = {
     "app.kubernetes.io/managed-by": "keelson",

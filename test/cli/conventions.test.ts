@@ -51,7 +51,7 @@ describe("The conventions of the command line", () => {
 
     assert.deepEqual(
       optionsWhere((option) => option.long === "--preview" && option.description === description).toSorted(),
-      ["adopt", "autoscale", "patch", "reboot", "reset", "restore"].map(
+      ["adopt", "autoscale", "export argocd", "export flux", "patch", "reboot", "reset", "restore"].map(
         (name) => `keelson ${name} --preview`,
       ),
     );

@@ -10,15 +10,21 @@ import { PodLab } from "./pod-lab.ts";
  * not delete their objects one by one.
  */
 export class SingleNodeLab extends PodLab {
-  constructor(stack: string) {
+  readonly #hasStorage: boolean;
+
+  /** With `storage`, the cluster has the add-on for local volumes. */
+  constructor(stack: string, { storage = false } = {}) {
     super("one-cluster", stack);
+    this.#hasStorage = storage;
   }
 
   /** Creates the cluster, imports image archives into its node, and runs more shell commands there. */
   async start(archives: readonly FileDigest[], ...commands: readonly string[]): Promise<void> {
-    succeed(await this.pulumi(["up", "--yes", "--skip-preview"], { env: { TEST_WORKERS: "0" } }));
+    const env = { TEST_WORKERS: "0", TEST_STORAGE: String(this.#hasStorage) };
+    succeed(await this.pulumi(["up", "--yes", "--skip-preview"], { env }));
     await this.connect();
-    succeed(await this.kubectl("taint", "node", "cp1", "node-role.kubernetes.io/control-plane-"));
+    if (!this.#hasStorage)
+      succeed(await this.kubectl("taint", "node", "cp1", "node-role.kubernetes.io/control-plane-"));
     const [machine] = await localMachines().list(this.fleet);
     const found = await localMachines().inspect(machine ?? "");
     assert.ok(found);

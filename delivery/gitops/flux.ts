@@ -1,0 +1,137 @@
+// Writes apps for Flux. The functions named here are in kustomize-controller 1.9, internal/controller/kustomization_controller.go.
+//
+// A Kustomization prunes what has left its own inventory. If each step pruned, an object that moves to a later step would
+// be deleted first. So one Kustomization per app applies all of its objects last, and is the only one that prunes. The
+// Kustomizations of the earlier steps apply some of the same objects in advance.
+import { groupOf, kindOf } from "../../internal/kube/model/object-id.ts";
+import { type KubeObject, withAnnotations } from "../../internal/kube/model/object.ts";
+import { type ExportFile, type ExportPlace, fileNameOf, joinName, listing } from "./layout.ts";
+import { hasSecretData, type PreparedApp, runsOnce } from "./prepare.ts";
+
+/** How Flux gets and applies an export. */
+export interface FluxSettings extends ExportPlace {
+  readonly source: { readonly kind: string; readonly name: string };
+  /** How often Flux repairs drift, such as `5m`. */
+  readonly interval: string;
+  /** The name of the Secret with the private age key. */
+  readonly decryptionSecret: string;
+}
+
+const group = "kustomize.toolkit.fluxcd.io";
+
+/** Flux takes a custom resource without a status for ready, and a claim that waits for its first pod for not ready. */
+const healthRules = [
+  { apiVersion: "v1", kind: "PersistentVolumeClaim", current: "status.phase != 'Lost'" },
+  {
+    apiVersion: "postgresql.cnpg.io/v1",
+    kind: "Cluster",
+    current: "status.conditions.exists(each, each.type == 'Ready' && each.status == 'True')",
+  },
+];
+
+/** The files of one cluster. */
+export function fluxFiles(apps: readonly PreparedApp[], settings: FluxSettings): readonly ExportFile[] {
+  const own = apps.flatMap((app) => kustomizationsOf(app, settings));
+  // Removing this one by mistake must not remove every app.
+  const root = kustomization(settings.name, "kustomizations", settings, {
+    prune: true,
+    deletionPolicy: "Orphan",
+  });
+  return [
+    listing("", ["flux.yaml"]),
+    { path: "flux.yaml", content: root },
+    listing(
+      "kustomizations/",
+      own.map(({ path }) => path),
+    ),
+    ...own.map(({ path, content }) => ({ path: `kustomizations/${path}`, content })),
+    ...apps.flatMap(objectFiles),
+  ];
+}
+
+function objectFiles({ workload, namespace, steps, sops }: PreparedApp): readonly ExportFile[] {
+  return steps.flatMap(({ objects }, index) => {
+    const isLast = index === steps.length - 1;
+    const folder = `apps/${workload}/${isLast ? "" : `${stepName(index)}/`}`;
+    const earlier = isLast ? steps.slice(0, -1).map((_, each) => stepName(each)) : [];
+    return [
+      listing(folder, [...earlier, ...objects.map((object) => fileNameOf(object, namespace))]),
+      ...objects.map((object) => ({
+        path: `${folder}${fileNameOf(object, namespace)}`,
+        // Flux recreates an object with this annotation if an immutable field has changed.
+        content: withAnnotations(object, runsOnce(object) ? { [`${group}/force`]: "enabled" } : {}),
+        sops: hasSecretData(object) ? sops : undefined,
+      })),
+    ];
+  });
+}
+
+function kustomizationsOf(app: PreparedApp, settings: FluxSettings): readonly ExportFile[] {
+  const { workload, steps, objects } = app;
+  const owner = joinName(settings.name, workload);
+  const rules = healthRules.filter((rule) => objects.some((object) => kindOf(object) === kindOf(rule)));
+  const shared = {
+    timeout: "10m",
+    ...(objects.some(hasSecretData) && {
+      decryption: { provider: "sops", secretRef: { name: settings.decryptionSecret } },
+    }),
+    ...(app.scaled.length > 0 && { ignore: app.scaled.map(ignoredReplicas) }),
+    ...(rules.length > 0 && { healthCheckExprs: rules }),
+  };
+  return steps.map(({ awaited }, index) => {
+    const before =
+      index === 0
+        ? app.dependsOn.map((other) => joinName(settings.name, other))
+        : [joinName(settings.name, workload, stepName(index - 1))];
+    // A dependency must have applied the same revision (checkDependencies). Depending on the root therefore keeps a
+    // Kustomization from applying a new release with the steps and health checks of the old one.
+    const spec = { dependsOn: [settings.name, ...before].map((name) => ({ name })), ...shared };
+    if (index === steps.length - 1) {
+      const content = kustomization(owner, `apps/${workload}`, settings, {
+        prune: true,
+        wait: true,
+        ...spec,
+      });
+      return { path: `${workload}.yaml`, content };
+    }
+    const step = stepName(index);
+    const content = kustomization(
+      joinName(settings.name, workload, step),
+      `apps/${workload}/${step}`,
+      settings,
+      {
+        prune: false,
+        // `wait` would also wait for pods that may need a later step to become ready.
+        healthChecks: awaited.map(({ apiVersion, kind, metadata: { name, namespace } }) => ({
+          apiVersion,
+          kind,
+          name,
+          namespace,
+        })),
+        // Flux prunes only objects with the Kustomization's own label (deleteObjects), so a step must not change that label.
+        commonMetadata: { labels: { [`${group}/name`]: owner } },
+        ...spec,
+      },
+    );
+    return { path: `${workload}.${step}.yaml`, content };
+  });
+}
+
+function kustomization(name: string, folder: string, settings: FluxSettings, spec: object): KubeObject {
+  const { namespace, path, source, interval } = settings;
+  return {
+    apiVersion: `${group}/v1`,
+    kind: "Kustomization",
+    metadata: { name, namespace },
+    spec: { sourceRef: source, path: `./${path}/${folder}`, interval, ...spec },
+  };
+}
+
+/** Flux then sends the live value, if the manifest has the field (fluxcd/pkg, ssa/manager_apply.go, computeDriftedPaths). */
+function ignoredReplicas({ apiVersion, kind, metadata: { name, namespace } }: KubeObject): object {
+  return { paths: ["/spec/replicas"], target: { group: groupOf(apiVersion), kind, name, namespace } };
+}
+
+function stepName(index: number): string {
+  return `step-${index + 1}`;
+}
