@@ -96,7 +96,7 @@ export class GitOpsWorkload extends pulumi.ComponentResource {
       .apply((given) => [given].flat().flatMap((other) => (#name in other ? [other.#name] : [])));
     const { namespace = { name }, allowRemoval = false } = args;
     for (const { cluster, plan, late, sops } of rendered) {
-      declareImages({ name, resource: this }, cluster, plan.objects);
+      declareImages({ name, resource: this }, cluster, plan.objects, late);
       reportApp(
         { workload: name, cluster, namespace: namespace.name, allowRemoval },
         { plan, late, sops, dependsOn },

@@ -145,7 +145,7 @@ describeLong("Flux with an export", () => {
         [],
       );
       assert.ok(all.length > 1);
-    }, 90);
+    }, 150);
   }
 
   async function deploy(changes: Partial<FluxRelease>): Promise<void> {

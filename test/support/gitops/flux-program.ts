@@ -29,6 +29,7 @@ const release = JSON.parse(process.env["TEST_RELEASE"] ?? "") as FluxRelease;
 const { image, version, migration, oldClaim } = release;
 const config = new pulumi.Config();
 const edge = new ExistingCluster("edge", { kubeconfig: release.kubeconfig, profile: { kubernetes: "1.35" } });
+const size = { cpu: "10m", memory: "48Mi" } as const;
 const shell = (script: string): string[] => ["sh", "-c", `trap exit TERM; ${script} & wait $!`];
 
 function shop(chart: Chart): void {
@@ -38,6 +39,7 @@ function shop(chart: Chart): void {
   });
   const web = new WebService(chart, "web", {
     image,
+    size,
     port: 8080,
     command: shell('echo "$VERSION $PASSWORD" >/tmp/index.html; busybox httpd -f -p 8080 -h /tmp'),
     env: { VERSION: settings.value("VERSION"), PASSWORD: secret.value("password") },
@@ -47,6 +49,7 @@ function shop(chart: Chart): void {
   });
   const worker = new Worker(chart, "worker", {
     image,
+    size,
     replicas: 1,
     command: shell("busybox sleep 9999"),
     volumes: {
@@ -60,7 +63,7 @@ function shop(chart: Chart): void {
 }
 
 function status(chart: Chart): void {
-  new Worker(chart, "status", { image, replicas: 1, command: shell("busybox sleep 9999") });
+  new Worker(chart, "status", { image, size, replicas: 1, command: shell("busybox sleep 9999") });
 }
 
 const first = release.isStatusPushed
