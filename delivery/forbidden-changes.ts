@@ -30,9 +30,11 @@ export async function forbiddenChange(
   )
     return undefined;
   const object = preserveIgnoredFields(wanted.object, live, { paths, manager });
+  // Other kinds keep what the API server has assigned, but a StatefulSet is reset to its defaults.
+  const isDeclared = (path: string): boolean =>
+    object.kind === "StatefulSet" || valueAt(object, path) !== undefined;
   const differing = immutableFieldsOf(object).filter(
-    ({ path }) =>
-      valueAt(object, path) !== undefined && !isSameData(valueAt(live, path), valueAt(object, path)),
+    ({ path }) => isDeclared(path) && !isSameData(valueAt(live, path), valueAt(object, path)),
   );
   if (differing.length === 0) return undefined;
   try {

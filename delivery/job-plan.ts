@@ -19,6 +19,9 @@ import { RefusedError, sendObject } from "./send.ts";
 import type { Session } from "./session.ts";
 import type { Step } from "./step.ts";
 
+/** Newer API servers name the pod spec of a suspended Job, and know one more field. */
+const refusedFields = [...immutableJobFields, "spec.template.spec", "spec.scheduling"];
+
 export interface JobFacts {
   readonly seen: LiveState;
   readonly release: Release;
@@ -55,6 +58,11 @@ export function isFinished({ wanted, live, isUpToDate }: Step): boolean {
   return isJob(wanted.object) && (live === undefined ? isUpToDate : hasSucceeded(live));
 }
 
+/** Whether a live Job is still without its TTL. */
+export function lacksExpiry({ wanted, live }: Step): boolean {
+  return expires(wanted.object) && valueAt(live, ttlField) === undefined;
+}
+
 /** Older versions of keelson recorded no Jobs, but a release that they applied in full has started its own. */
 function isRemembered({ key, object }: DesiredObject, { seen, release, previous }: JobFacts): boolean {
   const { jobs, release: applied } = seen.record;
@@ -85,7 +93,7 @@ async function isChanged(
   } catch (error) {
     if (
       error instanceof RefusedError &&
-      error.causes.every(({ field }) => immutableJobFields.includes(field)) &&
+      error.causes.every(({ field }) => refusedFields.includes(field)) &&
       error.causes.length > 0
     )
       return true;

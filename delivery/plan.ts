@@ -16,10 +16,16 @@ import { isAppliedBy, isMember } from "./membership.ts";
 import type { Release, DesiredObject } from "./desired.ts";
 import type { StackOwner } from "./stack-owner.ts";
 import type { Step } from "./step.ts";
-import { autoscalersOf, isAutoscaler, withInitialReplicas } from "../internal/kube/model/autoscaling.ts";
+import {
+  isStartedByAutoscaling,
+  autoscalersOf,
+  isAutoscaler,
+  withInitialReplicas,
+} from "../internal/kube/model/autoscaling.ts";
 import { isJob } from "../internal/kube/model/job.ts";
 import { forbiddenChange } from "./forbidden-changes.ts";
-import { planJob } from "./job-plan.ts";
+import { lacksExpiry, planJob } from "./job-plan.ts";
+import { keyOf } from "../internal/kube/model/object-id.ts";
 
 /**
  * When to adopt an object that already exists but is not in the set: always, only if applying it changes nothing, or
@@ -108,7 +114,8 @@ interface PlannedStep {
   readonly problem?: Problem;
 }
 
-function stepFor(declared: DesiredObject, { seen, rules, dropped, autoscalers }: Facts): Step {
+function stepFor(declared: DesiredObject, facts: Facts): Step {
+  const { seen, rules, dropped, autoscalers } = facts;
   const wanted = { ...declared, object: withInitialReplicas(declared.object, autoscalers) };
   const live = seen.others.get(wanted.key) ?? seen.members.get(wanted.key);
   const isOurs = live !== undefined && belongsTo(live, rules);
@@ -116,7 +123,7 @@ function stepFor(declared: DesiredObject, { seen, rules, dropped, autoscalers }:
   const isApplied = isOurs && appliedDigest(live) === wanted.digest;
   const isTakenOver = live !== undefined && !isOurs && rules.adopt === "always";
   const ignoredPaths = [
-    ...new Set([...ignoredIn(wanted.object, rules.ignore), ...scaledIn(wanted.object, seen.autoscalers)]),
+    ...new Set([...ignoredIn(wanted.object, rules.ignore), ...scaledPaths(wanted, live, facts)]),
   ];
   const { manager } = rules;
   const sent = preserveIgnoredFields(wanted.object, live, { paths: ignoredPaths, manager });
@@ -132,14 +139,26 @@ function stepFor(declared: DesiredObject, { seen, rules, dropped, autoscalers }:
   };
 }
 
+function scaledPaths(
+  { object }: DesiredObject,
+  live: KubeObject | undefined,
+  { seen, autoscalers }: Facts,
+): readonly string[] {
+  const exists = (scaler: KubeObject): boolean =>
+    !autoscalers.includes(scaler) || seen.members.has(keyOf(scaler)) || seen.others.has(keyOf(scaler));
+  return isStartedByAutoscaling(live, autoscalersOf(object, seen.autoscalers).some(exists))
+    ? []
+    : scaledIn(object, seen.autoscalers);
+}
+
 async function planStep(session: Session, step: Step, facts: Facts): Promise<PlannedStep> {
   const { wanted, live } = step;
   const { rules } = facts;
   const isOwn = live === undefined || belongsTo(live, rules);
   if (isOwn && isJob(wanted.object)) {
     const job = await planJob(session, step, { ...facts, manager: rules.manager });
-    // A Job that has expired or that is replaced has not drifted.
-    const isDecided = job.live === undefined && (job.isUpToDate || live !== undefined);
+    // A Job that has expired, that is replaced, or whose TTL a failed run has withheld has not drifted.
+    const isDecided = job.live === undefined ? job.isUpToDate || live !== undefined : lacksExpiry(job);
     return isDecided ? { step: job } : planObject(session, job, facts);
   }
   const problem = isOwn ? await forbiddenChange(session, step, rules.manager) : undefined;

@@ -31,7 +31,7 @@ export async function sendOver(
   } catch (error) {
     if (live === undefined) throw error;
     const former = [...formerManagers, ...formerSetManagers(live, options.manager)];
-    if (!isSettledByForce(error, former, options)) {
+    if (!isSettledByForce(error, { former, scalers: scalersOf(live) }, options)) {
       if (!needsUpdate(error, object, options)) throw error;
       const updated = await update(session, { object, live, error }, options);
       if (options.dryRun === true) return updated;
@@ -45,14 +45,21 @@ export async function sendOver(
 /** The replicas of an autoscaler's target are never sent, so the autoscaler that still owns them here is gone. */
 function isSettledByForce(
   error: unknown,
-  former: readonly string[],
+  { former, scalers }: Readonly<Record<"former" | "scalers", readonly string[]>>,
   { revertsEdits = false }: SendOptions,
 ): boolean {
   const yields = ({ field, owner }: FieldConflict): boolean =>
     former.includes(owner) ||
-    (field === ".spec.replicas" && owner === "kube-controller-manager") ||
+    (field === ".spec.replicas" && scalers.includes(owner)) ||
     (revertsEdits && /^kubectl(?:-|$)/u.test(owner));
   return error instanceof ConflictError && error.conflicts.every(yields);
+}
+
+/** Managed clusters run the autoscaler's controller under other names than `kube-controller-manager`. */
+function scalersOf({ metadata: { managedFields = [] } }: KubeObject): readonly string[] {
+  return managedFields.flatMap(({ manager, subresource }) =>
+    subresource === "scale" && !manager.startsWith("kubectl") ? [manager] : [],
+  );
 }
 
 /** The API server reports conflicts before it validates, so the update overrides no owner that the apply would not. */

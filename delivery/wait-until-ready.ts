@@ -3,8 +3,8 @@ import { type KubeObject, nameOf } from "../internal/kube/model/object.ts";
 import type { Inventory } from "./apply-set.ts";
 import { canaryVerdict } from "./canary-verdict.ts";
 import { text, valueAt } from "../internal/kube/model/fields.ts";
-import { readSet } from "./live-state.ts";
-import { describeCommand, keyOf } from "../internal/kube/model/object-id.ts";
+import { findAllLive, readSet } from "./live-state.ts";
+import { kindOf, describeCommand, keyOf } from "../internal/kube/model/object-id.ts";
 import { poll } from "./poll.ts";
 import type { Session } from "./session.ts";
 import type { ObjectStatus } from "../internal/kube/model/readiness-rules.ts";
@@ -37,6 +37,41 @@ export async function waitUntilReady(
       });
     },
   });
+}
+
+/**
+ * Waits until Flagger has promoted the latest version of the Canaries among these objects, which need not be in a set.
+ *
+ * @throws the errors of `waitUntilReady`
+ */
+export async function waitForPromotions(
+  session: Session,
+  objects: readonly KubeObject[],
+  timeoutMs: number,
+): Promise<void> {
+  const began = performance.now();
+  for (const canary of objects.filter((object) => kindOf(object) === "flagger.app/Canary")) {
+    const [apiVersion = "", kind = "", name = ""] = ["apiVersion", "kind", "name"].map((field) =>
+      text(canary, `spec.targetRef.${field}`),
+    );
+    await poll(session, {
+      what: `${nameOf(canary)} to be promoted`,
+      deadlineMs: timeoutMs,
+      check: async () => {
+        const live = await findAllLive(session, [
+          canary,
+          { apiVersion, kind, metadata: { ...canary.metadata, name } },
+        ]);
+        const { status, message } = readinessOf(
+          canary,
+          new Map(live.map((each) => [keyOf(each), each])),
+          performance.now() - began,
+        );
+        if (status === "Failed") throw releaseFailedError(session, canary, message);
+        return status === "Current" ? [] : [`${nameOf(canary)}: ${message}`];
+      },
+    });
+  }
 }
 
 /** The error for an object that has failed while a release waits for it. */

@@ -1,4 +1,4 @@
-import type * as pulumi from "@pulumi/pulumi";
+import * as pulumi from "@pulumi/pulumi";
 import { isKept } from "../../delivery/retention.ts";
 import { checkApp } from "../guard/check-app.ts";
 import { aliasOf, holdPins, registerGuard } from "../guard/deletion-guard.ts";
@@ -27,7 +27,7 @@ import { isJob } from "../../internal/kube/model/job.ts";
 import { isWorkload } from "../../internal/kube/model/transition.ts";
 import { JobRuns } from "./release/job-runs.ts";
 import { ObjectsRollout } from "./release/objects-rollout.ts";
-import { type Registration } from "./release/registration.ts";
+import { succeed, type Registration } from "./release/registration.ts";
 
 /** Deploys one Workload with the "objects" engine: each object is a resource of Pulumi's Kubernetes provider. */
 export class ObjectsEngine implements Engine {
@@ -56,7 +56,9 @@ export class ObjectsEngine implements Engine {
     const services = registered.map(
       ({ app, ...resources }) => [app.cluster.name, servicesOf(app, resources, run)] as const,
     );
-    const completed = run.completedRun(registered.flatMap(({ all }) => all));
+    const completed = run.completedRun(
+      registered.flatMap(({ all, finished }) => [...all, finished.then(() => undefined)]),
+    );
     return {
       services: Object.fromEntries(services),
       outputs: { run: completed, ...(jobs && { jobs: jobs.record(completed) }) },
@@ -79,6 +81,8 @@ interface RegisteredObjects {
   readonly made: readonly (KubernetesObject | undefined)[];
   /** With those that are due. */
   readonly all: readonly Promise<KubernetesObject | undefined>[];
+  /** Resolves once the steps after a rollout are done. */
+  readonly finished: Promise<void>;
 }
 
 /** Registers each object of an app on one cluster as its own Pulumi resource, and the deletion guard for their data. */
@@ -109,12 +113,15 @@ function registerObjects(
     const options: pulumi.CustomResourceOptions = {
       parent,
       ...optionsOf(object, cluster),
-      dependsOn,
       ...aliasOf(formerly.then((former) => former.objects.get(object))),
       ...rendered.timeouts,
     };
     const register = (final: Registration): KubernetesObject => {
-      const resource = new KubernetesObject(name, final.inputs, { ...options, ...final.options });
+      const resource = new KubernetesObject(name, final.inputs, {
+        ...options,
+        ...final.options,
+        dependsOn: prepared(dependsOn, final),
+      });
       takeOverFields(cluster, object, resource);
       return resource;
     };
@@ -129,7 +136,9 @@ function registerObjects(
     made.push(later === undefined ? register({ inputs, options }) : undefined);
     all.push(later ?? Promise.resolve(made[index]));
   }
-  void rollout.finish(existing(all));
+  const finished = rollout.finish(all);
+  // `completedRun` only notes a failure. This second promise reports it.
+  void finished.then(() => undefined);
   void hooks?.cleanUp(existing(all));
   const formerGuard = formerly.then(async ({ guard: former }) => {
     // Pulumi itself reports a resource that fails.
@@ -151,7 +160,16 @@ function registerObjects(
     { parent, dependsOn: existing(all), ...aliasOf(formerGuard) },
   );
   Members.current().addAppUpdate(cluster.name, guard);
-  return { made, all };
+  return { made, all, finished };
+}
+
+async function prepared(
+  dependsOn: Promise<pulumi.Resource[]>,
+  { prepare }: Registration,
+): Promise<pulumi.Resource[]> {
+  const resources = await dependsOn;
+  if (prepare !== undefined && !pulumi.runtime.isDryRun() && (await succeed(resources))) await prepare();
+  return resources;
 }
 
 /** The resources for an object's `dependsOn`. Resolves once those of its other dependencies exist in the cluster. */

@@ -121,6 +121,23 @@ describeLong("Jobs and immutable fields of a set, on a real API server", () => {
     assert.equal(integer(await app.spec(deployment("web")), "replicas"), 3);
   });
 
+  it("starts a Deployment without replicas when it gets an autoscaler, which would leave it alone", async () => {
+    await app.apply([deployment("web", { spec: { replicas: 0 } })]);
+
+    await app.apply([deployment("web", { spec: { replicas: undefined } }), scaler("web")]);
+
+    assert.notEqual(integer(await app.spec(deployment("web")), "replicas"), 0);
+  });
+
+  it("does not take the TTL that a failed run has withheld for drift", async () => {
+    const task = job("migrate", "db:1", { ttlSecondsAfterFinished: 60 });
+    await assert.rejects(app.apply([task], { wait: true, timeoutSeconds: 1 }), { code: "KEELSON_TIMEOUT" });
+
+    await withControllers(app, () => app.apply([task], { wait: true, drift: "halt" }));
+
+    assert.equal(integer(await app.spec(task), "ttlSecondsAfterFinished"), 60);
+  });
+
   it("overwrites a change by kubectl in the next release if drift is corrected", async () => {
     await app.apply([configMap("settings", { version: "1" })]);
     await app.patchAs("kubectl-set", configMap("settings"), { data: { version: "hotfix" } });

@@ -31,6 +31,11 @@ export function withInitialReplicas(object: KubeObject, objects: readonly KubeOb
   return minimum === undefined ? object : (withValue(object, replicasField, minimum) as KubeObject);
 }
 
+/** An autoscaler leaves a workload without replicas alone, so the release that adds it must start the first pods. */
+export function isStartedByAutoscaling(before: KubeObject | undefined, hadAutoscaler: boolean): boolean {
+  return !hadAutoscaler && integer(before, replicasField) === 0;
+}
+
 /** Whether one of keelson's constructs has rendered an object. */
 export function isKeelsons({ metadata }: KubeObject): boolean {
   return metadata.labels?.["app.kubernetes.io/managed-by"] === "keelson";

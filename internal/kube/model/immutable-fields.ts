@@ -33,8 +33,8 @@ export function immutableFieldsOf(object: KubeObject): readonly ImmutableField[]
         `To expand a volume, first run \`kubectl patch pvc <claim>${where} -p '{"spec":{"resources":{"requests":{"storage":"<size>"}}}}'\` for the claim of each pod. Then run ${orphan}, and deploy again. Existing claims keep their class and access mode`,
         claimTemplatesField,
       ),
-      ...fields(`Run ${orphan}, then deploy again`, "spec.serviceName", "spec.podManagementPolicy"),
       ...fields(`${recreate}. This stops its pods`, "spec.selector"),
+      ...fields(`Run ${orphan}, then deploy again`, "spec.serviceName", "spec.podManagementPolicy"),
     ],
     PersistentVolumeClaim: () => [
       ...fields(

@@ -11,11 +11,12 @@ export const temporaryKinds = [
   { apiVersion: "security.istio.io/v1", kind: "AuthorizationPolicy" },
   { apiVersion: "policy.linkerd.io/v1alpha1", kind: "AuthorizationPolicy" },
   { apiVersion: "policy.linkerd.io/v1alpha1", kind: "NetworkAuthentication" },
+  { apiVersion: "policy.linkerd.io/v1beta3", kind: "Server" },
 ] as const;
 
 /** Whether an object's rules only allow traffic. */
 export function isAllowList(object: KubeObject): boolean {
-  const isDenial = !["", "ALLOW"].includes(text(object, "spec.action"));
+  const isDenial = object.kind === "Server" || !["", "ALLOW"].includes(text(object, "spec.action"));
   return temporaryKinds.some((kind) => kindOf(kind) === kindOf(object)) && !isDenial;
 }
 
@@ -60,7 +61,8 @@ export function openServer({ metadata: { name, namespace } }: KubeObject): reado
 }
 
 function allowedBy(policy: KubeObject): readonly string[] {
-  return ["ingress", "egress", "rules"].flatMap((list) =>
+  const identities = ["identities", "identityRefs"].flatMap((list) => listAt(policy, `spec.${list}`));
+  const connections = ["ingress", "egress", "rules"].flatMap((list) =>
     listAt(policy, `spec.${list}`).flatMap((rule) =>
       itemsOf(rule, "from").flatMap((from) =>
         itemsOf(rule, "to").flatMap((to) =>
@@ -69,6 +71,7 @@ function allowedBy(policy: KubeObject): readonly string[] {
       ),
     ),
   );
+  return [...identities.map((each) => stableJson(each)), ...connections];
 }
 
 /** An empty list matches everything, and TCP is the default protocol. */

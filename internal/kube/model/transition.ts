@@ -3,7 +3,7 @@ import { stableJson } from "../../validation/stable-json.ts";
 import { isKeelsons } from "./autoscaling.ts";
 import { integer, text, valueAt } from "./fields.ts";
 import { selects } from "./label-selector.ts";
-import { kindOf } from "./object-id.ts";
+import { keyOf, kindOf } from "./object-id.ts";
 import type { KubeObject } from "./object.ts";
 import { podTemplateIn } from "./pod-template.ts";
 import { statusOf } from "./readiness.ts";
@@ -41,7 +41,10 @@ export function planTransition(changes: readonly Change[]): Transition | undefin
   // A run that failed has left its rollouts unfinished, and its new workloads unready.
   const successors = workloads.filter(({ before, after }) => retires && after && !isReady(before));
   const replaced = workloads.filter(
-    ({ before, after, isChanged }) => after && isServing(before) && (isChanged || hasOldPods(before)),
+    ({ before, after, isChanged }) =>
+      after &&
+      isServing(before) &&
+      (isChanged || hasOldPods(before) || workloads.some((each) => isNewTarget(each, after))),
   );
   const awaited = [...new Set([...successors, ...replaced])].flatMap(({ after }) => after ?? []);
   if (awaited.length === 0) return undefined;
@@ -54,6 +57,7 @@ export function planTransition(changes: readonly Change[]): Transition | undefin
   const temporary = [
     ...changes.flatMap(narrowedPolicy),
     ...[...added, ...dropped].filter(isLinkerdServer).filter(guardsRunning).flatMap(openServer),
+    ...changes.flatMap((change) => narrowedServer(change, changes)),
   ];
   const deferred = [
     ...added.filter(isRestriction).filter(guardsRunning),
@@ -83,7 +87,18 @@ function isReady(live: KubeObject | undefined): boolean {
 }
 
 function hasOldPods(live: KubeObject | undefined): boolean {
-  return (integer(live, "status.updatedReplicas") ?? 0) < (integer(live, "status.replicas") ?? 0);
+  return (
+    (integer(live, "status.updatedReplicas") ?? 0) < (integer(live, "status.replicas") ?? 0) ||
+    text(live, "status.lastAppliedSpec") !== text(live, "status.lastPromotedSpec")
+  );
+}
+
+/** A new version changes the Deployment that a Canary copies, and not the Canary. */
+function isNewTarget({ after, isChanged }: Change, canary: KubeObject): boolean {
+  const { name, namespace } = after?.metadata ?? {};
+  const isTarget =
+    after?.kind === text(canary, "spec.targetRef.kind") && name === text(canary, "spec.targetRef.name");
+  return isChanged && isTarget && namespace === canary.metadata.namespace;
 }
 
 /** A Canary stands for the primary pods, which Flagger creates. */
@@ -103,6 +118,18 @@ function guards(policy: KubeObject, workload: KubeObject): boolean {
 function narrowedPolicy({ before, after, isChanged }: Change): readonly KubeObject[] {
   return isChanged && before && after && isAllowList(before) && allowsMore(before, after)
     ? [copyOf(before)]
+    : [];
+}
+
+/** A Linkerd Server that gets another port, or whose MeshTLSAuthentication of the same name loses a client. */
+function narrowedServer({ before, after }: Change, changes: readonly Change[]): readonly KubeObject[] {
+  if (!before || !after || !isLinkerdServer(before)) return [];
+  if (valueAt(before, "spec.port") !== valueAt(after, "spec.port"))
+    return [copyOf(before), ...openServer(copyOf(before))];
+  const key = keyOf({ ...before, kind: "MeshTLSAuthentication" });
+  const clients = changes.find((each) => each.before && keyOf(each.before) === key);
+  return clients?.before && clients.after && allowsMore(clients.before, clients.after)
+    ? openServer(before)
     : [];
 }
 

@@ -5,6 +5,7 @@ import { findLive } from "../../../delivery/live-state.ts";
 import { hasStatus } from "../../../internal/kube/errors.ts";
 import { valueAt } from "../../../internal/kube/model/fields.ts";
 import {
+  immutableJobFields,
   declaredRevision,
   hasFailed,
   hasRevision,
@@ -163,27 +164,33 @@ function asBefore(inputs: ObjectInputs, stored: StoredObject | undefined, wanted
   const isSame = stored !== undefined && revision !== undefined && hasRevision(stored.inputs, revision);
   return {
     inputs: attempt === undefined ? inputs : annotated(inputs, { [attemptAnnotation]: attempt }),
-    options: isSame ? { ignoreChanges: ["metadata.namespace", "spec.template"] } : {},
+    options: isSame
+      ? { ignoreChanges: ["metadata.namespace", "spec.template"] }
+      : { replaceOnChanges: [...immutableJobFields] },
   };
 }
 
-/** A resource hook does the deleting, because it runs only if Pulumi does create the Job. */
+/** Pulumi deletes the Job that it replaces, but not one that a killed run has created, or an earlier version. */
 function again(
   { app, inputs }: DeclaredJob,
   stored: StoredObject | undefined,
   found: Found | undefined,
 ): Registration {
-  const obsolete = [...(found?.superseded ?? []), ...(found?.live ? [found.live] : [])];
-  const stop = async (): Promise<void> => {
+  const obsolete = [
+    ...(found?.superseded ?? []),
+    ...(found?.live && stored === undefined ? [found.live] : []),
+  ];
+  const prepare = async (): Promise<void> => {
     await withLiveCluster(app.cluster, async (session) => {
       for (const each of obsolete) await deleteAndWait(session, each, stopTimeoutMs);
     });
   };
-  const hooks = obsolete.length === 0 ? {} : { hooks: { beforeCreate: [stop] } };
-  if (stored === undefined) return { inputs, options: hooks };
+  const stopping = obsolete.length > 0 && { prepare };
+  if (stored === undefined) return { inputs, options: {}, ...stopping };
   return {
     inputs: annotated(inputs, { [attemptAnnotation]: stored.live.metadata.uid ?? "" }),
-    options: { ...hooks, replaceOnChanges: [`metadata.annotations["${attemptAnnotation}"]`] },
+    options: { replaceOnChanges: [`metadata.annotations["${attemptAnnotation}"]`] },
+    ...stopping,
   };
 }
 

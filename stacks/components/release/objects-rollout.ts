@@ -7,6 +7,7 @@ import { waitForOldPods } from "../../../delivery/pods.ts";
 import { sendObject } from "../../../delivery/send.ts";
 import type { Session } from "../../../delivery/session.ts";
 import {
+  isStartedByAutoscaling,
   autoscalersOf,
   isAutoscaler,
   replicasField,
@@ -26,13 +27,16 @@ import {
 import { isSameData } from "../../../internal/validation/stable-json.ts";
 import type { StoredObjects } from "../../guard/check-app.ts";
 import { withLiveCluster } from "../../guard/for-each-live.ts";
-import type { ObjectInputs } from "../../objects/kubernetes-object.ts";
+import type { StoredObject } from "../../guard/stored-apps.ts";
+import type { KubernetesObject, ObjectInputs } from "../../objects/kubernetes-object.ts";
 import { fieldManagerOutput } from "../../pulumi-internals/kubernetes-state.ts";
 import { promiseOf } from "../../pulumi-internals/promise-of.ts";
 import type { RenderedApp } from "../engine.ts";
 import type { StartedRun } from "../started-run.ts";
-import { annotated, type Registration, resolved } from "./registration.ts";
+import { succeed, annotated, type Registration, resolved } from "./registration.ts";
 import { ignoreUnreachable } from "../../guard/access.ts";
+import { groupOf } from "../../../internal/kube/model/object-id.ts";
+import { waitForPromotions } from "../../../delivery/wait-until-ready.ts";
 
 type Edges = readonly (readonly number[])[];
 
@@ -48,6 +52,8 @@ export class ObjectsRollout {
   readonly #run: StartedRun;
   /** Its objects are those of the app, without their late values. Resolves once the temporary policies exist. */
   readonly #transition: Promise<Transition | undefined>;
+  /** What this run has deleted ahead of Pulumi, by the workload that needed it gone. */
+  readonly #deleted = new Map<KubeObject, readonly KubeObject[]>();
 
   constructor(
     app: RenderedApp,
@@ -66,7 +72,13 @@ export class ObjectsRollout {
   async order(edges: Promise<Edges>): Promise<Edges> {
     const [before, transition] = await Promise.all([edges, this.#transition]);
     if (transition === undefined) return before;
-    const graph = new OrderGraph(before.entries());
+    // A dependency on a construct covers its restrictions, but nothing needs those in order to start.
+    const restrictions = transition.deferred
+      .filter(isRestriction)
+      .map((object) => this.#objects.indexOf(object));
+    const graph = new OrderGraph(
+      before.map((others) => others.filter((other) => !restrictions.includes(other))).entries(),
+    );
     const awaited = transition.awaited.map((object) => this.#objects.indexOf(object));
     for (const object of transition.deferred) graph.imply(this.#objects.indexOf(object), awaited);
     return before.map((_, index) => graph.before(index));
@@ -76,43 +88,58 @@ export class ObjectsRollout {
   async waitForTurn(object: KubeObject, dependencies: readonly pulumi.Resource[]): Promise<void> {
     const { deferred = [], awaited = [] } = (await this.#transition) ?? {};
     if (!deferred.includes(object) || !(await succeed(dependencies))) return;
-    await this.#change((session) => waitForOldPods(session, awaited, timeoutMs));
+    await this.#change(async (session) => {
+      await waitForPromotions(session, awaited, timeoutMs);
+      await waitForOldPods(session, awaited, timeoutMs);
+    });
   }
 
-  /** The resource of a workload. A resource hook deletes what is in its way, because it runs only if Pulumi updates it. */
+  /** The resource of a workload, and the deletion of what is in its way. */
   async resourceOf(object: KubeObject, given: ObjectInputs): Promise<Registration> {
-    const [{ dropped }, transition] = await Promise.all([this.#stored, this.#transition]);
-    const isScaled = autoscalersOf(object, this.#objects).length > 0;
-    const scalers = isScaled
-      ? []
-      : autoscalersOf(
-          object,
-          dropped.map(({ live }) => live),
-        );
+    const [{ kept, dropped }, transition] = await Promise.all([this.#stored, this.#transition]);
+    const own = autoscalersOf(object, this.#objects);
+    const isScaled =
+      own.length > 0 &&
+      !isStartedByAutoscaling(
+        kept.get(object)?.inputs,
+        own.some((each) => kept.has(each)),
+      );
+    const scalers =
+      own.length > 0
+        ? []
+        : autoscalersOf(
+            object,
+            dropped.map(({ live }) => live),
+          );
     const obsolete = [
       ...(transition?.awaited.includes(object) === true ? transition.lifted : []),
       ...scalers,
     ];
     const prepare = (): Promise<void> =>
       this.#change(async (session) => {
+        this.#deleted.set(object, obsolete);
         for (const each of obsolete) await deleteAndWait(session, each, timeoutMs);
         const live = scalers.length === 0 ? undefined : await findLive(session, object);
-        if (live !== undefined) await dropManagers(session, live, ["kube-controller-manager"], "scale");
+        // Managed clusters run the autoscaler's controller under other names.
+        const managers = (live?.metadata.managedFields ?? []).map(({ manager }) => manager);
+        if (live !== undefined) await dropManagers(session, live, managers, "scale");
       });
     return {
       inputs: scalers.length > 0 ? withOwnReplicas(given) : withInitialReplicas(given, this.#objects),
       options: {
         // The provider sends the live value until the autoscaler owns the field, and omits it from then on.
         ...(isScaled && { ignoreChanges: ["metadata.namespace", replicasField] }),
-        ...(obsolete.length > 0 && { hooks: { beforeUpdate: [prepare] } }),
       },
+      ...(obsolete.length > 0 && { prepare }),
     };
   }
 
   /** Deletes the temporary policies, also those of a run that failed, once all resources of the app have succeeded. */
-  async finish(resources: Promise<readonly pulumi.Resource[]>): Promise<void> {
-    const [registered] = await Promise.allSettled([resources]);
-    if (registered.status === "rejected" || !(await succeed(registered.value))) return;
+  async finish(resources: readonly Promise<KubernetesObject | undefined>[]): Promise<void> {
+    const [registered] = await Promise.allSettled([Promise.all(resources)]);
+    if (registered.status === "rejected" || !(await succeed(registered.value.flatMap((each) => each ?? []))))
+      return;
+    await this.#undoIfSkipped(registered.value);
     if ((await this.#transition) !== undefined) await this.#deleteTemporary();
     else if (await this.#run.followsFailure) await this.#deleteTemporary().catch(ignoreUnreachable);
   }
@@ -122,6 +149,7 @@ export class ObjectsRollout {
       const temporary = await this.#listTemporary(session);
       const awaited =
         temporary.length > 0 ? this.#objects.filter(isWorkload) : ((await this.#transition)?.awaited ?? []);
+      await waitForPromotions(session, awaited, timeoutMs);
       await waitForOldPods(session, awaited, timeoutMs);
       for (const policy of temporary) await deleteAndWait(session, policy, timeoutMs);
     });
@@ -169,16 +197,30 @@ export class ObjectsRollout {
 
   /** A run that failed may have deleted these ahead of Pulumi, which would not notice if the program is then reverted. */
   async #restoreDeleted(kept: StoredObjects["kept"]): Promise<void> {
-    const candidates = [...kept].filter(([object]) => isAutoscaler(object) || isRestriction(object));
-    if (candidates.length === 0 || !(await this.#run.followsFailure)) return;
+    const candidates = [...kept.values()].filter(({ live }) => isAutoscaler(live) || isRestriction(live));
+    if (candidates.length > 0 && (await this.#run.followsFailure)) await this.#restore(candidates);
+  }
+
+  /** A program cannot tell in advance that `--target` leaves a workload as it is. Its outputs then stay the same. */
+  async #undoIfSkipped(resources: readonly (KubernetesObject | undefined)[]): Promise<void> {
+    const { kept, dropped } = await this.#stored;
+    const unneeded = new Set([...this.#deleted.values()].flat());
+    for (const [workload, deleted] of this.#deleted) {
+      const resource = resources[this.#objects.indexOf(workload)];
+      const version = text(resource && (await promiseOf(resource.metadata)), "resourceVersion");
+      if (version !== kept.get(workload)?.live.metadata.resourceVersion)
+        for (const each of deleted) unneeded.delete(each);
+    }
+    if (unneeded.size > 0) await this.#restore(dropped.filter(({ live }) => unneeded.has(live)));
+  }
+
+  /** Creates the missing ones among these objects as the state has them. */
+  async #restore(objects: readonly StoredObject[]): Promise<void> {
     await this.#change(async (session) => {
-      for (const [object, { live }] of candidates) {
-        const wanted = await resolved(object, this.#app.late);
-        if (wanted !== undefined && (await findLive(session, wanted)) === undefined)
-          await sendObject(session, wanted, {
-            manager: text(live, fieldManagerOutput) || "keelson",
-            force: false,
-          });
+      for (const { inputs, live } of objects) {
+        const manager = text(live, fieldManagerOutput) || "keelson";
+        if ((await findLive(session, live)) === undefined)
+          await sendObject(session, inputs, { manager, force: false });
       }
     });
   }
@@ -191,7 +233,7 @@ export class ObjectsRollout {
     const found: KubeObject[] = [];
     for (const { apiVersion, kind } of namespaces.size === 0 ? [] : temporaryKinds) {
       const served = await session.paths.find(apiVersion, kind, session.signal);
-      const isUsed = policies.some((each) => each.apiVersion === apiVersion);
+      const isUsed = policies.some((each) => groupOf(each.apiVersion) === groupOf(apiVersion));
       if (served === undefined || !isUsed) continue;
       for (const namespace of namespaces)
         found.push(
@@ -214,7 +256,7 @@ function takesPart(object: KubeObject): boolean {
     isWorkload(object) ||
     isAllowList(object) ||
     isRestriction(object) ||
-    ["Service", "Server"].includes(object.kind)
+    ["Service", "Server", "MeshTLSAuthentication"].includes(object.kind)
   );
 }
 
@@ -228,10 +270,4 @@ function withOwnReplicas(inputs: ObjectInputs): ObjectInputs {
     metadata: { ...inputs.metadata, selfLink: "reapplied because its autoscaler is removed" },
   };
   return pulumi.runtime.isDryRun() ? annotated(updated, { "pulumi.com/patchForce": "true" }) : updated;
-}
-
-/** Pulumi itself reports a resource that fails. */
-async function succeed(resources: readonly pulumi.Resource[]): Promise<boolean> {
-  const ended = await Promise.allSettled(resources.map(({ urn }) => promiseOf(urn)));
-  return ended.every(({ status }) => status === "fulfilled");
 }

@@ -8,6 +8,14 @@ import { promiseOf } from "../../pulumi-internals/promise-of.ts";
 export interface Registration {
   readonly inputs: ObjectInputs;
   readonly options: pulumi.CustomResourceOptions;
+  /** Runs once the object's dependencies have succeeded, before Pulumi gets to the object. @default - nothing runs */
+  readonly prepare?: () => Promise<void>;
+}
+
+/** Whether all of these resources succeed. Pulumi itself reports one that fails. */
+export async function succeed(resources: readonly pulumi.Resource[]): Promise<boolean> {
+  const ended = await Promise.allSettled(resources.map(({ urn }) => promiseOf(urn)));
+  return ended.every(({ status }) => status === "fulfilled");
 }
 
 /** An object with its late values. Undefined if a preview does not know one. */

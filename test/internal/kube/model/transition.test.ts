@@ -93,6 +93,45 @@ describe("The steps around a rollout", () => {
     assert.deepEqual([deferred, awaited], [["Service web"], ["Deployment web-release"]]);
   });
 
+  it("keep a Linkerd Server for the old port", () => {
+    const { temporary } = stepsBetween(
+      objectsOf({ mtls: true }, "linkerd"),
+      objectsOf({ mtls: true, port: 9090 }, "linkerd"),
+    );
+
+    assert.deepEqual(
+      temporary?.filter((each) => each.includes("web.http")),
+      [
+        "AuthorizationPolicy web.http.previous-1.previous",
+        "NetworkAuthentication web.http.previous-1.previous",
+        "Server web.http.previous-1",
+      ],
+    );
+  });
+
+  it("keep the old rules until a canary is promoted, although its own Deployment has no pods", () => {
+    const spec = { targetRef: { kind: "Deployment", name: "web-release" } };
+    const flagger = {
+      apiVersion: "flagger.app/v1beta1",
+      kind: "Canary",
+      metadata: { name: "web-release", namespace: "shop" },
+      spec,
+    };
+    const [before = [], after = []] = ["1", "2"].map((number) => [
+      flagger,
+      ...objectsOf({
+        rollout: canary(),
+        image: `shop:${number}`,
+        access: { to: [{ cidr: `10.0.0.${number}/32` }] },
+      }),
+    ]);
+
+    const steps = stepsBetween(before, after, { lastAppliedSpec: "a", lastPromotedSpec: "a" });
+
+    assert.deepEqual(steps["temporary"], ["NetworkPolicy web.previous-1"]);
+    assert.ok(steps["awaited"]?.includes("Canary web-release"));
+  });
+
   it("are none if no pod is ready, so that a broken app can be repaired", () => {
     assert.deepEqual(stepsBetween(objectsOf({}), objectsOf({ port: 9090 }), {}), {});
   });
