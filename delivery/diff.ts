@@ -1,4 +1,5 @@
 import { compareStrings, isSameData } from "../internal/validation/stable-json.ts";
+import { holdsSecretsAnnotation } from "../internal/names/annotations.ts";
 import type { KubeObject } from "../internal/kube/model/object.ts";
 import { isRecord } from "../internal/validation/is-record.ts";
 import { type Field, omit, without } from "../internal/kube/model/fields.ts";
@@ -55,8 +56,10 @@ export function diffObjects(
 ): readonly FieldChange[] {
   const [left, right] = maskedPair(cleaned(before), cleaned(after));
   const ignored = new Set(ignore.map(pathText));
+  const holdsSecrets = [before, after].some((each) => each?.metadata.annotations?.[holdsSecretsAnnotation]);
   return [...changes(left, right, [])]
     .filter(({ path }) => !ignored.has(path))
+    .map((change) => (holdsSecrets ? maskedChange(change) : change))
     .toSorted((a, b) => compareStrings(a.path, b.path));
 }
 
@@ -179,6 +182,14 @@ function maskedPair(before: Field, after: Field): readonly [Field, Field] {
     ...Object.fromEntries(fields.filter(({ name }) => name in object).map((each) => [each.name, each[side]])),
   });
   return [pick(before, "left"), pick(after, "right")];
+}
+
+function maskedChange({ path, before, after }: FieldChange): FieldChange {
+  return {
+    path,
+    ...(before !== undefined && { before: maskedBefore }),
+    ...(after !== undefined && { after: maskedAfter }),
+  };
 }
 
 function maskedData(data: unknown, other: unknown, changed: string): unknown {

@@ -149,7 +149,8 @@ describeLong("HelmChart, with the real helm", () => {
     ["another Secret", 'lookup "v1" "Secret" "vault" "login"', "Secret/vault/login"],
     ["a list", 'lookup "apps/v1" "Deployment" "" ""', "Deployment"],
     ["an unknown API", 'lookup "example.com/v1" "Base" "" "a"', "example.com/v1"],
-    ["its own object", 'lookup "v1" "ConfigMap" "shop" "db"', undefined],
+    ["its own object", 'lookup "v1" "ConfigMap" "shop" "db"', "ConfigMap/shop/db"],
+    ["something only in an upgrade", 'and .Release.IsUpgrade (lookup "v1" "Pod" "a" "b")', "Pod/a/b"],
     ["nothing with these values", 'and false (lookup "v1" "Secret" "vault" "login")', undefined],
   ] as const) {
     it(`${expected === undefined ? "does not warn" : "warns"} if a chart looks up ${title}`, () => {
@@ -158,6 +159,86 @@ describeLong("HelmChart, with the real helm", () => {
       assert.equal(/calls lookup for "(.*?)", and finds nothing/u.exec(said)?.[1], expected);
     });
   }
+
+  it("does not warn if a chart looks up its generated password", () => {
+    const files = secret('a: {{ dig "data" "a" (randAlpha 16) (lookup "v1" "Secret" "shop" "db") }}');
+
+    const { said } = render({ chart: writeChart(folder, files) }, (app) => {
+      useChartEngine(app, cacheOnly());
+    });
+
+    assert.doesNotMatch(said, /lookup-empty/u);
+  });
+
+  describe("with valuesFiles", () => {
+    const all = { ...settings("all: {{ toJson .Values | quote }}"), "values.yaml": "gone: 1\nstays: 1\n" };
+    const save = (name: string, content: string | Buffer): string => {
+      writeFileSync(join(folder, name), content);
+      return join(folder, name);
+    };
+    const valuesOf = (props: HelmChartProps, prepare?: (app: App) => void): unknown =>
+      JSON.parse(text(render(props, prepare).objects[0], "data.all"));
+
+    it("gives a chart the values that `helm --values` gives it", () => {
+      const chart = writeChart(folder, all);
+      const valuesFiles = [
+        save(
+          "a.yaml",
+          "base: &b {mode: 0440, day: 2026-01-02}\nuse: {<<: *b, enabled: no, x: a, y: a}\ngone: ~\n",
+        ),
+        save("b.yaml", "use: {x: b, z: b}\n"),
+        save("empty.yaml", ""),
+      ];
+      const flags = [...valuesFiles.map((path) => `--values=${path}`), "--set=use.z=values"];
+      const helms = execFileSync("helm", ["template", "db", chart, ...flags], { encoding: "utf8" });
+
+      const values = valuesOf({ chart, valuesFiles, values: { use: { z: "values" } } });
+
+      assert.ok(helms.includes(JSON.stringify(JSON.stringify(values))), helms);
+      assert.match(JSON.stringify(values), /"use":.*"enabled":false,"mode":288,.*"x":"b","z":"values"/u);
+    });
+
+    it("reads UTF-16, any file name, and a last line that fills Helm's read buffer", () => {
+      const valuesFiles = [
+        save("a, 100%.yaml", Buffer.from("\uFEFFa: é\r\n", "utf16le")),
+        save("b.yaml", `b: ${"b".repeat(4093)}`),
+      ];
+
+      const values = valuesOf({ chart: writeChart(folder, all), valuesFiles });
+
+      assert.deepEqual(values, { a: "é", b: "b".repeat(4093), gone: 1, stays: 1 });
+    });
+
+    it("does not share a render between different contents of a file", () => {
+      const [chart, engine] = [writeChart(folder, all), cacheOnly()];
+      const withContent = (content: string): string =>
+        text(
+          valuesOf({ chart, valuesFiles: [save("a.yaml", content)] }, (app) => {
+            useChartEngine(app, engine);
+          }),
+          "a",
+        );
+
+      assert.deepEqual(["a: one", "a: two"].map(withContent), ["one", "two"]);
+    });
+
+    for (const [title, content, expected] of [
+      ["is missing", undefined, /"\S*mine.yaml": it does not exist/u],
+      ["has a tab", "a:\n\tpassword: hunter2\n", /"\S*mine.yaml", line 2: found character/u],
+      ["is a list", "- hunter2\n", /"\S*mine.yaml": it is not a map/u],
+      ["is a template", "a: {{ hunter2 }}\n", /"\S*mine.yaml": invalid map key$/u],
+      ["is encrypted", "sops:\n    mac: ENC[AES256_GCM,data:a]\n", /encrypted with SOPS/u],
+    ] as const) {
+      it(`names a file that ${title}`, () => {
+        const path = content === undefined ? join(folder, "mine.yaml") : save("mine.yaml", content);
+
+        assert.throws(
+          () => render({ chart: writeChart(folder, all), valuesFiles: [path] }),
+          ({ message }: Error) => expected.test(message) && !message.includes("hunter2"),
+        );
+      });
+    }
+  });
 
   it("passes values whose JSON fills Helm's read buffer exactly", () => {
     const chart = writeChart(folder, settings('size: "{{ .Values.x | default `` | len }}"'));

@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { text } from "../../internal/kube/model/fields.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
 import { ChartStack } from "../support/charts/chart-stack.ts";
-import { dataTemplate, hookTemplate, writeChart } from "../support/charts/charts.ts";
+import { crdFile, dataTemplate, hookTemplate, writeChart } from "../support/charts/charts.ts";
 import { succeed } from "../support/harness/command.ts";
 import { describeLong } from "../support/harness/long.ts";
 import { findSecret } from "../support/secrets/secret-search.ts";
@@ -23,6 +25,31 @@ const database = {
   ),
 };
 
+/** Reads a Secret as Harbor's chart does, keeps a password, and refuses to upgrade its data. */
+const looking = {
+  "values.yaml": 'major: "17"\n',
+  "templates/a.yaml": [
+    '{{- $live := lookup "v1" "ConfigMap" .Release.Namespace "db" }}',
+    '{{- if and $live (ne $live.data.major .Values.major) }}{{ fail (print "convert the data of " $live.data.major) }}{{ end }}',
+    '{{- $own := lookup "v1" "Secret" .Release.Namespace "db" }}',
+    '{{- $login := (lookup "v1" "Secret" .Release.Namespace "redis").data.password | b64dec }}',
+    dataTemplate(
+      "Secret",
+      "db",
+      "data",
+      'password: {{ dig "data" "password" (randAlphaNum 24 | b64enc) $own }}',
+      "token: {{ b64enc $login }}",
+    ),
+    dataTemplate(
+      "ConfigMap",
+      "db",
+      "data",
+      "major: {{ quote .Values.major }}",
+      "host: r://{{ upper $login }}@redis",
+    ),
+  ].join("\n"),
+};
+
 const hooks = [
   hookTemplate("prepare", "pre-install", 2),
   hookTemplate("zero", "pre-install,pre-upgrade", -1),
@@ -33,6 +60,7 @@ const hooks = [
 describeLong("HelmChart, with Pulumi and a real API server", () => {
   const stack = new ChartStack();
   const { up, settings } = stack;
+  const once = { flags: ["--skip-preview"] };
 
   async function live() {
     const secret = await stack.server.client.find<KubeObject>("/api/v1/namespaces/default/secrets/db");
@@ -60,17 +88,60 @@ describeLong("HelmChart, with Pulumi and a real API server", () => {
         assert.deepEqual(await findSecret(secret, [stack.folder]), []);
     });
 
-    it(`adopts a Helm release with its password and checksum, with the "${engine}" engine`, async () => {
-      const chart = writeChart(stack.folder, database);
-      succeed(await stack.helm("install", "db", chart));
+    it(`adopts a Helm release with its password, checksum and CRDs, with the "${engine}" engine`, async () => {
+      const chart = writeChart(stack.folder, { ...database, "crds/bases.yaml": crdFile() });
+      const valuesFiles = [join(stack.folder, "values.yaml")] as const;
+      writeFileSync(valuesFiles[0], "token: off the shelf\n");
+      succeed(await stack.helm("install", "db", chart, "--values", valuesFiles[0]));
       const installed = await live();
 
-      succeed(await up({ engine, chart }));
+      const { output } = succeed(await up({ engine, chart, valuesFiles }));
 
       assert.deepEqual(await live(), installed);
+      assert.equal(output.includes("pulumi:providers:kubernetes"), engine === "objects", output);
 
-      succeed(await up({ engine, chart, values: { host: "two" } }));
+      writeFileSync(join(chart, "crds/bases.yaml"), crdFile("second"));
+      succeed(await up({ engine, chart, valuesFiles, values: { host: "two" } }, once));
+      const crd = await stack.server.client.find(
+        "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/bases.example.com",
+      );
+
       assert.equal((await live()).url, `postgres://app:${installed.password}@two/db`);
+      assert.match(JSON.stringify(crd), /"description":"second"/u);
+    });
+
+    it(`answers lookup, and previews the refusal of an upgrade, with the "${engine}" engine`, async () => {
+      const program = { engine, chart: writeChart(stack.folder, looking) };
+      const login = "correct-horse-battery";
+      await stack.server.client.request({
+        method: "POST",
+        path: "/api/v1/namespaces/default/secrets",
+        body: { metadata: { name: "redis" }, stringData: { password: login } },
+      });
+
+      const created = succeed(await up(program, { flags: ["--skip-preview", "--diff"] }));
+      const first = await live();
+      succeed(await up(program, { flags: ["--skip-preview", "--expect-no-changes"] }));
+      const refused = await stack.preview({ ...program, values: { major: "18" } });
+      await stack.server.client.request({
+        method: "PATCH",
+        path: "/api/v1/namespaces/default/secrets/redis",
+        contentType: "application/merge-patch+json",
+        body: { stringData: { password: `${login}-staple` } },
+      });
+      const rotated = succeed(await stack.preview(program));
+
+      assert.equal(first.token, login);
+      assert.match(first.password, /^\w{24}$/u);
+      assert.deepEqual(await live(), first);
+      assert.equal(text(await settings(), "data.host"), "r://CORRECT-HORSE-BATTERY@redis");
+      assert.match(created.output, /ConfigMap\/db:data.host.*secret-suspected/su);
+      assert.match(rotated.output, /\d to update/u);
+      assert.doesNotMatch(created.output + refused.output + rotated.output, /correct-horse|lookup-empty/iu);
+      assert.notEqual(refused.exitCode, 0);
+      assert.match(refused.output, /convert the data of 17/u);
+      for (const secret of [first.password, login, login.toUpperCase()])
+        assert.deepEqual(await findSecret(secret, [stack.folder]), []);
     });
   }
 

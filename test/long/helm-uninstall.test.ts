@@ -57,6 +57,17 @@ describeLong("The delete hooks of a HelmChart, with Pulumi and a real API server
     assert.doesNotMatch(output, /runs as a pre-delete hook/u);
   });
 
+  it("do not run while the chart moves to a Workload that needs lookup to render it", async () => {
+    const needed = '{{ $_ := required "no cluster" (lookup "v1" "Namespace" "" "default").metadata }}';
+    const chart = writeChart(stack.folder, { ...files, "templates/check.yaml": needed });
+    const workloads = { shop: { hasChart: false }, store: { namespace: "kube-public" } };
+
+    const { output } = succeed(await up({ ...program, chart, workloads }, { flags: ["--skip-preview"] }));
+
+    assert.deepEqual(stack.ran, [], output);
+    assert.notEqual(await stack.settings("kube-public"), undefined);
+  });
+
   it("do not run while the chart moves between Workloads and namespaces", async () => {
     const moves: readonly NonNullable<ChartProgram["workloads"]>[] = [
       { store: {} },

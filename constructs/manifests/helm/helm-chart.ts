@@ -1,6 +1,7 @@
 import { type ApiObject, Chart } from "cdk8s";
 import { Construct } from "constructs";
 import { KeelsonError } from "../../../internal/errors.ts";
+import { holdsSecretsAnnotation } from "../../../internal/names/annotations.ts";
 import { reportDraft } from "../../checks/findings.ts";
 import { Draft } from "../../core/draft.ts";
 import type { Manifest } from "../../core/manifest.ts";
@@ -15,7 +16,7 @@ import { type ChartEngine, chartEngineOf, type PendingChart } from "./engine.ts"
 import { listIds, withValue } from "./fields.ts";
 import type { LookingChart } from "./live-analysis.ts";
 import { findLookups, type Lookup } from "./lookups.ts";
-import { type ChartInputs, describeOpenChart } from "./open-chart.ts";
+import { type ChartInputs, describeOpenChart, secretHolders } from "./open-chart.ts";
 import { checkProps, type HelmChartProps } from "./props.ts";
 import { addProvisional } from "./replace-objects.ts";
 import { findHelm } from "./run-helm.ts";
@@ -108,8 +109,14 @@ export class HelmChart extends Construct {
       if (field !== undefined)
         manifests.set(field.manifest, withValue(manifests.get(field.manifest), field.path, late) as Manifest);
     }
+    const holders = secretHolders(analysis, open);
     return analysis.objects.map((object) =>
-      asPartOf(analysis.release, object, manifests.get(object.manifest) ?? object.manifest),
+      asPartOf(
+        analysis.release,
+        object,
+        manifests.get(object.manifest) ?? object.manifest,
+        holders.has(object.manifest),
+      ),
     );
   }
 
@@ -183,6 +190,7 @@ function asPartOf(
   { name, namespace, isRunByPhase }: Release,
   object: ChartObject,
   manifest: Manifest,
+  holdsSecrets = false,
 ): Manifest {
   const { metadata } = manifest;
   const isCrd = isFromCrdsFolder(object);
@@ -193,6 +201,7 @@ function asPartOf(
     // The same chart under another release name is a rename, in which delete hooks must not run.
     ...(isRunByPhase &&
       phasesOf(manifest) !== undefined && { "keelson.dev/chart": object.source.split("/")[0] ?? "" }),
+    ...(holdsSecrets && { [holdsSecretsAnnotation]: "true" }),
     "meta.helm.sh/release-name": name,
     "meta.helm.sh/release-namespace": namespace,
   };

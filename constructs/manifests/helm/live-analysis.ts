@@ -154,7 +154,9 @@ async function findSecrets(run: Run, analysis: Analysis, view: View): Promise<Re
     const other = await answers.attempt(() => template(release, stated, { checksSchema: false }));
     if (succeeded(other)) disguised.push(fieldsOf(other.objects, release.namespace));
   }
-  return fieldsFromSecrets(analysis.fields, disguised, secrets);
+  // A generated field differs in every render, so only its text can show that it has such data.
+  const fixed = disguised.map((fields) => new Map([...fields].filter(([id]) => !analysis.generated.has(id))));
+  return fieldsFromSecrets(analysis.fields, fixed, secrets);
 }
 
 /** Helm and keelson both mark the objects of a release. */

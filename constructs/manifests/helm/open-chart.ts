@@ -3,6 +3,7 @@ import { createHash } from "node:crypto";
 import { KeelsonError } from "../../../internal/errors.ts";
 import { stableJson } from "../../../internal/validation/stable-json.ts";
 import type { Draft } from "../../core/draft.ts";
+import type { Manifest } from "../../core/manifest.ts";
 import type { Analysis } from "./analysis.ts";
 import type { OpenChart, OpenField } from "./engine.ts";
 import {
@@ -28,7 +29,9 @@ export interface ChartInputs {
 /** Lists a chart's open fields, and reports secrets outside Secrets and unknown keys of `regenerate`. */
 export function describeOpenChart(draft: Draft, analysis: Analysis, inputs: ChartInputs): OpenChart {
   const { release, generated, dependent, fromSecrets = new Set() } = analysis;
-  const open = [...analysis.fields].filter(([id]) => generated.has(id) || dependent.has(id) || fromSecrets.has(id));
+  const open = [...analysis.fields].filter(
+    ([id]) => generated.has(id) || dependent.has(id) || fromSecrets.has(id),
+  );
   const fields = open.map(([id, field]) => openField(id, field, analysis, inputs));
   for (const field of fields) checkExposure(draft, field, dependent.get(field.id) ?? []);
   const owners = new Set(open.flatMap(([id, { owner }]) => (generated.has(id) ? [owner] : [])));
@@ -60,6 +63,14 @@ export function describeOpenChart(draft: Draft, analysis: Analysis, inputs: Char
       return new Map([...ids].map((id) => [id, real.get(id)?.value]));
     },
   };
+}
+
+/** The objects other than Secrets to which the chart copies the data of a looked-up Secret. */
+export function secretHolders({ fields }: Analysis, open: OpenChart): ReadonlySet<Manifest> {
+  const copies = open.fields.filter(
+    ({ object, usesSecret, isChecksum }) => usesSecret && !isChecksum && !isSecret(object),
+  );
+  return new Set(copies.flatMap(({ id }) => fields.get(id)?.manifest ?? []));
 }
 
 function openField(id: string, field: Field, analysis: Analysis, { regenerate }: ChartInputs): OpenField {

@@ -48,13 +48,13 @@ export function withValuesFlags(
 /** Some of helm's messages go on to quote the file, which may hold a password. */
 function unparsable(path: string, message: string): KeelsonError {
   const [, line, problem] =
-    /(?:yaml: (?:line (\d+): )?|(?=invalid Yaml document separator))([^:\n]+)/u.exec(message) ?? [];
+    /(?: yaml: (?:line (\d+): )?|(?=invalid Yaml document separator))([^:\n]+)/u.exec(message) ?? [];
   const cause = message.includes("error unmarshaling JSON")
     ? "it is not a map of keys and values"
     : (problem ?? "it is not YAML that Helm accepts");
   return new KeelsonError(
     "KEELSON_INVALID_INPUT",
     `Cannot read the values file "${path}"${line === undefined ? "" : `, line ${line}`}: ${cause}`,
-    { fix: "Correct the file. `helm template CHART --values FILE` shows Helm's own message" },
+    { fix: "Correct the YAML, which allows neither tabs nor non-breaking spaces as separators. `helm template CHART --values FILE` shows Helm's own message" },
   );
 }

@@ -48,6 +48,9 @@ export class ChartStack {
   readonly up = (program: ChartProgram, options: RunOptions = {}): Promise<CommandResult> =>
     this.#run("up", { ...options, env: { ...options.env, TEST_PROGRAM: JSON.stringify(program) } });
 
+  readonly preview = (program: ChartProgram): Promise<CommandResult> =>
+    this.#run("preview", { flags: ["--diff"], env: { TEST_PROGRAM: JSON.stringify(program) } });
+
   readonly destroy = (options: RunOptions = {}): Promise<CommandResult> => this.#run("destroy", options);
 
   readonly helm = (...args: readonly string[]): Promise<CommandResult> =>
@@ -57,7 +60,7 @@ export class ChartStack {
     this.server.client.find<KubeObject>(`/api/v1/namespaces/${namespace}/configmaps/db`);
 
   #run(verb: string, { flags = [], failing = "", env }: RunOptions): Promise<CommandResult> {
-    const command = this.#pulumi([verb, "--yes", ...flags], {
+    const command = this.#pulumi([verb, ...(verb === "preview" ? [] : ["--yes"]), ...flags], {
       env: { ...env, KEELSON_STATE: this.folder, TEST_KUBECONFIG: this.server.kubeconfigPath },
     });
     return this.#withJobs(command, failing);

@@ -47,6 +47,22 @@ export function dataTemplate(
   return `---\napiVersion: v1\nkind: ${kind}\nmetadata:\n  name: ${name}\n${section}:\n  ${fields.join("\n  ")}\n`;
 }
 
+/** The CRD of the kind Base in example.com/v1. */
+export function crdFile(description = "first"): string {
+  const schema = { openAPIV3Schema: { type: "object", description } };
+  return JSON.stringify({
+    apiVersion: "apiextensions.k8s.io/v1",
+    kind: "CustomResourceDefinition",
+    metadata: { name: "bases.example.com" },
+    spec: {
+      group: "example.com",
+      scope: "Namespaced",
+      names: { kind: "Base", plural: "bases" },
+      versions: [{ name: "v1", served: true, storage: true, schema }],
+    },
+  });
+}
+
 /** The template of a Job that is a hook. */
 export function hookTemplate(name: string, phases: string, weight = 0): string {
   const annotations = { "helm.sh/hook": phases, "helm.sh/hook-weight": String(weight) };
