@@ -1,0 +1,12 @@
+name: mesh
+description: Istio or an app in its mesh on an existing cluster, as a test describes them in TEST_PROGRAM
+runtime:
+  name: nodejs
+  options:
+    typescript: false
+    nodeargs: --conditions=keelson-source
+main: index.ts
+plugins:
+  providers:
+    - name: keelson
+      path: ../../../support/provider/bin
