@@ -83,7 +83,7 @@ export class HelmChart extends Construct {
     const rendered = KeelsonError.is(offline) ? [] : offline.objects;
     const { objects, replace } = addProvisional(
       this,
-      rendered.map((object) => asPartOf(release, object, object.manifest)),
+      rendered.map((object) => asPartOf(release, object, object.manifest, false)),
     );
     this.#objects = objects;
     return {
@@ -190,7 +190,7 @@ function asPartOf(
   { name, namespace, isRunByPhase }: Release,
   object: ChartObject,
   manifest: Manifest,
-  holdsSecrets = false,
+  holdsSecrets: boolean,
 ): Manifest {
   const { metadata } = manifest;
   const isCrd = isFromCrdsFolder(object);
