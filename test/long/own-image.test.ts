@@ -136,7 +136,7 @@ print(s.recv(100).decode())`;
     const preview = succeed(await run(["preview"], next));
     succeed(await run(onlyImage, next));
 
-    assert.match(preview.output, /AppliedSet apps\S* +update/);
+    assert.match(preview.output, /AppliedSet lab\/apps update/);
     const pinned = (await onNode("ctr -n k8s.io images list"))
       .split("\n")
       .filter((line) => /runtimes.*pinned=pinned/.test(line));
