@@ -123,7 +123,7 @@ function readEnvFiles(draft: Draft, files: EnvFiles, supplied: readonly string[]
     if (!KeelsonError.is(error)) throw error;
     draft.report("invalid-value", "envFile", {
       message: error.message,
-      fix: error.fix ?? "Correct the file",
+      fix: error.fix,
     });
   }
   return Object.fromEntries(earlier);

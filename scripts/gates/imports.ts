@@ -60,6 +60,8 @@ const onlyPackages: Readonly<Record<string, readonly string[]>> = {
 
 /** Files and subfolders in those folders that may import more packages. */
 const ownPackages: Readonly<Record<string, readonly string[]>> = {
+  "constructs/config/data.ts": ["node:url"],
+  "constructs/core/files.ts": ["node:fs", "node:path"],
   "constructs/synthesis/app.ts": ["node:fs"],
   "constructs/manifests/": ["yaml", "node:child_process", "node:fs", "node:os", "node:path", "node:url"],
   "constructs/manifests/helm/": ["node:worker_threads", "node:zlib"],

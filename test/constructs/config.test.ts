@@ -113,7 +113,7 @@ describe("A SecretRef", () => {
       assert.deepEqual(ownEnv(template?.spec?.containers[0]?.env), [
         { name: "PASSWORD", valueFrom: { secretKeyRef: { name: "db", key: "password" } } },
       ]);
-      assert.deepEqual(template.spec.volumes?.at(-1), { name: "files-0", secret: { secretName: "db" } });
+      assert.deepEqual(template?.spec?.volumes?.at(-1), { name: "files-0", secret: { secretName: "db" } });
       assert.deepEqual(appFindingsOf(worker), []);
       return JSON.stringify(template);
     };

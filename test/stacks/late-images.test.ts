@@ -17,7 +17,7 @@ import { type MockedEngine, mockEngine } from "../support/engine/mocked-engine.t
 import { deployMocked, mockedCluster, web } from "../support/engine/mocked-workload.ts";
 import { runCommand } from "../support/harness/command.ts";
 
-const ref = `ghcr.io/acme/web:17@sha256:${"a".repeat(64)}`;
+const ref = `ghcr.io/acme/web:17@sha256:${"a".repeat(64)}` as const;
 
 describe("Late images and patches", () => {
   let engine: MockedEngine;

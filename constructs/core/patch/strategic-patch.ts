@@ -2,7 +2,7 @@ import { KeelsonError } from "../../../internal/errors.ts";
 import type { ListType, Type } from "../catalogue/type.ts";
 import { isPlainObject, isSameJson } from "../../values/json.ts";
 import type { PatchResult } from "./json-patch.ts";
-import type { WithLate } from "../../values/late.ts";
+import type { Late, WithLate } from "../../values/late.ts";
 
 /**
  * A typed strategic merge patch, as in `kubectl patch`. List items are matched by their merge key (containers by
@@ -10,9 +10,11 @@ import type { WithLate } from "../../values/late.ts";
  */
 export type StrategicMerge<T> = T extends readonly (infer Item)[]
   ? readonly StrategicMerge<Item>[]
-  : T extends object
-    ? { readonly [K in keyof T]?: StrategicMerge<NonNullable<T[K]>> | null } & Directive
-    : WithLate<T>;
+  : T extends Late<unknown>
+    ? T
+    : T extends object
+      ? { readonly [K in keyof T]?: StrategicMerge<NonNullable<T[K]>> | null } & Directive
+      : WithLate<T>;
 
 /** The `$patch` directive, which replaces or deletes an item or object instead of merging it. */
 export interface Directive {
