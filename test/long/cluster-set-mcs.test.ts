@@ -10,6 +10,7 @@ import { actions, DeliveredApp } from "../support/delivery/delivered-app.ts";
 import { describeLong } from "../support/harness/long.ts";
 import { definePublished } from "../support/kube/published-crds.ts";
 import { type RealApiServer, startRealApiServer } from "../support/kube/real-api-server.ts";
+import { ownEnv } from "../support/constructs/constructs.ts";
 
 const namespace = "shop";
 const image = "ghcr.io/acme/api:1.4.2";
@@ -102,7 +103,7 @@ function used(): Readonly<Record<string, string | undefined>> {
   new WebService(web, "web", { ...sound, uses: { api: { imported: "api", namespace } } });
   const deployment = (web.toJson() as readonly KubeObject[]).find(({ kind }) => kind === "Deployment");
   const env = (deployment as Deployment | undefined)?.spec?.template.spec?.containers[0]?.env ?? [];
-  return Object.fromEntries(env.map(({ name, value }) => [name, value]));
+  return Object.fromEntries(ownEnv(env).map(({ name, value }) => [name, value]));
 }
 
 /** One reconciliation: imports into `to` what `from` exports, and deletes stale imports. */

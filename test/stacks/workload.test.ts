@@ -13,6 +13,7 @@ import {
   deployMocked as deploy,
   web,
 } from "../support/engine/mocked-workload.ts";
+import { ownEnv } from "../support/constructs/constructs.ts";
 
 describe("Workload", () => {
   let engine: MockedEngine;
@@ -291,7 +292,7 @@ interface Labelled {
 
 interface Template {
   readonly metadata: { readonly annotations?: Readonly<Record<string, string>> };
-  readonly spec: { readonly containers: readonly { readonly env: readonly unknown[] }[] };
+  readonly spec: { readonly containers: readonly { readonly env: readonly { readonly name: string }[] }[] };
 }
 
 function withEnv(env: NonNullable<ConstructorParameters<typeof WebService>[2]["env"]>): WorkloadArgs["app"] {
@@ -315,5 +316,5 @@ function templateOf(engine: MockedEngine, name: string): Template {
 }
 
 function envOf(engine: MockedEngine, name: string): readonly unknown[] {
-  return templateOf(engine, name).spec.containers[0]?.env ?? [];
+  return ownEnv(templateOf(engine, name).spec.containers[0]?.env);
 }
