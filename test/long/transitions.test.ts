@@ -212,6 +212,10 @@ describeLong(
     it("turns autoscaling on, and off again with the same replicas, after a preview", async () => {
       await change({ ...first, scale: { autoscale: { min: 4, max: 6 } } }, "--skip-preview");
       await scaleToMaximum();
+
+      succeed(await stack.up(first, "--target=**::lab/objects/ServiceAccount/objects/web"));
+      assert.equal((await cluster.api.list(HorizontalPodAutoscaler)).length, 2);
+
       await change(first);
     });
 
