@@ -1,6 +1,6 @@
 // Waiting for a Job or a hook's Pod, and deleting one before it runs again.
 import { KeelsonError } from "../internal/errors.ts";
-import { valueAt } from "../internal/kube/model/fields.ts";
+import { integer, valueAt } from "../internal/kube/model/fields.ts";
 import { hasRevision, declaredRevision, immutableJobFields, resultOf } from "../internal/kube/model/job.ts";
 import { describeCommand } from "../internal/kube/model/object-id.ts";
 import { type KubeObject, nameOf } from "../internal/kube/model/object.ts";
@@ -45,6 +45,22 @@ export async function waitForResult(
     },
   });
   return problem;
+}
+
+/** Waits until no pod of a live Job is running. One that cannot start does not count. */
+export async function waitUntilIdle(session: Session, job: KubeObject, timeoutMs: number): Promise<void> {
+  await poll(session, {
+    what: `the earlier ${nameOf(job)} to finish`,
+    deadlineMs: timeoutMs,
+    check: async () => {
+      const running = integer(await findSameObject(session, job), "status.ready") ?? 0;
+      return running === 0
+        ? []
+        : [
+            `it is running; to stop it, run \`kubectl delete job ${job.metadata.name} -n ${job.metadata.namespace ?? ""}\``,
+          ];
+    },
+  });
 }
 
 /** Deletes an object and waits until it is gone. A Job's pods must have stopped too, so that two runs never overlap. */

@@ -1,6 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
-import { fieldManagerOutput } from "../pulumi-internals/kubernetes-state.ts";
+import { fieldManagerOutput, inputsOutput } from "../pulumi-internals/kubernetes-state.ts";
 import kubernetes from "@pulumi/kubernetes/package.json" with { type: "json" };
 
 /** An object as `@pulumi/kubernetes` takes it; any value in it may be an Output. */
@@ -19,10 +19,17 @@ export class KubernetesObject extends pulumi.CustomResource {
   declare readonly status: pulumi.Output<unknown>;
   /** The name under which the provider applies the object. */
   declare readonly [fieldManagerOutput]: pulumi.Output<string | undefined>;
+  /** The object as the provider has last applied it. */
+  declare readonly [inputsOutput]: pulumi.Output<unknown>;
 
   constructor(name: string, object: ObjectInputs, options: pulumi.CustomResourceOptions) {
     const secrets = isSecret(object) ? ["data", "stringData"] : [];
-    const outputs = { spec: undefined, status: undefined, [fieldManagerOutput]: undefined };
+    const outputs = {
+      spec: undefined,
+      status: undefined,
+      [fieldManagerOutput]: undefined,
+      [inputsOutput]: undefined,
+    };
     const inputs: Record<string, unknown> = { ...outputs, ...withoutNulls(object) };
     for (const key of secrets) if (key in inputs) inputs[key] = pulumi.secret(inputs[key]);
     super(typeOf(object), name, inputs, {

@@ -213,8 +213,13 @@ describeLong(
       await change({ ...first, scale: { autoscale: { min: 4, max: 6 } } }, "--skip-preview");
       await scaleToMaximum();
 
-      succeed(await stack.up(first, "--target=**::lab/objects/ServiceAccount/objects/web"));
-      assert.equal((await cluster.api.list(HorizontalPodAutoscaler)).length, 2);
+      for (const args of [
+        ["up", "--target=**::lab/objects/ServiceAccount/objects/web"],
+        ["refresh", "--run-program"],
+      ]) {
+        succeed(await stack.run(first, ...args, "--yes", "--skip-preview"));
+        assert.equal((await cluster.api.list(HorizontalPodAutoscaler)).length, 2, args.join(" "));
+      }
 
       await change(first);
     });

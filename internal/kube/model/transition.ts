@@ -78,6 +78,13 @@ export function isRestriction(object: KubeObject): boolean {
   return restrictionKinds.includes(kindOf(object)) && isKeelsons(object);
 }
 
+/** Whether a live workload still has pods of an earlier version, because not all of its new ones are ready. */
+export function isStuck(live: KubeObject): boolean {
+  return (
+    hasOldPods(live) && (integer(live, "status.readyReplicas") ?? 0) < (integer(live, "status.replicas") ?? 0)
+  );
+}
+
 function isLinkerdServer(object: KubeObject): boolean {
   return kindOf(object) === "policy.linkerd.io/Server" && isKeelsons(object);
 }

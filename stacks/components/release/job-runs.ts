@@ -1,6 +1,6 @@
 // The life cycle of Jobs in the "objects" engine. Pulumi alone would keep a failed Job, and recreate one that has expired.
 import * as pulumi from "@pulumi/pulumi";
-import { isSameRun, deleteAndWait, revisionOf } from "../../../delivery/jobs.ts";
+import { waitUntilIdle, isSameRun, deleteAndWait, revisionOf } from "../../../delivery/jobs.ts";
 import { findLive } from "../../../delivery/live-state.ts";
 import { hasStatus } from "../../../internal/kube/errors.ts";
 import { valueAt } from "../../../internal/kube/model/fields.ts";
@@ -170,7 +170,10 @@ function asBefore(inputs: ObjectInputs, stored: StoredObject | undefined, wanted
   };
 }
 
-/** Pulumi deletes the Job that it replaces, but not one that a killed run has created, or an earlier version. */
+/**
+ * Pulumi deletes the Job that it replaces, but not one that a killed run has created, or an earlier version. A pod that
+ * runs may finish first, because a refresh or a run with `--target` would not start the new Job.
+ */
 function again(
   { app, inputs }: DeclaredJob,
   stored: StoredObject | undefined,
@@ -182,7 +185,10 @@ function again(
   ];
   const prepare = async (): Promise<void> => {
     await withLiveCluster(app.cluster, async (session) => {
-      for (const each of obsolete) await deleteAndWait(session, each, stopTimeoutMs);
+      for (const each of obsolete) {
+        await waitUntilIdle(session, each, stopTimeoutMs);
+        await deleteAndWait(session, each, stopTimeoutMs);
+      }
     });
   };
   const stopping = obsolete.length > 0 && { prepare };

@@ -2,7 +2,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { dropManagers } from "../../../delivery/field-managers.ts";
 import { deleteAndWait } from "../../../delivery/jobs.ts";
-import { findLive } from "../../../delivery/live-state.ts";
+import { findAllLive, findLive } from "../../../delivery/live-state.ts";
 import { waitForOldPods } from "../../../delivery/pods.ts";
 import { sendObject } from "../../../delivery/send.ts";
 import type { Session } from "../../../delivery/session.ts";
@@ -18,6 +18,7 @@ import type { KubeObject } from "../../../internal/kube/model/object.ts";
 import { OrderGraph } from "../../../internal/kube/model/order-graph.ts";
 import { isAllowList, temporaryKinds } from "../../../internal/kube/model/transition-policies.ts";
 import {
+  isStuck,
   type Change,
   isRestriction,
   isWorkload,
@@ -29,7 +30,7 @@ import type { StoredObjects } from "../../guard/check-app.ts";
 import { withLiveCluster } from "../../guard/for-each-live.ts";
 import type { StoredObject } from "../../guard/stored-apps.ts";
 import type { KubernetesObject, ObjectInputs } from "../../objects/kubernetes-object.ts";
-import { fieldManagerOutput } from "../../pulumi-internals/kubernetes-state.ts";
+import { inputsOutput, fieldManagerOutput } from "../../pulumi-internals/kubernetes-state.ts";
 import { promiseOf } from "../../pulumi-internals/promise-of.ts";
 import type { RenderedApp } from "../engine.ts";
 import type { StartedRun } from "../started-run.ts";
@@ -115,6 +116,7 @@ export class ObjectsRollout {
       ...(transition?.awaited.includes(object) === true ? transition.lifted : []),
       ...scalers,
     ];
+    const inputs = withInitialReplicas(given, this.#objects);
     const prepare = (): Promise<void> =>
       this.#change(async (session) => {
         this.#deleted.set(object, obsolete);
@@ -125,7 +127,7 @@ export class ObjectsRollout {
         if (live !== undefined) await dropManagers(session, live, managers, "scale");
       });
     return {
-      inputs: scalers.length > 0 ? withOwnReplicas(given) : withInitialReplicas(given, this.#objects),
+      inputs: obsolete.length > 0 ? this.#marked(inputs, scalers.length > 0) : inputs,
       options: {
         // The provider sends the live value until the autoscaler owns the field, and omits it from then on.
         ...(isScaled && { ignoreChanges: ["metadata.namespace", replicasField] }),
@@ -141,7 +143,11 @@ export class ObjectsRollout {
       return;
     await this.#undoIfSkipped(registered.value);
     if ((await this.#transition) !== undefined) await this.#deleteTemporary();
-    else if (await this.#run.followsFailure) await this.#deleteTemporary().catch(ignoreUnreachable);
+    else if (
+      (await this.#run.followsFailure) ||
+      [...(await this.#stored).kept.values()].some(({ live }) => isStuck(live))
+    )
+      await this.#deleteTemporary().catch(ignoreUnreachable);
   }
 
   async #deleteTemporary(): Promise<void> {
@@ -149,6 +155,8 @@ export class ObjectsRollout {
       const temporary = await this.#listTemporary(session);
       const awaited =
         temporary.length > 0 ? this.#objects.filter(isWorkload) : ((await this.#transition)?.awaited ?? []);
+      // A run with `--target` or a refresh succeeds without finishing the rollout.
+      if ((await findAllLive(session, awaited)).some(isStuck)) return;
       await waitForPromotions(session, awaited, timeoutMs);
       await waitForOldPods(session, awaited, timeoutMs);
       for (const policy of temporary) await deleteAndWait(session, policy, timeoutMs);
@@ -201,17 +209,32 @@ export class ObjectsRollout {
     if (candidates.length > 0 && (await this.#run.followsFailure)) await this.#restore(candidates);
   }
 
-  /** A program cannot tell in advance that `--target` leaves a workload as it is. Its outputs then stay the same. */
+  /**
+   * A field that the API server drops causes an update even if the state already has these replicas, and shows afterwards
+   * that there was one. In a preview, the autoscaler still owns the replicas.
+   */
+  #marked(inputs: ObjectInputs, takesReplicas: boolean): ObjectInputs {
+    const marked = { ...inputs, metadata: { ...inputs.metadata, selfLink: this.#mark } };
+    return takesReplicas && pulumi.runtime.isDryRun()
+      ? annotated(marked, { "pulumi.com/patchForce": "true" })
+      : marked;
+  }
+
+  get #mark(): string {
+    return `updated by run ${this.#run.id}, which first deletes what is in its way`;
+  }
+
+  /** A program cannot tell in advance that Pulumi leaves a workload as it is, as with `--target` or in a refresh. */
   async #undoIfSkipped(resources: readonly (KubernetesObject | undefined)[]): Promise<void> {
-    const { kept, dropped } = await this.#stored;
     const unneeded = new Set([...this.#deleted.values()].flat());
     for (const [workload, deleted] of this.#deleted) {
       const resource = resources[this.#objects.indexOf(workload)];
-      const version = text(resource && (await promiseOf(resource.metadata)), "resourceVersion");
-      if (version !== kept.get(workload)?.live.metadata.resourceVersion)
+      const applied = resource && (await promiseOf(resource[inputsOutput]));
+      if (text(applied, "metadata.selfLink") === this.#mark)
         for (const each of deleted) unneeded.delete(each);
     }
-    if (unneeded.size > 0) await this.#restore(dropped.filter(({ live }) => unneeded.has(live)));
+    if (unneeded.size > 0)
+      await this.#restore((await this.#stored).dropped.filter(({ live }) => unneeded.has(live)));
   }
 
   /** Creates the missing ones among these objects as the state has them. */
@@ -258,16 +281,4 @@ function takesPart(object: KubeObject): boolean {
     isRestriction(object) ||
     ["Service", "Server", "MeshTLSAuthentication"].includes(object.kind)
   );
-}
-
-/**
- * The state may already have these replicas, so a field that the API server drops causes the update. In a preview, the
- * autoscaler still owns them.
- */
-function withOwnReplicas(inputs: ObjectInputs): ObjectInputs {
-  const updated = {
-    ...inputs,
-    metadata: { ...inputs.metadata, selfLink: "reapplied because its autoscaler is removed" },
-  };
-  return pulumi.runtime.isDryRun() ? annotated(updated, { "pulumi.com/patchForce": "true" }) : updated;
 }
