@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { integer, listAt, text } from "../../internal/kube/model/fields.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
@@ -113,27 +114,25 @@ describeLong("Flux with an export", () => {
     return { TEST_RELEASE: JSON.stringify(release) };
   }
 
-  async function exportRelease(changes: Partial<FluxRelease>): Promise<string> {
-    const env = {
-      ...environment(changes),
-      PULUMI_BACKEND_URL: `file://${join(project.folder, "../backend")}`,
-      PULUMI_CONFIG_PASSPHRASE: "test",
-    };
-    const args = [
+  async function keelsonExport(...args: readonly string[]): Promise<string> {
+    const backend = `file://${join(project.folder, "../backend")}`;
+    const env = { ...environment(), PULUMI_BACKEND_URL: backend, PULUMI_CONFIG_PASSPHRASE: "test" };
+    const words = [
+      "--conditions=keelson-source",
+      "cli/main.ts",
       "export",
-      "flux",
-      "--source=OCIRepository/apps",
-      "--interval=15s",
-      "-o",
-      output,
+      ...args,
       "-C",
       project.folder,
       "-s",
       "prod",
     ];
-    return succeed(
-      await runCommand(process.execPath, ["--conditions=keelson-source", "cli/main.ts", ...args], { env }),
-    ).stdout;
+    return succeed(await runCommand(process.execPath, words, { env })).stdout;
+  }
+
+  function exportRelease(changes: Partial<FluxRelease>): Promise<string> {
+    environment(changes);
+    return keelsonExport("flux", "--source=OCIRepository/apps", "--interval=15s", "-o", output);
   }
 
   async function applied(revision: string): Promise<void> {
@@ -308,5 +307,17 @@ describeLong("Flux with an export", () => {
     assert.notDeepEqual(await findSecret(release.recipient, [flux.storage]), []);
     for (const secret of [password, rotated, digestKey])
       assert.deepEqual(await findSecret(secret, [flux.storage, output]), []);
+  });
+
+  it("can be swapped for Argo CD, whose files name the output's path in the repository", async () => {
+    const folder = join(tree({ ".git/HEAD": "" }), "deploy/clusters");
+    const args = ["argocd", "--repo=https://git.example.com/apps.git", "-o", folder];
+
+    assert.match(await keelsonExport(...args, "--preview"), /Would change \d+ files/u);
+    assert.ok(!existsSync(folder));
+    await keelsonExport(...args);
+
+    const root = await kubectl("kustomize", join(folder, "edge/platform-prod"));
+    assert.match(root, /path: deploy\/clusters\/edge\/platform-prod\/applications/u);
   });
 });
