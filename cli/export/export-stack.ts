@@ -3,6 +3,7 @@ import { dirname, join, relative, resolve, sep } from "node:path";
 import type { ExportedApp, ProgramExport } from "../../delivery/gitops/exported-app.ts";
 import { KeelsonError, ProblemsError, throwIfAborted } from "../../internal/errors.ts";
 import { valueAt } from "../../internal/kube/model/fields.ts";
+import { isJob, ttlField } from "../../internal/kube/model/job.ts";
 import { nameOf } from "../../internal/kube/model/object.ts";
 import { type ExportRun, programExport, type Project } from "../bundle/run-program.ts";
 import type { ExportArguments } from "./options.ts";
@@ -103,9 +104,7 @@ function rejectCredentials(repo: string): void {
 
 function expiryWarnings({ objects }: ExportedApp): readonly string[] {
   return objects
-    .filter(
-      (object) => object.kind === "Job" && valueAt(object, "spec.ttlSecondsAfterFinished") !== undefined,
-    )
+    .filter((object) => isJob(object) && valueAt(object, ttlField) !== undefined)
     .map(
       (job) =>
         `${nameOf(job)} is exported without its expiry, because it would run again whenever it has expired`,

@@ -51,7 +51,7 @@ export function argoCdFiles(apps: readonly PreparedApp[], settings: ArgoCdSettin
 function objectFiles(app: PreparedApp): readonly ExportFile[] {
   return app.steps.flatMap(({ objects }, step) =>
     objects.map((object) => {
-      const wave = kindOf(object) === "PersistentVolumeClaim" ? waveOfClaim(object, app) : step;
+      const wave = waveOf(object, step, app);
       const isOwn = wave === 0 || object.metadata.annotations?.[waveAnnotation] !== undefined;
       const marks = { ...optionsOf(object), ...(!isOwn && { [waveAnnotation]: String(wave) }) };
       const path = `apps/${app.workload}/${fileNameOf(object, app.namespace)}`;
@@ -73,6 +73,12 @@ function optionsOf(object: KubeObject): Labels {
   };
 }
 
+/** A CronJob whose last run has failed is degraded, and would stop later waves (resource_customizations/batch/CronJob/health.lua). */
+function waveOf(object: KubeObject, step: number, app: PreparedApp): number {
+  if (kindOf(object) === "PersistentVolumeClaim") return waveOfClaim(object, app);
+  return kindOf(object) === "batch/CronJob" ? app.steps.length : step;
+}
+
 /** A claim is not healthy until it is bound (gitops-engine/pkg/health/health_pvc.go), which may take its first pod. */
 function waveOfClaim({ metadata }: KubeObject, { steps }: PreparedApp): number {
   const mounts = (object: KubeObject): boolean =>
@@ -80,7 +86,7 @@ function waveOfClaim({ metadata }: KubeObject, { steps }: PreparedApp): number {
     object.metadata.namespace === metadata.namespace &&
     JSON.stringify(object).includes(`"claimName":${JSON.stringify(metadata.name)}`);
   const first = steps.findIndex(({ objects }) => objects.some(mounts));
-  return first === -1 ? steps.length - 1 : first;
+  return first === -1 ? steps.length : first;
 }
 
 function applicationOf(app: PreparedApp, wave: number, settings: ArgoCdSettings): KubeObject {

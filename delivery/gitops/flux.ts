@@ -1,8 +1,8 @@
 // Writes apps for Flux. The functions named here are in kustomize-controller 1.9, internal/controller/kustomization_controller.go.
 //
-// A Kustomization prunes what has left its own inventory. If each step pruned, an object that moves to a later step would
-// be deleted first. So one Kustomization per app applies all of its objects last, and is the only one that prunes. The
-// Kustomizations of the earlier steps apply some of the same objects in advance.
+// A Kustomization prunes what has left its own inventory, and does so before its health checks (reconcile). If the steps
+// pruned, an object that moves to a later step would be deleted, and so would the ConfigMaps of pods that still serve. So
+// the steps only apply and wait. Then one more Kustomization applies the same objects, which changes nothing, and prunes.
 import { groupOf, kindOf } from "../../internal/kube/model/object-id.ts";
 import { type KubeObject, withAnnotations } from "../../internal/kube/model/object.ts";
 import { type ExportFile, type ExportPlace, fileNameOf, joinName, listing } from "./layout.ts";
@@ -27,6 +27,7 @@ const healthRules = [
     kind: "Cluster",
     current: "status.conditions.exists(each, each.type == 'Ready' && each.status == 'True')",
   },
+  { apiVersion: "postgresql.cnpg.io/v1", kind: "Database", current: "has(status.applied) && status.applied" },
 ];
 
 /** The files of one cluster. */
@@ -78,43 +79,40 @@ function kustomizationsOf(app: PreparedApp, settings: FluxSettings): readonly Ex
     ...(app.scaled.length > 0 && { ignore: app.scaled.map(ignoredReplicas) }),
     ...(rules.length > 0 && { healthCheckExprs: rules }),
   };
-  return steps.map(({ awaited }, index) => {
-    const before =
-      index === 0
-        ? app.dependsOn.map((other) => joinName(settings.name, other))
-        : [joinName(settings.name, workload, stepName(index - 1))];
-    // A dependency must have applied the same revision (checkDependencies). Depending on the root therefore keeps a
-    // Kustomization from applying a new release with the steps and health checks of the old one.
-    const spec = { dependsOn: [settings.name, ...before].map((name) => ({ name })), ...shared };
-    if (index === steps.length - 1) {
-      const content = kustomization(owner, `apps/${workload}`, settings, {
-        prune: true,
-        wait: true,
-        ...spec,
-      });
-      return { path: `${workload}.yaml`, content };
-    }
-    const step = stepName(index);
+  const names = steps.map((_, index) => joinName(settings.name, workload, stepName(index)));
+  // A dependency must have applied the same revision (checkDependencies). Depending on the root therefore keeps a
+  // Kustomization from applying a new release with the steps and health checks of the old one.
+  const after = (before: readonly string[]): object => ({
+    dependsOn: [settings.name, ...before].map((name) => ({ name })),
+    ...shared,
+  });
+  const others = app.dependsOn.map((other) => joinName(settings.name, other));
+  const ofSteps = steps.map(({ awaited }, index) => {
+    const [step, isLast] = [stepName(index), index === steps.length - 1];
     const content = kustomization(
-      joinName(settings.name, workload, step),
-      `apps/${workload}/${step}`,
+      names[index] ?? "",
+      `apps/${workload}${isLast ? "" : `/${step}`}`,
       settings,
       {
         prune: false,
-        // `wait` would also wait for pods that may need a later step to become ready.
-        healthChecks: awaited.map(({ apiVersion, kind, metadata: { name, namespace } }) => ({
-          apiVersion,
-          kind,
-          name,
-          namespace,
-        })),
+        // In an earlier step, `wait` would also wait for pods that may need a later one to become ready.
+        ...(isLast ? { wait: true } : { healthChecks: awaited.map(healthCheckOf) }),
         // Flux prunes only objects with the Kustomization's own label (deleteObjects), so a step must not change that label.
         commonMetadata: { labels: { [`${group}/name`]: owner } },
-        ...spec,
+        ...after(index === 0 ? others : names.slice(index - 1, index)),
       },
     );
     return { path: `${workload}.${step}.yaml`, content };
   });
+  const content = kustomization(owner, `apps/${workload}`, settings, {
+    prune: true,
+    ...after(names.slice(-1)),
+  });
+  return [...ofSteps, { path: `${workload}.yaml`, content }];
+}
+
+function healthCheckOf({ apiVersion, kind, metadata: { name, namespace } }: KubeObject): object {
+  return { apiVersion, kind, name, namespace };
 }
 
 function kustomization(name: string, folder: string, settings: FluxSettings, spec: object): KubeObject {
@@ -123,7 +121,7 @@ function kustomization(name: string, folder: string, settings: FluxSettings, spe
     apiVersion: `${group}/v1`,
     kind: "Kustomization",
     metadata: { name, namespace },
-    spec: { sourceRef: source, path: `./${path}/${folder}`, interval, ...spec },
+    spec: { sourceRef: source, path: `./${path}/${folder}`, interval, retryInterval: "1m", ...spec },
   };
 }
 

@@ -3,6 +3,7 @@
 import { createHash } from "node:crypto";
 import { type Problem, ProblemsError } from "../../internal/errors.ts";
 import { valueAt, withValue } from "../../internal/kube/model/fields.ts";
+import { isJob } from "../../internal/kube/model/job.ts";
 import { kindOf } from "../../internal/kube/model/object-id.ts";
 import { type KubeObject, nameOf, withAnnotations } from "../../internal/kube/model/object.ts";
 import { isFoundation } from "../../internal/kube/model/order-rules.ts";
@@ -16,7 +17,7 @@ const releaseDigestAnnotation = "keelson.dev/release-digest";
  * Replaces install and upgrade hooks by objects that come before or after the rest of their chart, and drops all other
  * hooks. An upgrade hook changes whenever its chart's objects do, which makes it run again.
  *
- * @throws ProblemsError if a hook needs to know whether its chart is being installed or upgraded
+ * @throws ProblemsError if a hook is a Pod, or needs to know whether its chart is being installed or upgraded
  */
 export function withoutHooks(objects: readonly KubeObject[], action: string): readonly KubeObject[] {
   const wanted = objects.filter((object) => !isHook(object) || isReleaseHook(object));
@@ -38,6 +39,18 @@ export function withoutHooks(objects: readonly KubeObject[], action: string): re
 }
 
 function problemsOfHook(hook: KubeObject): readonly Problem[] {
+  if (kindOf(hook) === "Pod") {
+    const message =
+      "this Helm hook is a Pod, which Flux takes for ready while it runs, and after it has failed";
+    return [
+      {
+        code: "KEELSON_NOT_SUPPORTED",
+        where: nameOf(hook),
+        message,
+        fix: "Turn it off in the chart's values, and declare a Job instead",
+      },
+    ];
+  }
   const phases = hookPhasesOf(hook);
   const sides = ["pre", "post"].filter((side) => phases.some((phase) => isOnSide(phase, side)));
   if (sides.length === 1 && phases.includes(`${sides[0] ?? ""}-install`)) return [];
@@ -60,7 +73,7 @@ function asOrdinary(hook: KubeObject, main: readonly KubeObject[]): KubeObject {
   const annotations = Object.fromEntries(own.filter(([name]) => !name.startsWith("helm.sh/hook")));
   const object = { ...hook, metadata: { ...hook.metadata, annotations } };
   const isUpgradeHook = hookPhasesOf(hook).some((phase) => phase.endsWith("-upgrade"));
-  if (kindOf(hook) !== "batch/Job" || !isUpgradeHook) return object;
+  if (!isJob(hook) || !isUpgradeHook) return object;
   // A digest of Secrets would let its readers guess their values.
   const content = stableJson(main.filter((each) => kindOf(each) !== "Secret"));
   const digest = createHash("sha256").update(content).digest("hex").slice(0, 16);

@@ -1,7 +1,9 @@
 // What an app's objects need under any controller that applies them again and again.
 import { KeelsonError } from "../../internal/errors.ts";
-import { integer, text, valueAt, without, withValue } from "../../internal/kube/model/fields.ts";
-import { groupOf, idText, keyOf, kindOf } from "../../internal/kube/model/object-id.ts";
+import { autoscalersOf, isAutoscaler, replicasField } from "../../internal/kube/model/autoscaling.ts";
+import { integer, valueAt, without, withValue } from "../../internal/kube/model/fields.ts";
+import { isJob, ttlField } from "../../internal/kube/model/job.ts";
+import { groupOf, keyOf, kindOf } from "../../internal/kube/model/object-id.ts";
 import { type KubeObject, nameOf, withAnnotations } from "../../internal/kube/model/object.ts";
 import { isFoundation } from "../../internal/kube/model/order-rules.ts";
 import { allowsDeletion, keptOf, pruneProtection } from "../../internal/kube/model/retention.ts";
@@ -26,13 +28,13 @@ export function prepareCluster(apps: readonly ExportedApp[]): readonly PreparedA
   const isKept = keptOf(apps.flatMap(({ objects }) => objects));
   return apps.map((app) => {
     const action = `export workload "${app.workload}" for cluster "${app.cluster}"`;
-    const minimums = minimumReplicas(app.objects);
+    const scalers = app.objects.filter(isAutoscaler);
     const objects = withoutHooks(app.objects, action).map((object) => {
       const stays = isKept(object) || (!app.allowRemoval && mayHoldData(object));
       const marked = withAnnotations(object, stays ? pruneProtection(object) : {});
-      return withReplicas(withoutExpiry(marked), minimums.get(keyOf(object)));
+      return withReplicas(withoutExpiry(marked), autoscalersOf(object, scalers)[0]);
     });
-    const scaled = objects.filter((object) => minimums.has(keyOf(object)));
+    const scaled = objects.filter((object) => autoscalersOf(object, scalers).length > 0);
     const dependsOn = app.dependsOn.filter((name) => apps.some(({ workload }) => workload === name));
     return { ...app, objects, dependsOn, scaled, steps: stepsOf(objects, action) };
   });
@@ -40,7 +42,7 @@ export function prepareCluster(apps: readonly ExportedApp[]): readonly PreparedA
 
 /** Whether an object runs once, and has to be replaced when it changes. */
 export function runsOnce(object: KubeObject): boolean {
-  return kindOf(object) === "batch/Job" || kindOf(object) === "Pod";
+  return isJob(object) || kindOf(object) === "Pod";
 }
 
 /** Whether an object has values that must not be written in plain text. */
@@ -59,37 +61,22 @@ function mayHoldData(object: KubeObject): boolean {
 
 /** The Job is the only record that it has run. A controller would create an expired one again. */
 function withoutExpiry(object: KubeObject): KubeObject {
-  return kindOf(object) === "batch/Job"
-    ? (without(object, "spec.ttlSecondsAfterFinished") as KubeObject)
-    : object;
+  return isJob(object) ? (without(object, ttlField) as KubeObject) : object;
 }
 
 /**
  * Kubernetes resets a workload to one pod when its manifest stops setting `replicas`. So the manifest sets the
  * autoscaler's minimum, and the controller is told to keep the live value.
  */
-function withReplicas(object: KubeObject, minimum: number | undefined): KubeObject {
-  if (minimum === undefined || valueAt(object, "spec.replicas") !== undefined) return object;
-  return groupOf(object.apiVersion) === "apps"
-    ? (withValue(object, "spec.replicas", minimum) as KubeObject)
-    : object;
-}
-
-/** The minimum of each autoscaler, by the key of its target. An autoscaler ignores a workload that has no pods. */
-function minimumReplicas(objects: readonly KubeObject[]): ReadonlyMap<string, number> {
-  const scalers = objects.filter((object) => kindOf(object) === "autoscaling/HorizontalPodAutoscaler");
-  return new Map(
-    scalers.map((scaler) => {
-      const target = (field: string): string => text(scaler, `spec.scaleTargetRef.${field}`);
-      const key = idText({
-        ...scaler.metadata,
-        group: groupOf(target("apiVersion")),
-        kind: target("kind"),
-        name: target("name"),
-      });
-      return [key, Math.max(1, integer(scaler, "spec.minReplicas") ?? 1)];
-    }),
-  );
+function withReplicas(object: KubeObject, scaler: KubeObject | undefined): KubeObject {
+  const isUnset = groupOf(object.apiVersion) === "apps" && valueAt(object, replicasField) === undefined;
+  if (scaler === undefined || !isUnset) return object;
+  // An autoscaler ignores a workload that has no pods.
+  return withValue(
+    object,
+    replicasField,
+    Math.max(1, integer(scaler, "spec.minReplicas") ?? 1),
+  ) as KubeObject;
 }
 
 /** Each app would overwrite the object, and prune it from under the other. */

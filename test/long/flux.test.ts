@@ -132,7 +132,7 @@ describeLong("Flux with an export", () => {
 
   function exportRelease(changes: Partial<FluxRelease>): Promise<string> {
     environment(changes);
-    return keelsonExport("flux", "--source=OCIRepository/apps", "--interval=15s", "-o", output);
+    return keelsonExport("flux", "--source=OCIRepository/apps", "--interval=1h", "-o", output);
   }
 
   async function applied(revision: string): Promise<void> {
@@ -144,7 +144,7 @@ describeLong("Flux with an export", () => {
         [],
       );
       assert.ok(all.length > 1);
-    }, 150);
+    }, 300);
   }
 
   async function deploy(changes: Partial<FluxRelease>): Promise<void> {
@@ -204,10 +204,21 @@ describeLong("Flux with an export", () => {
     await kubectl("delete", "service", "web", "-n", "shop");
     await kubectl("scale", "deployment", "web", "-n", "shop", "--replicas=1");
 
+    // This stands for the end of the interval. A short one would keep a small computer busy.
+    await kubectl(
+      "annotate",
+      "kustomizations",
+      "--all",
+      "-n",
+      "flux-system",
+      "reconcile.fluxcd.io/requestedAt=now",
+    );
+
     await eventually(async () => {
       assert.deepEqual(await names("services"), ["web"]);
-      assert.equal((await podsOf("web")).length, 3);
-    }, 60);
+      assert.equal(integer((await list("deployments"))[0], "status.availableReplicas"), 3);
+      assert.equal(integer((await list("deployments"))[0], "spec.replicas"), 3);
+    }, 180);
 
     assert.equal(await migrations(), 1);
   });
@@ -256,11 +267,25 @@ describeLong("Flux with an export", () => {
         listAt(each, "status.conditions"),
       );
       assert.match(JSON.stringify(conditions), /web-migrate-\w+ status: 'Failed'/u);
-    }, 60);
+    }, 180);
     assert.deepEqual(
       (await podsOf("web")).map(({ metadata }) => metadata.uid),
       pods.map(({ metadata }) => metadata.uid),
     );
+    const left = await names("configmaps");
+    assert.ok(configMaps.every((name) => left.includes(name)));
+  });
+
+  it("prunes nothing while the new pods do not become ready", async () => {
+    const configMaps = await names("configmaps");
+
+    await exportRelease({ version: "broken", migration: undefined, isWorkerLast: false });
+    await flux.push(output);
+
+    await eventually(async () => {
+      const statuses = (await podsOf("web")).flatMap((pod) => listAt(pod, "status.containerStatuses"));
+      assert.ok(statuses.some((status) => (integer(status, "restartCount") ?? 0) > 0));
+    }, 180);
     const left = await names("configmaps");
     assert.ok(configMaps.every((name) => left.includes(name)));
   });
@@ -282,7 +307,7 @@ describeLong("Flux with an export", () => {
 
     assert.deepEqual(await lastingUids(), uids);
     assert.equal(integer((await list("deployments"))[0], "spec.replicas"), 4);
-    assert.equal((await lab.list("kustomizations", "-n", "flux-system")).length, 3);
+    assert.equal((await lab.list("kustomizations", "-n", "flux-system")).length, 5);
   });
 
   it("removes a removed app, except for its claims and their Namespace", async () => {

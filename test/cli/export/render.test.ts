@@ -87,24 +87,26 @@ describe("The files of an export", () => {
     });
   }
 
-  it("give Flux one step for each wait, and one Kustomization that prunes", () => {
+  it("give Flux one step for each wait, and prune only after the last", () => {
     const files = filesOf(flux, app(shop));
 
-    const specs = ["shop.step-1", "shop.step-2", "shop"].map((name) =>
+    const specs = ["shop.step-1", "shop.step-2", "shop.step-3", "shop"].map((name) =>
       valueAt(files[`kustomizations/${name}.yaml`], "spec"),
     );
     const namesIn = (list: string) =>
       specs.map((spec) => listAt(spec, list).map((each) => text(each, "name")));
-    assert.deepEqual(namesIn("healthChecks"), [["db"], ["migrate"], []]);
+    assert.deepEqual(namesIn("healthChecks"), [["db"], ["migrate"], [], []]);
     assert.deepEqual(namesIn("dependsOn"), [
       ["acme-prod"],
       ["acme-prod", "acme-prod.shop.step-1"],
       ["acme-prod", "acme-prod.shop.step-2"],
+      ["acme-prod", "acme-prod.shop.step-3"],
     ]);
     assert.deepEqual(
       specs.map((spec) => valueAt(spec, "prune")),
-      [false, false, true],
+      [false, false, false, true],
     );
+    assert.equal(valueAt(specs[2], "wait"), true);
     assert.equal(text(specs[2], "path"), "./clusters/edge/acme-prod/apps/shop");
     assert.deepEqual(
       listAt(specs[0], "healthCheckExprs").map((rule) => text(rule, "kind")),
@@ -132,6 +134,12 @@ describe("The files of an export", () => {
       "Prune=false,Delete=false",
     ]);
     assert.deepEqual(marks("compare-options"), [undefined, undefined, undefined, "IgnoreExtraneous"]);
+  });
+
+  it("give Argo CD a CronJob after all other objects", () => {
+    const files = filesOf(argocd, app([...shop, object("batch/v1", "CronJob", "report")]));
+
+    assert.equal(annotation(files["apps/shop/cronjob_report.yaml"], "argocd.argoproj.io/sync-wave"), "3");
   });
 
   it("start an autoscaled workload at its minimum, and have Argo CD keep the live number", () => {
@@ -205,6 +213,11 @@ describe("The files of an export", () => {
   });
 
   const refusals = [
+    [
+      "a hook that is a Pod",
+      [app([{ ...hook("check", "pre-install"), apiVersion: "v1", kind: "Pod" }])],
+      /hook is a Pod/u,
+    ],
     [
       "a hook that runs only in upgrades",
       [app([hook("check", "pre-upgrade")])],

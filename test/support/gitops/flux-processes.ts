@@ -44,10 +44,10 @@ export class FluxProcesses {
     await writeFile(join(folder, "registry.json"), JSON.stringify(config));
     this.#spawn("registry", join(folder, "usr/bin/docker-registry"), ["serve", "registry.json"], {});
     const store = await address();
-    await mkdir(join(folder, "store"));
+    for (const name of ["store", "empty"]) await mkdir(join(folder, name));
     const flags: Record<FluxController, readonly string[]> = {
       source: [`--storage-path=${folder}/store`, `--storage-addr=${store}`, `--storage-adv-addr=${store}`],
-      kustomize: ["--requeue-dependency=1s"],
+      kustomize: ["--requeue-dependency=2s", "--feature-gates=CancelHealthCheckOnNewRevision=true"],
     };
     for (const name of fluxControllers)
       succeed(await lab.kubectl("apply", "--server-side", "-f", await fluxCrds(name)));
@@ -65,10 +65,12 @@ export class FluxProcesses {
     };
     await writeFile(join(folder, "source.json"), JSON.stringify(source));
     succeed(await lab.kubectl("create", "namespace", "flux-system"));
-    succeed(await lab.kubectl("apply", "-f", join(folder, "source.json")));
     await eventually(async () => {
       assert.ok((await fetch(`http://${this.#registry}/v2/`)).ok);
     });
+    // The controller backs off for minutes if the repository is empty.
+    await this.push(join(folder, "empty"));
+    succeed(await lab.kubectl("apply", "-f", join(folder, "source.json")));
   }
 
   /** Pushes a folder as `flux push artifact` does, and returns its revision. */

@@ -41,7 +41,9 @@ function shop(chart: Chart): void {
     image,
     size,
     port: 8080,
-    command: shell('echo "$VERSION $PASSWORD" >/tmp/index.html; busybox httpd -f -p 8080 -h /tmp'),
+    command: shell(
+      '[ "$VERSION" != broken ] || exit 1; echo "$VERSION $PASSWORD" >/tmp/index.html; busybox httpd -f -p 8080 -h /tmp',
+    ),
     env: { VERSION: settings.value("VERSION"), PASSWORD: secret.value("password") },
     health: { ready: "/" },
     ...(release.isAutoscaled ? { autoscale: { min: 2, max: 5 } } : { replicas: 3 }),
