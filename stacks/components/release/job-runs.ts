@@ -146,15 +146,19 @@ function nextStep(
   }: { stored: StoredObject | undefined; found: Found | undefined; isFinished: boolean },
 ): "run" | "keep" | "skip" {
   if (found === undefined) return isFinished && stored === undefined ? "skip" : "keep";
-  const { live } = found;
   const revision = declaredRevision(wanted);
-  if (live !== undefined && (revision === undefined || hasRevision(live, revision))) {
-    if (hasFailed(live)) return "run";
-    if (live.metadata.deletionTimestamp === undefined) return "keep";
-  }
+  const decided = found.live && stepForLive(found.live, revision);
+  if (decided !== undefined) return decided;
   if (isFinished) return "skip";
   // Pulumi itself replaces a Job without a revision when its spec changes.
   return revision === undefined && stored !== undefined && hasRun(stored.live) ? "keep" : "run";
+}
+
+/** Undefined if the live Job is another revision, or is expiring. */
+function stepForLive(live: KubeObject, revision: string | undefined): "run" | "keep" | undefined {
+  if (revision !== undefined && !hasRevision(live, revision)) return undefined;
+  if (hasFailed(live)) return "run";
+  return live.metadata.deletionTimestamp === undefined ? "keep" : undefined;
 }
 
 /** Keeps the inputs that would replace the Job. A newer keelson may render the same revision with another pod template. */

@@ -20,7 +20,7 @@ export async function succeed(resources: readonly pulumi.Resource[]): Promise<bo
 
 /** An object with its late values. Undefined if a preview does not know one. */
 export function resolved(object: KubeObject, late: LateValues): Promise<KubeObject | undefined> {
-  return promiseOf(pulumi.output(late.fill(object))) as Promise<KubeObject | undefined>;
+  return promiseOf(pulumi.output(late.fill(object)) as pulumi.Output<KubeObject>);
 }
 
 /** Adds annotations to inputs whose own annotations are not a promise. */

@@ -55,7 +55,11 @@ export class ControlledCluster {
       child.kill("SIGKILL");
       await once(child, "exit");
     }
-    await this.#kubelet.finally(() => this.server.stop());
+    try {
+      await this.#kubelet;
+    } finally {
+      await this.server.stop();
+    }
   }
 
   async #runPods(): Promise<void> {

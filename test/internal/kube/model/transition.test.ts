@@ -28,7 +28,7 @@ function objectsOf(props: object, mesh?: "istio" | "linkerd"): readonly KubeObje
     },
     { namespace: "shop", profile },
   );
-  return app.objects as readonly KubeObject[];
+  return app.objects;
 }
 
 /** The steps between two releases, each as a list of kinds and names. */
