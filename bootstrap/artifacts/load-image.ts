@@ -42,7 +42,7 @@ export async function loadImage(
   return names;
 }
 
-/** Returns the names of the hosts that do not have an image. */
+/** Returns the names of the hosts that do not have an image pinned. The deletion of a renamed resource unpins it. */
 export async function hostsWithoutImage(
   { pool, signal }: Operation,
   hosts: readonly ReachableHost[],
@@ -50,7 +50,7 @@ export async function hostsWithoutImage(
 ): Promise<readonly string[]> {
   const missing: string[] = [];
   for (const { name, connection } of hosts) {
-    const present = connection && (await imagesOn(pool.get(name, connection), signal));
+    const present = connection && (await imagesOn(pool.get(name, connection), signal, `labels."${pinLabel}"==pinned`));
     if (present?.includes(fullImageName(ref)) !== true) missing.push(name);
   }
   return missing;

@@ -84,7 +84,10 @@ export function objectStoreOf(
         data: { compression: "gzip" },
       },
       ...(maxAge !== undefined && { retentionPolicy: maxAge }),
-      instanceSidecarConfiguration: { ...(env.length > 0 && { env }), resources: resourcesOf(backupSidecar.size) },
+      instanceSidecarConfiguration: {
+        ...(env.length > 0 && { env }),
+        resources: resourcesOf(backupSidecar.size),
+      },
     },
   };
 }

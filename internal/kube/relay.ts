@@ -16,6 +16,9 @@ export async function relayGet(
   } catch (error) {
     if (!(error instanceof KubeError) || error.status === 401) throw error;
     const { status, reason, serverMessage: message } = error;
-    return { status, body: { apiVersion: "v1", kind: "Status", status: "Failure", code: status, reason, message } };
+    return {
+      status,
+      body: { apiVersion: "v1", kind: "Status", status: "Failure", code: status, reason, message },
+    };
   }
 }

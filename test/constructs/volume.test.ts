@@ -92,9 +92,10 @@ describe("A volume", () => {
     const annotations = (whenDeleted?: "Delete"): unknown =>
       claimOf({ path: "/data", size: "1Gi", ...(whenDeleted && { whenDeleted }) }).metadata?.annotations;
     assert.deepEqual(annotations(), {
-"argocd.argoproj.io/sync-options": "Prune=false,Delete=false",
-"helm.sh/resource-policy": "keep",
-"kustomize.toolkit.fluxcd.io/prune": "disabled" });
+      "argocd.argoproj.io/sync-options": "Prune=false,Delete=false",
+      "helm.sh/resource-policy": "keep",
+      "kustomize.toolkit.fluxcd.io/prune": "disabled",
+    });
     assert.deepEqual(annotations("Delete"), { "keelson.dev/when-deleted": "Delete" });
   });
 

@@ -119,6 +119,16 @@ print(s.recv(100).decode())`;
     assert.match(await onNode(`ctr -n k8s.io images list name==${name}`), /pinned=pinned/);
   });
 
+  it("pins the image again after the deletion of a renamed resource has unpinned it", async () => {
+    const name = (await output("ref")).replace(":dev", "");
+    await onNode(`ctr -n k8s.io images label ${name} io.cri-containerd.pinned=`);
+
+    succeed(await run(up));
+
+    assert.match(await onNode(`ctr -n k8s.io images list name==${name}`), /pinned=pinned/);
+    succeed(await run(["preview", "--expect-no-changes"]));
+  });
+
   it("names a file that is not an image archive", async () => {
     const result = await run(onlyImage, join(folder, ".env"));
 

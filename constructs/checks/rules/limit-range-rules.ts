@@ -20,7 +20,9 @@ export function findInLimits(
   if (!rendered.some(({ json }) => json["kind"] === "LimitRange")) return [];
   const boundsIn = boundsByNamespace(rendered);
   return [
-    ...admitted(rendered, workloads).flatMap((workload) => inWorkload(workload, boundsIn(workload.namespace))),
+    ...admitted(rendered, workloads).flatMap((workload) =>
+      inWorkload(workload, boundsIn(workload.namespace)),
+    ),
     ...rendered.flatMap((each) => inClaims(each, boundsIn(namespaceOf(each)))),
   ];
 }
@@ -41,7 +43,11 @@ function inWorkload(workload: AdmittedWorkload, bounds: readonly Bounds[]): read
       const index = containers.filter(({ name }) => !workload.added.has(name)).indexOf(container);
       const path = source?.fieldPath ?? `${workload.path}.${list}.${index}.resources`;
       return problemsOf(container, bounds).map((message) =>
-        find(path, `container "${container.name}" ${message}`, source && `${source.fix}, or change the LimitRange`),
+        find(
+          path,
+          `container "${container.name}" ${message}`,
+          source && `${source.fix}, or change the LimitRange`,
+        ),
       );
     }),
   );

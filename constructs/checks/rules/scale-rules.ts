@@ -42,7 +42,11 @@ function inAutoscaler(scaler: Rendered, workloads: readonly Workload[]): readonl
           }),
     ];
   }
-  return [...inTarget(target, scaler), ...withoutRequests(target, scaler), ...withoutContainer(target, scaler)];
+  return [
+    ...inTarget(target, scaler),
+    ...withoutRequests(target, scaler),
+    ...withoutContainer(target, scaler),
+  ];
 }
 
 function inTarget({ rendered, name }: Workload, scaler: Rendered): readonly Finding[] {

@@ -69,7 +69,9 @@ export class ClusterAnswers {
     if (unanswered.size > 0) throw new Unanswered([...unanswered]);
     this.lastPaths = paths;
     if (typeof output === "string") return output;
-    const seen = paths.flatMap((path) => objectsIn(this.#answers.get(path))).flatMap((each) => view(each) ?? []);
+    const seen = paths
+      .flatMap((path) => objectsIn(this.#answers.get(path)))
+      .flatMap((each) => view(each) ?? []);
     if (!seen.some(isSecret)) throw output;
     const others = secretDisguises.map((disguise) => () => this.#run(run, both(view, disguise)).output);
     throw safeFailure(this.#release, output, others);

@@ -45,7 +45,8 @@ function copyMetadataChanges(before: Metadata, after: Metadata, successor: ApiOb
   for (const [section, value] of changed(before, after)) {
     const entries = changed(before[section], value);
     if (section === "labels") for (const entry of entries) successor.metadata.addLabel(...entry);
-    else if (section === "annotations") for (const entry of entries) successor.metadata.addAnnotation(...entry);
+    else if (section === "annotations")
+      for (const entry of entries) successor.metadata.addAnnotation(...entry);
     else successor.addJsonPatch(JsonPatch.add(`/metadata/${section}`, value));
   }
 }

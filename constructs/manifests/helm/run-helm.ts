@@ -49,7 +49,8 @@ export function withTemporaryFolder<Result>(work: (folder: string) => Result): R
 
 const timeoutMs = 300_000;
 const maxOutputBytes = 256 * 2 ** 20;
-const noise = /^Error: |\s*Use --debug flag.*$|^level=\w+ msg="(This chart or one of|unable to (get|retrieve)).*\n/gmu;
+const noise =
+  /^Error: |\s*Use --debug flag.*$|^level=\w+ msg="(This chart or one of|unable to (get|retrieve)).*\n/gmu;
 const versionsByPath = new Map<string | undefined, string>();
 
 function versionOnPath(): string {

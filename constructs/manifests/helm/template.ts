@@ -55,7 +55,12 @@ export function template(
 ): Rendering {
   const render = (...own: readonly string[]): readonly ChartObject[] => {
     const run: RunHelm = (flags, env) =>
-      runTemplate(release, values, [...own, ...flags, ...(checksSchema ? [] : ["--skip-schema-validation"])], env);
+      runTemplate(
+        release,
+        values,
+        [...own, ...flags, ...(checksSchema ? [] : ["--skip-schema-validation"])],
+        env,
+      );
     return parseOutput(release.withCluster?.(run) ?? run([]));
   };
   const own = isUpgrade ? render("--is-upgrade") : render();

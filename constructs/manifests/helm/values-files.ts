@@ -55,6 +55,8 @@ function unparsable(path: string, message: string): KeelsonError {
   return new KeelsonError(
     "KEELSON_INVALID_INPUT",
     `Cannot read the values file "${path}"${line === undefined ? "" : `, line ${line}`}: ${cause}`,
-    { fix: "Correct the YAML, which allows neither tabs nor non-breaking spaces as separators. `helm template CHART --values FILE` shows Helm's own message" },
+    {
+      fix: "Correct the YAML, which allows neither tabs nor non-breaking spaces as separators. `helm template CHART --values FILE` shows Helm's own message",
+    },
   );
 }

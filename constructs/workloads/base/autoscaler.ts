@@ -37,7 +37,10 @@ export function autoscalerOf(
   };
 }
 
-function metricsOf(draft: Draft, { autoscale: { cpu, memory, metrics }, hasMesh }: Target): readonly MetricSpec[] {
+function metricsOf(
+  draft: Draft,
+  { autoscale: { cpu, memory, metrics }, hasMesh }: Target,
+): readonly MetricSpec[] {
   const hasNoTarget = cpu === undefined && memory === undefined && metrics === undefined;
   const cpuTarget = hasNoTarget
     ? draft.withDefault(

@@ -45,7 +45,9 @@ function jobOf(context: Context, props: JobProps): Job {
   );
   const draft: Job = { apiVersion: "batch/v1", kind: "Job", metadata, spec };
   const patches = context.patches.get("job") ?? [];
-  const { hash, revision } = versionOf(patches.reduce<unknown>(applyPatch, withoutProxySize({ ...draft, spec: hashed })));
+  const { hash, revision } = versionOf(
+    patches.reduce<unknown>(applyPatch, withoutProxySize({ ...draft, spec: hashed })),
+  );
   const { ttlSecondsAfterFinished: _, ...lasting } = spec;
   // A JSON patch fails if the field that it replaces or removes is missing.
   const expires =

@@ -23,7 +23,11 @@ export function declareProvisionally({ app, charts, ...declaration }: WaitingApp
       } catch {
         // A patch may fit only the final object. If it fits neither, that is reported with the app's findings.
         const { apiVersion, kind, name, metadata } = object;
-        return { apiVersion, kind, metadata: { name, ...(metadata.namespace && { namespace: metadata.namespace }) } };
+        return {
+          apiVersion,
+          kind,
+          metadata: { name, ...(metadata.namespace && { namespace: metadata.namespace }) },
+        };
       }
     });
   const unrendered = charts.flatMap((chart) => chart.unrendered ?? []);

@@ -2,7 +2,6 @@ import type { Chart } from "cdk8s";
 import type { Construct } from "constructs";
 import {
   Config,
-  type ConfigProps,
   Job,
   type JobProps,
   NodeAgent,
@@ -182,7 +181,7 @@ const kinds: Readonly<Record<string, SampleKind>> = {
   Config: {
     least: { data: { MODE: "strict" } },
     factors: {},
-    build: (chart, props) => new Config(chart, "config", props as ConfigProps),
+    build: (chart, props) => new Config(chart, "config", props),
   },
   ...wiringKinds,
   WebService: {
