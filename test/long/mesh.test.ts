@@ -166,14 +166,16 @@ describeLong("The mesh constructs, with Istio's sidecars", () => {
   }
 
   it("fails no request while either engine turns mtls on and off", async () => {
-    const results = await Promise.all(
-      engines.map(async (engine) => [engine, await turnOnAndOff(engine)] as const),
-    );
+    const runs = engines.map(async (engine) => {
+      const logs = await turnOnAndOff(engine);
 
-    for (const [engine, logs] of results) console.log(`Requests with "${engine}":\n${logs.join("")}`);
-    for (const [engine, logs] of results) {
+      console.log(`Requests with "${engine}":\n${logs.join("")}`);
       for (const log of logs) assert.match(log, /^\{".+\}\n$/u, `a request failed with "${engine}"`);
       assert.ok(logs[1]?.includes(identityOf("client", engine)), "no request used mutual TLS");
-    }
+    });
+
+    // A failure of one engine must not remove the cluster under the other.
+    await Promise.allSettled(runs);
+    await Promise.all(runs);
   });
 });
