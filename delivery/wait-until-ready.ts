@@ -74,6 +74,29 @@ export async function waitForPromotions(
   }
 }
 
+/**
+ * Waits until these live workloads, which need not be in a set, have replaced their pods.
+ *
+ * @throws the errors of `waitUntilReady`
+ */
+export async function waitForRollouts(
+  session: Session,
+  workloads: readonly KubeObject[],
+  timeoutMs: number,
+): Promise<void> {
+  const awaited = workloads.filter((each) => !isExemptFromWait(each));
+  await poll(session, {
+    what: "the rollout to finish",
+    deadlineMs: timeoutMs,
+    check: async () =>
+      (await findAllLive(session, awaited)).flatMap((live) => {
+        const { status, message } = statusOf(live);
+        if (status === "Failed") throw releaseFailedError(session, live, message);
+        return status === "Current" ? [] : [`${nameOf(live)}: ${message}`];
+      }),
+  });
+}
+
 /** The error for an object that has failed while a release waits for it. */
 export function releaseFailedError(session: Session, object: KubeObject, why: string): KeelsonError {
   if (isJob(object)) return jobFailedError(session, object, why);

@@ -153,7 +153,8 @@ describeLong("The mesh constructs, with Istio's sidecars", () => {
         text(each, "spec.mtls.mode"),
       );
       assert.deepEqual(modes, mtls ? ["STRICT"] : []);
-      const { name } = (await podOf("client", engine)).metadata;
+      const { name, labels = {} } = (await podOf("client", engine)).metadata;
+      assert.equal("sidecar.istio.io/inject" in labels, mtls, `"${engine}" has not waited for the new pods`);
       logs.push(
         lab.kubectl("logs", "-n", engine, name, "-c", "app", "--follow").then(({ output }) => output),
       );
