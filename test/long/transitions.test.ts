@@ -224,6 +224,20 @@ describeLong(
       await change(first);
     });
 
+    it("ends a return to an earlier version only once its pods have replaced the others", async () => {
+      await change({ ...first, version: 2 }, "--skip-preview");
+
+      succeed(await stack.up(first));
+
+      const web = await cluster.api.read(Deployment, { namespace: "objects", name: "web" });
+      assert.deepEqual(
+        ["updatedReplicas", "readyReplicas"].map((name) => integer(web, `status.${name}`)),
+        [4, 4],
+      );
+      current = first;
+      await settled();
+    });
+
     for (const next of releasesFrom(first, 10)) {
       it(`keeps its capacity on the way to ${JSON.stringify(next).replaceAll('"', "")}`, async () => {
         await change(next, "--skip-preview");

@@ -108,8 +108,8 @@ function isNewTarget({ after, isChanged }: Change, canary: KubeObject): boolean 
   return isChanged && isTarget && namespace === canary.metadata.namespace;
 }
 
-/** A Canary stands for the primary pods, which Flagger creates. */
-function isServing(live: KubeObject | undefined): boolean {
+/** Whether a live workload has ready pods. A Canary stands for the primary pods, which Flagger creates. */
+export function isServing(live: KubeObject | undefined): boolean {
   const ready = integer(live, "status.readyReplicas") ?? integer(live, "status.numberReady") ?? 0;
   return ready > 0 || text(live, "status.lastPromotedSpec") !== "";
 }

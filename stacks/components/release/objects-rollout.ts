@@ -37,7 +37,8 @@ import type { StartedRun } from "../started-run.ts";
 import { succeed, annotated, type Registration, resolved } from "./registration.ts";
 import { ignoreUnreachable } from "../../guard/access.ts";
 import { groupOf } from "../../../internal/kube/model/object-id.ts";
-import { waitForPromotions, waitForRollouts } from "../../../delivery/wait-until-ready.ts";
+import { waitForRollouts, waitForPromotions } from "../../../delivery/wait-until-ready.ts";
+import { unfinishedRollouts } from "./unfinished-rollouts.ts";
 
 type Edges = readonly (readonly number[])[];
 
@@ -89,8 +90,8 @@ export class ObjectsRollout {
   async waitForTurn(object: KubeObject, dependencies: readonly pulumi.Resource[]): Promise<void> {
     const { deferred = [], awaited = [] } = (await this.#transition) ?? {};
     if (!deferred.includes(object) || !(await succeed(dependencies))) return;
+    await this.#waitForUpdated(dependencies);
     await this.#change(async (session) => {
-      await this.#waitForUpdated(session);
       await waitForPromotions(session, awaited, timeoutMs);
       await waitForOldPods(session, awaited, timeoutMs);
     });
@@ -143,6 +144,7 @@ export class ObjectsRollout {
     if (registered.status === "rejected" || !(await succeed(registered.value.flatMap((each) => each ?? []))))
       return;
     await this.#undoIfSkipped(registered.value);
+    await this.#waitForUpdated(registered.value);
     if ((await this.#transition) !== undefined) await this.#deleteTemporary();
     else if (
       (await this.#run.followsFailure) ||
@@ -151,22 +153,15 @@ export class ObjectsRollout {
       await this.#deleteTemporary().catch(ignoreUnreachable);
   }
 
-  /**
-   * Waits for the Deployments that this run has updated. If one returns to an earlier pod template, the provider takes
-   * the condition of the last rollout for that of the new one, and does not wait.
-   */
-  async #waitForUpdated(session: Session): Promise<void> {
-    const [{ kept }, transition] = await Promise.all([this.#stored, this.#transition]);
-    for (const object of (transition?.awaited ?? []).filter(({ kind }) => kind === "Deployment")) {
-      const live = await findLive(session, object);
-      if (live !== undefined && live.metadata.generation !== kept.get(object)?.live.metadata.generation)
-        await waitForRollouts(session, [live], timeoutMs);
-    }
+  async #waitForUpdated(resources: readonly unknown[]): Promise<void> {
+    if (pulumi.runtime.isDryRun()) return;
+    const unfinished = await unfinishedRollouts(resources, (await this.#stored).kept);
+    if (unfinished.length > 0)
+      await this.#change((session) => waitForRollouts(session, unfinished, timeoutMs));
   }
 
   async #deleteTemporary(): Promise<void> {
     await this.#change(async (session) => {
-      await this.#waitForUpdated(session);
       const temporary = await this.#listTemporary(session);
       const awaited =
         temporary.length > 0 ? this.#objects.filter(isWorkload) : ((await this.#transition)?.awaited ?? []);

@@ -11,6 +11,8 @@ export interface Properties {
   readonly exposed: boolean;
   readonly mtls: boolean;
   readonly port: number;
+  /** @default 1 */
+  readonly version?: number;
   /** The size of a database's volume. @default - no database */
   readonly disk?: `${number}Gi`;
 }
@@ -22,8 +24,11 @@ export const profile = {
   rollouts: { namespace: "default" },
 } as const;
 
-export function addApp(chart: Chart, { scale, port, mtls, disk, ...switches }: Properties): void {
-  const image = "ghcr.io/acme/shop:1.4.2";
+export function addApp(
+  chart: Chart,
+  { scale, port, mtls, disk, version = 1, ...switches }: Properties,
+): void {
+  const image = `ghcr.io/acme/shop:${version}` as const;
   const web = new WebService(chart, "web", {
     ...scale,
     image,
