@@ -26,6 +26,7 @@ import { isJob } from "../internal/kube/model/job.ts";
 import { forbiddenChange } from "./forbidden-changes.ts";
 import { lacksExpiry, planJob } from "./job-plan.ts";
 import { keyOf } from "../internal/kube/model/object-id.ts";
+import { takenNodePorts } from "../internal/kube/model/immutable-fields.ts";
 
 /**
  * When to adopt an object that already exists but is not in the set: always, only if applying it changes nothing, or
@@ -88,6 +89,7 @@ export async function planApply(session: Session, input: PlanInput): Promise<Pla
   );
   const problems = [
     ...planned.flatMap(({ problem }) => problem ?? []),
+    ...takenNodePorts(wantedObjects, dropped),
     ...(rules.allowRemoval ? [] : removalProblems(leftovers)),
   ];
   if (problems.length > 0) throw new ProblemsError(`apply objects to cluster "${session.cluster}"`, problems);
@@ -203,7 +205,7 @@ async function planAdoption(session: Session, step: Step, rules: Rules): Promise
   if (other === setId(rules.inventory)) return foreign("it was created by a controller, which manages it");
   if (other !== undefined) {
     const fix =
-      'If you renamed the app or moved the object, set adopt: "always" for one run. Otherwise give the object another name';
+      'If you renamed the Workload, add its former name to the resource option aliases. If you moved the object, set adopt: "always" for one run. Otherwise give the object another name';
     return foreign(`it belongs to another app (ApplySet "${other}")`, fix);
   }
   if (rules.adopt === "never")

@@ -31,6 +31,8 @@ export class OutputFolder {
   readonly #stack: string;
   /** Left by an export that was killed. */
   readonly #drafts: string[] = [];
+  /** All files in the stack's folders, except for drafts. */
+  readonly #found: string[] = [];
 
   /** `subfolder` is the name of the stack's folder within each cluster's. */
   constructor(root: string, stack: string, subfolder: string) {
@@ -52,6 +54,7 @@ export class OutputFolder {
   plan(files: ReadonlyMap<string, string>): readonly FileChange[] {
     const changed = [...files].filter(([path, text]) => this.earlier.get(path) !== text);
     for (const [path] of changed) if (!this.earlier.has(path)) this.#requireFree(path);
+    this.#requireNoRemains([...files.keys()]);
     return [
       ...changed.map(([path]): FileChange => ({
         path,
@@ -100,12 +103,28 @@ export class OutputFolder {
     for (const entry of this.#entries(folder)) {
       const path = `${folder}/${entry.name}`;
       if (entry.isDirectory()) this.#read(path);
-      if (entry.isFile() && path.endsWith(draftSuffix)) this.#drafts.push(path);
+      else if (entry.isFile() && path.endsWith(draftSuffix)) this.#drafts.push(path);
+      else this.#found.push(path);
       if (!entry.isFile() || !path.endsWith(".yaml")) continue;
       // git may check files out with other line endings.
       const text = readFileSync(join(this.#root, path), "utf8").replaceAll("\r\n", "\n");
       if (text.startsWith(this.#header(path))) this.earlier.set(path, text.slice(this.#header(path).length));
     }
+  }
+
+  /** A controller takes a folder without manifests for an app without objects, and prunes them all. */
+  #requireNoRemains(paths: readonly string[]): void {
+    const clustersOf = (files: Iterable<string>): ReadonlySet<unknown> =>
+      new Set([...files].map((path) => path.split("/")[0]));
+    const [before, after] = [clustersOf(this.earlier.keys()), clustersOf(paths)];
+    const isDropped = (cluster: unknown): boolean => before.has(cluster) && !after.has(cluster);
+    const remains = this.#found.find((path) => !this.earlier.has(path) && isDropped(path.split("/")[0]));
+    if (remains === undefined) return;
+    throw new KeelsonError(
+      "KEELSON_INVALID_INPUT",
+      `Cannot export to "${this.#root}": "${remains}" would stay in the folder of a cluster that has no apps any more, and the controller could then prune its apps`,
+      { fix: "Move or delete that file" },
+    );
   }
 
   /** A symbolic link is in the way too, because it may lead out of the folder. */

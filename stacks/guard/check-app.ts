@@ -240,7 +240,8 @@ async function checkChange(
     pinsOfReplaced(deleted),
   );
   const losses = await checkObjects(removal, deleted);
-  return losses.length > 0 ? losses : checkForbiddenChanges(app, taken);
+  const dropped = deleted.flatMap(({ object, successor }) => (successor === undefined ? [object.live] : []));
+  return losses.length > 0 ? losses : checkForbiddenChanges(app, taken, dropped);
 }
 
 function pinsOfReplaced(deleted: readonly Deleted[]): readonly string[] {

@@ -2,6 +2,7 @@ import * as pulumi from "@pulumi/pulumi";
 import type { Problem } from "../../internal/errors.ts";
 import { listAt, valueAt } from "../../internal/kube/model/fields.ts";
 import {
+  takenNodePorts,
   claimSizeField,
   claimTemplatesField,
   type ImmutableField,
@@ -19,13 +20,25 @@ import { retainsClaims } from "../../internal/kube/model/retention.ts";
 
 /**
  * Warns of each change of an immutable field, for which Pulumi deletes the object first or fails. Returns a problem for
- * a new volume size of a StatefulSet, because its new pods would silently get the old claims.
+ * a new volume size of a StatefulSet, because its new pods would silently get the old claims, and for a node
+ * port that is still taken.
  */
 export async function checkForbiddenChanges(
   app: DeclaredApp,
   taken: ReadonlyMap<KubeObject, StoredObject>,
+  dropped: readonly KubeObject[],
 ): Promise<readonly Problem[]> {
-  const problems: Problem[] = [];
+  // The user may have deleted the old Service by hand.
+  const holders = dropped.filter((old) => takenNodePorts(app.objects, [old]).length > 0);
+  const live = await forEachLive(app.cluster, holders, (_, found) => Promise.resolve(found)).catch(
+    ignoreUnreachable,
+  );
+  const problems = [
+    ...takenNodePorts(
+      app.objects,
+      (live ?? []).filter((each) => each !== undefined),
+    ),
+  ];
   for (const [wanted, { key, inputs }] of taken) {
     const field = await changedField(app, inputs, wanted);
     if (field === undefined) continue;

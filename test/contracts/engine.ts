@@ -191,4 +191,15 @@ export function engineContract(engine: App["engine"]): void {
 
     assertOrder(`deleted ${webhook}`, "deleted Deployment/webhook", "deleted LimitRange/defaults");
   });
+
+  it("refuses to move a node port to another Service, and names the steps", async () => {
+    const spec = { type: "NodePort", ports: [{ port: 80, nodePort: 30_080 }] };
+    const service = (name: string): KubeObject => object("v1", "Service", { metadata: { name }, spec });
+    await up([service("site")]);
+
+    const { isOk, output } = await tryUp([service("shop")]);
+
+    assert.equal(isOk, false);
+    assert.match(output, /node port 30080 belongs to Service "site"/u);
+  });
 }

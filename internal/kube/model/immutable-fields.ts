@@ -1,5 +1,7 @@
 // Changes that the API server refuses, and the steps that make them instead.
-import { kindOf } from "./object-id.ts";
+import type { Problem } from "../../errors.ts";
+import { integer, listAt } from "./fields.ts";
+import { keyOf, kindOf } from "./object-id.ts";
 import type { KubeObject } from "./object.ts";
 
 /** A field that cannot be changed, or only in some ways. */
@@ -69,4 +71,28 @@ export function immutableFieldsOf(object: KubeObject): readonly ImmutableField[]
       ),
   };
   return table[kindOf(object)]?.() ?? [];
+}
+
+/** The problems of Services that ask for the node port of one that the release drops, and deletes only at its end. */
+export function takenNodePorts(
+  wanted: readonly KubeObject[],
+  dropped: readonly KubeObject[],
+): readonly Problem[] {
+  const portsOf = (object: KubeObject): readonly number[] =>
+    kindOf(object) === "Service"
+      ? listAt(object, "spec.ports").flatMap((port) => integer(port, "nodePort") ?? [])
+      : [];
+  const holders = new Map(
+    dropped.flatMap((old) => portsOf(old).map((port) => [port, old.metadata.name] as const)),
+  );
+  return wanted.flatMap((service) =>
+    portsOf(service)
+      .filter((port) => holders.has(port))
+      .map((port) => ({
+        code: "KEELSON_API_REFUSED",
+        where: keyOf(service),
+        message: `node port ${port} belongs to Service "${holders.get(port) ?? ""}" until this release has finished`,
+        fix: "Keep the Service's name with the construct's name property. Or deploy with another node port first, and change it back in the next release",
+      })),
+  );
 }

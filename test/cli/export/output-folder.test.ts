@@ -69,6 +69,19 @@ describe("The output folder of an export", () => {
     assert.deepEqual(Object.keys(contentsOf(root)).sort(), left);
   });
 
+  it("stays as it is if a foreign file would remain in the folder of a cluster that is dropped", () => {
+    const root = tree({ "lab/shop/apps/README.md": "mine" });
+    write(root, first);
+    const before = contentsOf(root);
+
+    assert.throws(
+      () => write(root, { "edge/shop/a.yaml": "a: 2\n" }),
+      /"lab\/shop\/apps\/README.md" would stay/u,
+    );
+
+    assert.deepEqual(contentsOf(root), before);
+  });
+
   it("is created, and has no changes the second time, also with Windows line endings", () => {
     const root = join(tree({}), "new/clusters");
     write(root, first);

@@ -156,7 +156,7 @@ function renames({ up, keeps, refuses, follow, hasSettings }: Steps, engine: App
     await keeps(shop({ engine, items, isNested: true }));
     const renamed = { engine, items, name: "store", namespace: "shop" };
     if (engine === "set")
-      await refuses(shop(renamed), /If you renamed the app or moved the object, set adopt: "always"/u);
+      await refuses(shop(renamed), /If you renamed the Workload, .*aliases.*adopt: "always"/u);
     await keeps(shop({ ...renamed, adopts: true }));
 
     assert.ok(await hasSettings());
