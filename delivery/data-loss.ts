@@ -6,7 +6,7 @@ import { isCrd } from "../internal/kube/model/order-rules.ts";
 import { findAllLive } from "./live-state.ts";
 import { groupOf, isCustomResource, keyOf } from "../internal/kube/model/object-id.ts";
 import { Owners } from "./owners.ts";
-import { allowsDeletion, isKept } from "./retention.ts";
+import { allowsDeletion, isKept } from "../internal/kube/model/retention.ts";
 import type { Session } from "./session.ts";
 
 /** Data that is deleted together with an object. */

@@ -5,7 +5,7 @@ import type { Inventory } from "./apply-set.ts";
 import { text } from "../internal/kube/model/fields.ts";
 import { chartOf, helmReleaseIdOf, helmReleaseOf, isDeleteHook, isHook } from "./hooks.ts";
 import { keyOf } from "../internal/kube/model/object-id.ts";
-import { helmKeepAnnotation, isKept } from "./retention.ts";
+import { helmKeepAnnotation, isKept } from "../internal/kube/model/retention.ts";
 
 /** What is needed to uninstall one Helm release. */
 export interface DeleteHookRecord {

@@ -1,6 +1,6 @@
 import type { Problem } from "../internal/errors.ts";
 import type { Loss } from "./data-loss.ts";
-import { whenDeletedAnnotation } from "./retention.ts";
+import { whenDeletedAnnotation } from "../internal/kube/model/retention.ts";
 
 /** How to consent to the deletion of one object. */
 export const annotateFix = `annotate the object with ${whenDeletedAnnotation}=Delete`;

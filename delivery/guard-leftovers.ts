@@ -3,7 +3,7 @@ import { findLosses, type IsLeaving, type Loss } from "./data-loss.ts";
 import { annotateFix, lossProblems } from "./describe-losses.ts";
 import type { Leftover } from "./leftovers.ts";
 import { keyOf } from "../internal/kube/model/object-id.ts";
-import { allowsDeletion } from "./retention.ts";
+import { allowsDeletion } from "../internal/kube/model/retention.ts";
 import type { Session } from "./session.ts";
 
 export interface GuardOptions {

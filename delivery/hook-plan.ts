@@ -8,7 +8,7 @@ import { helmReleaseOf, type HookPhase, hooksOf, isHook } from "./hooks.ts";
 import { findAllLive, type LiveState } from "./live-state.ts";
 import { keyOf } from "../internal/kube/model/object-id.ts";
 import { isFoundation } from "../internal/kube/model/order-rules.ts";
-import { isKept } from "./retention.ts";
+import { isKept } from "../internal/kube/model/retention.ts";
 import type { Session } from "./session.ts";
 
 /** The hooks of one phase, in the order in which they run. */

@@ -4,7 +4,7 @@ import type { Loss } from "./data-loss.ts";
 import { text } from "../internal/kube/model/fields.ts";
 import { hasController } from "./membership.ts";
 import { groupOf, keyOf } from "../internal/kube/model/object-id.ts";
-import { isKept } from "./retention.ts";
+import { isKept } from "../internal/kube/model/retention.ts";
 
 /** A member of a set that is no longer in the release. */
 export interface Leftover {

@@ -13,7 +13,7 @@ import { findAllLive, type LiveState } from "./live-state.ts";
 import { appliersOf, isAppliedBy } from "./membership.ts";
 import { keyOf } from "../internal/kube/model/object-id.ts";
 import { isFoundation } from "../internal/kube/model/order-rules.ts";
-import { allowsDeletion, isKept } from "./retention.ts";
+import { allowsDeletion, isKept } from "../internal/kube/model/retention.ts";
 import type { Session } from "./session.ts";
 
 /** The removal of a Helm release whose delete hooks run. */

@@ -1,5 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
-import { isKept } from "../../delivery/retention.ts";
+import { isKept } from "../../internal/kube/model/retention.ts";
 import { checkApp } from "../guard/check-app.ts";
 import { aliasOf, holdPins, registerGuard } from "../guard/deletion-guard.ts";
 import { waitUntilExists } from "../guard/for-each-live.ts";

@@ -1,7 +1,7 @@
 import { type Inventory, partOfLabel, setId } from "../../delivery/apply-set.ts";
 import { findAllLive } from "../../delivery/live-state.ts";
 import { keyOf } from "../../internal/kube/model/object-id.ts";
-import { isKept } from "../../delivery/retention.ts";
+import { isKept } from "../../internal/kube/model/retention.ts";
 import type { Problem } from "../../internal/errors.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
 import { declaredAccess, ignoreUnreachable, withClusterSession } from "./access.ts";

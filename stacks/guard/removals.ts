@@ -4,7 +4,7 @@ import { findLossesOf, type IsLeaving, type Loss } from "../../delivery/data-los
 import { annotateFix, describeDeleted, describeKept, lossProblems } from "../../delivery/describe-losses.ts";
 import { keyOf } from "../../internal/kube/model/object-id.ts";
 import { planRemoval } from "../../delivery/remove.ts";
-import { allowsDeletion, isKept } from "../../delivery/retention.ts";
+import { allowsDeletion, isKept } from "../../internal/kube/model/retention.ts";
 import type { UninstallPlan } from "../../delivery/uninstall-plan.ts";
 import type { Problem } from "../../internal/errors.ts";
 import type { RecordedAccess } from "../../fleet/store/stack-records.ts";

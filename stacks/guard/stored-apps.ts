@@ -1,10 +1,9 @@
 import type { Inventory } from "../../delivery/apply-set.ts";
 import { text } from "../../internal/kube/model/fields.ts";
 import { keyOf } from "../../internal/kube/model/object-id.ts";
-import { helmKeepAnnotation, isKept } from "../../delivery/retention.ts";
+import { helmKeepAnnotation, isKept, retainsClaims } from "../../internal/kube/model/retention.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
 import type { RecordedAccess } from "../../fleet/store/stack-records.ts";
-import { retainsClaims } from "../../internal/kube/model/retention.ts";
 import type { SetTarget, SetServices } from "../provider/resources/set-properties.ts";
 import { type AppLocation, unpackAccess } from "../state/app-location.ts";
 import type { ChartRelease } from "./match-moves.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { isKept } from "../../delivery/retention.ts";
+import { isKept } from "../../internal/kube/model/retention.ts";
 import { annotated, configMap } from "../support/delivery/objects.ts";
 
 describe("Helm's resource policy", () => {

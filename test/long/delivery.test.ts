@@ -21,6 +21,8 @@ import { describeLong } from "../support/harness/long.ts";
 import { definePublished } from "../support/kube/published-crds.ts";
 import { type RealApiServer, startRealApiServer } from "../support/kube/real-api-server.ts";
 import { statusCorpus } from "../support/delivery/status-corpus.ts";
+import { isAutoscaler } from "../../internal/kube/model/autoscaling.ts";
+import { withValue } from "../../internal/kube/model/fields.ts";
 
 const run = promisify(execFile);
 
@@ -78,7 +80,7 @@ describeLong("Delivery, compared with other tools", function () {
       let homes = await newHomes(kind, run);
       for (const sample of versions) {
         const render = (home: string): readonly KubeObject[] =>
-          renderSample(sample, home) as readonly KubeObject[];
+          (renderSample(sample, home) as readonly KubeObject[]).map(withoutTarget);
         const [ours, theirs] = [render(homes[0]), onOtherPorts(render(homes[1]))];
         const fields = await Promise.all([
           fieldsByKeelson(ours, homes[0]),
@@ -344,4 +346,11 @@ function onOtherPorts(objects: readonly KubeObject[]): readonly KubeObject[] {
     key === "nodePort" ? Number(value) + 1000 : value,
   );
   return JSON.parse(text) as readonly KubeObject[];
+}
+
+/** kubectl resets the replicas of an autoscaler's target to one, and keelson deliberately keeps them. */
+function withoutTarget(object: KubeObject): KubeObject {
+  return isAutoscaler(object)
+    ? (withValue(object, "spec.scaleTargetRef.name", "other") as KubeObject)
+    : object;
 }

@@ -1,7 +1,7 @@
 import { createHash, randomBytes } from "node:crypto";
 import * as pulumi from "@pulumi/pulumi";
 import { isHook } from "../../../delivery/hooks.ts";
-import { isKept } from "../../../delivery/retention.ts";
+import { isKept } from "../../../internal/kube/model/retention.ts";
 import { stableJson } from "../../../internal/validation/stable-json.ts";
 import type { Cluster } from "../../cluster/cluster.ts";
 import { lastOutputs } from "../../pulumi-internals/last-outputs.ts";

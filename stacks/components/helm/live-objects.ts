@@ -1,6 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import { isHook } from "../../../delivery/hooks.ts";
-import { isKept } from "../../../delivery/retention.ts";
+import { isKept } from "../../../internal/kube/model/retention.ts";
 import { deleteHook } from "../../../delivery/run-hooks.ts";
 import type { Cluster } from "../../cluster/cluster.ts";
 import { forEachLive } from "../../guard/for-each-live.ts";

@@ -2,7 +2,7 @@ import { unblockCreation } from "../../../internal/kube/cloud-resources/block-cr
 import { cloudLoadBalancers } from "../../../internal/kube/cloud-resources/load-balancers.ts";
 import { type CloudResources, releaseAll } from "../../../internal/kube/cloud-resources/release.ts";
 import { cloudVolumes } from "../../../internal/kube/cloud-resources/volumes.ts";
-import { allowsDeletion, isKept } from "../../../delivery/retention.ts";
+import { allowsDeletion, isKept } from "../../../internal/kube/model/retention.ts";
 import { KeelsonError } from "../../../internal/errors.ts";
 import type { SshRoute } from "../../../fleet/store/stack-records.ts";
 import type { KubeClient } from "../../../internal/kube/client.ts";

@@ -4,7 +4,7 @@ import { findLosses, type IsLeaving } from "../../../delivery/data-loss.ts";
 import { annotateFix, lossProblems } from "../../../delivery/describe-losses.ts";
 import { findAllLive } from "../../../delivery/live-state.ts";
 import { groupOf } from "../../../internal/kube/model/object-id.ts";
-import { isKept } from "../../../delivery/retention.ts";
+import { isKept } from "../../../internal/kube/model/retention.ts";
 import { type Session, signalOf } from "../../../delivery/session.ts";
 import { type Problem, ProblemsError } from "../../../internal/errors.ts";
 import type { KubeObject } from "../../../internal/kube/model/object.ts";
