@@ -8,8 +8,6 @@
 #
 #   NODE_NAME
 #   KUBERNETES      the version to record if the running one is unknown
-#   EVERY_SECONDS   the time between snapshots
-#   POLL_SECONDS    how long a host waits for each host whose turn comes before its own
 #   FOLDER, SUFFIX  where the host keeps its snapshots, and how their names end
 #   DESTINATIONS    the names that messages give to `place_1` and so on
 #   BACKUP_HOME     the folder with the files `key` and `places`
@@ -25,6 +23,7 @@ export LC_ALL=C HOME=/root PATH="$BINARIES_PATH:/usr/local/sbin:/usr/sbin:/usr/b
 . ./common.sh
 . ./encryption.sh
 . ./retention.sh
+. ./schedule.sh
 
 main() {
   now=$(date +%s)
@@ -33,9 +32,10 @@ main() {
   case ${1:-} in
     take | rescue) take "$1" ;;
     due)
-      is_due || exit 0
+      is_due "$now" || exit 0
       lock -n || exit 0
       back_up
+      $is_recorded || fail "the snapshot was stored, but ConfigMap $CONFIG_MAP could not be updated"
       ;;
     now)
       lock -w 1800 || fail "another snapshot has been running for 30 minutes"
@@ -43,18 +43,6 @@ main() {
       ;;
     *) fail "usage: $0 due | now | rescue" ;;
   esac
-}
-
-is_due() {
-  hosts_before=$(turn "$now")
-  [ -n "$hosts_before" ] || return 1
-  taken=$(recorded taken) || return 1
-  last=${taken:-$(($(stat -c %Y "$0") - EVERY_SECONDS))}
-  # A record from a host whose clock ran ahead would stop all snapshots until then.
-  [ "$last" -le $((now + EVERY_SECONDS)) ] || last=0
-  # Only a snapshot carries new CAs and a new recovery key out of the cluster.
-  if [ -n "$taken" ] && [ "$(recorded keys)" != "$(key_digest)" ]; then return 0; fi
-  [ $((now - last)) -ge $((EVERY_SECONDS + hosts_before * POLL_SECONDS)) ]
 }
 
 lock() {
@@ -66,6 +54,7 @@ lock() {
 
 back_up() {
   keys=$(key_digest)
+  make_room 2>/dev/null
   # A process of its own, because `set -e` has no effect in a condition.
   if ! output=$("$0" take 2>&1); then
     why=$(echo "$output" | grep -v '^{' | tail -n 1 | json_safe)
@@ -75,8 +64,9 @@ back_up() {
   name=$(echo "$output" | tail -n 1)
   why=$(copy_everywhere "$name" 2>/dev/null | json_safe)
   unpruned=$(prune_everywhere "$name" 2>/dev/null | json_safe)
+  is_recorded=true
   record keelson-backup taken "$now" name "$name" keys "$keys" host "$NODE_NAME" \
-    failure "${why:+$NODE_NAME: $why}" retentionFailure "$unpruned"
+    failure "${why:+$NODE_NAME: $why}" retentionFailure "$unpruned" || is_recorded=false
   echo "$name"
   [ -z "$why" ] || fail "$why"
 }
@@ -116,10 +106,12 @@ take() {
 }
 
 save_from_etcd() {
-  size=$(etcd endpoint status --write-out=fields | sed -n 's/^"DBSize" : //p')
+  size=$(database_size)
   require_space
   etcd --command-timeout=1800s snapshot save snapshot.db >/dev/null
 }
+
+database_size() { etcd endpoint status --write-out=fields | sed -n 's/^"DBSize" : //p'; }
 
 # An etcd snapshot is a member's database file followed by its digest.
 save_from_file() {
@@ -130,13 +122,36 @@ save_from_file() {
   cat sum >>snapshot.db
 }
 
-# The snapshot, its test restore and the archive each take up to $size bytes, and 256 MiB must remain.
 require_space() {
-  free=$(df -Pk . | awk 'END { print $4 }')
-  [ $((free * 1024)) -ge $((size * 3 + 268435456)) ] ||
-    fail "$FOLDER has $((free / 1024)) MiB left," \
-      "which is too little for a snapshot of $((size / 1048576)) MiB"
+  has_space || fail "$FOLDER has $((free / 1024)) MiB left," \
+    "which is too little for a snapshot of $((size / 1048576)) MiB"
 }
+
+# The snapshot, its test restore and the archive each take up to $size bytes, and 256 MiB must remain. The
+# kubelet evicts pods below 15% of free space, so snapshots must not fill a disk that far. The first two
+# are exempt, and so is a folder that takes less than a twentieth of the disk, since it is not the cause.
+has_space() {
+  free=$(df -Pk "$FOLDER" | awk 'END { print $4 }')
+  total=$(df -Pk "$FOLDER" | awk 'END { print $2 }')
+  [ $((free * 1024)) -ge $((size * 3 + 268435456)) ] || return 1
+  [ $((free - size / 1024)) -ge $((total * 15 / 100)) ] ||
+    [ "$(place_0 list | own_snapshots | wc -l)" -lt 2 ] ||
+    [ "$(du -sk "$FOLDER" | cut -f 1)" -lt $((total / 20)) ]
+}
+
+# Deletes the host's surplus snapshots, and then its oldest copies of those that a destination also has.
+make_room() {
+  size=$(database_size)
+  if [ ! -d "$FOLDER" ] || [ -z "$size" ] || has_space; then return 0; fi
+  prune place_0 "" ""
+  elsewhere=$(for_each_destination list_place "")
+  for old in $(place_0 list | own_snapshots | sed 1d | sort); do
+    if has_space; then return 0; fi
+    if [ ! -e "$FOLDER/$old.keep" ] && echo "$elsewhere" | grep -qxF "$old"; then place_0 drop "$old"; fi
+  done
+}
+
+list_place() { "$1" list "$CLUSTER_ID-"; }
 
 # The host's own folder, as a destination.
 place_0() {
@@ -193,8 +208,6 @@ prune_if_stored() {
   [ -e "$RUN_PATH/stored-$1" ] || return 0
   why=$(prune "$1" "$3" "$now" 2>&1) || echo "$2: $(echo "$why" | tail -n 1)"
 }
-
-key_digest() { digest <"$BACKUP_HOME/key" | hex | cut -c 1-16; }
 
 # recorded KEY: prints a value from the ConfigMap.
 recorded() { kube get configmap "$CONFIG_MAP" --ignore-not-found -o "jsonpath={.data.$1}"; }

@@ -1,12 +1,14 @@
 # Deletes old snapshots from a destination.
 #
 #   CLUSTER_ID
-#   KEEP             how many snapshots stay
+#   KEEP             how many snapshots stay, and for how many intervals
+#   EVERY_SECONDS    the length of an interval
 #   MAX_AGE_SECONDS  empty for no limit
 #   GENERATION       when the etcd data was created or restored; empty to read it from the host's etcd mark
 #   ETCD_MARK_PATH, RUN_PATH
 
-# prune PLACE NEW NOW: prunes a destination after the snapshot NEW was stored there.
+# prune PLACE NEW NOW: prunes a destination after the snapshot NEW was stored there. Without NEW and NOW,
+# no snapshot is deleted for its age.
 #
 # A cluster that was restored or created again keeps its id, so its snapshots would push out the only ones
 # with the earlier data. The last snapshot from before this generation therefore gets an empty file NAME.keep
@@ -14,19 +16,43 @@
 # one started.
 prune() {
   listed=$("$1" list "$CLUSTER_ID-") || return
-  began=${GENERATION:-$(sed -n 's/.*"generation":\([0-9]*\).*/\1/p' "$ETCD_MARK_PATH" 2>/dev/null)}
-  own=$(echo "$listed" | grep -x "$CLUSTER_ID-[0-9TZ]*\\.backup" | grep -vxF "$2" | sort -r)
-  last=$(echo "$own" | awk -v began="$(name_at "${began:-0}")" '$0 < began { print; exit }')
+  own=$(echo "$listed" | own_snapshots | grep -vxF "$2")
+  last=$(echo "$own" | awk -v began="$(name_at "$(generation)")" '$0 < began { print; exit }')
   if [ -n "$last" ] && ! is_kept "$last"; then
     { : >"$RUN_PATH/keep" && "$1" put "$RUN_PATH/keep" "$last.keep"; } || return
   fi
   oldest=
-  [ -z "$MAX_AGE_SECONDS" ] || oldest=$(name_at $(($3 - MAX_AGE_SECONDS)))
+  [ -z "$MAX_AGE_SECONDS" ] || [ -z "$3" ] || oldest=$(name_at $(($3 - MAX_AGE_SECONDS)))
   undeleted=0
-  for old in $(echo "$own" | awk -v keep="$KEEP" -v oldest="$oldest" 'NR >= keep || $0 < oldest'); do
-    [ "$old" = "$last" ] || is_kept "$old" || "$1" drop "$old" || undeleted=1
+  for old in $(printf '%s\n' "$2" "$own" | grep . | surplus "$oldest"); do
+    [ "$old" = "$2" ] || [ "$old" = "$last" ] || is_kept "$old" || "$1" drop "$old" || undeleted=1
   done
   return "$undeleted"
+}
+
+# surplus OLDEST: filters names, newest first, for those that retention does not keep. It keeps the newest
+# KEEP, and the newest one of each of KEEP intervals, so that a burst of snapshots cannot displace the
+# history. Not every awk has mktime, so this one counts the days of years that start in March.
+surplus() {
+  awk -v keep="$KEEP" -v every="$EVERY_SECONDS" -v oldest="$1" '{
+    time = substr($0, length($0) - 22, 15)
+    year = substr(time, 1, 4) - (substr(time, 5, 2) + 0 < 3)
+    days = year * 365 + int(year / 4) + int(((substr(time, 5, 2) + 9) % 12 * 153 + 2) / 5)
+    hours = (days + substr(time, 7, 2)) * 24 + substr(time, 10, 2)
+    interval = int((hours * 3600 + substr(time, 12, 2) * 60 + substr(time, 14, 2)) / every)
+    is_first = NR == 1 || interval != previous
+    previous = interval
+    intervals += is_first
+    if ($0 < oldest || (NR > keep && !(is_first && intervals <= keep))) print
+  }'
+}
+
+# Filters a listing for the snapshots of this cluster, newest first.
+own_snapshots() { grep -x "$CLUSTER_ID-[0-9TZ]*\\.backup" | sort -r; }
+
+generation() {
+  began=${GENERATION:-$(sed -n 's/.*"generation":\([0-9]*\).*/\1/p' "$ETCD_MARK_PATH" 2>/dev/null)}
+  echo "${began:-0}"
 }
 
 is_kept() { echo "$listed" | grep -qxF "$1.keep"; }

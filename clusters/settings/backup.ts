@@ -15,7 +15,7 @@ import { invalid, problemsOf } from "../../internal/validation/validate.ts";
 export interface BackupSettings<Text = string> {
   /** The interval in minutes, hours or days, such as `30m`, `6h` or `1d`. The minimum is `10m`. @default "6h" */
   readonly every?: string;
-  /** The number of snapshots that each destination keeps. @default 28 */
+  /** Each destination keeps this many snapshots, and the newest one of this many intervals. @default 28 */
   readonly keep?: number;
   /** Deletes snapshots older than this after each backup, however few remain: `12h`, `30d`. @default - no age limit */
   readonly maxAge?: string;

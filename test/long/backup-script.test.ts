@@ -109,6 +109,7 @@ describe("the snapshot script, on a real three-member etcd", function () {
   async function takers(age: number, everySeconds = 3600, keys = ownKeys): Promise<readonly number[]> {
     const found: number[] = [];
     for (const member of [0, 1, 2]) {
+      await rm(join(root, "var/backups"), { recursive: true, force: true });
       await put("record", `taken=${String(Math.floor(Date.now() / 1000) - age)}\nkeys=${keys}\n`);
       const { exitCode, output } = await run(member, "due", { everySeconds });
       assert.equal(exitCode, 0, output);
