@@ -1,4 +1,5 @@
 import { parse, stringify } from "yaml";
+import type { Identity } from "../../clusters/identity.ts";
 import { KubeApi } from "../../internal/kube/api.ts";
 import type { KubeClient } from "../../internal/kube/client.ts";
 import { ConfigMap } from "../../internal/kube/model/kinds.ts";
@@ -21,8 +22,14 @@ type Request = Parameters<ApplyControlPlane>[1];
  * Brings the API's clients to a rotation pass: the workers, the `cluster-info` ConfigMap and the pods' tokens.
  *
  * @param request - Has the identity of that pass.
+ * @param rotated - The identity of the whole rotation, which still names the former keys.
  */
-export async function updateClients(operation: Operation, request: Request, pass: Pass): Promise<void> {
+export async function updateClients(
+  operation: Operation,
+  request: Request,
+  pass: Pass,
+  rotated: Identity,
+): Promise<void> {
   const { cluster, identity, ahead = [] } = request;
   const client = await clientOf(operation, request);
   try {
@@ -37,7 +44,7 @@ export async function updateClients(operation: Operation, request: Request, pass
     client.close();
   }
   if (pass === 2 && !operation.preview)
-    await onHosts(operation, request, (host) => renewTokens(host, identity));
+    await onHosts(operation, request, (host) => renewTokens(host, rotated));
 }
 
 /** Waits until no pod still uses a token signed with the old key. */

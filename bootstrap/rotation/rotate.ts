@@ -54,9 +54,9 @@ export async function rotate(
     if (!isMoving) return apply(recording, staged);
     if (pass === 3) await waitForTokenReload(recording, staged);
     // In the last pass the workers go first, because a control plane in pass 3 is taken to mean that all hosts are.
-    if (pass === 3) await updateClients(recording, staged, pass);
+    if (pass === 3) await updateClients(recording, staged, pass, identity);
     const state = await apply(recording, staged);
-    if (pass !== 3) await updateClients(recording, staged, pass);
+    if (pass !== 3) await updateClients(recording, staged, pass, identity);
     return state;
   };
   const [first = 3, ...others] = passes;

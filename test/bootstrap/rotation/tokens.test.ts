@@ -4,9 +4,15 @@ import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { createIdentity } from "../../../bootstrap/identity/identity.ts";
+import { openOperation, rotateIdentity } from "../../../bootstrap/index.ts";
+import { rotate } from "../../../bootstrap/rotation/rotate.ts";
 import { keyIdOf, renewTokens } from "../../../bootstrap/rotation/tokens.ts";
 import type { Identity } from "../../../clusters/identity.ts";
 import type { Runner } from "../../../internal/ssh/runner.ts";
+import { BackupHost } from "../../support/bootstrap/backup-host.ts";
+import { cluster, clusterHost } from "../../support/bootstrap/bootstrap.ts";
+import { startEmptyApi } from "../../support/bootstrap/empty-api.ts";
+import { fakePool } from "../../support/ssh/fake-runner.ts";
 
 describe("the tokens of a host's pods", () => {
   let root: string;
@@ -74,6 +80,28 @@ describe("the tokens of a host's pods", () => {
 
     assert.equal(await readFile(join(root, plugin), "utf8"), token(key, "kube-system:canal"));
     assert.equal(ran.filter((command) => command.startsWith("systemctl")).length, 1);
+  });
+
+  it("include the CNI plugin's copy when a rotation's first run ends", async () => {
+    assert.ok(former);
+    const identity = await rotateIdentity(former);
+    const api = await startEmptyApi(former, identity);
+    const host = Object.assign(new BackupHost(), { dialer: api.dialer });
+    host.put("/etc/kubernetes/pki/ca.key", former.ca.privateKey);
+    host.put("/etc/kubernetes/pki/ca.crt", former.ca.certificate);
+    host.put(volume("canal"), token(identity, "kube-system:canal"));
+    host.put(plugin, token(former, "kube-system:canal"));
+    const connection = { address: "127.0.0.1", port: 1, user: "root" };
+    const request = { cluster, identity, hosts: [{ ...clusterHost("controlPlane"), connection }] };
+    const state = { kubeconfig: "", caCertificate: "", expires: "" };
+
+    try {
+      await rotate(openOperation({ pool: fakePool(host) }), request, () => Promise.resolve(state));
+      assert.equal(await readFile(host.local(plugin), "utf8"), token(identity, "kube-system:canal"));
+    } finally {
+      api.stop();
+      host.remove();
+    }
   });
 
   it("are left alone if the new key or another issuer signed them", async () => {
