@@ -124,7 +124,10 @@ export const controlPlane: Resource<ControlPlaneInputs, ControlPlaneOutputs> = {
     const held =
       kubeconfig === undefined
         ? call
-        : await withClusterLease(call, leaseTarget({ ...inputs, hosts }, kubeconfig));
+        : await withClusterLease(
+            call,
+            leaseTarget({ ...inputs, hosts }, await usableKubeconfig(call, inputs, prior.outputs)),
+          );
     // A restore replaces the Lease with the snapshot's, which looks like a takeover. The hosts' locks keep other runs out meanwhile.
     if (inputs.restore && !call.operation.preview) await call.backend.leases.release(inputs.clusterId);
     const before = {
@@ -171,6 +174,21 @@ export const controlPlane: Resource<ControlPlaneInputs, ControlPlaneOutputs> = {
   // ClusterHosts resets the hosts. It is deleted after everything that depends on it.
   delete: () => Promise.resolve(),
 };
+
+/** The stored kubeconfig may have expired. Its replacement comes from the same CA, which the cluster is known to trust. */
+async function usableKubeconfig(
+  { backend, operation }: Call,
+  { identity, cluster }: ControlPlaneInputs,
+  { kubeconfig = "", caCertificate = "", expires }: Partial<ControlPlaneOutputs>,
+): Promise<string> {
+  if (operation.preview || identity === undefined || renewal(cluster.name, expires).length === 0)
+    return kubeconfig;
+  const signer = [identity, ...(identity.accepted ?? [])].find(({ ca }) =>
+    caCertificate.startsWith(ca.certificate),
+  );
+  const ca = { ...(signer ?? identity).ca, ...(signer && { certificate: caCertificate }) };
+  return (await backend.mintKubeconfig({ ...identity, ca }, cluster)).kubeconfig;
+}
 
 function leaseTarget(
   { cluster, clusterId = "", hosts }: ControlPlaneInputs,

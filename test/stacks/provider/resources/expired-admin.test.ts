@@ -1,0 +1,56 @@
+import assert from "node:assert/strict";
+import {
+  createIdentity,
+  mintKubeconfig,
+  openOperation,
+  rotateIdentity,
+} from "../../../../bootstrap/index.ts";
+import { runLeases } from "../../../../bootstrap/lease/run-leases.ts";
+import type { Identity } from "../../../../clusters/identity.ts";
+import type { Call } from "../../../../stacks/provider/resource.ts";
+import { controlPlane } from "../../../../stacks/provider/resources/control-plane.ts";
+import { cluster, clusterHost } from "../../../support/bootstrap/bootstrap.ts";
+import { startEmptyApi } from "../../../support/bootstrap/empty-api.ts";
+import { fakePool, FakeRunner } from "../../../support/ssh/fake-runner.ts";
+
+describe("an update of a control plane whose stored admin certificate has expired", () => {
+  const hosts = {
+    cp1: { ...clusterHost("controlPlane"), connection: { address: "127.0.0.1", port: 1, user: "root" } },
+  };
+  const identities: Record<string, (running: Identity) => Promise<Identity>> = {
+    "with the same CA": (running) => Promise.resolve(running),
+    "that also starts a CA rotation": rotateIdentity,
+  };
+
+  for (const [title, declare] of Object.entries(identities)) {
+    it(`acquires the Lease and renews the kubeconfig, in a run ${title}`, async () => {
+      const running = await createIdentity(cluster.name);
+      const caCertificate = running.ca.certificate;
+      const renewed = { ...(await mintKubeconfig(running, cluster)), caCertificate };
+      const expired = { ...(await mintKubeconfig(running, cluster, { days: -0.002 })), caCertificate };
+      const api = await startEmptyApi(running);
+      const host = Object.assign(new FakeRunner("cp1"), { dialer: api.dialer });
+      const leases = runLeases();
+      const bootstrap = { applyControlPlane: () => Promise.resolve(renewed) };
+      const call = {
+        operation: openOperation({ pool: fakePool(host) }),
+        backend: { leases, mintKubeconfig, bootstrap },
+        warn: (message: string) => assert.fail(message),
+        usedArtifacts: () => undefined,
+      } as unknown as Call;
+      const inputs = { cluster, identity: running, clusterId: running.clusterId, hosts };
+
+      try {
+        const outputs = await controlPlane.update(
+          call,
+          { ...inputs, identity: await declare(running) },
+          { id: running.clusterId, inputs, outputs: expired },
+        );
+        assert.equal(outputs.kubeconfig, renewed.kubeconfig);
+      } finally {
+        await leases.release(running.clusterId);
+        api.stop();
+      }
+    });
+  }
+});
