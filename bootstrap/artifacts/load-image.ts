@@ -50,7 +50,8 @@ export async function hostsWithoutImage(
 ): Promise<readonly string[]> {
   const missing: string[] = [];
   for (const { name, connection } of hosts) {
-    const present = connection && (await imagesOn(pool.get(name, connection), signal, `labels."${pinLabel}"==pinned`));
+    const present =
+      connection && (await imagesOn(pool.get(name, connection), signal, `labels."${pinLabel}"==pinned`));
     if (present?.includes(fullImageName(ref)) !== true) missing.push(name);
   }
   return missing;
