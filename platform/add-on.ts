@@ -95,7 +95,7 @@ export interface AddOnPlan {
   readonly profile: Omit<Partial<Profile>, "kubernetes">;
   /** The Service whose address becomes the cluster's `gatewayAddress`. @default - none */
   readonly gatewayService?: string;
-  readonly render: (chart: Chart) => void;
+  readonly render: (chart: Chart, cluster?: { readonly profile: Profile }) => void;
 }
 
 /** The namespace of an add-on. */

@@ -1,9 +1,9 @@
+import { useDefaults } from "../constructs/index.ts";
 import type { AddOn, AddOnPlan, PlatformCluster, PlatformContext } from "./add-on.ts";
 import { defaultImplementation } from "./gateway/options.ts";
 import { imageName, imageOverride, type PlatformImages } from "./images.ts";
 import { type AddOnArgs, type AddOnKey, addOns } from "./registry.ts";
 import { collectorProfile } from "./traces/index.ts";
-import { useDefaults } from "../constructs/index.ts";
 
 /** The add-ons of a platform, and the settings that apply to all of them. */
 export interface PlatformSpec<Secret = unknown> extends AddOnArgs<Secret> {
@@ -49,10 +49,10 @@ export function planAddOns(spec: PlatformSpec, cluster: PlatformCluster): readon
     const plan = addOn.plan(options, context);
     return {
       ...plan,
-      render: (chart) => {
+      render: (chart, target) => {
         // No add-on runs Ruby, so the variables would only restart its pods.
         useDefaults(chart.node.root, { tmp: { setEnv: false } });
-        plan.render(chart);
+        plan.render(chart, target);
       },
       dependsOn: [...(plan.dependsOn ?? []), ...cloudDependencies(key, spec)],
       images: plan.images.filter((image) => imageOverride(image, spec.images) === undefined),
