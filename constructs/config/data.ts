@@ -14,8 +14,9 @@ import { parseEnvFile } from "./parse-env-file.ts";
 /** The data of a ConfigMap or Secret, by key. */
 export type TextData = Readonly<Record<string, string | Uint8Array | Late<string> | undefined>>;
 
-/** The paths of one or more `.env` files. */
-export type EnvFiles = string | URL | readonly (string | URL)[];
+// The type URL would not compile in a project without the types of Node or the DOM.
+/** The paths or file URLs of one or more `.env` files. */
+export type EnvFiles = string | { readonly href: string } | readonly (string | { readonly href: string })[];
 
 /** Valid data in the form that objects have. */
 export interface Content {
@@ -116,7 +117,7 @@ function readEnvFiles(draft: Draft, files: EnvFiles, supplied: readonly string[]
   let earlier: ReadonlyMap<string, string> = new Map();
   try {
     for (const file of [files].flat()) {
-      const path = typeof file === "string" ? file : fileURLToPath(file);
+      const path = typeof file === "string" ? file : fileURLToPath(file.href);
       earlier = parseEnvFile(readText(path), `"${path}"`, { earlier, supplied });
     }
   } catch (error) {
