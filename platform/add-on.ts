@@ -95,7 +95,12 @@ export interface AddOnPlan {
   readonly profile: Omit<Partial<Profile>, "kubernetes">;
   /** The Service whose address becomes the cluster's `gatewayAddress`. @default - none */
   readonly gatewayService?: string;
-  readonly render: (chart: Chart, cluster?: { readonly profile: Profile }) => void;
+  readonly render: (chart: Chart, cluster?: RenderContext) => void;
+}
+
+/** The cluster for which an add-on is rendered. */
+export interface RenderContext {
+  readonly profile: Profile;
 }
 
 /** The namespace of an add-on. */

@@ -1,16 +1,11 @@
 import type { Chart } from "cdk8s";
-import type { Profile } from "../../clusters/profile.ts";
 import { HelmChart, RawObject } from "../../constructs/index.ts";
+import type { RenderContext } from "../add-on.ts";
 import type { ImageName } from "../images.ts";
 import { chartProps } from "../upstream-chart.ts";
 import type { CloudAddOnKey, CloudChartOptions } from "./options.ts";
 import type { CloudTarget } from "./target.ts";
 import { type Installation, settingsSecret, type VendorChart, type VendorImages } from "./vendor.ts";
-
-/** The second argument with which a Workload calls an add-on's `render`. */
-export interface RenderContext {
-  readonly profile: Profile;
-}
 
 /** Adds a vendor's controller and its Secret to an add-on. */
 export function install(
