@@ -35,6 +35,11 @@ export interface SshSettings {
 const sessions = 9;
 const maxRefusals = 20;
 const refusalMs = 20;
+/**
+ * How long a refusal lowers the number of sessions. sshd also refuses below its limit, while it still counts sessions
+ * that have ended, and a host lock holds one session for as long as the commands that wait beside it.
+ */
+const throttleMs = 1000;
 const attemptMs = 10_000;
 const firstRetryMs = 250;
 const maxRetryMs = 4000;
@@ -71,7 +76,7 @@ export class SshTransport implements Transport {
         leave();
         const isOver = others === 0 && refusals >= maxRefusals;
         if (!(error instanceof ChannelRefused) || isOver) throw this.#lost(error);
-        if (others > 0) this.#channels.lowerTo(others);
+        if (others > 0) this.#channels.lowerFor(others, throttleMs);
         // The host may still count a session that has just ended here.
         else await pause(refusalMs * refusals);
       }

@@ -7,11 +7,14 @@ import type { LimitFunction } from "p-limit";
  */
 export class Limiter {
   readonly #limit: LimitFunction;
+  readonly #fullLimit: number;
   // p-limit's `activeCount` drops only some microtasks after a release.
   #held = 0;
+  #lowered: NodeJS.Timeout | undefined;
 
   constructor(limit: number) {
     this.#limit = pLimit(limit);
+    this.#fullLimit = limit;
   }
 
   /** The number of slots in use. */
@@ -19,9 +22,13 @@ export class Limiter {
     return this.#held;
   }
 
-  /** Lowers the limit for later callers. It never rises again. */
-  lowerTo(limit: number): void {
+  /** Lowers the limit for later callers. The first limit returns `ms` milliseconds after the last call. */
+  lowerFor(limit: number, ms: number): void {
     this.#limit.concurrency = Math.max(1, Math.min(this.#limit.concurrency, limit));
+    clearTimeout(this.#lowered);
+    this.#lowered = setTimeout(() => {
+      this.#limit.concurrency = this.#fullLimit;
+    }, ms).unref();
   }
 
   /**

@@ -240,6 +240,15 @@ describe("an SSH host", () => {
       }
     });
 
+    it("run beside an open one after the server has refused a burst", async () => {
+      const box = hosts.runner((await hosts.server({ lingerMs: 100 })).port);
+      await Promise.all(Array.from({ length: 30 }, () => box.run("true")));
+      const session = await box.open("echo begun; cat");
+
+      assert.equal((await box.run("echo beside")).stdout, "beside\n");
+      await session.close();
+    });
+
     it("are no way at all to a server that allows none", async () => {
       const host = await hosts.server({ maxSessions: 0 });
       await assert.rejects(hosts.runner(host.port).run("true"), { code: "KEELSON_HOST_UNREACHABLE" });

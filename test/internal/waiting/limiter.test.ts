@@ -33,7 +33,7 @@ describe("Limiter", () => {
   it("lets fewer in after its bound was lowered", async () => {
     const limiter = new Limiter(2);
     const [first, second] = [await limiter.enter(), await limiter.enter()];
-    limiter.lowerTo(1);
+    limiter.lowerFor(1, 60_000);
     const third = limiter.enter();
     first();
     assert.equal(limiter.held, 1);
