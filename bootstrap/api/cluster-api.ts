@@ -5,7 +5,7 @@ import { KeelsonError } from "../../internal/errors.ts";
 import { KubeApi } from "../../internal/kube/api.ts";
 import { kubeClient } from "../../internal/kube/client.ts";
 import type { KubeClient, KubeClientOptions } from "../../internal/kube/client.ts";
-import { Node, Secret } from "../../internal/kube/model/kinds.ts";
+import { Lease, Node, Secret } from "../../internal/kube/model/kinds.ts";
 import { diagnoseNode } from "../../internal/kube/node-diagnosis.ts";
 import { scaled } from "../../internal/waiting/timeout-scale.ts";
 import { apiServerName } from "./api-names.ts";
@@ -19,6 +19,8 @@ import { signServing } from "./sign-serving.ts";
 export interface ClusterApi {
   /** Undefined if there is no such Node. */
   node(name: string): Promise<NodeFacts | undefined>;
+  /** When the kubelet last renewed its Node's Lease, in ISO 8601. Undefined if there is no Lease. */
+  leaseRenewal(name: string): Promise<string | undefined>;
   /** The kubelet's effective configuration, read through the API server. Undefined if the kubelet is unreachable. */
   kubeletConfig(name: string): Promise<KubeletConfig | undefined>;
   /** Succeeds if the Node is already gone. */
@@ -76,6 +78,8 @@ export function clusterApi(client: KubeClient, signal: AbortSignal): ClusterApi 
       const node = await api.get(Node, name);
       return node && parseNode(node);
     },
+    leaseRenewal: async (name) =>
+      (await api.get(Lease, { namespace: "kube-node-lease", name }))?.spec?.renewTime,
     kubeletConfig: (name) => readKubeletConfig(client, name, signal),
     patchNode: async (name, { labels, annotations, taints, uncordon, providerId }) => {
       await api.patch(Node, name, {

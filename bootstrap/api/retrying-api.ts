@@ -28,6 +28,7 @@ export function retryingApi(api: ClusterApi, options: RetryOptions): ClusterApi 
   return {
     ...api,
     node: (name) => retry(() => api.node(name), options),
+    leaseRenewal: (name) => retry(() => api.leaseRenewal(name), options),
     deleteNode: (name) => retry(() => api.deleteNode(name), options),
     patchNode: (name, patch) => retry(() => api.patchNode(name, patch), options),
     mintJoinToken: (nodeName) => retry(() => api.mintJoinToken(nodeName), options),

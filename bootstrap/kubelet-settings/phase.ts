@@ -1,6 +1,6 @@
 import { CommandError, KeelsonError } from "../../internal/errors.ts";
-import { waitFor } from "../../internal/waiting/wait.ts";
 import { isDeferredKubelet } from "../phases/binaries.ts";
+import { waitForRestartedKubelet } from "../phases/kubelet-report.ts";
 import { apiOf } from "../phases/node.ts";
 import type { NodeView } from "../phases/node.ts";
 import { runUnit } from "../host/unit.ts";
@@ -38,21 +38,11 @@ function changeInTurn(view: NodeView, context: ChangeContext): Promise<void> {
 
 async function change(view: NodeView, context: ChangeContext): Promise<void> {
   const { host } = view;
-  const { signal } = context;
   const before = await apiOf(view).node(host.nodeName);
   await tryKubelet(view, context, { what: "with its new settings", script: changeScript() });
   if (before?.ready !== true) return;
-  await waitFor({
-    what: `Node "${host.nodeName}" to be Ready with its new settings`,
-    deadlineMs: 120_000,
-    signal,
-    probe: async () => {
-      const node = await apiOf(view).node(host.nodeName);
-      return (node?.ready === true && node.heartbeat !== before.heartbeat) || undefined;
-    },
-    diagnose: () => apiOf(view).diagnose(host.nodeName),
-    onWaiting: context.log,
-  });
+  const what = `Node "${host.nodeName}" to be Ready with its new settings`;
+  await waitForRestartedKubelet(view, context, { what, before });
 }
 
 /**

@@ -4,7 +4,7 @@ import { waitFor } from "../../internal/waiting/wait.ts";
 import { paths, pathVariables } from "../host/paths.ts";
 import { tcpProbe } from "../host/tcp-probe.ts";
 import type { ChangeContext, HostView, Phase } from "../host/view.ts";
-import { diagnoseKubelet } from "../host/diagnose-kubelet.ts";
+import { waitForRestartedKubelet } from "./kubelet-report.ts";
 import { apiOf } from "./node.ts";
 import type { NodeView } from "./node.ts";
 
@@ -45,7 +45,7 @@ interface KubeconfigServer {
   readonly server: string;
 }
 
-/** Switches only to a server that accepts connections, then waits for the kubelet's next heartbeat. */
+/** Switches only to a server that accepts connections, then waits for the kubelet to report. */
 async function switchServer(
   view: NodeView,
   context: ChangeContext,
@@ -67,17 +67,9 @@ async function switchServer(
     await runner.run(setKubeconfigServer({ path, server }), { signal });
     return;
   }
-  const before = (await apiOf(view).node(view.host.nodeName))?.heartbeat;
+  const before = await apiOf(view).node(view.host.nodeName);
   await runner.run(library.call(["switch_kubelet", server], pathVariables), { signal });
-  if (before === undefined) return;
-  await waitFor({
-    what: `the kubelet of "${view.host.name}" to report its status through ${server}`,
-    deadlineMs: 60_000,
-    signal,
-    probe: async () => {
-      const node = await apiOf(view).node(view.host.nodeName);
-      return node !== undefined && node.heartbeat !== before ? true : undefined;
-    },
-    diagnose: (within) => diagnoseKubelet({ runner, signal: within }),
-  });
+  if (before?.heartbeat === undefined) return;
+  const what = `the kubelet of "${view.host.name}" to report its status through ${server}`;
+  await waitForRestartedKubelet(view, context, { what, before });
 }

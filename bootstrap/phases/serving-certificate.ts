@@ -2,7 +2,6 @@ import { X509Certificate } from "node:crypto";
 import type { ServingFacts } from "../../clusters/facts.ts";
 import type { KeyPair } from "../../clusters/identity.ts";
 import { command } from "../../internal/shell/quote.ts";
-import { waitFor } from "../../internal/waiting/wait.ts";
 import { isSameName } from "../api/api-names.ts";
 import { poolOf, servingPatch, servingCertificateExpiry } from "../api/node-settings.ts";
 import { inTurn } from "../drain/turns.ts";
@@ -10,6 +9,7 @@ import type { NodeFacts } from "../host/node-facts.ts";
 import { paths } from "../host/paths.ts";
 import type { Change, ChangeContext, ControlPlaneView, Phase } from "../host/view.ts";
 import { expiresSoon } from "../identity/leaves.ts";
+import { waitForRestartedKubelet } from "./kubelet-report.ts";
 import { apiOf } from "./node.ts";
 import type { NodeView } from "./node.ts";
 
@@ -105,18 +105,8 @@ export function restartInTurn(
     const { runner, signal } = context;
     const before = await apiOf(view).node(host.nodeName);
     await restart(context);
-    await waitFor({
-      what: `Node "${host.nodeName}" to be Ready after its kubelet restarted`,
-      deadlineMs: 120_000,
-      signal,
-      probe: async () => {
-        const node = await apiOf(view).node(host.nodeName);
-        const isBack = node !== undefined && node.heartbeat !== before?.heartbeat;
-        return (isBack && (node.ready || before?.ready !== true)) || undefined;
-      },
-      diagnose: () => apiOf(view).diagnose(host.nodeName),
-      onWaiting: context.log,
-    });
+    const what = `Node "${host.nodeName}" to be Ready after its kubelet restarted`;
+    await waitForRestartedKubelet(view, context, { what, before });
     if (view.node === undefined || servingCertificateExpiry(view.node) === undefined) return;
     const { stdout } = await runner.run(command`cat ${paths.servingCertificate}`, { signal });
     const ends = new X509Certificate(stdout).validToDate.toISOString();

@@ -286,6 +286,7 @@ export class SimulatedControlPlane {
         const node = await nodeOf(name).node(name);
         return node && this.dead.has(name) ? { ...node, ready: false } : node;
       },
+      leaseRenewal: (name) => nodeOf(name).leaseRenewal(name),
       kubeletConfig: (name) => nodeOf(name).kubeletConfig(name),
       patchNode: (name, patch) => nodeOf(name).patchNode(name, patch),
       deleteNode: (name) => nodeOf(name).deleteNode(name),

@@ -47,7 +47,7 @@ export class SimulatedHost extends FakeRunner {
   readonly #facts: DeepMutable<HostFacts>;
   #node: NodeFacts | undefined;
   #delay = 0;
-  #starts = 0;
+  #renewals = 0;
   #hidden = 0;
 
   constructor(name: string, facts: Partial<HostFacts> = {}) {
@@ -128,6 +128,10 @@ export class SimulatedHost extends FakeRunner {
         const isPatched = Object.keys(this.#node?.annotations ?? {}).length > 0;
         if (this.#node && isPatched) this.#node = { ...this.#node, ready: true };
         return Promise.resolve(this.node);
+      },
+      leaseRenewal: () => {
+        if (this.#facts.units["kubelet.service"]?.active === true) this.#renewals += 1;
+        return Promise.resolve(this.#node && String(this.#renewals));
       },
       kubeletConfig: () => Promise.resolve(this.#node && {}),
       patchNode: (_, { labels, annotations, taints }) => {
@@ -377,8 +381,8 @@ export class SimulatedHost extends FakeRunner {
     if (this.#node === undefined) this.#hidden = this.#delay;
     this.#node ??= startingNode(this.files.get(paths.joinConfig)?.toString());
     if (this.#facts.kubernetes.serving) this.#facts.kubernetes.serving.isRead = true;
-    this.#starts += 1;
-    this.#node = { ...this.#node, heartbeat: String(this.#starts) };
+    // All starts fall into one second, so that only the Lease shows a restart.
+    this.#node = { ...this.#node, heartbeat: "2026-01-01T00:00:00Z" };
     return this.#start("kubelet.service");
   }
 }

@@ -42,7 +42,11 @@ export interface Event extends NamespacedObject {
 }
 
 export interface Lease extends NamespacedObject {
-  readonly spec?: { readonly holderIdentity?: string; readonly acquireTime?: string };
+  readonly spec?: {
+    readonly holderIdentity?: string;
+    readonly acquireTime?: string;
+    readonly renewTime?: string;
+  };
 }
 
 export interface CustomResourceDefinition extends KubeObject {
