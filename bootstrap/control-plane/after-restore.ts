@@ -55,10 +55,10 @@ export async function removeStaleNodes({
 }
 
 /**
- * Restarts kube-proxy and the CNI pods on all nodes at once, after a restore that dropped hosts. They may point at an
- * API server that is gone, so a rolling restart would protect nothing, and it would stall for a minute at each lost
- * host. They are also restarted if the snapshot predates a CA rotation, because those that started during the restore
- * have read its CA, and Calico never reads it again. Routes and rules stay in place during the restart.
+ * Restarts kube-proxy and the CNI pods on all nodes at once. A kubelet can take a minute to watch its pods again after
+ * an outage of the API, and the run's wait for these pods shows that it does. They may also point at an API server that
+ * is gone, so a rolling restart would protect nothing, and those that started during the restore have read the
+ * snapshot's CA, which Calico never reads again. Routes and rules stay in place during the restart.
  */
 export async function restartNodeDaemons(
   context: ControlPlaneContext,
@@ -68,7 +68,6 @@ export async function restartNodeDaemons(
   const gone = [...removed.map(({ nodeName }) => nodeName), ...staleNodes];
   const hasOlderCa = context.snapshot?.key !== snapshotKeyOf(identity.ca.privateKey);
   if (hasOlderCa) await waitForPublishedCa(context);
-  else if (gone.length === 0) return;
   const api = new KubeApi(context.client, context.operation.signal);
   for (const nodeName of gone) {
     if (hosts.some((host) => host.nodeName === nodeName)) continue;

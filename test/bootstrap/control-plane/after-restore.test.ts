@@ -60,8 +60,8 @@ describe("kube-proxy and the CNI after a restore on the same hosts", () => {
     return asked;
   }
 
-  it("keep running", async () => {
-    assert.deepEqual(await requests(identity.ca.privateKey), []);
+  it("restart, which shows that each kubelet acts on its pods", async () => {
+    assert.deepEqual(await requests(identity.ca.privateKey), ["DELETE k8s-app in (kube-proxy,canal)"]);
   });
 
   it("restart once the current CA is published, if the snapshot has an earlier one", async () => {
