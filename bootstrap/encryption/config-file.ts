@@ -1,5 +1,7 @@
+import { stringify } from "yaml";
 import { KeelsonError } from "../../internal/errors.ts";
 import { type GeneratedFile, isGenerated } from "../hardening/generated-files.ts";
+import { kubernetesYaml } from "../host/kubernetes-yaml.ts";
 import { paths } from "../host/paths.ts";
 import type { SecretsKey } from "./keys.ts";
 import { plain, type Providers } from "./stages.ts";
@@ -25,7 +27,8 @@ export function encryptionFile(providers: Providers, keys: readonly SecretsKey[]
   };
   return {
     path: `${prefix}${providers.join("-")}.yaml`,
-    content: `${JSON.stringify(config, undefined, 2)}\n`,
+    // Not JSON, in which kube-bench does not find the provider.
+    content: stringify(config, kubernetesYaml),
   };
 }
 

@@ -1,3 +1,4 @@
+import { parse } from "yaml";
 import type { KubeRequest } from "../../../internal/kube/client.ts";
 
 /** The providers of one API server, as the keys themselves or "plain". It writes with the first. */
@@ -16,7 +17,7 @@ interface Key {
 
 /** The providers in an EncryptionConfiguration, as `name:secret` or "plain". */
 export function providersIn(config: string): Server {
-  const { providers = [] } = (JSON.parse(config) as Config).resources[0] ?? {};
+  const { providers = [] } = (parse(config) as Config).resources[0] ?? {};
   return providers.flatMap(
     ({ secretbox }) => secretbox?.keys.map((key) => `${key.name}:${key.secret}`) ?? "plain",
   );
