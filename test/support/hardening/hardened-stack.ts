@@ -25,6 +25,8 @@ export class HardenedStack {
   options: Partial<Settings> = {};
   /** The output of each second run that found more to do. Tests check it last, because no later step depends on it. */
   unfinished = "";
+  /** Whether the control plane hosts run pods. */
+  isSchedulable = false;
   #hosts: Hosts = { planes: [], workers: [] };
 
   private constructor(stack: MetalStack, folder: string) {
@@ -59,7 +61,11 @@ export class HardenedStack {
 
   settings(): Settings {
     return {
-      controlPlane: { hosts: this.stack.hosts(...this.#hosts.planes), backup: {} },
+      controlPlane: {
+        hosts: this.stack.hosts(...this.#hosts.planes),
+        backup: {},
+        schedulable: this.isSchedulable,
+      },
       pools: { general: { hosts: this.stack.hosts(...this.#hosts.workers) } },
       release: "1",
       ...this.options,
