@@ -1,7 +1,8 @@
 import { flagValues } from "../../clusters/settings/control-plane.ts";
 import { withReservedRequests, withReservedResources } from "../../clusters/settings/reservations.ts";
-import { KeelsonError } from "../../internal/errors.ts";
+import { type EncryptionPlan, planEncryption, settledEncryption } from "../encryption/plan.ts";
 import { requireRewritten, rewriteSecrets } from "../encryption/rewrite-secrets.ts";
+import { purgeReason, rewriteIntent, runStages, type StageWork } from "../encryption/run-stages.ts";
 import { plain } from "../encryption/stages.ts";
 import { expandCluster, expandHost } from "../hardening/expand.ts";
 import { isGenerated } from "../hardening/generated-files.ts";
@@ -9,13 +10,10 @@ import { rejectedPodWarnings } from "../hardening/rejected-pods.ts";
 import type { Operation } from "../host/operation.ts";
 import { encryptionFlag } from "../static-pods/component-files.ts";
 import type { ControlPlaneContext, ControlPlaneRequest } from "./context.ts";
+import { encryptionFacts } from "./encryption-facts.ts";
 import { type ControlPlaneAccess, inspectControlPlane } from "./inspect.ts";
 import { maintainEtcd, purgeEtcdHistory } from "./maintain-etcd.ts";
-import { type EncryptionPlan, planEncryption, settledEncryption } from "./plan-encryption.ts";
 import { reconcileControlPlane } from "./reconcile.ts";
-
-/** Three stages, one for hosts that join or leave, and room for API servers that are briefly not ready. */
-const maxStages = 8;
 
 /**
  * Inspects and reconciles the control plane with `hardening`, `oidc` and `schedulable` expanded, once for each stage of encryption that
@@ -30,23 +28,21 @@ export async function reconcileInStages<Result>(
   access: ControlPlaneAccess,
   reconcileFirst: (context: ControlPlaneContext) => Promise<Result>,
 ): Promise<Result> {
-  let { context, plan } = await inspectStage(operation, request, access);
-  await warnOfRejectedPods(context);
-  if (plan.needsRewrite) await rewrite(context, plan);
-  const result = await reconcileFirst(context);
-  if (operation.preview) {
-    for (const what of laterIntents(plan)) operation.onIntent({ host: request.cluster.name, what });
-    return result;
-  }
+  const workOf = <Each>(
+    { context, plan }: Awaited<ReturnType<typeof inspectStage>>,
+    reconcile: (context: ControlPlaneContext) => Promise<Each>,
+  ): StageWork<Each> => ({
+    plan,
+    rewrite: () => rewrite(context, plan),
+    reconcile: () => reconcile(context),
+  });
+  const first = await inspectStage(operation, request, access);
+  await warnOfRejectedPods(first.context);
   const { restore: _restore, removed: _removed, ...running } = request;
-  for (let stages = 1; !isLast(plan); stages += 1) {
-    if (stages === maxStages) throw unfinished(request);
-    const again = { ...running, exists: true, allowNewCluster: false };
-    ({ context, plan } = await inspectStage(operation, again, access));
-    if (plan.needsRewrite) await rewrite(context, plan);
-    await reconcileControlPlane(context);
-  }
-  return result;
+  const again = { ...running, exists: true, allowNewCluster: false };
+  return runStages(operation, request.cluster.name, workOf(first, reconcileFirst), async () =>
+    workOf(await inspectStage(operation, again, access), reconcileControlPlane),
+  );
 }
 
 /** The stage depends on the hosts' facts. They are gathered once if it is the one in which a cluster stays. */
@@ -67,33 +63,10 @@ async function inspectStage(
   };
   const settled = settledEncryption(request);
   const found = await inspect(settled);
-  const plan = planEncryption(request, found);
+  const plan = planEncryption(request, encryptionFacts(found));
   return { plan, context: plan.file?.path === settled.file?.path ? found : await inspect(plan) };
 }
 
-function isLast({ providers, target }: EncryptionPlan): boolean {
-  return providers.every((provider) => provider === target);
-}
-
-function laterIntents(plan: EncryptionPlan): readonly string[] {
-  if (isLast(plan)) return [];
-  const { providers, target } = plan;
-  return [
-    ...(providers[0] === target ? [] : [`then restart the API servers, to store Secrets ${formOf(target)}`]),
-    `then ${rewriteIntent(target)}${target === plain ? "" : ", and compact and defragment etcd"}`,
-    `then restart the API servers, to read only Secrets that are stored ${formOf(target)}`,
-  ];
-}
-
-function formOf(provider: string): string {
-  return provider === plain ? "unencrypted" : `encrypted with key ${provider}`;
-}
-
-function rewriteIntent(target: string): string {
-  return `rewrite all Secrets ${formOf(target)}`;
-}
-
-/** Nothing records that this is done. The servers keep their other providers until it is, and it can be repeated. */
 async function rewrite(context: ControlPlaneContext, { target }: EncryptionPlan): Promise<void> {
   const { operation, request, client, hosts } = context;
   const { name, controlPlane } = request.cluster;
@@ -111,7 +84,7 @@ async function rewrite(context: ControlPlaneContext, { target }: EncryptionPlan)
     const runner = hosts[0]?.runner;
     if (runner) await requireRewritten(runner, { provider: target, etcdPrefix }, signal);
   }
-  if (target !== plain) await purgeEtcdHistory(context, "it holds earlier versions of Secrets");
+  if (target !== plain) await purgeEtcdHistory(context, purgeReason);
 }
 
 /** Only the run that introduces the default Pod Security level warns. */
@@ -128,12 +101,4 @@ async function warnOfRejectedPods({
   if (servers.some((pod) => isGenerated(pod?.args[flag]?.at(-1)))) return;
   for (const message of await rejectedPodWarnings(client, operation.signal))
     operation.onWarning?.({ host: cluster.name, message });
-}
-
-function unfinished({ cluster }: ControlPlaneRequest): KeelsonError {
-  return new KeelsonError(
-    "KEELSON_API_UNAVAILABLE",
-    `Cannot finish changing the encryption of Secrets in cluster "${cluster.name}": its API servers are never all ready at once. All Secrets remain readable`,
-    { fix: "Run `keelson doctor` to find the API server that is not ready, then run the same command again" },
-  );
 }

@@ -35,3 +35,6 @@ export const monitoringConfigMaps = {
 
 /** An annotation of a Job. The Job runs again when this value changes, and not for any other change of its manifest. */
 export const jobRevisionAnnotation = "keelson.dev/job-revision";
+
+/** An annotation of the pods and claims of a hosted cluster's etcd: the number of its members. */
+export const etcdMembersAnnotation = "keelson.dev/etcd-members";

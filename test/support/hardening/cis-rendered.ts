@@ -1,4 +1,4 @@
-import { settledEncryption } from "../../../bootstrap/control-plane/plan-encryption.ts";
+import { settledEncryption } from "../../../bootstrap/encryption/plan.ts";
 import { expandCluster, expandHost } from "../../../bootstrap/hardening/expand.ts";
 import type { ControlPlaneView } from "../../../bootstrap/host/view.ts";
 import type { Cluster } from "../../../clusters/cluster.ts";
@@ -8,7 +8,7 @@ import type { CisHost } from "./cis-host.ts";
 /** The view that a new control plane host has of a cluster, and the files that keelson writes for it. */
 export function renderInto(tree: CisHost, settings: Partial<Cluster>): ControlPlaneView {
   const declared = { ...cluster, ...settings };
-  const { file } = settledEncryption({ cluster: declared, identity, hosts: [] });
+  const { file } = settledEncryption({ cluster: declared, identity });
   const expanded = expandCluster(declared, file && { "encryption-provider-config": file });
   for (const [path, each] of Object.entries(expanded.files))
     tree.write(path, typeof each === "string" ? each : each.content);

@@ -1,11 +1,32 @@
+import type { Cluster } from "../../clusters/cluster.ts";
+import type { Identity } from "../../clusters/identity.ts";
 import { KeelsonError } from "../../internal/errors.ts";
-import { encryptionFile, providersAt } from "../encryption/config-file.ts";
-import { secretsKeyOf, secretsKeyOfSnapshot, secretsKeysOf } from "../encryption/keys.ts";
-import { nextStage, plain, type Providers, providersOf, type Stage } from "../encryption/stages.ts";
 import type { GeneratedFile } from "../hardening/generated-files.ts";
 import { encryptionFlag } from "../static-pods/component-files.ts";
-import type { HostFacts } from "../../clusters/facts.ts";
-import { type ControlPlaneContext, type ControlPlaneRequest, hostStateOf } from "./context.ts";
+import { encryptionFile, providersAt } from "./config-file.ts";
+import { secretsKeyOf, secretsKeyOfSnapshot, secretsKeysOf } from "./keys.ts";
+import { nextStage, plain, type Providers, providersOf, type Stage } from "./stages.ts";
+
+/** A cluster as the program wrote it, with its keys. */
+export interface EncryptionRequest {
+  readonly cluster: Cluster;
+  readonly identity: Identity;
+  /** @default - `identity` */
+  readonly fullIdentity?: Identity;
+}
+
+/** What a control plane shows of its encryption, whether it runs on hosts or in pods. */
+export interface EncryptionFacts {
+  /** The path of each API server's EncryptionConfiguration; undefined for a server without one. */
+  readonly files: readonly (string | undefined)[];
+  /** Whether these are all servers, and each is known to run with that file. */
+  readonly isSteady: boolean;
+  readonly hasData: boolean;
+  /** Whether the data may hold encrypted Secrets although the program asks for none. @default false */
+  readonly isEncrypted?: boolean;
+  /** The key of the snapshot that this run restores. @default - it restores none */
+  readonly snapshotKey?: string | undefined;
+}
 
 /** The stage of encryption that the API servers are brought to next. */
 export interface EncryptionPlan extends Stage {
@@ -16,24 +37,23 @@ export interface EncryptionPlan extends Stage {
 }
 
 /** The last stage, in which a cluster stays. It has no file if the program brings its own. Pure. */
-export function settledEncryption(request: ControlPlaneRequest): EncryptionPlan {
+export function settledEncryption(request: EncryptionRequest): EncryptionPlan {
   const key = secretsKeyOf(request.identity);
   const target = request.cluster.hardening === undefined || hasOwnFile(request) ? plain : key.name;
   return { target, providers: [target], needsRewrite: false, file: encryptionFile([target], [key]) };
 }
 
 /**
- * Decides the next stage from the API servers' manifests. Pure.
+ * Decides the next stage. Pure.
  *
- * @param request - As the program wrote it, unlike the request in `context`.
  * @throws KeelsonError KEELSON_IDENTITY_MISMATCH if the API servers would lose a key that they use
  */
-export function planEncryption(request: ControlPlaneRequest, context: ControlPlaneContext): EncryptionPlan {
+export function planEncryption(request: EncryptionRequest, facts: EncryptionFacts): EncryptionPlan {
   const settled = settledEncryption(request);
   const { target } = settled;
-  const { snapshot } = context;
+  const { snapshotKey } = facts;
   const keys = [
-    ...(snapshot ? [secretsKeyOfSnapshot(snapshot.key)] : []),
+    ...(snapshotKey === undefined ? [] : [secretsKeyOfSnapshot(snapshotKey)]),
     secretsKeyOf(request.identity),
     ...secretsKeysOf(request.fullIdentity ?? request.identity),
   ];
@@ -42,10 +62,11 @@ export function planEncryption(request: ControlPlaneRequest, context: ControlPla
     target,
     file: encryptionFile(stage.providers, keys),
   });
-  const servers = snapshot ? [] : observedServers(request, context);
-  if (servers.length > 0) return planned(nextStage(servers, target, isSteady(context)));
-  const hasData = snapshot !== undefined || allFacts(context).some(({ kubernetes }) => kubernetes.etcdData);
-  if (target === plain || !hasData) return settled;
+  const servers = snapshotKey === undefined ? observedServers(request, facts.files) : [];
+  if (servers.length > 0) return planned(nextStage(servers, target, facts.isSteady));
+  const hasData = snapshotKey !== undefined || facts.hasData;
+  const needsKeys = target !== plain || (facts.isEncrypted === true && !hasOwnFile(request));
+  if (!needsKeys || !hasData) return settled;
   // Nothing shows what wrote this data, so the servers start with everything that may have.
   const readers = [plain, ...[...new Set(keys.map(({ name }) => name))].slice(0, maxKeys)];
   return planned({ providers: providersOf(target, readers), needsRewrite: false });
@@ -54,23 +75,12 @@ export function planEncryption(request: ControlPlaneRequest, context: ControlPla
 /** The file's name lists its keys, and may have 255 characters. */
 const maxKeys = 20;
 
-function hasOwnFile({ cluster }: ControlPlaneRequest): boolean {
+function hasOwnFile({ cluster }: EncryptionRequest): boolean {
   return cluster.controlPlane?.apiServer?.extraArgs?.[encryptionFlag] !== undefined;
 }
 
-function allFacts({ hosts, leaving }: ControlPlaneContext): readonly HostFacts[] {
-  return [...hosts.map(({ view }) => view?.facts), ...leaving.map(({ facts }) => facts)].flatMap(
-    (facts) => facts ?? [],
-  );
-}
-
 /** The providers of the cluster's API servers; empty if there is none, or if their files are not keelson's. */
-function observedServers(request: ControlPlaneRequest, context: ControlPlaneContext): readonly Providers[] {
-  const serving = allFacts(context).filter(({ kubernetes }) => kubernetes.staticPods?.["kube-apiserver"]);
-  const members = serving.filter((facts) => hostStateOf(context, facts) === "complete");
-  const files = (members.length > 0 ? members : serving).map(({ kubernetes }) =>
-    kubernetes.staticPods?.["kube-apiserver"]?.args[encryptionFlag]?.at(-1),
-  );
+function observedServers(request: EncryptionRequest, files: EncryptionFacts["files"]): readonly Providers[] {
   const servers = files.map(providersAt).filter((providers) => providers !== undefined);
   const foreign = files.find((path) => providersAt(path) === undefined);
   const usesKeys = servers.flat().some((provider) => provider !== plain);
@@ -83,17 +93,7 @@ function observedServers(request: ControlPlaneRequest, context: ControlPlaneCont
   return [];
 }
 
-/** Whether the declared hosts are the whole control plane, and each is known to run its manifest. */
-function isSteady(context: ControlPlaneContext): boolean {
-  const { hosts, leaving, isApiAvailable } = context;
-  const isRunning = (facts: HostFacts | undefined): boolean =>
-    hostStateOf(context, facts) === "complete" &&
-    facts?.kubernetes.apiReady === true &&
-    facts.kubernetes.staticPods?.["kube-apiserver"]?.isUnproven === false;
-  return isApiAvailable && leaving.length === 0 && hosts.every(({ view }) => isRunning(view?.facts));
-}
-
-function replacesKeys({ cluster }: ControlPlaneRequest): KeelsonError {
+function replacesKeys({ cluster }: EncryptionRequest): KeelsonError {
   return new KeelsonError(
     "KEELSON_IDENTITY_MISMATCH",
     `Cannot set --${encryptionFlag} on cluster "${cluster.name}": its Secrets are encrypted with keelson's key, which the API servers would lose`,
@@ -103,7 +103,7 @@ function replacesKeys({ cluster }: ControlPlaneRequest): KeelsonError {
   );
 }
 
-function replacesOwnFile({ cluster }: ControlPlaneRequest, path: string): KeelsonError {
+function replacesOwnFile({ cluster }: EncryptionRequest, path: string): KeelsonError {
   return new KeelsonError(
     "KEELSON_IDENTITY_MISMATCH",
     `Cannot encrypt the Secrets of cluster "${cluster.name}": the API servers would lose the keys in ${path}`,
