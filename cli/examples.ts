@@ -31,6 +31,7 @@ export const examples: readonly string[] = [
   "keelson snapshot verify --stack prod",
   "keelson restore edge --preview",
   "keelson recovery-key edge --output edge.key",
+  "keelson secret list --stack prod",
   "keelson bundle create edge.tar --sign key.pem --stack prod",
   "keelson bundle verify edge.tar --key public.pem",
   "keelson bundle push edge.tar registry.internal --key public.pem",

@@ -18,6 +18,7 @@ import { addNodes } from "./nodes/options.ts";
 import { addMaintenance } from "./patch/options.ts";
 import { addReport } from "./report/options.ts";
 import { addReset } from "./reset/options.ts";
+import { addSecret } from "./secret/options.ts";
 import { addUp } from "./up/options.ts";
 import { KeelsonCommand } from "./keelson-command.ts";
 
@@ -109,6 +110,9 @@ export function keelson(signal: AbortSignal, onExit: (code: number) => void): Ke
   });
   addRecoveryKey(program, async (args) => {
     await (await import("./backup/recovery-key.ts")).runRecoveryKey(args, signal);
+  });
+  addSecret(program, async (args) => {
+    await (await import("./secret/command.ts")).listSecrets(args, signal);
   });
   addAdopt(program, async (args) => {
     onExit(await (await import("./adopt/command.ts")).runAdopt(args, signal));

@@ -7,8 +7,12 @@ export interface Identity extends CertificateAuthorities {
    * @default []
    */
   readonly accepted?: readonly CertificateAuthorities[];
-  /** The value that the cluster's other permanent secrets are derived from. @default - the private key of `ca` */
+  /** The value that the digest key is derived from. A CA rotation keeps it. @default - the private key of `ca` */
   readonly seed?: string;
+  /** The private key of the cluster's first CA, which decrypts snapshots of format 1. @default - the seed */
+  readonly firstSeed?: string;
+  /** Earlier recovery keys, newest first. They only decrypt the snapshots of their time. @default [] */
+  readonly formerRecoveryKeys?: readonly string[];
   /** The keys for disaster recovery after this identity is lost. @default - snapshots open only with the identity */
   readonly recovery?: Recovery;
 }
@@ -44,7 +48,7 @@ export interface KeyPair {
   readonly privateKey: string;
 }
 
-/** The value that permanent secrets are derived from: the private key of the cluster's first CA. */
+/** The value that outlasts CA rotations: the private key of the first CA since all secrets were last rotated. */
 export function seedOf({ ca, seed = ca.privateKey }: Pick<Identity, "ca" | "seed">): string {
   return seed;
 }

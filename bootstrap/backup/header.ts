@@ -61,12 +61,18 @@ export async function keyFor(
   identity: Identity,
   recoveryKey?: string,
 ): Promise<string | undefined> {
-  const first = snapshotKeyOf(seedOf(identity));
+  const first = snapshotKeyOf(identity.firstSeed ?? seedOf(identity));
   if (header === undefined) return first;
   const retired = (identity.accepted ?? []).map(({ ca }) => snapshotKeyOf(ca.privateKey));
   const known = [backupKey(identity), ...retired, first].find((key) => keyId(key) === header.keyId);
-  const key = recoveryKey ?? identity.recovery?.key;
-  if (known !== undefined || key === undefined || header.envelope === undefined) return known;
-  const envelope = await openEnvelope(header.envelope, key);
-  return envelope?.identity.clusterId === identity.clusterId ? envelope.snapshotKey : undefined;
+  if (known !== undefined || header.envelope === undefined) return known;
+  for (const key of [
+    recoveryKey ?? [],
+    identity.recovery?.key ?? [],
+    identity.formerRecoveryKeys ?? [],
+  ].flat()) {
+    const envelope = await openEnvelope(header.envelope, key);
+    if (envelope?.identity.clusterId === identity.clusterId) return envelope.snapshotKey;
+  }
+  return undefined;
 }

@@ -2,7 +2,8 @@ import { X509Certificate, createHash, generateKeyPairSync, randomBytes } from "n
 import { stringify } from "yaml";
 import type { Cluster } from "../../clusters/cluster.ts";
 import { clientServers } from "../../clusters/endpoint.ts";
-import type { CertificateAuthorities, Identity } from "../../clusters/identity.ts";
+import { type CertificateAuthorities, type Identity, seedOf } from "../../clusters/identity.ts";
+import { pickDefined } from "../../internal/validation/pick-defined.ts";
 import { kubernetesYaml } from "../host/kubernetes-yaml.ts";
 import { withRecoveryKey } from "./recovery.ts";
 
@@ -22,14 +23,33 @@ export async function createIdentity(name: string): Promise<Identity> {
  * rotates the hosts in two runs: the first installs the new CAs, and the second removes the old ones.
  */
 export async function rotateIdentity(identity: Identity): Promise<Identity> {
-  const { clusterId, accepted = [], seed = identity.ca.privateKey, recovery, ...former } = identity;
+  const { accepted = [] } = identity;
+  const { ca, frontProxyCa, etcdCa, serviceAccount } = identity;
+  const former = { ca, frontProxyCa, etcdCa, serviceAccount, ...pickDefined(identity, ["bridge"]) };
   const [next, { crossSignCa: bridgeAuthority }] = await Promise.all([createCas(), certificates()]);
   // A pod may predate an earlier rotation, so it needs the whole chain of cross-signed certificates.
   const bridge = (await bridgeAuthority(next.ca, former.ca)) + (former.bridge ?? "");
-  return withRecoveryKey(
-    { clusterId, ...next, bridge, accepted: [former, ...accepted], seed },
-    recovery?.key,
-  );
+  return withRecoveryKey({
+    ...identity,
+    ...next,
+    bridge,
+    accepted: [former, ...accepted],
+    seed: seedOf(identity),
+  });
+}
+
+/**
+ * Replaces the secrets that a CA rotation keeps: the seed and the recovery key. Call it on the result of
+ * `rotateIdentity`. The earlier ones stay in the identity, and so in the envelope, because older snapshots need them.
+ */
+export function rotateLastingSecrets({ recovery, ...identity }: Identity): Promise<Identity> {
+  const { firstSeed = seedOf(identity), formerRecoveryKeys = [] } = identity;
+  return withRecoveryKey({
+    ...identity,
+    seed: identity.ca.privateKey,
+    firstSeed,
+    formerRecoveryKeys: [...(recovery ? [recovery.key] : []), ...formerRecoveryKeys],
+  });
 }
 
 async function createCas(): Promise<CertificateAuthorities> {

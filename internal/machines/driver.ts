@@ -57,6 +57,8 @@ export interface MachineDriver {
   create(spec: MachineSpec, options?: MachineOptions): Promise<Machine>;
   /** The machine as it is now; undefined if there is none of that name. Changes nothing. */
   inspect(name: string): Promise<{ machine: Machine; status: MachineStatus } | undefined>;
+  /** Records the key that `create` and `inspect` return from now on. The machine must already accept it. */
+  saveLoginKey(name: string, privateKey: string): Promise<void>;
   /** Clean reboot by the guest's own init. Returns when sshd answers again. */
   reboot(name: string, options?: MachineOptions): Promise<void>;
   /** Cuts the power: no shutdown, no sync. The machine stays off until `create` or `start`. */

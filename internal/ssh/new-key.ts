@@ -1,5 +1,8 @@
 import { generateKeyPairSync } from "node:crypto";
+import { KeelsonError } from "../errors.ts";
+import { formatHostKey } from "./host-keys.ts";
 import { usableKey } from "./private-key.ts";
+import { publicKeyOf } from "./ssh-client.ts";
 
 /** An Ed25519 key pair in OpenSSH format. */
 export interface KeyPair {
@@ -16,6 +19,19 @@ export function newKeyPair(): KeyPair {
   const text = usableKey(privateKey.export({ type: "pkcs8", format: "pem" }).toString(), undefined);
   if (typeof text !== "string") throw text;
   return { privateKey: text, publicKey: `ssh-ed25519 ${encode("ssh-ed25519", Buffer.from(x, "base64url"))}` };
+}
+
+/** The public half of a private key that keelson generated: `ssh-ed25519 AAAA…`. */
+export function publicHalfOf(privateKey: string): string {
+  const key = publicKeyOf({ privateKey });
+  if (key !== undefined) return formatHostKey(key);
+  throw new KeelsonError(
+    "KEELSON_INVALID_INPUT",
+    "Cannot read an SSH key of the stack's state: it is damaged",
+    {
+      fix: "Restore the state from a backup with `pulumi stack import`",
+    },
+  );
 }
 
 /** Each part after its length in four bytes (RFC 4251). */

@@ -49,7 +49,7 @@ function declareBastion<Args extends MachineArgs>(
   { cloud, args, access, login }: BastionRequest<Args>,
   { size = args.size }: NewBastionArgs,
 ): Bastion {
-  const { cluster, parent } = first;
+  const { cluster, parent, secretGeneration } = first;
   const plain = {
     ...first,
     name: "bastion",
@@ -73,7 +73,7 @@ function declareBastion<Args extends MachineArgs>(
   const sizing = { size, ...(price !== undefined && { price }) };
   logCostEstimate(parent, group.name, sizing, listPrice && (() => listPrice(size)));
   const name = `${cluster}-bastion`;
-  const keys = { user, login, host: new SshKey(name, { parent }) };
+  const keys = { user, login, host: new SshKey(name, { parent }, { secretGeneration }) };
   const machine = factory.machine({
     name,
     index: 0,

@@ -1,6 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { BareMetalHost } from "../components/bare-metal-args.ts";
 import type { EtcdMachines } from "../provider/etcd-machines.ts";
+import { promiseOf } from "../pulumi-internals/promise-of.ts";
 import type { ConnectionArgs } from "../sdk/resources.ts";
 import { FirstBoot, type SshKey } from "./resources.ts";
 
@@ -82,9 +83,34 @@ export function bootedHost(
   const address = bastion?.machine === undefined ? publicAddress : privateAddress;
   const boot = new FirstBoot(
     name,
-    { machine: id, connection: { ...ssh, address }, privateAddress, size, etcd },
+    {
+      machine: id,
+      connection: { ...ssh, address },
+      privateAddress,
+      size,
+      etcd,
+      hostPrivateKey: keys.host.privateKey,
+    },
     // The provider then sees only the deletions that replace the machine.
     { ...options, ...(etcd && { deletedWith: keys.host }) },
   );
-  return { address: boot.address, nodeAddress: privateAddress, publicAddress, generation: id, ssh };
+  return {
+    address: boot.address,
+    nodeAddress: privateAddress,
+    publicAddress,
+    generation: id,
+    ssh: {
+      ...ssh,
+      privateKey: workingKey(boot.privateKey, ssh.privateKey),
+      hostKey: workingKey(boot.hostKey, ssh.hostKey),
+    },
+  };
+}
+
+/** A promise, because a preview treats the output of a machine whose keys were never rotated as unknown. */
+function workingKey(
+  rotated: pulumi.Output<string | undefined>,
+  first: pulumi.Output<string>,
+): pulumi.Output<string> {
+  return pulumi.all([first, promiseOf(rotated)]).apply(([own, working]) => working ?? own);
 }

@@ -38,7 +38,7 @@ export function declareHosts(
   kinds: readonly MachineKind[],
   settings: HostSettings,
 ): Hosts {
-  const { cluster, parent, login } = group;
+  const { cluster, parent, login, secretGeneration } = group;
   const { bastion, maxSurge, blockMetadata, setsProviderId } = settings;
   const isControlPlane = group.role === "controlPlane";
   const slots = kinds.map((kind, index) => ({
@@ -56,7 +56,9 @@ export function declareHosts(
     // stopped.
     const fixed = isControlPlane && isArm ? ({ arch: "arm64" } as const) : {};
     const succession = successions.find((each) => each.name === host);
-    const hostKey = succession ? declareSuccessorKey(group, succession) : new SshKey(name, { parent }, fixed);
+    const hostKey = succession
+      ? declareSuccessorKey(group, succession)
+      : new SshKey(name, { parent }, { ...fixed, secretGeneration });
     const keys = { user: factory.user, login, host: hostKey };
     const labels = labelsOf(group, {
       ...facts,

@@ -21,7 +21,12 @@ export function loginOf(group: HostGroup, cloud: string, access: GroupAccess): C
 }
 
 const declareOnce = oncePerCluster(
-  ({ cluster, parent, access }: HostGroup & { readonly access: GroupAccess }): ClusterLogin => {
+  ({
+    cluster,
+    parent,
+    access,
+    secretGeneration,
+  }: HostGroup & { readonly access: GroupAccess }): ClusterLogin => {
     const { cidr = networkRange, id, subnet, subnets } = access.network;
     const isDefault = cidr === networkRange && id === undefined && access.publicAddresses;
     const network = {
@@ -32,7 +37,11 @@ const declareOnce = oncePerCluster(
       isExisting: id !== undefined,
       isPrivate: !access.publicAddresses,
     };
-    const key = new SshKey(`${cluster}-login`, { parent }, isDefault ? {} : { network });
+    const key = new SshKey(
+      `${cluster}-login`,
+      { parent },
+      { secretGeneration, ...(!isDefault && { network }) },
+    );
     // A promise, because a preview treats an output that an older state lacks as unknown.
     return { key, hasCurrentDefaults: promiseOf(key.defaults).then((version) => version !== undefined) };
   },

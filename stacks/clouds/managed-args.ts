@@ -55,6 +55,11 @@ export interface ManagedArgs<Grant = unknown, Pool extends ManagedPool = Managed
   readonly privateApi?: boolean;
   /** Cloud permissions for apps, by `namespace/serviceAccount`. @default {} */
   readonly identities?: Readonly<Record<`${string}/${string}`, readonly Grant[]>>;
+  /**
+   * Change this number after a leak of the state. It rotates the digest key and, on EKS and GKE, the admin token.
+   * @default - the secrets are not rotated
+   */
+  readonly secretGeneration?: number;
   /** Labels for selecting the cluster, such as its stage or team. They are not node labels. @default {} */
   readonly labels?: Readonly<Record<string, string>>;
   /** Describes the cluster's capabilities to constructs. @default - the cloud's storage classes */
@@ -195,6 +200,7 @@ function managedSchemas(grant: Schema, poolSchemas: Schemas): ArgumentSchemas<Ma
       apiFrom: ipv4Ranges,
       privateApi: flag,
       identities: record(account, list(grant, { unique: true })),
+      secretGeneration: number({ min: 0, whole: true }),
       labels: anything,
       profile: profileSchema,
     },

@@ -108,7 +108,11 @@ export abstract class ManagedCluster<Args extends ManagedArgs>
     const pools = poolsOf(service.cloud, args.pools as Readonly<Record<string, Args["pools"][string]>>);
     const fixed = service.fixedSettings(args);
     // The key refuses a rename, so the cloud's resources wait for it.
-    const key = new SshKey(name + managedKeySuffix, { parent: this });
+    const key = new SshKey(
+      name + managedKeySuffix,
+      { parent: this },
+      { secretGeneration: args.secretGeneration },
+    );
     const checks = [requireSameSettings(this, `${service.kind} "${name}"`, fixed), promiseOf(key.urn)];
     const checked = Promise.all(checks).then(() => []);
     const kubernetes = Members.current().join({

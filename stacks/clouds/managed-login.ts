@@ -1,6 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { buildKubeconfig } from "../provider/managed-kubeconfig.ts";
 import type { Owner } from "./common.ts";
+import type { ManagedArgs } from "./managed-args.ts";
 import { AdminAccess } from "./resources.ts";
 import { oneOf } from "../../internal/validation/schema.ts";
 
@@ -32,7 +33,7 @@ export interface CloudLogin {
  */
 export function managedKubeconfig(
   { cluster: name, parent }: Owner,
-  { login }: LoginArgs,
+  { login, secretGeneration }: LoginArgs & Pick<ManagedArgs, "secretGeneration">,
   cloud: CloudLogin,
 ): pulumi.Output<string> {
   const api = { name, server: cloud.server, authority: cloud.authority };
@@ -42,5 +43,6 @@ export function managedKubeconfig(
   }
   // The token is requested once the cluster exists, because creating it may take longer than a token is valid.
   const token = cloud.server.apply(cloud.token);
-  return new AdminAccess(name, { ...api, token }, { parent, deletedWith: cloud.resource }).kubeconfig;
+  return new AdminAccess(name, { ...api, token, secretGeneration }, { parent, deletedWith: cloud.resource })
+    .kubeconfig;
 }

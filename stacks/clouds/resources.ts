@@ -9,7 +9,7 @@ import {
   withOutputs,
 } from "../sdk/resources.ts";
 
-/** An SSH key pair for a login or a host. It is generated once. */
+/** An SSH key pair for a login or a host. Only a new `secretGeneration` regenerates it. */
 export class SshKey extends pulumi.CustomResource {
   /** A secret. */
   declare readonly privateKey: pulumi.Output<string>;
@@ -23,7 +23,12 @@ export class SshKey extends pulumi.CustomResource {
   constructor(
     name: string,
     options?: pulumi.CustomResourceOptions,
-    fixed: { readonly arch?: "arm64"; readonly network?: pulumi.Inputs; readonly run?: string } = {},
+    fixed: {
+      readonly arch?: "arm64";
+      readonly network?: pulumi.Inputs;
+      readonly run?: string;
+      readonly secretGeneration?: number | undefined;
+    } = {},
   ) {
     super(
       "keelson:index:SshKey",
@@ -44,16 +49,27 @@ export interface FirstBootArgs {
   readonly size?: string | undefined;
   /** Set for a control plane host. */
   readonly etcd?: EtcdMachines | undefined;
+  /** The private half of the connection's `hostKey`. A secret. */
+  readonly hostPrivateKey: pulumi.Input<string>;
 }
 
 /** Waits until a new machine has booted and accepts SSH logins with its key. */
 export class FirstBoot extends pulumi.CustomResource {
   /** The machine's SSH address. */
   declare readonly address: pulumi.Output<string>;
+  /** The login key that works. A secret. Undefined until the keys are rotated. */
+  declare readonly privateKey: pulumi.Output<string | undefined>;
+  /** The host keys that the machine may present, one per line. Undefined until the keys are rotated. */
+  declare readonly hostKey: pulumi.Output<string | undefined>;
 
   constructor(name: string, args: FirstBootArgs, options?: pulumi.CustomResourceOptions) {
     const inputs = { ...args, connection: connectionWithSecrets(args.connection) };
-    super("keelson:index:FirstBoot", name, withOutputs(inputs, ["address"]), withProviderVersion(options));
+    super(
+      "keelson:index:FirstBoot",
+      name,
+      withOutputs(inputs, ["address", "privateKey", "hostKey"]),
+      withProviderVersion(options),
+    );
   }
 }
 
@@ -72,6 +88,8 @@ export interface AdminAccessArgs {
   readonly authority: pulumi.Input<string>;
   /** A short-lived token from the cloud. */
   readonly token: pulumi.Input<string>;
+  /** Changing this replaces the admin token. */
+  readonly secretGeneration?: number | undefined;
 }
 
 /** A long-lived admin kubeconfig for a managed cluster, which needs no credential plugin. */

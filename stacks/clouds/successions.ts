@@ -29,10 +29,13 @@ export function successionsOf(
 }
 
 /** Declares the host key of such a machine, and makes the machine that is declared next replace the old one. */
-export function declareSuccessorKey({ cluster, parent, serving }: HostGroup, succession: Succession): SshKey {
+export function declareSuccessorKey(
+  { cluster, parent, serving, secretGeneration }: HostGroup,
+  succession: Succession,
+): SshKey {
   const name = `${cluster}-${succession.name}`;
   const run = randomBytes(6).toString("hex");
-  const key = new SshKey(name, { parent }, { run });
+  const key = new SshKey(name, { parent }, { run, secretGeneration });
   takeOver(parent, name, {
     // A run with --target that skips the pool would only rename the old machine. It skips the key too.
     replaces: promiseOf(key.run).then((seen) =>

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import * as pulumi from "@pulumi/pulumi";
 import { pickDefined } from "../../internal/validation/pick-defined.ts";
 import type { Identity } from "../../clusters/identity.ts";
-import { type ClusterHostsArgs, ClusterIdentity, type RestoreArgs } from "../sdk/resources.ts";
+import { type ClusterHostsArgs, ClusterIdentity, type ControlPlaneArgs } from "../sdk/resources.ts";
 import { recoveredCluster } from "./restore.ts";
 
 /** The environment variable in which `keelson adopt` passes an `AdoptionRequest` to the program, as JSON. */
@@ -34,8 +34,11 @@ function adoptedIdentity(
 export function declareIdentity(
   parent: pulumi.ComponentResource,
   target: Pick<ClusterHostsArgs, "cluster" | "hosts">,
-  keyGeneration: number | undefined,
-  restore: RestoreArgs | undefined,
+  {
+    keyGeneration,
+    secretGeneration,
+    restore,
+  }: Pick<ControlPlaneArgs, "keyGeneration" | "secretGeneration" | "restore">,
 ): ClusterIdentity {
   const { name, controlPlane } = target.cluster;
   const adopted = adoptedIdentity(name);
@@ -47,6 +50,7 @@ export function declareIdentity(
   const args = {
     name,
     ...(keyGeneration !== undefined && { generation: keyGeneration }),
+    ...(secretGeneration !== undefined && { secretGeneration }),
     ...(controlPlane?.backup !== undefined && { recoverable: true }),
     ...(adopted && { adopted }),
     ...(recover && { recover }),

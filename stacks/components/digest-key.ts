@@ -2,8 +2,8 @@ import { hkdfSync } from "node:crypto";
 import { type Identity, seedOf } from "../../clusters/identity.ts";
 
 /**
- * The secret key (64 hex digits) for the digests of secret values on a cluster. It is derived from the key of the
- * cluster's first CA, so it needs no storage of its own and never changes.
+ * The secret key (64 hex digits) for the digests of secret values on a cluster. It is derived from the identity's
+ * seed, so it needs no storage of its own and changes only with `secretGeneration`.
  */
 export function digestKeyOf(identity: Identity | undefined): string {
   // Mocks that return their inputs create no identity.

@@ -49,6 +49,7 @@ export function withMachines(
       taints: group.taints,
       drain: group.drain,
       schedulable: group.schedulable,
+      secretGeneration: args.secretGeneration,
     }),
   });
   const controlPlane = declared(args.controlPlane, "controlPlane");

@@ -11,6 +11,7 @@ import {
   type HostRecordArgs,
   type WorkerRemovalArgs,
   LocalMachine,
+  type LocalMachineArgs,
 } from "../sdk/resources.ts";
 import { properties } from "../../internal/validation/property-names.ts";
 import { rejectUnknownArguments } from "./arguments.ts";
@@ -98,7 +99,7 @@ export class LocalCluster extends pulumi.ComponentResource implements SshCluster
         host,
         {
           role,
-          ...this.#machine(name, host, fleet),
+          ...this.#machine(name, host, { fleet, ...pickDefined(args, ["secretGeneration"]) }),
           ...pickDefined(args, ["kubelet", ...hostStateSettings]),
         },
       ]);
@@ -163,9 +164,9 @@ export class LocalCluster extends pulumi.ComponentResource implements SshCluster
     return declareLoadedImage(`${this.name}-${name}`, args, this.#hosts, options);
   }
 
-  #machine(cluster: string, host: string, fleet: string): Omit<HostArgs, "role"> {
-    const name = machineName(fleet, cluster, host);
-    const machine = new LocalMachine(`${cluster}-${host}`, { name, fleet }, { parent: this });
+  #machine(cluster: string, host: string, settings: Omit<LocalMachineArgs, "name">): Omit<HostArgs, "role"> {
+    const name = machineName(settings.fleet, cluster, host);
+    const machine = new LocalMachine(`${cluster}-${host}`, { name, ...settings }, { parent: this });
     const { address, port, user, privateKey, hostKey, mirror, starts } = machine;
     const connection = { address, port, user, privateKey, hostKey, machine: name };
     return {

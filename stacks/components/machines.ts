@@ -48,6 +48,8 @@ export interface HostGroup {
   readonly drain?: DrainPolicy | undefined;
   /** Whether it is a control plane that runs apps. */
   readonly schedulable?: boolean | undefined;
+  /** The cluster's `secretGeneration`. */
+  readonly secretGeneration?: number | undefined;
   readonly integrations: CloudIntegrations;
   /** Set if an add-on is "cloud". The control plane's cloud provides its credentials. */
   readonly integration?: CloudIntegration | undefined;

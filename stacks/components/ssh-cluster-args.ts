@@ -65,6 +65,13 @@ export interface SshClusterArgs extends Pick<
    */
   readonly keyGeneration?: number;
   /**
+   * Change this number after a leak of the state. It rotates what `keyGeneration` does, and also the recovery key, the
+   * digest key, and the SSH keys and cloud credentials that keelson generated. The first `pulumi up` adds the new secrets,
+   * and the second one revokes the old ones. `keelson secret list` names those that you must change yourself.
+   * @default - the secrets are not rotated
+   */
+  readonly secretGeneration?: number;
+  /**
    * How Pulumi's Kubernetes provider reaches the API: directly, or through the SSH connections of the control plane hosts.
    * keelson's own operations always use SSH. The "set" engine uses it behind a bastion, or if you set "ssh".
    * @default - "ssh" if a control plane host is behind a bastion, or if several share no endpoint ("nodeLocal"), else "direct"
@@ -124,6 +131,7 @@ export const sshClusterProperties: PropertiesOf<SshClusterArgs> = {
   extraImages: true,
   allowNewCluster: true,
   keyGeneration: true,
+  secretGeneration: true,
   timeoutScale: true,
   gracefulShutdown: true,
   artifacts: artifactProperties,

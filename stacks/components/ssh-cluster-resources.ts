@@ -45,12 +45,11 @@ export function declareResources(
   name: string,
   spec: SshClusterSpec,
 ): ClusterResources {
-  const { keyGeneration, restore } = spec.controlPlane;
+  const { restore } = spec.controlPlane;
   const identity = declareIdentity(
     parent,
     { cluster: spec.cluster, hosts: spec.identityHosts },
-    keyGeneration,
-    restore,
+    spec.controlPlane,
   );
   const { clusterId, caCertificate } = identity;
   const restored = restore && { restored: restore.run };

@@ -36,7 +36,15 @@ export interface SshClusterSpec {
   /** The inputs of the ControlPlane resource that no other resource decides. */
   readonly controlPlane: Pick<
     ControlPlaneArgs,
-    "on" | "pods" | "allowNewCluster" | "keyGeneration" | "restore" | "drain" | "hostDrains" | "windows"
+    | "on"
+    | "pods"
+    | "allowNewCluster"
+    | "keyGeneration"
+    | "secretGeneration"
+    | "restore"
+    | "drain"
+    | "hostDrains"
+    | "windows"
   >;
   /** The images of the nodes, and those that a hosted control plane needs on its host cluster. */
   readonly controlPlaneImages: Images;
@@ -89,7 +97,7 @@ export function resolveCluster(
     disposable: given.disposable ?? false,
     controlPlane: {
       ...(hosted && pickDefined(hosted, ["on", "pods"])),
-      ...pickDefined(args, ["allowNewCluster", "keyGeneration"]),
+      ...pickDefined(args, ["allowNewCluster", "keyGeneration", "secretGeneration"]),
       ...(restore && { restore }),
       ...given.draining,
     },

@@ -29,3 +29,8 @@ export function isControlPlaneSetting([head, next]: Change["parts"]): boolean {
 export function isOidcSetting([head, next]: Change["parts"]): boolean {
   return head === "cluster" && next === "oidc";
 }
+
+/** Whether a `keyGeneration` or `secretGeneration` asks for a rotation. Removing it from the program does not. */
+export function isNewGeneration(now: number | undefined, before: number | undefined): boolean {
+  return now !== undefined && now !== before;
+}

@@ -89,7 +89,7 @@ export const replacementPolicies: Readonly<Record<string, ReplacementPolicy>> = 
     onReplace: "refuse",
     subject: null,
     loss: "a key that existing machines or apps still use",
-    instead: "A key lasts as long as the machine or cluster that it was generated for",
+    instead: "To rotate the key, increment the cluster's secretGeneration",
   },
   "keelson:index:WorkerNode": {
     onReplace: "recreate",

@@ -115,6 +115,8 @@ export interface LocalMachineArgs {
   readonly name: string;
   /** Machines of one fleet share a network. */
   readonly fleet: string;
+  /** Changing this rotates the login key. @default - the machine has the key of its fleet */
+  readonly secretGeneration?: number;
 }
 
 /** A local machine: a systemd-nspawn container with only systemd and sshd. */
@@ -140,6 +142,8 @@ export interface ClusterIdentityArgs {
   readonly name: string;
   /** Changing this rotates the cluster's CAs and keys. @default - they are never rotated */
   readonly generation?: number;
+  /** Changing this also rotates the recovery key and the digest key. @default - they are never rotated */
+  readonly secretGeneration?: number;
   /** The identity of an existing cluster that is being adopted. @default - a new identity */
   readonly adopted?: pulumi.Input<Identity>;
   /** Whether to create a recovery key. An existing key is always kept. @default false */
@@ -236,6 +240,8 @@ export interface ControlPlaneArgs {
   readonly restore?: RestoreArgs;
   /** Triggers the update for a rotated identity. */
   readonly keyGeneration?: number;
+  /** Likewise. */
+  readonly secretGeneration?: number;
   /** For a hosted control plane, which has no `hosts`: the host cluster. */
   readonly on?: HostClusterArgs;
   readonly pods?: HostedPods<pulumi.Input<string>>;

@@ -113,6 +113,11 @@ class NspawnDriver implements MachineDriver {
     return { machine, status: (await this.#isOn(spec)) ? "running" : "stopped" };
   }
 
+  async saveLoginKey(name: string, privateKey: string): Promise<void> {
+    const { fleet } = await this.#require(name, "save the login key of");
+    await writeAtomically(machinePaths(this.#layout, fleet, name).key, privateKey);
+  }
+
   async reboot(name: string, options: MachineOptions = {}): Promise<void> {
     const spec = await this.#require(name, "reboot");
     await this.#withMachineLock(name, "reboot", options, async () => {
@@ -239,7 +244,8 @@ class NspawnDriver implements MachineDriver {
   }
 
   async #describe(spec: MachineSpec): Promise<Machine | undefined> {
-    const record = await readRecord<MachineRecord>(machinePaths(this.#layout, spec.fleet, spec.name).record);
+    const paths = machinePaths(this.#layout, spec.fleet, spec.name);
+    const record = await readRecord<MachineRecord>(paths.record);
     const fleet = await readFleet(this.#layout, spec.fleet);
     const hostKey = await readHostKey(this.#layout, spec);
     if (record === undefined || fleet === undefined || hostKey === undefined) return undefined;
@@ -249,7 +255,7 @@ class NspawnDriver implements MachineDriver {
       address: record.address,
       port: sshPort,
       user: "root",
-      privateKey: await readFleetKey(this.#layout, spec.fleet),
+      privateKey: (await readOptional(paths.key)) ?? (await readFleetKey(this.#layout, spec.fleet)),
       hostKey,
       mirror: `http://${fleet.gateway}:${port}`,
     };

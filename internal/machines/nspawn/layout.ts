@@ -46,6 +46,8 @@ export function fleetPaths(layout: Layout, fleet: string): FleetPaths {
 export interface MachinePaths {
   readonly directory: string;
   readonly record: string;
+  /** The machine's own login key. Without this file, it has the fleet's. */
+  readonly key: string;
   /** Present once the guest's own files are all written. */
   readonly prepared: string;
   /** Present while the machine should run. */
@@ -64,6 +66,7 @@ export function machinePaths(layout: Layout, fleet: string, name: string): Machi
   return {
     directory,
     record: join(directory, "machine.json"),
+    key: join(directory, "id_ed25519"),
     prepared: join(directory, "prepared"),
     wanted: join(directory, "wanted"),
     supervisorPid: join(directory, "supervisor.pid"),

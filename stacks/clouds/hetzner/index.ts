@@ -183,12 +183,12 @@ const loginKeyOf = oncePerCluster(
  * Control plane servers hold etcd's data, so no change to the program may replace them. A worker is drained and
  * replaced, even for a new type, where Hetzner would power it off and resize it. User data is ignored, because a later
  * keelson release that writes it differently would replace every server. To change public addresses, the provider powers
- * a server off, and it would come back without the route that its user data sets.
+ * a server off, and it would come back without the route that its user data sets. A rotated login key is installed over SSH.
  */
 function serverOptions({ name, parent }: HostGroup): pulumi.CustomResourceOptions {
   return name === "controlPlane"
     ? { parent, ignoreChanges: ["image", "location", "sshKeys", "userData", "publicNets"] }
-    : { parent, ignoreChanges: ["userData"], replaceOnChanges: ["serverType", "publicNets"] };
+    : { parent, ignoreChanges: ["sshKeys", "userData"], replaceOnChanges: ["serverType", "publicNets"] };
 }
 
 function ingressRule({ port, from }: IngressRule, openPorts: readonly number[]): FirewallRule {

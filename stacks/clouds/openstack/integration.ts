@@ -73,12 +73,14 @@ const nodePortsGroup = oncePerCluster((group: CloudGroup & { readonly place: Ope
 function provideAccount(group: CloudGroup, integration: CloudIntegration, place: OpenstackPlace): void {
   const { clusterName, options } = integration;
   const { authUrl, applicationCredential, caCertificate } = options;
-  const { parent } = group;
+  const { parent, secretGeneration } = group;
   const where = place.region === undefined ? {} : { region: place.region };
   const scope = getAuthScopeOutput({ ...where, name: clusterName }, { parent });
   const permissions: pulumi.Resource[] = [];
   const declareCredential = (addOn: CloudAddOnKey): ApplicationCredential => {
-    const description = `platform.${addOn} of cluster ${clusterName}`;
+    // OpenStack cannot change a credential, so another description replaces it.
+    const generation = secretGeneration === undefined ? "" : `, generation ${secretGeneration}`;
+    const description = `platform.${addOn} of cluster ${clusterName}${generation}`;
     const roles = scope.apply(memberRoles);
     const name = `${group.cluster}-${addOn === "storage" ? "volumes" : "load-balancers"}`;
     const made = new ApplicationCredential(

@@ -4,15 +4,18 @@ import { kubeClient, type KubeClient } from "../../../internal/kube/client.ts";
 import { hasStatus } from "../../../internal/kube/errors.ts";
 import { Namespace, Secret, ServiceAccount } from "../../../internal/kube/model/kinds.ts";
 import { waitFor } from "../../../internal/waiting/wait.ts";
+import { isNewGeneration } from "../diff-rules.ts";
 import { deleteUnlessGone } from "../gone-cluster.ts";
 import { buildKubeconfig, type ManagedApi } from "../managed-kubeconfig.ts";
 import { isOutage, type Reachability } from "../outages.ts";
 import type { Call, Resource } from "../resource.ts";
-import { nonEmptyText, resourceInputs } from "../schemas.ts";
+import { counter, nonEmptyText, resourceInputs } from "../schemas.ts";
 
 export interface AdminAccessInputs extends ManagedApi, Reachability {
   /** The cloud's short-lived token, which differs in every run. */
   readonly token: string;
+  /** Changing this replaces the admin token. */
+  readonly secretGeneration?: number;
 }
 
 export interface AdminAccessOutputs {
@@ -27,16 +30,25 @@ export const adminAccess: Resource<AdminAccessInputs, AdminAccessOutputs> = {
   outputs: ["kubeconfig"],
   secretOutputs: ["kubeconfig"],
   refreshBeforeUpdate: true,
-  diff: { ignores: ([head]) => head === "token" || head === "requireReachable" },
-  inputs: resourceInputs({
-    name: nonEmptyText,
-    server: nonEmptyText,
-    authority: nonEmptyText,
-    token: nonEmptyText,
-  }),
+  diff: {
+    ignores: ([head], kind) =>
+      head === "token" || head === "requireReachable" || (head === "secretGeneration" && kind === "delete"),
+  },
+  inputs: resourceInputs(
+    {
+      name: nonEmptyText,
+      server: nonEmptyText,
+      authority: nonEmptyText,
+      token: nonEmptyText,
+    },
+    { secretGeneration: counter },
+  ),
   id: ({ name }) => name,
   create: async (call, inputs) => ({ outputs: await grant(call, inputs) }),
-  update: (call, inputs) => grant(call, inputs),
+  async update(call, inputs, { inputs: tried, lastCompleted = tried }) {
+    if (isNewGeneration(inputs.secretGeneration, lastCompleted.secretGeneration)) await revoke(call, inputs);
+    return grant(call, inputs);
+  },
   async read({ operation: { signal, onSilence } }, { outputs: { kubeconfig } }) {
     if (kubeconfig === undefined) return "unchanged";
     try {
@@ -69,6 +81,17 @@ export const adminAccess: Resource<AdminAccessInputs, AdminAccessOutputs> = {
     });
   },
 };
+
+/** A token has no random part but its ServiceAccount's UID, so a new Secret alone could get the same token. */
+async function revoke({ operation }: Call, inputs: AdminAccessInputs): Promise<void> {
+  operation.onIntent({ host: inputs.name, what: "replace the admin token" });
+  if (operation.preview) return;
+  await withClient(buildKubeconfig(inputs, { token: inputs.token }), async (client) => {
+    const api = new KubeApi(client, operation.signal);
+    await api.delete(ServiceAccount, account);
+    await api.delete(Secret, account);
+  });
+}
 
 async function grant({ operation }: Call, inputs: AdminAccessInputs): Promise<Partial<AdminAccessOutputs>> {
   const { preview, signal, log } = operation;

@@ -1,6 +1,6 @@
 import { recoverIdentity } from "../../../bootstrap/backup/find-snapshot.ts";
 import { caExpiry } from "../../../bootstrap/identity/expiry.ts";
-import { knownCaCertificates } from "../../../bootstrap/identity/identity.ts";
+import { knownCaCertificates, rotateLastingSecrets } from "../../../bootstrap/identity/identity.ts";
 import { withRecoveryKey } from "../../../bootstrap/identity/recovery.ts";
 import type { Identity } from "../../../clusters/identity.ts";
 import { KeelsonError } from "../../../internal/errors.ts";
@@ -11,12 +11,15 @@ import {
   type UnversionedCluster,
 } from "../hosts.ts";
 import type { Call, Resource } from "../resource.ts";
+import { isNewGeneration } from "../diff-rules.ts";
 import { anyObject, counter, dnsLabel, resourceInputs } from "../schemas.ts";
 
 export interface ClusterIdentityInputs {
   readonly name: string;
   /** Changing this rotates the cluster's CAs and keys. */
   readonly generation?: number;
+  /** Changing this also rotates the recovery key and the seed. */
+  readonly secretGeneration?: number;
   /** The identity of an existing cluster that is being adopted. */
   readonly adopted?: Identity;
   /** Whether to create a recovery key. An existing key is always kept. */
@@ -41,17 +44,26 @@ export interface ClusterIdentityOutputs {
   readonly needsRenewal: boolean;
 }
 
-const updatingInputs = new Set<unknown>(["generation", "adopted", "recoverable", "recover"]);
+const updatingInputs = new Set<unknown>([
+  "generation",
+  "secretGeneration",
+  "adopted",
+  "recoverable",
+  "recover",
+]);
 const renewBeforeMs = 180 * 24 * 60 * 60 * 1000;
 
-/** A cluster's CAs and keys. Only a new `generation` rotates them, and the previous ones remain trusted. */
+/** A cluster's CAs and keys. Only a new generation rotates them, and the previous ones remain trusted. */
 export const clusterIdentity: Resource<ClusterIdentityInputs, ClusterIdentityOutputs> = {
   type: "keelson:index:ClusterIdentity",
   outputs: ["clusterId", "caCertificate", "identity", "expires", "needsRenewal"],
   secretOutputs: ["identity"],
   refreshBeforeUpdate: true,
   diff: { ignores: ([head], kind) => !updatingInputs.has(head) || kind === "delete" },
-  inputs: resourceInputs({ name: dnsLabel }, { generation: counter, adopted: anyObject, recover: anyObject }),
+  inputs: resourceInputs(
+    { name: dnsLabel },
+    { generation: counter, secretGeneration: counter, adopted: anyObject, recover: anyObject },
+  ),
   id: ({ name }) => name,
   async create(call, inputs) {
     assertNoOtherRecovery(inputs);
@@ -68,12 +80,8 @@ export const clusterIdentity: Resource<ClusterIdentityInputs, ClusterIdentityOut
     const imported = await importedIdentity(call, inputs);
     if (imported !== undefined && imported.clusterId !== own.clusterId)
       return outputsOf(await ensureRecoveryKey(call, inputs, imported));
-    const isRotated = inputs.generation !== undefined && inputs.generation !== prior.inputs.generation;
-    if (isRotated)
-      call.operation.onIntent({ host: inputs.name, what: "create new CAs and a new service account key" });
     const recoverable = await ensureRecoveryKey(call, inputs, await withImportedKey(own, imported));
-    // A preview continues with throwaway keys, so that it can show what will happen on the hosts.
-    const identity = isRotated ? await call.backend.rotateIdentity(recoverable) : recoverable;
+    const identity = await rotateIfDue(call, inputs, prior.inputs, recoverable);
     return identity === own ? {} : outputsOf(identity);
   },
   read(call, { outputs }) {
@@ -87,6 +95,26 @@ export const clusterIdentity: Resource<ClusterIdentityInputs, ClusterIdentityOut
   },
   delete: () => Promise.resolve(),
 };
+
+/** A preview continues with throwaway keys, so that it can show what will happen on the hosts. */
+async function rotateIfDue(
+  { operation, backend, warn }: Call,
+  inputs: ClusterIdentityInputs,
+  before: ClusterIdentityInputs,
+  identity: Identity,
+): Promise<Identity> {
+  const { name } = inputs;
+  const rotatesAll = isNewGeneration(inputs.secretGeneration, before.secretGeneration);
+  if (!rotatesAll && !isNewGeneration(inputs.generation, before.generation)) return identity;
+  operation.onIntent({ host: name, what: "create new CAs and a new service account key" });
+  const rotated = await backend.rotateIdentity(identity);
+  if (!rotatesAll) return rotated;
+  operation.onIntent({ host: name, what: "create a new recovery key and a new digest key" });
+  warn(
+    `The old secrets of cluster "${name}" keep working until a second \`pulumi up\` has finished. Then run \`keelson snapshot create ${name}\`, and export the new recovery key with \`keelson recovery-key ${name}\`. \`keelson secret list\` names the secrets that you must change yourself`,
+  );
+  return rotateLastingSecrets(rotated);
+}
 
 /** The adopted or recovered identity, if any. A preview cannot read snapshots through hosts that do not exist yet. */
 async function importedIdentity(

@@ -64,6 +64,8 @@ export interface ControlPlaneInputs {
   readonly restore?: Restore & { readonly run: string };
   /** Triggers the update for a rotated `identity`, whose changes Diff ignores. */
   readonly keyGeneration?: number;
+  /** Likewise. */
+  readonly secretGeneration?: number;
   /** For a hosted control plane, which has no `hosts`: the host cluster. */
   readonly on?: HostClusterInputs;
   readonly pods?: HostedPods;
@@ -107,6 +109,7 @@ export const controlPlane: Resource<ControlPlaneInputs, ControlPlaneOutputs> = {
       hostDrains: record(anyText, drainPolicySchema),
       restore: resourceInputs({}, { snapshot: nonEmptyText }),
       keyGeneration: counter,
+      secretGeneration: counter,
       on: hostClusterSchema,
       pods: anyObject,
     },
@@ -225,9 +228,9 @@ function trustsPreviousCas(
   return identity !== undefined && !caCertificate.startsWith(identity.ca.certificate);
 }
 
-/** Removing `keyGeneration` from the program leaves the keys unchanged. */
+/** Removing `keyGeneration` or `secretGeneration` from the program leaves the keys unchanged. */
 function isKeyGenerationRemoved([head]: Change["parts"], kind: Change["kind"]): boolean {
-  return head === "keyGeneration" && kind === "delete";
+  return (head === "keyGeneration" || head === "secretGeneration") && kind === "delete";
 }
 
 /** A new recovery key needs an update, because the hosts add its envelope to their snapshots. */

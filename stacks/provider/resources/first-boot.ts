@@ -3,8 +3,15 @@ import { KeelsonError } from "../../../internal/errors.ts";
 import type { Connection } from "../../../internal/ssh/runner.ts";
 import { waitFor } from "../../../internal/waiting/wait.ts";
 import { type EtcdMachines, releaseMachine } from "../etcd-machines.ts";
-import type { Call, Resource } from "../resource.ts";
+import type { Call, Prior, Resource } from "../resource.ts";
 import { connectionSchema, nonEmptyText, resourceInputs } from "../schemas.ts";
+import {
+  addKeys,
+  type KeyRotation,
+  type MachineKeys,
+  revokeOldKeys,
+  type RotatingMachine,
+} from "../ssh-key-rotation.ts";
 
 export interface FirstBootInputs {
   /** The cloud's ID of the machine. Like its address, it is unknown in the preview of a new machine. */
@@ -16,9 +23,12 @@ export interface FirstBootInputs {
   readonly size?: string;
   /** Set for a control plane machine. Missing in older states. */
   readonly etcd?: EtcdMachines;
+  /** The private half of the connection's `hostKey`, which a rotation installs. Missing in older states. */
+  readonly hostPrivateKey?: string;
 }
 
-export interface FirstBootOutputs {
+/** It has the outputs of a rotation only once its keys were rotated. */
+export interface FirstBootOutputs extends KeyRotation {
   /** The address at which the machine accepts SSH connections. */
   readonly address: string;
 }
@@ -26,15 +36,18 @@ export interface FirstBootOutputs {
 /** Most machines boot in seconds, but some images take minutes. */
 const bootTimeoutMs = 600_000;
 
-/** Waits until a cloud machine accepts an SSH login and has its private address. */
+const watchedSettings = new Set<unknown>(["address", "privateKey", "hostKey"]);
+
+/** Waits until a cloud machine accepts an SSH login and has its private address, and later rotates its keys. */
 export const firstBoot: Resource<FirstBootInputs, FirstBootOutputs> = {
   type: "keelson:index:FirstBoot",
-  outputs: ["address"],
-  secretOutputs: [],
+  outputs: ["address", "privateKey", "hostKey", "formerKeys", "pending"],
+  secretOutputs: ["privateKey"],
   refreshBeforeUpdate: false,
   diff: {
     ignores: ([head, next], kind) =>
-      (head === "connection" && next !== "address") ||
+      (head === "connection" && !watchedSettings.has(next)) ||
+      head === "hostPrivateKey" ||
       head === "privateAddress" ||
       head === "etcd" ||
       (head === "size" && kind === "add"),
@@ -43,13 +56,46 @@ export const firstBoot: Resource<FirstBootInputs, FirstBootOutputs> = {
   inputs: resourceInputs({ machine: nonEmptyText, connection: connectionSchema }, { size: nonEmptyText }),
   id: ({ machine = "" }) => machine,
   create: async (call, inputs) => ({ outputs: await waitForBoot(call, inputs) }),
-  update: (call, inputs) => waitForBoot(call, inputs),
+  async update(call, inputs, prior) {
+    const machine = rotatingMachine(inputs, prior);
+    if (machine === undefined) return waitForBoot(call, inputs);
+    const { connection, size } = prior.lastCompleted ?? prior.inputs;
+    const isRunning = inputs.connection.address === connection.address && inputs.size === size;
+    const booted = isRunning ? {} : await waitForBoot(call, { ...inputs, connection: machine.connection });
+    const { next } = machine;
+    const rotation = next
+      ? addKeys(call, machine, next)
+      : revokeOldKeys(call, machine, inputs.hostPrivateKey);
+    return { ...booted, ...(await rotation) };
+  },
   read: () => Promise.resolve({}),
   delete(call, { inputs: { etcd } }) {
     if (etcd) releaseMachine(call, etcd);
     return Promise.resolve();
   },
 };
+
+/** The machine with the keys that work, and with those that it still has to get. Undefined if no rotation is due. */
+function rotatingMachine(
+  { machine: name = "", connection }: FirstBootInputs,
+  { outputs, inputs, lastCompleted = inputs }: Prior<FirstBootInputs, FirstBootOutputs>,
+): (RotatingMachine & { readonly next: MachineKeys | undefined }) | undefined {
+  const [working, wanted] = [keysIn({ ...lastCompleted.connection, ...outputs }), keysIn(connection)];
+  if (working === undefined || wanted === undefined) return undefined;
+  const { formerKeys = [] } = outputs;
+  const isAdded = working.privateKey === wanted.privateKey && working.hostKey.includes(wanted.hostKey);
+  if (isAdded && formerKeys.length === 0 && working.hostKey === wanted.hostKey) return undefined;
+  return {
+    name,
+    formerKeys,
+    connection: { address: "", ...connection, ...working },
+    next: isAdded ? undefined : wanted,
+  };
+}
+
+function keysIn({ privateKey, hostKey }: Partial<MachineKeys>): MachineKeys | undefined {
+  return privateKey === undefined || hostKey === undefined ? undefined : { privateKey, hostKey };
+}
 
 async function waitForBoot(
   { operation }: Call,

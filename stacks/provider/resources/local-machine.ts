@@ -1,19 +1,29 @@
 import type { Machine, MachineDriver, MachineStatus } from "../../../internal/machines/driver.ts";
+import { newKeyPair } from "../../../internal/ssh/new-key.ts";
+import { pickDefined } from "../../../internal/validation/pick-defined.ts";
+import { isNewGeneration } from "../diff-rules.ts";
 import { driverOf, locationOf, type MachineLocation } from "../machine-location.ts";
-import type { Call, Drifting, Resource } from "../resource.ts";
-import { dnsLabel, resourceInputs } from "../schemas.ts";
+import type { Call, Resource } from "../resource.ts";
+import { counter, dnsLabel, resourceInputs } from "../schemas.ts";
+import {
+  addKeys,
+  type KeyRotation,
+  revocation,
+  revokeOldKeys,
+  type RotatingMachine,
+} from "../ssh-key-rotation.ts";
 
 export interface LocalMachineInputs {
   readonly name: string;
   readonly fleet: string;
+  /** Changing this rotates the login key. The host key is not in the state. */
+  readonly secretGeneration?: number;
 }
 
-export interface LocalMachineOutputs extends Drifting, MachineLocation {
+export interface LocalMachineOutputs extends KeyRotation, MachineLocation {
   readonly address: string;
   readonly port: number;
   readonly user: string;
-  readonly privateKey: string;
-  readonly hostKey: string;
   readonly mirror: string;
   readonly status: MachineStatus;
   /** How many times the machine was started. A change triggers a health check of its node. */
@@ -29,6 +39,7 @@ export const localMachine: Resource<LocalMachineInputs, LocalMachineOutputs> = {
     "user",
     "privateKey",
     "hostKey",
+    "formerKeys",
     "mirror",
     "status",
     "starts",
@@ -38,21 +49,45 @@ export const localMachine: Resource<LocalMachineInputs, LocalMachineOutputs> = {
   ],
   secretOutputs: ["privateKey"],
   refreshBeforeUpdate: true,
-  diff: { replaces: () => true },
-  inputs: resourceInputs({ name: dnsLabel, fleet: dnsLabel }),
+  diff: {
+    ignores: ([head], kind) => head === "secretGeneration" && kind === "delete",
+    replaces: ([head]) => head !== "secretGeneration",
+  },
+  inputs: resourceInputs({ name: dnsLabel, fleet: dnsLabel }, { secretGeneration: counter }),
   id: ({ name }) => name,
   async create(call, inputs) {
     // The machines of a fleet share a network, which belongs to their folder.
     const sibling = call.recorded(localMachine).find((each) => each.inputs.fleet === inputs.fleet);
     const driver = sibling && (await driverOf(call, sibling));
-    return { outputs: { starts: 1, ...(await createMachine(call, inputs, "create the machine", driver)) } };
+    const created = { starts: 1, ...(await createMachine(call, inputs, "create the machine", driver)) };
+    if (inputs.secretGeneration === undefined || call.operation.preview) return { outputs: created };
+    // It has booted with the fleet's key, which may have leaked. Nothing has stored that key for it yet.
+    const added = { ...created, ...(await addLoginKey(call, inputs, created)) };
+    return { outputs: { ...added, ...(await revokeLoginKeys(call, inputs, added, driver)) } };
   },
   async update(call, inputs, prior) {
-    const starts = (prior.outputs.starts ?? 0) + 1;
-    return {
-      starts,
-      ...(await createMachine(call, inputs, "start the machine", await driverOf(call, prior))),
-    };
+    const { outputs, lastCompleted = prior.inputs } = prior;
+    const driver = await driverOf(call, prior);
+    // Without `formerKeys` it was never rotated, as after a creation that failed.
+    const isRotated = isNewGeneration(
+      inputs.secretGeneration,
+      outputs.formerKeys && lastCompleted.secretGeneration,
+    );
+    const isRotating = isRotated || isRevoking(outputs);
+    const started =
+      isRotating && outputs.status === "running"
+        ? {}
+        : {
+            starts: (outputs.starts ?? 0) + 1,
+            ...(await createMachine(call, inputs, "start the machine", driver)),
+            ...unfinishedRotation(inputs, outputs),
+          };
+    if (!isRotating) return started;
+    const machine = { ...outputs, ...started };
+    const rotation = isRotated
+      ? addLoginKey(call, inputs, machine)
+      : revokeLoginKeys(call, inputs, machine, driver);
+    return { ...started, ...(await rotation) };
   },
   async read(call, prior) {
     const { id } = prior;
@@ -61,7 +96,8 @@ export const localMachine: Resource<LocalMachineInputs, LocalMachineOutputs> = {
     if (driver === undefined || found === undefined) return "gone";
     const { machine, status } = found;
     const pending = status === "running" ? [] : [{ host: id, what: "start the machine" }];
-    return { ...outputsOf(machine), ...locationOf(driver), status, pending };
+    const rotation = unfinishedRotation(prior.inputs, prior.outputs, pending);
+    return { ...outputsOf(machine), ...locationOf(driver), status, pending, ...rotation };
   },
   async delete(call, prior) {
     await (await driverOf(call, prior))?.destroy(prior.id, optionsOf(call.operation, prior.id));
@@ -79,6 +115,51 @@ async function createMachine(
   const driver = known ?? backend.machines();
   const machine = await driver.create({ name, fleet }, optionsOf(operation, name));
   return { ...outputsOf(machine), ...locationOf(driver), status: "running", pending: [] };
+}
+
+type Known = Partial<LocalMachineOutputs>;
+
+function isRevoking({ formerKeys = [] }: Known): boolean {
+  return formerKeys.length > 0;
+}
+
+/** Between the two runs of a rotation, only the state has the new key. */
+function unfinishedRotation(
+  { name }: LocalMachineInputs,
+  outputs: Known,
+  other: KeyRotation["pending"] = [],
+): Known {
+  if (!isRevoking(outputs)) return {};
+  return { ...pickDefined(outputs, ["privateKey"]), pending: [...other, { host: name, what: revocation }] };
+}
+
+function addLoginKey(call: Call, inputs: LocalMachineInputs, outputs: Known): Promise<Known> {
+  const machine = reach(inputs, outputs);
+  return addKeys(call, machine, { ...machine.connection, privateKey: newKeyPair().privateKey });
+}
+
+/** The driver gets the new key first, so that it never reports one that is revoked. */
+async function revokeLoginKeys(
+  call: Call,
+  inputs: LocalMachineInputs,
+  outputs: Known,
+  driver: MachineDriver = call.backend.machines(),
+): Promise<Known> {
+  const machine = reach(inputs, outputs);
+  if (!call.operation.preview) await driver.saveLoginKey(inputs.name, machine.connection.privateKey);
+  return revokeOldKeys(call, machine);
+}
+
+function reach({ name }: LocalMachineInputs, outputs: Known): RotatingMachine {
+  const { address = "", privateKey = "", hostKey = "", formerKeys = [] } = outputs;
+  const connection = {
+    ...pickDefined(outputs, ["port", "user"]),
+    address,
+    privateKey,
+    hostKey,
+    machine: name,
+  };
+  return { name, formerKeys, connection };
 }
 
 function outputsOf(machine: Machine): Omit<Machine, "name" | "fleet"> {

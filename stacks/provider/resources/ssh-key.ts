@@ -1,10 +1,11 @@
 import { KeelsonError } from "../../../internal/errors.ts";
 import { newKeyPair, type KeyPair } from "../../../internal/ssh/new-key.ts";
 import { oneOf } from "../../../internal/validation/schema.ts";
+import { isNewGeneration } from "../diff-rules.ts";
 import { assertSameNetwork, type FixedNetwork } from "../fixed-network.ts";
 import { assertNotRenamedManagedCluster } from "../renamed-cluster.ts";
 import type { Resource } from "../resource.ts";
-import { nonEmptyText, resourceInputs } from "../schemas.ts";
+import { counter, nonEmptyText, resourceInputs } from "../schemas.ts";
 
 export interface SshKeyInputs {
   /** What the key is for. */
@@ -15,6 +16,8 @@ export interface SshKeyInputs {
   readonly network?: FixedNetwork;
   /** Returned as an output, from which a program learns that its run does not skip this key. */
   readonly run?: string;
+  /** Changing this generates a new pair, which each machine's FirstBoot installs. */
+  readonly secretGeneration?: number;
 }
 
 export interface SshKeyOutputs extends KeyPair {
@@ -23,27 +26,33 @@ export interface SshKeyOutputs extends KeyPair {
   readonly run: string;
 }
 
-/** An SSH user or host key. It is generated once, and no change to the program regenerates it. */
+/** An SSH user or host key. Only a new `secretGeneration` regenerates it. */
 export const sshKey: Resource<SshKeyInputs, SshKeyOutputs> = {
   type: "keelson:index:SshKey",
   outputs: ["privateKey", "publicKey", "defaults", "run"],
   secretOutputs: ["privateKey"],
   refreshBeforeUpdate: false,
   diff: {
-    ignores: ([key], kind) => key !== "arch" && key !== "network" && (key !== "run" || kind === "delete"),
+    ignores: ([key], kind) =>
+      key !== "arch" &&
+      key !== "network" &&
+      ((key !== "run" && key !== "secretGeneration") || kind === "delete"),
   },
-  inputs: resourceInputs({ name: nonEmptyText }, { arch: oneOf("arm64") }),
+  inputs: resourceInputs({ name: nonEmptyText }, { arch: oneOf("arm64"), secretGeneration: counter }),
   id: ({ name }) => name,
   admit: (call, { name }) => assertNotRenamedManagedCluster(call, name),
   create: ({ operation }, { run }) =>
     Promise.resolve({
       outputs: { ...(!operation.preview && newKeyPair()), defaults: 1, ...(run && { run }) },
     }),
-  update(call, { name, arch, network, run }, prior) {
-    assertSameNetwork(call, (prior.lastCompleted ?? prior.inputs).network, network);
-    const before = (prior.lastCompleted ?? prior.inputs).arch ?? "amd64";
+  update(call, { name, arch, network, run, secretGeneration }, prior) {
+    const last = prior.lastCompleted ?? prior.inputs;
+    assertSameNetwork(call, last.network, network);
+    const before = last.arch ?? "amd64";
     const after = arch ?? "amd64";
-    if (before === after) return Promise.resolve(run === undefined ? {} : { run });
+    // A preview continues with a throwaway pair, so that it shows the machines that get it.
+    const pair = isNewGeneration(secretGeneration, last.secretGeneration) ? newKeyPair() : {};
+    if (before === after) return Promise.resolve({ ...pair, ...(run !== undefined && { run }) });
     throw new KeelsonError(
       "KEELSON_INVALID_INPUT",
       `Cannot change the CPU architecture of control plane machine "${name}" from ${before} to ${after}: the operating system on its disk would not boot`,

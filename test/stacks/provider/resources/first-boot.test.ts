@@ -84,7 +84,7 @@ describe("The first boot of a cloud's machine", () => {
     assert.equal(tries, 0);
   });
 
-  it("is another one for another machine, and none for another key of the login", async () => {
+  it("is another one for another machine, and is updated for another login key", async () => {
     const state = { ...(await harness.create("FirstBoot", inputs())), inputs: inputs() };
     const { connection } = inputs();
     const rekeyed = {
@@ -93,10 +93,10 @@ describe("The first boot of a cloud's machine", () => {
     };
 
     assert.deepEqual((await harness.diff("FirstBoot", state, inputs("4712"))).replaces, ["machine"]);
-    assert.deepEqual((await harness.diff("FirstBoot", state, rekeyed)).properties, []);
+    assert.deepEqual((await harness.diff("FirstBoot", state, rekeyed)).properties, ["connection.privateKey"]);
   });
 
-  it("has SSH keys that never change, and whose private halves are secrets", async () => {
+  it("has SSH keys that a new name does not change, and whose private halves are secrets", async () => {
     const key = { name: "edge-cp1" };
     const state = { ...(await harness.create("SshKey", key)), inputs: key };
 

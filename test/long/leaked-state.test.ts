@@ -1,0 +1,153 @@
+import assert from "node:assert/strict";
+import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { encryptionFunctions } from "../../bootstrap/backup/encryption.ts";
+import { readHeader } from "../../bootstrap/backup/header.ts";
+import { mintKubeconfig } from "../../bootstrap/identity/identity.ts";
+import { openEnvelope, snapshotKeyOf } from "../../bootstrap/identity/recovery.ts";
+import { KubeError } from "../../internal/kube/errors.ts";
+import { localMachines } from "../../internal/machines/index.ts";
+import { buildKubeconfig } from "../../stacks/provider/managed-kubeconfig.ts";
+import { askApi } from "../support/clouds/cloud-cluster.ts";
+import { CloudStack } from "../support/clouds/cloud-stack.ts";
+import { runCommand, succeed } from "../support/harness/command.ts";
+import { describeLong } from "../support/harness/long.ts";
+import { skipWithoutLocalMachines } from "../support/harness/skip.ts";
+import { copyState, overSsh, type StateCopy } from "../support/secrets/leaked-state.ts";
+
+const program = "test/e2e/programs/leaked-state";
+
+describeLong("a cluster whose state has leaked", () => {
+  let stack: CloudStack;
+  let folder: string;
+  let leaked: StateCopy;
+  let current: StateCopy;
+  /** A token that the leaked service account key signed. */
+  let token: string;
+  let older: string;
+  let newer: string;
+
+  before(async function () {
+    skipWithoutLocalMachines(this);
+    folder = await mkdtemp(join(tmpdir(), "keelson-leak-"));
+    stack = await CloudStack.open(program, {});
+    await stack.up();
+    current = leaked = await copyState(stack);
+    await kubectl("create secret generic db --from-literal=password=older");
+    token = await kubectl("create token default");
+    older = await snapshot();
+  });
+
+  after(async () => {
+    for (const name of await localMachines().list("leaked")) await localMachines().destroy(name);
+    await stack.forget();
+    await rm(folder, { recursive: true });
+  });
+
+  const kubectl = (words: string): Promise<string> =>
+    overSsh(current.hosts[0]?.connection, `kubectl --kubeconfig /etc/kubernetes/admin.conf ${words}`);
+  const password = (): Promise<string> => kubectl("get secret db -o 'jsonpath={.data.password}' | base64 -d");
+  const snapshot = async (): Promise<string> =>
+    succeed(await stack.keelson("snapshot", "create", "--output", folder)).stdout.trim();
+
+  /** What the leaked secrets open. The clients trust the current CA, so only the server can refuse. */
+  async function opened(snapshotPath: string): Promise<readonly string[]> {
+    const { cluster, identity, hosts } = leaked;
+    const authority = Buffer.from(current.identity.ca.certificate).toString("base64");
+    const trusting = (kubeconfig = ""): string =>
+      kubeconfig.replaceAll(/(?<=certificate-authority-data: ).*/g, authority);
+    const server = `https://${hosts[0]?.nodeAddress ?? ""}:6443`;
+    const { envelope = "" } = (await readHeader({ path: snapshotPath }, AbortSignal.timeout(10_000))) ?? {};
+    const decrypting = await Promise.all(
+      leaked.privateKeys.map((key) => decrypts(snapshotKeyOf(key), snapshotPath)),
+    );
+    const tried = {
+      kubeconfig: await isAccepted(trusting(leaked.kubeconfig)),
+      ca: await isAccepted(trusting((await mintKubeconfig(identity, cluster)).kubeconfig)),
+      token: await isAccepted(buildKubeconfig({ name: "lab", server, authority }, { token })),
+      ssh: (await overSsh(hosts[0]?.connection)) !== "KEELSON_HOST_AUTH_FAILED",
+      recoveryKey: (await openEnvelope(envelope, identity.recovery?.key ?? "")) !== undefined,
+      snapshotKey: decrypting.includes(true),
+    };
+    return Object.entries(tried).flatMap(([name, opens]) => (opens ? name : []));
+  }
+
+  async function decrypts(key: string, path: string): Promise<boolean> {
+    const home = await mkdtemp(join(folder, "key-"));
+    await writeFile(join(home, "key"), `${key}\n`, { mode: 0o600 });
+    return (
+      (await runCommand("sh", ["-c", `${encryptionFunctions(home)}\nis_whole "$0"`, path])).exitCode === 0
+    );
+  }
+
+  it("is open to a copy of that state", async () => {
+    assert.deepEqual(await opened(older), ["kubeconfig", "ca", "token", "ssh", "recoveryKey", "snapshotKey"]);
+  });
+
+  it("says what is left to do in the first run, and resumes it after an interruption", async () => {
+    await stack.set({ secretGeneration: 2 });
+    const { output } = await stack.disturbedUp({
+      isDue: (text) => /ControlPlane.*write the cluster's CAs/.test(text),
+      act: (child) => void child.kill("SIGINT"),
+    });
+    assert.match(output, /keep working until a second `pulumi up`.*keelson secret list/);
+    assert.match(output, /cancel/);
+    succeed(await stack.keelson("ssh", "cp1", "true"));
+
+    succeed(await stack.pulumi("up", "--yes"));
+
+    assert.equal(await overSsh(leaked.hosts[0]?.connection), "in");
+  });
+
+  it("is closed to every secret of the copy after the second run", async () => {
+    await stack.up();
+    current = await copyState(stack);
+    await kubectl("delete secret db");
+    newer = await snapshot();
+
+    assert.deepEqual(await opened(newer), []);
+    assert.ok(await isAccepted(current.kubeconfig ?? ""));
+    succeed(await stack.pulumi("preview", "--expect-no-changes"));
+  });
+
+  it("lists what was rotated and what the user must change, without a value", async () => {
+    const { stdout } = succeed(await stack.keelson("secret", "list"));
+
+    assert.match(stdout, /lab-cp1 +SSH login key.*secretGeneration is 2[^]*yourself:\n.*passphrase/);
+    assert.doesNotMatch(stdout, /PRIVATE KEY|AGE-SECRET|privateKey/);
+  });
+
+  it("restores the older snapshot with the state, and stays closed", async () => {
+    succeed(await stack.keelson("restore", "lab", older, "--yes"));
+
+    assert.equal(await password(), "older");
+    assert.deepEqual(await opened(await snapshot()), []);
+  });
+
+  it("restores it without the state, from the new recovery key", async () => {
+    const keyFile = join(folder, "lab.key");
+    succeed(await stack.keelson("recovery-key", "--output", keyFile));
+    await kubectl("delete secret db");
+    stack = await CloudStack.open(program, {});
+    await stack.set({ secretGeneration: 2 });
+
+    succeed(await stack.keelson("restore", "lab", older, "--recovery-key", keyFile, "--yes"));
+
+    current = await copyState(stack);
+    assert.equal(await password(), "older");
+    assert.deepEqual(await opened(newer), []);
+    assert.ok((await readFile(keyFile, "utf8")).includes(current.identity.recovery?.key ?? "none"));
+  });
+});
+
+async function isAccepted(kubeconfig: string): Promise<boolean> {
+  try {
+    // Every user may ask this, but no anonymous client.
+    await askApi(kubeconfig, { path: "/api" });
+    return true;
+  } catch (error) {
+    if (error instanceof KubeError && [401, 403].includes(error.status)) return false;
+    throw error;
+  }
+}
