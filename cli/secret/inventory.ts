@@ -57,7 +57,7 @@ const always: readonly Finding[] = [
   ["every Secret in its clusters", "The old kubeconfig could read them, also those that are not listed here"],
 ];
 
-const replace = "Replace it in the program, run `pulumi up`, and revoke the old one";
+const replace = "Replace it, run `pulumi up`, and revoke the old one";
 
 function usersSecret(owner: string, [secret, action]: Finding): ListedSecret {
   return { changedBy: "user", owner, secret, action };
@@ -79,10 +79,9 @@ function suppliedSecrets(resource: Resource, generatedKeys: ReadonlySet<unknown>
   if (settings) return among(settings);
   // keelson's own providers get their credentials from a cluster, which is listed.
   if (isKeelsons(urn)) return [];
-  if (type.startsWith("pulumi:providers:")) return among(Object.keys(inputs));
-  // A resource that the program declares itself.
+  // A provider with the stack's configuration, or a resource that the program declares itself.
   const properties = secretPaths({ ...inputs, ...outputs }, { ...open?.inputs, ...open?.outputs }, type);
-  return properties.map(({ path }) => [path, "Change it as this resource's provider describes"]);
+  return properties.map(({ path }) => [path, actionFor(path)]);
 }
 
 /** The inputs that have the program's settings. The other resources of a cluster repeat them. */
@@ -132,7 +131,7 @@ function chartFields(kept: unknown): readonly string[] {
 }
 
 function actionFor(path: string): string {
-  if (path === "storeKey") return "Use a new key with a new, empty release store";
+  if (path.endsWith(".storeKey")) return "Use a new key with a new, empty release store";
   if (/connection\.(bastion\.)*(privateKey|passphrase)$/.test(path))
     return "Authorize a new SSH key on the host, set it, run `pulumi up`, and then remove the old one";
   return replace;

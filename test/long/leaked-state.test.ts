@@ -8,7 +8,10 @@ import { mintKubeconfig } from "../../bootstrap/identity/identity.ts";
 import { openEnvelope, snapshotKeyOf } from "../../bootstrap/identity/recovery.ts";
 import { KubeError } from "../../internal/kube/errors.ts";
 import { localMachines } from "../../internal/machines/index.ts";
+import { waitFor } from "../../internal/waiting/wait.ts";
 import { buildKubeconfig } from "../../stacks/provider/managed-kubeconfig.ts";
+import { reveal } from "../../stacks/provider/values.ts";
+import { type Answer, Harness } from "../stacks/provider/support/harness.ts";
 import { askApi } from "../support/clouds/cloud-cluster.ts";
 import { CloudStack } from "../support/clouds/cloud-stack.ts";
 import { runCommand, succeed } from "../support/harness/command.ts";
@@ -54,10 +57,9 @@ describeLong("a cluster whose state has leaked", () => {
   /** What the leaked secrets open. The clients trust the current CA, so only the server can refuse. */
   async function opened(snapshotPath: string): Promise<readonly string[]> {
     const { cluster, identity, hosts } = leaked;
-    const authority = Buffer.from(current.identity.ca.certificate).toString("base64");
+    const api = apiOf(current);
     const trusting = (kubeconfig = ""): string =>
-      kubeconfig.replaceAll(/(?<=certificate-authority-data: ).*/g, authority);
-    const server = `https://${hosts[0]?.nodeAddress ?? ""}:6443`;
+      kubeconfig.replaceAll(/(?<=certificate-authority-data: ).*/g, api.authority);
     const { envelope = "" } = (await readHeader({ path: snapshotPath }, AbortSignal.timeout(10_000))) ?? {};
     const decrypting = await Promise.all(
       leaked.privateKeys.map((key) => decrypts(snapshotKeyOf(key), snapshotPath)),
@@ -65,7 +67,7 @@ describeLong("a cluster whose state has leaked", () => {
     const tried = {
       kubeconfig: await isAccepted(trusting(leaked.kubeconfig)),
       ca: await isAccepted(trusting((await mintKubeconfig(identity, cluster)).kubeconfig)),
-      token: await isAccepted(buildKubeconfig({ name: "lab", server, authority }, { token })),
+      token: await isAccepted(buildKubeconfig(api, { token })),
       ssh: (await overSsh(hosts[0]?.connection)) !== "KEELSON_HOST_AUTH_FAILED",
       recoveryKey: (await openEnvelope(envelope, identity.recovery?.key ?? "")) !== undefined,
       snapshotKey: decrypting.includes(true),
@@ -118,6 +120,37 @@ describeLong("a cluster whose state has leaked", () => {
     assert.doesNotMatch(stdout, /PRIVATE KEY|AGE-SECRET|privateKey/);
   });
 
+  it("also revokes an admin token like that of an EKS or GKE cluster", async () => {
+    await kubectl("create serviceaccount cloud");
+    await kubectl(
+      "create clusterrolebinding cloud --clusterrole cluster-admin --serviceaccount default:cloud",
+    );
+    const inputs = { ...apiOf(current), token: await kubectl("create token cloud") };
+    const kubeconfigIn = ({ outputs }: Answer): string =>
+      (reveal(outputs) as { kubeconfig: string }).kubeconfig;
+    const provider = await Harness.start();
+    try {
+      const first = await provider.create("AdminAccess", inputs);
+      assert.ok(await isAccepted(kubeconfigIn(first)));
+
+      const second = await provider.update(
+        "AdminAccess",
+        { ...first, inputs },
+        { ...inputs, secretGeneration: 2 },
+      );
+
+      assert.ok(await isAccepted(kubeconfigIn(second)));
+      // API servers remember a valid token for ten seconds.
+      await waitFor({
+        what: "the old token to be refused",
+        deadlineMs: 60_000,
+        probe: async () => ((await isAccepted(kubeconfigIn(first))) ? undefined : true),
+      });
+    } finally {
+      provider.stop();
+    }
+  });
+
   it("restores the older snapshot with the state, and stays closed", async () => {
     succeed(await stack.keelson("restore", "lab", older, "--yes"));
 
@@ -140,6 +173,11 @@ describeLong("a cluster whose state has leaked", () => {
     assert.ok((await readFile(keyFile, "utf8")).includes(current.identity.recovery?.key ?? "none"));
   });
 });
+
+function apiOf({ hosts, identity }: StateCopy): Record<"name" | "server" | "authority", string> {
+  const authority = Buffer.from(identity.ca.certificate).toString("base64");
+  return { name: "lab", server: `https://${hosts[0]?.nodeAddress ?? ""}:6443`, authority };
+}
 
 async function isAccepted(kubeconfig: string): Promise<boolean> {
   try {
