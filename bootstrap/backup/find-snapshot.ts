@@ -77,7 +77,7 @@ export interface RecoveryRequest extends Omit<SnapshotsRequest, "clusterId">, Pi
  * Reads a cluster's CAs and keys from the latest snapshot that the recovery key decrypts. It uses the latest even if an
  * older one is restored afterwards, because the workers trust the latest CAs. Changes nothing.
  *
- * @throws KeelsonError KEELSON_SNAPSHOT_UNUSABLE if the key decrypts no snapshot
+ * @throws KeelsonError KEELSON_SNAPSHOT_UNUSABLE if the key decrypts no snapshot, or if it was replaced and none is named
  */
 export async function recoverIdentity(operation: Operation, request: RecoveryRequest): Promise<Identity> {
   const { cluster, snapshot, recoveryKey } = request;
@@ -86,10 +86,16 @@ export async function recoverIdentity(operation: Operation, request: RecoveryReq
   const all = [...found, ...(isPath(snapshot) ? [await localSnapshot(snapshot)] : [])];
   if (all.length === 0) throw notFound(cluster, undefined, failures);
   const timeOf = ({ name }: Located): number => takenAt(name)?.getTime() ?? 0;
+  const closed: string[] = [];
   for (const each of all.toSorted((one, other) => timeOf(other) - timeOf(one))) {
     const { envelope = "" } = (await headerIfReadable(operation, cluster, each)) ?? {};
     const opened = await openEnvelope(envelope, recoveryKey);
-    if (opened === undefined) continue;
+    if (opened === undefined) {
+      if (envelope !== "") closed.push(each.name);
+      continue;
+    }
+    const newer = closed.find((name) => name.startsWith(`${opened.identity.clusterId}-`));
+    if (newer !== undefined) reportReplacedKey(operation, request, { newer, own: each.name });
     const identity = await withRecoveryKey(opened.identity, recoveryKey);
     return { ...identity, recovery: { ...identity.recovery, isRecovered: true } };
   }
@@ -98,6 +104,25 @@ export async function recoverIdentity(operation: Operation, request: RecoveryReq
     `the recovery key decrypts none of the ${String(all.length)} snapshots that were found`,
     "Use the recovery key that was exported last. A snapshot that is older than the key can be restored only with the stack's state",
   );
+}
+
+/** The CAs of a replaced key may have leaked with it, so they come back only for a snapshot that the user has named. */
+function reportReplacedKey(
+  { onWarning }: Operation,
+  { cluster, snapshot }: RecoveryRequest,
+  { newer, own }: { readonly newer: string; readonly own: string },
+): void {
+  const state = `the recovery key was replaced, and does not decrypt the newer snapshot "${newer}"`;
+  if (snapshot === undefined)
+    throw unusable(
+      `recover cluster "${cluster.name}"`,
+      state,
+      `Use the recovery key that was exported last. If it is lost, name the snapshot "${own}" in the command`,
+    );
+  onWarning?.({
+    host: cluster.name,
+    message: `${state}. The cluster gets the CAs of that key's time. If they have leaked, increment secretGeneration afterwards`,
+  });
 }
 
 /**

@@ -65,14 +65,20 @@ export async function keyFor(
   if (header === undefined) return first;
   const retired = (identity.accepted ?? []).map(({ ca }) => snapshotKeyOf(ca.privateKey));
   const known = [backupKey(identity), ...retired, first].find((key) => keyId(key) === header.keyId);
-  if (known !== undefined || header.envelope === undefined) return known;
-  for (const key of [
-    recoveryKey ?? [],
-    identity.recovery?.key ?? [],
-    identity.formerRecoveryKeys ?? [],
-  ].flat()) {
-    const envelope = await openEnvelope(header.envelope, key);
-    if (envelope?.identity.clusterId === identity.clusterId) return envelope.snapshotKey;
+  return known ?? keyInEnvelope(header, identity, recoveryKey);
+}
+
+async function keyInEnvelope(
+  { envelope }: Header,
+  { clusterId, recovery, formerRecoveryKeys = [] }: Identity,
+  recoveryKey: string | undefined,
+): Promise<string | undefined> {
+  if (envelope === undefined) return undefined;
+  for (const key of [recoveryKey, recovery?.key, ...formerRecoveryKeys].filter(
+    (each) => each !== undefined,
+  )) {
+    const opened = await openEnvelope(envelope, key);
+    if (opened?.identity.clusterId === clusterId) return opened.snapshotKey;
   }
   return undefined;
 }

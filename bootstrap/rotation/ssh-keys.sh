@@ -9,10 +9,11 @@ authorize() {
   file=$HOME/.ssh/authorized_keys
   grep -qF "$1" "$file" && return
   # The copy keeps the file's mode and owner, and awk ends a last line that has no newline.
-  cp -p "$file" "$file.new" && { awk 1 "$file" && echo "$1"; } >"$file.new" && replace_file "$file.new" "$file"
+  cp -p "$file" "$file.new" && { awk 1 "$file" && echo "$1"; } >"$file.new" &&
+    replace_file "$file.new" "$file"
 }
 
-# revoke PUBLIC_KEY...: removes keys for every user, because clouds give them to root and the image's user too.
+# revoke PUBLIC_KEY...: removes keys for every user, because clouds give them to several.
 revoke() {
   for file in /root/.ssh/authorized_keys /home/*/.ssh/authorized_keys; do
     for key; do

@@ -6,7 +6,7 @@ import { encryptionFunctions } from "../../bootstrap/backup/encryption.ts";
 import { readHeader } from "../../bootstrap/backup/header.ts";
 import { mintKubeconfig } from "../../bootstrap/identity/identity.ts";
 import { openEnvelope, snapshotKeyOf } from "../../bootstrap/identity/recovery.ts";
-import { KubeError } from "../../internal/kube/errors.ts";
+import { hasStatus } from "../../internal/kube/errors.ts";
 import { localMachines } from "../../internal/machines/index.ts";
 import { waitFor } from "../../internal/waiting/wait.ts";
 import { buildKubeconfig } from "../../stacks/provider/managed-kubeconfig.ts";
@@ -181,11 +181,11 @@ function apiOf({ hosts, identity }: StateCopy): Record<"name" | "server" | "auth
 
 async function isAccepted(kubeconfig: string): Promise<boolean> {
   try {
-    // Every user may ask this, but no anonymous client.
+    // Every authenticated user may ask this.
     await askApi(kubeconfig, { path: "/api" });
     return true;
   } catch (error) {
-    if (error instanceof KubeError && [401, 403].includes(error.status)) return false;
+    if (hasStatus(error, 401)) return false;
     throw error;
   }
 }

@@ -11,6 +11,7 @@ import {
   rotateIdentity,
   withRecoveryKey,
 } from "../../../bootstrap/index.ts";
+import { rotateLastingSecrets } from "../../../bootstrap/identity/identity.ts";
 import { identityAt } from "../../../bootstrap/rotation/passes.ts";
 import { verifyCluster } from "../../../cli/backup/verify.ts";
 import type { Identity } from "../../../clusters/identity.ts";
@@ -151,6 +152,15 @@ describe("the keys of snapshots [needs openssl]", function () {
 
     assert.deepEqual({ ...recovered, recovery: third.recovery }, third);
     assert.equal(recovery?.key, first.recovery?.key);
+  });
+
+  it("recover no leaked CAs with a recovery key that was replaced, and all of them with its successor", async () => {
+    const rotated = await rotateLastingSecrets(second);
+    await take(first, 1);
+    await take(rotated, 2);
+
+    await assert.rejects(recover(), /recovery key was replaced, and does not decrypt the newer snapshot/);
+    assert.deepEqual((await recover(rotated.recovery?.key)).accepted?.[0]?.ca, first.ca);
   });
 
   it("recover an identity with which no empty cluster is created", async () => {
