@@ -89,6 +89,17 @@ describe("machines of clouds", () => {
       }
     });
 
+    it(`of ${cloud} have no key that secretGeneration leaves out`, async () => {
+      await declare(of({ bastion: true }), of({}), { secretGeneration: 2 });
+
+      assert.deepEqual(
+        all("SshKey").flatMap(({ type, inputs }) =>
+          type.startsWith("keelson:") ? [inputs["secretGeneration"]] : [],
+        ),
+        [2, 2, 2, 2],
+      );
+    });
+
     it(`of ${cloud} are tagged, have secret user data, and are reached from the given ranges at public addresses`, async () => {
       const cluster = await declare(of({ apiFrom: ["192.0.2.0/24"] }), of({ openPorts: [30080] }));
 

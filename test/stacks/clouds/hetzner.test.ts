@@ -73,7 +73,7 @@ describe("machines of Hetzner Cloud", () => {
     );
     assert.ok(plane?.includes("image"));
     // Other user data would replace the server.
-    assert.deepEqual(worker, ["userData"]);
+    assert.deepEqual(worker, ["sshKeys", "userData"]);
   });
 
   describe("of a control plane that exists", () => {

@@ -173,6 +173,13 @@ describe("a managed cluster", () => {
     assert.equal(await valueOf(cluster.identities["shop/web"]!), "client");
   });
 
+  it("passes secretGeneration to its admin token and its digest key", async () => {
+    await valueOf(new EksCluster("cloud", { ...eks, secretGeneration: 2 }).provider.urn);
+
+    has("AdminAccess", { secretGeneration: 2 });
+    has("SshKey", { secretGeneration: 2 });
+  });
+
   it("keeps no credential if the cloud's command logs in, and makes no network if it is given one", async () => {
     const cluster = new EksCluster("cloud", { ...eks, login: "command", subnets: ["a", "b"] });
     await valueOf(cluster.provider.urn);
