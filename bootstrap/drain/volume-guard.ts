@@ -1,5 +1,6 @@
 import { type Problem, ProblemsError } from "../../internal/errors.ts";
 import type { KubeClient } from "../../internal/kube/client.ts";
+import { moveMemberAdvice } from "../../internal/kube/hosted-etcd.ts";
 import { type LocalVolume, localVolumes } from "../../internal/kube/local-volumes.ts";
 import { listNodes } from "./nodes.ts";
 
@@ -56,17 +57,27 @@ export async function guardLocalVolumes(
 }
 
 /** How to replace a claim whose volume is on a node that no longer exists. Pure. */
-export function freeClaimFix({ name, claim }: LocalVolume): string {
+export function freeClaimFix({ name, claim, etcdMembers }: LocalVolume): string {
+  if (etcdMembers === 1) return "Otherwise restore the hosted cluster with `keelson restore`";
+  if (etcdMembers !== undefined)
+    return "The next `pulumi up` replaces this member of a hosted cluster's etcd";
   const [namespace = "", claimName = ""] = claim.split("/");
   return `To start with an empty volume, run \`kubectl delete pvc -n ${namespace} ${claimName}\`, \`kubectl delete pv ${name}\` and \`pulumi up --refresh\``;
 }
 
-function problemOf({ name, claim, isRetained }: LocalVolume, node: string, alternatives: string): Problem {
+function problemOf(
+  { name, claim, isRetained, etcdMembers }: LocalVolume,
+  node: string,
+  alternatives: string,
+): Problem {
   const owner = isRetained ? "PersistentVolume" : "claim";
   return {
     code: "KEELSON_DRAIN_BLOCKED",
     where: `PersistentVolume "${name}"`,
     message: `holds the data of ${isRetained ? "the deleted claim" : "claim"} ${claim} on the disk of node "${node}"`,
-    fix: `Move the data and delete the ${owner}${alternatives}`,
+    fix:
+      etcdMembers === undefined || isRetained
+        ? `Move the data and delete the ${owner}${alternatives}`
+        : moveMemberAdvice(etcdMembers, node, claim),
   };
 }

@@ -4,9 +4,11 @@ import { type ComponentKey, components, type FlagValue } from "../../clusters/se
 import { extraImageRecipe } from "../../internal/toolchain/image-recipes.ts";
 import { apiServerName, apiServerNames } from "../api/api-names.ts";
 import { expandCluster } from "../hardening/expand.ts";
+import { type GeneratedFile, isGenerated } from "../hardening/generated-files.ts";
 import { paths } from "../host/paths.ts";
 import { certificatesIn } from "../identity/bundle.ts";
 import { konnectivity } from "../services/konnectivity.ts";
+import { encryptionFlag } from "../static-pods/component-files.ts";
 import { stockArgs } from "../static-pods/kubeadm-args.ts";
 import type { HostedLeaf } from "./certificates.ts";
 import type { HostedRequest } from "./context.ts";
@@ -42,22 +44,32 @@ export function leavesOf({ cluster }: HostedRequest, key: ComponentKey): readonl
   ];
 }
 
-/** A component's objects. Each gets only the keys that it needs. Pure. */
-export function componentOf(request: HostedRequest, key: ComponentKey, leaves: Files): Component {
+/**
+ * A component's objects. Each gets only the keys that it needs. Pure.
+ *
+ * @param encryption - The API server's EncryptionConfiguration. @default - none
+ */
+export function componentOf(
+  request: HostedRequest,
+  key: ComponentKey,
+  leaves: Files,
+  encryption?: GeneratedFile,
+): Component {
   const { cluster, pods } = request;
   const { namespace } = cluster.hosted;
   const name = components[key];
   const own = (key === "apiServer" ? apiServer : controller)(request, key);
   const { files: extraFiles = {}, resources } = pods[key] ?? {};
-  const { extraArgs } = cluster.controlPlane?.[key] ?? {};
+  const expanded = expandedSettings(request, key, encryption);
   const files = {
     ...Object.fromEntries(Object.entries(extraFiles).map(([file, text]) => [`config/${file}`, text])),
+    ...expanded.files,
     ...own.files,
     ...leaves,
   };
   const secret = secretOf(name, namespace, files);
   const stock = stockArgs({ cluster, host: { nodeAddress: cluster.endpoint.host } }, key);
-  const command = [`/usr/local/bin/${name}`, ...argumentsOf({ ...stock, ...own.flags, ...extraArgs })];
+  const command = [`/usr/local/bin/${name}`, ...argumentsOf({ ...stock, ...own.flags, ...expanded.flags })];
   const { port, ready, live, requests } = serving[key];
   // The official binary has this file capability, and the kernel refuses to run it in a container that lacks it.
   const capabilities = key === "apiServer" ? (["NET_BIND_SERVICE"] as const) : [];
@@ -75,9 +87,16 @@ export function componentOf(request: HostedRequest, key: ComponentKey, leaves: F
           volumes: [...volumes, filesVolume(tunnel, secret, tunnelFiles), { name: "socket", emptyDir: {} }],
         }
       : { containers: [main], volumes };
-  const deployment = deploymentOf(name, namespace, pods.replicas, podTemplate(name, pods, spec));
+  const deployment = deploymentOf(name, namespace, pods.replicas, podTemplate(name, request, spec));
   return { name, objects: [disruptionBudgetOf(name, namespace), secret, deployment] };
 }
+
+/** The path that a file in an API server's pod would have on a control plane host, where its name has a meaning. Pure. */
+export function pathOnHost(path: string): string {
+  return path.replace(`${inKubernetes(generatedFolder)}/`, `${paths.apiServerConfig}/`);
+}
+
+const generatedFolder = "keelson";
 
 const serving = {
   // An API server that has lost etcd recovers without a restart.
@@ -101,16 +120,26 @@ interface Settings {
   readonly files: Files;
 }
 
-function apiServer({ cluster, identity }: HostedRequest): Settings {
-  const { cluster: expanded, files: generated } = expandCluster(cluster);
-  const inConfig = (path: string): string => path.replace(paths.apiServerConfig, "config");
-  const { extraArgs = {} } = expanded.controlPlane?.apiServer ?? {};
-  const ofOidc = Object.entries(extraArgs).flatMap(([flag, path]) =>
-    typeof path === "string" && path in generated ? [[flag, inKubernetes(inConfig(path))] as const] : [],
+/** The program's flags, with those of `hardening` and `oidc`, and the files that they name. */
+function expandedSettings({ cluster }: HostedRequest, key: ComponentKey, encryption?: GeneratedFile): Settings {
+  const { cluster: expanded, files } = expandCluster(cluster, encryption && { [encryptionFlag]: encryption });
+  const { extraArgs = {} } = expanded.controlPlane?.[key] ?? {};
+  if (key !== "apiServer") return { flags: extraArgs, files: {} };
+  const inPod = (path: string): string => path.replace(paths.apiServerConfig, generatedFolder);
+  const flags = Object.entries(extraArgs).map(
+    ([flag, value]) => [flag, isGenerated(value) ? inKubernetes(inPod(value)) : value] as const,
   );
+  // A file would be lost with its pod. The host cluster's logging collects standard output.
+  const auditLog = cluster.controlPlane?.apiServer?.extraArgs?.["audit-log-path"] ?? "-";
+  return {
+    flags: { ...Object.fromEntries(flags), ...(cluster.hardening && { "audit-log-path": auditLog }) },
+    files: Object.fromEntries(Object.entries(files).map(([path, file]) => [inPod(path), file.content])),
+  };
+}
+
+function apiServer({ identity }: HostedRequest): Settings {
   return {
     flags: {
-      ...Object.fromEntries(ofOidc),
       "etcd-servers": "https://etcd:2379",
       "egress-selector-config-file": inKubernetes("egress-selector.json"),
       "kubelet-certificate-authority": inKubernetes("pki/ca.crt"),
@@ -121,7 +150,6 @@ function apiServer({ cluster, identity }: HostedRequest): Settings {
       "shutdown-watch-termination-grace-period": "2s",
     },
     files: {
-      ...Object.fromEntries(Object.entries(generated).map(([path, file]) => [inConfig(path), file.content])),
       "egress-selector.json": JSON.stringify(egressSelector),
       [`${tunnel}.conf`]: kubeconfigOf(tunnel, "127.0.0.1"),
       "pki/ca.crt": identity.ca.certificate,

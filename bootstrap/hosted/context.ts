@@ -4,8 +4,12 @@ import { KubeApi } from "../../internal/kube/api.ts";
 import type { KubeClient } from "../../internal/kube/client.ts";
 import type { Selection } from "../../internal/kube/list-pages.ts";
 import type { Kind } from "../../internal/kube/model/kinds.ts";
-import type { KubeObject } from "../../internal/kube/model/object.ts";
+import type { KubeObject, Labels } from "../../internal/kube/model/object.ts";
+import type { ClaimSpec } from "../../internal/kube/model/types/storage.ts";
 import type { ApplyControlPlane, ClusterAccess, Operation, ReachableHost } from "../host/operation.ts";
+import { withManagedMetadata } from "../services/drift.ts";
+import { applyChanged } from "./changes.ts";
+import { type EtcdRecord, recordObject } from "./record.ts";
 
 /** The cluster on which a hosted control plane runs. */
 export interface HostCluster {
@@ -13,6 +17,8 @@ export interface HostCluster {
   readonly access: ClusterAccess;
   /** Set if its nodes cannot pull images, so that keelson loads them. */
   readonly preload?: { readonly cluster: Cluster; readonly nodes: readonly ReachableHost[] };
+  /** Whether this run restores it from a snapshot. @default false */
+  readonly isRestored?: boolean;
 }
 
 /** A control plane to run as pods. It has no `hosts`. */
@@ -20,6 +26,23 @@ export interface HostedRequest extends ControlPlaneRequest {
   readonly cluster: Cluster & { readonly hosted: Hosting };
   readonly on: HostCluster;
   readonly pods: HostedPods;
+  /** What the last run returned. @default - only the host cluster and the volumes know the data */
+  readonly recorded?: HostedData | undefined;
+}
+
+/** What the stack's state keeps of a hosted cluster, because a restore of the host cluster rewinds it there. */
+export interface HostedData {
+  readonly record: EtcdRecord;
+  readonly volumes: readonly BoundVolume[];
+}
+
+/** A claim of etcd and its PersistentVolume, with all that it takes to create both again. */
+export interface BoundVolume {
+  readonly claim: string;
+  readonly claimSpec: ClaimSpec;
+  readonly name: string;
+  readonly annotations: Labels;
+  readonly spec: object;
 }
 
 export type ControlPlaneRequest = Parameters<ApplyControlPlane>[1];
@@ -55,4 +78,9 @@ export async function listIn<T extends KubeObject>(
   which: Selection,
 ): Promise<readonly T[]> {
   return (await hostApi(place)?.list(kind, { ...which, namespace: place.namespace })) ?? [];
+}
+
+/** Stores the record of etcd's data on the host cluster. */
+export function writeRecord({ client, namespace, operation }: HostedNamespace, record: EtcdRecord): Promise<void> {
+  return applyChanged(client, [withManagedMetadata(recordObject(namespace, record))], operation.signal);
 }

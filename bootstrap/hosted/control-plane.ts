@@ -4,65 +4,70 @@ import { KeelsonError, ProblemsError } from "../../internal/errors.ts";
 import { Secret } from "../../internal/kube/model/kinds.ts";
 import { isRolledOut } from "../../internal/kube/model/readiness-rollout.ts";
 import { openClient } from "../api/cluster-api.ts";
+import { planEncryption } from "../encryption/plan.ts";
+import { runStages, type StageWork } from "../encryption/run-stages.ts";
+import type { GeneratedFile } from "../hardening/generated-files.ts";
 import type { ApplyControlPlane, ControlPlaneState, Operation, PendingWork } from "../host/operation.ts";
 import { sha256 } from "../host/view.ts";
 import { mintKubeconfig } from "../identity/identity.ts";
 import { listPending } from "../plan/pending.ts";
+import type { InstalledCa } from "../rotation/passes.ts";
 import { rotate } from "../rotation/rotate.ts";
-import { withManagedMetadata } from "../services/drift.ts";
 import { takePreUpgradeSnapshot } from "../upgrade/pre-upgrade-snapshot.ts";
 import { reconcileBackups } from "./backup-timer.ts";
 import { type HostedLeaf, type IssuedLeaves, issueLeaves } from "./certificates.ts";
-import { applyChanged } from "./changes.ts";
 import { requireExpandable } from "./check-volumes.ts";
 import { componentOf, leavesOf } from "./components.ts";
-import { type HostedNamespace, type HostedRequest, hostApi } from "./context.ts";
-import { etcdComponent, etcdLeaf, type EtcdRecord, recordObject } from "./etcd.ts";
+import {
+  type HostedData,
+  type HostedNamespace,
+  type HostedRequest,
+  hostApi,
+  writeRecord,
+} from "./context.ts";
+import { etcdComponent, etcdLeaf } from "./etcd.ts";
 import { observe, type Observed } from "./observe.ts";
-import { planRecord, planVersions, planVolumes } from "./plan-data.ts";
+import { planEpoch, planRecord, planVersions, planVolumes } from "./plan-data.ts";
 import { preloadHostImages, preloadWorkers } from "./preload.ts";
-import { deleteRestorePods, restoreVolumes } from "./restore.ts";
-import { diagnose, rollOut, stopComponent } from "./roll-out.ts";
+import type { EtcdRecord } from "./record.ts";
+import { replaceLostMember } from "./replace-member.ts";
+import { type Restored, restoreVolumes } from "./restore.ts";
+import { undoRewind } from "./rewind.ts";
+import { deleteHelperPods, diagnose, rollOut, stopComponent } from "./roll-out.ts";
+import { encryptionFacts, rewrite, waitForFormerServers, warnOfRejectedPods } from "./security.ts";
 import { prepareApi, warnOfRemovedApis } from "./tenant-api.ts";
+import { boundVolumes, lostVolumes } from "./volumes.ts";
 
 /**
  * Creates or updates a control plane that runs as pods: etcd, then the API servers, then the controllers, once for each
  * Kubernetes version on the way. It is idempotent: it resumes, repairs, or does nothing. The namespace and its load
  * balancer must exist.
+ *
+ * @returns also what the next run must pass as `recorded`, except in a preview
  */
 export async function applyHostedControlPlane(
   operation: Operation,
   request: HostedRequest,
-): Promise<ControlPlaneState> {
-  const { cluster, identity, on } = request;
+): Promise<ControlPlaneState & { readonly data?: HostedData }> {
+  const { cluster, on } = request;
   const problems = hostedGateProblems(cluster);
   if (problems.length > 0) throw new ProblemsError(`run cluster "${cluster.name}"`, problems);
   const client =
     on.access.kubeconfig === "" ? undefined : await openClient(operation, on.access, { maxWaiting: 4 });
   try {
     const place = { operation, client, name: cluster.name, namespace: cluster.hosted.namespace };
-    const isRotated = (identity.accepted ?? []).length > 0;
-    const apply: ApplyControlPlane = async (recording, { identity: staged, fullIdentity }) => {
-      // A preview that cannot read the host cluster cannot tell that the data is gone.
-      const known = {
-        ...(fullIdentity && { fullIdentity }),
-        ...(client === undefined && { allowNewCluster: true }),
-      };
-      await reconcile({ ...place, operation: recording }, { ...request, ...known, identity: staged });
-      const admin = (isRotated ? undefined : request.admin) ?? (await mintKubeconfig(staged, cluster));
-      return { ...admin, caCertificate: staged.ca.certificate };
-    };
-    if (!isRotated) return await apply(operation, request);
-    // The controller manager is the last to get each pass of a rotation.
-    const { "pki/ca.key": key, "pki/ca.crt": ca = "" } = (await observe(place)).filesOf(
-      components.controllerManager,
-    );
-    return await rotate(
-      operation,
-      request,
-      apply,
-      key === undefined ? [] : [{ key: sha256(key), certificates: sha256(ca) }],
-    );
+    if (operation.preview && on.isRestored === true) {
+      const what = `keep its current data, CAs and version, which the restore of cluster "${cluster.hosted.on}" does not rewind`;
+      operation.onIntent({ host: cluster.name, what });
+      return await accessOf(request);
+    }
+    const isRewound = await undoRewind(place, request, await observe(place));
+    // A preview cannot plan what follows, because it would see the outdated objects.
+    if (operation.preview) return await (isRewound ? accessOf(request) : applyInPasses(place, request));
+    const state = await applyInPasses(place, request);
+    const observed = await observe(place);
+    const { record } = observed;
+    return { ...state, ...(record && { data: { record, volumes: await boundVolumes(place, observed) } }) };
   } finally {
     client?.close();
   }
@@ -76,36 +81,98 @@ export function pendingHostedControlPlane(
   return listPending(operation, request.cluster.name, (quiet) => applyHostedControlPlane(quiet, request));
 }
 
+/** Applies the control plane once, or once for each pass of a CA rotation. */
+async function applyInPasses(place: HostedNamespace, request: HostedRequest): Promise<ControlPlaneState> {
+  const isRotated = (request.identity.accepted ?? []).length > 0;
+  const apply: ApplyControlPlane = async (operation, { identity, fullIdentity }) => {
+    // A preview that cannot read the host cluster cannot tell that the data is gone.
+    const known = {
+      ...(fullIdentity && { fullIdentity }),
+      ...(place.client === undefined && { allowNewCluster: true }),
+    };
+    await reconcile({ ...place, operation }, { ...request, ...known, identity });
+    return accessOf({ ...request, identity, ...(isRotated && { admin: undefined }) });
+  };
+  if (!isRotated) return apply(place.operation, request);
+  return rotate(place.operation, request, apply, installedCas(await observe(place)));
+}
+
+async function accessOf({ admin, identity, cluster }: HostedRequest): Promise<ControlPlaneState> {
+  return { ...(admin ?? (await mintKubeconfig(identity, cluster))), caCertificate: identity.ca.certificate };
+}
+
+/** The controller manager is the last to get each pass of a rotation. While it is deleted, the record knows the pass. */
+function installedCas({ filesOf, record }: Observed): readonly InstalledCa[] {
+  const { "pki/ca.key": key, "pki/ca.crt": ca = "" } = filesOf(components.controllerManager);
+  if (key !== undefined) return [{ key: sha256(key), certificates: sha256(ca) }];
+  return record?.caKey ? [{ key: record.caKey, certificates: record.caBundle }] : [];
+}
+
 async function reconcile(place: HostedNamespace, request: HostedRequest): Promise<void> {
   const { operation } = place;
   const { cluster, restore } = request;
-  const observed = await observe(place);
-  const record = planRecord(request, observed, Math.floor(Date.now() / 1000));
-  const versions = planVersions(request, observed);
+  const found = await observe(place);
+  const planned = planRecord(request, found, Math.floor(Date.now() / 1000));
+  const versions = planVersions(request, found);
   await requireExpandable(place, request);
-  const [running = cluster.kubernetes] = observed.versions;
+  const [running = cluster.kubernetes] = found.versions;
   const isUpgrade = restore === undefined && running !== cluster.kubernetes;
-  if (isUpgrade) await beforeUpgrade(place, request, observed);
+  if (isUpgrade) await beforeUpgrade(place, request, found);
+  await warnOfRejectedPods(place, request, found);
   await preload(operation, request, { versions, running });
-  await deleteRestorePods(place);
-  if (restore !== undefined)
-    await restoreVolumes(place, request, {
-      restore,
-      record,
-      former: observed.record,
-      template: planVolumes(request, observed),
-    });
-  let last: Stage | undefined;
-  for (const version of versions) {
-    const isUnchanged = operation.preview || (last === undefined && restore === undefined);
-    const now = isUnchanged ? observed : await observe(place);
-    last = await reconcileVersion(place, atVersion(request, version), {
-      observed: now,
-      record: last?.record ?? record,
-      isUpgrade,
-    });
-  }
-  if (last !== undefined) await finish(place, request, last);
+  const prepared = await prepareData(place, request, found, planned);
+  const current = (): Promise<Observed> => (operation.preview ? Promise.resolve(found) : observe(place));
+  let last: Pick<Stage, "record"> & Partial<Stage> = prepared;
+  const inspect = async (
+    wanted: HostedRequest,
+    path: readonly string[],
+    snapshotKey?: string,
+  ): Promise<StageWork> => {
+    const { record } = last;
+    const plan = planEncryption(wanted, { ...encryptionFacts(await current(), record), snapshotKey });
+    return {
+      plan,
+      rewrite: () => rewrite(place, wanted, { target: plan.target, members: record.members }),
+      reconcile: async () => {
+        for (const version of path) {
+          const state = { observed: await current(), record: last.record, isUpgrade, encryption: plan.file };
+          last = await reconcileVersion(place, atVersion(wanted, version), state);
+        }
+      },
+    };
+  };
+  const { restore: _restore, ...restored } = request;
+  await runStages(
+    operation,
+    cluster.name,
+    await inspect(request, versions, prepared.snapshotKey),
+    async () => {
+      await waitForFormerServers(place);
+      return inspect(restored, [cluster.kubernetes]);
+    },
+  );
+  const { record, etcd, expires } = last;
+  if (etcd !== undefined) await finish(place, request, { record, etcd, expires });
+}
+
+/** Restores the snapshot, or else replaces a member that has lost its volume. */
+async function prepareData(
+  place: HostedNamespace,
+  request: HostedRequest,
+  observed: Observed,
+  record: EtcdRecord,
+): Promise<Pick<Restored, "record"> & Partial<Restored>> {
+  const { restore } = request;
+  await deleteHelperPods(place, "restore");
+  await deleteHelperPods(place, "etcdctl");
+  if (restore === undefined) return { record: await replaceLostMember(place, request, observed, record) };
+  return restoreVolumes(place, request, {
+    restore,
+    record,
+    former: observed.record,
+    template: planVolumes(request, observed),
+    lost: await lostVolumes(place, observed),
+  });
 }
 
 function atVersion(request: HostedRequest, kubernetes: string): HostedRequest {
@@ -141,16 +208,21 @@ interface Stage {
   readonly expires: string | undefined;
 }
 
+/** Where the reconciliation of one version starts, and the stage of encryption that it applies. */
+interface Start {
+  readonly observed: Observed;
+  readonly record: EtcdRecord;
+  readonly isUpgrade: boolean;
+  readonly encryption: GeneratedFile | undefined;
+}
+
 async function reconcileVersion(
   place: HostedNamespace,
   request: HostedRequest,
-  {
-    observed,
-    record,
-    isUpgrade,
-  }: { readonly observed: Observed; readonly record: EtcdRecord; readonly isUpgrade: boolean },
+  { observed, record: former, isUpgrade, encryption }: Start,
 ): Promise<Stage> {
-  const { operation, client, namespace } = place;
+  const { operation } = place;
+  const record = { ...planEpoch(request, former), isEncrypted: encryption !== undefined };
   const { cluster, identity } = request;
   const issued: IssuedLeaves[] = [];
   const issue = async (name: string, leaves: readonly HostedLeaf[]): Promise<IssuedLeaves> => {
@@ -167,7 +239,7 @@ async function reconcileVersion(
     const isOther =
       live?.spec.template.spec?.containers?.[0]?.image?.endsWith(`:v${cluster.kubernetes}`) === false;
     const reasons = [...(isOther ? [`Kubernetes ${cluster.kubernetes}`] : []), ...renewals(leaves)];
-    return rollOut(place, { ...componentOf(request, key, leaves.files), live, reasons });
+    return rollOut(place, { ...componentOf(request, key, leaves.files, encryption), live, reasons });
   };
 
   const etcd = await issue("etcd", [etcdLeaf]);
@@ -175,10 +247,16 @@ async function reconcileVersion(
   if (!operation.preview && Date.parse(etcd.heldUntil ?? "") < Date.now()) await stopComponent(place, "etcd");
   const template = planVolumes(request, observed);
   const store = etcdComponent(request, { record, template, leaves: etcd.files });
-  await rollOut(place, { ...store, live: observed.workloads.get("etcd"), reasons: renewals(etcd) });
+  await rollOut(place, {
+    ...store,
+    live: observed.workloads.get("etcd"),
+    reasons: [
+      ...(["", record.kubernetes].includes(former.kubernetes) ? [] : [`Kubernetes ${cluster.kubernetes}`]),
+      ...renewals(etcd),
+    ],
+  });
   const started = { ...record, state: "existing" } as const;
-  if (record.state === "new" && !operation.preview)
-    await applyChanged(client, [withManagedMetadata(recordObject(namespace, started))], operation.signal);
+  if (record.state === "new" && !operation.preview) await writeRecord(place, started);
 
   await prepareApi(operation, request, await rollOutComponent("apiServer"));
   const outcomes = await Promise.allSettled([

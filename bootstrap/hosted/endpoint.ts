@@ -5,7 +5,7 @@ import { components } from "../../clusters/settings/control-plane.ts";
 import type { HostedService } from "../../clusters/settings/hosted.ts";
 import { KeelsonError } from "../../internal/errors.ts";
 import type { KubeClient } from "../../internal/kube/client.ts";
-import { ConfigMap, Event, Namespace, Service } from "../../internal/kube/model/kinds.ts";
+import { ConfigMap, Event, Namespace, PriorityClass, Service } from "../../internal/kube/model/kinds.ts";
 import { type KubeObject, nameOf } from "../../internal/kube/model/object.ts";
 import { waitFor } from "../../internal/waiting/wait.ts";
 import type { Operation } from "../host/operation.ts";
@@ -13,6 +13,8 @@ import { konnectivity } from "../services/konnectivity.ts";
 import { applyChanged, changedObjects } from "./changes.ts";
 import { type HostedNamespace, getIn, hostApi, listIn } from "./context.ts";
 import { metadataOf, selectorOf } from "./pod.ts";
+import { priorityClasses } from "./priority.ts";
+import { recordName } from "./record.ts";
 
 /** The namespace and the load balancer of a hosted control plane. */
 export interface EndpointRequest extends Hosting {
@@ -72,7 +74,9 @@ export async function deleteHostedNamespace(place: HostedNamespace): Promise<voi
   const { operation, name, namespace } = place;
   const host = hostApi(place);
   const live = await host?.get(Namespace, namespace);
-  if (host === undefined || live?.metadata.annotations?.[ownerAnnotation] !== name) return;
+  if (host === undefined || (live && live.metadata.annotations?.[ownerAnnotation] !== name)) return;
+  for (const { metadata } of priorityClasses(namespace)) await host.delete(PriorityClass, metadata.name);
+  if (live === undefined) return;
   operation.onIntent({
     host: name,
     what: `delete namespace "${namespace}" with the control plane and its volumes`,
@@ -99,12 +103,12 @@ async function requireOwnNamespace(
     throw new KeelsonError("KEELSON_OBJECT_FOREIGN", `${cannot} exists and was not created for it`, {
       fix: "Set namespace to a name that is not in use",
     });
-  if (mayHoldData || (await getIn(place, ConfigMap, "etcd")) === undefined) return;
+  if (mayHoldData || (await getIn(place, ConfigMap, recordName)) === undefined) return;
   throw new KeelsonError(
     "KEELSON_OBJECT_FOREIGN",
     `${cannot} already holds a cluster that this stack does not have`,
     {
-      fix: `If it belongs to another stack, set namespace to another name. If this stack's state was lost, run \`keelson restore ${name} --recovery-key <file>\``,
+      fix: `If it belongs to another stack, set namespace to another name. If this stack's state was lost, run \`keelson adopt <address>\` with a control-plane host of "${on}", or \`keelson adopt --host-kubeconfig <file>\``,
     },
   );
 }
@@ -156,7 +160,7 @@ function endpointObjects(
       },
     },
     policy("default-deny", {}, []),
-    policy("etcd", selectorOf("etcd"), [from(api, 2379), from("etcd", 2380)]),
+    policy("etcd", selectorOf("etcd"), [from(api, 2379), from("etcdctl", 2379), from("etcd", 2380)]),
     policy(api, selectorOf(api), [{ ports: ports.map(({ port }) => ({ port })) }]),
     {
       apiVersion: "v1",

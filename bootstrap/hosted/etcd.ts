@@ -1,10 +1,13 @@
 import type { KubeObject } from "../../internal/kube/model/object.ts";
-import { imageNames } from "../../internal/toolchain/image-recipes.ts";
+import { etcdMembersAnnotation } from "../../internal/names/platform-constants.ts";
+import { shellFile } from "../../internal/shell/shell-file.ts";
+import { extraImageRecipe, imageNames } from "../../internal/toolchain/image-recipes.ts";
 import { releaseOf } from "../../internal/toolchain/versions.ts";
-import { paths } from "../host/paths.ts";
+import { paths, pathVariables } from "../host/paths.ts";
 import { quotaFlag, quotaOf } from "../kubeadm/etcd-quota.ts";
 import type { HostedLeaf } from "./certificates.ts";
 import type { HostedRequest } from "./context.ts";
+import { identitySecret } from "./identity-secret.ts";
 import {
   argumentsOf,
   type Component,
@@ -20,16 +23,8 @@ import {
   secretOf,
   selectorOf,
 } from "./pod.ts";
-
-/** What ConfigMap `etcd` records of a hosted cluster's data. This is a stored format. */
-export interface EtcdRecord {
-  readonly clusterId: string;
-  /** When the data was created or restored, in seconds since 1970. It names the data's folder on each volume. */
-  readonly generation: number;
-  readonly members: number;
-  /** With "existing", a member that has lost its volume fails to start instead of creating an empty cluster. */
-  readonly state: "new" | "existing";
-}
+import { priorityClasses } from "./priority.ts";
+import { type EtcdRecord, formatMark, recordName, recordObject } from "./record.ts";
 
 /** The volumes that the StatefulSet was created with. Its template for them cannot change. */
 export interface VolumeTemplate {
@@ -40,6 +35,25 @@ export interface VolumeTemplate {
 const name = "etcd";
 const peers = "etcd-peers";
 const leafPath = "pki/etcd/server";
+const [ca, certificate, key] = ["pki/etcd/ca.crt", `${leafPath}.crt`, `${leafPath}.key`].map(
+  (path) => `${paths.kubernetes}/${path}`,
+) as [string, string, string];
+const checkVolume = shellFile(import.meta.url, "./check-volume.sh");
+
+/** The init container that compares a member's pod with its volume, and the exit codes with which it refuses. */
+export const volumeCheck = { name: "check-volume", outdatedPod: 3, noData: 4 } as const;
+
+/** The variables with which etcdctl uses the members' certificate. */
+export const etcdctlVariables = [
+  { name: "ETCDCTL_CACERT", value: ca },
+  { name: "ETCDCTL_CERT", value: certificate },
+  { name: "ETCDCTL_KEY", value: key },
+];
+
+/** The address of a member for its peers (2380) or for clients (2379). */
+export function memberUrl(member: string, port: 2379 | 2380): string {
+  return `https://${member}.${peers}:${String(port)}`;
+}
 
 /** The names of the members, which are those of their pods. */
 export function memberNames(members: number): readonly string[] {
@@ -51,7 +65,7 @@ export function membershipFlags(
   member: string,
   { members, generation }: EtcdRecord,
 ): Readonly<Record<string, string>> {
-  const urlOf = (each: string): string => `https://${each}.${peers}:2380`;
+  const urlOf = (each: string): string => memberUrl(each, 2380);
   return {
     name: member,
     "initial-advertise-peer-urls": urlOf(member),
@@ -71,19 +85,6 @@ export const etcdLeaf: HostedLeaf = {
   isPeer: true,
 };
 
-/** The ConfigMap with the record. */
-export function recordObject(
-  namespace: string,
-  { clusterId, generation, members, state }: EtcdRecord,
-): KubeObject {
-  return {
-    apiVersion: "v1",
-    kind: "ConfigMap",
-    metadata: metadataOf(name, namespace),
-    data: { clusterId, generation: String(generation), members: String(members), state },
-  };
-}
-
 /** The name of a member's PersistentVolumeClaim, as the StatefulSet would choose it. */
 export function claimOf(member: string): string {
   return `data-${member}`;
@@ -98,7 +99,10 @@ export function etcdClaims(
   return memberNames(members).map((member) => ({
     apiVersion: "v1",
     kind: "PersistentVolumeClaim",
-    metadata: metadataOf(name, cluster.hosted.namespace, claimOf(member)),
+    metadata: {
+      ...metadataOf(name, cluster.hosted.namespace, claimOf(member)),
+      annotations: { [etcdMembersAnnotation]: String(members) },
+    },
     spec: claimSpec({ ...template, size: pods.etcd?.size ?? template.size }),
   }));
 }
@@ -112,11 +116,12 @@ export function etcdComponent(
     leaves,
   }: { readonly record: EtcdRecord; readonly template: VolumeTemplate; readonly leaves: Files },
 ): Component {
-  const { cluster, identity, pods } = request;
+  const { cluster, identity } = request;
   const { namespace } = cluster.hosted;
   const files = { ...leaves, "pki/etcd/ca.crt": identity.etcdCa.certificate };
   const secret = secretOf(name, namespace, files);
   const spec = {
+    initContainers: [checkContainer(record)],
     containers: [container(request, record)],
     volumes: [filesVolume("files", secret, Object.keys(files))],
   };
@@ -136,7 +141,7 @@ export function etcdComponent(
       // No member is ready before most of them run.
       podManagementPolicy: "Parallel",
       selector: selectorOf(name),
-      template: podTemplate(name, pods, spec),
+      template: podTemplate(name, request, spec, { [etcdMembersAnnotation]: String(record.members) }),
       volumeClaimTemplates: [{ metadata: { name: "data" }, spec: claimSpec(template) }],
     },
   };
@@ -144,6 +149,8 @@ export function etcdComponent(
     name,
     objects: [
       recordObject(namespace, record),
+      ...priorityClasses(namespace),
+      identitySecret(cluster, identity),
       ...etcdClaims(request, record.members, template),
       service(name, 2379),
       service(peers, 2380, { clusterIP: "None", publishNotReadyAddresses: true }),
@@ -162,10 +169,33 @@ function claimSpec({ size, storageClass }: VolumeTemplate): object {
   };
 }
 
+const podName = { name: "POD_NAME", valueFrom: { fieldRef: { fieldPath: "metadata.name" } } };
+const dataMount = { name: "data", mountPath: paths.etcdData };
+
+/** It is read at each start, so it can change without one. */
+function fromRecord(variable: string, field: keyof EtcdRecord): object {
+  return { name: variable, valueFrom: { configMapKeyRef: { name: recordName, key: field } } };
+}
+
+function checkContainer(record: EtcdRecord): object {
+  const script = checkVolume.script({ ...pathVariables, MARK: formatMark(record) });
+  return {
+    ...containerOf(volumeCheck.name, extraImageRecipe("busybox").name, [
+      "sh",
+      "-c",
+      script,
+      "sh",
+      "$(POD_NAME)",
+      "$(CLUSTER_STATE)",
+      "$(JOINING)",
+    ]),
+    env: [podName, fromRecord("CLUSTER_STATE", "state"), fromRecord("JOINING", "joining")],
+    resources: { requests: { cpu: "10m", memory: "16Mi" }, limits: { cpu: "100m", memory: "32Mi" } },
+    volumeMounts: [dataMount],
+  };
+}
+
 function container({ cluster, pods }: HostedRequest, record: EtcdRecord): object {
-  const [ca, certificate, key] = ["pki/etcd/ca.crt", `${leafPath}.crt`, `${leafPath}.key`].map(
-    (path) => `${paths.kubernetes}/${path}`,
-  ) as [string, string, string];
   const tls = { "cert-file": certificate, "key-file": key, "trusted-ca-file": ca, "client-cert-auth": true };
   const quota = quotaOf({ cluster });
   const flags = {
@@ -173,7 +203,7 @@ function container({ cluster, pods }: HostedRequest, record: EtcdRecord): object
     "initial-cluster-state": "$(CLUSTER_STATE)",
     "data-dir": `${paths.etcdData}/${String(record.generation)}`,
     "listen-client-urls": "https://0.0.0.0:2379",
-    "advertise-client-urls": `https://$(POD_NAME).${peers}:2379`,
+    "advertise-client-urls": memberUrl("$(POD_NAME)", 2379),
     "listen-peer-urls": "https://0.0.0.0:2380",
     "listen-metrics-urls": "http://0.0.0.0:2381",
     ...tls,
@@ -188,17 +218,14 @@ function container({ cluster, pods }: HostedRequest, record: EtcdRecord): object
   return {
     ...containerOf(name, image, ["/usr/local/bin/etcd", ...argumentsOf(flags)]),
     env: [
-      { name: "POD_NAME", valueFrom: { fieldRef: { fieldPath: "metadata.name" } } },
-      // It is read at each start, so it can change without one.
-      { name: "CLUSTER_STATE", valueFrom: { configMapKeyRef: { name, key: "state" } } },
+      podName,
+      fromRecord("CLUSTER_STATE", "state"),
       // For `kubectl exec etcd-0 -- etcdctl …`.
       { name: "ETCDCTL_ENDPOINTS", value: "https://127.0.0.1:2379" },
-      { name: "ETCDCTL_CACERT", value: ca },
-      { name: "ETCDCTL_CERT", value: certificate },
-      { name: "ETCDCTL_KEY", value: key },
+      ...etcdctlVariables,
     ],
     resources: resourcesOf({ cpu: "50m", memory: "100Mi" }, pods.etcd?.resources),
     ...probesOf({ port: 2381, scheme: "HTTP" }, { ready: "/readyz", live: "/livez" }),
-    volumeMounts: [filesMount(), { name: "data", mountPath: paths.etcdData }],
+    volumeMounts: [filesMount(), dataMount],
   };
 }

@@ -1,10 +1,12 @@
 import { compareVersions } from "../../clusters/kubernetes-versions.ts";
 import { components } from "../../clusters/settings/control-plane.ts";
-import { ConfigMap, Deployment, Pod, Secret, StatefulSet } from "../../internal/kube/model/kinds.ts";
+import { ConfigMap, Deployment, PersistentVolumeClaim, Pod, Secret, StatefulSet } from "../../internal/kube/model/kinds.ts";
 import type { PodController } from "../../internal/kube/model/types/pods.ts";
 import { type HostedNamespace, listIn } from "./context.ts";
-import type { EtcdRecord, VolumeTemplate } from "./etcd.ts";
+import type { VolumeTemplate } from "./etcd.ts";
+import { identityName } from "./identity-secret.ts";
 import { type Files, filesIn, nameLabel } from "./pod.ts";
+import { type EtcdRecord, parseRecord, recordName } from "./record.ts";
 
 /** What runs in a hosted control plane's namespace. */
 export interface Observed {
@@ -13,7 +15,9 @@ export interface Observed {
   readonly template: VolumeTemplate | undefined;
   /** The Deployments and the StatefulSet, by name. */
   readonly workloads: ReadonlyMap<string, PodController>;
-  /** The Kubernetes versions of the components, oldest first. */
+  readonly pods: readonly Pod[];
+  readonly claims: readonly PersistentVolumeClaim[];
+  /** The Kubernetes versions of the components, oldest first. Without components, that of the record. */
   readonly versions: readonly string[];
   /** The files that a component's newest pods have. Holds secrets. */
   readonly filesOf: (component: string) => Files;
@@ -24,31 +28,28 @@ export interface Observed {
 /** Reads the namespace. Changes nothing. */
 export async function observe(place: HostedNamespace): Promise<Observed> {
   const own = { labels: nameLabel };
-  const [configs, deployments, sets, secrets, pods] = await Promise.all([
-    listIn(place, ConfigMap, { fields: { "metadata.name": "etcd" } }),
+  const [configs, deployments, sets, secrets, pods, claims] = await Promise.all([
+    listIn(place, ConfigMap, { fields: { "metadata.name": recordName } }),
     listIn(place, Deployment, own),
     listIn(place, StatefulSet, own),
     listIn(place, Secret, { labels: `${nameLabel},app.kubernetes.io/managed-by=keelson` }),
     listIn(place, Pod, own),
+    listIn(place, PersistentVolumeClaim, {}),
   ]);
   const workloads = new Map([...deployments, ...sets].map((each) => [each.metadata.name, each]));
   const secretOf = (component: string): string | undefined =>
     workloads.get(component)?.spec.template.spec?.volumes?.find(({ secret }) => secret)?.secret?.secretName;
-  const used = [...workloads.keys()].map(secretOf);
-  const data = configs[0]?.data as Readonly<Record<keyof EtcdRecord, string>> | undefined;
-  const claim = workloads.get("etcd")?.spec.volumeClaimTemplates?.[0]?.spec;
+  const used = [identityName, ...[...workloads.keys()].map(secretOf)];
+  const record = configs[0] && parseRecord(configs[0].data ?? {});
+  const claim = (workloads.get("etcd")?.spec.volumeClaimTemplates ?? claims)[0]?.spec;
+  const versions = Object.values(components).flatMap((name) => versionsOf(name, workloads.get(name), pods));
   return {
-    record: data && {
-      clusterId: data.clusterId,
-      generation: Number(data.generation),
-      members: Number(data.members),
-      state: data.state === "new" ? "new" : "existing",
-    },
+    record,
     template: claim && { size: claim.resources.requests.storage, storageClass: claim.storageClassName },
     workloads,
-    versions: Object.values(components)
-      .flatMap((name) => versionsOf(name, workloads.get(name), pods))
-      .toSorted(compareVersions),
+    pods,
+    claims,
+    versions: versions.length === 0 && record?.kubernetes ? [record.kubernetes] : versions.toSorted(compareVersions),
     filesOf: (component) => filesIn(secrets.find(({ metadata }) => metadata.name === secretOf(component))),
     unusedSecrets: secrets.map(({ metadata }) => metadata.name).filter((name) => !used.includes(name)),
   };

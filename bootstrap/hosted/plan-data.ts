@@ -1,14 +1,16 @@
 import { compareVersions, upgradePath } from "../../clusters/kubernetes-versions.ts";
 import { KeelsonError } from "../../internal/errors.ts";
+import { sha256 } from "../host/view.ts";
 import type { HostedRequest } from "./context.ts";
-import type { EtcdRecord, VolumeTemplate } from "./etcd.ts";
+import type { VolumeTemplate } from "./etcd.ts";
 import type { Observed } from "./observe.ts";
+import type { EtcdRecord } from "./record.ts";
 
 /**
  * Decides which data etcd runs with: that which it has, or a new generation for a new or restored cluster. Pure.
  *
  * @param now - In seconds since 1970.
- * @throws KeelsonError if the namespace holds another cluster, the data is gone, or the number of members changes
+ * @throws KeelsonError if the namespace holds another cluster or a newer CA, the data is gone, or the number of members changes
  */
 export function planRecord(
   request: HostedRequest,
@@ -21,9 +23,12 @@ export function planRecord(
   if (record === undefined) requireNewCluster(request);
   else requireOwnData(request, record);
   if (record === undefined || restore !== undefined) {
-    const generation = Math.max(now, (record?.generation ?? 0) + 1);
-    return { clusterId, generation, members, state: restore === undefined ? "new" : "existing" };
+    const generation = Math.max(now, ((record ?? request.recorded?.record)?.generation ?? 0) + 1);
+    const state = restore === undefined ? "new" : "existing";
+    const unused = { epoch: 0, isEncrypted: false, replacements: 0, joining: "" };
+    return { clusterId, generation, members, state, ...unused, ...markedSettings(request) };
   }
+  requireKnownCa(request, record);
   if (members === record.members) return record;
   throw new KeelsonError(
     "KEELSON_NOT_SUPPORTED",
@@ -32,6 +37,13 @@ export function planRecord(
       fix: `Run \`keelson snapshot create ${cluster.name}\`, then \`keelson restore ${cluster.name}\` with the new number`,
     },
   );
+}
+
+/** The record for the request's version and CA. If they differ from the record's, it has the next epoch. Pure. */
+export function planEpoch(request: HostedRequest, record: EtcdRecord): EtcdRecord {
+  const wanted = markedSettings(request);
+  const isSame = (["kubernetes", "caKey", "caBundle"] as const).every((key) => wanted[key] === record[key]);
+  return isSame ? record : { ...record, ...wanted, epoch: record.epoch + 1 };
 }
 
 /** The volumes of etcd's StatefulSet: those that it has, or else the program's. Pure. */
@@ -67,6 +79,24 @@ export function planVersions(
   if (!("why" in path)) return path.map((step) => (compareVersions(step, newest) < 0 ? newest : step));
   const message = `Cannot upgrade cluster "${name}" from Kubernetes ${oldest} to ${kubernetes} ${path.why}`;
   throw new KeelsonError("KEELSON_NOT_SUPPORTED", message, { fix: path.fix });
+}
+
+function markedSettings({
+  cluster: { kubernetes },
+  identity: { ca },
+}: HostedRequest): Pick<EtcdRecord, "kubernetes" | "caKey" | "caBundle"> {
+  return { kubernetes, caKey: sha256(ca.privateKey), caBundle: sha256(ca.certificate) };
+}
+
+/** A state from before a rotation would bring the revoked CA back. */
+function requireKnownCa({ cluster, identity, fullIdentity = identity, restore }: HostedRequest, { caKey }: EtcdRecord): void {
+  const known = [fullIdentity, ...(fullIdentity.accepted ?? [])].map(({ ca }) => sha256(ca.privateKey));
+  if (caKey === "" || known.includes(caKey) || restore !== undefined) return;
+  throw new KeelsonError(
+    "KEELSON_IDENTITY_MISMATCH",
+    `Cannot update cluster "${cluster.name}": its CA was rotated, and this stack's state does not have the new one`,
+    { fix: "Run the command with the newest state of the stack, which has the CAs of the last rotation" },
+  );
 }
 
 function wantedMembers({ etcd, replicas }: HostedRequest["pods"], record: EtcdRecord | undefined): number {

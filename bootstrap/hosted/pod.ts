@@ -1,9 +1,11 @@
 // What the pods of a hosted control plane have in common.
 import { type FlagValue, flagValues } from "../../clusters/settings/control-plane.ts";
 import type { ContainerResources, HostedPods } from "../../clusters/settings/hosted.ts";
-import type { KubeObject } from "../../internal/kube/model/object.ts";
+import type { Hosting } from "../../clusters/cluster.ts";
+import type { KubeObject, Labels } from "../../internal/kube/model/object.ts";
 import { paths } from "../host/paths.ts";
 import { sha256 } from "../host/view.ts";
+import { priorityClassOf } from "./priority.ts";
 
 /** The label that names a pod's component. */
 export const nameLabel = "app.kubernetes.io/name";
@@ -68,9 +70,11 @@ export function filesMount(name = "files"): object {
 /** A pod template that meets the "restricted" Pod Security Standard, and has no credentials for the host cluster. */
 export function podTemplate(
   component: string,
-  { nodeSelector, tolerations = [] }: HostedPods,
+  { cluster, pods }: { readonly cluster: { readonly hosted: Hosting }; readonly pods: HostedPods },
   spec: object,
+  annotations?: Labels,
 ): { readonly metadata: object; readonly spec: object } {
+  const { nodeSelector, tolerations = [], priorityClassName } = pods;
   const apart = { topologyKey: "kubernetes.io/hostname", labelSelector: selectorOf(component) };
   const inZones = { ...apart, topologyKey: "topology.kubernetes.io/zone" };
   const preferred = [
@@ -78,8 +82,9 @@ export function podTemplate(
     { weight: 50, podAffinityTerm: inZones },
   ];
   return {
-    metadata: { labels: { [nameLabel]: component } },
+    metadata: { labels: { [nameLabel]: component }, ...(annotations && { annotations }) },
     spec: {
+      priorityClassName: priorityClassName ?? priorityClassOf(cluster.hosted.namespace, component),
       automountServiceAccountToken: false,
       enableServiceLinks: false,
       nodeSelector: { "kubernetes.io/os": "linux", ...nodeSelector },

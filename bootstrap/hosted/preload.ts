@@ -41,14 +41,14 @@ export async function preloadHostImages(operation: Operation, request: HostedReq
 /** Loads the images of a new version onto the hosted cluster's workers, whose DaemonSets are upgraded before they are. */
 export function preloadWorkers(operation: Operation, request: HostedRequest): Promise<void> {
   const bundle: Operation["bundle"] = async (...asked) =>
-    only(await operation.bundle(...asked), ({ name }) => name !== tunnelImage && name !== restoreImage);
+    only(await operation.bundle(...asked), ({ name }) => name !== tunnelImage && name !== volumeImage);
   const context = { operation: { ...operation, bundle }, request };
   return forEachWorker(context, "preload images on the workers", preloadWorkerImages);
 }
 
 const tunnelImage: ExtraImage = "konnectivity-server";
-/** For the pods that restore a snapshot. */
-const restoreImage: ExtraImage = "busybox";
+/** For the containers that check and restore etcd's volumes. */
+const volumeImage: ExtraImage = "busybox";
 
 async function preloadOn(operation: Operation, request: HostedRequest, node: ReachableHost): Promise<void> {
   const { preload, access } = request.on;
@@ -68,7 +68,7 @@ async function preloadOn(operation: Operation, request: HostedRequest, node: Rea
   const bundle = only(
     supplied.bundle,
     ({ kind, role, name }) =>
-      kind === "images" && (role === "controlPlane" || name === tunnelImage || name === restoreImage),
+      kind === "images" && (role === "controlPlane" || name === tunnelImage || name === volumeImage),
   );
   const fixed = { ...supplied, bundle, host, cluster, clusterId: "", caCertificate: "", node: undefined };
   if (missingImages({ ...fixed, facts: first }).length === 0) return;

@@ -6,11 +6,11 @@ import { shellFile } from "../../internal/shell/shell-file.ts";
 import type { Runner } from "../../internal/ssh/runner.ts";
 import { waitFor } from "../../internal/waiting/wait.ts";
 import { extraImageRecipe } from "../../internal/toolchain/image-recipes.ts";
-import { components } from "../../clusters/settings/control-plane.ts";
 import { canRun, findSnapshot, type FoundSnapshot, wrongVersion } from "../backup/find-snapshot.ts";
 import { noSnapshotHosts } from "../backup/hosted-source.ts";
 import { openSnapshot } from "../backup/open-snapshot.ts";
 import { transferSnapshot } from "../control-plane/restore.ts";
+import { storedPrefix } from "../encryption/config-file.ts";
 import { ifReachable } from "../host/if-reachable.ts";
 import type { ReachableHost, Restore } from "../host/operation.ts";
 import { paths, pathVariables } from "../host/paths.ts";
@@ -18,19 +18,13 @@ import { firstRevision } from "../kubeadm/etcd-seed.ts";
 import { withHostLock } from "../lease/host-lock.ts";
 import { withManagedMetadata } from "../services/drift.ts";
 import { applyChanged } from "./changes.ts";
-import { type HostedNamespace, type HostedRequest, hostApi, listIn } from "./context.ts";
-import {
-  claimOf,
-  etcdClaims,
-  type EtcdRecord,
-  memberNames,
-  membershipFlags,
-  recordObject,
-  type VolumeTemplate,
-} from "./etcd.ts";
+import { type HostedNamespace, type HostedRequest, listIn, writeRecord } from "./context.ts";
+import { claimOf, etcdClaims, memberNames, membershipFlags, type VolumeTemplate } from "./etcd.ts";
 import { inTurn } from "./in-turn.ts";
 import { argumentsOf, containerOf, metadataOf, nameLabel, podTemplate, resourcesOf } from "./pod.ts";
-import { diagnose, stopComponent, waitUntilGone } from "./roll-out.ts";
+import type { EtcdRecord } from "./record.ts";
+import { deleteHelperPods, diagnose, stopControlPlane } from "./roll-out.ts";
+import { discardVolume, type LostVolume } from "./volumes.ts";
 
 /** The data that a restore creates, and that which it replaces. */
 export interface RestorePlan {
@@ -38,6 +32,15 @@ export interface RestorePlan {
   readonly record: EtcdRecord;
   readonly former: EtcdRecord | undefined;
   readonly template: VolumeTemplate;
+  /** The volumes that are replaced with new ones. */
+  readonly lost: readonly LostVolume[];
+}
+
+/** What a restore has put on the volumes. */
+export interface Restored {
+  readonly record: EtcdRecord;
+  /** The key of the snapshot, from which that of its Secrets derives. */
+  readonly snapshotKey: string;
 }
 
 const helper = "restore";
@@ -56,7 +59,7 @@ export async function restoreVolumes(
   place: HostedNamespace,
   request: HostedRequest,
   plan: RestorePlan,
-): Promise<void> {
+): Promise<Restored> {
   const { operation } = place;
   const { signal } = operation;
   const { cluster, identity, fullIdentity = identity, on } = request;
@@ -70,25 +73,19 @@ export async function restoreVolumes(
   });
   const what = `stop the control plane, and replace etcd's data with snapshot "${snapshot.name}"`;
   operation.onIntent({ host: cluster.name, what });
-  if (operation.preview) return;
+  if (operation.preview) return { record: plan.record, snapshotKey: snapshot.key };
   const { host, runner } = await chooseHost(place, hosts, snapshot);
-  const work = async (): Promise<void> => {
+  const work = async (): Promise<Restored> => {
     try {
       await prepareMembers({ place, request, plan, runner }, host, snapshot);
-      await replaceData({ place, request, plan, runner });
+      const record = { ...plan.record, isEncrypted: await holdsEncryptedSecrets(runner, signal) };
+      await replaceData({ place, request, plan: { ...plan, record }, runner });
+      return { record, snapshotKey: snapshot.key };
     } finally {
       await runner.run(command`rm -rf ${paths.restore}`).catch(() => undefined);
     }
   };
-  await inTurn(host, () => withHostLock(runner, signal, work));
-}
-
-/** Deletes the pods of a restore. Those of an interrupted one would keep etcd from attaching its volumes. */
-export async function deleteRestorePods(place: HostedNamespace): Promise<void> {
-  const query = { labels: { [nameLabel]: helper } };
-  if (place.operation.preview || (await listIn(place, Pod, query)).length === 0) return;
-  await hostApi(place)?.deleteAll(Pod, { ...query, namespace: place.namespace });
-  await waitUntilGone(place, helper);
+  return inTurn(host, () => withHostLock(runner, signal, work));
 }
 
 interface Work {
@@ -141,15 +138,19 @@ async function prepareMembers(
   }
 }
 
+/** The snapshot may be from a time when the cluster had `hardening`. */
+async function holdsEncryptedSecrets(runner: Runner, signal: AbortSignal): Promise<boolean> {
+  const search = command`LC_ALL=C grep -aqE ${storedPrefix("[0-9a-f]{8}")} ${`${paths.restore}/snapshot.db`}`;
+  return (await runner.run(search, { okCodes: [0, 1], signal })).exitCode === 0;
+}
+
 async function replaceData({ place, request, plan, runner }: Work): Promise<void> {
   const { client, namespace } = place;
   const { signal } = place.operation;
   const { record, template } = plan;
   const members = memberNames(record.members);
-  // The API servers stop before etcd, or they would wait for it.
-  await Promise.all(Object.values(components).map((name) => stopComponent(place, name)));
-  await stopComponent(place, "etcd");
-  await deleteRestorePods(place);
+  await stopControlPlane(place);
+  for (const { member } of plan.lost) await discardVolume(place, member);
   const claims = etcdClaims(request, record.members, template).map(withManagedMetadata);
   await applyChanged(client, claims, signal);
   await startPods(
@@ -157,8 +158,8 @@ async function replaceData({ place, request, plan, runner }: Work): Promise<void
     members.map((member) => helperPod(request, member)),
   );
   await runner.run("sh -s", { stdin: copyScript(namespace, members, plan), signal });
-  await deleteRestorePods(place);
-  await applyChanged(client, [withManagedMetadata(recordObject(namespace, record))], signal);
+  await deleteHelperPods(place, helper);
+  await writeRecord(place, record);
 }
 
 async function startPods(place: HostedNamespace, pods: readonly KubeObject[]): Promise<void> {
@@ -189,17 +190,17 @@ function copyScript(namespace: string, members: readonly string[], { record, for
 }
 
 /** etcd's image has no shell and no tar. */
-function helperPod({ cluster, pods }: HostedRequest, member: string): KubeObject {
+function helperPod(request: HostedRequest, member: string): KubeObject {
   const container = {
     ...containerOf(helper, extraImageRecipe("busybox").name, ["sleep", "86400"]),
     resources: resourcesOf({ cpu: "10m", memory: "16Mi" }),
     volumeMounts: [{ name: "data", mountPath: paths.etcdData }],
   };
-  const { spec } = podTemplate(helper, pods, {
+  const { spec } = podTemplate(helper, request, {
     terminationGracePeriodSeconds: 1,
     containers: [container],
     volumes: [{ name: "data", persistentVolumeClaim: { claimName: claimOf(member) } }],
   });
-  const metadata = metadataOf(helper, cluster.hosted.namespace, `${helper}-${member}`);
+  const metadata = metadataOf(helper, request.cluster.hosted.namespace, `${helper}-${member}`);
   return { apiVersion: "v1", kind: "Pod", metadata, spec };
 }

@@ -1,3 +1,4 @@
+import { components } from "../../clusters/settings/control-plane.ts";
 import { hasStatus } from "../../internal/kube/errors.ts";
 import { Deployment, Event, type Kind, Pod, StatefulSet } from "../../internal/kube/model/kinds.ts";
 import { type KubeObject, nameOf } from "../../internal/kube/model/object.ts";
@@ -55,8 +56,28 @@ export async function stopComponent(place: HostedNamespace, name: string): Promi
   await waitUntilGone(place, name);
 }
 
+/**
+ * Stops the control plane, and deletes its Deployments. Their version, CA and keys do not describe the data that etcd starts
+ * with next, so a run that resumes must not find them.
+ */
+export async function stopControlPlane(place: HostedNamespace): Promise<void> {
+  const names = Object.values(components);
+  // The API servers stop before etcd, or they would wait for it.
+  await Promise.all(names.map((name) => stopComponent(place, name)));
+  await stopComponent(place, "etcd");
+  for (const name of names) await hostApi(place)?.delete(Deployment, { namespace: place.namespace, name });
+}
+
+/** Deletes the pods with which keelson works on the volumes or on etcd. An interrupted run leaves them behind. */
+export async function deleteHelperPods(place: HostedNamespace, name: "restore" | "etcdctl"): Promise<void> {
+  const query = { labels: { [nameLabel]: name } };
+  if (place.operation.preview || (await listIn(place, Pod, query)).length === 0) return;
+  await hostApi(place)?.deleteAll(Pod, { ...query, namespace: place.namespace });
+  await waitUntilGone(place, name);
+}
+
 /** Waits until a component has no pods. */
-export async function waitUntilGone(place: HostedNamespace, name: string): Promise<void> {
+async function waitUntilGone(place: HostedNamespace, name: string): Promise<void> {
   await waitFor({
     what: `the ${name} pods in namespace "${place.namespace}" to stop`,
     deadlineMs: 180_000,

@@ -72,8 +72,8 @@ export async function warnOfRemovedApis(
   onWarning?.({ host: name, message });
 }
 
-/** The admin kubeconfig has no permissions before its binding exists, so this uses a certificate that is never stored. */
-async function withApi<Result>(
+/** Works with the hosted API. The admin kubeconfig has no permissions before its binding exists, so this signs a certificate that is never stored. */
+export async function withApi<Result>(
   { cluster, identity }: HostedRequest,
   work: (client: KubeClient) => Promise<Result>,
 ): Promise<Result> {

@@ -1,4 +1,5 @@
 import { adminKubectl, readIdentity } from "../../bootstrap/adoption/read-identity.ts";
+import type { HostedIdentity } from "../../bootstrap/hosted/identity-secret.ts";
 import { type DiscoveredCluster, withRecoveryKey } from "../../bootstrap/index.ts";
 import type { Node } from "../../internal/kube/model/kinds.ts";
 import type { Runner } from "../../internal/ssh/runner.ts";
@@ -12,20 +13,24 @@ import { takeOverObjects } from "../stack/take-over-objects.ts";
 import { withPool } from "../stack/with-pool.ts";
 import { updateCommand } from "../stack/update-command.ts";
 import { withSecretFile } from "../stack/with-secret-file.ts";
+import { hostedInCluster, hostedOnHost } from "./hosted.ts";
 import type { AdoptArguments } from "./options.ts";
 import { programFor } from "./program.ts";
 
 /**
- * `keelson adopt`: reads a cluster's identity from one of its hosts and imports it with a Pulumi update. Returns the
+ * `keelson adopt`: reads a cluster's identity from one of its hosts, and those of its hosted clusters, and imports them with a Pulumi update. Returns the
  * exit code.
  */
 export async function runAdopt(args: AdoptArguments, signal: AbortSignal): Promise<number> {
+  if (args.hostKubeconfig !== undefined)
+    return takeOver(args, undefined, await hostedInCluster(args.hostKubeconfig, signal), signal);
   const { address } = args;
   const connection = connectionOf(args);
   return withPool(async (pool) => {
     const runner = pool.get(address, connection);
     const found = await readIdentity(address, runner, signal);
-    if (!args.printProgram) return await takeOver(args, found, signal);
+    if (!args.printProgram)
+      return await takeOver(args, found, found.kubeadm ? [] : await hostedOnHost(runner, signal), signal);
     process.stdout.write(
       programFor(
         found.owner.clusterName,
@@ -38,25 +43,39 @@ export async function runAdopt(args: AdoptArguments, signal: AbortSignal): Promi
   });
 }
 
-/** Pulumi shows its preview and asks for confirmation. The cluster's keys are in a temporary file until it exits. */
+/**
+ * Pulumi shows its preview and asks for confirmation. The keys are in temporary files until it exits. The program takes only the
+ * hosted clusters that it declares.
+ */
 async function takeOver(
   args: AdoptArguments,
-  { owner, identity, kubeadm }: DiscoveredCluster,
+  found: DiscoveredCluster | undefined,
+  hosted: readonly HostedIdentity[],
   signal: AbortSignal,
 ): Promise<number> {
-  const cluster = owner.clusterName;
   const stack = await openStack(args, signal);
   const { openPulumi, stackFlags, clusters } = stack;
-  refuseOtherCluster(clusters, cluster, identity.clusterId);
+  for (const { name, on, namespace, identity } of hosted) {
+    const same = clusters.filter(
+      ({ cluster }) => cluster.hosted?.on === on && cluster.hosted.namespace === namespace,
+    );
+    refuseOtherCluster(same, name, identity.clusterId);
+  }
+  const cluster = found?.owner.clusterName ?? "";
+  if (found) refuseOtherCluster(clusters, cluster, found.identity.clusterId);
   const key = args.recoveryKey === undefined ? undefined : await readRecoveryKey(args.recoveryKey, cluster);
-  const adopted = key === undefined ? identity : await withRecoveryKey(identity, key);
+  const adopted = found && key !== undefined ? await withRecoveryKey(found.identity, key) : found?.identity;
   const update = (): Promise<number> =>
-    withSecretFile(JSON.stringify(adopted), (file) => {
-      process.env[adoptVariable] = JSON.stringify({ cluster, file } satisfies AdoptionRequest);
-      return openPulumi().run([...updateCommand(args), ...stackFlags]);
-    });
+    withSecretFile(JSON.stringify(adopted ?? {}), (file) =>
+      withSecretFile(JSON.stringify(hosted), (hostedFile) => {
+        process.env[adoptVariable] = JSON.stringify({ cluster, file, hostedFile } satisfies AdoptionRequest);
+        return openPulumi().run([...updateCommand(args), ...stackFlags]);
+      }),
+    );
   // A kubeadm cluster had no earlier stack, so there are no Pulumi field managers to replace.
-  return kubeadm ? update() : takeOverObjects(stack, { cluster, preview: args.preview, signal }, update);
+  if (found?.kubeadm) return update();
+  const names = [...(found ? [cluster] : []), ...hosted.map(({ name }) => name)];
+  return takeOverObjects(stack, { clusters: names, preview: args.preview, signal }, update);
 }
 
 async function nodesOf(runner: Runner, signal: AbortSignal): Promise<readonly Node[]> {

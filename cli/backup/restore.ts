@@ -30,7 +30,7 @@ async function restore(stack: OpenStack, args: RestoreArguments, signal: AbortSi
   const order = restoreRequest(stack, args, key);
   if (key === undefined) return run(stack, args, order);
   // A rerun finds the cluster in the stack, and may still have objects to take over.
-  return takeOverObjects(stack, { cluster, preview: args.preview, signal }, () =>
+  return takeOverObjects(stack, { clusters: [cluster], preview: args.preview, signal }, () =>
     withSecretFile(key, (keyFile) => run(stack, args, { ...order, keyFile })),
   );
 }

@@ -1,4 +1,6 @@
-import { openClient } from "../../bootstrap/index.ts";
+import type { ClusterAccess, Operation } from "../../bootstrap/host/operation.ts";
+import { observe } from "../../bootstrap/hosted/observe.ts";
+import { openClient, openOperation } from "../../bootstrap/index.ts";
 import { KeelsonError } from "../../internal/errors.ts";
 import { kubeClient } from "../../internal/kube/client.ts";
 import type { RunnerPool } from "../../internal/ssh/runner.ts";
@@ -9,6 +11,7 @@ import { setsIn } from "../fleet/pulumi/stack-state.ts";
 import { accessTo } from "../stack/access.ts";
 import { clustersIn, resourcesIn, type StackCluster } from "../stack/clusters.ts";
 import type { Target } from "./evidence/gather.ts";
+import { ControlPlanePods } from "./evidence/pods.ts";
 import { accessOfSet } from "../../stacks/state/set-inputs.ts";
 import { parseUrn } from "../../stacks/pulumi-internals/urn.ts";
 
@@ -28,13 +31,25 @@ export function targetsIn(exported: string, pool: RunnerPool, signal: AbortSigna
 
 /** A cluster on hosts that keelson manages. Its API is reached through them. */
 export function hostedTarget(
-  { cluster, kubeconfig, hosts, workers }: Pick<StackCluster, "cluster" | "kubeconfig" | "hosts" | "workers">,
+  {
+    cluster,
+    kubeconfig,
+    hosts,
+    workers,
+    hosting,
+  }: Pick<StackCluster, "cluster" | "kubeconfig" | "hosts" | "workers" | "hosting">,
   pool: RunnerPool,
 ): Target {
   const notCreated = (what: string): never => {
     throw new KeelsonError("KEELSON_API_UNAVAILABLE", `Cannot read ${what}: it has not been created yet`);
   };
+  const { hosted } = cluster;
   return {
+    ...(hosted &&
+      hosting && {
+        readPods: (signal) =>
+          readPods(cluster.name, hosted.namespace, hosting.on.access, openOperation({ pool, signal })),
+      }),
     name: cluster.name,
     kubernetes: cluster.kubernetes,
     timeoutScale: cluster.timeoutScale,
@@ -50,6 +65,20 @@ export function hostedTarget(
         accessTo({ cluster, hosts }, kubeconfig ?? notCreated(`cluster "${cluster.name}"`)),
       ),
   };
+}
+
+async function readPods(
+  name: string,
+  namespace: string,
+  host: ClusterAccess,
+  operation: Operation,
+): Promise<ControlPlanePods> {
+  const client = await openClient(operation, host);
+  try {
+    return new ControlPlanePods(await observe({ operation, client, name, namespace }));
+  } finally {
+    client.close();
+  }
 }
 
 /** An `ExistingCluster` records no kubeconfig. The engine that deploys to it does. */

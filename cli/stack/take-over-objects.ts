@@ -22,10 +22,10 @@ const rerunAdvice =
 export async function takeOverObjects(
   stack: OpenStack,
   {
-    cluster,
+    clusters,
     preview,
     signal,
-  }: { readonly cluster: string; readonly preview: boolean; readonly signal: AbortSignal },
+  }: { readonly clusters: readonly string[]; readonly preview: boolean; readonly signal: AbortSignal },
   update: () => Promise<number>,
 ): Promise<number> {
   process.env["PULUMI_K8S_ENABLE_PATCH_FORCE"] = "true";
@@ -34,7 +34,7 @@ export async function takeOverObjects(
   if (exitCode !== 0) process.stderr.write(`${rerunAdvice}\n`);
   try {
     // The objects that an interrupted update did apply would otherwise reject every later change.
-    await dropFormerManagers(stack, cluster, signal.aborted ? AbortSignal.timeout(cleanupMs) : signal);
+    await dropFormerManagers(stack, clusters, signal.aborted ? AbortSignal.timeout(cleanupMs) : signal);
   } catch (error) {
     // The failed update has already reported why the cluster is missing.
     if (exitCode === 0) throw error;
@@ -44,24 +44,27 @@ export async function takeOverObjects(
 
 async function dropFormerManagers(
   { openPulumi, stackFlags }: OpenStack,
-  name: string,
+  names: readonly string[],
   signal: AbortSignal,
 ): Promise<void> {
   const exported = await openPulumi().read(["stack", "export", "--show-secrets", ...stackFlags]);
-  const { cluster, kubeconfig = "", hosts } = chooseCluster(clustersIn(exported), name);
+  const clusters = clustersIn(exported).filter(({ cluster }) => names.includes(cluster.name));
+  // Of several, the program may declare only some.
+  if (clusters.length === 0) chooseCluster(clustersIn(exported), names[0]);
   const objects = resourcesIn(exported).filter(
     ({ type }) => type.startsWith("kubernetes:") && !type.endsWith("Patch"),
   );
-  await withPool(async (pool) => {
-    const access = accessTo({ cluster, hosts }, kubeconfig);
-    const client = await openClient(openOperation({ pool, signal }), access);
-    const session = openSession({ name, client }, [], { signal });
-    try {
-      for (const { outputs } of objects) await takeOver(session, outputs);
-    } finally {
-      client.close();
-    }
-  });
+  for (const { cluster, kubeconfig = "", hosts } of clusters)
+    await withPool(async (pool) => {
+      const access = accessTo({ cluster, hosts }, kubeconfig);
+      const client = await openClient(openOperation({ pool, signal }), access);
+      const session = openSession({ name: cluster.name, client }, [], { signal });
+      try {
+        for (const { outputs } of objects) await takeOver(session, outputs);
+      } finally {
+        client.close();
+      }
+    });
 }
 
 async function takeOver(session: Session, outputs: unknown): Promise<void> {

@@ -41,6 +41,8 @@ export interface HostedControlPlaneSettings<Text = string> extends Pick<
   readonly nodeSelector?: Readonly<Record<string, string>>;
   /** The taints of those nodes that the pods tolerate. @default [] */
   readonly tolerations?: readonly HostedToleration[];
+  /** A PriorityClass of the host cluster for all pods. @default - keelson's classes, which rank above apps */
+  readonly priorityClassName?: string;
 }
 
 /** Overrides for one component of a hosted control plane. */
@@ -182,6 +184,7 @@ const schema = object(
     ),
     service: object({}, { annotations: record(anyText, anyText), sourceRanges: list(cidr) }),
     nodeSelector: record(anyText, anyText),
+    priorityClassName: text(/^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$/, "the name of a PriorityClass"),
     tolerations: list(object({ key: anyText }, { value: anyText })),
   },
 );

@@ -3,6 +3,7 @@ import { PersistentVolume, type Pod, PodDisruptionBudget } from "./model/kinds.t
 import { selects } from "./model/label-selector.ts";
 import { type Problem, ProblemsError } from "../errors.ts";
 import type { BorrowedClient } from "./client.ts";
+import { etcdMembersOf, moveMemberAdvice } from "./hosted-etcd.ts";
 import { isPath } from "./local-volumes.ts";
 import type { OwnerReference } from "./model/object.ts";
 import { isConditionTrue } from "./model/readiness-conditions.ts";
@@ -110,13 +111,23 @@ export function drainBlockers(
   });
 }
 
-/** Warns of the pods that stay on the node, and of those whose eviction waits for an operator. Pure. */
+/** Warns of the pods that stay on the node, of outages of hosted clusters, and of the pods whose eviction waits for an operator. Pure. */
 export function drainWarnings(facts: DrainFacts): readonly string[] {
   const staying = (facts.pinned ?? []).map(
     (pod) =>
       `pod ${podName(pod)} is not evicted: it has a local volume, and its PodDisruptionBudget allows no eviction. It stays on the node, and is unavailable while it restarts there`,
   );
-  return [...staying, ...operatorWarnings(facts)];
+  return [...staying, ...loneMemberWarnings(facts), ...operatorWarnings(facts)];
+}
+
+function loneMemberWarnings({ pods, volumes }: DrainFacts): readonly string[] {
+  return pods
+    .filter((pod) => etcdMembersOf(pod) === 1)
+    .map((pod) => {
+      const until =
+        localVolumeReasons(pod, volumes).length > 0 ? "this node is back" : "the pod runs on another node";
+      return `pod ${podName(pod)} is the only etcd member of a hosted cluster, whose API is unavailable until ${until}. Its apps keep running. With controlPlane.etcd.members: 3 it would stay available`;
+    });
 }
 
 /** An operator may or may not release its pod once the node is cordoned. */
@@ -162,6 +173,9 @@ function localVolumeReasons(pod: Pod, volumes: readonly PersistentVolume[]): rea
     const { namespace, name = "" } = spec.claimRef ?? {};
     if (namespace !== pod.metadata.namespace || !claims.includes(name)) return [];
     const message = `stores its data on this host in PersistentVolume "${metadata.name}", so it cannot run on another node`;
+    const members = etcdMembersOf(pod);
+    if (members !== undefined)
+      return [[message, moveMemberAdvice(members, pod.spec?.nodeName ?? "", `${namespace}/${name}`)]];
     return [[message, `Move the data and delete PersistentVolumeClaim "${name}", ${forceFix}`]];
   });
 }

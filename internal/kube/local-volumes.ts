@@ -2,6 +2,7 @@ import { KubeApi } from "./api.ts";
 import { PersistentVolume, PersistentVolumeClaim, type Pod } from "./model/kinds.ts";
 import { type NodeSelectorTerm, selectsNode } from "./model/label-selector.ts";
 import type { BorrowedClient } from "./client.ts";
+import { etcdMembersOf } from "./hosted-etcd.ts";
 import { podsOn } from "./pods-to-evict.ts";
 
 /** A node, whether or not its Node object still exists. */
@@ -17,6 +18,8 @@ export interface LocalVolume {
   readonly claim: string;
   /** Whether the claim is deleted and the reclaim policy keeps the data. */
   readonly isRetained: boolean;
+  /** The number of members of the hosted etcd that it belongs to. @default - it holds other data */
+  readonly etcdMembers?: number;
 }
 
 const hostnameLabel = "kubernetes.io/hostname";
@@ -46,13 +49,23 @@ export async function localVolumes(
       metadata.deletionTimestamp ? `${metadata.namespace}/${metadata.name}` : [],
     ),
   );
+  const members = new Map(
+    claims.map((each) => [`${each.metadata.namespace}/${each.metadata.name}`, etcdMembersOf(each)]),
+  );
   return claimed.flatMap((volume) => {
     const claim = claimOf(volume);
     const isLocal = isOnlyOn(volume, node, others) || (isPath(volume) && mounted.has(claim));
     const isBeingDeleted = isDeletedWithClaim(volume) && (terminating.has(claim) || ephemeral.has(claim));
-    return isLocal && !isBeingDeleted
-      ? [{ name: volume.metadata.name, claim, isRetained: isReleased(volume) }]
-      : [];
+    if (!isLocal || isBeingDeleted) return [];
+    const etcdMembers = members.get(claim);
+    return [
+      {
+        name: volume.metadata.name,
+        claim,
+        isRetained: isReleased(volume),
+        ...(etcdMembers !== undefined && { etcdMembers }),
+      },
+    ];
   });
 }
 

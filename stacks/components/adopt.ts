@@ -1,5 +1,7 @@
 import { readFileSync } from "node:fs";
 import * as pulumi from "@pulumi/pulumi";
+import type { HostedIdentity } from "../../bootstrap/hosted/identity-secret.ts";
+import type { Hosting } from "../../clusters/cluster.ts";
 import { pickDefined } from "../../internal/validation/pick-defined.ts";
 import type { Identity } from "../../clusters/identity.ts";
 import { type ClusterHostsArgs, ClusterIdentity, type ControlPlaneArgs } from "../sdk/resources.ts";
@@ -14,6 +16,21 @@ export interface AdoptionRequest {
   readonly cluster: string;
   /** A file with the cluster's identity. Only its owner can read it, and it is deleted when the run ends. */
   readonly file: string;
+  /** Such a file with the hosted clusters that were found, of which the program may declare some. @default - none */
+  readonly hostedFile?: string;
+}
+
+/** The secret identity of a hosted cluster that this run adopts. */
+export function adoptedHostedIdentity(
+  cluster: string,
+  { on, namespace }: Hosting,
+  text = process.env[adoptVariable] ?? "",
+): pulumi.Output<Identity> | undefined {
+  const { hostedFile } = (text === "" ? {} : JSON.parse(text)) as Partial<AdoptionRequest>;
+  if (hostedFile === undefined) return undefined;
+  const all = JSON.parse(readFileSync(hostedFile, "utf8")) as readonly HostedIdentity[];
+  const found = all.find((each) => each.name === cluster && each.on === on && each.namespace === namespace);
+  return found && pulumi.secret(found.identity);
 }
 
 /**
@@ -41,7 +58,8 @@ export function declareIdentity(
   }: Pick<ControlPlaneArgs, "keyGeneration" | "secretGeneration" | "restore">,
 ): ClusterIdentity {
   const { name, controlPlane } = target.cluster;
-  const adopted = adoptedIdentity(name);
+  const { hosted } = target.cluster;
+  const adopted = hosted ? adoptedHostedIdentity(name, hosted) : adoptedIdentity(name);
   const recover = restore?.recoversIdentity === true && {
     ...target,
     ...pickDefined(restore, ["snapshot", "recoveryKey"]),

@@ -7,7 +7,7 @@ import { sshClusterProperties } from "./ssh-cluster-args.ts";
 
 export interface HostedClusterArgs extends Omit<
   BareMetalClusterArgs,
-  "controlPlane" | "hardening" | "apiAccess" | "apiProxyPort"
+  "controlPlane" | "apiAccess" | "apiProxyPort"
 > {
   /** The host cluster, on which the control plane runs. It needs storage and a load balancer, and cannot be changed. */
   readonly on: Cluster;
@@ -28,7 +28,7 @@ export interface HostedClusterArgs extends Omit<
   readonly controlPlane?: HostedControlPlaneSettings<pulumi.Input<string>>;
 }
 
-const { hardening: _hardening, apiAccess: _access, apiProxyPort: _port, ...shared } = sshClusterProperties;
+const { apiAccess: _access, apiProxyPort: _port, ...shared } = sshClusterProperties;
 
 export const hostedClusterSchema = properties<HostedClusterArgs>(
   {

@@ -17,6 +17,7 @@ import { traitsOf } from "../cluster/traits.ts";
 import { ProgramRun } from "../guard/program-run.ts";
 import { mapValues } from "../sdk/map-values.ts";
 import { HostedEndpoint } from "../sdk/resources.ts";
+import { adoptedHostedIdentity } from "./adopt.ts";
 import { rejectUnknownArguments } from "./arguments.ts";
 import {
   declarePoolMembers,
@@ -233,6 +234,7 @@ function declareEndpoint(
       needs: suitability.needs,
       ...pickDefined(args, ["address"]),
       ...(restore && { restored: restore.run }),
+      ...(adoptedHostedIdentity(name, hosting) && { adopted: true }),
     },
     { parent, dependsOn: owners, ...(on.deletedWith && { deletedWith: on.deletedWith }) },
   );
@@ -261,7 +263,7 @@ function podsOf(
   });
   return {
     replicas,
-    ...pickDefined(settings, ["nodeSelector", "tolerations"]),
+    ...pickDefined(settings, ["nodeSelector", "tolerations", "priorityClassName"]),
     ...mapValues(pickDefined(settings, componentKeys), component),
     etcd: {
       ...pickDefined(settings.etcd ?? {}, ["members", "size", "resources"]),

@@ -9,6 +9,7 @@ import type { Cluster } from "../cluster/cluster.ts";
 import { type ManagedHosts, traitsOf } from "../cluster/traits.ts";
 import { mapValues } from "../sdk/map-values.ts";
 import type { HostClusterArgs, HostRecordArgs } from "../sdk/resources.ts";
+import { requestedRestore } from "./restore.ts";
 
 /** What the program knows of a host cluster's suitability. */
 export interface Suitability {
@@ -69,7 +70,12 @@ export function backupProblems(name: string, on: Cluster, hosted: Hosting): read
 /** How the provider reaches the host cluster. */
 export function hostClusterArgs(on: Cluster): HostClusterArgs {
   const { managed } = traitsOf(on);
-  const own = { clusterId: on.clusterId, kubeconfig: pulumi.secret(on.kubeconfig) };
+  const restore = requestedRestore(on.name);
+  const own = {
+    clusterId: on.clusterId,
+    kubeconfig: pulumi.secret(on.kubeconfig),
+    ...(restore && { restored: restore.run }),
+  };
   if (managed === undefined) return own;
   const cluster = pickDefined(managed.cluster, [
     "name",

@@ -142,9 +142,7 @@ function imagesOf(
     return { nodeImages: all, controlPlaneImages: all };
   }
   const nodeImages = { extraImages: [...images.add("konnectivity-agent")] };
-  images.add("konnectivity-server");
-  // The pod that restores a snapshot runs it.
-  if (Object.keys(hosted.snapshotHosts).length > 0) images.add("busybox");
+  images.add("konnectivity-server").add("busybox");
   return { nodeImages, controlPlaneImages: { extraImages: [...images] } };
 }
 

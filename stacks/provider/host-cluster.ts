@@ -1,6 +1,7 @@
 import { accessThrough } from "../../bootstrap/api/cluster-api.ts";
 import type { HostCluster } from "../../bootstrap/hosted/context.ts";
 import type { Change } from "./changes.ts";
+import { isRestoreFinished } from "./diff-rules.ts";
 import { clusterOrPlaceholder, type HostRecord, toReachableHosts, type UnversionedCluster } from "./hosts.ts";
 import { hostsSchema, nonEmptyText, resourceInputs } from "./schemas.ts";
 
@@ -9,6 +10,8 @@ export interface HostClusterInputs {
   /** Unknown, like the kubeconfig, in a preview that creates it. */
   readonly clusterId?: string;
   readonly kubeconfig?: string;
+  /** The run in which it is restored. That makes its hosted clusters reconcile afterwards. */
+  readonly restored?: string;
   /** Set if keelson bootstraps it. */
   readonly managed?: {
     readonly cluster: UnversionedCluster;
@@ -24,18 +27,22 @@ export const hostClusterSchema = resourceInputs(
 );
 
 /** Converts the inputs for bootstrap. */
-export function hostClusterOf({ kubeconfig = "", managed }: HostClusterInputs): HostCluster {
+export function hostClusterOf({ kubeconfig = "", managed, restored }: HostClusterInputs): HostCluster {
   if (managed === undefined) return { access: { kubeconfig, controlPlane: [], isDirect: true } };
   const cluster = clusterOrPlaceholder(managed.cluster);
   return {
     access: accessThrough(cluster, kubeconfig, toReachableHosts(managed.controlPlane)),
     preload: { cluster, nodes: toReachableHosts(managed.preloaded ?? {}) },
+    ...(restored !== undefined && { isRestored: true }),
   };
 }
 
-/** Whether a change below the input `on` only affects how the host cluster is reached. */
-export function isHostClusterAccess([head, next, part, , field]: Change["parts"]): boolean {
+/** Whether a change below the input `on` only affects how the host cluster is reached, or ends its restore. */
+export function isHostClusterAccess(
+  [head, next, part, , field]: Change["parts"],
+  kind: Change["kind"],
+): boolean {
   const isOfCluster =
     next === "managed" && (part === "cluster" || field === "connection" || field === "mirror");
-  return head === "on" && (next === "kubeconfig" || isOfCluster);
+  return head === "on" && (next === "kubeconfig" || isOfCluster || isRestoreFinished([next ?? ""], kind));
 }

@@ -251,6 +251,8 @@ export interface ControlPlaneArgs {
 export interface HostClusterArgs {
   readonly clusterId: pulumi.Input<string>;
   readonly kubeconfig: pulumi.Input<string>;
+  /** The run in which it is restored. */
+  readonly restored?: string;
   /** Set if keelson bootstraps it. */
   readonly managed?: {
     readonly cluster: Partial<ClusterArgs>;
@@ -270,6 +272,8 @@ export interface HostedEndpointArgs {
   readonly nodePorts?: boolean;
   /** What to look for in the host cluster before anything is created. */
   readonly needs: HostNeeds;
+  /** Whether this run adopts the cluster that the namespace holds. @default false */
+  readonly adopted?: boolean;
   /** The run in which the cluster is restored. */
   readonly restored?: string;
 }
@@ -468,13 +472,13 @@ export function withOutputs(inputs: object, names: readonly string[]): pulumi.In
   return { ...Object.fromEntries(names.map((name) => [name, undefined])), ...inputs };
 }
 
-function hostClusterWithSecrets({ clusterId, kubeconfig, managed }: HostClusterArgs): pulumi.Inputs {
+function hostClusterWithSecrets({ kubeconfig, managed, ...plain }: HostClusterArgs): pulumi.Inputs {
   const hosts = managed && {
     ...managed,
     controlPlane: hostsWithSecrets(managed.controlPlane),
     preloaded: managed.preloaded?.then(hostsWithSecrets),
   };
-  return { clusterId, kubeconfig: pulumi.secret(kubeconfig), managed: hosts };
+  return { ...plain, kubeconfig: pulumi.secret(kubeconfig), managed: hosts };
 }
 
 function hostsWithSecrets(hosts: HostRecordArgs): pulumi.Inputs {

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
+import { readFileSync } from "node:fs";
 import { readdir } from "node:fs/promises";
 import { connect as connectTls } from "node:tls";
 import { parse, parseAllDocuments } from "yaml";
@@ -21,6 +22,10 @@ import {
   withRecoveryKey,
 } from "../../bootstrap/index.ts";
 import { bootstrapConfig, discoveryConfig, joinConfig } from "../../bootstrap/kubeadm/kubeadm-config.ts";
+import { refusalOf } from "../../bootstrap/hosted/volumes.ts";
+import { secretsKeyOf } from "../../bootstrap/encryption/keys.ts";
+import { KubeApi } from "../../internal/kube/api.ts";
+import { PersistentVolumeClaim, Pod, Secret } from "../../internal/kube/model/kinds.ts";
 import { nthAddress } from "../../internal/machines/free-subnet.ts";
 import { waitFor } from "../../internal/waiting/wait.ts";
 import { cacheDirectory } from "../../internal/toolchain/settings.ts";
@@ -54,6 +59,8 @@ describeLong("A hosted control plane, whose pods run as plain processes", () => 
 
   const deleteAll = (tenant: Tenant, plural: string): Promise<unknown> =>
     host.api.client.request({ method: "DELETE", path: `/api/v1/namespaces/${tenant.namespace}/${plural}` });
+
+  const api = (): KubeApi => new KubeApi(host.api.client);
 
   const versionOf = async (tenant: Tenant): Promise<string> =>
     (await tenant.use((client) => client.request<{ gitVersion: string }>({ path: "/version" }))).gitVersion;
@@ -226,6 +233,7 @@ describeLong("A hosted control plane, whose pods run as plain processes", () => 
           ),
       });
       assert.equal(crashed.isReady, false);
+      await assert.rejects(team().apply(), /member etcd-0 .* and it is the only member/);
     });
 
     it("is restored from the latest snapshot, onto three members", async () => {
@@ -239,6 +247,32 @@ describeLong("A hosted control plane, whose pods run as plain processes", () => 
       assert.deepEqual(await team().pending(), []);
       assert.equal(await team().onMachine(`ls -d ${paths.restore} 2>/dev/null || true`), "");
     });
+
+    it("replaces a member whose claim was deleted, and keeps later writes", async () => {
+      await team().write("later");
+      const before = team().etcdctl("etcd-0", "member", "list");
+      await api().delete(PersistentVolumeClaim, { namespace: team().namespace, name: "data-etcd-1" });
+      const previewed = await team().pending();
+
+      await team().apply();
+
+      assert.equal(previewed[0], "replace member etcd-1 of etcd: its claim was deleted");
+      const after = team().etcdctl("etcd-0", "member", "list").trim().split("\n");
+      assert.deepEqual(after.map((line) => [line.split(", ")[2], before.includes(line)]).toSorted(), [
+        ["etcd-0", true],
+        ["etcd-1", false],
+        ["etcd-2", true],
+      ]);
+      const own = team().etcdctl(
+        "etcd-1",
+        "get",
+        "/registry/configmaps/default/later",
+        "--keys-only",
+        "--consistency=s",
+      );
+      assert.match(own, /later/);
+      assert.deepEqual([await team().written(), await team().pending()], [["early", "later"], []]);
+    });
   });
 
   describe("in an upgrade", () => {
@@ -247,7 +281,10 @@ describeLong("A hosted control plane, whose pods run as plain processes", () => 
       tenant.set({ kubernetes: condaForgeKubernetes });
     });
 
+    let rewind: () => Promise<void>;
+
     it("takes a snapshot, and upgrades the API servers before the controllers", async () => {
+      rewind = await team().saveObjects();
       await team().write("before");
       team().set({ kubernetes: defaultKubernetes });
       const previewed = await team().pending();
@@ -256,12 +293,39 @@ describeLong("A hosted control plane, whose pods run as plain processes", () => 
 
       assert.deepEqual(team().intents.toSorted(), previewed.toSorted());
       assert.match(team().intents[0]!, /^take an etcd snapshot of Kubernetes 1\.34\.3/);
-      assert.equal(team().intents[1], `update kube-apiserver: Kubernetes ${defaultKubernetes}`);
+      assert.deepEqual(
+        team().intents.slice(1, 3),
+        ["etcd", "kube-apiserver"].map((name) => `update ${name}: Kubernetes ${defaultKubernetes}`),
+      );
       assert.equal(await versionOf(team()), `v${defaultKubernetes}`);
       assert.deepEqual(
         [await team().written(), await team().pending(), team().warnings],
         [["before"], [], []],
       );
+    });
+
+    it("keeps etcd from the older API servers of a restored host cluster, and goes on from the volume alone", async () => {
+      await rewind();
+      team().set({}, { recorded: undefined });
+
+      await api().waitFor(
+        Pod,
+        { namespace: team().namespace, name: "etcd-0" },
+        {
+          what: "etcd's outdated pod to be refused",
+          deadlineMs: 120_000,
+          until: (pod) => pod && refusalOf(pod)?.exitCode === 3,
+        },
+      );
+      await team().apply();
+
+      assert.match(team().intents[0]!, /^restart the control plane on its current data/);
+      assert.deepEqual(
+        team().intents.filter((what) => what.includes("Kubernetes")),
+        [],
+      );
+      assert.equal(await versionOf(team()), `v${defaultKubernetes}`);
+      assert.deepEqual([await team().written(), await team().pending()], [["before"], []]);
     });
 
     it("refuses a downgrade, and rolls back with that snapshot", async () => {
@@ -308,15 +372,45 @@ describeLong("A hosted control plane, whose pods run as plain processes", () => 
       assert.equal(pods("kube-apiserver").filter((pod) => pod.isReady && !former.includes(pod)).length, 2);
       assert.ok(!ready.has(0));
       const path = `/api/v1/namespaces/${team().namespace}/secrets`;
-      assert.equal((await host.api.client.request<{ items: object[] }>({ path })).items.length, 4);
+      assert.equal((await host.api.client.request<{ items: object[] }>({ path })).items.length, 5);
     });
   });
 
-  describe("when its keys are rotated", () => {
+  describe("when it is hardened, and its keys are rotated", () => {
     const team = tenantOfSuite("rotated");
+    const secret = { namespace: "default", name: "password" };
+    const stored = (): string => team().etcdctl("etcd-0", "get", "/registry/secrets/default/password");
+    const readSecret = async (): Promise<unknown> =>
+      (await team().use((client) => new KubeApi(client).read(Secret, secret)))["data"];
+    const data = { value: Buffer.from("correct-horse").toString("base64") };
+    const currentKey = (): RegExp =>
+      new RegExp(`k8s:enc:secretbox:v1:${secretsKeyOf(team().request.identity).name}:`);
     const readNodes = (kubeconfig: string): Promise<unknown> =>
       team().use((client) => client.request({ path: "/api/v1/nodes" }), kubeconfig);
     let former: string;
+
+    it("encrypts its Secrets, leaves no earlier version in etcd's database, and writes an audit log", async () => {
+      await team().use((client) => new KubeApi(client).create(Secret, { metadata: secret, data }));
+      const search = "busybox grep -c correct-horse /var/lib/etcd/*/member/snap/db || true";
+      const inDatabase = (): string =>
+        host.node.pods(team().namespace, "etcd-0")[0]!.exec(["sh", "-c", search]).trim();
+      team().set({ hardening: "cis" });
+      await waitFor({
+        what: "etcd to store the Secret",
+        deadlineMs: 60_000,
+        probe: () => Promise.resolve(inDatabase() !== "0" || undefined),
+      });
+
+      await team().apply();
+
+      assert.match(stored(), currentKey());
+      assert.equal(inDatabase(), "0");
+      assert.deepEqual([await readSecret(), await team().pending()], [data, []]);
+      const logs = host.node
+        .pods(team().namespace, "kube-apiserver")
+        .map(({ logPath }) => readFileSync(logPath, "utf8"));
+      assert.match(logs.join(""), /"audit.k8s.io\/v1".*\/secrets\/password/);
+    });
 
     it("accepts the old and the new credentials after the first run", async () => {
       await team().write("kept");
@@ -335,6 +429,22 @@ describeLong("A hosted control plane, whose pods run as plain processes", () => 
 
       await assert.rejects(readNodes(former), { status: 401 });
       assert.deepEqual([await team().written(), await team().pending()], [["kept"], []]);
+      assert.match(stored(), currentKey());
+    });
+
+    it("decrypts the Secrets of a snapshot that it restores without hardening", async () => {
+      const { hardening: _hardening, ...cluster } = team().request.cluster;
+      await takeSnapshot(team().operation, {
+        cluster,
+        identity: team().request.identity,
+        hosts: [host.machine],
+      });
+      team().set({}, { cluster });
+
+      await team().apply({ restore: {} });
+
+      assert.match(stored(), /correct-horse/);
+      assert.deepEqual([await readSecret(), await team().pending()], [data, []]);
     });
   });
 });

@@ -15,7 +15,9 @@ const namespace = "/api/v1/namespaces/hosted-team";
 describeLong("A HostedCluster with the real Pulumi engine, on a host cluster without machines", () => {
   const host = new ProcessHost();
   const forgetStacks = (): Promise<unknown> =>
-    Promise.all(["test", "rescue"].map((name) => rm(join(project, `Pulumi.${name}.yaml`), { force: true })));
+    Promise.all(
+      ["test", "rescue", "adopted"].map((name) => rm(join(project, `Pulumi.${name}.yaml`), { force: true })),
+    );
   const env = (): Record<string, string> => ({ TEST_SETTINGS: join(host.folder, "settings.json") });
   const pulumi = (args: readonly string[], stack = "test"): Promise<CommandResult> =>
     pulumiStack("hosted-processes", stack)(args, { env: env() });
@@ -145,10 +147,26 @@ describeLong("A HostedCluster with the real Pulumi engine, on a host cluster wit
     assert.deepEqual([await has("saved"), await has("later")], [true, false]);
   });
 
+  it("is adopted with a kubeconfig of its host cluster, and keeps what no snapshot has", async () => {
+    await write("unsaved");
+    const pods = host.node.pods("hosted-team");
+    succeed(await pulumi(["stack", "init"], "adopted"));
+
+    succeed(await keelson(["adopt", "--host-kubeconfig", host.api.kubeconfigPath, "--yes"], "adopted"));
+
+    assert.equal(await has("unsaved"), true);
+    assert.ok(host.node.pods("hosted-team").every((pod) => pods.includes(pod)));
+    succeed(await pulumi(["preview", "--expect-no-changes"], "adopted"));
+  });
+
   it("is deleted with its namespace", async () => {
     succeed(await pulumi(["destroy", "--yes", "--skip-preview"]));
 
     assert.equal(await host.api.client.find(namespace), undefined);
     assert.deepEqual(host.node.pods("hosted-team"), []);
+    assert.equal(
+      await host.api.client.find("/apis/scheduling.k8s.io/v1/priorityclasses/hosted-team.etcd"),
+      undefined,
+    );
   });
 });

@@ -294,10 +294,7 @@ describeLong("Two hosted clusters on a LocalCluster, with one worker each", func
 
   it("are restored one at a time", async () => {
     await kubectl("red", "create", "configmap", "early");
-    const name = succeed(await lab.keelson("snapshot", "create", "red"))
-      .stdout.trim()
-      .split("/")
-      .at(-1)!;
+    const name = await lab.snapshot("red");
     await kubectl("red", "create", "configmap", "late");
     const others = await podsOf("edge", "hosted-blue");
 

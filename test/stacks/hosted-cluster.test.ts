@@ -83,7 +83,7 @@ describe("HostedCluster", () => {
     "two etcd members": [{ controlPlane: { etcd: { members: 2 } } }, /controlPlane\.etcd\.members/],
     "a size that is no quantity": [{ controlPlane: { etcd: { size: "big" } } }, /controlPlane\.etcd\.size/],
     "control plane hosts": [{ controlPlane: { hosts: controlPlane.hosts } }, /hosts/],
-    hardening: [{ hardening: "cis" }, /hardening/],
+    "a malformed PriorityClass": [{ controlPlane: { priorityClassName: "High" } }, /priorityClassName/],
     "the cloud's storage": [{ platform: { storage: "cloud" } }, /platform\.storage/],
     "backups on a cluster that it does not manage": [
       { controlPlane: { backup: {} } },

@@ -80,7 +80,8 @@ function namespacesBelow(
   );
 }
 
-function admissionsOf({ nodes }: Evidence): readonly Admission[] {
+function admissionsOf({ nodes, pods }: Evidence): readonly Admission[] {
+  if (pods) return [admissionOf(need(pods).process("kube-apiserver"))];
   const found = nodes
     .filter(({ role }) => role === "controlPlane")
     .map(({ host }) =>

@@ -14,20 +14,39 @@ export type ProcessEvaluator = (process: Process, evidence: Evidence) => Verdict
 
 export function onControlPlane(evaluate: HostEvaluator): Check {
   return (evidence) =>
-    onNodes(
-      evidence.nodes.filter(({ role }) => role === "controlPlane"),
-      evaluate,
-      evidence,
-    );
+    evidence.pods
+      ? [
+          {
+            where: evidence.name,
+            status: "skipped",
+            observed: "its control plane runs as pods, and has no files on hosts",
+          },
+        ]
+      : onNodes(
+          evidence.nodes.filter(({ role }) => role === "controlPlane"),
+          evaluate,
+          evidence,
+        );
+}
+
+/** Evaluates the components on each control plane host, or those of a hosted control plane. */
+export function onComponents(
+  evaluate: (components: Pick<Host, "process">, evidence: Evidence) => Verdict,
+): Check {
+  const onHosts = onControlPlane((host, _, evidence) => evaluate(host, evidence));
+  return (evidence) => {
+    const { name, pods } = evidence;
+    return pods ? [observe(name, () => evaluate(need(pods), evidence))] : onHosts(evidence);
+  };
 }
 
 export function onEveryHost(evaluate: HostEvaluator): Check {
   return (evidence) => onNodes(evidence.nodes, evaluate, evidence);
 }
 
-/** Evaluates a component on each control plane host. */
+/** Evaluates one component wherever it runs. */
 export function onComponent(name: ProcessName, evaluate: ProcessEvaluator): Check {
-  return onControlPlane((host, _, evidence) => evaluate(host.process(name), evidence));
+  return onComponents((components, evidence) => evaluate(components.process(name), evidence));
 }
 
 export function onKubelets(

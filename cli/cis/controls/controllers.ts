@@ -1,10 +1,13 @@
 import { flagIs, flagsSet, isLoopback, isTrue, shown } from "../checks/flags.ts";
 import { onComponent } from "../checks/scopes.ts";
 import { type Control, manual, passIf, type Verdict } from "../control.ts";
+import type { Evidence } from "../evidence/gather.ts";
 import type { Process } from "../evidence/process.ts";
 import { hardenFlag, removeFlag, restoreFlag } from "./fixes.ts";
 
 const profilingOff = flagIs("profiling", false, { byDefault: true });
+const inPod =
+  "In a hosted control plane, the kubelet probes the pod's own address. A NetworkPolicy admits no other pod to it";
 
 /** Sections 1.3 and 1.4: the controller manager and the scheduler. */
 export const controllers: readonly Control[] = [
@@ -58,6 +61,7 @@ export const controllers: readonly Control[] = [
     scored: true,
     check: onComponent("kube-controller-manager", bindsToLoopback),
     fix: removeFlag("controllerManager", "bind-address"),
+    exception: inPod,
   },
   {
     id: "1.4.1",
@@ -72,6 +76,7 @@ export const controllers: readonly Control[] = [
     scored: true,
     check: onComponent("kube-scheduler", bindsToLoopback),
     fix: removeFlag("scheduler", "bind-address"),
+    exception: inPod,
   },
 ];
 
@@ -93,8 +98,11 @@ function servingRotation(manager: Process): Verdict {
   return passIf(isOn, `feature gate RotateKubeletServerCertificate is ${isOn ? "on" : "off"}`);
 }
 
-function bindsToLoopback(process: Process): Verdict {
-  return passIf(isLoopback(process.flag("bind-address") ?? ""), shown(process, "bind-address", "0.0.0.0"));
+function bindsToLoopback(process: Process, { pods }: Evidence): Verdict {
+  const observed = shown(process, "bind-address", "0.0.0.0");
+  return pods
+    ? { status: "exception", observed }
+    : passIf(isLoopback(process.flag("bind-address") ?? ""), observed);
 }
 
 /** The scheduler ignores the flag if it has a configuration file. */

@@ -1,7 +1,7 @@
 import { X509Certificate } from "node:crypto";
 import { certificatesIn } from "../../../bootstrap/identity/bundle.ts";
 import { flagIs, flagsSet, shown } from "../checks/flags.ts";
-import { onComponent, onControlPlane } from "../checks/scopes.ts";
+import { onComponent, onComponents } from "../checks/scopes.ts";
 import { type Check, type Control, passIf, type Verdict } from "../control.ts";
 import type { FlagName } from "../evidence/host-script.ts";
 import type { Host } from "../evidence/host.ts";
@@ -58,7 +58,7 @@ export const etcd: readonly Control[] = [
   {
     id: "2.7",
     title: "etcd has a CA of its own",
-    check: onControlPlane(separateCa),
+    check: onComponents(separateCa),
     fix: "Let etcd trust only a CA that signs nothing else, such as /etc/kubernetes/pki/etcd/ca.crt",
   },
 ];
@@ -84,7 +84,7 @@ function servesTls(urls: FlagName, ...files: readonly FlagName[]): (etcd: Proces
 }
 
 /** With a shared CA, every client certificate of the cluster could read etcd directly. */
-function separateCa(host: Host): Verdict {
+function separateCa(host: Pick<Host, "process">): Verdict {
   const process = configuredByFlags(host.process("etcd"));
   const observed = shown(process, "trusted-ca-file");
   if (process.flag("trusted-ca-file") === undefined) return passIf(false, observed);

@@ -5,6 +5,7 @@ import type { Runner } from "../../../internal/ssh/runner.ts";
 import { type ApiObjects, readKubelet, readObjects } from "./api.ts";
 import { type Host, readHost } from "./host.ts";
 import type { KubeletConfiguration } from "./objects.ts";
+import type { ControlPlanePods } from "./pods.ts";
 import { attempt, type Reading } from "./reading.ts";
 import { controlPlaneLabel } from "../../../internal/names/platform-constants.ts";
 
@@ -18,6 +19,8 @@ export interface Target {
   /** Empty if keelson does not manage the cluster's hosts. */
   readonly hosts: readonly TargetHost[];
   readonly connect: () => Promise<KubeClient>;
+  /** Reads a hosted control plane on its host cluster. @default - the control plane is not hosted */
+  readonly readPods?: (signal: AbortSignal) => Promise<ControlPlanePods>;
 }
 
 interface TargetHost {
@@ -31,6 +34,8 @@ interface TargetHost {
 export interface Evidence extends Pick<Target, "name" | "kubernetes"> {
   readonly nodes: readonly NodeEvidence[];
   readonly objects: ApiObjects;
+  /** @default - the control plane is not hosted */
+  readonly pods?: Reading<ControlPlanePods>;
 }
 
 export interface NodeEvidence {
@@ -50,10 +55,11 @@ export async function gatherEvidence(target: Target, signal: AbortSignal): Promi
     parallel(target.hosts, options, ({ runner }) => attempt(signal, () => readHost(runner(), signal))),
     readApi(target, signal),
   ]);
-  const { name, kubernetes } = target;
+  const { name, kubernetes, readPods } = target;
   return {
     name,
     ...(kubernetes !== undefined && { kubernetes }),
+    ...(readPods && { pods: await attempt(signal, () => readPods(signal)) }),
     objects,
     nodes: nodes.map((node, index) => ({ ...node, host: hosts[index] })),
   };

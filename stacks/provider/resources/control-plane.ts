@@ -1,6 +1,11 @@
 import { isDeepStrictEqual } from "node:util";
-import type { ApplyControlPlane, ReachableHost, Restore } from "../../../bootstrap/host/operation.ts";
-import type { HostedRequest } from "../../../bootstrap/hosted/context.ts";
+import type {
+  ApplyControlPlane,
+  ControlPlaneState,
+  ReachableHost,
+  Restore,
+} from "../../../bootstrap/host/operation.ts";
+import type { HostedData, HostedRequest } from "../../../bootstrap/hosted/context.ts";
 import type { HeldCluster } from "../../../bootstrap/lease/run-leases.ts";
 import type { Cluster } from "../../../clusters/cluster.ts";
 import { pickDefined } from "../../../internal/validation/pick-defined.ts";
@@ -80,6 +85,8 @@ export interface ControlPlaneOutputs extends Drifting, Joining {
   readonly certificates: CertificateExpiry;
   /** The origin and digests of what the hosts run. */
   readonly artifacts: ArtifactRecord;
+  /** For a hosted control plane: its data and volumes, which a restore of the host cluster forgets. */
+  readonly data?: HostedData;
 }
 
 /** These only affect how the control plane is first started or later changed, so changing them needs no update. */
@@ -89,13 +96,22 @@ const renewBeforeMs = 60 * 24 * 60 * 60 * 1000;
 /** All control plane hosts of a cluster, or all pods of a hosted control plane, managed as one resource. */
 export const controlPlane: Resource<ControlPlaneInputs, ControlPlaneOutputs> = {
   type: "keelson:index:ControlPlane",
-  outputs: ["kubeconfig", "caCertificate", "expires", "certificates", "artifacts", "pending", "joined"],
+  outputs: [
+    "kubeconfig",
+    "caCertificate",
+    "expires",
+    "certificates",
+    "artifacts",
+    "pending",
+    "joined",
+    "data",
+  ],
   secretOutputs: ["kubeconfig"],
   refreshBeforeUpdate: true,
   diff: {
     ignores: (parts, kind) =>
       isConnection(parts) ||
-      isHostClusterAccess(parts) ||
+      isHostClusterAccess(parts, kind) ||
       (ignoredInputs.has(String(parts[0])) && !getsRecoveryKey(parts, kind)) ||
       isRestoreFinished(parts, kind) ||
       isKeyGenerationRemoved(parts, kind),
@@ -137,6 +153,7 @@ export const controlPlane: Resource<ControlPlaneInputs, ControlPlaneOutputs> = {
       exists: kubeconfig !== undefined,
       removed: removedHosts(inputs, prior),
       keepsFormer: trustsPreviousCas(inputs, prior),
+      recorded: prior.outputs.data,
       ...(inputs.restore && { leavingNodes: previousWorkers(prior) }),
     };
     const changed = await recordingJoins(
@@ -153,7 +170,7 @@ export const controlPlane: Resource<ControlPlaneInputs, ControlPlaneOutputs> = {
     const { caCertificate = prior.outputs.caCertificate } = changed;
     const isKnown = caCertificate === prior.outputs.caCertificate;
     return isKnown && keepsAccess(inputs, prior)
-      ? { pending: [], ...pickDefined(changed, ["certificates", "artifacts", "joined"]) }
+      ? { pending: [], ...pickDefined(changed, ["certificates", "artifacts", "joined", "data"]) }
       : changed;
   },
   async read(call, prior) {
@@ -163,6 +180,7 @@ export const controlPlane: Resource<ControlPlaneInputs, ControlPlaneOutputs> = {
       exists,
       removed: removedHosts(inputs, prior),
       keepsFormer: trustsPreviousCas(inputs, prior),
+      recorded: outputs.data,
     };
     const request = { ...(await requestOf(call, inputs, before.removed)), ...before, ...knownAdmin(prior) };
     const watch = new ExpiryWatch(call);
@@ -277,7 +295,7 @@ function drainsOf(
 async function apply(
   call: Call,
   inputs: ControlPlaneInputs,
-  before: Pick<Parameters<ApplyControlPlane>[1], "exists" | "removed" | "keepsFormer" | "leavingNodes">,
+  before: Pick<HostedRequest, "exists" | "removed" | "keepsFormer" | "leavingNodes" | "recorded">,
   former: ControlPlaneInputs["hosts"] = {},
 ): Promise<Partial<ControlPlaneOutputs>> {
   const { operation } = call;
@@ -286,13 +304,23 @@ async function apply(
   const hosts = declared.hosts.map((host) => withFormerHooks(host, former[host.name]));
   const request = { ...declared, hosts, ...before, ...(restore && { restore }) };
   const watch = new ExpiryWatch(call);
-  const state = await (await operationsOf(call, inputs)).applyControlPlane(watch.operation, request);
+  const state: ControlPlaneState & Pick<ControlPlaneOutputs, "data"> = await (
+    await operationsOf(call, inputs)
+  ).applyControlPlane(watch.operation, request);
   if (operation.preview) return {};
   for (const line of state.left ?? []) call.warn(line);
   const { kubeconfig, caCertificate, expires } = state;
   const certificates = watch.collect(request.identity, certificateHolders(inputs));
   const artifacts = call.usedArtifacts();
-  return { kubeconfig, caCertificate, expires, certificates, pending: [], ...(artifacts && { artifacts }) };
+  return {
+    kubeconfig,
+    caCertificate,
+    expires,
+    certificates,
+    pending: [],
+    ...(artifacts && { artifacts }),
+    ...pickDefined(state, ["data"]),
+  };
 }
 
 /** The code for hosted control planes is loaded on demand. */

@@ -28,6 +28,8 @@ export interface HostedEndpointInputs extends RestoreMarker {
   /** Whether the host cluster's load balancer may need node ports. @default true */
   readonly nodePorts?: boolean;
   readonly needs: HostNeeds;
+  /** Whether this run adopts the cluster that the namespace holds. @default false */
+  readonly adopted?: boolean;
 }
 
 export interface HostedEndpointOutputs extends Drifting {
@@ -49,9 +51,10 @@ export const hostedEndpoint: Resource<HostedEndpointInputs, HostedEndpointOutput
   refreshBeforeUpdate: true,
   diff: {
     ignores: (parts, kind) =>
-      isHostClusterAccess(parts) ||
+      isHostClusterAccess(parts, kind) ||
       parts[1] === "managed" ||
       parts[0] === "needs" ||
+      parts[0] === "adopted" ||
       isRestoreFinished(parts, kind),
   },
   inputs: resourceInputs(
@@ -65,10 +68,13 @@ export const hostedEndpoint: Resource<HostedEndpointInputs, HostedEndpointOutput
   id: ({ cluster: { hosted } }) => `${hosted.on}/${hosted.namespace}`,
   async create(call, inputs) {
     await requireSuitableHost(call, inputs);
-    return { outputs: await apply(call.operation, inputs, { mayHoldData: inputs.restored !== undefined }) };
+    const mayHoldData = inputs.restored !== undefined || inputs.adopted === true;
+    return { outputs: await apply(call.operation, inputs, { mayHoldData }) };
   },
   update({ operation }, inputs, prior) {
     requireSamePlace(inputs, prior);
+    // What the restored host cluster will have is not known, and it may be down until then.
+    if (operation.preview && inputs.on.restored !== undefined) return Promise.resolve({});
     return apply(operation, inputs, { mayHoldData: true, current: prior.outputs.ip });
   },
   async read({ operation }, { inputs, lastCompleted = inputs, outputs }) {

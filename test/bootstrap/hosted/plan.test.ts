@@ -4,9 +4,10 @@ import { type HostedLeaf, issueLeaves } from "../../../bootstrap/hosted/certific
 import { componentOf, leavesOf } from "../../../bootstrap/hosted/components.ts";
 import type { HostedRequest } from "../../../bootstrap/hosted/context.ts";
 import { applyHostedControlPlane } from "../../../bootstrap/hosted/control-plane.ts";
-import { planRecord, planVersions } from "../../../bootstrap/hosted/plan-data.ts";
+import { planEpoch, planRecord, planVersions } from "../../../bootstrap/hosted/plan-data.ts";
 import { filesIn } from "../../../bootstrap/hosted/pod.ts";
-import { createIdentity } from "../../../bootstrap/identity/identity.ts";
+import { parseRecord } from "../../../bootstrap/hosted/record.ts";
+import { createIdentity, rotateIdentity } from "../../../bootstrap/identity/identity.ts";
 import { signClient } from "../../../bootstrap/identity/sign-certificates.ts";
 import { openOperation } from "../../../bootstrap/open-operation.ts";
 import { clusterServicesOf } from "../../../bootstrap/services/index.ts";
@@ -84,7 +85,7 @@ describe("A hosted control plane", () => {
 
   describe("decides on its data", () => {
     const running = (): Parameters<typeof planRecord>[1] => ({
-      record: { clusterId: request.identity.clusterId, generation: 100, members: 1, state: "existing" },
+      record: parseRecord({ clusterId: request.identity.clusterId, generation: "100", members: "1" }),
     });
 
     it("with three members for a new cluster of several replicas, and keeps the number of a running one", () => {
@@ -107,6 +108,16 @@ describe("A hosted control plane", () => {
         code: "KEELSON_CLUSTER_MAY_EXIST",
       });
       assert.equal(planRecord({ ...lost, allowNewCluster: true }, { record: undefined }, 200).state, "new");
+    });
+
+    it("and refuses a state that lacks the CA of the last rotation", async () => {
+      const rotated = { ...request, identity: await rotateIdentity(request.identity) };
+      const before = planEpoch(request, running().record!);
+      const after = planEpoch(rotated, before);
+
+      assert.deepEqual([before.epoch, planEpoch(request, before).epoch, after.epoch], [1, 1, 2]);
+      assert.deepEqual(planRecord(rotated, { record: before }, 200), before);
+      assert.throws(() => planRecord(request, { record: after }, 200), /its CA was rotated/);
     });
 
     it("and never restores over another cluster's", () => {

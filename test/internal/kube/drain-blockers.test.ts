@@ -70,6 +70,15 @@ const cases: readonly Case[] = [
     says: undefined,
   },
   {
+    title: "tells how to move a member of a hosted etcd",
+    pod: pod({
+      metadata: { annotations: { "keelson.dev/etcd-members": "3" } },
+      spec: { ...claim, nodeName: "w1" },
+    }),
+    volumes: [local],
+    says: /kubectl cordon w1.*kubectl delete pvc --wait=false -n shop data.*replace the member/,
+  },
+  {
     title: "names a budget that wants as many pods as there are",
     budgets: [never],
     says: /protected by PodDisruptionBudget "web", which requires 1 of 1 pods to be healthy and so never allows an eviction/,
@@ -157,7 +166,7 @@ describe("drainBlockers", () => {
       const found = drainBlockers({ pods: [one], budgets, volumes }, policy);
       assert.equal(found.length, says === undefined ? 0 : 1);
       if (says === undefined) return;
-      assert.match(found[0]?.message ?? "", says);
+      assert.match(`${found[0]?.message}. ${found[0]?.fix}`, says);
       assert.deepEqual([found[0]?.code, found[0]?.where], ["KEELSON_DRAIN_BLOCKED", "pod shop/web-1"]);
     });
   }

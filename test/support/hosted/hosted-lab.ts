@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { chooseCluster, clustersIn, type StackCluster } from "../../../cli/stack/clusters.ts";
 import { localMachines } from "../../../internal/machines/index.ts";
+import { command } from "../../../internal/shell/quote.ts";
 import { SshPool } from "../../../internal/ssh/pool.ts";
 import { fleetName } from "../../../stacks/components/fleet-name.ts";
 import { resolveBundle } from "../../../internal/toolchain/index.ts";
@@ -55,10 +56,51 @@ export class HostedLab {
   async up(program: HostedProgram, ...flags: readonly string[]): Promise<CommandResult> {
     this.program = program;
     const result = await this.pulumi("up", "--yes", ...flags);
+    await this.readState();
+    return succeed(result);
+  }
+
+  /** Replaces the stack's state with an empty one. */
+  async loseState(): Promise<void> {
+    const file = join(this.#folder, "empty.json");
+    const { version, deployment } = JSON.parse(succeed(await this.pulumi("stack", "export")).stdout) as {
+      version: number;
+      deployment: object;
+    };
+    await writeFile(file, JSON.stringify({ version, deployment: { ...deployment, resources: [] } }));
+    succeed(await this.pulumi("stack", "import", "--file", file));
+  }
+
+  /** Takes the clusters from the state. */
+  async readState(): Promise<void> {
     this.#clusters = clustersIn(succeed(await this.pulumi("stack", "export", "--show-secrets")).stdout);
     for (const { cluster, kubeconfig = "" } of this.#clusters)
       await writeFile(join(this.#folder, cluster.name), kubeconfig, { mode: 0o600 });
-    return succeed(result);
+  }
+
+  /** Takes a snapshot, and returns its name. */
+  async snapshot(cluster: string): Promise<string> {
+    const { stdout } = succeed(await this.keelson("snapshot", "create", cluster));
+    return stdout.trim().split("/").at(-1)!;
+  }
+
+  /** The arguments with which `keelson adopt` logs in to a cluster's first control plane host. */
+  async loginOf(cluster: string): Promise<readonly string[]> {
+    const { address, user, port, privateKey } = this.cluster(cluster).hosts[0]!.connection!;
+    const key = join(this.#folder, "login");
+    await writeFile(key, privateKey!, { mode: 0o600 });
+    return [address, "--user", user!, "--port", String(port), "--key", key];
+  }
+
+  /** Runs a command on a cluster's first worker. */
+  async onWorker(cluster: string, words: readonly string[]): Promise<void> {
+    const { name, connection } = this.cluster(cluster).workers[0]!;
+    const pool = new SshPool();
+    try {
+      await pool.get(name, connection!).run(command`${words}`);
+    } finally {
+      await pool.close();
+    }
   }
 
   cluster(name: string): StackCluster {

@@ -1,10 +1,16 @@
 import { type ChildProcess, execFileSync, spawn } from "node:child_process";
+import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { chmod, mkdir, mkdtemp, rm } from "node:fs/promises";
+import { createServer } from "node:https";
+import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { zstdDecompressSync } from "node:zlib";
+import { createCa, signServer } from "../../../bootstrap/identity/sign-certificates.ts";
+import { KubeApi } from "../../../internal/kube/api.ts";
 import { applyObjects } from "../../../internal/kube/apply.ts";
+import { Node } from "../../../internal/kube/model/kinds.ts";
 import { freeSubnet, nthAddress } from "../../../internal/machines/free-subnet.ts";
 import { withTimeoutScale } from "../../../internal/waiting/timeout-scale.ts";
 import { extraImageRecipe, imageRecipes } from "../../../internal/toolchain/image-recipes.ts";
@@ -77,9 +83,30 @@ export class ProcessHost {
     const place = { client: this.api.client, folder: this.folder, bridge, base: await this.#unpackBase() };
     this.node = new ProcessNode({ ...place, filesOf: imageFiles(hasTunnel) }, this.subnet);
     this.#ends.push(() => this.node.close());
+    await this.#serveLogs();
     const { host, stop } = await startSnapshotHost(this.node, this.api.kubeconfig, this.folder);
     this.machine = host;
     this.#ends.push(stop);
+  }
+
+  /** Registers the Node, with as much of a kubelet as `kubectl logs` needs. */
+  async #serveLogs(): Promise<void> {
+    const address = nthAddress(this.subnet, 1);
+    const { certificate: cert, privateKey: key } = await signServer(await createCa("kubelet"), "CN=node", [
+      address,
+    ]);
+    const kubelet = createServer({ cert, key }, ({ url = "" }, response) => {
+      const [, , namespace = "", name] = url.split("/");
+      const [pod] = this.node.pods(namespace, name);
+      response.end(pod && readFileSync(pod.logPath, "utf8").split("\n").slice(-50).join("\n"));
+    }).listen(0, address);
+    await once(kubelet, "listening");
+    this.#ends.push(() => kubelet.close());
+    const status = {
+      addresses: [{ type: "InternalIP", address }],
+      daemonEndpoints: { kubeletEndpoint: { Port: (kubelet.address() as AddressInfo).port } },
+    };
+    await new KubeApi(this.api.client).create(Node, { metadata: { name: "node" }, status });
   }
 
   #addBridge(): string {

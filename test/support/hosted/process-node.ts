@@ -194,9 +194,17 @@ export class ProcessNode {
 
   async #report(running: ProcessPod): Promise<void> {
     await running.probe();
-    const { pod, isReady, address, restarts } = running;
+    const { pod, isReady, address, restarts, phase, initResults } = running;
     const status = {
-      phase: "Running",
+      phase,
+      initContainerStatuses: [...initResults].map(([name, terminated]) => ({
+        name,
+        image: name,
+        imageID: name,
+        ready: terminated.exitCode === 0,
+        restartCount: 0,
+        state: { terminated },
+      })),
       podIP: address,
       conditions: [{ type: "Ready", status: isReady ? "True" : "False" }],
       containerStatuses: pod.spec.containers.map(({ name, image }) => ({
@@ -205,7 +213,9 @@ export class ProcessNode {
         imageID: image,
         ready: isReady,
         restartCount: restarts,
-        state: { running: {} },
+        state: { Pending: { waiting: {} }, Running: { running: {} } }[phase as string] ?? {
+          terminated: { exitCode: Number(phase === "Failed") },
+        },
       })),
     };
     if (this.#reported.get(pod.metadata.uid) === JSON.stringify(status)) return;

@@ -1,6 +1,14 @@
 import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
-import { appendFileSync, chownSync, mkdirSync, readlinkSync, symlinkSync, writeFileSync } from "node:fs";
+import {
+  appendFileSync,
+  chownSync,
+  mkdirSync,
+  readFileSync,
+  readlinkSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { get as getHttp } from "node:http";
 import { get as getHttps } from "node:https";
 import { dirname, join } from "node:path";
@@ -23,6 +31,8 @@ export interface Pod {
     readonly hostname?: string;
     readonly subdomain?: string;
     readonly securityContext: { readonly runAsUser: number; readonly fsGroup: number };
+    readonly restartPolicy: string;
+    readonly initContainers?: readonly Container[];
     readonly containers: readonly Container[];
     readonly volumes: readonly Volume[];
   };
@@ -70,7 +80,7 @@ export interface PodPlace {
 /**
  * A pod whose containers are plain processes: in a network namespace of the pod, below a root folder that they cannot
  * write to, as the pod's user, and with the commands, variables and volumes of its spec. A container that exits is
- * started again.
+ * started again, unless the pod's policy forbids that.
  */
 export class ProcessPod {
   readonly pod: Pod;
@@ -78,6 +88,9 @@ export class ProcessPod {
   readonly logPath: string;
   isReady = false;
   restarts = 0;
+  phase: "Pending" | "Running" | "Succeeded" | "Failed" = "Pending";
+  /** How each init container last ended. */
+  readonly initResults = new Map<string, { readonly exitCode: number; readonly message: string }>();
   readonly #place: PodPlace;
   readonly #running = new Map<string, ChildProcess>();
   readonly #entries = new Map<string, readonly string[]>();
@@ -98,7 +111,8 @@ export class ProcessPod {
     const volumes = new Map<string, string>();
     for (const volume of this.pod.spec.volumes) volumes.set(volume.name, await this.#prepareVolume(volume));
     const pid = await this.#openSandbox();
-    for (const container of this.pod.spec.containers) {
+    const { initContainers = [], containers } = this.pod.spec;
+    for (const container of [...containers, ...initContainers]) {
       const files = await this.#place.filesOf(container.image);
       if (files === undefined) continue;
       const mounts = container.volumeMounts.map(
@@ -108,8 +122,10 @@ export class ProcessPod {
         container.name,
         this.#entryOf(container.name, pid, files, Object.fromEntries(mounts)),
       );
-      this.#loops.push(this.#keepRunning(container));
     }
+    const initialized = this.#initialize(initContainers);
+    for (const container of containers.filter(({ name }) => this.#entries.has(name)))
+      this.#loops.push(initialized.then(() => this.#keepRunning(container)));
   }
 
   /** Runs the readiness probes once. */
@@ -235,17 +251,44 @@ export class ProcessPod {
     ];
   }
 
+  async #initialize(containers: readonly Container[]): Promise<void> {
+    for (const container of containers) {
+      for (;;) {
+        const exitCode = await this.#attempt(container);
+        if (this.#isStopping) return;
+        const message = exitCode === 0 ? "" : readFileSync(this.logPath, "utf8").slice(-2048);
+        if (exitCode !== undefined) this.initResults.set(container.name, { exitCode, message });
+        if (exitCode === 0) break;
+        this.restarts += 1;
+        await pause(2000);
+      }
+    }
+    this.phase = "Running";
+  }
+
   async #keepRunning(container: Container): Promise<void> {
     while (!this.#isStopping) {
-      const env = await this.#variablesOf(container).catch(() => undefined);
-      if (env !== undefined && !(this.#isStopping as boolean)) await this.#runOnce(container, env);
+      const exitCode = await this.#attempt(container);
       if (this.#isStopping as boolean) return;
+      if (this.pod.spec.restartPolicy === "Never") {
+        this.phase = exitCode === 0 ? "Succeeded" : "Failed";
+        return;
+      }
       this.restarts += 1;
       await pause(2000);
     }
   }
 
-  async #runOnce({ name, command: words }: Container, env: Readonly<Record<string, string>>): Promise<void> {
+  /** Undefined if the container could not start. */
+  async #attempt(container: Container): Promise<number | undefined> {
+    const env = await this.#variablesOf(container).catch(() => undefined);
+    return env === undefined || this.#isStopping ? undefined : this.#runOnce(container, env);
+  }
+
+  async #runOnce(
+    { name, command: words }: Container,
+    env: Readonly<Record<string, string>>,
+  ): Promise<number> {
     const expanded = words.map((word) =>
       word.replaceAll(/\$\((\w+)\)/g, (whole, key: string) => env[key] ?? whole),
     );
@@ -261,6 +304,7 @@ export class ProcessPod {
     await once(child, "close");
     this.#running.delete(name);
     this.isReady = false;
+    return child.exitCode ?? 137;
   }
 
   /** The only field that these pods refer to is their name. */

@@ -9,6 +9,9 @@ import {
 } from "../../../bootstrap/hosted/index.ts";
 import { createIdentity, openOperation } from "../../../bootstrap/index.ts";
 import { defaultNetwork } from "../../../clusters/define-cluster.ts";
+import { etcdctlVariables } from "../../../bootstrap/hosted/etcd.ts";
+import { KubeApi } from "../../../internal/kube/api.ts";
+import { ConfigMap, Deployment, type Kind, Secret, StatefulSet } from "../../../internal/kube/model/kinds.ts";
 import { kubeClient, type KubeClient } from "../../../internal/kube/client.ts";
 import { defaultKubernetes } from "../../../internal/toolchain/versions.ts";
 import { patiently, type ProcessHost } from "./process-host.ts";
@@ -64,9 +67,9 @@ export class Tenant {
   async apply(once: Partial<HostedRequest> = {}): Promise<void> {
     this.intents = [];
     const request = { ...this.request, exists: this.kubeconfig !== "", ...once };
-    ({ kubeconfig: this.kubeconfig } = await patiently(() =>
-      applyHostedControlPlane(this.operation, request),
-    ));
+    const { kubeconfig, data } = await patiently(() => applyHostedControlPlane(this.operation, request));
+    this.kubeconfig = kubeconfig;
+    this.set({}, { recorded: data });
   }
 
   /** What the next run would do. */
@@ -102,6 +105,34 @@ export class Tenant {
       client.request<{ items: { metadata: { name: string } }[] }>(request),
     );
     return items.map(({ metadata }) => metadata.name);
+  }
+
+  /** Runs etcdctl in a member's pod. */
+  etcdctl(member: string, ...words: readonly string[]): string {
+    const variables = etcdctlVariables.map(({ name, value }) => `${name}=${value}`);
+    const start = [
+      "busybox",
+      "env",
+      ...variables,
+      "/usr/local/bin/etcdctl",
+      "--endpoints=https://127.0.0.1:2379",
+    ];
+    return this.#host.node.pods(this.namespace, member)[0]!.exec([...start, ...words]);
+  }
+
+  /** Saves its objects on the host cluster. The result brings them back, as a restore of the host cluster would. */
+  async saveObjects(): Promise<() => Promise<void>> {
+    const api = new KubeApi(this.#host.api.client);
+    const own = { namespace: this.namespace, labels: "app.kubernetes.io/managed-by=keelson" };
+    const kinds: readonly Kind[] = [Secret, ConfigMap, StatefulSet, Deployment];
+    const saved = await Promise.all(kinds.map((kind) => api.list(kind, own)));
+    return async () => {
+      for (const [index, kind] of kinds.entries())
+        for (const { metadata, status: _status, ...object } of saved[index]!) {
+          const { uid: _uid, resourceVersion: _version, managedFields: _fields, ...kept } = metadata;
+          await api.apply(kind, { ...object, metadata: kept }, { fieldManager: "keelson" });
+        }
+    };
   }
 
   /** Runs a command on the host cluster's control plane host. */

@@ -6,12 +6,16 @@ import { LocalMachine } from "../../../../stacks/sdk/resources.ts";
 
 /** What this program declares besides the host cluster. */
 export interface HostedProgram {
-  /** Each has one worker and the app. */
+  /** By default, each has one worker and the app. */
   readonly tenants: Readonly<Record<string, Tenant>>;
 }
 
 interface Tenant {
   readonly kubernetes?: string;
+  readonly hardening?: "cis";
+  readonly keyGeneration?: number;
+  /** Without a worker, it has no app either. @default true */
+  readonly hasWorker?: boolean;
   readonly controlPlane?: HostedClusterArgs["controlPlane"];
 }
 
@@ -20,7 +24,11 @@ const fleet = fleetName(pulumi.getProject(), pulumi.getStack());
 
 const edge = new LocalCluster("edge", { platform: { loadBalancer: true, storage: true } });
 
-const clusters = Object.entries(tenants).map(([name, settings]) => {
+const clusters = Object.entries(tenants).flatMap(([name, { hasWorker = true, ...settings }]) => {
+  if (!hasWorker) {
+    new HostedCluster(name, { ...settings, on: edge, controlPlane: settings.controlPlane ?? {} });
+    return [];
+  }
   const machine = new LocalMachine(`${name}-w1`, { name: `${fleet}-${name}-w1`, fleet });
   const { address, mirror, port, user, privateKey, hostKey } = machine;
   return new HostedCluster(name, {
