@@ -8,12 +8,13 @@ import type { KubeClient, KubeClientOptions } from "../../internal/kube/client.t
 import { Lease, Node, Secret } from "../../internal/kube/model/kinds.ts";
 import { diagnoseNode } from "../../internal/kube/node-diagnosis.ts";
 import { scaled } from "../../internal/waiting/timeout-scale.ts";
+import { renewedOnHost } from "./admin-credential.ts";
 import { apiServerName } from "./api-names.ts";
 import type { ClusterAccess, Operation, ReachableHost } from "../host/operation.ts";
 import type { NodeFacts } from "../host/node-facts.ts";
 import { parseNode } from "../host/node-facts.ts";
 import type { NodePatch } from "./node-settings.ts";
-import { signServing } from "./sign-serving.ts";
+import { recordServingRequest, signServing } from "./sign-serving.ts";
 
 /** The Kubernetes API calls that bootstrap makes. */
 export interface ClusterApi {
@@ -30,6 +31,8 @@ export interface ClusterApi {
   mintJoinToken(nodeName: string): Promise<{ readonly token: string; readonly revoke: () => Promise<void> }>;
   /** Signs a kubelet serving certificate. Both the request and the result are PEM. */
   signServing(nodeName: string, request: string): Promise<string>;
+  /** Records the signing request that the control plane hosts approve for this Node. */
+  recordServingRequest(nodeName: string, request: string): Promise<void>;
   /** Why a Node is not Ready, as the API sees it, in one line. */
   diagnose(name: string): Promise<string>;
 }
@@ -47,9 +50,10 @@ const tokenTtlMs = 15 * 60 * 1000;
 
 /**
  * Opens a Kubernetes API client that tunnels through SSH to any reachable control plane host. It does not use the
- * control plane endpoint, so it works while that changes or does not exist yet. Close the client when you are done.
+ * control plane endpoint, so it works while that changes or does not exist yet. A host replaces an expired
+ * admin certificate. Close the client when you are done.
  */
-export function openClient(
+export async function openClient(
   { pool }: Pick<Operation, "pool">,
   { kubeconfig, controlPlane, apiPort = defaultApiPort, isDirect = false }: TunnelAccess,
   options: Pick<KubeClientOptions, "maxWaiting"> = {},
@@ -58,7 +62,10 @@ export function openClient(
   const dials = controlPlane.flatMap(({ name, connection, nodeAddress }) =>
     connection === undefined ? [] : [() => pool.get(name, connection).dial(nodeAddress, apiPort)],
   );
-  return kubeClient({ kubeconfig, dials, serverName: apiServerName, ...options });
+  const usable = await renewedOnHost(kubeconfig, () =>
+    controlPlane.flatMap(({ name, connection }) => (connection ? [pool.get(name, connection)] : [])),
+  );
+  return kubeClient({ kubeconfig: usable, dials, serverName: apiServerName, ...options });
 }
 
 /** How to reach a cluster's API: through these control plane hosts, or directly if the control plane is hosted. */
@@ -96,6 +103,7 @@ export function clusterApi(client: KubeClient, signal: AbortSignal): ClusterApi 
     },
     mintJoinToken: (nodeName) => mintJoinToken(client, nodeName, signal),
     signServing: (nodeName, request) => signServing(client, { nodeName, request }, signal),
+    recordServingRequest: (nodeName, request) => recordServingRequest(api, nodeName, request),
     diagnose: (name) => diagnoseNode(client, name, signal),
   };
 }

@@ -33,6 +33,8 @@ export function retryingApi(api: ClusterApi, options: RetryOptions): ClusterApi 
     patchNode: (name, patch) => retry(() => api.patchNode(name, patch), options),
     mintJoinToken: (nodeName) => retry(() => api.mintJoinToken(nodeName), options),
     signServing: (nodeName, request) => retry(() => api.signServing(nodeName, request), options),
+    recordServingRequest: (nodeName, request) =>
+      retry(() => api.recordServingRequest(nodeName, request), options),
   };
 }
 

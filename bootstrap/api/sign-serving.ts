@@ -1,7 +1,7 @@
 import { KeelsonError } from "../../internal/errors.ts";
 import { KubeApi } from "../../internal/kube/api.ts";
 import type { KubeClient } from "../../internal/kube/client.ts";
-import { CertificateSigningRequest } from "../../internal/kube/model/kinds.ts";
+import { CertificateSigningRequest, ConfigMap, Node } from "../../internal/kube/model/kinds.ts";
 import { waitFor } from "../../internal/waiting/wait.ts";
 
 /**
@@ -38,6 +38,24 @@ export async function signServing(
     // If this fails, Kubernetes garbage-collects the request after an hour.
     await new KubeApi(client).delete(CertificateSigningRequest, metadata.name).catch(() => undefined);
   }
+}
+
+/** With a Node's name, the ConfigMap that has the request for its next serving certificates. */
+export const requestPrefix = "keelson-serving-";
+/** On a Node: a digest of that request. */
+export const requestAnnotation = "keelson.dev/serving-request";
+
+/** Records the request (PEM) where no node can change it. Kubernetes deletes the record with the Node. */
+export async function recordServingRequest(api: KubeApi, nodeName: string, request: string): Promise<void> {
+  const { uid = "" } = (await api.read(Node, nodeName)).metadata;
+  const metadata = {
+    name: requestPrefix + nodeName,
+    namespace: "kube-system",
+    ownerReferences: [{ apiVersion: "v1", kind: "Node", name: nodeName, uid }],
+  };
+  const data = { request: Buffer.from(request).toString("base64") };
+  const record = { apiVersion: "v1", kind: "ConfigMap", metadata, data };
+  await api.apply(ConfigMap, record, { fieldManager: "keelson", force: true });
 }
 
 async function approve(api: KubeApi, name: string): Promise<void> {

@@ -55,12 +55,13 @@ export interface DueLeaf {
 }
 
 const dayMs = 24 * 60 * 60 * 1000;
-const renewBeforeMs = 60 * dayMs;
+/** A run renews what has less than this left. Hosts start a month earlier; see renewal/validity.sh. */
+export const renewBeforeMs = 60 * dayMs;
 /**
  * kubeadm issues certificates for 365 days. One with more than this left was renewed by this upgrade, or is just as
  * fresh.
  */
-const renewOnUpgradeMs = 364 * dayMs;
+export const renewOnUpgradeMs = 364 * dayMs;
 
 /**
  * The certificates of a host that are expired, unreadable or within 60 days of expiry. During an upgrade it includes

@@ -1,4 +1,5 @@
 import { resolve } from "node:path";
+import { renewedWithIdentity } from "../../bootstrap/api/admin-credential.ts";
 import type { PulumiRunner } from "../../stacks/pulumi-cli/runner.ts";
 import { debug } from "../debug.ts";
 import { clustersIn, type StackCluster, stackIn } from "./clusters.ts";
@@ -28,7 +29,12 @@ export async function openStack(
   const exported = await openPulumi().read(["stack", "export", "--show-secrets", ...stackFlags]);
   useRecordedStoreConfig(exported);
   const name = stackIn(exported) ?? stack ?? "(selected)";
-  const clusters = clustersIn(exported);
+  const clusters = await Promise.all(clustersIn(exported).map(withUsableKubeconfig));
   debug(`stack ${name}, clusters: ${clusters.map(({ cluster }) => cluster.name).join(", ") || "none"}`);
   return { openPulumi, stackFlags, clusters, name, exported };
+}
+
+async function withUsableKubeconfig(known: StackCluster): Promise<StackCluster> {
+  const { kubeconfig, identity } = known;
+  return { ...known, kubeconfig: kubeconfig && (await renewedWithIdentity(kubeconfig, identity)) };
 }

@@ -43,14 +43,17 @@ export function tlsError(
       ? "it rejected the kubeconfig's client certificate"
       : undefined);
   if (why === undefined) return undefined;
-  return new KeelsonError(
-    "KEELSON_INVALID_INPUT",
-    `Cannot establish a TLS connection to the API server at ${host}:${String(port)}: ${why}`,
-    {
-      fix: "Check the server URL, CA and credentials in the kubeconfig: `kubectl get --raw /readyz` must work with it",
-      cause: error,
-    },
-  );
+  const message = `Cannot establish a TLS connection to the API server at ${host}:${String(port)}: ${why}`;
+  // No kubeconfig would work, so this is an outage. It must not fail the preview of the update that ends it.
+  if (code === "CERT_HAS_EXPIRED") {
+    const fix =
+      "Renew the API server's certificate. For a cluster that keelson manages, run `pulumi up` in its stack";
+    return new KeelsonError("KEELSON_API_UNAVAILABLE", message, { fix, cause: error });
+  }
+  return new KeelsonError("KEELSON_INVALID_INPUT", message, {
+    fix: "Check the server URL, CA and credentials in the kubeconfig: `kubectl get --raw /readyz` must work with it",
+    cause: error,
+  });
 }
 
 /** Whether an error from `tlsError` means that a server with another CA answers at the cluster's address. */

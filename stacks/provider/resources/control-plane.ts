@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
+import { renewedWithIdentity } from "../../../bootstrap/api/admin-credential.ts";
 import type {
   ApplyControlPlane,
   ControlPlaneState,
@@ -6,6 +7,7 @@ import type {
   Restore,
 } from "../../../bootstrap/host/operation.ts";
 import type { HostedData, HostedRequest } from "../../../bootstrap/hosted/context.ts";
+import { renewBeforeMs, renewOnUpgradeMs } from "../../../bootstrap/identity/leaves.ts";
 import type { HeldCluster } from "../../../bootstrap/lease/run-leases.ts";
 import type { Cluster } from "../../../clusters/cluster.ts";
 import { pickDefined } from "../../../internal/validation/pick-defined.ts";
@@ -91,7 +93,6 @@ export interface ControlPlaneOutputs extends Drifting, Joining {
 
 /** These only affect how the control plane is first started or later changed, so changing them needs no update. */
 const ignoredInputs = new Set(["identity", "allowNewCluster", "ahead", "drain", "hostDrains", "windows"]);
-const renewBeforeMs = 60 * 24 * 60 * 60 * 1000;
 
 /** All control plane hosts of a cluster, or all pods of a hosted control plane, managed as one resource. */
 export const controlPlane: Resource<ControlPlaneInputs, ControlPlaneOutputs> = {
@@ -137,16 +138,13 @@ export const controlPlane: Resource<ControlPlaneInputs, ControlPlaneOutputs> = {
   },
   async update(call, inputs, prior) {
     if (previewsStart(call, startedHosts(inputs.hosts, prior.inputs.hosts))) return {};
-    const { kubeconfig } = prior.outputs;
+    const kubeconfig = await usableKubeconfig(inputs, prior);
     // A removed host may still be the only one that runs the cluster. Before a restore, it is considered lost.
     const hosts = { ...(inputs.restore ? {} : prior.inputs.hosts), ...inputs.hosts };
     const held =
       kubeconfig === undefined
         ? call
-        : await withClusterLease(
-            call,
-            leaseTarget({ ...inputs, hosts }, await usableKubeconfig(call, inputs, prior.outputs)),
-          );
+        : await withClusterLease(call, leaseTarget({ ...inputs, hosts }, kubeconfig));
     // A restore replaces the Lease with the snapshot's, which looks like a takeover. The hosts' locks keep other runs out meanwhile.
     if (inputs.restore && !call.operation.preview) await call.backend.leases.release(inputs.clusterId);
     const before = {
@@ -167,6 +165,9 @@ export const controlPlane: Resource<ControlPlaneInputs, ControlPlaneOutputs> = {
           (prior.lastCompleted ?? prior.inputs).hosts,
         ),
     );
+    // The rest of a preview logs in with this output, and the update stores another.
+    if (call.operation.preview && kubeconfig && kubeconfig !== prior.outputs.kubeconfig)
+      return { kubeconfig };
     const { caCertificate = prior.outputs.caCertificate } = changed;
     const isKnown = caCertificate === prior.outputs.caCertificate;
     return isKnown && keepsAccess(inputs, prior)
@@ -196,19 +197,12 @@ export const controlPlane: Resource<ControlPlaneInputs, ControlPlaneOutputs> = {
   delete: () => Promise.resolve(),
 };
 
-/** The stored kubeconfig may have expired. Its replacement comes from the same CA, which the cluster is known to trust. */
+/** The stored kubeconfig, whose certificate may have expired. */
 async function usableKubeconfig(
-  { backend, operation }: Call,
-  { identity, cluster }: ControlPlaneInputs,
-  { kubeconfig = "", caCertificate = "", expires }: Partial<ControlPlaneOutputs>,
-): Promise<string> {
-  if (operation.preview || identity === undefined || renewal(cluster.name, expires).length === 0)
-    return kubeconfig;
-  const signer = [identity, ...(identity.accepted ?? [])].find(({ ca }) =>
-    caCertificate.startsWith(ca.certificate),
-  );
-  const ca = { ...(signer ?? identity).ca, ...(signer && { certificate: caCertificate }) };
-  return (await backend.mintKubeconfig({ ...identity, ca }, cluster)).kubeconfig;
+  { identity }: ControlPlaneInputs,
+  { outputs: { kubeconfig } }: Prior<ControlPlaneInputs, ControlPlaneOutputs>,
+): Promise<string | undefined> {
+  return kubeconfig && identity ? renewedWithIdentity(kubeconfig, identity) : kubeconfig;
 }
 
 function leaseTarget(
@@ -222,11 +216,14 @@ function leaseTarget(
 /** Whether the previous admin kubeconfig still works, so that no dependent resource has to change. */
 function keepsAccess(
   { cluster }: ControlPlaneInputs,
-  { inputs, outputs }: Prior<ControlPlaneInputs, ControlPlaneOutputs>,
+  { inputs, outputs, lastCompleted = inputs }: Prior<ControlPlaneInputs, ControlPlaneOutputs>,
 ): boolean {
   const isSame =
     isDeepStrictEqual(cluster.endpoint, inputs.cluster.endpoint) && cluster.name === inputs.cluster.name;
-  return isSame && outputs.kubeconfig !== undefined && renewal(cluster.name, outputs.expires).length === 0;
+  // An upgrade renews the control plane's certificates, and this one should not expire before them.
+  const isUpgrade = cluster.kubernetes !== lastCompleted.cluster.kubernetes;
+  const due = renewal(cluster.name, outputs.expires, isUpgrade ? renewOnUpgradeMs : renewBeforeMs);
+  return isSame && outputs.kubeconfig !== undefined && due.length === 0;
 }
 
 /** Reuses the stored kubeconfig while it is valid, so that Read does not have to load the X.509 library. */
@@ -364,7 +361,7 @@ async function requestOf(
   };
 }
 
-function renewal(host: string, expires: string | undefined): Drifting["pending"] {
-  if (expires !== undefined && Date.parse(expires) - Date.now() > renewBeforeMs) return [];
+function renewal(host: string, expires: string | undefined, withinMs = renewBeforeMs): Drifting["pending"] {
+  if (expires !== undefined && Date.parse(expires) - Date.now() > withinMs) return [];
   return [{ host, what: "renew the admin kubeconfig" }];
 }

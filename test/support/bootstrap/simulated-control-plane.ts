@@ -292,6 +292,7 @@ export class SimulatedControlPlane {
       deleteNode: (name) => nodeOf(name).deleteNode(name),
       mintJoinToken: (name) => nodeOf(name).mintJoinToken(name),
       signServing: (name, request) => nodeOf(name).signServing(name, request),
+      recordServingRequest: (name, request) => nodeOf(name).recordServingRequest(name, request),
       diagnose: (name) => nodeOf(name).diagnose(name),
     };
   }

@@ -152,6 +152,7 @@ export class SimulatedHost extends FakeRunner {
       mintJoinToken: () =>
         Promise.resolve({ token: "abcdef.0123456789abcdef", revoke: () => Promise.resolve() }),
       signServing: (_, request) => signFor(request),
+      recordServingRequest: () => Promise.resolve(),
       diagnose: () => Promise.resolve("simulated"),
     };
   }

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { X509Certificate } from "node:crypto";
 import {
   createIdentity,
   mintKubeconfig,
@@ -34,7 +35,7 @@ describe("an update of a control plane whose stored admin certificate has expire
       const bootstrap = { applyControlPlane: () => Promise.resolve(renewed) };
       const call = {
         operation: openOperation({ pool: fakePool(host) }),
-        backend: { leases, mintKubeconfig, bootstrap },
+        backend: { leases, bootstrap },
         warn: (message: string) => assert.fail(message),
         usedArtifacts: () => undefined,
       } as unknown as Call;
@@ -53,4 +54,39 @@ describe("an update of a control plane whose stored admin certificate has expire
       }
     });
   }
+
+  /** The outputs of an update that changes nothing but the Kubernetes version, with this many days left. */
+  async function update(
+    days: number,
+    kubernetes: string,
+    preview: boolean,
+  ): ReturnType<typeof controlPlane.update> {
+    const identity = await createIdentity(cluster.name);
+    const caCertificate = identity.ca.certificate;
+    const outputs = { ...(await mintKubeconfig(identity, cluster, { days })), caCertificate };
+    const renewed = { ...(await mintKubeconfig(identity, cluster)), caCertificate };
+    const call = {
+      operation: { ...openOperation({ pool: fakePool() }), preview },
+      backend: {
+        leases: { hold: () => Promise.resolve(new AbortController().signal) },
+        bootstrap: { applyControlPlane: () => Promise.resolve(renewed) },
+      },
+      usedArtifacts: () => undefined,
+    } as unknown as Call;
+    const inputs = { cluster, identity, clusterId: identity.clusterId, hosts };
+    const declared = { ...inputs, cluster: { ...cluster, kubernetes } };
+    return controlPlane.update(call, declared, { id: identity.clusterId, inputs, outputs });
+  }
+
+  it("gives the rest of a preview a certificate that is valid", async () => {
+    const { kubeconfig = "" } = await update(-0.002, cluster.kubernetes, true);
+
+    const data = /client-certificate-data: (\S+)/.exec(kubeconfig)?.[1] ?? "";
+    assert.ok(new X509Certificate(Buffer.from(data, "base64")).validToDate > new Date());
+  });
+
+  it("is prevented by an upgrade, which renews the kubeconfig", async () => {
+    assert.equal((await update(70, cluster.kubernetes, false)).kubeconfig, undefined);
+    assert.notEqual((await update(70, "1.36.3", false)).kubeconfig, undefined);
+  });
 });
