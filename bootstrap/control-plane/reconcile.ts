@@ -20,6 +20,7 @@ import { warnAboutBackups, warnAboutDestinations } from "./backup-warning.ts";
 import { queryMembers } from "./wait-for-quorum.ts";
 import { WorkAhead } from "./work-ahead.ts";
 import { deleteLeaderLeases, removeStaleNodes, restartNodeDaemons } from "./after-restore.ts";
+import { releaseLostVolumes } from "./lost-volumes.ts";
 
 /** Blank hosts, and all hosts while the API is down, are changed in parallel. A control plane has at most five. */
 const maxConcurrency = 5;
@@ -47,6 +48,7 @@ async function preview(context: ControlPlaneContext): Promise<readonly string[]>
   if (context.isApiAvailable) await updateKubeadmConfig(context);
   await copyComponentFiles(context);
   if (context.snapshot) await removeStaleNodes(context);
+  await releaseLostVolumes(context);
   return previewMembers(context, await membership);
 }
 
@@ -56,6 +58,7 @@ async function changeAll(context: ControlPlaneContext): Promise<readonly string[
     const left = await change(context, ahead);
     await ahead.end();
     if (context.snapshot) await restartNodeDaemons(context, await removeStaleNodes(context));
+    await releaseLostVolumes(context);
     await warnAboutDestinations(context);
     return left;
   } catch (error) {

@@ -110,6 +110,8 @@ export interface Restore {
    * key
    */
   readonly recoveryKey?: string;
+  /** The nodes whose local volumes are lost. Their claims are deleted from the restored cluster. @default - none */
+  readonly lostVolumes?: readonly string[];
 }
 
 export interface ControlPlaneState {

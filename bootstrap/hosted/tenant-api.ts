@@ -8,6 +8,7 @@ import { nameOf } from "../../internal/kube/model/object.ts";
 import { waitFor } from "../../internal/waiting/wait.ts";
 import { clusterApi } from "../api/cluster-api.ts";
 import { deleteLeaderLeases, removeStaleNodes } from "../control-plane/after-restore.ts";
+import { releaseLostVolumes } from "../control-plane/lost-volumes.ts";
 import type { Operation } from "../host/operation.ts";
 import { mintKubeconfig } from "../identity/identity.ts";
 import { removedApis } from "../upgrade/removed-apis.ts";
@@ -48,6 +49,7 @@ export async function prepareApi(
     const context = { operation, request, client, api: clusterApi(client, signal) };
     await deleteLeaderLeases(context);
     await removeStaleNodes(context);
+    await releaseLostVolumes(context);
   }).catch((error: unknown) => {
     // The previewed run may be the one that brings the load balancer back.
     if (!preview || !KeelsonError.is(error) || error.code !== "KEELSON_API_UNAVAILABLE") throw error;

@@ -29,6 +29,8 @@ export interface RestoreArguments extends StackArguments {
   readonly snapshot?: string | undefined;
   /** The file with the recovery key. @default - the stack's keys decrypt the snapshot */
   readonly recoveryKey?: string;
+  /** The nodes whose local volumes are lost. @default - none */
+  readonly lostVolumes?: readonly string[];
   readonly yes: boolean;
   readonly preview: boolean;
 }
@@ -71,6 +73,14 @@ export function addRestore(parent: Command, run: (args: RestoreArguments) => Pro
     .option(
       "--recovery-key <file>",
       "Decrypt the snapshot with this key; works even if the stack state is lost",
+    )
+    .option(
+      "--lost-volumes <nodes>",
+      "Recreate the claims whose local volumes were on these nodes, separated by commas",
+      (value: string, earlier: readonly string[] | undefined) => [
+        ...(earlier ?? []),
+        ...value.split(",").map((node) => node.trim()),
+      ],
     )
     .addOption(previewOption())
     .addOption(yesOption())

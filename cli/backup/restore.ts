@@ -42,7 +42,7 @@ async function restore(stack: OpenStack, args: RestoreArguments, signal: AbortSi
  */
 export function restoreRequest(
   { clusters }: Pick<OpenStack, "clusters">,
-  { cluster: name, snapshot }: Pick<RestoreArguments, "cluster" | "snapshot">,
+  { cluster: name, snapshot, lostVolumes }: Pick<RestoreArguments, "cluster" | "snapshot" | "lostVolumes">,
   key: string | undefined,
 ): RestoreRequest {
   const known = clusters.find(({ cluster }) => cluster.name === name);
@@ -53,6 +53,7 @@ export function restoreRequest(
     run: randomUUID(),
     // The program runs in the project directory, so a relative path would not resolve there.
     ...(snapshot !== undefined && { snapshot: snapshot.includes("/") ? resolve(snapshot) : snapshot }),
+    ...(lostVolumes !== undefined && { lostVolumes }),
     ...(known === undefined && { recoversIdentity: true }),
   };
 }

@@ -212,7 +212,7 @@ export class ClusterHosts extends pulumi.CustomResource {
 }
 
 /** Restores a cluster from an etcd snapshot. It applies only to the run with this ID. */
-export interface RestoreArgs extends Pick<Restore, "snapshot"> {
+export interface RestoreArgs extends Pick<Restore, "snapshot" | "lostVolumes"> {
   readonly run: string;
   readonly recoveryKey?: pulumi.Input<string>;
   /** True if the stack does not have the cluster, so that its identity comes from the snapshot. @default false */
