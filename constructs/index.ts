@@ -147,12 +147,12 @@ export type {
   PodVolume,
   StorageRequest,
   StorageSize,
-  VolumePatch,
-  VolumeProps,
   VolumeSource,
   WhenDeleted,
 } from "./storage/props.ts";
-export { Volume } from "./storage/volume.ts";
+export type { VolumePatch, VolumeProps } from "./volume/props.ts";
+export { Volume } from "./volume/volume.ts";
+export type { VolumeArchive, VolumeBackup, VolumeRestore } from "./workloads/volume-backup/props.ts";
 export { VolumeRef, type VolumeRefOptions } from "./storage/volume-ref.ts";
 export type {
   Backend,

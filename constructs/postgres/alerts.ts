@@ -5,6 +5,7 @@ import type { Identity } from "../core/identity.ts";
 import { addAlerts, type WorkloadAlerts } from "../monitoring/alerts.ts";
 import { canEvaluateRules } from "../monitoring/rules.ts";
 import { isPlainObject } from "../values/json.ts";
+import { daysUntilOld } from "../workloads/scheduled-job/schedule.ts";
 import { defaultInstances } from "./cluster.ts";
 import type { PostgresProps } from "./props.ts";
 
@@ -87,10 +88,4 @@ function standardAlerts(
       },
     }),
   };
-}
-
-/** A day more than a daily, weekly or monthly schedule leaves between two backups. */
-function daysUntilOld(schedule = "@daily"): number {
-  if (/^@(hourly|daily|midnight)$|(\s+[*?]){3}\s*$/.test(schedule)) return 2;
-  return /^@weekly$|(\s+[*?]){2}\s+\S+\s*$/.test(schedule) ? 8 : 32;
 }

@@ -2,6 +2,7 @@ import { backupSidecar } from "../capacity/injected-containers.ts";
 import type { Draft } from "../core/draft.ts";
 import type { Identity } from "../core/identity.ts";
 import { resourcesOf } from "../core/size.ts";
+import { credentialKeys } from "../storage/bucket.ts";
 import { retentionAnnotations } from "../storage/claim.ts";
 import { digestOf } from "../values/digest.ts";
 import { isLate } from "../values/late.ts";
@@ -13,11 +14,6 @@ const { plugin } = backupSidecar;
 const withoutChecksums = ["AWS_REQUEST_CHECKSUM_CALCULATION", "AWS_RESPONSE_CHECKSUM_VALIDATION"].map(
   (name) => ({ name, value: "when_required" }),
 );
-
-export const credentialKeys = {
-  accessKeyId: "AWS_ACCESS_KEY_ID",
-  secretAccessKey: "AWS_SECRET_ACCESS_KEY",
-} as const;
 
 /** Returns where a database writes its backups, or undefined if it has none. */
 export function archiveOf(name: string, props: PostgresProps): PostgresArchive | undefined {

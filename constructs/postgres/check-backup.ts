@@ -1,7 +1,8 @@
 import type { IConstruct } from "constructs";
 import type { Draft } from "../core/draft.ts";
 import { canResolveLate, isLate } from "../values/late.ts";
-import { archiveOf, credentialKeys, sourceOf } from "./backup.ts";
+import { checkSecretKeys, credentialKeys } from "../storage/bucket.ts";
+import { archiveOf, sourceOf } from "./backup.ts";
 import { defaultDatabase } from "./cluster.ts";
 import type { PostgresArchive, PostgresProps } from "./props.ts";
 
@@ -56,7 +57,7 @@ function checkOwnArchive(
 /** Reports credentials that the pods cannot read, and late values that nothing resolves. */
 export function checkBuckets(
   draft: Draft,
-  construct: IConstruct & { readonly namespace: string | undefined },
+  construct: IConstruct,
   props: PostgresProps,
 ): void {
   const buckets = [
@@ -73,19 +74,7 @@ export function checkBuckets(
       });
     }
     if (bucket.credentials === "iam") continue;
-    const { objectName, keys, namespace = construct.namespace } = bucket.credentials;
-    const missing = Object.values(credentialKeys).filter((key) => keys?.includes(key) === false);
-    if (missing.length > 0) {
-      draft.report("config-unreadable", `${path}.credentials`, {
-        message: `Secret "${objectName}" has no key ${missing.join(" and no key ")}`,
-        fix: `Use a Secret with the keys ${Object.values(credentialKeys).join(" and ")}`,
-      });
-    }
-    if (namespace === construct.namespace) continue;
-    draft.report("config-unreadable", `${path}.credentials`, {
-      message: `Secret "${objectName}" is in namespace "${String(namespace)}", but the database can read Secrets only from its own`,
-      fix: "Create the Secret in a chart with the database's namespace. To restore across namespaces, use from: { url, folder, credentials }",
-    });
+    checkSecretKeys(draft, `${path}.credentials`, bucket.credentials, Object.values(credentialKeys));
   }
 }
 

@@ -17,10 +17,10 @@ import { check, integer, objectLiteral } from "../core/check.ts";
 import type { Draft } from "../core/draft.ts";
 import { checkSize } from "../core/size.ts";
 import { checkPeers } from "../networking/access.ts";
+import { bucketFolder, bucketService, bucketUrl, restoreTime } from "../storage/bucket.ts";
 import { checkRequest } from "../storage/check.ts";
 import { checkStorageOffered, storageFor } from "../storage/storage.ts";
 import { isPlainObject } from "../values/json.ts";
-import { isLate } from "../values/late.ts";
 import { checkImage } from "../workloads/pod/check-image.ts";
 import { checkNodes, checkSpread } from "../workloads/pod/check.ts";
 import { isSchedule } from "../workloads/scheduled-job/schedule.ts";
@@ -81,28 +81,13 @@ export function checkCluster(draft: Draft, props: PostgresProps, profile: Profil
   }
 }
 
-// A URL can contain a password, so messages do not quote it.
-const urlOf = (pattern: RegExp, expected: string): ReturnType<typeof satisfying> =>
-  satisfying(expected, (url) => (isLate(url) ? !url.secret : typeof url === "string" && pattern.test(url)), {
-    secret: true,
-  });
-
-const bucket = urlOf(
-  /^s3:\/\/[a-z\d][a-z\d.-]+[a-z\d](\/\S*)?$/,
-  'an S3 URL whose bucket name has at least three characters, such as "s3://backups/shop", or late()',
-);
-const folder = text(/^\w[\w.-]*$/, 'a folder name without "/", such as "db-pg17"');
 const credentials = satisfying(
   'a Secret, a SecretRef, a StoredSecret or "iam"',
   (value) => value === "iam" || (isConfigSource(value) && value.kind === "secret"),
   { secret: true },
 );
-const service = {
-  endpoint: urlOf(/^https?:\/\/[^\s/@]+(\/\S*)?$/, "an http(s) URL without credentials, or late()"),
-  region: text(/^[\w-]+$/, 'a region such as "eu-central-1"'),
-};
 
-const archive = onDemand(() => objectLiteral({ url: bucket, folder, credentials }, service));
+const archive = onDemand(() => objectLiteral({ url: bucketUrl, folder: bucketFolder, credentials }, bucketService));
 const database = satisfying(
   "a Postgres, or { url, folder, credentials }",
   (value) => typeof value === "object" && value !== null && "archive" in value,
@@ -128,10 +113,10 @@ const schema = onDemand(() =>
       extensions: list(text(/^[\w-]{1,63}$/, 'the name of an extension, such as "vector"')),
       sharedPreloadLibraries: list(text(/^[\w$./-]+$/, 'the name of one library, such as "vchord"')),
       backup: objectLiteral(
-        { to: bucket, credentials },
+        { to: bucketUrl, credentials },
         {
-          ...service,
-          folder,
+          ...bucketService,
+          folder: bucketFolder,
           maxAge: satisfying(
             'a duration in whole days from "1d" to "3650d"',
             (value) =>
@@ -150,7 +135,7 @@ const schema = onDemand(() =>
             isPlainObject(from) && !("archive" in from) ? archive : database,
           ),
         },
-        { at: satisfying('a time with its zone, such as "2026-12-01T10:00:00Z"', isTime) },
+        { at: restoreTime },
       ),
       alerts: record(anyText, anything),
       access: objectLiteral({}, { from: list(anything) }),
@@ -169,11 +154,4 @@ function checkMaxAge(draft: Draft, backup: PostgresProps["backup"]): void {
     message: "maxAge and keepDays cannot both be set",
     fix: "Remove keepDays, which is the deprecated form of maxAge",
   });
-}
-
-function isTime(value: unknown): boolean {
-  const pattern = /^(\d{4}-\d\d-\d\d)T([01]\d|2[0-3]):\d\d:\d\d(\.\d{1,6})?(Z|[+-]\d\d:\d\d)$/;
-  const [time, day = ""] = (typeof value === "string" ? pattern.exec(value) : null) ?? [];
-  // Date accepts February 30.
-  return time !== undefined && !Number.isNaN(Date.parse(time)) && new Date(day).toISOString().startsWith(day);
 }

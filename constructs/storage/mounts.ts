@@ -5,6 +5,9 @@ import type { Mount, Mounting, Path } from "./props.ts";
 import { isSingleNodeMode, storageFor } from "./storage.ts";
 import { pickDefined } from "../../internal/validation/pick-defined.ts";
 
+/** The `fsGroup` of pods that mount volumes. */
+export const volumeGroup = 10_001;
+
 /** Renders the main container's volumeMounts for `volumes`. */
 export function mountsOf({ volumes = {} }: Mounting): readonly VolumeMount[] {
   return Object.entries(volumes).map(([name, volume]) => ({
@@ -30,19 +33,22 @@ export function isTiedToNode({ volumes = {} }: Mounting, profile: Profile): bool
   );
 }
 
-/** Renders the pod's claim volumes, except those from a StatefulSet's volumeClaimTemplates. */
+/**
+ * Renders the pod's claim volumes, except those from a StatefulSet's volumeClaimTemplates. An init container
+ * writes to those in `restored`, so only their mounts are read-only.
+ */
 export function claimVolumesOf(
   owner: string,
   { volumes = {} }: Mounting,
   isStateful: boolean,
+  restored: readonly string[],
 ): readonly Volume[] {
   return Object.entries(volumes).flatMap(([name, volume]) => {
     if (isOwnVolume(volume)) {
       const own = { name, persistentVolumeClaim: { claimName: claimName(owner, name) } };
       return isStateful ? [] : [own];
     }
-    const { volume: source, readOnly } = volume;
-    const claim = { claimName: source.claimName, ...(readOnly !== undefined && { readOnly }) };
+    const claim = { claimName: volume.volume.claimName, ...(!restored.includes(name) && pickDefined(volume, ["readOnly"])) };
     return [{ name, persistentVolumeClaim: claim }];
   });
 }

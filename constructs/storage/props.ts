@@ -1,7 +1,4 @@
 import type { AccessMode, StorageIntent } from "../../clusters/profile.ts";
-import type { Exception } from "../core/finding.ts";
-import type { Patch } from "../core/patch/user-patch.ts";
-import type { PersistentVolumeClaim } from "../kubernetes/types.ts";
 
 /** An absolute path in the container. */
 export type Path = `/${string}`;
@@ -110,30 +107,3 @@ export interface VolumeSource {
   readonly nodeGroup?: string | undefined;
 }
 
-/** Properties of a `Volume`. Only `size` is required. */
-export type VolumeProps = StorageRequest & {
-  /** Whether to keep or delete the claim and its data when the Volume is deleted. @default "Retain" */
-  readonly whenDeleted?: WhenDeleted;
-  /**
-   * Keeps all pods that mount the volume on one node, so that they can share a `ReadWriteOnce` volume. If a pod mounts
-   * several such volumes, give them the same group name instead of `true`.
-   *
-   * @default false
-   */
-  readonly sameNode?: boolean | string;
-  /**
-   * The name of the Kubernetes objects. Set it to keep the name stable when you rename or move the construct.
-   *
-   * @default - the construct ids below the chart, joined with `-`
-   */
-  readonly name?: string;
-  /** Findings to suppress for this construct, each with a reason. @default - none */
-  readonly allow?: readonly Exception[];
-  /** Patches the rendered object, for fields that have no property. @default - no patches */
-  readonly patch?: VolumePatch;
-};
-
-/** Patches for the PersistentVolumeClaim of a `Volume`. */
-export interface VolumePatch {
-  readonly claim?: Patch<PersistentVolumeClaim>;
-}

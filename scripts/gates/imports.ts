@@ -32,7 +32,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   bootstrap: withClients,
   delivery: withClients,
   fleet: [...withClients, "internal/machines", "delivery"],
-  constructs: [],
+  constructs: ["internal/shell"],
   platform: ["clusters", "internal/shell", "internal/toolchain", "constructs"],
   stacks: [...withClients, "internal/machines", "bootstrap", "delivery", "fleet", "constructs", "platform"],
 };

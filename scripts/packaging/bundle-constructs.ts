@@ -1,6 +1,9 @@
+import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { dirname, join, relative, resolve } from "node:path";
+import { pathToFileURL } from "node:url";
 import { build, type Plugin } from "esbuild";
+import { shellFile } from "../../internal/shell/shell-file.ts";
 import { type Bundle, bundledPackages, nodeCheck, peerPackages } from "./bundle.ts";
 import { constructEntryPoints } from "./construct-entry-points.ts";
 
@@ -35,7 +38,7 @@ async function bundle(from: string, entry: string, format: "esm" | "cjs"): Promi
     external: [...peerPackages],
     alias: { yaml: yamlModules },
     inject: [nodeCheck],
-    plugins: [keepShared(from, join(from, entry))],
+    plugins: [keepShared(from, join(from, entry)), inlineShellFiles(from)],
     logLevel: "warning",
   });
   return { files: new Map([[entry, outputFiles[0]?.text ?? ""]]), packages: bundledPackages(metafile) };
@@ -52,6 +55,25 @@ function keepShared(from: string, entry: string): Plugin {
           ? { path: relative(dirname(entry), resolve(resolveDir, path)), external: true }
           : undefined,
       );
+    },
+  };
+}
+
+/** Replaces `shellFile(…).script()` by the script. CommonJS has no `import.meta`, and users may bundle the constructs. */
+function inlineShellFiles(from: string): Plugin {
+  const sources = join(import.meta.dirname, "../../constructs");
+  return {
+    name: "inline-shell-files",
+    setup(builder) {
+      builder.onLoad({ filter: /\/scripts\.js$/ }, ({ path }) => {
+        const source = pathToFileURL(join(sources, relative(from, path))).href;
+        const contents = readFileSync(path, "utf8")
+          .replace(/^import \{ shellFile \}.*\n/m, "")
+          .replaceAll(/shellFile\(import\.meta\.url, "(.+?)"\)\.script\(\)/g, (_, name: string) =>
+            JSON.stringify(shellFile(source, name).script()),
+          );
+        return { contents, loader: "js" };
+      });
     },
   };
 }

@@ -1,12 +1,13 @@
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 
-/** The folders whose modules may load shell files. */
+/** The folders whose modules load shell files at run time. The constructs' bundles contain theirs. */
 const productFolders = ["bootstrap", "cli", "delivery", "fleet", "internal", "platform", "stacks"];
 
 /** Whether a file is part of the product's code. Templates ship as they are, outside dist/. */
 export function isProductFile(path: string): boolean {
-  return productFolders.some((folder) => path.startsWith(`${folder}/`)) && !path.startsWith("cli/templates/");
+  const folders = [...productFolders, "constructs"];
+  return folders.some((folder) => path.startsWith(`${folder}/`)) && !path.startsWith("cli/templates/");
 }
 
 /** The paths of the `.sh` files that modules read at run time. */

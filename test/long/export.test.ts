@@ -6,6 +6,7 @@ import { parse } from "yaml";
 import { type ExportRun, readProject } from "../../cli/bundle/run-program.ts";
 import { type ExportResult, exportStack } from "../../cli/export/export-stack.ts";
 import type { FluxArguments } from "../../cli/export/options.ts";
+import { backupScript, restoreScript } from "../../constructs/workloads/volume-backup/scripts.ts";
 import { text, valueAt, valueIn } from "../../internal/kube/model/fields.ts";
 import { dataTemplate, hookTemplate, useHelm, writeChart } from "../support/charts/charts.ts";
 import { type AgeKey, createAgeKey } from "../support/gitops/age.ts";
@@ -34,7 +35,7 @@ describe("keelson export with a program", () => {
       "Pulumi.yaml": "name: shop\nmain: main.ts\nruntime: { name: nodejs, options: { typescript: false } }",
       "package.json": '{ "type": "module" }',
       "main.ts": `import * as pulumi from "@pulumi/pulumi";
-        import { Config, HelmChart, Job, Secret } from "${root}/constructs/index.ts";
+        import { Config, HelmChart, Job, Secret, SecretRef, Volume, Worker } from "${root}/constructs/index.ts";
         import { GitOpsWorkload, late, lateSecret } from "${root}/stacks/index.ts";
         const config = new pulumi.Config();
         const sops = { age: ["${key.recipient}"], digestKey: config.requireSecret("digestKey") };
@@ -62,6 +63,23 @@ describe("keelson export with a program", () => {
   const read = (output: string, name: string): unknown =>
     parse(readFileSync(join(output, apps, name), "utf8"));
   const secretApp = 'new Secret(chart, "db", { data: { password, on: "yes", pin: "0123" } });';
+
+  it("writes a volume's backup and restore as plain objects, with their scripts intact", async () => {
+    const output = tree({});
+    const app = `const credentials = new SecretRef("backups");
+      const backup = { to: "s3://backups", credentials, password: credentials.value("password"), user: 1000 };
+      const volume = new Volume(chart, "uploads", { size: "1Gi", backup, restore: "whenEmpty" });
+      new Worker(chart, "web", { image: "web:1", volumes: { data: { path: "/data", volume } } });`;
+
+    await exportApp(output, app);
+
+    const [job, deployment] = [
+      read(output, "cronjob_uploads-backup.yaml"),
+      read(output, "deployment_web.yaml"),
+    ];
+    assert.ok(JSON.stringify(job).includes(JSON.stringify(backupScript())));
+    assert.ok(JSON.stringify(deployment).includes(JSON.stringify(restoreScript())));
+  });
 
   it("encrypts a Secret again only if its values, its keys or its file have changed", async () => {
     const output = tree({});

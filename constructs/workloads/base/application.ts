@@ -33,6 +33,7 @@ import { checkPod } from "../pod/check.ts";
 import { usesOf, variablesOf } from "../pod/env.ts";
 import type { Ports } from "../pod/probes.ts";
 import { checkCollectorEgress, planSpanExport, type SpanExport } from "../pod/traces.ts";
+import { bucketPeerOf, restoresOf } from "../volume-backup/restore.ts";
 import { checkRbac } from "../rbac/check.ts";
 import { apiServerPeer } from "../rbac/api-server-egress.ts";
 import type { ImportedService } from "../../networking/uses/props.ts";
@@ -97,6 +98,7 @@ export abstract class Application extends Construct implements CallerReference {
     addExceptions(this, externalClaimExceptions(plan.props));
     reportDraft(this, draft, () => this.#checkAtSynthesis());
     if (draft.hasErrors) return;
+    for (const [, restore] of restoresOf(plan.props, plan.restore(this.name))) this.allowTo(bucketPeerOf(restore));
     this.#build(draft, identity);
     addAlerts(this, draft, identity, plan.props.alerts);
     this.ports = podPortsOf(this.#objects, plan.ports);

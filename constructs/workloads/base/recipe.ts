@@ -7,6 +7,7 @@ import type { Identity } from "../../core/identity.ts";
 import type { Manifest, UserPatch } from "../../core/manifest.ts";
 import type { NetworkPolicy } from "../../kubernetes/types.ts";
 import type { Ports } from "../pod/probes.ts";
+import type { RestorePlan } from "../volume-backup/restore.ts";
 import { withDefaults } from "./defaults.ts";
 import type { Metrics } from "./metrics.ts";
 import type { Env, PodProps } from "../pod/props.ts";
@@ -43,6 +44,8 @@ export interface Recipe<P extends ApplicationProps> {
   readonly isExposed?: (props: P) => boolean;
   /** True if the Service is exported to the cluster set. @default - never */
   readonly isExported?: (props: P) => boolean;
+  /** How the inline volumes are restored. @default - they are not */
+  readonly restore?: (props: P, name: string) => RestorePlan | undefined;
   /** True if the pods connect to each other. @default false */
   readonly isGroup?: boolean;
   /** The maximum name length, which leaves room for the suffixes that Kubernetes appends. @default 63 */
@@ -95,6 +98,7 @@ export interface Blueprint {
   readonly objects: (context: Context) => Readonly<Record<string, Render | undefined>>;
   readonly isExposed: boolean;
   readonly isExported: boolean;
+  readonly restore: (name: string) => RestorePlan | undefined;
   readonly isGroup: boolean;
   readonly longestName: number;
 }
@@ -121,6 +125,7 @@ export function blueprint<P extends ApplicationProps>(
     objects: (context) => recipe.objects(context, props),
     isExposed: recipe.isExposed?.(props) ?? false,
     isExported: recipe.isExported?.(props) ?? false,
+    restore: (name) => recipe.restore?.(props, name),
     isGroup: recipe.isGroup ?? false,
     longestName: recipe.longestName ?? 63,
   };

@@ -6,7 +6,8 @@ import { containerOf, type ContainerPlan } from "./container.ts";
 import { digestOf } from "./env.ts";
 import { type Ports, probesOf, tcpPortsOf } from "./probes.ts";
 import type { ContainerProps, Env, PodProps, SideContainer, Spread } from "./props.ts";
-import { claimVolumesOf, extraMountsOf, mountsOf } from "../../storage/mounts.ts";
+import { claimVolumesOf, extraMountsOf, mountsOf, volumeGroup } from "../../storage/mounts.ts";
+import { restoreContainerOf, type RestorePlan, restoresOf } from "../volume-backup/restore.ts";
 import { nodesOf, spreadOf } from "./scheduling.ts";
 import { numbersOf } from "../../networking/ports.ts";
 import { sameNodeOf } from "../../storage/same-node.ts";
@@ -50,6 +51,8 @@ export interface PodPlan {
   readonly extra?: Partial<PodSpec>;
   /** True if inline volumes come from a StatefulSet's volumeClaimTemplates. @default false */
   readonly isStateful?: boolean;
+  /** How the inline volumes are restored. @default - they are not */
+  readonly restore?: RestorePlan | undefined;
   /**
    * Leaves out the defaults that keelson gained after 0.4, where a changed template would run finished work again.
    *
@@ -101,7 +104,9 @@ function podOf(plan: PodPlan, props: PodProps): PodSpec {
   ];
   const spread = spreadConstraintsOf(plan);
   const containers = [mainContainer(plan, props), ...sideContainers(plan, props, "containers")];
-  const starters = [...stickyTmpContainers(props, [...own, ...containers]), ...own];
+  const restores = restoresOf(props, plan.restore).map(([volume, each]) => restoreContainerOf(plan, volume, each));
+  // Restores come first, because sidecars and init containers may mount the volumes too.
+  const starters = [...restores.map(({ container }) => container), ...stickyTmpContainers(props, [...own, ...containers]), ...own];
   return {
     serviceAccountName: identity.name,
     ...securityOf(plan, mountsOf(props).length > 0),
@@ -120,7 +125,8 @@ function podOf(plan: PodPlan, props: PodProps): PodSpec {
       ),
       ...sharedVolumes(props, keepsOldDefaults),
       ...fileVolumes(props),
-      ...claimVolumesOf(identity.name, props, plan.isStateful ?? false),
+      ...claimVolumesOf(identity.name, props, plan.isStateful ?? false, restores.map(({ volume }) => volume)),
+      ...restores.map(({ tmp }) => tmp),
     ],
     ...plan.extra,
   };
@@ -160,7 +166,7 @@ function securityOf({ draft, path }: PodPlan, hasVolumes: boolean): Partial<PodS
   const group = draft.withDefault(
     `${path}.securityContext`,
     undefined,
-    { fsGroup: 10_001, fsGroupChangePolicy: "OnRootMismatch" } as const,
+    { fsGroup: volumeGroup, fsGroupChangePolicy: "OnRootMismatch" } as const,
     "lets the container write to its volumes with any UID",
   );
   return { ...standard, securityContext: { ...standard.securityContext, ...group } };

@@ -6,6 +6,12 @@ export function isSchedule(text: unknown): boolean {
   return parts.length === fields.length && fields.every((field, index) => isField(parts[index] ?? "", field));
 }
 
+/** A day more than a daily, weekly or monthly schedule leaves between two runs. */
+export function daysUntilOld(schedule = "@daily"): number {
+  if (/^@(hourly|daily|midnight)$|(\s+[*?]){3}\s*$/.test(schedule)) return 2;
+  return /^@weekly$|(\s+[*?]){2}\s+\S+\s*$/.test(schedule) ? 8 : 32;
+}
+
 interface Field {
   readonly least: number;
   readonly most: number;

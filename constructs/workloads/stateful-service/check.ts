@@ -7,6 +7,10 @@ import { checkHealth } from "../pod/check-health.ts";
 import { checkMainPort, mainPort } from "../pod/main-port.ts";
 import { type Ports, tcpPortsOf } from "../pod/probes.ts";
 import { retentionPolicy } from "../../storage/check.ts";
+import { profileOf } from "../../core/profile.ts";
+import { storageFor } from "../../storage/storage.ts";
+import { checkVolumeBackup } from "../volume-backup/check.ts";
+import { backupDefaultsOf, ownVolumesOf } from "./backup.ts";
 import type { StatefulServiceProps } from "./props.ts";
 import { numbersOf } from "../../networking/ports.ts";
 
@@ -36,6 +40,9 @@ export function checkStatefulService(draft: Draft, props: StatefulServiceProps):
       fix: 'Set retention: { whenDeleted: "Delete" } on the StatefulService instead',
     });
   }
+  if (draft.hasErrors) return;
+  const modes = ownVolumesOf(props).map(([, volume]) => storageFor(profileOf(draft.construct), volume).accessMode);
+  checkVolumeBackup(draft, props, backupDefaultsOf("", props), modes);
 }
 
 /** Returns the container ports by name, the main port first. */

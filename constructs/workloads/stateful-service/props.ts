@@ -13,12 +13,13 @@ import type {
 import type { PodMonitor } from "../../kubernetes/types-custom.ts";
 import type { MainPort } from "../pod/main-port.ts";
 import type { MigrationProps } from "../job/props.ts";
-import type { Health, PodProps, Spread } from "../pod/props.ts";
+import type { VolumeBackupProps } from "../volume-backup/props.ts";
+import type { ContainerProps, Health, PodProps, Spread } from "../pod/props.ts";
 import type { MountedVolume, PodVolume, WhenDeleted } from "../../storage/props.ts";
 import type { PortNumber } from "../../networking/ports.ts";
 
 /** Properties of a `StatefulService`. Only `image`, `port` and `volumes` are required. */
-export interface StatefulServiceProps extends PodProps, MigrationProps {
+export interface StatefulServiceProps extends PodProps, MigrationProps, VolumeBackupProps<Partial<ContainerProps>> {
   /**
    * The main container port, from 1 to 65535. The Service uses the same number. The port is named `main`, unless you
    * name it: `{ postgres: 5432 }`.

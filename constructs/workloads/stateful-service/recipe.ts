@@ -4,6 +4,7 @@ import { withNodePortExport, isExported, serviceExport } from "../../networking/
 import { podProperties } from "../pod/check.ts";
 import { mainPort, schemeOf } from "../pod/main-port.ts";
 import { serviceProbes, tcpPortsOf } from "../pod/probes.ts";
+import { ownRestoreOf } from "./backup.ts";
 import { checkStatefulService, portsOf } from "./check.ts";
 import type { StatefulServiceProps } from "./props.ts";
 import { headlessServiceOf, serviceOf } from "./services.ts";
@@ -18,6 +19,8 @@ export const statefulService: Recipe<StatefulServiceProps> = {
     port: true,
     ports: true,
     retention: true,
+    backup: true,
+    restore: true,
     replicas: true,
     migrate: true,
     spread: true,
@@ -45,6 +48,7 @@ export const statefulService: Recipe<StatefulServiceProps> = {
   isExposed: ({ expose = "cluster" }) => expose !== "cluster",
   isExported: ({ expose }) => isExported(expose),
   check: checkStatefulService,
+  restore: ownRestoreOf,
   objects: (context, props) => {
     const { draft, identity, ports } = context;
     const probes = serviceProbes(draft, statefulSetPodPath, props.health, tcpPortsOf(props, ports));

@@ -4,6 +4,7 @@ import type { Job } from "../job/job.ts";
 import { addMigration } from "../job/migration.ts";
 import { blueprint } from "../base/recipe.ts";
 import type { AppReference } from "../../networking/access.ts";
+import { addBackups } from "./backup.ts";
 import type { StatefulServiceProps } from "./props.ts";
 import { statefulService } from "./recipe.ts";
 
@@ -27,7 +28,9 @@ export class StatefulService extends Application implements AppReference {
   readonly migration: Job | undefined;
 
   constructor(scope: Construct, id: string, props: StatefulServiceProps) {
-    super(scope, id, blueprint(statefulService, scope, props));
+    const plan = blueprint(statefulService, scope, props);
+    super(scope, id, plan);
+    addBackups(this, plan.props as StatefulServiceProps);
     this.migration = addMigration(this, props);
   }
 }

@@ -3,6 +3,7 @@ import type { Profile } from "../../../clusters/profile.ts";
 import type { PersistentVolumeClaim, StatefulSet } from "../../kubernetes/types.ts";
 import { type PodPlan, podLabels, podTemplateOf } from "../pod/pod-template.ts";
 import { claimOf, isOwnVolume } from "../../storage/claim.ts";
+import { ownRestoreOf } from "./backup.ts";
 import type { StatefulServiceProps } from "./props.ts";
 
 /** The field path of the pod spec in a StatefulSet. */
@@ -25,6 +26,7 @@ export function statefulSetOf(
       // A StatefulSet replaces pods in place without surge, so there is no need to group by revision.
       spread: { given: props.spread, countBy: [] },
       isStateful: true,
+      restore: ownRestoreOf(props, name),
     },
     props,
   );

@@ -6,11 +6,9 @@ import { localMachines } from "../../../internal/machines/index.ts";
 import { SshPool } from "../../../internal/ssh/pool.ts";
 import type { Runner } from "../../../internal/ssh/runner.ts";
 import type { BareMetalHost } from "../../../stacks/components/bare-metal-cluster.ts";
-import type { Settings } from "../../e2e/programs/ha/index.ts";
+import type { Settings as HaSettings } from "../../e2e/programs/ha/index.ts";
 import { type Intervention, runCommand, succeed } from "../harness/command.ts";
 import { type CommandResult, pulumiStack } from "../engine/pulumi-cli.ts";
-
-const project = "ha";
 
 /** A Pulumi run's output, duration and engine event log. */
 export interface TimedRun extends CommandResult {
@@ -22,22 +20,24 @@ export interface TimedRun extends CommandResult {
 const withEvents = new Set(["up", "preview", "refresh", "destroy"]);
 
 /** Machines that no stack owns, and a stack that creates a cluster on them with the real Pulumi engine. */
-export class MetalStack {
+export class MetalStack<Settings extends object = HaSettings> {
   readonly pool = new SshPool();
   readonly #fleet: string;
+  readonly #project: string;
   readonly #folder: string;
   readonly #machines = new Map<string, Machine>();
   readonly #pulumi: ReturnType<typeof pulumiStack>;
 
-  private constructor(fleet: string, folder: string) {
+  private constructor(fleet: string, project: string, folder: string) {
+    this.#project = project;
     this.#fleet = fleet;
     this.#folder = folder;
     this.#pulumi = pulumiStack(project, fleet);
   }
 
-  /** The fleet's name is the stack's, too. */
-  static async open(fleet: string): Promise<MetalStack> {
-    const stack = new MetalStack(fleet, await mkdtemp(join(tmpdir(), "keelson-metal-")));
+  /** The fleet's name is the stack's, too. `project` is a folder of `test/e2e/programs`. */
+  static async open<Settings extends object = HaSettings>(fleet: string, project = "ha"): Promise<MetalStack<Settings>> {
+    const stack = new MetalStack<Settings>(fleet, project, await mkdtemp(join(tmpdir(), "keelson-metal-")));
     // A killed run may have left a config file with the salt of another state.
     await stack.#forgetSettings();
     succeed(await stack.#pulumi(["stack", "init"]));
@@ -52,7 +52,7 @@ export class MetalStack {
   }
 
   #forgetSettings(): Promise<void> {
-    const path = join(import.meta.dirname, `../../e2e/programs/${project}/Pulumi.${this.#fleet}.yaml`);
+    const path = join(import.meta.dirname, `../../e2e/programs/${this.#project}/Pulumi.${this.#fleet}.yaml`);
     return rm(path, { force: true });
   }
 
@@ -139,7 +139,7 @@ export class MetalStack {
   /** Runs `keelson` with the program's settings. */
   async keelson(args: readonly string[], settings: Settings, when?: Intervention): Promise<CommandResult> {
     const { path } = await this.#write(settings);
-    const program = join(import.meta.dirname, `../../e2e/programs/${project}`);
+    const program = join(import.meta.dirname, `../../e2e/programs/${this.#project}`);
     const words = [
       join(import.meta.dirname, "../../../cli/main.ts"),
       ...args,

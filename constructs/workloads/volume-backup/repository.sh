@@ -1,0 +1,89 @@
+# What backup.sh and restore.sh share. They run in restic's image, with BusyBox and jq.
+# Frozen: it is part of the pods of apps that have `restore`, so a change restarts them.
+# Environment: MOUNTS, BUCKET_URL, ENDPOINT, FOLDER, POD, AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY
+
+set -eu
+# shellcheck disable=SC3040 # BusyBox has it
+set -o pipefail
+
+# The volume's own record, in lines of "key value" that are only ever appended. It is not part of any backup.
+record=.keelson-backup
+staging=.keelson-restore
+
+fail() {
+  printf 'Cannot %s: %s\n  Fix: %s\n' "$task" "$1" "$2" >&2
+  exit 1
+}
+
+# open_volume VERB NAME: enters the volume, and selects its repository. Each pod of a StatefulSet has its own.
+open_volume() {
+  cd "$MOUNTS/$2"
+  location=${BUCKET_URL%/}/$FOLDER${POD:+/$2-${POD##*-}}
+  task="$1 volume \"$2\" ($location)"
+  export RESTIC_REPOSITORY="s3:${ENDPOINT%/}/${location#s3://}"
+  # restic would look for other credentials, such as the node's.
+  if [ -z "$AWS_ACCESS_KEY_ID" ] || [ -z "$AWS_SECRET_ACCESS_KEY" ]; then
+    fail "the bucket's credentials are empty" "Set both keys in the Secret"
+  fi
+}
+
+recorded() {
+  [ ! -e $record ] || sed -n "s/^$1 //p" $record | tail -n 1
+}
+
+write_record() {
+  printf '%s\n' "$@" >>$record
+  sync $record
+}
+
+# Holds until the process ends. The file is writable for the pods' fsGroup, so that `user` can change.
+# An empty one is removed again, because some databases initialize only an empty directory.
+lock_volume() {
+  until [ $record -ef /proc/self/fd/9 ]; do
+    (umask 002 && : >>$record)
+    exec 9>>$record
+    flock -n 9 || { echo "Waiting for another backup or restore of this volume" && flock 9; }
+  done
+  trap '[ -s $record ] || rm -f $record' EXIT
+}
+
+# Empty directories do not count, because the kubelet creates them for a subPath. An unreadable one does.
+has_data() {
+  [ -n "$(find . \( -path ./lost+found -o -path ./$record -o -path ./$staging \) -prune -o ! -type d -print 2>&1 |
+    head -n 1)" ]
+}
+
+is_half_restored() {
+  case $(recorded state) in clearing | moving) return 0 ;; *) return 1 ;; esac
+}
+
+# Only a clear "no" means that there is no repository. restic has an exit code for that since 0.17.
+has_repository() {
+  answer=$(restic cat config --no-lock 2>&1) && return
+  case $?:$answer in 10:* | 1:*"specified key does not exist"*) return 1 ;; esac
+  echo "$answer" >&2
+  fail "restic cannot open the repository" "Check the endpoint, the credentials and the password"
+}
+
+# Some S3 servers answer an unknown access key with "not found". Only a write proves that there are no backups.
+ensure_repository() {
+  has_repository || restic init ||
+    fail "restic cannot create the repository" "Check the bucket, the endpoint and the credentials"
+}
+
+# Prints a JSON array, the oldest first. The times are in UTC.
+list_backups() {
+  restic snapshots --no-lock --json --tag keelson | jq '. // [] | sort_by(.time)'
+}
+
+# check_owners SNAPSHOT: without root, restic silently gives a restored file its own user or group.
+# Directories of root are the kubelet's, for a subPath.
+check_owners() {
+  [ "$(id -u)" != 0 ] || return 0
+  foreign=$(restic ls --no-lock --json "$1" | jq -r --argjson uid "$(id -u)" --arg groups " $(id -G) " '
+    select(.struct_type == "node" and (.type != "dir" or .uid != 0))
+    | select(.uid != $uid or (" \(.gid) " | inside($groups) | not))
+    | "\"\(.path)\" belongs to \(.uid):\(.gid)"' | sed -n 1p)
+  [ -z "$foreign" ] || fail "$foreign, and a restore as $(id -u):$(id -g) cannot keep that owner" \
+    "Set \`user\` in backup or restore to that UID:GID, or to \"root\" if the files have several owners"
+}

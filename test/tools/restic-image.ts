@@ -1,0 +1,39 @@
+import { createHash } from "node:crypto";
+import { readFile, rm } from "node:fs/promises";
+import { join } from "node:path";
+import { cachedFile } from "../../internal/toolchain/cached-file.ts";
+import { composeImage, writeArchive, writeLayer } from "../../internal/toolchain/oci.ts";
+import { settings } from "../../internal/toolchain/settings.ts";
+import { baseLayer, baseLayerRecipe } from "../../internal/toolchain/source-build/base-layer.ts";
+import type { FileDigest } from "../../internal/toolchain/verify.ts";
+import { entriesOf, unpackPackages } from "./image-files.ts";
+
+/** The name that the constructs ask for. The image has Debian 12's restic 0.14 instead. */
+export const resticImage = "docker.io/restic/restic:0.19.1";
+
+/** The official image has BusyBox and jq too. Debian's BusyBox lacks Alpine's flock, so util-linux provides it. */
+export const resticPackages = ["restic", "jq", "libjq1", "libonig5", "util-linux"];
+
+/** Returns an archive with a stand-in for restic's image, for amd64. The first call builds it. */
+export async function resolveResticImage(): Promise<FileDigest> {
+  const toolchain = settings({ origin: "build" });
+  const digest = createHash("sha256")
+    .update(baseLayerRecipe())
+    .update(await readFile(import.meta.filename));
+  const path = join(toolchain.cache, "test-images", `restic-${digest.digest("hex").slice(0, 12)}.tar`);
+  return await cachedFile(path, toolchain, async () => {
+    const scratch = `${path}.scratch`;
+    await rm(scratch, { recursive: true, force: true });
+    try {
+      await unpackPackages(resticPackages, join(scratch, "root"), toolchain);
+      const entries = (await entriesOf(join(scratch, "root"))).filter(
+        (entry) => entry.kind === "directory" || /^usr\/(bin\/(restic|jq|flock)$|lib\/)/.test(entry.path),
+      );
+      const layers = [await baseLayer(toolchain), await writeLayer(entries, join(scratch, "restic"))];
+      const config = { Env: ["PATH=/usr/bin:/usr/sbin"] };
+      await writeArchive({ [resticImage]: composeImage(layers, config, "amd64") }, path);
+    } finally {
+      await rm(scratch, { recursive: true, force: true });
+    }
+  });
+}
