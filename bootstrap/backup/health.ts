@@ -25,13 +25,26 @@ export function backupWarning(
   const { taken, failure = "" } = current;
   const why = failure === "" ? "" : `: ${failure}`;
   const age = now - Number(taken ?? since);
-  const isLate = age > everySeconds + Math.max(everySeconds / 2, graceSeconds);
-  if (!isLate) return failure === "" ? retentionWarning(current) : `an etcd snapshot failed${why}`;
+  if (!isOverdue(age, everySeconds))
+    return failure === "" ? retentionWarning(current) : `an etcd snapshot failed${why}`;
   const last =
     taken === undefined
       ? "no etcd snapshot has been taken yet"
       : `the last etcd snapshot is ${duration(age)} old`;
   return `${last}, and one is due every ${duration(everySeconds)}${why}`;
+}
+
+/** Says that the newest snapshot of a location is too old for the schedule; undefined if it is not. Pure. */
+export function staleness(
+  { everySeconds }: Pick<CompleteBackup, "everySeconds">,
+  ageSeconds: number,
+): string | undefined {
+  if (!isOverdue(ageSeconds, everySeconds)) return undefined;
+  return `it can be restored, but it is ${duration(ageSeconds)} old, and one is due every ${duration(everySeconds)}`;
+}
+
+function isOverdue(age: number, everySeconds: number): boolean {
+  return age > everySeconds + Math.max(everySeconds / 2, graceSeconds);
 }
 
 /** Whether a warning is one of `backupWarning`. Pure. */

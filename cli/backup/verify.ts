@@ -1,5 +1,7 @@
 import { listingFailure } from "../../bootstrap/backup/copies.ts";
 import { destinationName } from "../../bootstrap/backup/destinations.ts";
+import { staleness } from "../../bootstrap/backup/health.ts";
+import type { HeldSnapshot } from "../../bootstrap/backup/list-snapshots.ts";
 import { listSnapshots, type Operation, verifySnapshot } from "../../bootstrap/index.ts";
 import { completeBackup } from "../../clusters/settings/backup.ts";
 import { printable } from "../../internal/ssh/printable.ts";
@@ -11,7 +13,7 @@ export interface VerificationResult {
   /** Empty if the problem's text already names the location. */
   readonly host: string;
   readonly name?: string;
-  /** Absent if the snapshot can be restored. */
+  /** Absent if the snapshot can be restored, and is as recent as the schedule promises. */
   readonly problem?: string;
 }
 
@@ -43,7 +45,9 @@ export async function* verifyCluster(
   for (const problem of unreadable) yield { cluster: cluster.name, host: "", problem };
   const latest = [...Map.groupBy(found, ({ host }) => host).values()].flatMap((list) => list.slice(0, 1));
   for (const snapshot of latest) {
-    const problem = await verifySnapshot(operation, { cluster, identity }, snapshot);
+    const problem =
+      (await verifySnapshot(operation, { cluster, identity }, snapshot)) ??
+      findStale(cluster, snapshot, latest);
     const { host, name } = snapshot;
     yield { cluster: cluster.name, host, name, ...(problem !== undefined && { problem }) };
   }
@@ -60,6 +64,21 @@ export async function* verifyCluster(
       host,
       problem: "no snapshot was found. Take one with `keelson snapshot create`",
     };
+}
+
+/** Hosts take snapshots in turn, so only the newest of theirs must be recent. */
+function findStale(
+  { controlPlane }: StackCluster["cluster"],
+  snapshot: HeldSnapshot,
+  latest: readonly HeldSnapshot[],
+): string | undefined {
+  if (controlPlane?.backup === undefined) return undefined;
+  if (snapshot.place === undefined && latest.some(({ taken }) => taken > snapshot.taken)) return undefined;
+  const problem = staleness(
+    completeBackup(controlPlane.backup),
+    (Date.now() - snapshot.taken.getTime()) / 1000,
+  );
+  return problem && `${problem}. Run \`keelson snapshot create\` to see what fails`;
 }
 
 function describe({ cluster, host, name = "", problem }: VerificationResult): string {

@@ -210,6 +210,23 @@ describe("a backup [needs curl and openssl]", () => {
       assert.deepEqual(host.list("/var/lib/keelson"), ["backups"]);
     });
 
+    it("fails where the latest is older than the schedule allows", async () => {
+      host.standIn(
+        "date",
+        `if [ "$1" = +%s ]; then /bin/date -d '10 hours ago' +%s; else exec /bin/date "$@"; fi`,
+      );
+      await host.snapshot({ to });
+      assert.match(
+        (await verify()).join("\n"),
+        /^cp1: it can be restored, but it is 10 hours old, and one is due every 6 hours/,
+      );
+
+      host.standIn("date", 'exec /bin/date "$@"');
+      bucket.faults.set("PUT", denied);
+      await host.snapshot({ to });
+      assert.match((await verify()).join("\n"), /^cp1: ok\ns3:\/\/backups: it can be restored, but/);
+    });
+
     it("fails where a byte has changed", async () => {
       const { name } = await host.snapshot({ to });
       bucket.objects.get(name)?.fill("changed", 40, 47);
