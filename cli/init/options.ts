@@ -6,7 +6,7 @@ export const templates = {
   local: "A local cluster of systemd-nspawn containers (needs Linux and root)",
   metal: "A cluster on your own hosts, over SSH",
   servers: "One or three servers that also run the apps, with a gateway and storage",
-  ha: "A highly available cluster on your own hosts: three control-plane nodes and etcd backups",
+  ha: "A highly available cluster on your own hosts: three control-plane nodes",
   cloud: "A cluster on Hetzner Cloud servers",
   fleet: "An app that is rolled out in waves to existing clusters",
   constructs: "Kubernetes manifests for any cluster, without Pulumi",
@@ -46,4 +46,9 @@ export function addInit(parent: Command, run: (args: InitArguments) => Promise<v
     .addOption(flag("--policy", "Add a Pulumi policy pack that checks objects not created by constructs"))
     .addOption(yesOption("Use defaults instead of prompting"))
     .action((folder: string, values: Omit<InitArguments, "folder">) => run({ folder, ...values }));
+}
+
+/** Whether a template's cluster takes etcd snapshots. */
+export function hasBackups(template: keyof typeof templates): boolean {
+  return ["metal", "servers", "ha", "cloud"].includes(template);
 }

@@ -1,5 +1,5 @@
 import { parseDocument } from "yaml";
-import type { templates } from "./options.ts";
+import { hasBackups, type templates } from "./options.ts";
 import { type ProjectFile, readTemplate } from "./template.ts";
 
 const paths = { github: ".github/workflows/clusters.yml", gitlab: ".gitlab-ci.yml" } as const;
@@ -16,7 +16,10 @@ export function pipelineFiles(
   const text = readTemplate(`${ci}.yml`);
   // Only a project with a lock file uses a release store.
   const pipeline = parseDocument(isFleet ? text : text.replaceAll(/^.*KEELSON_STORE.*\n/gm, ""));
-  for (const job of isFleet ? ["up"] : ["release", "approve"])
+  for (const job of [
+    ...(isFleet ? ["up"] : ["release", "approve"]),
+    ...(hasBackups(template) ? [] : ["backups"]),
+  ])
     pipeline.deleteIn(ci === "github" ? ["jobs", job] : [job]);
   const scripts = ["preview.sh", ...(isFleet ? ["release.sh"] : [])];
   return [

@@ -1,7 +1,7 @@
 import { stringify } from "yaml";
 import { emptyLock, serializeLock } from "../../fleet/lock/lock.ts";
 import manifest from "../../package.json" with { type: "json" };
-import type { pipelines, templates } from "./options.ts";
+import { hasBackups, type pipelines, type templates } from "./options.ts";
 import { pipelineFiles } from "./pipeline.ts";
 import { type ProjectFile, readTemplate } from "./template.ts";
 
@@ -104,6 +104,7 @@ function scriptsOf({ template, policy }: Choices): Readonly<Record<string, strin
     preview: `pulumi preview${pack}`,
     up: `pulumi up${pack}`,
     drift: "pulumi preview --refresh --expect-no-changes && keelson fleet drift",
+    ...(hasBackups(template) && { "verify-backups": "keelson snapshot verify" }),
   };
 }
 

@@ -12,10 +12,22 @@ const sshFrom = config.get("sshFrom")?.split(",");
 const servers = { size: config.get("size") ?? "cx23", ...(sshFrom && { sshFrom }) };
 const workers = { count: config.getNumber("workers") ?? 2, maxSurge: 1, loadBalancer: true };
 
+// etcd snapshots are lost with their hosts, unless you configure a bucket:
+// pulumi config set backupBucket NAME, and likewise backupRegion, backupKeyId and, with --secret, backupKey
+const bucket = config.get("backupBucket");
+const endpoint = config.get("backupEndpoint");
+const s3 = bucket && {
+  bucket,
+  region: config.require("backupRegion"),
+  accessKeyId: config.require("backupKeyId"),
+  secretAccessKey: config.requireSecret("backupKey"),
+  ...(endpoint && { endpoint }),
+};
+
 const edge = new CloudCluster("edge", {
   // Encrypts Secrets and writes an audit log. To check the result, run: npx keelson doctor --cis
   hardening: "cis",
-  controlPlane: { hosts: hetzner(servers) },
+  controlPlane: { hosts: hetzner(servers), backup: { every: "6h", keep: 28, ...(s3 && { to: { s3 } }) } },
   pools: { general: { hosts: hetzner({ ...servers, ...workers }) } },
   // For certificates from Let's Encrypt, set certificates: { acme: { email: "ops@example.com" } }.
   platform: { gateway: true, certificates: true },

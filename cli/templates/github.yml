@@ -95,3 +95,13 @@ jobs:
       - uses: pulumi/actions@v7
       - run: npm ci
       - run: npm run drift
+  backups:
+    if: github.event_name == 'schedule'
+    runs-on: ubuntu-latest
+    steps:
+      - uses: actions/checkout@v6
+      - uses: actions/setup-node@v6
+        with: { node-version: 24, cache: npm }
+      - uses: pulumi/actions@v7
+      - run: npm ci
+      - run: npm run verify-backups

@@ -52,3 +52,8 @@ drift:
     - if: $CI_PIPELINE_SOURCE == "schedule"
   script:
     - npm run drift
+backups:
+  rules:
+    - if: $CI_PIPELINE_SOURCE == "schedule"
+  script:
+    - npm run verify-backups

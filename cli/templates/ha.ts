@@ -3,6 +3,18 @@ import { BareMetalCluster, Workload } from "keelson/stacks";
 import { shop } from "./shop.ts";
 
 const config = new Config();
+// etcd snapshots are lost with their hosts, unless you configure a bucket:
+// pulumi config set backupBucket NAME, and likewise backupRegion, backupKeyId and, with --secret, backupKey
+const bucket = config.get("backupBucket");
+const endpoint = config.get("backupEndpoint");
+const s3 = bucket && {
+  bucket,
+  region: config.require("backupRegion"),
+  accessKeyId: config.require("backupKeyId"),
+  secretAccessKey: config.requireSecret("backupKey"),
+  ...(endpoint && { endpoint }),
+};
+
 const edge = new BareMetalCluster("edge", {
   ssh: { user: config.get("sshUser") ?? "root", privateKey: config.requireSecret("sshKey") },
   // Encrypts Secrets and writes an audit log. To check the result, run: npx keelson doctor --cis
@@ -15,8 +27,7 @@ const edge = new BareMetalCluster("edge", {
     },
     // Each node load-balances across the API servers itself. For a single virtual IP, use { vip: "10.0.0.100" }.
     endpoint: "nodeLocal",
-    // etcd snapshots are stored only on the hosts, unless `to` names a bucket or another host.
-    backup: { every: "6h", keep: 28 },
+    backup: { every: "6h", keep: 28, ...(s3 && { to: { s3 } }) },
   },
   pools: {
     general: {

@@ -92,15 +92,17 @@ describe("keelson init", () => {
   });
 
   for (const template of ["metal", "servers", "ha", "cloud"]) {
-    it(`hardens the cluster of "${template}"`, async () => {
+    it(`hardens and backs up the cluster of "${template}"`, async () => {
       await init("-t", template);
 
       assert.match(await read("index.ts"), /^ {2}hardening: "cis",$/m);
+      assert.match(await read("index.ts"), /backup: \{ every/);
+      assert.match(await read("package.json"), /"verify-backups": "keelson snapshot verify"/);
     });
   }
 
   for (const [template, jobs] of [
-    ["cloud", "preview,up,drift"],
+    ["cloud", "preview,up,drift,backups"],
     ["fleet", "preview,release,approve,drift"],
     ["constructs", "render"],
   ] as const) {
@@ -118,7 +120,7 @@ describe("keelson init", () => {
       );
       for (const text of [github, gitlab]) assert.equal(text.includes("KEELSON_STORE"), template === "fleet");
       const { scripts } = JSON.parse(await read("package.json")) as { scripts: object };
-      for (const name of (github + gitlab).match(/(?<=npm run )\w+/g)!) assert.ok(name in scripts, name);
+      for (const name of (github + gitlab).match(/(?<=npm run )[\w-]+/g)!) assert.ok(name in scripts, name);
       for (const path of (github + gitlab).match(/ci\/\w+\.sh/g) ?? []) await read(path);
     });
   }
