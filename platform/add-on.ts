@@ -59,6 +59,8 @@ export interface PlatformCluster extends TrafficSource {
   readonly cloud?: CloudTarget | undefined;
   /** The interval between etcd snapshots. @default - no snapshots are taken */
   readonly backupSeconds?: number | undefined;
+  /** The size limit of etcd, in bytes. @default - unknown */
+  readonly etcdQuota?: number | undefined;
   /** @default - nobody else installs CRDs */
   readonly lookUpCrd?: CrdLookup | undefined;
   /** Whether the named StorageClass may become the default, as `"true"` or `"false"`. @default - it may */

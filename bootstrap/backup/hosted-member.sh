@@ -6,6 +6,7 @@
 #   ADMIN_CONF_PATH
 
 . ./backup.sh
+. ../host/metrics.sh
 
 kube() { kubectl --kubeconfig "$ADMIN_CONF_PATH" -n "$NAMESPACE" --request-timeout=10s "$@"; }
 
@@ -46,4 +47,14 @@ running_version() {
     sed -n 's/.*:v\([0-9]*\.[0-9]*\.[0-9]*\)$/\1/p'
 }
 
+# The record is in the tenant's namespace, where no pod of the monitoring add-on can mount it.
+report() {
+  taken=$(recorded taken) failed=0
+  [ -z "$(recorded failure)" ] || failed=1
+  printf "keelson_hosted_backup_%s{hosted_in=\"$NAMESPACE\"} %s\n" \
+    taken_seconds "${taken:-0}" every_seconds "$EVERY_SECONDS" failed "$failed" |
+    publish_metrics "hosted-$NAMESPACE"
+}
+
+[ "${1:-}" != due ] || trap report EXIT
 main "$@"

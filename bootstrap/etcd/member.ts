@@ -1,3 +1,4 @@
+import { defaultEtcdQuota } from "../../clusters/settings/control-plane.ts";
 import { compareVersions } from "../../clusters/kubernetes-versions.ts";
 import { kubeadmEtcdRequests } from "../../clusters/settings/reservations.ts";
 import { shellFile } from "../../internal/shell/shell-file.ts";
@@ -8,7 +9,6 @@ import { runTrial, type Trial } from "../static-pods/run-trial.ts";
 import type { ChangeContext, ControlPlaneView, Phase } from "../host/view.ts";
 import { etcdVersionOf } from "./image-version.ts";
 import { moveLeadershipAway } from "./leadership.ts";
-import { defaultEtcdQuota } from "./status.ts";
 
 const trialFile = shellFile(import.meta.url, "./member-trial.sh");
 

@@ -1,3 +1,4 @@
+import { defaultEtcdQuota } from "../../clusters/settings/control-plane.ts";
 import type { Runner } from "../../internal/ssh/runner.ts";
 import { etcdctl } from "./etcdctl.ts";
 
@@ -23,9 +24,6 @@ export interface MemberStatus {
   /** The maximum size of the database file in bytes. */
   readonly quota: number;
 }
-
-/** etcd's default quota in bytes. Versions before 3.6 do not report their quota. */
-export const defaultEtcdQuota = 2 * 1024 ** 3;
 
 /** Reads the status of all responding members through the etcd on a control plane host; undefined if none responds. */
 export async function readEtcdStatus(runner: Runner, signal?: AbortSignal): Promise<EtcdStatus | undefined> {
@@ -53,6 +51,7 @@ export function parseEtcdStatus(output: string): EtcdStatus | undefined {
       isLeader: status.header.member_id === status.leader,
       size: status.dbSize,
       used: status.dbSizeInUse ?? status.dbSize,
+      // Versions before 3.6 do not report their quota.
       quota: status.dbSizeQuota || defaultEtcdQuota,
     })),
   };

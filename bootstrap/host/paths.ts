@@ -1,3 +1,5 @@
+import { hostMetricsFolder } from "../../internal/names/platform-constants.ts";
+
 /** Paths on a host. Everything that keelson creates is listed here, so that a reset can remove it. */
 export const paths = {
   owner: "/etc/keelson/owner.json",
@@ -47,6 +49,7 @@ export const paths = {
   joinConfig: "/run/keelson/kubeadm-join.yaml",
   discovery: "/run/keelson/discovery.conf",
   state: "/var/lib/keelson",
+  metrics: hostMetricsFolder,
   /** Cached checksums of installed files, with their `stat` output. A file that has changed since is hashed again. */
   sums: "/var/lib/keelson/sums",
   /** One file per image or archive that is completely in containerd, named by its digest. */

@@ -66,7 +66,8 @@ export async function removeBackups(
           host: host.name,
           what: `disable scheduled etcd snapshots of namespace "${namespace}"`,
         });
-        if (!operation.preview) await runner.run(command`rm -rf ${home}`, { signal });
+        const metrics = `${paths.metrics}/hosted-${namespace}.prom`;
+        if (!operation.preview) await runner.run(command`rm -rf ${metrics} ${home}`, { signal });
       }),
     ),
   );

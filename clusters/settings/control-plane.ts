@@ -35,6 +35,9 @@ export interface ControlPlaneSettings<Text = string> {
   readonly backup?: BackupSettings<Text>;
 }
 
+/** etcd's default quota, in bytes. */
+export const defaultEtcdQuota: number = 2 * 1024 ** 3;
+
 /** Overrides for etcd's configuration. */
 export interface EtcdSettings {
   /**

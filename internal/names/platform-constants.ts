@@ -38,3 +38,6 @@ export const jobRevisionAnnotation = "keelson.dev/job-revision";
 
 /** An annotation of the pods and claims of a hosted cluster's etcd: the number of its members. */
 export const etcdMembersAnnotation = "keelson.dev/etcd-members";
+
+/** Where a host's timers write metrics, which node-exporter's textfile collector serves. */
+export const hostMetricsFolder = "/var/lib/keelson/metrics";

@@ -3,7 +3,7 @@ import { Config, type Late, Secret, WebService } from "../../constructs/index.ts
 import type { PlatformContext } from "../add-on.ts";
 import { smallContainer, singleReplica } from "../presets.ts";
 import type { MonitoringOptions } from "./options.ts";
-import { standardAlerts } from "./alerts.ts";
+import { controlPlaneAlerts, standardAlerts } from "./alerts.ts";
 import { listConfigMaps, loadedFolder, withLoader } from "./loader.ts";
 
 type Options = MonitoringOptions<unknown>;
@@ -35,7 +35,9 @@ export function addAlerting(
     port: 9093,
     health: { ready: "/-/ready" },
   });
-  const data = { "rules.yaml": JSON.stringify({ groups: [{ name: "cluster", rules: rulesOf(options) }] }) };
+  const data = {
+    "rules.yaml": JSON.stringify({ groups: [{ name: "cluster", rules: rulesOf(options, context) }] }),
+  };
   new WebService(chart, "rules", {
     ...smallContainer(context.image("vmalert")),
     ...common,
@@ -58,12 +60,14 @@ export function addAlerting(
   });
 }
 
-function rulesOf({ alerts }: Options): readonly object[] {
-  return Object.entries({ ...standardAlerts, ...alerts }).flatMap(([alert, given]) => {
-    if (given === false) return [];
-    const { when, forMinutes = 5, severity = "critical", summary } = given;
-    return [{ alert, expr: when, for: `${forMinutes}m`, labels: { severity }, annotations: { summary } }];
-  });
+function rulesOf({ alerts }: Options, { etcdQuota }: PlatformContext): readonly object[] {
+  return Object.entries({ ...standardAlerts, ...controlPlaneAlerts(etcdQuota), ...alerts }).flatMap(
+    ([alert, given]) => {
+      if (given === false) return [];
+      const { when, forMinutes = 5, severity = "critical", summary } = given;
+      return [{ alert, expr: when, for: `${forMinutes}m`, labels: { severity }, annotations: { summary } }];
+    },
+  );
 }
 
 function receiversOf(

@@ -3,6 +3,7 @@ import type { Alert } from "./options.ts";
 const certificate = "Certificate {{ $labels.exported_namespace }}/{{ $labels.name }}";
 const etcd = (part: string): string =>
   `sum by (instance) (rate(etcd_request_duration_seconds_${part}{operation=~"create|update|delete"}[5m]))`;
+const hosted = (metric: string): string => `max by (hosted_in) (keelson_hosted_backup_${metric})`;
 
 /** The default alerts of every cluster. */
 export const standardAlerts: Readonly<Record<string, Alert>> = {
@@ -65,3 +66,21 @@ export const standardAlerts: Readonly<Record<string, Alert>> = {
     summary: "The new version of {{ $labels.exported_namespace }}/{{ $labels.name }} was taken back",
   },
 };
+
+/** The alerts of a control plane that keelson runs. Only for such a one is etcd's quota known, in bytes. */
+export function controlPlaneAlerts(quota: number | undefined): Readonly<Record<string, Alert>> {
+  if (quota === undefined) return {};
+  return {
+    HostedBackupOld: {
+      // Each control plane host reports the same record, and one whose timer has stopped reports an old one.
+      when: `time() - ${hosted("taken_seconds")} > 2 * ${hosted("every_seconds")} or ${hosted("failed")} == 1`,
+      forMinutes: 30,
+      summary:
+        "The last snapshot of the hosted cluster in namespace {{ $labels.hosted_in }} failed, or two were missed",
+    },
+    EtcdFull: {
+      when: `max(apiserver_storage_size_bytes) / ${quota} > 0.8`,
+      summary: "etcd uses {{ $value | humanizePercentage }} of its quota, at which it refuses all writes",
+    },
+  };
+}

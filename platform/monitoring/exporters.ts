@@ -1,5 +1,6 @@
 import { Chart } from "cdk8s";
 import { NodeAgent, strategicPatch, Worker } from "../../constructs/index.ts";
+import { hostMetricsFolder } from "../../internal/names/platform-constants.ts";
 import { fillPlaceholders } from "../../internal/shell/placeholders.ts";
 import { shellFile } from "../../internal/shell/shell-file.ts";
 import type { PlatformContext } from "../add-on.ts";
@@ -20,12 +21,15 @@ export function addNodeExporter(chart: Chart, context: PlatformContext): void {
     "stat",
     "vmstat",
   ];
+  // A volume of its own, because only root can enter the folder above it.
+  const timers = context.isSelfManaged ? [{ name: "timers", path: hostMetricsFolder }] : [];
   new NodeAgent(chart, "nodes", {
     ...smallContainer(context.image("node-exporter"), "64Mi"),
     args: [
       ...["--path.rootfs=/host", "--path.procfs=/host/proc", "--path.sysfs=/host/sys"],
       "--collector.disable-defaults",
       ...collectors.map((collector) => `--collector.${collector}`),
+      ...timers.flatMap(({ path }) => ["--collector.textfile", `--collector.textfile.directory=${path}`]),
       "--collector.netclass.ignored-devices=^(cali|veth|lxc)",
       "--collector.filesystem.mount-points-exclude=^/(dev|proc|sys|run|var/lib/(kubelet|containerd)/.+)($|/)",
     ],
@@ -36,9 +40,18 @@ export function addNodeExporter(chart: Chart, context: PlatformContext): void {
       container: strategicPatch({
         volumeMounts: [
           { name: "host", mountPath: "/host", readOnly: true, mountPropagation: "HostToContainer" },
+          ...timers.map(({ name, path }) => ({ name, mountPath: path, readOnly: true })),
         ],
       }),
-      pod: strategicPatch({ volumes: [{ name: "host", hostPath: { path: "/" } }] }),
+      pod: strategicPatch({
+        volumes: [
+          { name: "host", hostPath: { path: "/" } },
+          ...timers.map(({ name, path }) => ({
+            name,
+            hostPath: { path, type: "DirectoryOrCreate" as const },
+          })),
+        ],
+      }),
     },
   });
 }

@@ -1,6 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { Profile } from "../../clusters/profile.ts";
 import { completeBackup } from "../../clusters/settings/backup.ts";
+import { defaultEtcdQuota } from "../../clusters/settings/control-plane.ts";
 import type { Late } from "../../constructs/index.ts";
 import { type Problem, ProblemsError } from "../../internal/errors.ts";
 import { type AddOnPlan, namespaceOf, type PlatformCluster } from "../../platform/add-on.ts";
@@ -34,6 +35,8 @@ export interface ClusterEnvironment extends Pick<
   readonly selfManaged?: {
     readonly workerCount: number;
     readonly backup: { readonly every?: string } | undefined;
+    /** In bytes. @default - etcd's */
+    readonly etcdQuota?: number | undefined;
   };
 }
 
@@ -63,6 +66,7 @@ export function planPlatform(
     isSelfManaged,
     hasFewWorkers: isSelfManaged && selfManaged.workerCount < 2,
     backupSeconds: selfManaged?.backup && completeBackup(selfManaged.backup).everySeconds,
+    etcdQuota: selfManaged && (selfManaged.etcdQuota ?? defaultEtcdQuota),
     loadBalancerAddresses: loadBalancerAddresses(cluster, args, environment),
     secret: (value) => lateSecret(value as pulumi.Input<string>),
     lookUpCrd,

@@ -74,10 +74,11 @@ export function resolveCluster(
     freeAddresses: given.freeAddresses,
     cloud: given.integration?.target(),
     entrance: given.entrance,
-    // The record of a hosted cluster's snapshots is on its host cluster, where its own alerts cannot see it.
+    // The record of a hosted cluster's snapshots is on its host cluster, whose alerts cover it.
     selfManaged: {
       workerCount: appHostCount(given),
       backup: hosted ? undefined : given.settings?.backup,
+      etcdQuota: given.settings?.etcd?.quotaBackendBytes,
     },
   });
   const { nodeImages, controlPlaneImages } = imagesOf(args, given, addOns);
