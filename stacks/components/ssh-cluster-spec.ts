@@ -13,7 +13,7 @@ import type { AddOnPlacement } from "../../platform/placement.ts";
 import { appHostCount, unplacedAddOns } from "./add-on-nodes.ts";
 import { withAirGapBundle } from "./air-gap.ts";
 import type { adoptedClusterLookups } from "./cluster-lookups.ts";
-import { addOnProfile, planPlatform, type AddressesInUse } from "./add-ons.ts";
+import { addOnProfile, type ClusterEnvironment, planPlatform, type AddressesInUse } from "./add-ons.ts";
 import { requestedRestore } from "./restore.ts";
 import { secretProxy, secretRegistry, withSecretBackupCredentials } from "./secret-settings.ts";
 import {
@@ -74,12 +74,7 @@ export function resolveCluster(
     freeAddresses: given.freeAddresses,
     cloud: given.integration?.target(),
     entrance: given.entrance,
-    // The record of a hosted cluster's snapshots is on its host cluster, whose alerts cover it.
-    selfManaged: {
-      workerCount: appHostCount(given),
-      backup: hosted ? undefined : given.settings?.backup,
-      etcdQuota: given.settings?.etcd?.quotaBackendBytes,
-    },
+    selfManaged: selfManagedOf(given),
   });
   const { nodeImages, controlPlaneImages } = imagesOf(args, given, addOns);
   const bundled = withAirGapBundle(name, { ...args, ...controlPlaneImages });
@@ -106,6 +101,16 @@ export function resolveCluster(
     addOns,
     unplacedAddOns: unplacedAddOns(name, args.platform ?? {}, addOns, given),
     profile: clusterProfile(args, network, addOns),
+  };
+}
+
+function selfManagedOf(given: SshClusterHosts): NonNullable<ClusterEnvironment["selfManaged"]> {
+  const { backup, etcd } = given.settings ?? {};
+  return {
+    workerCount: appHostCount(given),
+    // The record of a hosted cluster's snapshots is on its host cluster, whose alerts cover it.
+    backup: given.hosted ? undefined : backup,
+    etcdQuota: etcd?.quotaBackendBytes,
   };
 }
 

@@ -111,7 +111,8 @@ describe("the keys of snapshots [needs openssl]", function () {
     const tag = createHmac("sha256", Buffer.from(keyOf(first), "hex"))
       .update(body)
       .digest();
-    bucket.objects.set(`${first.clusterId}-20260101T000000Z.backup`, Buffer.concat([body, tag]));
+    const now = new Date().toISOString().replaceAll(/[-:]|\.\d+/gu, "");
+    bucket.objects.set(`${first.clusterId}-${now}.backup`, Buffer.concat([body, tag]));
     const { operation } = operationOn([], { pool: fakePool(host) });
     const request = { cluster: { ...cluster, controlPlane: { backup: { to } } }, identity: third, hosts };
 
