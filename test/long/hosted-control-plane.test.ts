@@ -22,6 +22,7 @@ import {
   withRecoveryKey,
 } from "../../bootstrap/index.ts";
 import { bootstrapConfig, discoveryConfig, joinConfig } from "../../bootstrap/kubeadm/kubeadm-config.ts";
+import { volumeCheck } from "../../bootstrap/hosted/etcd.ts";
 import { refusalOf } from "../../bootstrap/hosted/volumes.ts";
 import { secretsKeyOf } from "../../bootstrap/encryption/keys.ts";
 import { KubeApi } from "../../internal/kube/api.ts";
@@ -61,6 +62,17 @@ describeLong("A hosted control plane, whose pods run as plain processes", () => 
     host.api.client.request({ method: "DELETE", path: `/api/v1/namespaces/${tenant.namespace}/${plural}` });
 
   const api = (): KubeApi => new KubeApi(host.api.client);
+
+  const waitForRefusal = ({ namespace }: Tenant, exitCode: number): Promise<unknown> =>
+    api().waitFor(
+      Pod,
+      { namespace, name: "etcd-0" },
+      {
+        what: "etcd's pod to be refused",
+        deadlineMs: 120_000,
+        until: (pod) => pod && refusalOf(pod)?.exitCode === exitCode,
+      },
+    );
 
   const versionOf = async (tenant: Tenant): Promise<string> =>
     (await tenant.use((client) => client.request<{ gitVersion: string }>({ path: "/version" }))).gitVersion;
@@ -214,7 +226,6 @@ describeLong("A hosted control plane, whose pods run as plain processes", () => 
       await team().write("early");
       await takeSnapshot(team().operation, ofTeam());
       await team().write("late");
-      const [former] = host.node.pods(team().namespace, "etcd-0");
 
       await deleteAll(team(), "persistentvolumeclaims");
       await host.api.client.request({
@@ -222,17 +233,7 @@ describeLong("A hosted control plane, whose pods run as plain processes", () => 
         path: `/api/v1/namespaces/${team().namespace}/pods/etcd-0`,
       });
 
-      const crashed = await waitFor({
-        what: "etcd to fail",
-        deadlineMs: 300_000,
-        probe: () =>
-          Promise.resolve(
-            host.node
-              .pods(team().namespace, "etcd-0")
-              .find((pod) => pod !== former && (pod.restarts > 0 || pod.isReady)),
-          ),
-      });
-      assert.equal(crashed.isReady, false);
+      await waitForRefusal(team(), volumeCheck.noData);
       await assert.rejects(team().apply(), /member etcd-0 .* and it is the only member/);
     });
 
@@ -308,15 +309,7 @@ describeLong("A hosted control plane, whose pods run as plain processes", () => 
       await rewind();
       team().set({}, { recorded: undefined });
 
-      await api().waitFor(
-        Pod,
-        { namespace: team().namespace, name: "etcd-0" },
-        {
-          what: "etcd's outdated pod to be refused",
-          deadlineMs: 120_000,
-          until: (pod) => pod && refusalOf(pod)?.exitCode === 3,
-        },
-      );
+      await waitForRefusal(team(), volumeCheck.outdatedPod);
       await team().apply();
 
       assert.match(team().intents[0]!, /^restart the control plane on its current data/);

@@ -130,7 +130,7 @@ export class Tenant {
       for (const [index, kind] of kinds.entries())
         for (const { metadata, status: _status, ...object } of saved[index]!) {
           const { uid: _uid, resourceVersion: _version, managedFields: _fields, ...kept } = metadata;
-          await api.apply(kind, { ...object, metadata: kept }, { fieldManager: "keelson" });
+          await api.apply(kind, { ...object, metadata: kept }, { fieldManager: "keelson", force: true });
         }
     };
   }
