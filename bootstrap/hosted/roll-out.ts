@@ -46,14 +46,22 @@ export async function rollOut(
   return isServing;
 }
 
-/** Stops a component, and waits until its pods are gone. */
-export async function stopComponent(place: HostedNamespace, name: string): Promise<void> {
+/**
+ * Stops a component, and waits until its pods are gone.
+ *
+ * @param gracePeriodSeconds - How long its pods get to stop. @default - their own grace period
+ */
+export async function stopComponent(
+  place: HostedNamespace,
+  name: string,
+  gracePeriodSeconds?: number,
+): Promise<void> {
   await hostApi(place)
     ?.patch(kindOf(name), { namespace: place.namespace, name }, { spec: { replicas: 0 } })
     .catch((error: unknown) => {
       if (!hasStatus(error, 404)) throw error;
     });
-  await waitUntilGone(place, name);
+  await waitUntilGone(place, name, gracePeriodSeconds);
 }
 
 /**
@@ -62,8 +70,8 @@ export async function stopComponent(place: HostedNamespace, name: string): Promi
  */
 export async function stopControlPlane(place: HostedNamespace): Promise<void> {
   const names = Object.values(components);
-  // The API servers stop before etcd, or they would wait for it.
-  await Promise.all(names.map((name) => stopComponent(place, name)));
+  // An API server without etcd would use up its whole grace period.
+  await Promise.all(names.map((name) => stopComponent(place, name, 2)));
   await stopComponent(place, "etcd");
   for (const name of names) await hostApi(place)?.delete(Deployment, { namespace: place.namespace, name });
 }
@@ -77,14 +85,24 @@ export async function deleteHelperPods(place: HostedNamespace, name: "restore" |
 }
 
 /** Waits until a component has no pods. */
-async function waitUntilGone(place: HostedNamespace, name: string): Promise<void> {
+async function waitUntilGone(
+  place: HostedNamespace,
+  name: string,
+  gracePeriodSeconds?: number,
+): Promise<void> {
   await waitFor({
     what: `the ${name} pods in namespace "${place.namespace}" to stop`,
     deadlineMs: 180_000,
     longestPauseMs: 500,
     signal: place.operation.signal,
-    probe: async () =>
-      (await listIn(place, Pod, { labels: { [nameLabel]: name } })).length === 0 || undefined,
+    probe: async () => {
+      const pods = await listIn(place, Pod, { labels: { [nameLabel]: name } });
+      const slow = pods.filter(
+        ({ metadata }) => (metadata.deletionGracePeriodSeconds ?? 0) > (gracePeriodSeconds ?? Infinity),
+      );
+      for (const { metadata } of slow) await hostApi(place)?.delete(Pod, metadata, { gracePeriodSeconds });
+      return pods.length === 0 || undefined;
+    },
     diagnose: () =>
       Promise.resolve("a pod on a lost node of the host cluster stops only once that node is removed"),
   });

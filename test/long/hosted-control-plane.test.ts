@@ -6,6 +6,7 @@ import { connect as connectTls } from "node:tls";
 import { parse, parseAllDocuments } from "yaml";
 import { clusterApi } from "../../bootstrap/api/cluster-api.ts";
 import { blankFacts } from "../../bootstrap/facts/blank.ts";
+import { gracefulShutdown } from "../../bootstrap/host/graceful-shutdown.ts";
 import { paths } from "../../bootstrap/host/paths.ts";
 import type { HostView } from "../../bootstrap/host/view.ts";
 import { deleteHostedNamespace } from "../../bootstrap/hosted/index.ts";
@@ -126,7 +127,7 @@ describeLong("A hosted control plane, whose pods run as plain processes", () => 
       );
       const stock = parseAllDocuments(printed).at(-1)!.toJS() as object;
       const own = { resolvConf: "/etc/resolv.conf", containerRuntimeEndpoint: "" };
-      assert.deepEqual({ ...written, ...own }, { ...stock, ...own });
+      assert.deepEqual({ ...written, ...own }, { ...stock, ...gracefulShutdown, ...own });
     });
 
     it("approves and signs the certificates of a joining kubelet", async () => {

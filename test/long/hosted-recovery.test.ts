@@ -11,6 +11,7 @@ import { skipWithoutLocalMachines } from "../support/harness/skip.ts";
 import { waitForText } from "../support/harness/wait-for-text.ts";
 import { HostedLab } from "../support/hosted/hosted-lab.ts";
 
+const value = "correct-horse";
 const red = { hardening: "cis" } as const;
 const blue = { hasWorker: false, controlPlane: { etcd: { members: 3 } } } as const;
 const first: HostedProgram = { tenants: { red, blue } };
@@ -27,7 +28,7 @@ describeLong(
     const kubectl = async (cluster: string, ...args: readonly string[]): Promise<string> =>
       succeed(await lab.kubectl(cluster, "--request-timeout=30s", ...args)).stdout.trim();
     const write = (cluster: string, name: string): Promise<string> =>
-      kubectl(cluster, "create", "secret", "generic", name, "--from-literal=value=kept");
+      kubectl(cluster, "create", "secret", "generic", name, `--from-literal=value=${value}`);
     const written = (cluster: string): Promise<string> =>
       kubectl(cluster, "get", "secrets", "--output=jsonpath={.items[*].metadata.name}");
     const podsOf = (cluster: string): Promise<string> =>
@@ -38,6 +39,14 @@ describeLong(
         `--namespace=hosted-${cluster}`,
         "--output=jsonpath={.items[*].metadata.uid}",
       );
+
+    const inBlue = (...args: readonly string[]): Promise<string> =>
+      kubectl("edge", "--namespace=hosted-blue", ...args);
+
+    async function folderOf(member: string): Promise<string> {
+      const volume = await inBlue("get", `pvc/data-${member}`, "--output=jsonpath={.spec.volumeName}");
+      return inBlue("get", `pv/${volume}`, "--output=jsonpath={.spec.local.path}");
+    }
 
     before(async function () {
       skipWithoutLocalMachines(this);
@@ -142,14 +151,10 @@ describeLong(
     });
 
     it("replace a member of etcd whose folder is gone, without stopping the others", async () => {
-      const inBlue = (...args: readonly string[]): Promise<string> =>
-        kubectl("edge", "--namespace=hosted-blue", ...args);
-      const volume = await inBlue("get", "pvc/data-etcd-1", "--output=jsonpath={.spec.volumeName}");
-      const folder = await inBlue("get", `pv/${volume}`, "--output=jsonpath={.spec.local.path}");
       const others = ["get", "pods", "etcd-0", "etcd-2", "--output=jsonpath={.items[*].metadata.uid}"];
       const before = await inBlue(...others);
       await write("blue", "replaced");
-      await lab.onWorker("edge", ["rm", "-r", folder]);
+      await lab.onWorker("edge", ["rm", "-r", await folderOf("etcd-1")]);
       await inBlue("delete", "pod/etcd-1");
       await waitForText("the mount to fail", /FailedMount.*does not exist/, () =>
         inBlue("events", "--for=pod/etcd-1"),
@@ -179,6 +184,27 @@ describeLong(
       for (const name of names) assert.match(await written(name), /newest/);
       assert.deepEqual(await Promise.all(names.map(podsOf)), before);
       succeed(await lab.pulumi("preview", "--expect-no-changes"));
+    });
+
+    it("encrypt the Secrets of a running cluster", async () => {
+      await write("blue", "plain");
+
+      await lab.up(
+        { tenants: { ...lab.program.tenants, blue: { ...blue, keyGeneration: 1, hardening: "cis" } } },
+        "--skip-preview",
+      );
+
+      const read = ["exec", "etcd-0", "--", "etcdctl", "get", "/registry/secrets/default/plain"];
+      assert.match(await inBlue(...read), /k8s:enc:secretbox:v1:/);
+      assert.match(await written("blue"), /plain/);
+      assert.equal(
+        await lab.onWorker("edge", [
+          "sh",
+          "-c",
+          `grep -c ${value} ${await folderOf("etcd-2")}/*/member/snap/db || true`,
+        ]),
+        "0\n",
+      );
     });
   },
 );

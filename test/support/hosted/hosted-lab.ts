@@ -93,11 +93,11 @@ export class HostedLab {
   }
 
   /** Runs a command on a cluster's first worker. */
-  async onWorker(cluster: string, words: readonly string[]): Promise<void> {
+  async onWorker(cluster: string, words: readonly string[]): Promise<string> {
     const { name, connection } = this.cluster(cluster).workers[0]!;
     const pool = new SshPool();
     try {
-      await pool.get(name, connection!).run(command`${words}`);
+      return (await pool.get(name, connection!).run(command`${words}`)).stdout;
     } finally {
       await pool.close();
     }
