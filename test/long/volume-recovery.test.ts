@@ -43,7 +43,9 @@ describe("apps with volume backups that lost all machines and their stack's stat
   /** Stands in for a registry: the machine imports the image as soon as keelson has installed containerd. */
   async function bootWithImage(): Promise<void> {
     await stack.boot(node);
-    await stack.runner(node).run("cat >/root/restic.tar", { stdin: await readFile((await resolveResticImage()).path) });
+    await stack
+      .runner(node)
+      .run("cat >/root/restic.tar", { stdin: await readFile((await resolveResticImage()).path) });
     const load = "until /usr/local/bin/ctr -n k8s.io images import /root/restic.tar; do sleep 2; done";
     await stack.run(node, `systemd-run sh -c '${load}'`);
   }
@@ -65,7 +67,10 @@ describe("apps with volume backups that lost all machines and their stack's stat
   async function backUp(namespace: string, cronJob: string): Promise<void> {
     const job = `manual-${randomBytes(4).toString("hex")}`;
     await kubectl(`-n ${namespace} create job ${job} --from=cronjob/${cronJob}`);
-    const status = await eventually(`-n ${namespace} get job ${job} -o jsonpath={.status}`, /"(succeeded|failed)"/);
+    const status = await eventually(
+      `-n ${namespace} get job ${job} -o jsonpath={.status}`,
+      /"(succeeded|failed)"/,
+    );
     assert.match(status, /"succeeded":1/);
   }
 
@@ -112,7 +117,9 @@ describe("apps with volume backups that lost all machines and their stack's stat
     ].join("\n");
     for (const namespace of namespaces) {
       const create = `-n ${namespace} create secret generic backups --from-env-file=/dev/stdin`;
-      await stack.runner(node).run(`/usr/local/bin/kubectl --kubeconfig /etc/kubernetes/admin.conf ${create}`, { stdin });
+      await stack
+        .runner(node)
+        .run(`/usr/local/bin/kubectl --kubeconfig /etc/kubernetes/admin.conf ${create}`, { stdin });
     }
 
     await stack.up(program());
@@ -128,7 +135,8 @@ describe("apps with volume backups that lost all machines and their stack's stat
       "echo old >sealed/.file && chmod 555 sealed && ln -s blobs/1 first",
     ];
     await kubectl(`-n shop exec deploy/web -c app -- sh -ec '${uploads.join("; ")}'`);
-    const homes = "for u in 1001 1002; do install -d -o $u -g 3$u -m 2750 $u; install -o $u -g $u -m 600 /etc/hosts $u; done";
+    const homes =
+      "for u in 1001 1002; do install -d -o $u -g 3$u -m 2750 $u; install -o $u -g $u -m 600 /etc/hosts $u; done";
     await stack.run(node, `cd ${await folderOf("legacy", "homes")} && ${homes}`);
     for (const pod of [0, 1]) await inLedger(pod, `echo balance of ${pod} >/data/live`);
 
@@ -162,7 +170,9 @@ describe("apps with volume backups that lost all machines and their stack's stat
     assert.equal(await answer.text(), "hello\n");
     console.log(`The app with 1 GiB answered after ${Math.round((performance.now() - start) / 1000)} s`);
     assert.deepEqual(await contents(), original);
-    for (const pod of [0, 1]) assert.equal(await inLedger(pod, "ls /data; cat /data/dump"), `dump\nbalance of ${pod}\n`);
+    assert.equal((await kubectl("get pv")).match(/Retain +Released/g)?.length, 4);
+    for (const pod of [0, 1])
+      assert.equal(await inLedger(pod, "ls /data; cat /data/dump"), `dump\nbalance of ${pod}\n`);
   });
 
   it("have no changes left, and keep taking backups", async () => {
@@ -179,7 +189,10 @@ describe("apps with volume backups that lost all machines and their stack's stat
 
     succeed(await stack.pulumi(up, { ...program(), restore: { at } }));
 
-    await eventually("-n ledger get pod db-1 -o jsonpath={.status.initContainerStatuses}", /set restore\.overwrite/);
+    await eventually(
+      "-n ledger get pod db-1 -o jsonpath={.status.initContainerStatuses}",
+      /set restore\.overwrite/,
+    );
     assert.equal(await stack.run(node, `cat ${await folderOf("ledger", "data-db-1")}/db/live`), "unsaved\n");
   });
 

@@ -8,7 +8,7 @@
 check_history() {
   other=$(list_backups | jq -r --arg id "$id" --arg inherited "$(recorded inherited)" '
     any(.hostname == $id) as $is_established
-    | map(select(.hostname != $id and (.short_id | inside($inherited) | not)))
+    | map(select(.hostname != $id and (.id[:8] | inside($inherited) | not)))
     | map(select(.hostname < $id or ($is_established | not)))
     | last | .time // empty')
   [ -z "$other" ] || fail "the folder has backups of another volume, the latest from $other" \

@@ -81,7 +81,7 @@ list_backups() {
 check_owners() {
   [ "$(id -u)" != 0 ] || return 0
   foreign=$(restic ls --no-lock --json "$1" | jq -r --argjson uid "$(id -u)" --arg groups " $(id -G) " '
-    select(.struct_type == "node" and (.type != "dir" or .uid != 0))
+    select(has("path") and (.type != "dir" or .uid != 0))
     | select(.uid != $uid or (" \(.gid) " | inside($groups) | not))
     | "\"\(.path)\" belongs to \(.uid):\(.gid)"' | sed -n 1p)
   [ -z "$foreign" ] || fail "$foreign, and a restore as $(id -u):$(id -g) cannot keep that owner" \

@@ -22,7 +22,7 @@ read_backups() {
   backups=[]
   if has_repository; then backups=$(list_backups); fi
   chosen=$(echo "$backups" |
-    jq -r --arg at "$AT" 'map(select($at == "" or .time[:19] <= $at)) | last | .short_id // empty')
+    jq -r --arg at "$AT" 'map(select($at == "" or .time[:19] <= $at)) | last | .id[:8] // empty')
 }
 
 # The old files stay until all new ones are on the disk, so a failed download loses nothing.
@@ -32,7 +32,7 @@ download() {
   restic restore --no-lock --target $staging "$chosen"
   sync -f .
   write_record "state clearing" "restored $request" ${OVERWRITE:+"overwrote $OVERWRITE"} \
-    "inherited $(echo "$backups" | jq -r 'map(.short_id) | join(" ")')"
+    "inherited $(echo "$backups" | jq -r 'map(.id[:8]) | join(" ")')"
 }
 
 # Each step can be repeated, so the next start finishes what a killed one began.
