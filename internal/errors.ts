@@ -47,6 +47,8 @@ export const errorCodes = {
   KEELSON_QUORUM_LOST: "Bring back the control plane hosts that the message names",
   KEELSON_BACKUP_FAILED:
     "Fix the cause that the message names. If it is in controlPlane.backup, correct it and run `pulumi up`. Then run `keelson snapshot create`",
+  KEELSON_RENEWAL_FAILED:
+    "Fix the cause that the message names, then run `systemctl restart keelson-renewal.timer keelson-renewal.service` on the host. `pulumi up` renews the certificates that expire within 60 days",
   KEELSON_SNAPSHOT_UNUSABLE: "Restore another snapshot of the cluster",
   KEELSON_ETCD_FULL: "Delete unused objects, or raise controlPlane.etcd.quotaBackendBytes",
   KEELSON_IDENTITY_MISMATCH: "Restore the stack's state from a backup that has this cluster's CAs and keys",

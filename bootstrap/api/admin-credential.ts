@@ -51,12 +51,16 @@ export async function renewedOnHost(kubeconfig: string, hosts: () => readonly Ru
   );
 }
 
-/** The client certificate of a kubeconfig that keelson generated, if it has less than a day left. */
-function expiringCertificate(kubeconfig: string): X509Certificate | undefined {
+/** The client certificate of a kubeconfig that keelson generated. Undefined if it has none. */
+export function clientCertificate(kubeconfig: string): X509Certificate | undefined {
   const pem = Buffer.from(clientData(kubeconfig, "certificate"), "base64").toString();
-  if (!pem.includes("-----END CERTIFICATE")) return undefined;
-  const certificate = new X509Certificate(pem);
-  return certificate.validToDate.getTime() - Date.now() < daySeconds * 1000 ? certificate : undefined;
+  return pem.includes("-----END CERTIFICATE") ? new X509Certificate(pem) : undefined;
+}
+
+function expiringCertificate(kubeconfig: string): X509Certificate | undefined {
+  const certificate = clientCertificate(kubeconfig);
+  const leftMs = (certificate?.validToDate.getTime() ?? Number.POSITIVE_INFINITY) - Date.now();
+  return leftMs < daySeconds * 1000 ? certificate : undefined;
 }
 
 type Part = "certificate" | "key";

@@ -45,7 +45,7 @@ export const excludedAnnotation = "keelson.dev/excluded-for-drain";
  * The expiry of the kubelet's serving certificate in ISO 8601, `unread` if the kubelet loads it only at its next start,
  * or `others` if a third party issued it.
  */
-const servingAnnotation = "keelson.dev/serving-certificate";
+export const servingAnnotation = "keelson.dev/serving-certificate";
 
 /** The value of that annotation, or undefined if there is nothing to record. Pure. */
 export function servingAnnotationValue(serving: ServingFacts | undefined): string | undefined {

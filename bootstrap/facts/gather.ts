@@ -18,6 +18,8 @@ import {
   networkManagerUnit,
   nodeAllowlistUnit,
   patchPaths,
+  renewalFiles,
+  renewalTimer,
   virtualAddressUnit,
 } from "../host/managed.ts";
 import type { KnownKernel } from "./kernel.ts";
@@ -66,7 +68,9 @@ export function factsRequest(role: "controlPlane" | "worker", bundle?: Bundle): 
     paths.kubeletSettings,
     paths.needrestart,
     // Facts gathered without a bundle are stored in the stack's state, so they omit digests of files with passwords.
-    ...(bundle === undefined ? [] : [paths.proxy, ...(role === "controlPlane" ? backupFiles : [])]),
+    ...(bundle === undefined
+      ? []
+      : [paths.proxy, ...renewalFiles, ...(role === "controlPlane" ? backupFiles : [])]),
     ...containerdFiles.slice(0, 2),
     ...kubeletFiles.slice(0, 2),
     ...balancerUnit.paths,
@@ -90,6 +94,7 @@ export function factsRequest(role: "controlPlane" | "worker", bundle?: Bundle): 
       ...Object.fromEntries([networkManagerUnit, ...cloudSetupUnits].map((unit) => [unit, []])),
       // A oneshot unit and a timer have no process that could be older than a file.
       [metadataUnit.name]: [],
+      [renewalTimer]: [],
       ...(role === "controlPlane" && { [backupTimer]: [] }),
     },
   };

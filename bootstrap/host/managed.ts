@@ -51,6 +51,18 @@ export const backupFiles: readonly string[] = [
   paths.backupUnit,
 ];
 
+/** The timer with which a host renews its certificates. */
+export const renewalTimer = "keelson-renewal.timer";
+
+/** The files that the renewal timer needs. */
+export const renewalFiles: readonly string[] = [
+  paths.renewalScript,
+  paths.renewalKey,
+  paths.renewalRequest,
+  paths.renewalTimer,
+  paths.renewalUnit,
+];
+
 /** The files that containerd must be newer than. */
 export const containerdFiles = [
   paths.containerdConfig,

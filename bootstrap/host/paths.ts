@@ -98,6 +98,14 @@ export const paths = {
   hostedBackupUnit: "/etc/systemd/system/keelson-hosted-backups.service",
   backupTimer: "/etc/systemd/system/keelson-backup.timer",
   backupUnit: "/etc/systemd/system/keelson-backup.service",
+  renewalScript: "/etc/keelson/renewal/run",
+  /** On a worker, the key and the signing request for the kubelet's next serving certificates. */
+  renewalKey: "/etc/keelson/renewal/serving.key",
+  renewalRequest: "/etc/keelson/renewal/serving.csr",
+  /** Why the last renewal failed. */
+  renewalFailure: "/run/keelson/renewal.failure",
+  renewalTimer: "/etc/systemd/system/keelson-renewal.timer",
+  renewalUnit: "/etc/systemd/system/keelson-renewal.service",
   needrestart: "/etc/needrestart/conf.d/keelson.conf",
   containerdConfig: "/etc/containerd/config.toml",
   containerdDropIns: "/etc/containerd/conf.d",

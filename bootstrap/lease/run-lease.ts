@@ -8,7 +8,8 @@ import { pause } from "../../internal/waiting/pause.ts";
 import { isDeadHere, ownerName } from "./run-owner.ts";
 import type { RunOwner } from "./run-owner.ts";
 
-const runLease = { name: "keelson-run", namespace: "kube-system" };
+/** A control plane host also holds it while it renews certificates. */
+export const runLease = { name: "keelson-run", namespace: "kube-system" };
 const ownerAnnotation = "keelson.dev/run";
 
 /** The timing of a lease, in milliseconds. */

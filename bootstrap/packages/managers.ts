@@ -27,14 +27,14 @@ export function installablePackages({ packageOf, apparmor, selinux }: PackageMan
 
 interface PackageInput {
   readonly facts: HostFacts;
-  readonly cluster: Pick<Cluster, "endpoint" | "controlPlane">;
+  readonly cluster: Pick<Cluster, "endpoint" | "controlPlane" | "hosted">;
   readonly host: Pick<ClusterHost, "role">;
 }
 
-/** The required commands that a host lacks. The endpoint mode and S3 backups add to the basic set. Pure. */
+/** The required commands that a host lacks. The endpoint mode, S3 backups and a worker's certificate renewal add to the basic set. Pure. */
 export function missingCommands({
   facts,
-  cluster: { endpoint, controlPlane },
+  cluster: { endpoint, controlPlane, hosted },
   host: { role },
 }: PackageInput): readonly (PackagedCommand | EndpointCommand)[] {
   const hasBucket = completeBackup(controlPlane?.backup ?? {}).copies.some((place) => "s3" in place);
@@ -42,7 +42,7 @@ export function missingCommands({
     ...packagedCommands,
     ...(endpoint.mode === "nodeLocal" ? (["haproxy"] as const) : []),
     ...(endpoint.mode === "vip" && role === "controlPlane" ? (["keepalived", "curl"] as const) : []),
-    ...(hasBucket && role === "controlPlane" ? (["curl"] as const) : []),
+    ...((role === "controlPlane" ? hasBucket : hosted === undefined) ? (["curl"] as const) : []),
   ];
   return [...new Set(needed)].filter((name) => !facts.commands.includes(name));
 }

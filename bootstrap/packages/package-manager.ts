@@ -3,7 +3,7 @@ import type { ShellFile, Variables } from "../../internal/shell/shell-file.ts";
 /** Commands from OS packages that Kubernetes, or a later reset, needs on every host. */
 export const packagedCommands = ["ipset", "iptables", "losetup", "modprobe", "nft"] as const;
 
-/** Commands for the endpoint or for S3 backups. Their package has the same name in every distribution. */
+/** Commands for the endpoint, S3 backups or certificate renewal. Their package has the same name in every distribution. */
 export type EndpointCommand = "curl" | "haproxy" | "keepalived";
 
 export type PackagedCommand = (typeof packagedCommands)[number];

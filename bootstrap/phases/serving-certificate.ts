@@ -23,17 +23,30 @@ type View = NodeView & Partial<ControlPlaneView>;
 export const servingCertificate: Phase<View> = {
   title: "serving certificate",
   plan: (view) => {
-    const { serving } = view.facts.kubernetes;
-    if (view.host.files?.[paths.servingCertificate] !== undefined || serving?.signer === "others") return [];
-    const why = renewalReason(view, serving);
-    if (why !== undefined) {
-      const verb = why === "" ? "issue the kubelet's" : "renew the kubelet's";
-      const work = (context: ChangeContext): Promise<void> => replaceCertificate(view, context);
-      return [{ intent: `${verb} serving certificate${why}`, work }, ...restart(view)];
-    }
-    return serving?.isRead === true ? [] : restart(view);
+    const why = managesServing(view) ? renewalReason(view, view.facts.kubernetes.serving) : undefined;
+    if (why === undefined) return [];
+    const verb = why === "" ? "issue the kubelet's" : "renew the kubelet's";
+    const work = (context: ChangeContext): Promise<void> => replaceCertificate(view, context);
+    return [{ intent: `${verb} serving certificate${why}`, work }, ...restart(view)];
   },
 };
+
+/** Restarts a kubelet whose certificate was renewed while the API was down, or by an interrupted run. */
+export const servingCertificateLoaded: Phase<View> = {
+  title: "serving certificate loaded",
+  plan: (view) => {
+    const { serving } = view.facts.kubernetes;
+    const isValid = managesServing(view) && renewalReason(view, serving) === undefined;
+    return isValid && serving?.isRead !== true ? restart(view) : [];
+  },
+};
+
+/** Whether the kubelet's serving certificate is keelson's to issue and renew. Pure. */
+export function managesServing({ host, facts }: Pick<View, "host" | "facts">): boolean {
+  return (
+    host.files?.[paths.servingCertificate] === undefined && facts.kubernetes.serving?.signer !== "others"
+  );
+}
 
 /** Undefined if the certificate is valid, empty if there is none from the cluster CA. */
 function renewalReason({ host }: View, serving: ServingFacts | undefined): string | undefined {

@@ -37,10 +37,11 @@ import { podPatches } from "../static-pods/pod-patches.ts";
 import { apiServerRepair, componentVersions, staticPods } from "../static-pods/phase.ts";
 import { kubeletVersion } from "../upgrade/kubelet-version.ts";
 import { versionRecord } from "../upgrade/version-record.ts";
-import { servingCertificate } from "../phases/serving-certificate.ts";
+import { servingCertificate, servingCertificateLoaded } from "../phases/serving-certificate.ts";
 import { swap } from "../phases/swap.ts";
 import { virtualAddress } from "../phases/virtual-address.ts";
 import { registries } from "../registries/phase.ts";
+import { renewal } from "../renewal/phase.ts";
 import { trustedCas } from "../phases/trusted-cas.ts";
 import { after } from "./run-plan.ts";
 import type { Step } from "./run-plan.ts";
@@ -134,6 +135,7 @@ function controlPlaneSteps(
     [withHooks("controlPlane", etcdMember)],
     [withRepeatedHooks("controlPlane", staticPods)],
     [apiReady],
+    [servingCertificateLoaded],
     [etcdMark],
     [withRepeatedHooks("certificates", apiCertificate)],
     [endpointClients],
@@ -142,7 +144,7 @@ function controlPlaneSteps(
     [fileModes],
     [nodeSettings],
     [versionRecord],
-    [backup],
+    [backup, renewal],
     [withRepeatedHooks("files", removedHostFiles), removedPackages],
   ];
 }
@@ -174,8 +176,10 @@ export const workerJoinPlan: readonly Step<NodeView>[] = [
 export const workerPlan: readonly Step<NodeView>[] = [
   ...workerPreparationPlan,
   [inhibitDelay],
-  kubeadmStep(join),
+  // A kubelet that restarts for a new serving certificate must be able to report that.
   [kubeletCredentials],
+  kubeadmStep(join),
+  [servingCertificateLoaded],
   [endpointClients],
   [kubeletRunning],
   [registration],
@@ -184,6 +188,7 @@ export const workerPlan: readonly Step<NodeView>[] = [
   [fileModes],
   [nodeSettings],
   [nodeReady],
+  [renewal],
   [versionRecord],
   [withRepeatedHooks("files", removedHostFiles), removedPackages],
 ];

@@ -21,6 +21,8 @@ const files = [
   paths.allowlistUnit,
   paths.backupTimer,
   paths.backupUnit,
+  paths.renewalTimer,
+  paths.renewalUnit,
   paths.containerdUnit,
   paths.kubeletUnit,
   ...Object.values(mountDropIns),

@@ -13,7 +13,7 @@
 #   SUMS_PATH, BINARIES_PATH, CNI_PLUGINS_PATH, FSTAB_PATH, LIMITS_PATH, NETWORK_MANAGER_PATH,
 #   CONTAINERD_REGISTRIES_PATH, KUBERNETES_PATH, COPIED_FILES_PATH, ALLOWLIST_SCRIPT_PATH, FIREWALL_UNDO_PATH,
 #   STATE_PATH, CONTAINERD_DATA_PATH, POD_LOGS_PATH, CNI_CONFIG_PATH, INITIALIZED_PATH, CONTAINERD_UNIT_PATH,
-#   BACKUP_UNIT_PATH  see paths.ts
+#   BACKUP_UNIT_PATH, RENEWAL_TIMER_PATH, RENEWAL_UNIT_PATH, RUN_PATH  see paths.ts
 
 . ../facts/traces.sh
 . ../host/data-folders.sh
@@ -32,6 +32,10 @@ remove_listed() {
 }
 
 stop_services() {
+  if [ -e "$RENEWAL_TIMER_PATH" ]; then
+    stop_unit "${RENEWAL_TIMER_PATH##*/}" "${RENEWAL_UNIT_PATH##*/}"
+    rm -rf "$RUN_PATH"/renewal.*
+  fi
   stop_unit kubelet.service
   eval "stop_unit $UNITS"
   if [ -e "$HOSTED_BACKUP_TIMER_PATH" ]; then

@@ -12,7 +12,14 @@ import { expandHost } from "../hardening/expand.ts";
 import { modesRequest } from "../hardening/file-modes.ts";
 import { caHashes } from "../identity/bundle.ts";
 import { validateTarget } from "../preflight/validate-target.ts";
-import { nodePatch, poolOf, needsServingCertificate, wantedNode } from "../api/node-settings.ts";
+import {
+  nodePatch,
+  poolOf,
+  needsServingCertificate,
+  servingAnnotation,
+  wantedNode,
+} from "../api/node-settings.ts";
+import { requestAnnotation } from "../api/sign-serving.ts";
 import type { ApplyWorker, Operation, PendingWork, WorkerRequest } from "../host/operation.ts";
 import { listPending } from "../plan/pending.ts";
 import type { NodeView } from "../phases/node.ts";
@@ -145,9 +152,15 @@ async function isUpToDate(
     cluster.hardening === undefined &&
     cluster.gracefulShutdown === undefined &&
     settingsOnHost.every((key) => host[key] === undefined) &&
-    !needsServingCertificate(node) &&
+    hasServingCertificates(node, cluster) &&
     nodePatch(wantedNode({ host, cluster }), clusterId, node) === undefined
   );
+}
+
+/** Whether the kubelet's serving certificate is valid, and the request for the next one is recorded. */
+function hasServingCertificates(node: NodeFacts, { hosted }: WorkerRequest["cluster"]): boolean {
+  const needsRequest = hosted === undefined && node.annotations[servingAnnotation] !== "others";
+  return !needsServingCertificate(node) && (!needsRequest || requestAnnotation in node.annotations);
 }
 
 /** A newer keelson can bring a new containerd although the program has not changed. */

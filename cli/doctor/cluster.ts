@@ -20,6 +20,7 @@ import { checkPacketFlow } from "./network.ts";
 import { checkIssuers } from "./oidc.ts";
 import { checkMaintenance, checkReboots } from "./reboots.ts";
 import { recordedBundles } from "./recorded-bundles.ts";
+import { checkRenewals } from "./renewals.ts";
 import { checkVolumes } from "./volumes.ts";
 import { problemOfWarning } from "./warnings.ts";
 
@@ -33,14 +34,15 @@ export async function checkCluster(given: Operation, known: StackCluster): Promi
     bundle: recordedBundles(known, { signal: given.signal }),
     onWarning: (warning) => void warnings.push(problemOfWarning(warning)),
   };
-  const [found, failing, reboots] = await Promise.all([
+  const [found, failing, reboots, renewals] = await Promise.all([
     problemsOf(cluster.name, () => checkHosts(operation, known)),
     problemsOf(cluster.name, () =>
       cluster.hosted ? checkHostedPods(operation, known) : checkComponents(operation, hosts),
     ),
     problemsOf(cluster.name, () => checkReboots(operation, cluster.name, [...hosts, ...known.workers])),
+    problemsOf(cluster.name, () => checkRenewals(operation, [...hosts, ...known.workers])),
   ]);
-  found.push(...failing, ...reboots);
+  found.push(...failing, ...reboots, ...renewals);
   if (kubeconfig === undefined) {
     const message = "the cluster has not been created yet";
     return [

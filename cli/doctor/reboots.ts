@@ -3,34 +3,22 @@ import { listNodes } from "../../bootstrap/drain/nodes.ts";
 import type { Operation, ReachableHost } from "../../bootstrap/index.ts";
 import { readBootState } from "../../bootstrap/maintenance/boot-state.ts";
 import { recordOf } from "../../bootstrap/maintenance/node-record.ts";
-import { KeelsonError, type Problem } from "../../internal/errors.ts";
+import type { Problem } from "../../internal/errors.ts";
 import type { KubeClient } from "../../internal/kube/client.ts";
-import { parallel } from "../../internal/waiting/parallel.ts";
+import { checkEachHost } from "./each-host.ts";
 
 /** Reports the hosts that need a reboot to run what they have installed. */
-export async function checkReboots(
-  { pool, signal }: Pick<Operation, "pool" | "signal">,
+export function checkReboots(
+  operation: Pick<Operation, "pool" | "signal">,
   cluster: string,
   hosts: readonly ReachableHost[],
 ): Promise<readonly Problem[]> {
-  const options = { what: "check for pending reboots", where: ({ name }: ReachableHost) => name, signal };
-  const found = await parallel(hosts, options, async ({ name, connection }): Promise<readonly Problem[]> => {
-    if (connection === undefined) return [];
-    try {
-      const { rebootReasons } = await readBootState(pool.get(name, connection), signal);
-      const message = `a reboot is pending: ${rebootReasons.join("; ")}`;
-      const fix = `Run \`keelson reboot ${cluster} --host ${name}\`, or \`keelson patch ${cluster}\` for all hosts`;
-      return rebootReasons.length === 0
-        ? []
-        : [{ code: "KEELSON_REBOOT_PENDING", where: name, message, fix }];
-    } catch (error) {
-      // checkHosts already reports a host that is unreachable or refuses the login.
-      if (!KeelsonError.is(error) || ["KEELSON_ABORTED", "KEELSON_COMMAND_FAILED"].includes(error.code))
-        throw error;
-      return [];
-    }
+  return checkEachHost(operation, "check for pending reboots", hosts, async (name, runner) => {
+    const { rebootReasons } = await readBootState(runner, operation.signal);
+    const message = `a reboot is pending: ${rebootReasons.join("; ")}`;
+    const fix = `Run \`keelson reboot ${cluster} --host ${name}\`, or \`keelson patch ${cluster}\` for all hosts`;
+    return rebootReasons.length === 0 ? [] : [{ code: "KEELSON_REBOOT_PENDING", where: name, message, fix }];
   });
-  return found.flat();
 }
 
 /** Reports the nodes that `keelson patch` or `keelson reboot` has not finished. */

@@ -32,6 +32,7 @@ import { nthAddress } from "../../internal/machines/free-subnet.ts";
 import { waitFor } from "../../internal/waiting/wait.ts";
 import { cacheDirectory } from "../../internal/toolchain/settings.ts";
 import { defaultKubernetes } from "../../internal/toolchain/versions.ts";
+import { expireSecrets } from "../support/hosted/expire-secrets.ts";
 import { ProcessHost } from "../support/hosted/process-host.ts";
 import { Tenant } from "../support/hosted/tenant.ts";
 import { describeLong } from "../support/harness/long.ts";
@@ -333,6 +334,28 @@ describeLong("A hosted control plane, whose pods run as plain processes", () => 
 
       assert.equal(await versionOf(team()), `v${condaForgeKubernetes}`);
       assert.deepEqual([await team().written(), await team().pending()], [["before"], []]);
+    });
+  });
+
+  describe("when its certificates have expired", () => {
+    const team = tenantOfSuite("expired", (tenant) => {
+      tenant.set({}, { pods: { replicas: 1, etcd: { members: 3 } } });
+    });
+
+    it("is repaired by one run", async () => {
+      await team().write("kept");
+      await expireSecrets(host.api.client, team().namespace, team().request.identity);
+      await deleteAll(team(), "pods");
+      await waitFor({
+        what: "new pods that reject each other",
+        deadlineMs: 120_000,
+        probe: () => Promise.resolve(host.node.logs(50).includes("certificate has expired") || undefined),
+      });
+
+      await team().apply();
+
+      assert.match(team().intents.join(), /renew certificate apiserver \(expired/);
+      assert.deepEqual([await team().written(), await team().pending()], [["kept"], []]);
     });
   });
 

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import { renewedWithIdentity } from "../../../bootstrap/api/admin-credential.ts";
+import { clientCertificate, renewedWithIdentity } from "../../../bootstrap/api/admin-credential.ts";
 import type {
   ApplyControlPlane,
   ControlPlaneState,
@@ -166,13 +166,8 @@ export const controlPlane: Resource<ControlPlaneInputs, ControlPlaneOutputs> = {
         ),
     );
     // The rest of a preview logs in with this output, and the update stores another.
-    if (call.operation.preview && kubeconfig && kubeconfig !== prior.outputs.kubeconfig)
-      return { kubeconfig };
-    const { caCertificate = prior.outputs.caCertificate } = changed;
-    const isKnown = caCertificate === prior.outputs.caCertificate;
-    return isKnown && keepsAccess(inputs, prior)
-      ? { pending: [], ...pickDefined(changed, ["certificates", "artifacts", "joined", "data"]) }
-      : changed;
+    const isStandIn = call.operation.preview && kubeconfig !== prior.outputs.kubeconfig;
+    return isStandIn ? pickDefined({ kubeconfig }, ["kubeconfig"]) : changedOutputs(inputs, prior, changed);
   },
   async read(call, prior) {
     const { inputs, outputs } = prior;
@@ -190,12 +185,25 @@ export const controlPlane: Resource<ControlPlaneInputs, ControlPlaneOutputs> = {
     const certificates = watch.collect(request.identity, certificateHolders(inputs), outputs.certificates);
     warnOfExpiry(call, certificates);
     const artifacts = withArtifacts(outputs.artifacts, call.usedArtifacts());
-    const pending = [...found, ...renewal(inputs.cluster.name, outputs.expires)];
+    const pending = [...found, ...renewal(inputs.cluster.name, outputs)];
     return { certificates, pending, ...(artifacts && { artifacts }) };
   },
   // ClusterHosts resets the hosts. It is deleted after everything that depends on it.
   delete: () => Promise.resolve(),
 };
+
+/** Leaves out a new kubeconfig while the stored one works. */
+function changedOutputs(
+  inputs: ControlPlaneInputs,
+  prior: Prior<ControlPlaneInputs, ControlPlaneOutputs>,
+  changed: Partial<ControlPlaneOutputs>,
+): Partial<ControlPlaneOutputs> {
+    const { caCertificate = prior.outputs.caCertificate } = changed;
+    const isKnown = caCertificate === prior.outputs.caCertificate;
+    return isKnown && keepsAccess(inputs, prior)
+      ? { pending: [], ...pickDefined(changed, ["certificates", "artifacts", "joined", "data"]) }
+      : changed;
+}
 
 /** The stored kubeconfig, whose certificate may have expired. */
 async function usableKubeconfig(
@@ -222,7 +230,7 @@ function keepsAccess(
     isDeepStrictEqual(cluster.endpoint, inputs.cluster.endpoint) && cluster.name === inputs.cluster.name;
   // An upgrade renews the control plane's certificates, and this one should not expire before them.
   const isUpgrade = cluster.kubernetes !== lastCompleted.cluster.kubernetes;
-  const due = renewal(cluster.name, outputs.expires, isUpgrade ? renewOnUpgradeMs : renewBeforeMs);
+  const due = renewal(cluster.name, outputs, isUpgrade ? renewOnUpgradeMs : renewBeforeMs);
   return isSame && outputs.kubeconfig !== undefined && due.length === 0;
 }
 
@@ -361,7 +369,8 @@ async function requestOf(
   };
 }
 
-function renewal(host: string, expires: string | undefined, withinMs = renewBeforeMs): Drifting["pending"] {
+function renewal(host: string, outputs: Partial<ControlPlaneOutputs>, withinMs = renewBeforeMs): Drifting["pending"] {
+  const expires = clientCertificate(outputs.kubeconfig ?? "")?.validToDate.toISOString() ?? outputs.expires;
   if (expires !== undefined && Date.parse(expires) - Date.now() > withinMs) return [];
   return [{ host, what: "renew the admin kubeconfig" }];
 }

@@ -9,7 +9,10 @@ import { paths } from "../../../bootstrap/host/paths.ts";
 import type { Phase } from "../../../bootstrap/host/view.ts";
 import { nodeSettings } from "../../../bootstrap/phases/node.ts";
 import type { NodeView } from "../../../bootstrap/phases/node.ts";
-import { servingCertificate } from "../../../bootstrap/phases/serving-certificate.ts";
+import {
+  servingCertificate,
+  servingCertificateLoaded,
+} from "../../../bootstrap/phases/serving-certificate.ts";
 import type { ClusterHost } from "../../../clusters/cluster.ts";
 import type { ServingFacts } from "../../../clusters/facts.ts";
 import { clusterHost, identity, viewOf } from "../../support/bootstrap/bootstrap.ts";
@@ -110,7 +113,7 @@ describe("the serving certificate of a kubelet", () => {
     await runner.api.patchNode("w1", servingPatch(whole.ends));
     runner.changeOutOfBand({ serving: { ...whole, isRead: false }, kubeletConf: true });
 
-    const changes = servingCertificate.plan(viewOf(runner, clusterHost("worker")));
+    const changes = servingCertificateLoaded.plan(viewOf(runner, clusterHost("worker")));
 
     assert.deepEqual(
       changes.map(({ intent }) => intent),

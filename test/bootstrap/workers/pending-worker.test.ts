@@ -20,6 +20,7 @@ const annotations = {
   [hostAnnotation]: "w1",
   [managedAnnotation]: JSON.stringify({ labels: ["tier"], taints: [] }),
   ...servingPatch("2099-01-01").annotations,
+  "keelson.dev/serving-request": "recorded",
 };
 
 describe("pendingWorker", () => {
