@@ -167,7 +167,7 @@ export const controlPlane: Resource<ControlPlaneInputs, ControlPlaneOutputs> = {
     );
     // The rest of a preview logs in with this output, and the update stores another.
     const isStandIn = call.operation.preview && kubeconfig !== prior.outputs.kubeconfig;
-    return isStandIn ? pickDefined({ kubeconfig }, ["kubeconfig"]) : changedOutputs(inputs, prior, changed);
+    return isStandIn ? { kubeconfig: String(kubeconfig) } : changedOutputs(inputs, prior, changed);
   },
   async read(call, prior) {
     const { inputs, outputs } = prior;
@@ -198,11 +198,11 @@ function changedOutputs(
   prior: Prior<ControlPlaneInputs, ControlPlaneOutputs>,
   changed: Partial<ControlPlaneOutputs>,
 ): Partial<ControlPlaneOutputs> {
-    const { caCertificate = prior.outputs.caCertificate } = changed;
-    const isKnown = caCertificate === prior.outputs.caCertificate;
-    return isKnown && keepsAccess(inputs, prior)
-      ? { pending: [], ...pickDefined(changed, ["certificates", "artifacts", "joined", "data"]) }
-      : changed;
+  const { caCertificate = prior.outputs.caCertificate } = changed;
+  const isKnown = caCertificate === prior.outputs.caCertificate;
+  return isKnown && keepsAccess(inputs, prior)
+    ? { pending: [], ...pickDefined(changed, ["certificates", "artifacts", "joined", "data"]) }
+    : changed;
 }
 
 /** The stored kubeconfig, whose certificate may have expired. */
@@ -369,7 +369,11 @@ async function requestOf(
   };
 }
 
-function renewal(host: string, outputs: Partial<ControlPlaneOutputs>, withinMs = renewBeforeMs): Drifting["pending"] {
+function renewal(
+  host: string,
+  outputs: Partial<ControlPlaneOutputs>,
+  withinMs = renewBeforeMs,
+): Drifting["pending"] {
   const expires = clientCertificate(outputs.kubeconfig ?? "")?.validToDate.toISOString() ?? outputs.expires;
   if (expires !== undefined && Date.parse(expires) - Date.now() > withinMs) return [];
   return [{ host, what: "renew the admin kubeconfig" }];

@@ -168,7 +168,7 @@ describe("runPlan", function () {
           const rough = new SimulatedHost(wanted.name, facts);
           await run(rough, wanted, { dieAtIntent, endpoint: wantedEndpoint }).catch(() => undefined);
           await run(rough, wanted, { endpoint: wantedEndpoint });
-          assert.deepEqual(rough.facts, smooth.facts);
+          assert.deepEqual(rough.comparableFacts, smooth.comparableFacts);
         },
       ),
     );
@@ -225,8 +225,8 @@ describe("runPlan", function () {
   });
 
   for (const [role, looks] of [
-    ["worker", { host: 3, node: 2 }],
-    ["controlPlane", { host: 3, node: 1 }],
+    ["worker", { host: 4, node: 2 }],
+    ["controlPlane", { host: 4, node: 1 }],
   ] as const) {
     it(`reads a new ${role} after each step that changes it, and its Node alone after those that change that`, async () => {
       const wanted = clusterHost(role);

@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { paths } from "../../../bootstrap/host/paths.ts";
 import { residue } from "../../../bootstrap/reset/residue.ts";
 import { hostAnnotation, ownerAnnotation } from "../../../bootstrap/api/node-settings.ts";
 import type { NodeView } from "../../../bootstrap/phases/node.ts";
@@ -63,12 +62,6 @@ async function atEachOf(steps: number, work: (killSwitch: KillSwitch) => Promise
   await Promise.all(Array.from({ length: steps }, (_, taken) => work(new KillSwitch(taken))));
 }
 
-/** A host's facts without the digests of its random key and request. */
-function comparable({ facts }: SimulatedHost): object {
-  const random = [paths.renewalKey, paths.renewalRequest].map((path) => [path, facts.files[path]?.mode] as const);
-  return { ...facts, files: { ...facts.files, ...Object.fromEntries(random) } };
-}
-
 function ignoreDeath(error: unknown): void {
   if (!(error instanceof Error) || !error.message.includes("died")) throw error;
 }
@@ -87,7 +80,11 @@ describe("a worker whose runs are killed", function () {
       await join(host, killSwitch).catch(ignoreDeath);
       await join(host);
 
-      assert.deepEqual(comparable(host), comparable(smooth), `after ${String(killSwitch.taken)} steps`);
+      assert.deepEqual(
+        host.comparableFacts,
+        smooth.comparableFacts,
+        `after ${String(killSwitch.taken)} steps`,
+      );
       assert.deepEqual(await join(host), []);
     });
   });

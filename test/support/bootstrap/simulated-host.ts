@@ -94,6 +94,14 @@ export class SimulatedHost extends FakeRunner {
     return structuredClone(this.#facts);
   }
 
+  /** The same without the digests of random files, which differ between any two hosts. */
+  get comparableFacts(): HostFacts {
+    const facts = structuredClone(this.#facts);
+    for (const file of [facts.files[paths.renewalKey], facts.files[paths.renewalRequest]])
+      if (file) file.sha256 = "";
+    return facts;
+  }
+
   /** Changes the host's Kubernetes state outside keelson. */
   changeOutOfBand(changes: Partial<HostFacts["kubernetes"]>): void {
     Object.assign(this.#facts.kubernetes, changes);
