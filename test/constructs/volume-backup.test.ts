@@ -190,7 +190,7 @@ describe("the restore of a Volume", () => {
   });
 
   it("keeps its script, because a change restarts the apps that have it", () => {
-    assert.equal(digest(restoreScript()), "087069d2");
+    assert.equal(digest(restoreScript()), "a863c9c3");
   });
 });
 

@@ -69,7 +69,7 @@ describe("apps with volume backups that lost all machines and their stack's stat
     await kubectl(`-n ${namespace} create job ${job} --from=cronjob/${cronJob}`);
     const status = await eventually(
       `-n ${namespace} get job ${job} -o jsonpath={.status}`,
-      /"(succeeded|failed)"/,
+      /"(succeeded|failed)":\d/,
     );
     assert.match(status, /"succeeded":1/);
   }
@@ -156,9 +156,10 @@ describe("apps with volume backups that lost all machines and their stack's stat
 
   it("answer again from the program, the bucket and the recovery key, with the same files", async () => {
     succeed(await stack.pulumi(["stack", "rm", "--yes", "--force"], program()));
-    await stack.destroy(node);
     node = "cp2";
+    // The blank machine comes first, so that the network with the bucket stays.
     await bootWithImage();
+    await stack.destroy("cp1");
     await stack.run(node, "apt-get -qq update && apt-get -qq install -y --no-install-recommends curl");
     const start = performance.now();
 

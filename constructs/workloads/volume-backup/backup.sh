@@ -35,7 +35,8 @@ back_up() {
   # The ID stands for the host, so this never deletes the backups of an earlier volume.
   restic forget --tag keelson --host "$id" --group-by host --keep-last "$KEEP" --keep-daily "$KEEP" --prune
   restic check --with-cache
-  check_owners "$(latest_own)"
+  latest=$(latest_own)
+  check_owners "$latest"
 }
 
 take_snapshot() {
@@ -44,7 +45,8 @@ take_snapshot() {
     restic backup --tag keelson --host "$id" --exclude-file /dev/stdin . || result=$?
   [ $result = 3 ] || return $result
   # restic has stored a snapshot without these files, which a restore would take for the latest backup.
-  restic forget "$(latest_own)"
+  latest=$(latest_own)
+  restic forget "$latest"
   fail "restic could not read the files above" \
     "Set backup.user to their owner or to \"root\", or list them in backup.exclude"
 }

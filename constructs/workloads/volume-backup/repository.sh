@@ -1,6 +1,7 @@
 # What backup.sh and restore.sh share. They run in restic's image, with BusyBox and jq.
 # Frozen: it is part of the pods of apps that have `restore`, so a change restarts them.
 # Environment: MOUNTS, BUCKET_URL, ENDPOINT, FOLDER, POD, AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY
+# Environment: RESTIC_CACHE_DIR
 
 set -eu
 # shellcheck disable=SC3040 # BusyBox has it
@@ -9,6 +10,7 @@ set -o pipefail
 # The volume's own record, in lines of "key value" that are only ever appended. It is not part of any backup.
 record=.keelson-backup
 staging=.keelson-restore
+messages=$RESTIC_CACHE_DIR.messages
 
 fail() {
   printf 'Cannot %s: %s\n  Fix: %s\n' "$task" "$1" "$2" >&2
@@ -57,11 +59,15 @@ is_half_restored() {
   case $(recorded state) in clearing | moving) return 0 ;; *) return 1 ;; esac
 }
 
+# Keeps a copy of a command's stderr. It is also shown at once, because restic retries for up to 15 minutes.
+with_messages() {
+  { "$@" 2>&1 >&3 | tee "$messages" >&2; } 3>&1
+}
+
 # Only a clear "no" means that there is no repository. restic has an exit code for that since 0.17.
 has_repository() {
-  answer=$(restic cat config --no-lock 2>&1) && return
-  case $?:$answer in 10:* | 1:*"specified key does not exist"*) return 1 ;; esac
-  echo "$answer" >&2
+  with_messages restic cat config --no-lock >/dev/null && return
+  case $?:$(cat "$messages") in 10:* | 1:*"specified key does not exist"*) return 1 ;; esac
   fail "restic cannot open the repository" "Check the endpoint, the credentials and the password"
 }
 
@@ -73,7 +79,10 @@ ensure_repository() {
 
 # Prints a JSON array, the oldest first. The times are in UTC.
 list_backups() {
-  restic snapshots --no-lock --json --tag keelson | jq '. // [] | sort_by(.time)'
+  with_messages restic snapshots --no-lock --json --tag keelson | jq '. // [] | sort_by(.time)' || return
+  # restic leaves out what it cannot read, and still exits with 0.
+  ! grep -qE 'could not load snapshot|Ignoring "' "$messages" || fail "restic cannot read all backups" \
+    "Check the bucket. If the snapshot above is damaged for good, delete its file from snapshots/"
 }
 
 # check_owners SNAPSHOT: without root, restic silently gives a restored file its own user or group.

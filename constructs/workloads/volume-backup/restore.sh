@@ -29,7 +29,12 @@ read_backups() {
 download() {
   check_owners "$chosen"
   remove $staging
-  restic restore --no-lock --target $staging "$chosen"
+  # Root fails on attributes that it lacks the capabilities to set, such as SELinux labels.
+  # The flag exists since 0.18.
+  case $(restic restore --help) in
+    *--include-xattr*) set -- --include-xattr 'user.*' --include-xattr 'system.posix_acl_*' ;;
+  esac
+  restic restore --no-lock --target $staging "$@" "$chosen"
   sync -f .
   write_record "state clearing" "restored $request" ${OVERWRITE:+"overwrote $OVERWRITE"} \
     "inherited $(echo "$backups" | jq -r 'map(.id[:8]) | join(" ")')"

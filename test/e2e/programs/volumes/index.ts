@@ -39,7 +39,7 @@ const backup =
 const server = {
   image,
   user: "1000:2000",
-  command: ["httpd", "-f", "-p", "8080", "-h", "/data"],
+  command: ["busybox", "httpd", "-f", "-p", "8080", "-h", "/data"],
   size: { cpu: "10m", memory: "64Mi" },
   shutdownSeconds: 0,
   access: { to: [] },
