@@ -192,7 +192,7 @@ export class KubeApi {
   /** The last lines of a container's log. */
   async logs(pod: ObjectRef, container: string, tailLines: number): Promise<string> {
     const query = { container, tailLines: String(tailLines) };
-    const text = await this.#request({ path: `${pathOf(Pod, pod)}/log`, query });
+    const text = await this.#request({ path: `${pathOf(Pod, pod)}/log`, query, isText: true });
     return typeof text === "string" ? text : "";
   }
 

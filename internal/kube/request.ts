@@ -13,6 +13,8 @@ export interface KubeRequest {
   readonly contentType?: string;
   /** The media types that the response may have. All of them must be JSON. @default "application/json" */
   readonly accept?: string;
+  /** Whether the response is returned as text, even if it is valid JSON. @default false */
+  readonly isText?: boolean;
   /**
    * Whether the request may be resent when its response is lost. Set it if the caller can report its own repeated
    * request from another client's.

@@ -102,7 +102,7 @@ function settle(
   const seconds = Number(headers["retry-after"] ?? NaN);
   const wait = Number.isFinite(seconds) ? { retryAfterMs: Math.max(seconds, 0) * 1000 } : {};
   if (status >= 400) promise.reject(new KubeError(describeRequest(request), status, text, wait));
-  else promise.resolve(parseBody(text));
+  else promise.resolve(request.isText === true ? text : parseBody(text));
 }
 
 /** The API server sends each warning as `299 - "text"`, in UTF-8, which Node reads as Latin-1. */

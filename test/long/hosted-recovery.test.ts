@@ -13,7 +13,8 @@ import { HostedLab } from "../support/hosted/hosted-lab.ts";
 
 const value = "correct-horse";
 const red = { hardening: "cis" } as const;
-const blue = { hasWorker: false, controlPlane: { etcd: { members: 3 } } } as const;
+const blue = { hasWorker: false } as const;
+const trio = { hasWorker: false, controlPlane: { etcd: { members: 3 } } } as const;
 const first: HostedProgram = { tenants: { red, blue } };
 const later: HostedProgram = {
   tenants: { red, blue: { ...blue, keyGeneration: 1 }, green: { hasWorker: false } },
@@ -40,12 +41,12 @@ describeLong(
         "--output=jsonpath={.items[*].metadata.uid}",
       );
 
-    const inBlue = (...args: readonly string[]): Promise<string> =>
-      kubectl("edge", "--namespace=hosted-blue", ...args);
+    const inTrio = (...args: readonly string[]): Promise<string> =>
+      kubectl("edge", "--namespace=hosted-trio", ...args);
 
     async function folderOf(member: string): Promise<string> {
-      const volume = await inBlue("get", `pvc/data-${member}`, "--output=jsonpath={.spec.volumeName}");
-      return inBlue("get", `pv/${volume}`, "--output=jsonpath={.spec.local.path}");
+      const volume = await inTrio("get", `pvc/data-${member}`, "--output=jsonpath={.spec.volumeName}");
+      return inTrio("get", `pv/${volume}`, "--output=jsonpath={.spec.local.path}");
     }
 
     before(async function () {
@@ -151,13 +152,14 @@ describeLong(
     });
 
     it("replace a member of etcd whose folder is gone, without stopping the others", async () => {
+      await lab.up({ tenants: { ...lab.program.tenants, trio } }, "--skip-preview");
       const others = ["get", "pods", "etcd-0", "etcd-2", "--output=jsonpath={.items[*].metadata.uid}"];
-      const before = await inBlue(...others);
-      await write("blue", "replaced");
+      const before = await inTrio(...others);
+      await write("trio", "replaced");
       await lab.onWorker("edge", ["rm", "-r", await folderOf("etcd-1")]);
-      await inBlue("delete", "pod/etcd-1");
+      await inTrio("delete", "pod/etcd-1");
       await waitForText("the mount to fail", /FailedMount.*does not exist/, () =>
-        inBlue("events", "--for=pod/etcd-1"),
+        inTrio("events", "--for=pod/etcd-1"),
       );
 
       const { output } = await lab.up(lab.program, "--skip-preview");
@@ -165,10 +167,10 @@ describeLong(
       assert.match(output, /replace member etcd-1 of etcd/);
       const key = "/registry/secrets/default/replaced";
       assert.equal(
-        await inBlue("exec", "etcd-1", "--", "etcdctl", "get", key, "--keys-only", "--consistency=s"),
+        await inTrio("exec", "etcd-1", "--", "etcdctl", "get", key, "--keys-only", "--consistency=s"),
         key,
       );
-      assert.equal(await inBlue(...others), before);
+      assert.equal(await inTrio(...others), before);
     });
 
     it("are adopted with their host cluster, without a restart or a lost write", async () => {
@@ -187,16 +189,16 @@ describeLong(
     });
 
     it("encrypt the Secrets of a running cluster", async () => {
-      await write("blue", "plain");
+      await write("trio", "plain");
 
       await lab.up(
-        { tenants: { ...lab.program.tenants, blue: { ...blue, keyGeneration: 1, hardening: "cis" } } },
+        { tenants: { ...lab.program.tenants, trio: { ...trio, hardening: "cis" } } },
         "--skip-preview",
       );
 
       const read = ["exec", "etcd-0", "--", "etcdctl", "get", "/registry/secrets/default/plain"];
-      assert.match(await inBlue(...read), /k8s:enc:secretbox:v1:/);
-      assert.match(await written("blue"), /plain/);
+      assert.match(await inTrio(...read), /k8s:enc:secretbox:v1:/);
+      assert.match(await written("trio"), /plain/);
       assert.equal(
         await lab.onWorker("edge", [
           "sh",

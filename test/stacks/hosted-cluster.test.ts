@@ -8,6 +8,7 @@ import {
   type HostedClusterArgs,
   Platform,
 } from "../../stacks/index.ts";
+import { restoreVariable } from "../../stacks/components/restore.ts";
 import { type MockedEngine, mockEngine, type Registered } from "../support/engine/mocked-engine.ts";
 
 const controlPlane = {
@@ -62,6 +63,20 @@ describe("HostedCluster", () => {
       assert.throws(() => new HostedCluster("team", { on: on() }), expected);
     });
   }
+
+  it("is updated in the run that restores its host cluster", async () => {
+    process.env[restoreVariable] = JSON.stringify({ cluster: "edge", run: "first" });
+    try {
+      const on = new BareMetalCluster("edge", { controlPlane, platform: { storage, loadBalancer } });
+      new HostedCluster("team", { on, pools });
+    } finally {
+      process.env[restoreVariable] = "";
+    }
+    await pulumi.runtime.disconnect();
+
+    for (const type of ["HostedEndpoint", "ControlPlane"])
+      assert.match(JSON.stringify(find(type).inputs["on"]), /"restored":"first"/);
+  });
 
   const invalid: Readonly<Record<string, readonly [args: object, expected: RegExp]>> = {
     "a missing host cluster": [{ on: undefined }, /on: expected a cluster/],

@@ -1,0 +1,119 @@
+import assert from "node:assert/strict";
+import type { HostedNamespace, HostedRequest } from "../../../bootstrap/hosted/context.ts";
+import { observe } from "../../../bootstrap/hosted/observe.ts";
+import { priorityClasses } from "../../../bootstrap/hosted/priority.ts";
+import { type EtcdRecord, parseRecord, recordObject } from "../../../bootstrap/hosted/record.ts";
+import { undoRewind } from "../../../bootstrap/hosted/rewind.ts";
+import { boundVolumes } from "../../../bootstrap/hosted/volumes.ts";
+import { createIdentity } from "../../../bootstrap/identity/identity.ts";
+import { openOperation } from "../../../bootstrap/open-operation.ts";
+import { applyObjects } from "../../../internal/kube/apply.ts";
+import type { KubeRequest } from "../../../internal/kube/client.ts";
+import type { KubeObject } from "../../../internal/kube/model/object.ts";
+import { cluster } from "../../support/bootstrap/bootstrap.ts";
+import { MemoryCluster } from "../../support/kube/memory-cluster.ts";
+
+const namespace = "hosted-red";
+const kinds = {
+  "/api/v1": {
+    pods: { kind: "Pod", namespaced: true },
+    persistentvolumes: { kind: "PersistentVolume", namespaced: false },
+  },
+  "/apis/scheduling.k8s.io/v1": { priorityclasses: { kind: "PriorityClass", namespaced: false } },
+};
+
+function volumeOf(name: string): readonly KubeObject[] {
+  const claimRef = { namespace, name: "data-etcd-0", uid: "former" };
+  const claim = { volumeName: name, resources: { requests: { storage: "8Gi" } } };
+  return [
+    {
+      apiVersion: "v1",
+      kind: "PersistentVolume",
+      metadata: { name },
+      spec: { local: { path: `/data/${name}` }, claimRef },
+    },
+    {
+      apiVersion: "v1",
+      kind: "PersistentVolumeClaim",
+      metadata: { name: claimRef.name, namespace },
+      spec: claim,
+    },
+  ];
+}
+
+async function hostWith(objects: readonly KubeObject[], preview = false): Promise<HostedNamespace> {
+  const { find, request } = new MemoryCluster(kinds).client;
+  // The test's cluster expects metadata in every patch.
+  const withMetadata = <Answer>(wanted: KubeRequest): Promise<Answer> =>
+    request(
+      wanted.method === "PATCH" ? { ...wanted, body: { metadata: {}, ...(wanted.body as object) } } : wanted,
+    );
+  const client = { find, request: withMetadata, close: () => undefined };
+  const own = { apiVersion: "v1", kind: "Namespace", metadata: { name: namespace } };
+  await applyObjects(client, [own, ...objects], { fieldManager: "keelson" });
+  return { operation: openOperation({ preview }), client, name: "red", namespace };
+}
+
+describe("A hosted control plane on a host cluster that was restored", () => {
+  let request: HostedRequest;
+  let current: EtcdRecord;
+  const objectsAt = (change: Partial<EtcdRecord>, volume = "new"): readonly KubeObject[] => [
+    recordObject(namespace, { ...current, ...change }),
+    ...volumeOf(volume),
+  ];
+  const stateOf = async (place: HostedNamespace): Promise<NonNullable<HostedRequest["recorded"]>> => {
+    const observed = await observe(place);
+    return { record: observed.record!, volumes: await boundVolumes(place, observed) };
+  };
+
+  before(async () => {
+    const identity = await createIdentity("red");
+    current = parseRecord({
+      clusterId: identity.clusterId,
+      generation: "200",
+      epoch: "2",
+      members: "1",
+      replacements: "1",
+    });
+    request = {
+      cluster: { ...cluster, hosted: { on: "edge", namespace } },
+      identity,
+      hosts: [],
+      on: { access: { kubeconfig: "", controlPlane: [] } },
+      pods: { replicas: 1 },
+      recorded: await stateOf(await hostWith(objectsAt({}))),
+    };
+  });
+
+  for (const [since, objects] of Object.entries({
+    restored: () => objectsAt({ generation: 100, epoch: 5 }),
+    "rotated or upgraded": () => objectsAt({ epoch: 1 }),
+    "given a new member": () => objectsAt({ replacements: 0 }, "old"),
+    created: () => [],
+  })) {
+    it(`gets its current record and volume back if it was ${since} since`, async () => {
+      const place = await hostWith(objects());
+
+      assert.equal(await undoRewind(place, request, await observe(place)), true);
+
+      assert.deepEqual(await stateOf(place), request.recorded);
+      assert.equal(await undoRewind(place, request, await observe(place)), false);
+    });
+  }
+
+  for (const [when, objects, preview] of [
+    ["in a preview", () => objectsAt({ epoch: 1 }), true],
+    ["if the state is the older one", () => objectsAt({ epoch: 3 }, "newer"), false],
+    ["if its namespace was deleted with the volumes", () => priorityClasses(namespace), false],
+    ["if the namespace holds another cluster", () => objectsAt({ clusterId: "other", epoch: 1 }), false],
+  ] as const) {
+    it(`is not changed ${when}`, async () => {
+      const place = await hostWith(objects(), preview);
+      const before = await stateOf(place);
+
+      assert.equal(await undoRewind(place, request, await observe(place)), preview);
+
+      assert.deepEqual(await stateOf(place), before);
+    });
+  }
+});
