@@ -19,7 +19,11 @@ describe("doctor's check of certificate renewal", () => {
       holds: "is-active",
       reports: "the disk is full",
     },
-    "a unit that failed to start": { files: timer, holds: "is-failed", reports: "keelson-renewal.service has failed" },
+    "a unit that failed to start": {
+      files: timer,
+      holds: "is-failed",
+      reports: "keelson-renewal.service has failed",
+    },
     "a stopped timer": { files: timer, holds: "nothing", reports: "keelson-renewal.timer is not running" },
   };
 
@@ -33,7 +37,8 @@ describe("doctor's check of certificate renewal", () => {
       }
       const env = { PATH: `${stubs.path}:${process.env["PATH"] ?? ""}` };
       const run = async (script: string): Promise<string> =>
-        succeed(await runCommand("sh", ["-c", script.replaceAll("_PATH=/", `_PATH=${root}/`)], { env })).stdout;
+        succeed(await runCommand("sh", ["-c", script.replaceAll("_PATH=/", `_PATH=${root}/`)], { env }))
+          .stdout;
       const runner = new FakeRunner("w1");
       runner.when([/^# status\.sh/, run]);
       const host = { ...clusterHost("worker"), connection: { address: "10.0.0.21" } };
