@@ -6,7 +6,7 @@
 #   ADMIN_CONF_PATH
 
 . ./backup.sh
-. ../host/metrics.sh
+. ../renewal/expiry-metrics.sh
 
 kube() { kubectl --kubeconfig "$ADMIN_CONF_PATH" -n "$NAMESPACE" --request-timeout=10s "$@"; }
 
@@ -51,9 +51,12 @@ running_version() {
 report() {
   taken=$(recorded taken) failed=0
   [ -z "$(recorded failure)" ] || failed=1
-  printf "keelson_hosted_backup_%s{hosted_in=\"$NAMESPACE\"} %s\n" \
-    taken_seconds "${taken:-0}" every_seconds "$EVERY_SECONDS" failed "$failed" |
-    publish_metrics "hosted-$NAMESPACE"
+  {
+    printf "keelson_hosted_backup_%s{hosted_in=\"$NAMESPACE\"} %s\n" \
+      taken_seconds "${taken:-0}" every_seconds "$EVERY_SECONDS" failed "$failed"
+    # It expires with the control plane's other certificates.
+    expiry_metrics "hosted_in=\"$NAMESPACE\"," "$BACKUP_HOME/client.crt"
+  } | publish_metrics "hosted-$NAMESPACE"
 }
 
 [ "${1:-}" != due ] || trap report EXIT

@@ -97,7 +97,7 @@ is_cluster_name() {
     "$ETCD_DATA_PATH") case $2 in member | keelson-former* | .keelson*) return 0 ;; esac ;;
     "$STATE_PATH")
       case $2 in sums* | images | downloads | installing | uploads | origin | packages) return 0 ;; esac
-      case $2 in restore | survivor.db | verify.?????? | log-agent) return 0 ;; esac
+      case $2 in restore | survivor.db | verify.?????? | log-agent | metrics) return 0 ;; esac
       ;;
     "$POD_LOGS_PATH") case $2 in *_*_[0-9a-f]???????????????????????????????*) return 0 ;; esac ;;
     "$CNI_CONFIG_PATH" | "$CNI_PLUGINS_PATH") case $2 in 10-canal.conflist | calico*) return 0 ;; esac ;;

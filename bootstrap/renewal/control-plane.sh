@@ -26,6 +26,8 @@ renew() {
   [ -e "$INITIALIZED_PATH" ] && systemctl is-enabled --quiet kubelet.service || return 0
   eval "list_leaves $LEAVES" >"$work/leaves"
   # shellcheck disable=SC2046 # These paths have no spaces.
+  publish_expiry $(tr ' ' '\n' <"$work/leaves" | sort -u)
+  # shellcheck disable=SC2046
   read_urgency $(cut -d ' ' -f 1 "$work/leaves")
   if [ "$urgency" -ge "$due" ] || [ "$mode" = now ]; then
     wait_for_rotation

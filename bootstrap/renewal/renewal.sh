@@ -9,7 +9,7 @@
 
 . ../host/flush.sh
 . ../host/kubelet.sh
-. ./validity.sh
+. ./expiry-metrics.sh
 
 # What is left to do after new files were installed, so that the next run finishes an interrupted one.
 restart_due=$RUN_PATH/renewal.restart
@@ -43,6 +43,11 @@ finish() {
 fail() {
   echo "$1" | tee "$work/failure" >&2
   exit 1
+}
+
+# publish_expiry FILE...: a full disk must not stop the renewal.
+publish_expiry() {
+  expiry_metrics "" "$@" | publish_metrics certificates || echo "Continuing without metrics" >&2
 }
 
 # postpone REASON: waiting is normal, until the certificates are overdue.

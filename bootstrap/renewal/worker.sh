@@ -36,8 +36,11 @@ patch_node() {
 
 renew() {
   kubelet_has_joined || return 0
+  serving=
+  ! has_serving_certificate || serving=$SERVING_CERTIFICATE_PATH
+  publish_expiry "$KUBELET_CERTIFICATE_PATH" "$serving"
   check_client_certificate
-  if has_serving_certificate; then
+  if [ -n "$serving" ]; then
     read_urgency "$SERVING_CERTIFICATE_PATH"
     # Has the name of the request that replaces this certificate.
     submitted=$RUN_PATH/renewal.request-$not_after

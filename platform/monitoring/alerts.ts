@@ -71,6 +71,13 @@ export const standardAlerts: Readonly<Record<string, Alert>> = {
 export function controlPlaneAlerts(quota: number | undefined): Readonly<Record<string, Alert>> {
   if (quota === undefined) return {};
   return {
+    ClusterCertificateExpiring: {
+      // Hosts renew with 90 days left, `pulumi up` with 60, and a kubelet with 36 at the latest.
+      when: "min by (node, hosted_in) (keelson_certificate_expiry_seconds) - time() < 30 * 86400",
+      forMinutes: 15,
+      summary:
+        "A Kubernetes certificate {{ with $labels.hosted_in }}of the hosted cluster in namespace {{ . }}{{ else }}on node {{ $labels.node }}{{ end }} expires in less than 30 days",
+    },
     HostedBackupOld: {
       // Each control plane host reports the same record, and one whose timer has stopped reports an old one.
       when: `time() - ${hosted("taken_seconds")} > 2 * ${hosted("every_seconds")} or ${hosted("failed")} == 1`,

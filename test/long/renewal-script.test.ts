@@ -31,7 +31,7 @@ describe("a control plane host's renewal script, with the real kubeadm", functio
   const below = (text: string): string =>
     text
       .replaceAll(
-        /\/etc\/kubernetes|\/etc\/keelson|\/run\/keelson|\/var\/lib\/kubelet/g,
+        /\/etc\/kubernetes|\/etc\/keelson|\/(run|var\/lib)\/keelson|\/var\/lib\/kubelet/g,
         (path) => root + path,
       )
       .replaceAll(paths.binaries, stubs.path);
@@ -102,6 +102,23 @@ describe("a control plane host's renewal script, with the real kubeadm", functio
 
     assert.equal(await isRenewed(), false);
     assert.doesNotMatch(await calls(), /restart|lease/);
+  });
+
+  it("publishes when its certificates and CAs expire, for every user to read", async () => {
+    await age(91);
+
+    succeed(await run());
+
+    const file = `${paths.metrics}/certificates.prom`;
+    for (const path of [etcdClient, `${paths.pki}/ca.crt`]) {
+      const ends = new X509Certificate(await read(path)).validToDate.getTime() / 1000;
+      assert.ok(
+        (await read(file)).includes(
+          `keelson_certificate_expiry_seconds{path="${below(path)}"} ${String(ends)}\n`,
+        ),
+      );
+    }
+    assert.equal((await stat(below(file))).mode & 0o777, 0o644);
   });
 
   it("renews all with their CAs, subjects, SANs, chain and mode", async () => {
