@@ -121,7 +121,11 @@ interface Settings {
 }
 
 /** The program's flags, with those of `hardening` and `oidc`, and the files that they name. */
-function expandedSettings({ cluster }: HostedRequest, key: ComponentKey, encryption?: GeneratedFile): Settings {
+function expandedSettings(
+  { cluster }: HostedRequest,
+  key: ComponentKey,
+  encryption?: GeneratedFile,
+): Settings {
   const { cluster: expanded, files } = expandCluster(cluster, encryption && { [encryptionFlag]: encryption });
   const { extraArgs = {} } = expanded.controlPlane?.[key] ?? {};
   if (key !== "apiServer") return { flags: extraArgs, files: {} };

@@ -81,6 +81,9 @@ export async function listIn<T extends KubeObject>(
 }
 
 /** Stores the record of etcd's data on the host cluster. */
-export function writeRecord({ client, namespace, operation }: HostedNamespace, record: EtcdRecord): Promise<void> {
+export function writeRecord(
+  { client, namespace, operation }: HostedNamespace,
+  record: EtcdRecord,
+): Promise<void> {
   return applyChanged(client, [withManagedMetadata(recordObject(namespace, record))], operation.signal);
 }

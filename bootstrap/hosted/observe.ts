@@ -1,6 +1,13 @@
 import { compareVersions } from "../../clusters/kubernetes-versions.ts";
 import { components } from "../../clusters/settings/control-plane.ts";
-import { ConfigMap, Deployment, PersistentVolumeClaim, Pod, Secret, StatefulSet } from "../../internal/kube/model/kinds.ts";
+import {
+  ConfigMap,
+  Deployment,
+  PersistentVolumeClaim,
+  Pod,
+  Secret,
+  StatefulSet,
+} from "../../internal/kube/model/kinds.ts";
 import type { PodController } from "../../internal/kube/model/types/pods.ts";
 import { type HostedNamespace, listIn } from "./context.ts";
 import type { VolumeTemplate } from "./etcd.ts";
@@ -49,7 +56,8 @@ export async function observe(place: HostedNamespace): Promise<Observed> {
     workloads,
     pods,
     claims,
-    versions: versions.length === 0 && record?.kubernetes ? [record.kubernetes] : versions.toSorted(compareVersions),
+    versions:
+      versions.length === 0 && record?.kubernetes ? [record.kubernetes] : versions.toSorted(compareVersions),
     filesOf: (component) => filesIn(secrets.find(({ metadata }) => metadata.name === secretOf(component))),
     unusedSecrets: secrets.map(({ metadata }) => metadata.name).filter((name) => !used.includes(name)),
   };

@@ -89,7 +89,10 @@ function markedSettings({
 }
 
 /** A state from before a rotation would bring the revoked CA back. */
-function requireKnownCa({ cluster, identity, fullIdentity = identity, restore }: HostedRequest, { caKey }: EtcdRecord): void {
+function requireKnownCa(
+  { cluster, identity, fullIdentity = identity, restore }: HostedRequest,
+  { caKey }: EtcdRecord,
+): void {
   const known = [fullIdentity, ...(fullIdentity.accepted ?? [])].map(({ ca }) => sha256(ca.privateKey));
   if (caKey === "" || known.includes(caKey) || restore !== undefined) return;
   throw new KeelsonError(

@@ -70,7 +70,9 @@ export function parseMark(text: string): VolumeMark | undefined {
 
 /** Whether a record describes a later moment in the cluster's life than another. Pure. */
 export function isLater(record: EtcdRecord, other: EtcdRecord): boolean {
-  const differences = (["generation", "epoch", "replacements"] as const).map((key) => record[key] - other[key]);
+  const differences = (["generation", "epoch", "replacements"] as const).map(
+    (key) => record[key] - other[key],
+  );
   return (differences.find((each) => each !== 0) ?? 0) > 0;
 }
 

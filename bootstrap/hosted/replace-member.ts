@@ -104,7 +104,11 @@ async function finishJoining(place: HostedNamespace, record: EtcdRecord): Promis
 }
 
 /** A preview only warns, because its run may be the one that brings a node of the host cluster back. */
-function refuse({ operation, name }: HostedNamespace, { member, why }: LostVolume, unfit: readonly string[]): void {
+function refuse(
+  { operation, name }: HostedNamespace,
+  { member, why }: LostVolume,
+  unfit: readonly string[],
+): void {
   const others = unfit.length === 0 ? "it is the only member" : `${unfit.join(" and ")} cannot serve either`;
   const message = `Cannot replace member ${member} of etcd in cluster "${name}": ${why}, and ${others}`;
   const fix = `Bring the node or its disk back. Otherwise run \`keelson snapshot create ${name}\` if the API still answers, and then \`keelson restore ${name}\``;

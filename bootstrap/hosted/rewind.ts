@@ -40,7 +40,8 @@ export function currentRecord(
 ): EtcdRecord | undefined {
   const known = [record ?? [], recorded?.record ?? []].flat();
   const [first] = known;
-  if (first === undefined || known.some(({ clusterId }) => clusterId !== identity.clusterId)) return undefined;
+  if (first === undefined || known.some(({ clusterId }) => clusterId !== identity.clusterId))
+    return undefined;
   const isEncrypted = known.some((each) => each.isEncrypted);
   const marked = pods
     .flatMap((pod) => parseMark(refusalOf(pod)?.message ?? "") ?? [])
@@ -59,5 +60,8 @@ async function isBehind(
 ): Promise<boolean> {
   if (record !== undefined) return isLater(current, record);
   const api = hostApi(place);
-  return api !== undefined && (await api.get(PriorityClass, priorityClassOf(place.namespace, "etcd"))) === undefined;
+  return (
+    api !== undefined &&
+    (await api.get(PriorityClass, priorityClassOf(place.namespace, "etcd"))) === undefined
+  );
 }

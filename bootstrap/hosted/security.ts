@@ -49,7 +49,8 @@ export async function waitForFormerServers(place: HostedNamespace): Promise<void
       const pods = (await listIn(place, Pod, { labels: { [nameLabel]: api } })).filter(isServer);
       return pods.every(({ metadata }) => metadata.deletionTimestamp === undefined) || undefined;
     },
-    diagnose: () => Promise.resolve("a pod on a lost node of the host cluster stops only once that node is removed"),
+    diagnose: () =>
+      Promise.resolve("a pod on a lost node of the host cluster stops only once that node is removed"),
   });
 }
 
@@ -97,9 +98,14 @@ export async function warnOfRejectedPods(
 
 async function purgeHistory(place: HostedNamespace, request: HostedRequest, members: number): Promise<void> {
   const urls = memberNames(members).map((member) => memberUrl(member, 2379));
-  const status = parseEtcdStatus(await etcdctl(place, request, urls, ["endpoint", "status", "--write-out=json"]));
+  const status = parseEtcdStatus(
+    await etcdctl(place, request, urls, ["endpoint", "status", "--write-out=json"]),
+  );
   if (status === undefined)
-    throw new KeelsonError("KEELSON_COMMAND_FAILED", `Cannot read the status of etcd in cluster "${place.name}"`);
+    throw new KeelsonError(
+      "KEELSON_COMMAND_FAILED",
+      `Cannot read the status of etcd in cluster "${place.name}"`,
+    );
   const steps = planPurge(status, purgeReason);
   // A member has removed the history once it answers, even if it says that another request came first.
   const compacted = ["compact", String(status.revision), "--physical"];

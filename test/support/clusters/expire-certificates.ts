@@ -35,12 +35,7 @@ export async function expireState(stack: MetalStack, settings: Settings, signer:
   const folder = await mkdtemp(join(tmpdir(), "keelson-aged-"));
   try {
     const file = join(folder, "state.json");
-    await writeFile(
-      file,
-      stdout
-        .replaceAll(old, await expireData(signer, old))
-        ,
-    );
+    await writeFile(file, stdout.replaceAll(old, await expireData(signer, old)));
     succeed(await stack.pulumi(["stack", "import", "--file", file], settings));
   } finally {
     await rm(folder, { recursive: true });

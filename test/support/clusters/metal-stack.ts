@@ -36,7 +36,10 @@ export class MetalStack<Settings extends object = HaSettings> {
   }
 
   /** The fleet's name is the stack's, too. `project` is a folder of `test/e2e/programs`. */
-  static async open<Settings extends object = HaSettings>(fleet: string, project = "ha"): Promise<MetalStack<Settings>> {
+  static async open<Settings extends object = HaSettings>(
+    fleet: string,
+    project = "ha",
+  ): Promise<MetalStack<Settings>> {
     const stack = new MetalStack<Settings>(fleet, project, await mkdtemp(join(tmpdir(), "keelson-metal-")));
     // A killed run may have left a config file with the salt of another state.
     await stack.#forgetSettings();

@@ -6,7 +6,11 @@ import { Secret } from "../../../internal/kube/model/kinds.ts";
 import { expire } from "../bootstrap/expire.ts";
 
 /** Lets the certificates of a hosted control plane expire. Their Secrets are immutable, so they are recreated. */
-export async function expireSecrets(client: KubeClient, namespace: string, identity: Identity): Promise<void> {
+export async function expireSecrets(
+  client: KubeClient,
+  namespace: string,
+  identity: Identity,
+): Promise<void> {
   const api = new KubeApi(client);
   for (const { metadata, data = {} } of await api.list(Secret, { namespace })) {
     const aged = { ...data };
@@ -14,7 +18,11 @@ export async function expireSecrets(client: KubeClient, namespace: string, ident
       aged[key] = btoa(await expireLeaf(atob(data[key] ?? ""), identity));
     const { name, labels = {}, annotations = {} } = metadata;
     await api.delete(Secret, { name, namespace });
-    await api.create(Secret, { metadata: { name, namespace, labels, annotations }, immutable: true, data: aged });
+    await api.create(Secret, {
+      metadata: { name, namespace, labels, annotations },
+      immutable: true,
+      data: aged,
+    });
   }
 }
 
