@@ -30,7 +30,9 @@ export class AlertReplay {
     for (const [name, { when, forMinutes = 5 }] of Object.entries(alerts)) {
       const range = { start: String(time - forMinutes * 60), end: String(time), step: "5m" };
       const series = await promql(this.#url, when, range);
-      if (series.some(({ values = [] }) => values.length > forMinutes / 5)) names.push(name);
+      // The two sides of an `or` are one alert, although only one of them keeps the metric's name.
+      const times = new Set(series.flatMap(({ values = [] }) => values.map(([seconds]) => seconds)));
+      if (times.size > forMinutes / 5) names.push(name);
     }
     return names;
   }
