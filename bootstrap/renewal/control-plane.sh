@@ -27,7 +27,7 @@ renew() {
   eval "list_leaves $LEAVES" >"$work/leaves"
   # shellcheck disable=SC2046 # These paths have no spaces.
   publish_expiry $(tr ' ' '\n' <"$work/leaves" | sort -u)
-  # shellcheck disable=SC2046
+  # shellcheck disable=SC2046 # Likewise.
   read_urgency $(cut -d ' ' -f 1 "$work/leaves")
   if [ "$urgency" -ge "$due" ] || [ "$mode" = now ]; then
     wait_for_rotation

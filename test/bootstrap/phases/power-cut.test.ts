@@ -91,12 +91,12 @@ describe("a host that loses its page cache in a power cut", () => {
     await assert.rejects(host.apply(packages.plan(blankView("worker"))));
     const blank = blankFacts({ name: "w1" });
     const { unfinished = [] } = host.gatherFacts().packages;
-    const commands = [...blank.commands, "ipset", "iptables", "nft"];
+    const commands = [...blank.commands, "curl", "ipset", "iptables", "nft"];
     const facts = { ...blank, commands, packages: { ...blank.packages, unfinished } };
 
     await host.stub("sync", "").apply(packages.plan(blankView("worker", { facts })));
 
-    assert.match(host.log, /-y --reinstall --fix-broken ipset iptables nftables/);
+    assert.match(host.log, /-y --reinstall --fix-broken curl ipset iptables nftables/);
     assert.equal(host.gatherFacts().packages.unfinished, undefined);
   });
 

@@ -120,9 +120,11 @@ describe("the readiness of the system services", () => {
       },
     ];
     const lists: Readonly<Record<string, readonly object[]>> = { pods, events };
-    const server = await startApiServer(({ path }) => ({
-      body: { metadata: {}, items: lists[path.split("/").at(-1) ?? ""] ?? [] },
-    }));
+    const server = await startApiServer(({ path }) =>
+      path.endsWith("/log")
+        ? { status: 404 }
+        : { body: { metadata: {}, items: lists[path.split("/").at(-1) ?? ""] ?? [] } },
+    );
     const client = await kubeClient({ kubeconfig: server.kubeconfig });
 
     const diagnosis = await diagnoseWorkloads(client, [gate], new AbortController().signal);

@@ -2,6 +2,7 @@ import { createIdentity } from "../../../bootstrap/identity/identity.ts";
 import { inspectHosts } from "../../../bootstrap/preflight/inspect-hosts.ts";
 import { parseNode } from "../../../bootstrap/host/node-facts.ts";
 import { nodePatch } from "../../../bootstrap/api/node-settings.ts";
+import { requestAnnotation } from "../../../bootstrap/api/sign-serving.ts";
 import type {
   ClusterAccess,
   Operation,
@@ -123,7 +124,8 @@ export class GrowingCluster {
     this.#addHost(name);
     const node = withVersion(fakeNode(name));
     const patch = nodePatch(this.#reachable(name), this.#identity.clusterId, parseNode(node), "2099-01-01");
-    this.#api.nodes.set(name, patched(node, { metadata: patch }));
+    const annotations = { ...patch?.annotations, [requestAnnotation]: "recorded" };
+    this.#api.nodes.set(name, patched(node, { metadata: { ...patch, annotations } }));
   }
 
   #addHost(name: string): void {
