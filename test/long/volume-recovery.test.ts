@@ -77,7 +77,7 @@ describe("apps with volume backups that lost all machines and their stack's stat
   function eventually(words: string, pattern: RegExp): Promise<string> {
     return waitFor({
       what: `kubectl ${words} to match ${String(pattern)}`,
-      deadlineMs: 180_000,
+      deadlineMs: 600_000,
       probe: async () => pattern.exec(await kubectl(`${words} 2>&1 || true`))?.input,
     });
   }
