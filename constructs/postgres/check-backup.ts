@@ -55,11 +55,7 @@ function checkOwnArchive(
 }
 
 /** Reports credentials that the pods cannot read, and late values that nothing resolves. */
-export function checkBuckets(
-  draft: Draft,
-  construct: IConstruct,
-  props: PostgresProps,
-): void {
+export function checkBuckets(draft: Draft, construct: IConstruct, props: PostgresProps): void {
   const buckets = [
     ["backup", props.backup],
     ["restore.from", sourceOf(props)],

@@ -87,7 +87,9 @@ const credentials = satisfying(
   { secret: true },
 );
 
-const archive = onDemand(() => objectLiteral({ url: bucketUrl, folder: bucketFolder, credentials }, bucketService));
+const archive = onDemand(() =>
+  objectLiteral({ url: bucketUrl, folder: bucketFolder, credentials }, bucketService),
+);
 const database = satisfying(
   "a Postgres, or { url, folder, credentials }",
   (value) => typeof value === "object" && value !== null && "archive" in value,

@@ -48,7 +48,10 @@ export function claimVolumesOf(
       const own = { name, persistentVolumeClaim: { claimName: claimName(owner, name) } };
       return isStateful ? [] : [own];
     }
-    const claim = { claimName: volume.volume.claimName, ...(!restored.includes(name) && pickDefined(volume, ["readOnly"])) };
+    const claim = {
+      claimName: volume.volume.claimName,
+      ...(!restored.includes(name) && pickDefined(volume, ["readOnly"])),
+    };
     return [{ name, persistentVolumeClaim: claim }];
   });
 }

@@ -106,4 +106,3 @@ export interface VolumeSource {
   /** The pods that mount a claim of this group run on one node. @default - they may run on any nodes */
   readonly nodeGroup?: string | undefined;
 }
-

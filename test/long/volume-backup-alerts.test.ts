@@ -39,9 +39,12 @@ describe("the alerts of a daily volume backup, evaluated by VictoriaMetrics", fu
   /** The series of kube-state-metrics (internal/store/cronjob.go), which has none for an unset time. */
   function seriesOf(name: string, { created, scheduled, succeeded, active = 0 }: History): readonly string[] {
     const times = { created, status_last_schedule_time: scheduled, status_last_successful_time: succeeded };
-    const known = Object.entries(times).flatMap(([metric, hours]) => (hours === undefined ? [] : [[metric, now - hours * 3600] as const]));
+    const known = Object.entries(times).flatMap(([metric, hours]) =>
+      hours === undefined ? [] : [[metric, now - hours * 3600] as const],
+    );
     return [...known, ["status_active", active] as const].map(
-      ([metric, value]) => `kube_cronjob_${metric}{namespace="test",cronjob="${name}-backup"} ${value} ${now * 1000}\n`,
+      ([metric, value]) =>
+        `kube_cronjob_${metric}{namespace="test",cronjob="${name}-backup"} ${value} ${now * 1000}\n`,
     );
   }
 
@@ -52,7 +55,9 @@ describe("the alerts of a daily volume backup, evaluated by VictoriaMetrics", fu
     const flags = [`-storageDataPath=${folder}`, `-httpListenAddr=${address}`, "-search.disableCache"];
     processes.start("database", [await binaryOf("victoria-metrics"), ...flags]);
     await eventually(async () => void (await promql(url, "up")));
-    const body = Object.entries(cases).flatMap(([name, [history]]) => seriesOf(name, history)).join("");
+    const body = Object.entries(cases)
+      .flatMap(([name, [history]]) => seriesOf(name, history))
+      .join("");
     assert.ok((await fetch(`${url}/api/v1/import/prometheus`, { method: "POST", body })).ok);
     await eventually(async () => {
       await fetch(`${url}/internal/force_flush`);
@@ -67,7 +72,12 @@ describe("the alerts of a daily volume backup, evaluated by VictoriaMetrics", fu
   for (const [name, [, expected]] of Object.entries(cases)) {
     it(`raises ${expected.join() || "nothing"} for the CronJob "${name}"`, async () => {
       const secret = new SecretRef("backups");
-      const backup = { to: "s3://backups", credentials: secret, password: secret.value("password"), user: 1000 } as const;
+      const backup = {
+        to: "s3://backups",
+        credentials: secret,
+        password: secret.value("password"),
+        user: 1000,
+      } as const;
       const profile = { kubernetes: "1.35", monitoring: { namespace: "monitoring", labels: {} } } as const;
       const app = render((chart) => new Volume(chart, name, { size: "1Gi", backup }), { profile });
 

@@ -98,7 +98,8 @@ export abstract class Application extends Construct implements CallerReference {
     addExceptions(this, externalClaimExceptions(plan.props));
     reportDraft(this, draft, () => this.#checkAtSynthesis());
     if (draft.hasErrors) return;
-    for (const [, restore] of restoresOf(plan.props, plan.restore(this.name))) this.allowTo(bucketPeerOf(restore));
+    for (const [, restore] of restoresOf(plan.props, plan.restore(this.name)))
+      this.allowTo(bucketPeerOf(restore));
     this.#build(draft, identity);
     addAlerts(this, draft, identity, plan.props.alerts);
     this.ports = podPortsOf(this.#objects, plan.ports);

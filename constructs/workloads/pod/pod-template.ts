@@ -104,9 +104,15 @@ function podOf(plan: PodPlan, props: PodProps): PodSpec {
   ];
   const spread = spreadConstraintsOf(plan);
   const containers = [mainContainer(plan, props), ...sideContainers(plan, props, "containers")];
-  const restores = restoresOf(props, plan.restore).map(([volume, each]) => restoreContainerOf(plan, volume, each));
+  const restores = restoresOf(props, plan.restore).map(([volume, each]) =>
+    restoreContainerOf(plan, volume, each),
+  );
   // Restores come first, because sidecars and init containers may mount the volumes too.
-  const starters = [...restores.map(({ container }) => container), ...stickyTmpContainers(props, [...own, ...containers]), ...own];
+  const starters = [
+    ...restores.map(({ container }) => container),
+    ...stickyTmpContainers(props, [...own, ...containers]),
+    ...own,
+  ];
   return {
     serviceAccountName: identity.name,
     ...securityOf(plan, mountsOf(props).length > 0),
@@ -125,7 +131,12 @@ function podOf(plan: PodPlan, props: PodProps): PodSpec {
       ),
       ...sharedVolumes(props, keepsOldDefaults),
       ...fileVolumes(props),
-      ...claimVolumesOf(identity.name, props, plan.isStateful ?? false, restores.map(({ volume }) => volume)),
+      ...claimVolumesOf(
+        identity.name,
+        props,
+        plan.isStateful ?? false,
+        restores.map(({ volume }) => volume),
+      ),
       ...restores.map(({ tmp }) => tmp),
     ],
     ...plan.extra,

@@ -41,7 +41,9 @@ export function checkStatefulService(draft: Draft, props: StatefulServiceProps):
     });
   }
   if (draft.hasErrors) return;
-  const modes = ownVolumesOf(props).map(([, volume]) => storageFor(profileOf(draft.construct), volume).accessMode);
+  const modes = ownVolumesOf(props).map(
+    ([, volume]) => storageFor(profileOf(draft.construct), volume).accessMode,
+  );
   checkVolumeBackup(draft, props, backupDefaultsOf("", props), modes);
 }
 

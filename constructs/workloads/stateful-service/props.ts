@@ -19,7 +19,8 @@ import type { MountedVolume, PodVolume, WhenDeleted } from "../../storage/props.
 import type { PortNumber } from "../../networking/ports.ts";
 
 /** Properties of a `StatefulService`. Only `image`, `port` and `volumes` are required. */
-export interface StatefulServiceProps extends PodProps, MigrationProps, VolumeBackupProps<Partial<ContainerProps>> {
+export interface StatefulServiceProps
+  extends PodProps, MigrationProps, VolumeBackupProps<Partial<ContainerProps>> {
   /**
    * The main container port, from 1 to 65535. The Service uses the same number. The port is named `main`, unless you
    * name it: `{ postgres: 5432 }`.

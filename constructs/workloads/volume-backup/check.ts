@@ -1,10 +1,25 @@
-import { anything, dependingOn, list, onDemand, oneOf, satisfying, text } from "../../../internal/validation/schema.ts";
+import {
+  anything,
+  dependingOn,
+  list,
+  onDemand,
+  oneOf,
+  satisfying,
+  text,
+} from "../../../internal/validation/schema.ts";
 import { isConfigSource, isConfigValue } from "../../config/source.ts";
 import { check, integer, objectLiteral, someProperties } from "../../core/check.ts";
 import type { Draft } from "../../core/draft.ts";
 import { findUnresolvable } from "../../core/late-findings.ts";
 import { checkSize } from "../../core/size.ts";
-import { bucketFolder, bucketService, bucketUrl, checkSecretKeys, credentialKeys, restoreTime } from "../../storage/bucket.ts";
+import {
+  bucketFolder,
+  bucketService,
+  bucketUrl,
+  checkSecretKeys,
+  credentialKeys,
+  restoreTime,
+} from "../../storage/bucket.ts";
 import { checkImage } from "../pod/check-image.ts";
 import { isSchedule } from "../scheduled-job/schedule.ts";
 import type { VolumeBackupProps } from "./props.ts";
@@ -24,10 +39,15 @@ export function checkVolumeBackup(
   if ((backup === undefined && props.restore === undefined) || !check(draft, "", props, schema)) return;
   const restore = restorePlanOf(owner, props, "");
   if (backup !== undefined) checkRestic(draft, "backup", resticOf(owner, backup));
-  if (restore !== undefined && !draft.hasErrors && isLocated(draft, restore)) checkRestic(draft, "restore", restore);
-  if (backup !== undefined && accessModes.some((mode) => mode === "ReadWriteOncePod" || mode === "ReadOnlyMany")) {
+  if (restore !== undefined && !draft.hasErrors && isLocated(draft, restore))
+    checkRestic(draft, "restore", restore);
+  if (
+    backup !== undefined &&
+    accessModes.some((mode) => mode === "ReadWriteOncePod" || mode === "ReadOnlyMany")
+  ) {
     draft.report("invalid-value", "backup", {
-      message: "the backup pod must mount the volume for writing while the app runs, which its access mode does not allow",
+      message:
+        "the backup pod must mount the volume for writing while the app runs, which its access mode does not allow",
       fix: 'Use accessMode: "ReadWriteOnce" or "ReadWriteMany"',
     });
   }
@@ -39,7 +59,8 @@ export function checkVolumeBackup(
 }
 
 function isLocated(draft: Draft, restore: Partial<Restic>): boolean {
-  if (restore.url !== undefined && restore.credentials !== undefined && restore.password !== undefined) return true;
+  if (restore.url !== undefined && restore.credentials !== undefined && restore.password !== undefined)
+    return true;
   draft.report("invalid-value", "restore", {
     message: "the location of the backups is incomplete",
     fix: "Set backup, or set restore: { from: { url, credentials, password } }",
@@ -57,7 +78,8 @@ function checkRestic(draft: Draft, property: "backup" | "restore", restic: Resti
   checkSecretKeys(draft, `${place}.password`, password.source, [password.key]);
   if (user !== undefined) return;
   draft.report("invalid-value", `${property}.user`, {
-    message: "restic must run as the owner of the volume's files, which keelson cannot read from the app's image",
+    message:
+      "restic must run as the owner of the volume's files, which keelson cannot read from the app's image",
     fix: 'Set it to the app\'s UID and GID, such as "999:999". `kubectl exec <pod> -- id` prints them',
   });
 }
@@ -78,7 +100,8 @@ const schema = onDemand(() => {
   const location = { ...bucketService, folder: bucketFolder };
   const user = satisfying(
     'a UID above 0, "UID:GID" or "root"',
-    (value) => ["string", "number"].includes(typeof value) && /^(root|[1-9]\d{0,8}(:\d{1,9})?)$/.test(String(value)),
+    (value) =>
+      ["string", "number"].includes(typeof value) && /^(root|[1-9]\d{0,8}(:\d{1,9})?)$/.test(String(value)),
   );
   const container = { user, image: anything, resources: anything };
   const request = objectLiteral(
@@ -97,10 +120,15 @@ const schema = onDemand(() => {
       ...container,
       schedule: satisfying('a cron schedule such as "0 2 * * *" or "@hourly"', isSchedule),
       keep: integer(1, 1000),
-      exclude: list(text(/^[^/\s$][^\n$]*$/, 'a path relative to the volume\'s root and without "$", such as "cache"')),
+      exclude: list(
+        text(/^[^/\s$][^\n$]*$/, 'a path relative to the volume\'s root and without "$", such as "cache"'),
+      ),
       dump: dumpSchema,
       nodes: anything,
-      patch: objectLiteral({}, { container: anything, cronJob: anything, serviceAccount: anything, networkPolicy: anything }),
+      patch: objectLiteral(
+        {},
+        { container: anything, cronJob: anything, serviceAccount: anything, networkPolicy: anything },
+      ),
     },
   );
   const restore = dependingOn<unknown>((value) => (typeof value === "string" ? oneOf("whenEmpty") : request));
