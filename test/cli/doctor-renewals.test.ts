@@ -44,10 +44,9 @@ describe("doctor's check of certificate renewal", () => {
       const host = { ...clusterHost("worker"), connection: { address: "10.0.0.21" } };
       const operation = { pool: fakePool(runner), signal: new AbortController().signal };
 
-      const found = await checkRenewals(operation, [host]).finally(async () => {
-        await stubs.remove();
-        await rm(root, { recursive: true });
-      });
+      const found = await checkRenewals(operation, [host]);
+      await stubs.remove();
+      await rm(root, { recursive: true });
 
       const message = `certificate renewal is failing: ${reports ?? ""}`;
       assert.deepEqual(found, reports ? [{ code: "KEELSON_RENEWAL_FAILED", where: "w1", message }] : []);
