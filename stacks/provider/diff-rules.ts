@@ -34,3 +34,8 @@ export function isOidcSetting([head, next]: Change["parts"]): boolean {
 export function isNewGeneration(now: number | undefined, before: number | undefined): boolean {
   return now !== undefined && now !== before;
 }
+
+/** Removing `keyGeneration` or `secretGeneration` from the program leaves the keys unchanged. */
+export function isGenerationRemoved([head]: Change["parts"], kind: Change["kind"]): boolean {
+  return (head === "keyGeneration" || head === "secretGeneration") && kind === "delete";
+}

@@ -4,7 +4,7 @@ import { kubeClient, type KubeClient } from "../../../internal/kube/client.ts";
 import { hasStatus } from "../../../internal/kube/errors.ts";
 import { Namespace, Secret, ServiceAccount } from "../../../internal/kube/model/kinds.ts";
 import { waitFor } from "../../../internal/waiting/wait.ts";
-import { isNewGeneration } from "../diff-rules.ts";
+import { isGenerationRemoved, isNewGeneration } from "../diff-rules.ts";
 import { deleteUnlessGone } from "../gone-cluster.ts";
 import { buildKubeconfig, type ManagedApi } from "../managed-kubeconfig.ts";
 import { isOutage, type Reachability } from "../outages.ts";
@@ -31,8 +31,8 @@ export const adminAccess: Resource<AdminAccessInputs, AdminAccessOutputs> = {
   secretOutputs: ["kubeconfig"],
   refreshBeforeUpdate: true,
   diff: {
-    ignores: ([head], kind) =>
-      head === "token" || head === "requireReachable" || (head === "secretGeneration" && kind === "delete"),
+    ignores: (parts, kind) =>
+      parts[0] === "token" || parts[0] === "requireReachable" || isGenerationRemoved(parts, kind),
   },
   inputs: resourceInputs(
     {

@@ -50,7 +50,7 @@ import {
   nonEmptyText,
   resourceInputs,
 } from "../schemas.ts";
-import { isConnection, isRestoreFinished } from "../diff-rules.ts";
+import { isGenerationRemoved, isConnection, isRestoreFinished } from "../diff-rules.ts";
 
 export interface ControlPlaneInputs {
   readonly cluster: Cluster;
@@ -115,7 +115,7 @@ export const controlPlane: Resource<ControlPlaneInputs, ControlPlaneOutputs> = {
       isHostClusterAccess(parts, kind) ||
       (ignoredInputs.has(String(parts[0])) && !getsRecoveryKey(parts, kind)) ||
       isRestoreFinished(parts, kind) ||
-      isKeyGenerationRemoved(parts, kind),
+      isGenerationRemoved(parts, kind),
     replaces: (parts) => parts[0] === "clusterId",
   },
   inputs: resourceInputs(
@@ -249,11 +249,6 @@ function trustsPreviousCas(
   { outputs: { caCertificate = "" } }: Prior<ControlPlaneInputs, ControlPlaneOutputs>,
 ): boolean {
   return identity !== undefined && !caCertificate.startsWith(identity.ca.certificate);
-}
-
-/** Removing `keyGeneration` or `secretGeneration` from the program leaves the keys unchanged. */
-function isKeyGenerationRemoved([head]: Change["parts"], kind: Change["kind"]): boolean {
-  return (head === "keyGeneration" || head === "secretGeneration") && kind === "delete";
 }
 
 /** A new recovery key needs an update, because the hosts add its envelope to their snapshots. */

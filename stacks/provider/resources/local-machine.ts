@@ -1,7 +1,7 @@
 import type { Machine, MachineDriver, MachineStatus } from "../../../internal/machines/driver.ts";
 import { newKeyPair } from "../../../internal/ssh/new-key.ts";
 import { pickDefined } from "../../../internal/validation/pick-defined.ts";
-import { isNewGeneration } from "../diff-rules.ts";
+import { isGenerationRemoved, isNewGeneration } from "../diff-rules.ts";
 import { driverOf, locationOf, type MachineLocation } from "../machine-location.ts";
 import type { Call, Resource } from "../resource.ts";
 import { counter, dnsLabel, resourceInputs } from "../schemas.ts";
@@ -50,7 +50,7 @@ export const localMachine: Resource<LocalMachineInputs, LocalMachineOutputs> = {
   secretOutputs: ["privateKey"],
   refreshBeforeUpdate: true,
   diff: {
-    ignores: ([head], kind) => head === "secretGeneration" && kind === "delete",
+    ignores: isGenerationRemoved,
     replaces: ([head]) => head !== "secretGeneration",
   },
   inputs: resourceInputs({ name: dnsLabel, fleet: dnsLabel }, { secretGeneration: counter }),
