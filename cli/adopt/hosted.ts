@@ -8,6 +8,7 @@ import { kubeClient } from "../../internal/kube/client.ts";
 import { Secret } from "../../internal/kube/model/kinds.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
 import type { Runner } from "../../internal/ssh/runner.ts";
+import { printToStderr } from "../stdio.ts";
 
 /** Reads them through a control plane host of the host cluster. If its API is down, that cluster can still be adopted. */
 export async function hostedOnHost(runner: Runner, signal: AbortSignal): Promise<readonly HostedIdentity[]> {
@@ -58,5 +59,5 @@ function adoptable(secrets: readonly KubeObject[]): readonly HostedIdentity[] {
 }
 
 function warn(message: string): void {
-  process.stderr.write(`warning: ${message}\n`);
+  printToStderr(`warning: ${message}`);
 }
