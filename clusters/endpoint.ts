@@ -13,6 +13,11 @@ export interface Endpoint<Text = string> {
   readonly port: number;
   /** Only with `nodeLocal`: the node addresses of all control plane hosts, by logical name. */
   readonly peers?: Readonly<Record<string, Text>>;
+  /**
+   * The ports on loopback at which clients reach the API servers of local machines, by logical name.
+   * @default - clients have a route to the hosts
+   */
+  readonly published?: Readonly<Record<string, number>>;
 }
 
 /** The control plane endpoint as a program declares it. Choose exactly one form. */
@@ -77,13 +82,17 @@ export function hostAndPort({ host, port }: Pick<Endpoint, "host" | "port">): st
  * host.
  */
 export function clientServers(endpoint: Endpoint, name: string): Readonly<Record<string, string>> {
-  const { peers } = endpoint;
-  if (endpoint.mode !== "nodeLocal" || peers === undefined)
+  const { mode, peers = {}, published } = endpoint;
+  if (published === undefined && (mode !== "nodeLocal" || endpoint.peers === undefined))
     return { [name]: `https://${hostAndPort(endpoint)}` };
-  const port = apiPortOf(endpoint);
-  const servers = Object.entries(peers).sort(([left], [right]) => (left < right ? -1 : 1));
-  const urls = servers.map(([peer, host]) => [`${name}-${peer}`, `https://${hostAndPort({ host, port })}`]);
-  return Object.fromEntries([[name, urls[0]?.[1]], ...urls]) as Record<string, string>;
+  const urlOf = (peer: string): string => {
+    const direct = { host: peers[peer] ?? "", port: apiPortOf(endpoint) };
+    const port = published?.[peer];
+    return `https://${hostAndPort(port === undefined ? direct : { host: "127.0.0.1", port })}`;
+  };
+  const names = Object.keys(published ?? peers).sort();
+  const contexts = mode === "nodeLocal" ? names.map((peer) => [`${name}-${peer}`, urlOf(peer)] as const) : [];
+  return Object.fromEntries([[name, urlOf(names[0] ?? "")], ...contexts]);
 }
 
 /** Validates an endpoint against the declared hosts. Whether their network can carry it is a preflight check. */

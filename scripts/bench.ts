@@ -4,6 +4,7 @@ const benchmarks: Readonly<Record<string, string>> = {
   bootstrap: "Two clusters and an app from nothing, beside kubeadm",
   cold: "npm start in a fresh clone with empty caches",
   constructs: "Synthesis, beside cdk8s-plus and plain cdk8s",
+  drivers: "npm start with Podman, beside nspawn",
   fleet: "Releases to many API servers with the real Pulumi engine",
   "fleet-plan": "Placement of 1,000 apps on 1,000 clusters",
   ha: "Failover when each control-plane host loses power",

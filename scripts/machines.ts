@@ -4,11 +4,12 @@ import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { localMachines, type Machine } from "../internal/machines/index.ts";
+import { sshAddressOf } from "../internal/machines/driver.ts";
+import { chooseDriver, type Machine } from "../internal/machines/index.ts";
 import { stateDirectory } from "../stacks/state/state-folder.ts";
 import { fleetsIn } from "./testing/leftovers.ts";
 
-const driver = localMachines();
+const driver = await chooseDriver();
 const onProgress = (line: string): void => {
   console.error(line);
 };
@@ -20,7 +21,8 @@ const actions: Record<string, (args: readonly string[]) => Promise<unknown>> = {
     const [first] = machines;
     if (first === undefined) throw new Error("Cannot create machines: name a fleet, then its machines");
     const key = join(stateDirectory(), "machines", "fleets", fleet, "id_ed25519");
-    onProgress(`The user is ${first.user}, the key ${key}. To log in: npm run machines -- ssh ${first.name}`);
+    if (driver.kind === "nspawn") onProgress(`The user is ${first.user}, and the key is ${key}`);
+    onProgress(`To log in: npm run machines -- ssh ${first.name}`);
   },
   list: async (named) => {
     const fleets = named.length > 0 ? named : await fleetsIn(stateDirectory());
@@ -44,11 +46,11 @@ function ssh(machine: Machine, command: readonly string[]): number {
   const folder = mkdtempSync(join(tmpdir(), "keelson-ssh-"));
   try {
     writeFileSync(join(folder, "key"), machine.privateKey, { mode: 0o600 });
-    writeFileSync(join(folder, "known_hosts"), `${machine.address} ${machine.hostKey}\n`);
+    writeFileSync(join(folder, "known_hosts"), `* ${machine.hostKey}\n`);
     const trust = ["-o", `UserKnownHostsFile=${folder}/known_hosts`, "-o", "StrictHostKeyChecking=yes"];
     const identity = ["-i", join(folder, "key"), "-o", "IdentitiesOnly=yes"];
-    const target = `${machine.user}@${machine.address}`;
-    return spawnSync("ssh", [...trust, ...identity, target, ...command], { stdio: "inherit" }).status ?? 1;
+    const target = ["-p", String(machine.port), `${machine.user}@${sshAddressOf(machine)}`];
+    return spawnSync("ssh", [...trust, ...identity, ...target, ...command], { stdio: "inherit" }).status ?? 1;
   } finally {
     rmSync(folder, { recursive: true });
   }

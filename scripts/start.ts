@@ -1,11 +1,29 @@
-import { KeelsonError, ProblemsError } from "../internal/errors.ts";
-import { localMachines } from "../internal/machines/index.ts";
+import { mkdir } from "node:fs/promises";
+import { join } from "node:path";
+import { parseArgs } from "node:util";
+import { update } from "../cli/up/update.ts";
+import { KeelsonError } from "../internal/errors.ts";
+import { chooseDriver, driverWith, type MachineDriver } from "../internal/machines/index.ts";
 import { defaultKubernetes, prepare } from "../internal/toolchain/index.ts";
 import { listNodes, waitForApp, writeKubeconfigs } from "./local/clusters.ts";
 import { localTarget } from "../internal/toolchain/artifact.ts";
 import { extraImages } from "./local/images.ts";
-import { describeError, printLine } from "./local/output.ts";
-import { openLocalStack, readOutputs, stack, type LocalStack } from "./local/stack.ts";
+import { fleetName } from "../stacks/components/fleet-name.ts";
+import { progressVariable } from "../stacks/provider/host-events.ts";
+import { describeError } from "./local/output.ts";
+import { Progress } from "./local/progress.ts";
+import {
+  findLocalStack,
+  openLocalStack,
+  project,
+  readOutputs,
+  stack,
+  type LocalStack,
+} from "./local/stack.ts";
+
+/** In GiB, for four machines. */
+const memory = 3;
+const fleet = fleetName(project, stack);
 
 /**
  * `npm start`: creates two local clusters and deploys an app to both. A second run repairs them, or changes nothing.
@@ -18,30 +36,56 @@ try {
 }
 
 async function start(): Promise<number> {
-  const began = performance.now();
-  const problems = await localMachines().check();
-  if (problems.length > 0) throw new ProblemsError("run clusters on this computer", problems);
+  const { values } = parseArgs({ options: { verbose: { type: "boolean", default: false } } });
+  const { folder, exists } = await findLocalStack();
+  const machines = (exists ? await driverWith(fleet) : undefined) ?? (await chooseDriver(memory));
+  // The provider must come to the same choice, although it only knows what one cluster needs.
+  process.env["KEELSON_MACHINE_DRIVER"] = machines.kind;
+  process.env[progressVariable] = "data";
+  await mkdir(folder, { recursive: true, mode: 0o700 });
+  const log = join(folder, "start.log");
+  const progress = new Progress(log, values.verbose);
+  process.stdout.write(`Starting two clusters with ${machines.kind}. The details are in ${log}\n`);
   await prepare({
     kubernetes: defaultKubernetes,
     extraImages,
     // Local machines have the architecture of this computer.
     arch: localTarget().arch,
     tools: ["pulumi", "pulumi-language-nodejs"],
-    beside: (options) => localMachines().prepare(options),
-    onProgress: printLine,
+    beside: (options) => machines.prepare(options),
+    onProgress: progress.step,
   });
-  const local = await openLocalStack(printLine);
+  const local = await openLocalStack(progress.step);
   if (!local.exists) await local.pulumi.read(["stack", "init", stack]);
-  const exitCode = await local.pulumi.run(["up", "--yes", "--skip-preview", "--stack", stack]);
+  const isRestart = await hasStoppedMachines(machines);
+  const interrupted = new AbortController();
+  const interrupt = (): void => {
+    interrupted.abort();
+  };
+  process.once("SIGINT", interrupt);
+  const exitCode = await update(
+    local.pulumi,
+    ["--stack", stack],
+    progress.updateListener(isRestart),
+    interrupted.signal,
+  );
+  process.off("SIGINT", interrupt);
   if (exitCode !== 0) {
-    process.stderr.write(`\nRun npm start again to resume, or npm run stop to delete the clusters.\n`);
+    process.stderr.write(
+      `\nRun npm start again to resume, or npm run stop to delete the clusters. The log is ${log}\n`,
+    );
     return exitCode;
   }
-  await show(local, began);
+  await show(local, progress);
   return 0;
 }
 
-async function show({ pulumi, folder }: LocalStack, began: number): Promise<void> {
+async function hasStoppedMachines(machines: MachineDriver): Promise<boolean> {
+  const found = await Promise.all((await machines.list(fleet)).map((name) => machines.inspect(name)));
+  return found.some((each) => each?.status === "stopped");
+}
+
+async function show({ pulumi, folder }: LocalStack, progress: Progress): Promise<void> {
   const { kubeconfigs, addresses } = await readOutputs(pulumi);
   const urls = Object.values(addresses).flatMap((services) =>
     Object.values(services).flatMap((service) => service.urls),
@@ -53,13 +97,13 @@ async function show({ pulumi, folder }: LocalStack, began: number): Promise<void
   }
   process.stdout.write(`\nTry the app:\n${urls.map((url) => `  curl ${url}`).join("\n")}\n`);
   const [[cluster, path] = ["", ""]] = Object.entries(paths);
-  const seconds = ((performance.now() - began) / 1000).toFixed(0);
+  const seconds = (progress.now() / 1000).toFixed(0);
   process.stdout.write(
     `\nReady after ${seconds} s. Next steps:\n` +
       `  kubectl --kubeconfig ${path} get pods --all-namespaces\n` +
-      `  npm run keelson -- ssh ${cluster}/cp1        log in to a node\n` +
+      `  npm run keelson -- ssh ${cluster}/cp1           log in to a node\n` +
       `  npm run pulumi -- preview --stack ${stack}   preview your changes to stacks/demo.ts\n` +
-      `  npm start                              apply them\n` +
-      `  npm run stop                           delete the clusters\n`,
+      `  npm start                                 apply them\n` +
+      `  npm run stop                              delete the clusters\n`,
   );
 }

@@ -1,5 +1,5 @@
 import { rm } from "node:fs/promises";
-import { localMachines } from "../internal/machines/index.ts";
+import { driverWith } from "../internal/machines/index.ts";
 import { fleetName } from "../stacks/components/fleet-name.ts";
 import { importState } from "../stacks/pulumi-cli/import-state.ts";
 import type { PulumiRunner } from "../stacks/pulumi-cli/runner.ts";
@@ -48,8 +48,10 @@ async function forgetLocalContents(pulumi: PulumiRunner): Promise<void> {
 
 /** Deletes the machines that no stack's state records. */
 async function removeLeftovers(): Promise<void> {
-  const machines = localMachines();
-  const names = await machines.list(fleetName(project, stack));
+  const fleet = fleetName(project, stack);
+  const machines = await driverWith(fleet);
+  if (machines === undefined) return;
+  const names = await machines.list(fleet);
   await Promise.all(
     names.map((name) => {
       printLine(`Deleting ${name}, which belongs to no stack`);

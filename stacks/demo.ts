@@ -4,21 +4,23 @@ import { Workload } from "./components/workload.ts";
 
 const east = new LocalCluster("east", {
   labels: { region: "east" },
-  extraImages: ["demo"],
+  extraImages: ["podinfo"],
   platform: { loadBalancer: true },
 });
-const west = new LocalCluster("west", { labels: { region: "west" }, extraImages: ["demo"] });
+const west = new LocalCluster("west", { labels: { region: "west" }, extraImages: ["podinfo"] });
 
 const hello = new Workload("hello", {
   clusters: [east, west],
   app: (chart, { name }) => {
     new WebService(chart, "hello", {
-      image: "keelson.dev/demo:1",
-      port: 8080,
+      image: "ghcr.io/stefanprodan/podinfo:6.9.2",
+      // The image has a user name, but the kubelet needs a numeric ID to verify that it is not root.
+      user: 100,
+      port: 9898,
       health: { ready: "/readyz", live: "/healthz" },
       expose: name === "east" ? "loadBalancer" : { nodePort: 30081 },
       access: { to: [] },
-      env: { CLUSTER: name, NODE_NAME: { field: "spec.nodeName" }, POD_NAME: { field: "metadata.name" } },
+      env: { PODINFO_UI_MESSAGE: `Hello from ${name}` },
     });
   },
 });

@@ -39,3 +39,30 @@ jobs:
           persist-credentials: false
       - uses: ./.github/actions/prepare
       - run: sudo --preserve-env=CI,KEELSON_DEBIAN_MIRROR,KEELSON_SOURCES,KEELSON_CACHE env "PATH=$PATH" npm run test:e2e
+
+  # As a user without root, with the official base image, binaries and images.
+  docker:
+    strategy:
+      fail-fast: false
+      matrix:
+        runner: [ubuntu-24.04, ubuntu-24.04-arm]
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 30
+    env:
+      KEELSON_MACHINE_DRIVER: docker
+      KEELSON_SOURCES: cache,download
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 24
+      - run: sh scripts/with-node.sh node_modules/mocha/bin/mocha.js --no-config test/contracts/container-machines.ts
+      - run: npm start -- --verbose
+      - name: Repair the clusters after a stop
+        run: docker ps --quiet | xargs docker stop && npm start -- --verbose
+      - run: npm run stop
+      - name: Check that nothing is left
+        run: |
+          test -z "$(docker ps --all --quiet)$(docker volume ls --quiet)$(docker network ls --quiet --filter type=custom)"

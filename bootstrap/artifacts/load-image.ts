@@ -1,9 +1,14 @@
 // Puts a user's own image on nodes without a registry.
 import { randomUUID } from "node:crypto";
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { KeelsonError } from "../../internal/errors.ts";
 import { command } from "../../internal/shell/quote.ts";
 import type { Runner } from "../../internal/ssh/runner.ts";
 import { fullImageName } from "../../internal/toolchain/air-gap/image-name.ts";
+import { type Image, writeArchive } from "../../internal/toolchain/oci.ts";
+import { describeFile } from "../../internal/toolchain/verify.ts";
 import type { Operation, ReachableHost } from "../host/operation.ts";
 import { paths } from "../host/paths.ts";
 
@@ -15,8 +20,16 @@ export interface ImageNames {
   readonly ref: string;
 }
 
-export interface LoadImageRequest {
-  readonly hosts: readonly ReachableHost[];
+export type LoadImageRequest = { readonly hosts: readonly ReachableHost[] } & (ImageArchive | ImageParts);
+
+/** An image whose layers are separate, so that a host gets only those that it lacks. */
+interface ImageParts {
+  /** The name that it gets. */
+  readonly image: string;
+  readonly parts: Image;
+}
+
+interface ImageArchive {
   /** The path of a Docker or OCI archive on this computer, which may be compressed with gzip. */
   readonly archive: string;
   readonly sha256: string;
@@ -33,13 +46,16 @@ export async function loadImage(
   operation: Operation,
   request: LoadImageRequest,
 ): Promise<ImageNames | undefined> {
-  let names: ImageNames | undefined;
-  for (const { name, connection } of request.hosts) {
+  const { pool, preview, signal } = operation;
+  const loads = request.hosts.flatMap(({ name, connection }) => {
     operation.onIntent({ host: name, what: "load the image" });
-    if (operation.preview || connection === undefined) continue;
-    names = await loadOn(operation.pool.get(name, connection), request, operation.signal);
-  }
-  return names;
+    if (preview || connection === undefined) return [];
+    const runner = pool.get(name, connection);
+    return "parts" in request ? loadParts(runner, request, signal) : loadOn(runner, request, signal);
+  });
+  // The caller may delete the image's files as soon as this ends.
+  await Promise.allSettled(loads);
+  return (await Promise.all(loads))[0];
 }
 
 /** Returns the names of the hosts that do not have an image pinned. The deletion of a renamed resource unpins it. */
@@ -74,7 +90,8 @@ export async function releaseImage(
   }
 }
 
-const ctr = [`${paths.binaries}/ctr`, "-n", "k8s.io", "images"];
+const containerd = [`${paths.binaries}/ctr`, "-n", "k8s.io"];
+const ctr = [...containerd, "images"];
 const pinLabel = "io.cri-containerd.pinned";
 
 async function imagesOn(
@@ -85,7 +102,24 @@ async function imagesOn(
   return (await runner.run(command`${ctr} list --quiet ${filters}`, { signal })).stdout.split("\n");
 }
 
-async function loadOn(runner: Runner, request: LoadImageRequest, signal: AbortSignal): Promise<ImageNames> {
+/** An edit to an app usually changes only its last, small layers. */
+async function loadParts(
+  runner: Runner,
+  { image, parts }: ImageParts,
+  signal: AbortSignal,
+): Promise<ImageNames> {
+  const { stdout } = await runner.run(command`${containerd} content list --quiet`, { signal });
+  const folder = await mkdtemp(join(tmpdir(), "keelson-image-"));
+  try {
+    const archive = join(folder, "image.tar");
+    await writeArchive({ [fullImageName(image)]: parts }, archive, stdout.split("\n"));
+    return await loadOn(runner, { archive, sha256: (await describeFile(archive)).sha256 }, signal);
+  } finally {
+    await rm(folder, { recursive: true, force: true });
+  }
+}
+
+async function loadOn(runner: Runner, request: ImageArchive, signal: AbortSignal): Promise<ImageNames> {
   const { archive, sha256 } = request;
   const copy = `/var/tmp/keelson-image-${randomUUID()}.tar`;
   await runner.upload(archive, copy, { sha256, signal, mode: 0o600 });
@@ -108,7 +142,7 @@ async function loadOn(runner: Runner, request: LoadImageRequest, signal: AbortSi
 }
 
 /** Reads the images from the output of `ctr images import`. */
-function chooseImage(output: string, { archive, image }: LoadImageRequest): { name: string; digest: string } {
+function chooseImage(output: string, { archive, image }: ImageArchive): { name: string; digest: string } {
   const all = [...output.matchAll(/^unpacking (\S+) \((sha256:[0-9a-f]{64})\)/gm)].map(
     ([, name = "", digest = ""]) => ({ name, digest }),
   );

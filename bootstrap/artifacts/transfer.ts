@@ -18,9 +18,9 @@ export interface Installation {
 /** Downloads detect stalls themselves. This deadline only stops abandoned ones. */
 export const transferDeadlineSeconds = 4 * 60 * 60;
 
-/** Whether writes must be flushed. A systemd-nspawn container shares its host's page cache. */
+/** Whether writes must be flushed. A local machine shares its host's page cache. */
 export function needsFlush({ facts }: Pick<HostView, "facts">): boolean {
-  return facts.virtualization !== "systemd-nspawn";
+  return !["systemd-nspawn", "docker", "podman"].includes(facts.virtualization);
 }
 
 /**

@@ -3,7 +3,7 @@ import { flag, yesOption } from "../shared-options.ts";
 
 /** The project templates, with their labels in the prompt. */
 export const templates = {
-  local: "A local cluster of systemd-nspawn containers (needs Linux and root)",
+  local: "A cluster on this computer (needs Docker, Podman, or root on Debian)",
   metal: "A cluster on your own hosts, over SSH",
   servers: "One or three servers that also run the apps, with a gateway and storage",
   ha: "A highly available cluster on your own hosts: three control-plane nodes",

@@ -3,7 +3,7 @@ import { LocalCluster, Workload } from "keelson/stacks";
 import { shop } from "./shop.ts";
 
 const workers = new Config().getNumber("workers") ?? 1;
-// Local machines cannot reach a registry, so keelson preloads the app's image.
+// keelson preloads the sample's image. For your own, use lab.loadImage("web", { build: "web" }).
 const lab = new LocalCluster("lab", { workers, extraImages: ["podinfo"] });
 const app = new Workload("shop", { clusters: [lab], app: shop });
 

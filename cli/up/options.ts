@@ -6,6 +6,8 @@ export interface UpArguments extends StackArguments {
   /** Whether to skip the preview and the confirmation. */
   readonly yes: boolean;
   readonly json: boolean;
+  /** Files and folders whose changes start another update. @default [] */
+  readonly watch?: readonly string[];
   readonly pulumiOptions: readonly string[];
 }
 
@@ -14,6 +16,11 @@ export function addUp(parent: Command, run: (args: UpArguments) => Promise<void>
     .description("Run pulumi up and show the progress of each host")
     .argument("[options...]", "Options after -- are passed to pulumi")
     .addOption(yesOption("Skip the preview and the confirmation"))
+    .option(
+      "--watch <path>",
+      "Update again, without confirmation, whenever this file or folder changes. Can be repeated",
+      (path: string, earlier: readonly string[] | undefined) => [...(earlier ?? []), path],
+    )
     .addOption(jsonOption("Print one JSON event per line"))
     .action((pulumiOptions: readonly string[], values: UpArguments) => run({ ...values, pulumiOptions }));
 }

@@ -1,5 +1,12 @@
 import type { Problem } from "../errors.ts";
 
+/** The drivers, in the order in which keelson tries them. */
+export const driverKinds = ["nspawn", "docker", "podman"] as const;
+export type DriverKind = (typeof driverKinds)[number];
+
+/** The address on which ports are published. */
+export const loopback = "127.0.0.1";
+
 /** Identifies a local machine. */
 export interface MachineSpec {
   /** Unique on this computer; also the host name. RFC 1123 label. */
@@ -12,8 +19,10 @@ export interface MachineSpec {
 export interface Machine extends MachineSpec {
   /** IPv4 address on the fleet's bridge. */
   readonly address: string;
-  /** The SSH port. */
+  /** The SSH port: at `address`, or on loopback if the machine has `apiPort`. */
   readonly port: number;
+  /** The port of its API server on loopback. @default - this computer has a route to `address` */
+  readonly apiPort?: number;
   readonly user: string;
   /** The OpenSSH private key for logging in. A secret. */
   readonly privateKey: string;
@@ -21,6 +30,27 @@ export interface Machine extends MachineSpec {
   readonly hostKey: string;
   /** Base address of the fleet's HTTP mirror: `/apt` holds packages, `/bundles` the toolchain's bundles. */
   readonly mirror: string;
+}
+
+/** The address at which this computer reaches a machine's SSH port. */
+export function sshAddressOf({ address, apiPort }: Pick<Partial<Machine>, "address" | "apiPort">): string {
+  return apiPort ? loopback : (address ?? "");
+}
+
+/** A TCP port in a fleet's network that is forwarded from loopback. */
+export interface PortSpec extends MachineSpec {
+  readonly address: string;
+  readonly port: number;
+}
+
+/** Publishes ports of a fleet to which this computer has no route. They are removed with its last machine. */
+export interface PortPublisher {
+  /** Returns the port on loopback, which stays the same until `unpublish`. */
+  publish(spec: PortSpec, options?: MachineOptions): Promise<number>;
+  /** Whether it forwards connections now. */
+  isPublished(name: string): Promise<boolean>;
+  /** No error if it is gone. */
+  unpublish(name: string, options?: MachineOptions): Promise<void>;
 }
 
 /** What a stack's state knows of a machine. */
@@ -40,7 +70,9 @@ export interface MachineOptions {
 
 /** Creates and manages local machines. Every driver passes `test/contracts/machine-driver.ts`. */
 export interface MachineDriver {
-  readonly kind: string;
+  readonly kind: DriverKind;
+  /** @default - this computer has a route to the machines */
+  readonly ports?: PortPublisher;
   /** Where it keeps its machines. @default - they do not depend on the home folder */
   readonly folder?: string;
   /**
@@ -49,8 +81,12 @@ export interface MachineDriver {
    * @throws KeelsonError KEELSON_MACHINE_FAILED if the machine still runs, but its files were deleted
    */
   locate?(recorded: RecordedMachine): Promise<MachineDriver | undefined>;
-  /** What this computer lacks for the driver: privileges, tools, kernel features. Empty when it can work. */
-  check(): Promise<readonly Problem[]>;
+  /**
+   * What this computer lacks for the driver: privileges, tools, kernel features, memory. Empty when it can work.
+   *
+   * @param memory in GiB. @default - enough for one small cluster
+   */
+  check(memory?: number): Promise<readonly Problem[]>;
   /** Builds the base image and package archive in advance. Otherwise the first `create` does. */
   prepare(options?: MachineOptions): Promise<void>;
   /** Creates the machine, or starts it if it exists and is stopped. Returns when sshd responds. */

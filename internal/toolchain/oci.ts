@@ -100,12 +100,19 @@ export function composeImage(layers: readonly Layer[], config: ImageConfig, arch
 /**
  * Writes images as one OCI layout archive, each under its full name. Shared blobs are stored once, and the same images
  * always produce the same bytes. The file is renamed into place when it is complete.
+ *
+ * @param omitted the digests of layers that the reader already has
  */
-export async function writeArchive(images: Readonly<Record<string, Image>>, path: string): Promise<void> {
+export async function writeArchive(
+  images: Readonly<Record<string, Image>>,
+  path: string,
+  omitted: readonly string[] = [],
+): Promise<void> {
   const named = Object.entries(images).sort(([left], [right]) => (left < right ? -1 : 1));
   const blobs = new Map<string, Blob>();
   for (const [, { manifest, config, layers }] of named) {
-    for (const blob of [manifest, config, ...layers]) blobs.set(blob.digest, blob);
+    for (const blob of [manifest, config, ...layers.filter(({ digest }) => !omitted.includes(digest))])
+      blobs.set(blob.digest, blob);
   }
   const index = {
     schemaVersion: 2,

@@ -30,7 +30,7 @@ interface Row {
 }
 
 /** The output lines that mark the end of each step. */
-const finished = /^(?:\s*[\d.]+ (?:min|s) )*\s*(Built .+?) in (\d+) s \((\d+) s of CPU time\)$/;
+const finished = /^\s*(?:[\d.]+ ?(?:h|m|min|s) +)*(Built .+?) in (\d+) s \((\d+) s of CPU time\)$/;
 
 const root = join(import.meta.dirname, "../..");
 const directory = await mkdtemp(join(tmpdir(), "keelson-cold-"));
@@ -70,7 +70,7 @@ function environment(mirror: NodeJS.ProcessEnv | undefined): NodeJS.ProcessEnv {
 
 async function measureStart(env: NodeJS.ProcessEnv): Promise<void> {
   try {
-    await measure("npm", ["start"], env);
+    await measure("npm", ["start", "--", "--verbose"], env);
   } finally {
     await run("npm", ["run", "stop"], { cwd: clone, env });
   }
@@ -82,7 +82,7 @@ async function measure(program: string, args: readonly string[], env: NodeJS.Pro
   const elapsed = (): number => Math.round((performance.now() - began) / 1000);
   const marks: readonly (readonly [what: string, isDone: RegExp])[] = [
     ["npm dependencies", /^added \d+ packages/],
-    ["everything prepared", /^(Updating|Previewing) \(|^Created stack/],
+    ["everything prepared", / create started$/],
   ];
   const seen = new Set<string>();
   await run(program, args, {

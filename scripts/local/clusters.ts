@@ -31,7 +31,7 @@ export async function listNodes(
   const { directory } = await resolve("kubectl");
   const kubectl = join(directory, "kubectl");
   const tables = Object.entries(kubeconfigs).map(async ([cluster, path]) => {
-    const args = ["--kubeconfig", path, "get", "nodes", "--output", "wide", "--request-timeout", "20s"];
+    const args = ["--kubeconfig", path, "get", "nodes", "--request-timeout", "20s"];
     const { stdout } = await promisify(execFile)(kubectl, args);
     return [cluster, stdout.trimEnd()] as const;
   });

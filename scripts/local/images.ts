@@ -1,2 +1,2 @@
 /** The images that the demo needs in addition to those of Kubernetes. */
-export const extraImages = ["demo", "metallb-controller", "metallb-speaker"] as const;
+export const extraImages = ["podinfo", "metallb-controller", "metallb-speaker"] as const;

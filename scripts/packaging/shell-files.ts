@@ -10,7 +10,7 @@ export function isProductFile(path: string): boolean {
   return folders.some((folder) => path.startsWith(`${folder}/`)) && !path.startsWith("cli/templates/");
 }
 
-/** The paths of the `.sh` files that modules read at run time. */
+/** The paths of the `.sh` files and Containerfiles that modules read at run time. */
 export function productShellFiles(root: string): readonly string[] {
   return productFolders
     .flatMap((folder) =>
@@ -18,5 +18,5 @@ export function productShellFiles(root: string): readonly string[] {
         join(folder, name),
       ),
     )
-    .filter((path) => path.endsWith(".sh") && isProductFile(path));
+    .filter((path) => /(\.sh|\/Containerfile)$/.test(path) && isProductFile(path));
 }

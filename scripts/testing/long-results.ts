@@ -1,7 +1,7 @@
 import { mkdir } from "node:fs/promises";
 import { dirname } from "node:path";
 import { KeelsonError } from "../../internal/errors.ts";
-import { readOptional, writeAtomically } from "../../internal/machines/nspawn/records.ts";
+import { readOptional, writeAtomically } from "../../internal/machines/records.ts";
 import type { RunSummary } from "../../test/support/harness/summary-reporter.ts";
 import { isCommit } from "./revision.ts";
 

@@ -6,13 +6,15 @@ import type { CrdLookup } from "../../platform/crds.ts";
 import { isLoadBalancerService } from "../../delivery/load-balancer.ts";
 import type { Origin } from "../../internal/toolchain/settings.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
-import type { ClusterArgs, HostRecordArgs } from "../sdk/resources.ts";
+import type { ClusterArgs, HostRecordArgs, PublishedPortArgs } from "../sdk/resources.ts";
 import type { Cluster } from "./cluster.ts";
 
 /** What keelson's components know of a cluster beyond its public interface. */
 export interface ClusterTraits {
   /** The local machine that its kubeconfig points to. @default - its hosts are not local machines */
   readonly machine?: pulumi.Output<KnownMachine>;
+  /** Makes a Service reachable from this computer. @default - its hosts are not local machines */
+  readonly publishPort?: PublishPort;
   /** How the "set" engine reaches the API through SSH. @default - it connects directly */
   readonly ssh?: pulumi.Output<SshRoute>;
   /** The kubeconfig that works from this computer. It may declare a proxy. @default - the cluster's own */
@@ -32,6 +34,17 @@ export interface ClusterTraits {
   /** @default - keelson does not bootstrap it */
   readonly managed?: ManagedHosts;
 }
+
+/**
+ * Declares a port on loopback for a Service, if this computer has no route to the cluster.
+ *
+ * @returns the Service's URLs from this computer, which are `direct` if it has a route
+ */
+export type PublishPort = (
+  service: { readonly name: string; readonly parent: pulumi.Resource },
+  target: PublishedPortArgs["target"],
+  direct: pulumi.Output<readonly string[]>,
+) => pulumi.Output<readonly string[]>;
 
 /** The hosts of a cluster that keelson bootstraps, with their pinned SSH host keys. */
 export interface ManagedHosts {

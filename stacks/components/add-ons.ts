@@ -1,4 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
+import { loopback } from "../../internal/machines/driver.ts";
+import type { ServiceAddress } from "../objects/addresses.ts";
 import type { Profile } from "../../clusters/profile.ts";
 import { completeBackup } from "../../clusters/settings/backup.ts";
 import { defaultEtcdQuota } from "../../clusters/settings/control-plane.ts";
@@ -128,9 +130,17 @@ export function deployAddOns(
     workloads.set(name, workload);
     for (const group of apiGroups) definitions.set(group, workload);
     if (gatewayService !== undefined)
-      gatewayAddress = workload.addresses.apply((all) => all[cluster.name]?.[gatewayService]?.loadBalancer);
+      gatewayAddress = workload.addresses.apply((all) => reachableAt(all[cluster.name]?.[gatewayService]));
   }
   return { definitions, workloads, gatewayAddress };
+}
+
+/** The address of a Service's load balancer, or the address and port at which a LocalCluster has published it. */
+function reachableAt({ loadBalancer, urls: [url = ""] = [] }: Partial<ServiceAddress> = {}):
+  | string
+  | undefined {
+  const { hostname, host } = URL.parse(url) ?? {};
+  return hostname === loopback ? host : loadBalancer;
 }
 
 function lateEntrance(entrance: PoolEntrance<pulumi.Input<string>>): PlatformCluster["entrance"] {

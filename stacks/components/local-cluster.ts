@@ -25,6 +25,8 @@ import {
 import type { Cluster } from "../cluster/cluster.ts";
 import { fleetName } from "./fleet-name.ts";
 import { declareCluster, type SshCluster } from "./ssh-cluster.ts";
+import { portPublisher, publishedApiPorts, reachableAddress } from "./published-ports.ts";
+import { mapValues } from "../sdk/map-values.ts";
 import { declareLoadedImage, type LoadImageArgs, type NodeImage } from "./load-image.ts";
 
 /** `packages`, `kernelModules`, `sysctls` and `containerd` apply to all nodes, which share this computer's kernel. */
@@ -64,8 +66,8 @@ const argsSchema = properties<LocalClusterArgs>(
 );
 
 /**
- * A Kubernetes cluster on local machines (systemd-nspawn containers), for development and tests. keelson bootstraps it
- * over SSH in the same way as a `BareMetalCluster`. It needs Linux and root.
+ * A Kubernetes cluster on local machines, for development and tests. keelson bootstraps it over SSH in the same way as
+ * a `BareMetalCluster`. The machines are containers of Docker or Podman, or of systemd-nspawn if you are root on Debian.
  *
  * @example
  * const lab = new LocalCluster("lab", { workers: 2, platform: { loadBalancer: true, gateway: true } });
@@ -94,34 +96,32 @@ export class LocalCluster extends pulumi.ComponentResource implements SshCluster
       workers = 1,
       fleet = fleetName(pulumi.getProject(), pulumi.getStack()),
     } = args;
-    const hosts = (role: HostArgs["role"], prefix: string, count: number): [string, HostArgs][] =>
-      Array.from({ length: count }, (_, index) => `${prefix}${String(index + 1)}`).map((host) => [
-        host,
-        {
-          role,
-          ...this.#machine(name, host, { fleet, ...pickDefined(args, ["secretGeneration"]) }),
-          ...pickDefined(args, ["kubelet", ...hostStateSettings]),
-        },
-      ]);
-    const controlPlane = Object.fromEntries(hosts("controlPlane", "cp", controlPlanes));
-    const workerHosts = hosts("worker", "w", workers);
-    const [first] = Object.values(controlPlane);
+    const settings = { fleet, ...pickDefined(args, ["secretGeneration"]) };
+    const planeMachines = this.#machines(name, "cp", controlPlanes, settings);
+    const workerMachines = this.#machines(name, "w", workers, settings);
+    const hosts = (role: HostArgs["role"], machines: Machines): HostRecordArgs =>
+      mapValues(machines, (machine, host) => ({
+        role,
+        ...hostOf(host, machineName(fleet, name, host), machine),
+        ...pickDefined(args, ["kubelet", ...hostStateSettings]),
+      }));
+    const controlPlane = hosts("controlPlane", planeMachines);
+    const workerHosts = hosts("worker", workerMachines);
+    const first = planeMachines["cp1"];
+    const firstName = machineName(fleet, name, "cp1");
     const cluster = declareCluster(this, name, args, {
       controlPlane,
-      workers: Object.fromEntries(
-        workerHosts.map(([key, host]) => [key, { host, ...pickDefined(args, ["drain"]) }]),
-      ),
+      workers: mapValues(workerHosts, (host) => ({ host, ...pickDefined(args, ["drain"]) })),
       disposable: true,
       ...(first && {
         // Under mocks, a machine may have no address.
         freeAddresses: () =>
-          pulumi
-            .output(first.nodeAddress)
-            .apply((address) => (address ? reservedAddresses(address) : "192.0.2.100-192.0.2.103")),
-        machine: pulumi.output({
-          name: machineName(fleet, name, first.nodeName),
-          address: first.nodeAddress,
-        }),
+          first.address.apply((address) =>
+            address ? reservedAddresses(address) : "192.0.2.100-192.0.2.103",
+          ),
+        machine: pulumi.output({ name: firstName, address: reachableAddress(first) }),
+        published: publishedApiPorts(planeMachines),
+        publishPort: portPublisher(name, { name: firstName, fleet }, first),
       }),
       ...(args.controlPlane && { settings: args.controlPlane }),
       ...(args.controlPlane?.schedulable === true && { draining: pickDefined(args, ["drain"]) }),
@@ -131,7 +131,7 @@ export class LocalCluster extends pulumi.ComponentResource implements SshCluster
     this.kubeconfig = cluster.kubeconfig;
     this.certificates = cluster.certificates;
     this.#cluster = cluster;
-    this.#hosts = { ...controlPlane, ...Object.fromEntries(workerHosts) };
+    this.#hosts = { ...controlPlane, ...workerHosts };
     this.#nodes = [cluster.services, ...Object.values(cluster.workers)];
     this.profile = cluster.profile;
     this.clusterId = cluster.clusterId;
@@ -148,11 +148,11 @@ export class LocalCluster extends pulumi.ComponentResource implements SshCluster
   }
 
   /**
-   * Loads an image from an archive on every node, so that pods can run it without a registry. A changed archive is
-   * loaded again, and so is an image that a node lacks.
+   * Loads an image on every node, so that pods can run it without a registry: from a folder with a Dockerfile, from
+   * Docker or Podman, or from an archive. A changed image is loaded again, and so is one that a node lacks.
    *
    * @example
-   * const { ref } = lab.loadImage("web", { archive: "web.tar" });
+   * const { ref } = lab.loadImage("web", { build: "web" });
    * new Workload("shop", { clusters: [lab], app: (chart) => new Worker(chart, "web", { image: late(ref) }) });
    */
   loadImage(name: string, args: LoadImageArgs): NodeImage {
@@ -164,21 +164,30 @@ export class LocalCluster extends pulumi.ComponentResource implements SshCluster
     return declareLoadedImage(`${this.name}-${name}`, args, this.#hosts, options);
   }
 
-  #machine(cluster: string, host: string, settings: Omit<LocalMachineArgs, "name">): Omit<HostArgs, "role"> {
-    const name = machineName(settings.fleet, cluster, host);
-    const machine = new LocalMachine(`${cluster}-${host}`, { name, ...settings }, { parent: this });
-    const { address, port, user, privateKey, hostKey, mirror, starts } = machine;
-    const connection = { address, port, user, privateKey, hostKey, machine: name };
-    return {
-      nodeName: host,
-      nodeAddress: address,
-      mirror,
-      starts,
-      labels: {},
-      taints: [],
-      connection,
-    };
+  #machines(
+    cluster: string,
+    prefix: string,
+    count: number,
+    settings: Omit<LocalMachineArgs, "name">,
+  ): Machines {
+    const hosts = Array.from({ length: count }, (_, index) => `${prefix}${String(index + 1)}`);
+    const declare = (host: string): LocalMachine =>
+      new LocalMachine(
+        `${cluster}-${host}`,
+        { name: machineName(settings.fleet, cluster, host), ...settings },
+        { parent: this },
+      );
+    return Object.fromEntries(hosts.map((host) => [host, declare(host)]));
   }
+}
+
+/** By the logical names of their hosts. */
+type Machines = Readonly<Record<string, LocalMachine>>;
+
+function hostOf(nodeName: string, name: string, machine: LocalMachine): Omit<HostArgs, "role"> {
+  const { address, port, user, privateKey, hostKey, mirror, starts } = machine;
+  const connection = { address: reachableAddress(machine), port, user, privateKey, hostKey, machine: name };
+  return { nodeName, nodeAddress: address, mirror, starts, labels: {}, taints: [], connection };
 }
 
 function machineName(fleet: string, cluster: string, host: string): string {

@@ -54,7 +54,8 @@ export class ObjectsEngine implements Engine {
     const settings = { run, jobs, allowRemoval: this.#allowRemoval, parent: this.#parent };
     const registered = apps.map((app) => ({ app, ...registerObjects(app, settings) }));
     const services = registered.map(
-      ({ app, ...resources }) => [app.cluster.name, servicesOf(app, resources, run)] as const,
+      ({ app, ...resources }) =>
+        [app.cluster.name, servicesOf({ ...app, parent: this.#parent }, resources, run)] as const,
     );
     const completed = run.completedRun(
       registered.flatMap(({ all, finished }) => [...all, finished.then(() => undefined)]),
@@ -191,7 +192,11 @@ async function awaitedResources(
  * The address of a new Service resolves once its pods are ready. A ClusterSet does not wait for that, because the pods
  * may need their imports to become ready.
  */
-function servicesOf(app: RenderedApp, { made, all }: RegisteredObjects, run: StartedRun): Services {
+function servicesOf(
+  app: RenderedApp & { readonly parent: pulumi.Resource },
+  { made, all }: RegisteredObjects,
+  run: StartedRun,
+): Services {
   const entries = app.plan.objects.flatMap((object, index) => {
     const resource = made[index];
     if (resource === undefined || object.apiVersion !== "v1" || object.kind !== "Service") return [];
@@ -199,9 +204,7 @@ function servicesOf(app: RenderedApp, { made, all }: RegisteredObjects, run: Sta
     const backends = backendsOf(app.plan, index).flatMap((backend) => all[backend] ?? []);
     const served = run.waitForBackends(logicalName(app, object), backends);
     const servedSpec = spec.apply((given) => served.then(() => given));
-    return [
-      [object.metadata.name, { spec, address: serviceAddress(object, servedSpec, app.cluster) }] as const,
-    ];
+    return [[object.metadata.name, { spec, address: serviceAddress(object, servedSpec, app) }] as const];
   });
   return Object.fromEntries(entries);
 }

@@ -28,7 +28,7 @@ import { AppliedSet, type AppliedSetArgs } from "./applied-set.ts";
 import type { RenderedApp } from "./engine.ts";
 import { Members } from "./rollout/members.ts";
 import { registerDeleteHooks } from "./helm/delete-hooks.ts";
-import { type Cluster, crdDependencies } from "../cluster/cluster.ts";
+import { crdDependencies } from "../cluster/cluster.ts";
 import { outlivesCluster } from "../cluster/traits.ts";
 import { currentStackId } from "../sdk/current-stack.ts";
 
@@ -130,7 +130,7 @@ export function registerSet(
   const args = { ...place, ...source, workload, release: wanted, inventory, ...rules };
   const set = registerGuarded({ ...rendered, objects }, args, { parent, ...rendered.timeouts });
   Members.current().addAppUpdate(cluster.name, set);
-  return { services: servicesOf(objects, set, cluster), offer };
+  return { services: servicesOf(objects, set, { cluster, workload, parent }), offer };
 }
 
 /** The settings that all clusters of a workload share. */
@@ -208,7 +208,11 @@ function annotateObjects({ objects, explicit }: Plan, health: readonly HealthRul
   });
 }
 
-function servicesOf(objects: readonly KubeObject[], set: AppliedSet, cluster: Cluster): Services {
+function servicesOf(
+  objects: readonly KubeObject[],
+  set: AppliedSet,
+  app: Parameters<typeof serviceAddress>[2],
+): Services {
   const services = objects.filter(({ apiVersion, kind }) => apiVersion === "v1" && kind === "Service");
   return Object.fromEntries(
     services.map((object) => {
@@ -224,7 +228,7 @@ function servicesOf(objects: readonly KubeObject[], set: AppliedSet, cluster: Cl
           ports,
         };
       });
-      return [name, { spec, address: serviceAddress(object, spec, cluster) }];
+      return [name, { spec, address: serviceAddress(object, spec, app) }];
     }),
   );
 }

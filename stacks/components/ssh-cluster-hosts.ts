@@ -1,6 +1,6 @@
 import type * as pulumi from "@pulumi/pulumi";
 import type { Hosting, Taint } from "../../clusters/cluster.ts";
-import type { EndpointSpec } from "../../clusters/endpoint.ts";
+import type { Endpoint, EndpointSpec } from "../../clusters/endpoint.ts";
 import type { ControlPlaneSettings } from "../../clusters/settings/control-plane.ts";
 import { mapValues } from "../sdk/map-values.ts";
 import type {
@@ -16,7 +16,7 @@ import type { CloudIntegration } from "./cloud-integration.ts";
 import type { WavePosition } from "./pool-waves.ts";
 
 /** The hosts of a cluster, in the form that its resources take. */
-export interface SshClusterHosts extends Pick<ClusterTraits, "machine"> {
+export interface SshClusterHosts extends Pick<ClusterTraits, "machine" | "publishPort"> {
   readonly controlPlane: HostRecordArgs;
   /** Settings of the control plane components. @default - keelson's defaults */
   readonly settings?: ControlPlaneSettings<pulumi.Input<string>>;
@@ -27,6 +27,8 @@ export interface SshClusterHosts extends Pick<ClusterTraits, "machine"> {
   readonly poolTaints?: readonly (readonly Taint[])[];
   /** How nodes reach the API. @default - the node address of a single control plane host, else "nodeLocal" */
   readonly endpoint?: EndpointSpec<pulumi.Input<string>>;
+  /** The API servers' ports on loopback, by host. @default - this computer has a route to the hosts */
+  readonly published?: pulumi.Output<Endpoint["published"]>;
   /** A range of unused addresses in the nodes' subnet. @default - unknown */
   readonly freeAddresses?: () => pulumi.Output<string>;
   /** True if the hosts are destroyed together with the cluster. @default false */

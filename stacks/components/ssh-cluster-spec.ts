@@ -125,7 +125,7 @@ function describeCluster(
   const settings = withSecretBackupCredentials(withoutUndefined(hosts.settings ?? {}));
   return {
     name,
-    endpoint: completeEndpoint(hosts.endpoint, addresses),
+    endpoint: { ...completeEndpoint(hosts.endpoint, addresses), ...pickDefined(hosts, ["published"]) },
     ...(Object.keys(settings).length > 0 && { controlPlane: settings }),
     ...pickDefined(args, ["kubernetes", "hardening", "oidc", "images", "timeoutScale", "gracefulShutdown"]),
     ...(typeof storage === "object" && storage.path !== undefined && { volumeFolder: storage.path }),

@@ -97,7 +97,7 @@ export function declareCluster(
       origin: async () => (await promiseOf(controlPlane.artifacts))?.origin,
     },
     ...pickDefined(args, ["oidc"]),
-    ...pickDefined(given, ["machine"]),
+    ...pickDefined(given, ["machine", "publishPort"]),
   });
   if (api.ssh !== undefined && given.publish === undefined) recordTraits(cluster, { ssh: api.ssh });
 

@@ -2,6 +2,8 @@ import * as pulumi from "@pulumi/pulumi";
 import { isLoadBalancerService, loadBalancerAddressOf } from "../../delivery/load-balancer.ts";
 import type { Service } from "../../internal/kube/model/kinds.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
+import type { Cluster } from "../cluster/cluster.ts";
+import { traitsOf } from "../cluster/traits.ts";
 
 /** The addresses at which a Service is reachable. */
 export interface ServiceAddress {
@@ -11,7 +13,10 @@ export interface ServiceAddress {
   readonly nodePort: number | undefined;
   /** The IP address or host name of the load balancer. Undefined if the Service has none, or none is assigned yet. */
   readonly loadBalancer: string | undefined;
-  /** The Service's URLs: that of its load balancer first, then one for the node port on each node. */
+  /**
+   * The Service's URLs: that of its load balancer first, then one for the node port on each node. A LocalCluster in Docker
+   * or Podman has one URL instead, on loopback.
+   */
   readonly urls: readonly string[];
 }
 
@@ -50,7 +55,11 @@ export function assignedServiceSpec(
 export function serviceAddress(
   object: KubeObject,
   spec: pulumi.Output<ServiceSpec | undefined>,
-  cluster: { readonly nodeAddresses: Readonly<Record<string, pulumi.Output<string>>> },
+  {
+    cluster,
+    workload,
+    parent,
+  }: { readonly cluster: Cluster; readonly workload: string; readonly parent: pulumi.Resource },
 ): { readonly [K in keyof ServiceAddress]: pulumi.Output<ServiceAddress[K]> } {
   const declared = (object as Service).spec;
   const wanted = nodePortOf(declared);
@@ -63,16 +72,32 @@ export function serviceAddress(
     ? spec.apply((actual) => actual?.loadBalancer)
     : pulumi.output(undefined);
   const [first] = declared?.ports ?? [];
-  const urls = pulumi
+  const targets = pulumi
     .all([nodes, nodePort, loadBalancer])
     .apply(([addresses, port, balancer]) => [
-      ...(balancer === undefined ? [] : [urlOf(balancer, first?.port ?? 80)]),
-      ...(port === undefined ? [] : addresses.map((address) => urlOf(address, port))),
+      ...(balancer === undefined ? [] : [{ address: balancer, port: first?.port ?? 80 }]),
+      ...(port === undefined ? [] : addresses.map((address) => ({ address, port }))),
     ]);
+  const direct = targets.apply((all): readonly string[] => all.map(urlOf));
+  const { publishPort } = traitsOf(cluster);
+  const { namespace = "", name } = object.metadata;
+  const service = { name: `${workload}/${namespace}/${name}`, parent };
+  const urls =
+    publishPort && acceptsOutsideTcp(declared)
+      ? publishPort(
+          service,
+          targets.apply(([best]) => best),
+          direct,
+        )
+      : direct;
   return { clusterIp, nodePort, loadBalancer, urls };
 }
 
-function urlOf(address: string, port: number): string {
+function acceptsOutsideTcp({ type, ports: [first] = [] }: NonNullable<Service["spec"]> = {}): boolean {
+  return (type === "NodePort" || type === "LoadBalancer") && (first?.protocol ?? "TCP") === "TCP";
+}
+
+function urlOf({ address, port }: { readonly address: string; readonly port: number }): string {
   const host = address.includes(":") ? `[${address}]` : address;
   return `http://${host}${port === 80 ? "" : `:${port}`}`;
 }

@@ -17,7 +17,8 @@ import type * as delivery from "../../delivery/index.ts";
 import type { KeelsonError } from "../../internal/errors.ts";
 import type { SshRoute } from "../../fleet/store/stack-records.ts";
 import type { Identity } from "../../clusters/identity.ts";
-import type { MachineDriver } from "../../internal/machines/driver.ts";
+import type { withExportedImage } from "../../internal/machines/container/engine-images.ts";
+import type { DriverKind, MachineDriver } from "../../internal/machines/driver.ts";
 import type { Masker } from "../../internal/ssh/mask.ts";
 import type { RunnerPool } from "../../internal/ssh/runner.ts";
 import type { bundleRevision, Bundles, BundlesOptions } from "../../internal/toolchain/bundle/bundles.ts";
@@ -34,7 +35,9 @@ export interface ProviderBackend {
     identity: Identity,
     cluster: Pick<Cluster, "name" | "endpoint">,
   ) => Promise<{ readonly kubeconfig: string }>;
-  readonly machines: () => MachineDriver;
+  /** The driver of local machines of this kind, or else the one that keelson chooses for new machines. */
+  readonly machines: (kind?: DriverKind) => MachineDriver | Promise<MachineDriver>;
+  readonly withExportedImage: typeof withExportedImage;
   readonly openBundles: (options: BundlesOptions) => Pick<Bundles, "get" | "used">;
   readonly bundleRevision: typeof bundleRevision;
   /** The local folder for pre-upgrade etcd snapshots. @default - no local copy is kept */

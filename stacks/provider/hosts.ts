@@ -76,7 +76,8 @@ export function clusterOrPlaceholder(cluster: Partial<Cluster> & Pick<Cluster, "
   };
 }
 
-function endpointOrPlaceholder({ mode = "address", host, port, peers }: Partial<Endpoint> = {}): Endpoint {
+function endpointOrPlaceholder(endpoint: Partial<Endpoint> = {}): Endpoint {
+  const { mode = "address", host, port, peers } = endpoint;
   const known = Object.entries(peers ?? {}).map(([name, address], index) => [
     name,
     (address as string | undefined) ?? `${placeholderNetwork}.${String(index + 1)}`,
@@ -87,6 +88,7 @@ function endpointOrPlaceholder({ mode = "address", host, port, peers }: Partial<
     mode,
     host: host ?? (mode === "address" ? `${placeholderNetwork}.1` : unknownEndpoint),
     port: port ?? defaultApiPort,
+    ...pickDefined(endpoint, ["published"]),
     ...(mode === "nodeLocal" && { peers: Object.fromEntries(known) as Record<string, string> }),
   };
 }

@@ -1,6 +1,6 @@
 import { hostname } from "node:os";
 import { KeelsonError } from "../../internal/errors.ts";
-import type { MachineDriver, RecordedMachine } from "../../internal/machines/driver.ts";
+import type { DriverKind, MachineDriver, RecordedMachine } from "../../internal/machines/driver.ts";
 import { deletesUnreachable } from "./consent.ts";
 import type { Call, Prior } from "./resource.ts";
 
@@ -8,11 +8,21 @@ import type { Call, Prior } from "./resource.ts";
 export interface MachineLocation {
   readonly computer: string;
   readonly folder?: string;
+  /** @default "nspawn" */
+  readonly driver?: DriverKind;
 }
 
 /** The location of a driver's machines. */
-export function locationOf({ folder }: MachineDriver): MachineLocation {
-  return { computer: hostname(), ...(folder !== undefined && { folder }) };
+export function locationOf({ folder, kind }: MachineDriver): MachineLocation {
+  return { computer: hostname(), driver: kind, ...(folder !== undefined && { folder }) };
+}
+
+/** The kind of a recorded machine's driver. Undefined if its creation failed before that was recorded. */
+export function kindOf({
+  driver,
+  address,
+}: Partial<MachineLocation & RecordedMachine>): DriverKind | undefined {
+  return driver ?? (address === undefined ? undefined : "nspawn");
 }
 
 /**
@@ -22,9 +32,12 @@ export function locationOf({ folder }: MachineDriver): MachineLocation {
  */
 export async function driverOf(
   { backend, warn }: Call,
-  { id: name, outputs }: Prior<unknown, MachineLocation & Omit<RecordedMachine, "name">>,
+  {
+    id: name,
+    outputs,
+  }: Pick<Prior<unknown, MachineLocation & Omit<RecordedMachine, "name">>, "id" | "outputs">,
 ): Promise<MachineDriver | undefined> {
-  const own = backend.machines();
+  const own = await backend.machines(kindOf(outputs));
   const found = await own.locate?.({ ...outputs, name });
   if (found !== undefined) return found;
   const { computer = hostname(), folder = own.folder } = outputs;

@@ -3,7 +3,8 @@ import * as bootstrap from "../../bootstrap/index.ts";
 import { hostsWithoutImage, loadImage, releaseImage } from "../../bootstrap/artifacts/load-image.ts";
 import { runLeases } from "../../bootstrap/lease/run-leases.ts";
 import * as delivery from "../../delivery/index.ts";
-import { localMachines } from "../../internal/machines/index.ts";
+import { withExportedImage } from "../../internal/machines/container/engine-images.ts";
+import { chooseDriver, localMachines, type MachineDriver } from "../../internal/machines/index.ts";
 import { SshPool } from "../../internal/ssh/pool.ts";
 import { bundleRevision, Bundles } from "../../internal/toolchain/bundle/bundles.ts";
 import { assertHostMachineRunning } from "../state/absent-machines.ts";
@@ -17,12 +18,14 @@ import { deliveryMemory, type ProviderBackend } from "./backend.ts";
 
 /** The production backend. */
 export function realBackend(): ProviderBackend {
+  let chosen: Promise<MachineDriver> | undefined;
   return {
     bootstrap: { ...bootstrap, hostsWithoutImage, loadImage, releaseImage },
     createIdentity: bootstrap.createIdentity,
     rotateIdentity: bootstrap.rotateIdentity,
     mintKubeconfig: bootstrap.mintKubeconfig,
-    machines: localMachines,
+    machines: (kind) => (kind === undefined ? (chosen ??= chooseDriver()) : localMachines(kind)),
+    withExportedImage,
     snapshotFolder: join(stateDirectory(), "snapshots"),
     // After an upgrade of keelson, a run has two providers, which share its Leases: the state's, which deletes, and the
     // program's.

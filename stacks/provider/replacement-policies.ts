@@ -114,6 +114,7 @@ export const replacementPolicies: Readonly<Record<string, ReplacementPolicy>> = 
   "keelson:index:ClusterServices": harmless,
   "keelson:index:NetworkCheck": harmless,
   "keelson:index:LoadedImage": { onReplace: "reapply", subject: byUrnAndId },
+  "keelson:index:PublishedPort": { onReplace: "reapply", subject: byId },
   "keelson:index:ClusterEndpoint": harmless,
   "keelson:index:ApiProxy": harmless,
   "keelson:index:FirstBoot": { onReplace: "reapply", subject: byUrnAndId },

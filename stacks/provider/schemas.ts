@@ -64,7 +64,8 @@ export const drainPolicySchema = resourceInputs(
 /** An object whose properties keelson itself has generated. */
 export const anyObject = resourceInputs({});
 
-const port = number({ min: 1, max: 65535, whole: true });
+/** A TCP port. */
+export const port = number({ min: 1, max: 65535, whole: true });
 const version = text(/^\d+\.\d+\.\d+$/, `a full version without "v", such as "${defaultKubernetes}"`);
 const nodeName = text(
   /^[a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?$/,

@@ -3,6 +3,7 @@ import type { Cluster, Taint } from "../../clusters/cluster.ts";
 import type { Restore, Soak, WorkerRequest } from "../../bootstrap/host/operation.ts";
 import type { HostNeeds } from "../../bootstrap/hosted/check-host-cluster.ts";
 import type { Endpoint } from "../../clusters/endpoint.ts";
+import type { DriverKind } from "../../internal/machines/driver.ts";
 import type { Proxy } from "../../clusters/proxy.ts";
 import type { MaintenanceWindow } from "../../clusters/maintenance-window.ts";
 import type { Identity } from "../../clusters/identity.ts";
@@ -105,7 +106,9 @@ export interface ClusterArgs extends Omit<
   readonly registries?: Registries<pulumi.Input<string>>;
   /** Proxy URLs are secrets. */
   readonly proxy?: Proxy<pulumi.Input<string>>;
-  readonly endpoint: Endpoint<pulumi.Input<string>>;
+  readonly endpoint: Omit<Endpoint<pulumi.Input<string>>, "published"> & {
+    readonly published?: pulumi.Input<Endpoint["published"]>;
+  };
   /** Images to preload on every node in addition to those of Kubernetes. @default [] */
   readonly extraImages?: readonly ExtraImage[];
 }
@@ -119,7 +122,7 @@ export interface LocalMachineArgs {
   readonly secretGeneration?: number;
 }
 
-/** A local machine: a systemd-nspawn container with only systemd and sshd. */
+/** A local machine: a container with only systemd and sshd. */
 export class LocalMachine extends pulumi.CustomResource {
   declare readonly address: pulumi.Output<string>;
   declare readonly port: pulumi.Output<number>;
@@ -131,10 +134,55 @@ export class LocalMachine extends pulumi.CustomResource {
   declare readonly mirror: pulumi.Output<string>;
   /** How many times the machine was started. */
   declare readonly starts: pulumi.Output<number>;
+  /** Its API server's port on loopback, where `port` then is too. 0 if this computer has a route to `address`. */
+  declare readonly apiPort: pulumi.Output<number>;
+  declare readonly driver: pulumi.Output<DriverKind>;
+  /** The state folder that it belongs to. */
+  declare readonly folder: pulumi.Output<string>;
 
   constructor(name: string, args: LocalMachineArgs, options?: pulumi.CustomResourceOptions) {
-    const outputs = ["address", "port", "user", "privateKey", "hostKey", "mirror", "starts"];
+    const outputs = [
+      "address",
+      "port",
+      "user",
+      "privateKey",
+      "hostKey",
+      "mirror",
+      "starts",
+      "apiPort",
+      "driver",
+      "folder",
+    ];
     super("keelson:index:LocalMachine", name, withOutputs(args, outputs), withProviderVersion(options));
+  }
+}
+
+export interface PublishedPortArgs {
+  /** Identifies it in the fleet. */
+  readonly name: pulumi.Input<string>;
+  /** A machine of the fleet. */
+  readonly machine: pulumi.Input<{
+    readonly name: string;
+    readonly fleet: string;
+    readonly driver: DriverKind;
+    readonly folder?: string;
+  }>;
+  /** Undefined while the Service has no address. */
+  readonly target: pulumi.Input<{ readonly address: string; readonly port: number } | undefined>;
+}
+
+/** A port on this computer's loopback address that leads into the network of local machines. */
+export class PublishedPort extends pulumi.CustomResource {
+  /** 0 until it has had a target. */
+  declare readonly localPort: pulumi.Output<number>;
+
+  constructor(name: string, args: PublishedPortArgs, options?: pulumi.CustomResourceOptions) {
+    super(
+      "keelson:index:PublishedPort",
+      name,
+      withOutputs(args, ["localPort"]),
+      withProviderVersion(options),
+    );
   }
 }
 
@@ -376,14 +424,17 @@ export class NetworkCheck extends pulumi.CustomResource {
   }
 }
 
-interface LoadedImageArgs {
+export interface LoadedImageArgs {
   readonly hosts: HostRecordArgs;
-  readonly archive: pulumi.Input<string>;
+  readonly archive?: pulumi.Input<string>;
+  /** The container engine that has the image, if there is no archive. */
+  readonly engine?: pulumi.Input<string>;
+  /** The checksum of the archive, or the ID of the image in the engine. */
   readonly sha256: pulumi.Input<string>;
   readonly image?: pulumi.Input<string>;
 }
 
-/** An image from an archive, on every node of a LocalCluster. */
+/** An image from an archive or a container engine, on every node of a LocalCluster. */
 export class LoadedImage extends pulumi.CustomResource {
   declare readonly tag: pulumi.Output<string>;
   declare readonly ref: pulumi.Output<string>;

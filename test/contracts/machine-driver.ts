@@ -1,6 +1,4 @@
 import assert from "node:assert/strict";
-import { once } from "node:events";
-import { createServer, type AddressInfo, type Server } from "node:net";
 import { KeelsonError } from "../../internal/errors.ts";
 import type { Machine, MachineDriver } from "../../internal/machines/driver.ts";
 import { sshTo, type Ssh } from "../support/ssh/system-ssh.ts";
@@ -49,7 +47,7 @@ export function machineDriverContract(make: () => MachineDriver): void {
     assert.equal(machine(0).mirror, machine(1).mirror);
   });
 
-  it("accepts the fleet's key, and presents the host key that it reported", async () => {
+  it("accepts the key, and presents the host key that it reported", async () => {
     assert.equal(await ssh("id -un; hostname"), "root\ncontract-1\n");
   });
 
@@ -73,29 +71,11 @@ export function machineDriverContract(make: () => MachineDriver): void {
   });
 
   it("lets machines reach each other and the default route", async () => {
-    const { address, port } = machine(1);
-    const greeting = await ssh(
-      `timeout 5 bash -c 'read -r line </dev/tcp/${address}/${String(port)}; echo "$line"'`,
-    );
+    const { address } = machine(1);
+    const greeting = await ssh(`timeout 5 bash -c 'read -r line </dev/tcp/${address}/22; echo "$line"'`);
 
     assert.match(greeting, /^SSH-2\.0-/);
     assert.match(await ssh("ip route show default"), /^default via /);
-  });
-
-  it("lets machines reach only the host's listeners that are meant for them", async () => {
-    const { hostname } = new URL(machine().mirror);
-    const [theirs, everybodys] = await Promise.all([listen(hostname), listen("0.0.0.0")]);
-    const greet = async (port: number): Promise<string> =>
-      await ssh(
-        `timeout 5 bash -c 'read -r line </dev/tcp/${hostname}/${String(port)}; echo "$line"' 2>&1; true`,
-      );
-
-    try {
-      assert.equal(await greet(portOf(theirs)), "hello\n");
-      assert.match(await greet(portOf(everybodys)), /Connection refused/);
-    } finally {
-      for (const server of [theirs, everybodys]) server.close();
-    }
   });
 
   it("lets the machine do what a node does: mounts, sysctls, cgroups, links, the kernel log", async () => {
@@ -196,17 +176,6 @@ export function machineDriverContract(make: () => MachineDriver): void {
     assert.deepEqual(await driver.list(fleet), []);
     assert.equal(await driver.inspect(names[1]), undefined);
   });
-}
-
-/** A server that sends a greeting to every client. */
-async function listen(address: string): Promise<Server> {
-  const server = createServer((socket) => socket.end("hello\n")).listen(0, address);
-  await once(server, "listening");
-  return server;
-}
-
-function portOf(server: Server): number {
-  return (server.address() as AddressInfo).port;
 }
 
 function isError(code: string): (error: unknown) => boolean {

@@ -1,9 +1,12 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { createServer, type AddressInfo, type Server } from "node:net";
 import { access, mkdir, readFile, readdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { fleetPaths, defaultLayout, machinePaths, shortId } from "../../internal/machines/nspawn/layout.ts";
+import { defaultLayout, shortId } from "../../internal/machines/folders.ts";
+import { fleetPaths, machinePaths } from "../../internal/machines/nspawn/layout.ts";
 import { localMachines } from "../../internal/machines/index.ts";
 import { machineDriverContract } from "../contracts/machine-driver.ts";
 import { skipWithoutLocalMachines } from "../support/harness/skip.ts";
@@ -47,6 +50,24 @@ describe("local machines on this computer", function () {
         assert.equal((await fetch(`${mirror}/roots`)).status, 404);
       } finally {
         await rm(join(file, ".."), { recursive: true });
+      }
+    });
+
+    it("is on the only address at which machines reach this computer, and only listeners meant for them", async () => {
+      const machine = await localMachines().create(spec);
+      const { hostname } = new URL(machine.mirror);
+      const [theirs, everybodys] = await Promise.all([listen(hostname), listen("0.0.0.0")]);
+      const greet = async (port: number): Promise<string> =>
+        await sshTo(
+          machine,
+          `timeout 5 bash -c 'read -r line </dev/tcp/${hostname}/${String(port)}; echo "$line"' 2>&1; true`,
+        );
+
+      try {
+        assert.equal(await greet(portOf(theirs)), "hello\n");
+        assert.match(await greet(portOf(everybodys)), /Connection refused/);
+      } finally {
+        for (const server of [theirs, everybodys]) server.close();
       }
     });
 
@@ -174,4 +195,15 @@ async function tracesOf(names: readonly string[]): Promise<readonly string[]> {
     if (state !== "Z" && isOurs(text)) processes.push(`process ${pid}: ${text}`);
   }
   return [...mounts, ...links, ...cgroups, ...folders, ...users, ...fleets, ...processes];
+}
+
+/** A server that sends a greeting to every client. */
+async function listen(address: string): Promise<Server> {
+  const server = createServer((socket) => socket.end("hello\n")).listen(0, address);
+  await once(server, "listening");
+  return server;
+}
+
+function portOf(server: Server): number {
+  return (server.address() as AddressInfo).port;
 }

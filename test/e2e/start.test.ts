@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
-import { access, mkdtemp, rm, stat } from "node:fs/promises";
+import { access, mkdtemp, readFile, rm, stat } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
@@ -20,6 +20,7 @@ import { skipBecause, skipWithoutLocalMachines } from "../support/harness/skip.t
 
 const fleet = fleetName(project, stack);
 const state = stateDirectory();
+const log = join(state, stack, "start.log");
 const clusters = ["east", "west"];
 const machines = clusters.flatMap((cluster) => ["cp1", "w1"].map((host) => `${fleet}-${cluster}-${host}`));
 /** The processes that keep machines running. They outlive the run that started them. */
@@ -87,10 +88,12 @@ describe("npm start and npm run stop", function () {
 
     urls = [...output.matchAll(/^ {2}curl (\S+)$/gm)].map(([, url = ""]) => url);
     const answers = await Promise.all(urls.map(async (url) => (await fetch(url)).json()));
-    const seen = answers.map((answer) => (answer as { cluster: string }).cluster);
+    const seen = answers.map((answer) => (answer as { message: string }).message.replace("Hello from ", ""));
     assert.deepEqual(seen.sort(), ["east", "east", "east", "west", "west"]);
     assert.equal(urls.filter((url) => new URL(url).port === "").length, 1, "east's load balancer");
     assert.deepEqual(await readyNodes(), ["east cp1", "east w1", "west cp1", "west w1"]);
+    assert.ok(output.split("\n").length < 50, output);
+    assert.match(await readFile(log, "utf8"), /west\/w1: join the cluster with kubeadm/);
   });
 
   it("writes kubeconfigs that only their owner may read", async () => {
@@ -133,9 +136,8 @@ describe("npm start and npm run stop", function () {
     await previewNoChanges();
     const { output } = await start();
 
-    assert.match(output, /\d+ unchanged/);
-    assert.doesNotMatch(output, /\d+ (updated|created|deleted|replaced)/);
-    assert.doesNotMatch(output, /\b(cp1|w1|east|west): [a-z]/);
+    assert.match(output, /Resources: \d+ same\n/);
+    assert.doesNotMatch(await readFile(log, "utf8"), /(create|update|delete) started/);
   });
 
   itLong("recovers by itself after all machines reboot at once", async () => {
@@ -159,7 +161,7 @@ describe("npm start and npm run stop", function () {
 
     const { output } = await start();
 
-    assert.match(output, /west-w1: start the machine/);
+    assert.match(output, /Machine west-w1 is running/);
     assert.deepEqual(await readyNodes(), ["east cp1", "east w1", "west cp1", "west w1"]);
     await previewNoChanges();
   });
@@ -185,7 +187,7 @@ async function start(): Promise<CommandResult> {
 /** Kills the whole run when its output matches. The machines keep running, unless `afterwards` stops them. */
 async function startAndKill(pattern: RegExp, afterwards?: () => Promise<unknown>): Promise<CommandResult> {
   let killed = 0;
-  const result = await runCommand("npm", ["start"], {
+  const result = await runCommand("npm", ["start", "--", "--verbose"], {
     when: {
       isDue: (output) => pattern.test(output),
       act: async ({ pid }) => {

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { absenceOf } from "../../internal/machines/absence.ts";
 import { localMachines } from "../../internal/machines/index.ts";
 import { nspawnDriver } from "../../internal/machines/nspawn/driver.ts";
-import { defaultLayout } from "../../internal/machines/nspawn/layout.ts";
+import { defaultLayout } from "../../internal/machines/folders.ts";
 import { stateDirectory } from "../../stacks/state/state-folder.ts";
 import { EngineProject } from "../support/engine/project.ts";
 import { describeLong } from "../support/harness/long.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { runLocal } from "../../internal/machines/nspawn/command.ts";
+import { runLocal } from "../../internal/machines/command.ts";
 import type { Settings } from "../e2e/programs/ha/index.ts";
 import { askApp } from "../support/clusters/failover.ts";
 import { enableFirewall } from "../support/clusters/firewalls.ts";

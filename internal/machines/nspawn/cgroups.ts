@@ -2,8 +2,8 @@ import { mkdir, readFile, readdir, rmdir, writeFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { KeelsonError } from "../../errors.ts";
 import { sendSignal } from "./processes.ts";
-import { namesIn, readOptional } from "./records.ts";
-import { retryUntil } from "./retry.ts";
+import { namesIn, readOptional } from "../records.ts";
+import { retryUntil } from "../retry.ts";
 
 /**
  * The cgroup folders of one machine: a child of the caller's own cgroup in every hierarchy, so that the caller's limits

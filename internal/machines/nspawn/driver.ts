@@ -1,4 +1,5 @@
 import { mkdir, rm } from "node:fs/promises";
+import { totalmem } from "node:os";
 import { dirname, join } from "node:path";
 import { KeelsonError, ProblemsError, throwIfAborted } from "../../errors.ts";
 import { withLock } from "../../toolchain/lock.ts";
@@ -11,19 +12,22 @@ import type {
   RecordedMachine,
 } from "../driver.ts";
 import { machineNumbers, nthAddress } from "../free-subnet.ts";
+import { machineError, requireLabels, requireSameFleet } from "../machine-errors.ts";
+import { memoryProblems } from "../memory.ts";
 import { guestInit } from "./cgroups.ts";
 import { ensureFleet, readFleet, readFleetKey, removeEmptyFleet, type Fleet } from "./fleet.ts";
 import { ensureGuestFiles, readHostKey } from "./guest-files.ts";
-import { defaultLayout, fleetPaths, machinePaths, type Layout } from "./layout.ts";
+import { defaultLayout, type Layout } from "../folders.ts";
+import { fleetPaths, machinePaths } from "./layout.ts";
 import { mirrorPort } from "./mirror.ts";
 import { ensurePackageArchive } from "./package-archive.ts";
 import { sendSignal } from "./processes.ts";
-import { namesIn, readOptional, readRecord, writeAtomically } from "./records.ts";
+import { namesIn, readOptional, readRecord, writeAtomically } from "../records.ts";
 import { ensureTools, missingRequirements } from "./requirements.ts";
-import { retryUntil } from "./retry.ts";
+import { retryUntil } from "../retry.ts";
 import { ensureRootImage } from "./root-image.ts";
 import { foldersRunning } from "./running-machines.ts";
-import { hasSshBanner } from "./ssh-banner.ts";
+import { hasSshBanner } from "../ssh-banner.ts";
 import { haltMachine, isSupervised, launchMachine, readCgroups } from "./supervisor.ts";
 
 const sshPort = 22;
@@ -32,7 +36,6 @@ const graceMilliseconds = 2000;
 const shutdownMilliseconds = 120_000;
 /** systemd's own signal for `systemctl reboot`: SIGRTMIN+5. */
 const rebootSignal = 34 + 5;
-const label = /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/;
 
 interface MachineRecord {
   readonly address: string;
@@ -79,8 +82,9 @@ class NspawnDriver implements MachineDriver {
     return undefined;
   }
 
-  async check(): ReturnType<MachineDriver["check"]> {
-    return await missingRequirements();
+  async check(memory?: number): ReturnType<MachineDriver["check"]> {
+    const fix = "Use a computer with more memory. In WSL, raise memory in .wslconfig";
+    return [...(await missingRequirements()), ...memoryProblems("this computer", totalmem(), memory, fix)];
   }
 
   async prepare(options: MachineOptions = {}): Promise<void> {
@@ -90,18 +94,13 @@ class NspawnDriver implements MachineDriver {
   }
 
   async create(spec: MachineSpec, options: MachineOptions = {}): Promise<Machine> {
-    requireLabel("name", spec.name);
-    requireLabel("fleet", spec.fleet);
+    requireLabels(spec);
     const problems = await missingRequirements();
     if (problems.length > 0) throw new ProblemsError(`create machine "${spec.name}"`, problems);
     await ensureTools(options);
     const root = await ensureRootImage(this.#layout.cache, options);
     return await this.#withMachineLock(spec.name, "create", options, async () => {
-      const known = await this.#find(spec.name);
-      if (known !== undefined && known.fleet !== spec.fleet) {
-        const state = `a local machine with that name already exists in the network "${known.fleet}" (the LocalCluster's \`fleet\` property)`;
-        throw new KeelsonError("KEELSON_INVALID_INPUT", `Cannot create machine "${spec.name}": ${state}`);
-      }
+      requireSameFleet(spec, (await this.#find(spec.name))?.fleet);
       return await this.#run(spec, root, options);
     });
   }
@@ -307,14 +306,4 @@ class NspawnDriver implements MachineDriver {
     await mkdir(dirname(path), { recursive: true, mode: 0o700 });
     return await withLock(path, what, work, options.signal === undefined ? {} : { signal: options.signal });
   }
-}
-
-function requireLabel(property: string, value: string): void {
-  if (label.test(value)) return;
-  const message = `Cannot create a machine: ${property} "${value}" is not an RFC 1123 label`;
-  throw new KeelsonError("KEELSON_INVALID_INPUT", message);
-}
-
-function machineError(name: string, action: string, state: string): KeelsonError {
-  return new KeelsonError("KEELSON_MACHINE_FAILED", `Cannot ${action} machine "${name}": ${state}`);
 }

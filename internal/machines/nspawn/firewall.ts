@@ -1,7 +1,7 @@
 import { KeelsonError } from "../../errors.ts";
 import type { MachineOptions } from "../driver.ts";
-import { runLocal } from "./command.ts";
-import { readOptional } from "./records.ts";
+import { runLocal } from "../command.ts";
+import { readOptional } from "../records.ts";
 import { hasTool } from "./requirements.ts";
 
 type Rule = readonly string[];

@@ -1,15 +1,17 @@
 import { mkdir, readFile, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { settings } from "../../toolchain/settings.ts";
 import type { MachineOptions } from "../driver.ts";
 import { freeSubnet, nthAddress } from "../free-subnet.ts";
 import { raiseInotifyLimit, releaseInotifyLimit, withSystemLock } from "./inotify-limit.ts";
 import { closeFirewall, openFirewall } from "./firewall.ts";
 import { ensureKey } from "./keys.ts";
-import { fleetPaths, shortId, type Layout } from "./layout.ts";
+import { shortId, type Layout } from "../folders.ts";
+import { fleetPaths } from "./layout.ts";
 import { stopMirror, ensureMirror } from "./mirror.ts";
 import { ensureBridge, removeBridge, usedNetworks } from "./network.ts";
 import { ensurePackageArchive } from "./package-archive.ts";
-import { namesIn, readRecord, writeAtomically } from "./records.ts";
+import { namesIn, readRecord, writeAtomically } from "../records.ts";
 
 /** The network that a fleet's machines share. The record is written before any of it is created. */
 export interface FleetRecord {
@@ -20,6 +22,8 @@ export interface FleetRecord {
 
 export interface Fleet extends FleetRecord {
   readonly mirrorPort: number;
+  /** Whether the mirror is also a proxy for registries. */
+  readonly isProxy: boolean;
 }
 
 /** Creates whatever is missing of the fleet's network, key and mirror. The caller holds the fleet's lock. */
@@ -42,8 +46,12 @@ export async function ensureFleet(
   await ensureKey(paths.key, "ed25519", `keelson-${name}`);
   const bundles = join(layout.cache, "bundles");
   await mkdir(bundles, { recursive: true });
-  const mirrorPort = await ensureMirror(paths, record.gateway, { apt: packages, bundles });
-  return { ...record, mirrorPort };
+  const isProxy = settings({}).sources.includes("download");
+  const mirrorPort = await ensureMirror(paths, record.gateway, {
+    folders: { apt: packages, bundles },
+    isProxy,
+  });
+  return { ...record, mirrorPort, isProxy };
 }
 
 export async function readFleet(layout: Layout, name: string): Promise<FleetRecord | undefined> {

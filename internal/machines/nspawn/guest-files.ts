@@ -4,8 +4,9 @@ import { dirname, join } from "node:path";
 import { shellFile } from "../../shell/shell-file.ts";
 import type { Fleet } from "./fleet.ts";
 import { ensureKey, hostKeyPath, publicKey, type KeyType } from "./keys.ts";
-import { fleetPaths, machinePaths, type Layout } from "./layout.ts";
-import { readOptional, writeAtomically } from "./records.ts";
+import type { Layout } from "../folders.ts";
+import { fleetPaths, machinePaths } from "./layout.ts";
+import { readOptional, writeAtomically } from "../records.ts";
 import type { MachineSpec } from "../driver.ts";
 
 /**
@@ -61,6 +62,7 @@ export async function ensureGuestFiles(
       await ensureFolder(join(paths.data, folder), mode);
     for (const folder of ["root", "work"]) await ensureFolder(join(paths.directory, folder), 0o755);
     await writeTree(paths.upper, { "etc/apt/sources.list": sources });
+    if (fleet.isProxy) await writeTree(paths.upper, proxyFiles(fleet));
     await writeAtomically(paths.prepared, "");
   } else if (
     (await readOptional(join(paths.upper, "etc/apt/sources.list")))?.includes("[trusted=yes] http://") ===
@@ -68,6 +70,14 @@ export async function ensureGuestFiles(
   ) {
     await writeTree(paths.upper, { "etc/apt/sources.list": sources });
   }
+}
+
+/** The drop-in comes first, so that a cluster's own `proxy` overrides it. Other machines are reached directly. */
+function proxyFiles({ gateway, mirrorPort }: Fleet): Readonly<Record<string, string>> {
+  const variables = `HTTPS_PROXY=http://${gateway}:${mirrorPort} NO_PROXY=10.0.0.0/8,.svc,.local`;
+  return {
+    "etc/systemd/system/containerd.service.d/00-local-machine.conf": `[Service]\nEnvironment=${variables}\n`,
+  };
 }
 
 /** The machine's public ed25519 host key; undefined until its files are written. */

@@ -1,7 +1,7 @@
 import { mkdir, rm, writeFile, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { withLock } from "../../toolchain/lock.ts";
-import { namesIn, readOptional, writeAtomically } from "./records.ts";
+import { namesIn, readOptional, writeAtomically } from "../records.ts";
 
 /** System-wide state, shared by all state folders. It disappears at reboot, like the settings that it describes. */
 export const systemFolder = "/run/keelson";

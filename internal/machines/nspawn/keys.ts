@@ -1,7 +1,7 @@
 import { mkdir, readFile, rename, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { runLocal } from "./command.ts";
-import { readOptional } from "./records.ts";
+import { runLocal } from "../command.ts";
+import { readOptional } from "../records.ts";
 
 /** No RSA: generating such a key takes as long as booting a machine. */
 export type KeyType = "ed25519" | "ecdsa";

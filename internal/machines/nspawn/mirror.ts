@@ -4,8 +4,8 @@ import { readdir, readFile } from "node:fs/promises";
 import { KeelsonError } from "../../errors.ts";
 import { bootId, startTime } from "../../toolchain/processes.ts";
 import { isRunning, daemonEnvironment, parseProcessId, signalProcess } from "./processes.ts";
-import { readOptional } from "./records.ts";
-import { retryUntil } from "./retry.ts";
+import { readOptional } from "../records.ts";
+import { retryUntil } from "../retry.ts";
 import { mirrorProgram, type MirrorSettings } from "./serve-mirror.ts";
 import type { FleetPaths } from "./layout.ts";
 
@@ -16,12 +16,12 @@ import type { FleetPaths } from "./layout.ts";
 export async function ensureMirror(
   paths: FleetPaths,
   address: string,
-  folders: MirrorSettings["folders"],
+  served: Pick<MirrorSettings, "folders" | "isProxy">,
 ): Promise<number> {
   const before = await readOptional(paths.mirrorRecord);
   const port = parsePort(before);
   if (port !== 0 && (await isRunning(parseProcessId(before)))) return port;
-  const child = launch({ address, port, folders, record: paths.mirrorRecord }, paths.mirrorLog);
+  const child = launch({ address, port, ...served, record: paths.mirrorRecord }, paths.mirrorLog);
   const listening = await retryUntil(10_000, async () => {
     const now = await readOptional(paths.mirrorRecord);
     if (now !== undefined && now !== before) return parsePort(now);

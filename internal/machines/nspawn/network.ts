@@ -1,5 +1,5 @@
 import { rmdir } from "node:fs/promises";
-import { runLocal } from "./command.ts";
+import { runLocal } from "../command.ts";
 
 interface Address {
   readonly ifname: string;

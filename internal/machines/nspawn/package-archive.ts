@@ -6,36 +6,21 @@ import { pipeline } from "node:stream/promises";
 import { gzipSync } from "node:zlib";
 import { withLock } from "../../toolchain/lock.ts";
 import type { MachineOptions } from "../driver.ts";
-import { runLocal } from "./command.ts";
-import { debianRelease, debianSources } from "./debian-sources.ts";
-import type { DebianRelease } from "./debian-sources.ts";
-import { namesIn, readOptional } from "./records.ts";
+import { runLocal } from "../command.ts";
+import { debianRelease, debianSources } from "../debian-sources.ts";
+import type { DebianRelease } from "../debian-sources.ts";
+import { mirroredPackages } from "../guest-system.ts";
+import { namesIn, readOptional } from "../records.ts";
 import { rootDigest } from "./root-image.ts";
 
-/** What a bootstrap installs on a host; everything that these need is fetched with them. */
-const packages = [
-  "iptables",
-  "nftables",
-  "conntrack",
-  "ethtool",
-  "socat",
-  "ebtables",
-  "ipset",
-  "curl",
-  "kmod",
-  "keepalived",
-  "haproxy",
-  "nfs-common",
-  // Firewalls, for hosts that have one.
-  "firewalld",
-  "ufw",
-] as const;
+/** With the firewalls, for hosts that have one. */
+const defaultPackages: readonly string[] = [...mirroredPackages, "firewalld", "ufw"];
 
 /** Increment this when the output of `writeIndex` changes. */
 const recipe = 2;
 
 /** A digest that identifies the content of a release's package archive. */
-export function packagesDigest(release: DebianRelease): string {
+export function packagesDigest(release: DebianRelease, packages = defaultPackages): string {
   return createHash("sha256")
     .update(JSON.stringify({ recipe, rootDigest: rootDigest(release), packages }))
     .digest("hex")
@@ -50,8 +35,9 @@ export async function ensurePackageArchive(
   cache: string,
   root: string,
   options: MachineOptions = {},
+  packages = defaultPackages,
 ): Promise<string> {
-  const digest = packagesDigest(debianRelease());
+  const digest = packagesDigest(debianRelease(), packages);
   const directory = join(cache, "packages", digest);
   if ((await readOptional(join(directory, "Release"))) !== undefined) return directory;
   await mkdir(join(cache, "packages"), { recursive: true });
@@ -64,7 +50,7 @@ export async function ensurePackageArchive(
       await removeLeftovers(cache);
       const partial = join(cache, "packages", `${digest}.${process.pid}.partial`);
       try {
-        const archives = await download(partial, root, options.signal);
+        const archives = await download(partial, root, packages, options.signal);
         await writeIndex(archives);
         await rm(directory, { recursive: true, force: true });
         await rename(archives, directory);
@@ -83,7 +69,12 @@ async function removeLeftovers(cache: string): Promise<void> {
 }
 
 /** Runs apt with its own state folders, resolving dependencies against the root image's installed packages. */
-async function download(partial: string, root: string, signal: AbortSignal | undefined): Promise<string> {
+async function download(
+  partial: string,
+  root: string,
+  packages: readonly string[],
+  signal: AbortSignal | undefined,
+): Promise<string> {
   const archives = join(partial, "archives");
   const lists = join(partial, "lists");
   for (const folder of [archives, lists]) await mkdir(join(folder, "partial"), { recursive: true });

@@ -4,7 +4,7 @@ import { KeelsonError, type Problem } from "../../errors.ts";
 import { withApt } from "../../toolchain/source-build/debian.ts";
 import { cacheDirectory } from "../../toolchain/index.ts";
 import type { MachineOptions } from "../driver.ts";
-import { runLocal } from "./command.ts";
+import { runLocal } from "../command.ts";
 
 /** Each binary and file that the driver uses, with the Debian package that provides it. */
 const tools = {

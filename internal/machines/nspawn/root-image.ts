@@ -4,41 +4,12 @@ import { arch } from "node:process";
 import { join } from "node:path";
 import { withLock } from "../../toolchain/lock.ts";
 import { timedCommand, parseTimes } from "../../toolchain/source-build/cpu-time.ts";
-import { runLocal } from "./command.ts";
-import { aptProxy, debianRelease, debianSources } from "./debian-sources.ts";
-import type { DebianRelease } from "./debian-sources.ts";
-import { namesIn, readOptional } from "./records.ts";
+import { runLocal } from "../command.ts";
+import { aptProxy, debianRelease, debianSources } from "../debian-sources.ts";
+import type { DebianRelease } from "../debian-sources.ts";
+import { namesIn, readOptional } from "../records.ts";
 import type { MachineOptions } from "../driver.ts";
-
-/** What a Debian server install ships; nothing of Kubernetes, no container runtime, no firewall tools. */
-const packages = [
-  "systemd",
-  "systemd-sysv",
-  "dbus",
-  "openssh-server",
-  "iproute2",
-  "kmod",
-  "procps",
-  "sudo",
-  "ca-certificates",
-] as const;
-
-/** Units that a machine without a disk, a clock or a console of its own has no use for. */
-const maskedUnits = [
-  "apt-daily.timer",
-  "apt-daily-upgrade.timer",
-  "dpkg-db-backup.timer",
-  "e2scrub_all.timer",
-  "e2scrub_reap.service",
-  "fstrim.timer",
-  "getty@tty1.service",
-  "console-getty.service",
-  "systemd-networkd-wait-online.service",
-  "systemd-pstore.service",
-] as const;
-
-const sshdConfig =
-  "PasswordAuthentication no\nKbdInteractiveAuthentication no\nPermitRootLogin prohibit-password\n";
+import { basePackages as packages, maskedUnits, sshdConfig } from "../guest-system.ts";
 
 /** Increment this when `finish` changes. */
 const recipe = 1;

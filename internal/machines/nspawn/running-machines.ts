@@ -1,5 +1,5 @@
 import { readFile, stat } from "node:fs/promises";
-import { namesIn } from "./records.ts";
+import { namesIn } from "../records.ts";
 
 /** The `Layout.state` folders from which this user runs a machine of that name. Its supervisor's arguments show them. */
 export async function foldersRunning(name: string): Promise<readonly string[]> {

@@ -1,5 +1,6 @@
-import type { ServerResponse } from "node:http";
+import type { IncomingMessage, ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
+import type { Duplex } from "node:stream";
 
 /** What the mirror of a fleet serves, and where. */
 export interface MirrorSettings {
@@ -8,6 +9,8 @@ export interface MirrorSettings {
   readonly port: number;
   /** First path segment to folder: `{apt: "…", bundles: "…"}`. */
   readonly folders: Readonly<Record<string, string>>;
+  /** Whether it is also a proxy for HTTPS on port 443, through which containerd reaches registries. */
+  readonly isProxy: boolean;
   /** Gets one line when the mirror listens: pid, start time, boot id, port. The mirror ends when its folder goes. */
   readonly record: string;
 }
@@ -17,11 +20,11 @@ export interface MirrorSettings {
  * single-file bundle.
  */
 export function mirrorProgram(settings: MirrorSettings): string {
-  return `(${serveMirror.toString()})(${JSON.stringify(settings)}, ${sendFilePart.toString()})`;
+  return `(${serveMirror.toString()})(${JSON.stringify(settings)}, ${sendFilePart.toString()}, ${tunnel.toString()})`;
 }
 
 /** Serves files over HTTP on a fleet's bridge, for GET and HEAD with ranges. May use nothing from outside of its body. */
-function serveMirror(settings: MirrorSettings, sendPart: typeof sendFilePart): void {
+function serveMirror(settings: MirrorSettings, sendPart: typeof sendFilePart, connect: typeof tunnel): void {
   const http = process.getBuiltinModule("node:http");
   const fs = process.getBuiltinModule("node:fs");
   const path = process.getBuiltinModule("node:path");
@@ -69,6 +72,7 @@ function serveMirror(settings: MirrorSettings, sendPart: typeof sendFilePart): v
     if (file === undefined) response.writeHead(404).end();
     else send(file, /^bytes=(\d+)-(\d*)$/.exec(request.headers.range ?? ""), response);
   });
+  if (settings.isProxy) server.on("connect", connect);
   server.listen(settings.port, settings.address, () => {
     const { port } = server.address() as AddressInfo;
     const stat = fs.readFileSync("/proc/self/stat", "utf8");
@@ -80,6 +84,36 @@ function serveMirror(settings: MirrorSettings, sendPart: typeof sendFilePart): v
     setInterval(() => {
       if (!fs.existsSync(path.dirname(settings.record))) process.exit(0);
     }, 5000);
+  });
+}
+
+/**
+ * Answers a CONNECT request. Servers on this computer's loopback address stay out of the machines' reach. It must not refer
+ * to anything outside its body.
+ */
+function tunnel({ url = "" }: IncomingMessage, client: Duplex, head: Buffer): void {
+  const answer = (status: string): string => `HTTP/1.1 ${status}\r\n\r\n`;
+  const [, host] = /^\[?([\w.:-]+?)\]?:443$/.exec(url) ?? [];
+  client.on("error", () => client.destroy());
+  if (host === undefined) {
+    client.end(answer("403 Local machines reach only port 443"));
+    return;
+  }
+  const server = process.getBuiltinModule("node:net").connect({ host, port: 443 });
+  let isOpen = false;
+  client.once("close", () => server.destroy());
+  server.on("error", ({ code = "" }: NodeJS.ErrnoException) =>
+    isOpen ? client.destroy() : client.end(answer(`502 Bad Gateway (${code})`)),
+  );
+  server.once("connect", () => {
+    if (/^((::ffff:)?127\.|::1$)/.test(server.localAddress ?? "")) {
+      client.end(answer("403 Local machines do not reach the loopback address"));
+      return;
+    }
+    isOpen = true;
+    client.write(answer("200 OK"));
+    server.write(head);
+    server.pipe(client).pipe(server);
   });
 }
 

@@ -1,8 +1,8 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { debianReleases } from "./debian-sources.ts";
+import { debianReleases } from "../debian-sources.ts";
 import { packagesDigest } from "./package-archive.ts";
-import { namesIn } from "./records.ts";
+import { namesIn } from "../records.ts";
 import { rootDigest } from "./root-image.ts";
 
 /** The names of keelson's cache entries. Those that a killed run left incomplete end with `.partial`. */
@@ -12,7 +12,10 @@ const ours = /^[0-9a-f]{16}(\.\d+\.partial)?$/;
 export async function staleImages(cache: string): Promise<readonly string[]> {
   const candidates = [
     ...(await others(join(cache, "roots"), debianReleases.map(rootDigest))),
-    ...(await others(join(cache, "packages"), debianReleases.map(packagesDigest))),
+    ...(await others(
+      join(cache, "packages"),
+      debianReleases.map((release) => packagesDigest(release)),
+    )),
   ];
   if (candidates.length === 0) return [];
   const texts = await processTexts();

@@ -6,11 +6,12 @@ import { shellFile } from "../../shell/shell-file.ts";
 import type { MachineSpec } from "../driver.ts";
 import { createCgroups, guestInit, planCgroups, removeCgroups } from "./cgroups.ts";
 import { realFolders } from "./guest-files.ts";
-import { machinePaths, shortId, type Layout, type MachinePaths } from "./layout.ts";
+import { shortId, type Layout } from "../folders.ts";
+import { machinePaths, type MachinePaths } from "./layout.ts";
 import { removeTraces } from "./network.ts";
 import { isRunning, daemonEnvironment, parseProcessId, sendSignal } from "./processes.ts";
-import { readOptional, writeAtomically } from "./records.ts";
-import { retryUntil } from "./retry.ts";
+import { readOptional, writeAtomically } from "../records.ts";
+import { retryUntil } from "../retry.ts";
 
 const supervisorFile = shellFile(import.meta.url, "./supervisor.sh");
 

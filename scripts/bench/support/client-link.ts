@@ -1,4 +1,4 @@
-import { runLocal } from "../../../internal/machines/nspawn/command.ts";
+import { runLocal } from "../../../internal/machines/command.ts";
 
 /** Bytes on the wire, with the headers of Ethernet, IP and TCP. */
 export interface Traffic {

@@ -18,6 +18,7 @@ import { localMachine } from "./local-machine.ts";
 import { memberWait } from "./member-wait.ts";
 import { networkCheck } from "./network-check.ts";
 import { poolDrain } from "./pool-drain.ts";
+import { publishedPort } from "./published-port.ts";
 import { resizeGate } from "./resize-gate.ts";
 import { sshKey } from "./ssh-key.ts";
 import { workerNode } from "./worker-node.ts";
@@ -30,6 +31,7 @@ function remote<Inputs, Outputs extends object>(resource: Resource<Inputs, Outpu
 /** Every kind of resource that the provider serves. */
 export const resources: readonly AnyResource[] = [
   anyResource(localMachine),
+  anyResource(publishedPort),
   anyResource(clusterIdentity),
   remote(clusterHosts),
   remote(controlPlane),

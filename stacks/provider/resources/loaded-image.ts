@@ -1,4 +1,6 @@
 import type { ImageNames } from "../../../bootstrap/artifacts/load-image.ts";
+import type { Engine } from "../../../internal/machines/container/engine.ts";
+import { oneOf } from "../../../internal/validation/schema.ts";
 import { pickDefined } from "../../../internal/validation/pick-defined.ts";
 import { type HostRecord, toReachableHosts } from "../hosts.ts";
 import { isOutage } from "../outages.ts";
@@ -10,13 +12,16 @@ export interface LoadedImageInputs {
   readonly hosts: HostRecord;
   /** The archive's path on this computer. */
   readonly archive?: string;
+  /** The container engine that has the image, if there is no archive. */
+  readonly engine?: Engine;
+  /** The checksum of the archive, or the ID of the image in the engine. */
   readonly sha256?: string;
   readonly image?: string;
 }
 
 type Outputs = ImageNames & Drifting;
 
-/** An image from an archive, on every node of a LocalCluster. */
+/** An image from an archive or a container engine, on every node of a LocalCluster. */
 export const loadedImage: Resource<LoadedImageInputs, Outputs> = {
   type: "keelson:index:LoadedImage",
   outputs: ["tag", "ref", "pending"],
@@ -25,8 +30,8 @@ export const loadedImage: Resource<LoadedImageInputs, Outputs> = {
   // The checksum stands for the archive, whose path differs between computers.
   diff: { ignores: ([head, ...rest]) => head === "archive" || (head === "hosts" && rest.length > 1) },
   inputs: resourceInputs(
-    { hosts: hostsSchema, archive: nonEmptyText, sha256: nonEmptyText },
-    { image: nonEmptyText },
+    { hosts: hostsSchema, sha256: nonEmptyText },
+    { archive: nonEmptyText, engine: oneOf("docker", "podman"), image: nonEmptyText },
   ),
   id: () => "image",
   create: async (call, inputs) => ({ outputs: await load(call, inputs) }),
@@ -60,9 +65,15 @@ export const loadedImage: Resource<LoadedImageInputs, Outputs> = {
 };
 
 async function load({ backend, operation }: Call, inputs: LoadedImageInputs): Promise<Partial<Outputs>> {
-  const { hosts, archive = "", sha256 = "" } = inputs;
-  const request = { hosts: toReachableHosts(hosts), archive, sha256, ...pickDefined(inputs, ["image"]) };
-  const names = await backend.bootstrap.loadImage(operation, request);
+  const { archive = "", engine, sha256 = "", image = "" } = inputs;
+  const hosts = toReachableHosts(inputs.hosts);
+  const { loadImage } = backend.bootstrap;
+  const names =
+    engine === undefined || operation.preview
+      ? await loadImage(operation, { hosts, archive, sha256, ...pickDefined(inputs, ["image"]) })
+      : await backend.withExportedImage({ engine, id: sha256 }, operation.signal, (parts) =>
+          loadImage(operation, { hosts, image, parts }),
+        );
   return names === undefined ? {} : { ...names, pending: [] };
 }
 

@@ -1,8 +1,13 @@
-import type { Machine, MachineDriver, MachineStatus } from "../../../internal/machines/driver.ts";
+import {
+  type Machine,
+  type MachineDriver,
+  type MachineStatus,
+  sshAddressOf,
+} from "../../../internal/machines/driver.ts";
 import { newKeyPair } from "../../../internal/ssh/new-key.ts";
 import { pickDefined } from "../../../internal/validation/pick-defined.ts";
 import { isGenerationRemoved, isNewGeneration } from "../diff-rules.ts";
-import { driverOf, locationOf, type MachineLocation } from "../machine-location.ts";
+import { driverOf, kindOf, locationOf, type MachineLocation } from "../machine-location.ts";
 import type { Call, Resource } from "../resource.ts";
 import { counter, dnsLabel, resourceInputs } from "../schemas.ts";
 import {
@@ -23,6 +28,8 @@ export interface LocalMachineInputs {
 export interface LocalMachineOutputs extends KeyRotation, MachineLocation {
   readonly address: string;
   readonly port: number;
+  /** Its API server's port on loopback, where `port` then is too. 0 if this computer has a route to `address`. */
+  readonly apiPort: number;
   readonly user: string;
   readonly mirror: string;
   readonly status: MachineStatus;
@@ -30,12 +37,13 @@ export interface LocalMachineOutputs extends KeyRotation, MachineLocation {
   readonly starts: number;
 }
 
-/** A local machine: a systemd-nspawn container on this computer. */
+/** A local machine: a container on this computer. */
 export const localMachine: Resource<LocalMachineInputs, LocalMachineOutputs> = {
   type: "keelson:index:LocalMachine",
   outputs: [
     "address",
     "port",
+    "apiPort",
     "user",
     "privateKey",
     "hostKey",
@@ -46,6 +54,7 @@ export const localMachine: Resource<LocalMachineInputs, LocalMachineOutputs> = {
     "pending",
     "computer",
     "folder",
+    "driver",
   ],
   secretOutputs: ["privateKey"],
   refreshBeforeUpdate: true,
@@ -55,10 +64,12 @@ export const localMachine: Resource<LocalMachineInputs, LocalMachineOutputs> = {
   },
   inputs: resourceInputs({ name: dnsLabel, fleet: dnsLabel }, { secretGeneration: counter }),
   id: ({ name }) => name,
+  async admit(call, inputs) {
+    // A computer without a working driver learns of it before anything is downloaded or created.
+    await driverOfFleet(call, inputs);
+  },
   async create(call, inputs) {
-    // The machines of a fleet share a network, which belongs to their folder.
-    const sibling = call.recorded(localMachine).find((each) => each.inputs.fleet === inputs.fleet);
-    const driver = sibling && (await driverOf(call, sibling));
+    const driver = await driverOfFleet(call, inputs);
     const created = { starts: 1, ...(await createMachine(call, inputs, "create the machine", driver)) };
     if (inputs.secretGeneration === undefined || call.operation.preview) return { outputs: created };
     // It has booted with the fleet's key, which may have leaked. Nothing has stored that key for it yet.
@@ -67,7 +78,7 @@ export const localMachine: Resource<LocalMachineInputs, LocalMachineOutputs> = {
   },
   async update(call, inputs, prior) {
     const { outputs, lastCompleted = prior.inputs } = prior;
-    const driver = await driverOf(call, prior);
+    const driver = (await driverOf(call, prior)) ?? (await call.backend.machines(kindOf(outputs)));
     // Without `formerKeys` it was never rotated, as after a creation that failed.
     const isRotated = isNewGeneration(
       inputs.secretGeneration,
@@ -104,15 +115,25 @@ export const localMachine: Resource<LocalMachineInputs, LocalMachineOutputs> = {
   },
 };
 
+/** The machines of a fleet share a network, which belongs to their driver and folder. */
+async function driverOfFleet(call: Call, { fleet }: LocalMachineInputs): Promise<MachineDriver> {
+  const sibling = call
+    .recorded(localMachine)
+    .find(({ inputs, outputs }) => inputs.fleet === fleet && kindOf(outputs));
+  return (
+    (sibling && (await driverOf(call, sibling))) ??
+    (await call.backend.machines(sibling && kindOf(sibling.outputs)))
+  );
+}
+
 async function createMachine(
-  { operation, backend }: Call,
+  { operation }: Call,
   { name, fleet }: LocalMachineInputs,
   what: string,
-  known: MachineDriver | undefined,
+  driver: MachineDriver,
 ): Promise<Partial<LocalMachineOutputs>> {
   operation.onIntent({ host: name, what });
   if (operation.preview) return {};
-  const driver = known ?? backend.machines();
   const machine = await driver.create({ name, fleet }, optionsOf(operation, name));
   return { ...outputsOf(machine), ...locationOf(driver), status: "running", pending: [] };
 }
@@ -143,7 +164,7 @@ async function revokeLoginKeys(
   call: Call,
   inputs: LocalMachineInputs,
   outputs: Known,
-  driver: MachineDriver = call.backend.machines(),
+  driver: MachineDriver,
 ): Promise<Known> {
   const machine = reach(inputs, outputs);
   if (!call.operation.preview) await driver.saveLoginKey(inputs.name, machine.connection.privateKey);
@@ -151,10 +172,10 @@ async function revokeLoginKeys(
 }
 
 function reach({ name }: LocalMachineInputs, outputs: Known): RotatingMachine {
-  const { address = "", privateKey = "", hostKey = "", formerKeys = [] } = outputs;
+  const { privateKey = "", hostKey = "", formerKeys = [] } = outputs;
   const connection = {
     ...pickDefined(outputs, ["port", "user"]),
-    address,
+    address: sshAddressOf(outputs),
     privateKey,
     hostKey,
     machine: name,
@@ -162,9 +183,9 @@ function reach({ name }: LocalMachineInputs, outputs: Known): RotatingMachine {
   return { name, formerKeys, connection };
 }
 
-function outputsOf(machine: Machine): Omit<Machine, "name" | "fleet"> {
-  const { address, port, user, privateKey, hostKey, mirror } = machine;
-  return { address, port, user, privateKey, hostKey, mirror };
+function outputsOf(machine: Machine): Required<Omit<Machine, "name" | "fleet">> {
+  const { address, port, apiPort = 0, user, privateKey, hostKey, mirror } = machine;
+  return { address, port, apiPort, user, privateKey, hostKey, mirror };
 }
 
 function optionsOf(

@@ -1,22 +1,89 @@
 import assert from "node:assert/strict";
-import { localMachines } from "../../../internal/machines/index.ts";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { chooseDriver } from "../../../internal/machines/index.ts";
 
-describe("localMachines", () => {
-  const platform = Object.getOwnPropertyDescriptor(process, "platform");
+const gibibyte = 2 ** 30;
+
+/** The fields come from moby's api/types/system/info.go and Podman's libpod/define/info.go. */
+const docker = (fields = {}): string =>
+  `echo '${JSON.stringify({ OSType: "linux", MemTotal: 8 * gibibyte, SecurityOptions: [], ...fields })}'`;
+const podman = (rootless = false): string =>
+  `echo '${JSON.stringify({ host: { memTotal: 1.9 * gibibyte, security: { rootless } } })}'`;
+
+describe("chooseDriver on a Mac", () => {
+  const platform = Object.getOwnPropertyDescriptor(process, "platform")!;
+  const { env } = process;
+  let folder = "";
+
+  function install(programs: Record<string, string>, variables = {}): void {
+    for (const [name, script] of Object.entries(programs))
+      writeFileSync(join(folder, name), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+    process.env = { PATH: folder, ...variables };
+  }
+
+  beforeEach(() => {
+    folder = mkdtempSync(join(tmpdir(), "keelson-engines-"));
+    Object.defineProperty(process, "platform", { ...platform, value: "darwin" });
+  });
 
   afterEach(() => {
-    if (platform !== undefined) Object.defineProperty(process, "platform", platform);
+    process.env = env;
+    Object.defineProperty(process, "platform", platform);
+    rmSync(folder, { recursive: true });
   });
 
-  it("is nspawn on Linux", () => {
-    Object.defineProperty(process, "platform", { ...platform, value: "linux" });
+  const stopped = `echo '{"ServerErrors":["down"]}'; echo "Is the docker daemon running?" >&2; exit 1`;
+  const choices = {
+    "prefers Docker": [{ docker: docker(), podman: podman() }, {}, "docker"],
+    "takes Podman if Docker is stopped": [{ docker: stopped, podman: podman() }, {}, "podman"],
+    "takes a docker command that is an alias of Podman": [{ docker: podman() }, {}, "docker"],
+    "takes the driver that the user names": [
+      { docker: docker(), podman: podman() },
+      { KEELSON_MACHINE_DRIVER: "podman" },
+      "podman",
+    ],
+  } as const;
+  for (const [title, [programs, variables, kind]] of Object.entries(choices)) {
+    it(title, async () => {
+      install(programs, variables);
 
-    assert.equal(localMachines().kind, "nspawn");
-  });
+      assert.equal((await chooseDriver()).kind, kind);
+    });
+  }
 
-  it("says what to do elsewhere", () => {
-    Object.defineProperty(process, "platform", { ...platform, value: "darwin" });
+  const refusals = {
+    "no engine": [{}, {}, /need Linux[^]*Install Docker Desktop[^]*Install Podman/],
+    "a stopped engine": [{ docker: stopped }, {}, /Is the docker daemon running\?.*\n.*Start Docker/],
+    "too little memory": [
+      { podman: podman() },
+      {},
+      /1\.9 GiB of memory, but .* need 3 GiB.*\n.*podman machine set --memory/,
+    ],
+    "rootless Podman": [{ podman: podman(true) }, {}, /rootless.*\n.*podman machine set --rootful/],
+    "rootless Docker": [
+      { docker: docker({ SecurityOptions: ["name=rootless"] }) },
+      {},
+      /"docker": the engine is rootless/,
+    ],
+    "Windows containers": [{ docker: docker({ OSType: "windows" }) }, {}, /Switch to Linux containers/],
+    "an engine on another computer": [
+      { docker: docker() },
+      { DOCKER_HOST: "tcp://docker:2375" },
+      /another computer[^]*Unset DOCKER_HOST/,
+    ],
+    "an unknown driver": [
+      { docker: docker() },
+      { KEELSON_MACHINE_DRIVER: "kind" },
+      /the driver "kind": it does not exist/,
+    ],
+  } as const;
+  for (const [title, [programs, variables, message]] of Object.entries(refusals)) {
+    it(`says what to do about ${title}`, async () => {
+      install(programs, variables);
 
-    assert.throws(localMachines, { code: "KEELSON_NOT_SUPPORTED", fix: /Run keelson on Linux/ });
-  });
+      await assert.rejects(chooseDriver(3), { message });
+    });
+  }
 });

@@ -1,7 +1,8 @@
 import { stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Restore } from "../../../bootstrap/index.ts";
-import { defaultLayout, machinePaths } from "../../../internal/machines/nspawn/layout.ts";
+import { defaultLayout } from "../../../internal/machines/folders.ts";
+import { machinePaths } from "../../../internal/machines/nspawn/layout.ts";
 import { runCommand } from "../harness/command.ts";
 import type { ControlPlaneRunSettings } from "./interruptible-control-plane.ts";
 import type { Start } from "./killable-run.ts";

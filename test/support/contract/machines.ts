@@ -8,8 +8,13 @@ import type { World } from "./world.ts";
 /** Serves local machines that are simulated hosts, and returns the provider's environment. */
 export async function startLocalMachines(world: World): Promise<Record<string, string>> {
   const machines = new Map<string, Machine>();
+  const ports = new Set<string>();
   const server = await serveJson(async (_method, { pathname }, body) => {
     const { name, fleet } = body as { name: string; fleet: string };
+    if (pathname === "/publish") ports.add(name);
+    if (pathname === "/unpublish") ports.delete(name);
+    if (/publish/i.test(pathname))
+      return [200, { result: pathname === "/publish" ? 30_080 : ports.has(name) }];
     if (pathname === "/create") {
       const node = world.findNode(name) ?? (await world.addNode(name));
       const { address, args, hostKey } = node;
@@ -33,8 +38,10 @@ export async function startLocalMachines(world: World): Promise<Record<string, s
       { result: node && { machine: machines.get(name), status: node.isReachable ? "running" : "stopped" } },
     ];
   });
-  world.listCloud = () =>
-    [...world.nodes].map(({ name, isReachable }) => `${name} ${isReachable ? "on" : "off"}`);
+  world.listCloud = () => [
+    ...[...world.nodes].map(({ name, isReachable }) => `${name} ${isReachable ? "on" : "off"}`),
+    ...ports,
+  ];
   world.atEnd(() => {
     server.stop();
   });

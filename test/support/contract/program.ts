@@ -12,6 +12,7 @@ import {
   LocalCluster,
   Workload,
 } from "keelson/stacks";
+import { PublishedPort } from "../../../stacks/sdk/resources.ts";
 
 /** What the test passes in the variable PROGRAM. */
 export interface ProgramSettings {
@@ -60,6 +61,14 @@ const scenes = {
     const cluster = new LocalCluster(name, { fleet: "lab" });
     // Simulated hosts accept any file.
     cluster.loadImage("web", { archive: import.meta.filename });
+    // A Workload would declare this, but simulated hosts run no Services.
+    const machine = {
+      name: `lab-${name}-cp1`,
+      fleet: "lab",
+      driver: "nspawn",
+    } as const;
+    const target = cluster.nodeAddresses["cp1"]!.apply((address) => ({ address, port: 30_080 }));
+    new PublishedPort("web", { name: "web", machine, target });
     return cluster;
   },
   hosted: (): Cluster =>

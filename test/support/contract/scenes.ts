@@ -69,7 +69,7 @@ export const scenes: readonly Scene[] = [
   },
   {
     name: "local",
-    replaceable: ["LoadedImage"],
+    replaceable: ["LoadedImage", "PublishedPort"],
     irreplaceable: ["LocalMachine::edge-cp1"],
     start: async (world) => ({ env: await startLocalMachines(world) }),
     nodes: 2,

@@ -82,8 +82,9 @@ export const simulatedBootstrap: Bootstrap = {
     operation.onIntent({ host: cluster.name, what: "check the network" });
     if (!operation.preview) for (const host of access.controlPlane) await readControlPlane(operation, host);
   },
-  loadImage(operation, { hosts, sha256 }) {
-    for (const { name } of hosts) operation.onIntent({ host: name, what: "load the image" });
+  loadImage(operation, request) {
+    const sha256 = "parts" in request ? request.parts.manifest.digest.slice(-64) : request.sha256;
+    for (const { name } of request.hosts) operation.onIntent({ host: name, what: "load the image" });
     return Promise.resolve(
       operation.preview ? undefined : { tag: "web:dev", ref: `web:dev@sha256:${sha256}` },
     );

@@ -3,7 +3,7 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import type { Machine } from "../../../internal/machines/driver.ts";
+import { type Machine, sshAddressOf } from "../../../internal/machines/driver.ts";
 
 export interface SshOptions {
   /** `none` offers no key. @default "fleet" */
@@ -21,7 +21,7 @@ export async function sshTo(
   const folder = await mkdtemp(join(tmpdir(), "keelson-ssh-"));
   try {
     await writeFile(join(folder, "key"), machine.privateKey, { mode: 0o600 });
-    await writeFile(join(folder, "known_hosts"), `${machine.address} ${machine.hostKey}\n`);
+    await writeFile(join(folder, "known_hosts"), `* ${machine.hostKey}\n`);
     const options = {
       BatchMode: "yes",
       ConnectTimeout: "5",
@@ -32,7 +32,7 @@ export async function sshTo(
       UserKnownHostsFile: join(folder, "known_hosts"),
     };
     const flags = Object.entries(options).flatMap(([name, value]) => ["-o", `${name}=${value}`]);
-    const target = ["-F", "none", "-p", String(machine.port), `${machine.user}@${machine.address}`];
+    const target = ["-F", "none", "-p", String(machine.port), `${machine.user}@${sshAddressOf(machine)}`];
     const { stdout } = await promisify(execFile)("ssh", [...flags, ...target, command]).catch(
       (error: unknown) => {
         const { code, stderr } = error as { code: number; stderr: string };

@@ -1,6 +1,6 @@
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
-import { runLocal } from "../../../internal/machines/nspawn/command.ts";
+import { runLocal } from "../../../internal/machines/command.ts";
 
 /**
  * Does a boot loader's work, since the image has none: copies the kernel that `/vmlinuz` links to out of a stopped VM's

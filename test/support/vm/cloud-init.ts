@@ -1,7 +1,7 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { stringify } from "yaml";
-import { runLocal } from "../../../internal/machines/nspawn/command.ts";
+import { runLocal } from "../../../internal/machines/command.ts";
 import type { KeyPair } from "../../../internal/ssh/new-key.ts";
 
 /** What cloud-init is told about one machine. */

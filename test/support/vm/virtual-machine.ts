@@ -5,7 +5,7 @@ import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Machine } from "../../../internal/machines/driver.ts";
-import { runLocal } from "../../../internal/machines/nspawn/command.ts";
+import { runLocal } from "../../../internal/machines/command.ts";
 import { newKeyPair } from "../../../internal/ssh/new-key.ts";
 import { SshPool } from "../../../internal/ssh/pool.ts";
 import { waitFor } from "../../../internal/waiting/wait.ts";

@@ -10,6 +10,7 @@ export interface Service extends NamespacedObject {
       readonly name?: string;
       readonly port?: number;
       readonly nodePort?: number;
+      readonly protocol?: string;
     }[];
     readonly loadBalancerClass?: string;
     readonly loadBalancerIP?: string;

@@ -4,11 +4,18 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { ensureGuestFiles, readHostKey } from "../../../../internal/machines/nspawn/guest-files.ts";
 import { ensureKey } from "../../../../internal/machines/nspawn/keys.ts";
-import { fleetPaths, machinePaths, type Layout } from "../../../../internal/machines/nspawn/layout.ts";
+import type { Layout } from "../../../../internal/machines/folders.ts";
+import { fleetPaths, machinePaths } from "../../../../internal/machines/nspawn/layout.ts";
 import { hasTool } from "../../../../internal/machines/nspawn/requirements.ts";
 import { skipBecause } from "../../../support/harness/skip.ts";
 
-const fleet = { subnet: "10.128.0.0/24", gateway: "10.128.0.1", bridge: "kl1", mirrorPort: 1234 };
+const fleet = {
+  subnet: "10.128.0.0/24",
+  gateway: "10.128.0.1",
+  bridge: "kl1",
+  mirrorPort: 1234,
+  isProxy: false,
+};
 const spec = { fleet: "edge", name: "w1" };
 
 describe("ensureGuestFiles [needs ssh-keygen]", function () {

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { defaultLayout, machinePaths, shortId } from "../../../../internal/machines/nspawn/layout.ts";
+import { defaultLayout, shortId } from "../../../../internal/machines/folders.ts";
+import { machinePaths } from "../../../../internal/machines/nspawn/layout.ts";
 
 describe("defaultLayout", () => {
   const rows = [

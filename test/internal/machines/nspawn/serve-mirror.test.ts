@@ -2,11 +2,12 @@ import assert from "node:assert/strict";
 import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { mkdir, mkdtemp, rm, symlink, writeFile } from "node:fs/promises";
-import { request } from "node:http";
+import { type IncomingMessage, request } from "node:http";
+import type { Duplex } from "node:stream";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { readOptional } from "../../../../internal/machines/nspawn/records.ts";
-import { retryUntil } from "../../../../internal/machines/nspawn/retry.ts";
+import { readOptional } from "../../../../internal/machines/records.ts";
+import { retryUntil } from "../../../../internal/machines/retry.ts";
 import { mirrorProgram } from "../../../../internal/machines/nspawn/serve-mirror.ts";
 
 interface Answer {
@@ -32,7 +33,13 @@ describe("a mirror, as a process made from its source text", () => {
     await writeFile(join(folder, "secret"), "secret");
     await symlink(join(folder, "served/sub/file"), join(folder, "served/link"));
     const record = join(folder, "record");
-    const settings = { address: "127.0.0.1", port: 0, folders: { files: join(folder, "served") }, record };
+    const settings = {
+      address: "127.0.0.1",
+      port: 0,
+      isProxy: true,
+      folders: { files: join(folder, "served") },
+      record,
+    };
     child = spawn(process.execPath, ["--eval", mirrorProgram(settings)], {
       stdio: "inherit",
     });
@@ -46,6 +53,19 @@ describe("a mirror, as a process made from its source text", () => {
     child.kill("SIGKILL");
     await rm(folder, { recursive: true });
   });
+
+  for (const target of ["127.0.0.1:1", "[::1]:1"]) {
+    it(`refuses a tunnel to ${target}`, async () => {
+      const [response, socket] = (await once(
+        request({ host: "127.0.0.1", port, method: "CONNECT", path: target }).end(),
+        "connect",
+      )) as [IncomingMessage, Duplex];
+      socket.destroy();
+
+      assert.equal(response.statusCode, 403);
+      assert.match(response.statusMessage ?? "", /only port 443/);
+    });
+  }
 
   const ask = async (path: string, headers: Record<string, string> = {}, method = "GET"): Promise<Answer> =>
     await new Promise((resolve, reject) => {

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { debianReleases } from "../../../../internal/machines/nspawn/debian-sources.ts";
+import { debianReleases } from "../../../../internal/machines/debian-sources.ts";
 import { packagesDigest } from "../../../../internal/machines/nspawn/package-archive.ts";
 import { rootDigest } from "../../../../internal/machines/nspawn/root-image.ts";
 import { staleImages } from "../../../../internal/machines/nspawn/stale-images.ts";

@@ -75,7 +75,8 @@ export class FakeWorld implements ProviderBackend {
       this.#called("resetHosts", operation);
       return Promise.resolve({ reset: hosts.map(({ name }) => name), silent: [] });
     },
-    loadImage: async (operation, { sha256 }) => {
+    loadImage: async (operation, request) => {
+      const sha256 = "parts" in request ? request.parts.manifest.digest.slice(-64) : request.sha256;
       await this.#work("loadImage", operation, sha256);
       return operation.preview ? undefined : { tag: "web:dev", ref: `web:dev@sha256:${sha256}` };
     },
@@ -94,7 +95,11 @@ export class FakeWorld implements ProviderBackend {
 
   readonly machines = (): MachineDriver => this.#driver as MachineDriver;
 
+  readonly withExportedImage: ProviderBackend["withExportedImage"] = () =>
+    Promise.reject(new Error("There is no engine"));
+
   readonly #driver: Partial<MachineDriver> = {
+    kind: "nspawn",
     create: async ({ name, fleet }) => {
       this.changes.push(`${name}: create`);
       await this.onChange(`${name}: create`);

@@ -3,7 +3,7 @@ import {
   debianRelease,
   debianSources,
   parseIndexTargets,
-} from "../../../../internal/machines/nspawn/debian-sources.ts";
+} from "../../../internal/machines/debian-sources.ts";
 
 describe("parseIndexTargets", () => {
   it("takes Debian's own sources of the machines' release", () => {

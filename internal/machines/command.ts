@@ -1,5 +1,5 @@
-import { KeelsonError, type ErrorCode } from "../../errors.ts";
-import { execute } from "../../toolchain/execute.ts";
+import { KeelsonError, type ErrorCode } from "../errors.ts";
+import { execute } from "../toolchain/execute.ts";
 
 export interface CommandOptions {
   readonly signal?: AbortSignal | undefined;

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createServer, type AddressInfo, type Server, type Socket } from "node:net";
-import { hasSshBanner } from "../../../../internal/machines/nspawn/ssh-banner.ts";
+import { hasSshBanner } from "../../../internal/machines/ssh-banner.ts";
 
 describe("hasSshBanner", () => {
   let server: Server | undefined;

@@ -1,6 +1,6 @@
 import { mkdir, readFile, readdir, rename, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
-import { KeelsonError } from "../../errors.ts";
+import { KeelsonError } from "../errors.ts";
 
 /** Text of a file, or undefined if there is none. */
 export async function readOptional(path: string): Promise<string | undefined> {

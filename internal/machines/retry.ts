@@ -1,5 +1,5 @@
-import { throwIfAborted } from "../../errors.ts";
-import { pause } from "../../waiting/pause.ts";
+import { throwIfAborted } from "../errors.ts";
+import { pause } from "../waiting/pause.ts";
 
 /**
  * Tries until there is a result or the time (in ms) is over; then undefined. The pauses grow from 20 to 250 ms.

@@ -1,4 +1,4 @@
-import { KeelsonError } from "../../errors.ts";
+import { KeelsonError } from "../errors.ts";
 import { runLocal } from "./command.ts";
 
 /** One apt source of Debian itself. */

@@ -2,9 +2,10 @@ import assert from "node:assert/strict";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { nspawnDriver } from "../../../../internal/machines/nspawn/driver.ts";
-import { fleetPaths, type Layout, machinePaths } from "../../../../internal/machines/nspawn/layout.ts";
-import { readRecord, writeAtomically } from "../../../../internal/machines/nspawn/records.ts";
+import { nspawnDriver } from "../../../internal/machines/nspawn/driver.ts";
+import type { Layout } from "../../../internal/machines/folders.ts";
+import { fleetPaths, machinePaths } from "../../../internal/machines/nspawn/layout.ts";
+import { readRecord, writeAtomically } from "../../../internal/machines/records.ts";
 
 describe("records of local machines", () => {
   let layout: Layout;

@@ -1,0 +1,207 @@
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { hasTool } from "../../internal/machines/nspawn/requirements.ts";
+import { waitFor } from "../../internal/waiting/wait.ts";
+import { runCommand, succeed } from "../support/harness/command.ts";
+import { skipWithoutLocalMachines } from "../support/harness/skip.ts";
+import { PodmanLab } from "../support/podman/podman-lab.ts";
+import { startRegistry } from "../support/podman/registry.ts";
+
+const pulumi = "npm run --silent pulumi --";
+const kubeconfig = (cluster: string): string => `$HOME/.local/state/keelson/local/${cluster}.kubeconfig`;
+const kubectl = (cluster: string): string =>
+  `$(echo $HOME/.cache/keelson/artifacts/kubectl/*/kubectl | cut -d ' ' -f 1) --kubeconfig ${kubeconfig(cluster)}`;
+
+/** Each test continues with the clusters as the previous test left them. */
+describe("local clusters in Podman, for a user without root or a route to the containers", function () {
+  this.timeout(900_000);
+  let lab: PodmanLab;
+  let ca = "";
+  let urls: readonly string[] = [];
+
+  const start = async (): Promise<string> => {
+    const { output } = succeed(await lab.run("npm start"));
+    urls = [...output.matchAll(/^ {2}curl (\S+)$/gm)].map(([, url = ""]) => url);
+    return output;
+  };
+  const greetings = (): Promise<string[]> =>
+    Promise.all(
+      urls.map(
+        async (url) => (JSON.parse(await lab.read(`curl -fsS ${url}`)) as { message: string }).message,
+      ),
+    );
+  const previewNoChanges = (): Promise<string> =>
+    lab.read(`${pulumi} preview --diff --expect-no-changes --stack local`);
+  const output = (name: string): Promise<string> => lab.read(`${pulumi} stack output ${name} --stack local`);
+
+  before(async function () {
+    skipWithoutLocalMachines(this);
+    succeed(await runCommand("npm", ["run", "toolchain"]));
+    lab = new PodmanLab();
+    await lab.start();
+    ca = await startRegistry(lab);
+  });
+
+  after(() => lab.close());
+
+  it("says what to do without an engine, before it downloads anything", async () => {
+    const result = await lab.run("CONTAINER_HOST=unix:///none KEELSON_CACHE=$HOME/empty npm start");
+
+    assert.equal(result.exitCode, 1);
+    assert.match(result.output, /driver "nspawn": .*root[^]*driver "podman": [^]*podman machine start/);
+    await lab.read("test ! -e $HOME/empty");
+  });
+
+  it("passes the machines' contract", async () => {
+    const mocha = "node_modules/mocha/bin/mocha.js --no-config test/contracts/container-machines.ts";
+
+    assert.match(await lab.read(`sh scripts/with-node.sh ${mocha}`), /\b2\d passing/);
+  });
+
+  it("runs npm start, with a short output and an app on both clusters", async () => {
+    const printed = await start();
+
+    assert.match(printed, /Starting two clusters with podman/);
+    assert.ok(printed.split("\n").length < 50, printed);
+    assert.deepEqual(await greetings(), ["Hello from east", "Hello from west"]);
+    await previewNoChanges();
+  });
+
+  it("gives kubectl and keelson access to the nodes, which have no route", async () => {
+    const address = await lab.read(
+      `${kubectl("east")} get node w1 -o 'jsonpath={.status.addresses[0].address}'`,
+    );
+    const direct = await lab.run(`curl -sS --max-time 3 http://${address}:10256/healthz`);
+
+    assert.equal(direct.exitCode, 7, direct.output);
+    assert.match(await lab.read(`${kubectl("west")} logs -n hello deployment/hello`), /Starting podinfo/);
+    assert.match(
+      await lab.read("npm run --silent keelson -- kubeconfig west"),
+      /server: https:\/\/127\.0\.0\.1:/,
+    );
+    assert.equal(await lab.read("npm run --silent keelson -- ssh east/w1 hostname"), "keelson-local-east-w1");
+    assert.match(await lab.read("npm run --silent keelson -- doctor"), /cluster west: healthy/);
+  });
+
+  it("repairs the clusters after all containers were stopped, at the same URLs", async () => {
+    const before = urls;
+    await lab.read("podman stop --all");
+
+    const printed = await start();
+
+    assert.doesNotMatch(printed, /Cannot reach/);
+    assert.deepEqual(urls, before);
+    assert.deepEqual(await greetings(), ["Hello from east", "Hello from west"]);
+    await previewNoChanges();
+  });
+
+  it("builds the user's app, and serves each edit while keelson up watches", async () => {
+    const base = await lab.read(
+      "podman images --format '{{.Repository}}:{{.Tag}}' localhost/keelson-machine",
+    );
+    await lab.read("mkdir web");
+    lab.write(
+      "web/Dockerfile",
+      `FROM ${base}\nCOPY index.html /www/\nUSER 1000\nSTOPSIGNAL SIGKILL\nCMD ["busybox", "httpd", "-f", "-p", "8080", "-h", "/www"]\n`,
+    );
+    lab.write("web/index.html", "first");
+    const demo = readFileSync(join(lab.clone, "stacks/demo.ts"), "utf8");
+    const registries = `registries: { "registry.test": { ca: ${JSON.stringify(ca)} } },`;
+    lab.write("stacks/demo.ts", demo.replace('labels: { region: "west" },', `$& ${registries}`) + ownApp);
+
+    const watched = await lab.run(
+      "exec sh scripts/with-node.sh cli/main.ts up --yes --stack local --watch web",
+      {
+        when: {
+          isDue: (printed) => printed.includes("Waiting for changes"),
+          act: async (child) => {
+            try {
+              const url = await output("web");
+              assert.equal(await lab.read(`curl -fsS ${url}`), "first");
+              lab.write("web/index.html", "second");
+              const probe = async (): Promise<true | undefined> =>
+                (await lab.run(`curl -sS ${url}`)).stdout === "second" || undefined;
+              await waitFor({ what: "the edit to be served", deadlineMs: 120_000, probe });
+            } finally {
+              child.kill("SIGINT");
+            }
+          },
+        },
+      },
+    );
+    assert.match(watched.output, /s {2}Done\nWaiting for changes/);
+    assert.match(watched.output, /LoadedImage west-web: update done/);
+  });
+
+  it("pulls an image from a registry, whose name pods resolve too", async () => {
+    await lab.read(
+      "podman build --quiet --tag registry.test/web:1 web && podman push --tls-verify=false --compression-format zstd registry.test/web:1",
+    );
+
+    await lab.read(`${kubectl("west")} run pulled --image registry.test/web:1`);
+
+    await lab.read(`${kubectl("west")} wait pod/pulled --for condition=Ready --timeout 90s`);
+    assert.match(
+      await lab.read(`${kubectl("west")} exec pulled -- getent hosts registry.test`),
+      /^192\.0\.2\.10/,
+    );
+  });
+
+  it("also manages the machines with Docker's client, on Podman's socket", async function () {
+    if (!(await hasTool("docker"))) this.skip();
+    const docker = "DOCKER_HOST=$CONTAINER_HOST KEELSON_MACHINE_DRIVER=docker npm run --silent machines --";
+
+    await lab.read(`${docker} create other one && ${docker} off one && ${docker} start one`);
+
+    assert.equal(await lab.read(`${docker} ssh one hostname`), "one");
+    await lab.read(`${docker} destroy one`);
+  });
+
+  it("leaves no container, network or volume after npm run stop", async () => {
+    succeed(await lab.run("npm run stop"));
+
+    assert.equal(await lab.read("podman ps --all --quiet && podman volume ls --quiet"), "");
+    assert.equal(await lab.read("podman network ls --quiet"), "podman");
+  });
+
+  it("lets root's nspawn machines pull from the registry too, through the mirror's proxy", async () => {
+    lab.write("stacks/demo.ts", pullingProgram(ca));
+    const npm = `cd ${lab.clone} && KEELSON_STATE=${lab.folder}/nspawn KEELSON_SOURCES=cache,download,build npm`;
+
+    const started = await lab.runAsRoot(`${npm} start`);
+    succeed(await lab.runAsRoot(`${npm} run stop`));
+
+    assert.match(succeed(started).output, /with nspawn[^]*curl http:\/\/10\./);
+  });
+});
+
+const ownApp = `
+import { late } from "./sdk/late.ts";
+
+const { ref } = west.loadImage("web", { build: "../web" });
+const shop = new Workload("shop", {
+  clusters: [west],
+  app: (chart) => {
+    new WebService(chart, "web", { image: late(ref), port: 8080, health: { ready: "/" }, expose: { nodePort: 30080 } });
+  },
+});
+export const web = shop.addresses.apply((all) => all.west.web.urls[0]);
+`;
+
+function pullingProgram(ca: string): string {
+  return `
+import { WebService } from "keelson/constructs";
+import { LocalCluster, Workload } from "keelson/stacks";
+
+const registries = { "registry.test": { ca: ${JSON.stringify(ca)} } };
+const lab = new LocalCluster("lab", { workers: 0, controlPlane: { schedulable: true }, registries });
+export const kubeconfigs = { lab: lab.kubeconfig };
+export const { addresses } = new Workload("shop", {
+  clusters: [lab],
+  app: (chart) => {
+    new WebService(chart, "web", { image: "registry.test/web:1", port: 8080, health: { ready: "/" }, expose: { nodePort: 30080 } });
+  },
+});
+`;
+}
