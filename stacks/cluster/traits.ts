@@ -11,8 +11,11 @@ import type { Cluster } from "./cluster.ts";
 
 /** What keelson's components know of a cluster beyond its public interface. */
 export interface ClusterTraits {
-  /** The local machine that its kubeconfig points to. @default - its hosts are not local machines */
-  readonly machine?: pulumi.Output<KnownMachine>;
+  /**
+   * The local machine that its kubeconfig points to, unless that is a port on loopback.
+   * @default - its hosts are not local machines
+   */
+  readonly machine?: pulumi.Output<KnownMachine | undefined>;
   /** Makes a Service reachable from this computer. @default - its hosts are not local machines */
   readonly publishPort?: PublishPort;
   /** How the "set" engine reaches the API through SSH. @default - it connects directly */

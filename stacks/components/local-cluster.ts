@@ -25,7 +25,7 @@ import {
 import type { Cluster } from "../cluster/cluster.ts";
 import { fleetName } from "./fleet-name.ts";
 import { declareCluster, type SshCluster } from "./ssh-cluster.ts";
-import { portPublisher, publishedApiPorts, reachableAddress } from "./published-ports.ts";
+import { portPublisher, publishedApiPorts, reachableAddress, unlessPublished } from "./published-ports.ts";
 import { mapValues } from "../sdk/map-values.ts";
 import { declareLoadedImage, type LoadImageArgs, type NodeImage } from "./load-image.ts";
 
@@ -119,7 +119,10 @@ export class LocalCluster extends pulumi.ComponentResource implements SshCluster
           first.address.apply((address) =>
             address ? reservedAddresses(address) : "192.0.2.100-192.0.2.103",
           ),
-        machine: pulumi.output({ name: firstName, address: reachableAddress(first) }),
+        machine: unlessPublished(
+          first,
+          first.address.apply((address) => ({ name: firstName, address })),
+        ),
         published: publishedApiPorts(planeMachines),
         publishPort: portPublisher(name, { name: firstName, fleet }, first),
       }),
@@ -186,7 +189,14 @@ type Machines = Readonly<Record<string, LocalMachine>>;
 
 function hostOf(nodeName: string, name: string, machine: LocalMachine): Omit<HostArgs, "role"> {
   const { address, port, user, privateKey, hostKey, mirror, starts } = machine;
-  const connection = { address: reachableAddress(machine), port, user, privateKey, hostKey, machine: name };
+  const connection = {
+    address: reachableAddress(machine),
+    port,
+    user,
+    privateKey,
+    hostKey,
+    machine: unlessPublished(machine, name),
+  };
   return { nodeName, nodeAddress: address, mirror, starts, labels: {}, taints: [], connection };
 }
 

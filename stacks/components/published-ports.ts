@@ -15,6 +15,19 @@ export function reachableAddress(machine: LocalMachine): pulumi.Output<string> {
     .apply(([address, apiPort]) => (apiPort ? loopback : address));
 }
 
+/**
+ * The value, unless the machine's ports are published. A connection to loopback is simply refused while a machine is off,
+ * so it needs no check that the machine runs.
+ */
+export function unlessPublished<T extends string | object>(
+  machine: LocalMachine,
+  value: pulumi.Input<T>,
+): pulumi.Output<T | undefined> {
+  return apiPortOf(machine).apply(
+    (apiPort) => pulumi.output(apiPort ? undefined : value) as pulumi.Output<T | undefined>,
+  );
+}
+
 /** The ports of the control plane machines' API servers, if they are published. */
 export function publishedApiPorts(
   machines: Readonly<Record<string, LocalMachine>>,

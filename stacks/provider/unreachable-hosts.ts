@@ -1,7 +1,6 @@
 import { connect } from "node:net";
 import type { Duplex } from "node:stream";
 import { KeelsonError } from "../../internal/errors.ts";
-import { loopback } from "../../internal/machines/driver.ts";
 import type { Connection, Runner, RunnerPool } from "../../internal/ssh/runner.ts";
 import { waitAtMost } from "./in-flight.ts";
 
@@ -85,13 +84,13 @@ class FailFastRunner implements Runner {
 
 /**
  * Whether the host's SSH port accepts connections. This is assumed with `sshConfig`, which may redirect the connection,
- * and for a local machine on a bridge, which the pool rejects without connecting if it is deleted or powered off.
+ * and for a local machine, which the pool rejects without connecting if it is deleted or powered off.
  */
 async function probePort(
   pool: RunnerPool,
   { address, port = 22, bastion, sshConfig, machine }: Connection,
 ): Promise<boolean> {
-  if (sshConfig === true || (machine !== undefined && address !== loopback)) return true;
+  if (sshConfig === true || machine !== undefined) return true;
   const found = bastion ? pool.get(bastion.address, bastion).dial(address, port) : dial(address, port);
   let isReachable = false;
   const met = found.then(

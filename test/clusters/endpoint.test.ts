@@ -73,6 +73,20 @@ describe("clientServers", () => {
     });
   });
 
+  it("gives clients the ports on loopback of local machines that have them", () => {
+    const published = { cp2: 10_002, cp1: 10_001 };
+
+    assert.deepEqual(
+      clientServers({ ...completeEndpoint(undefined, one), published: { cp1: 10_001 } }, "lab"),
+      { lab: "https://127.0.0.1:10001" },
+    );
+    assert.deepEqual(clientServers({ ...completeEndpoint("nodeLocal", three), published }, "lab"), {
+      lab: "https://127.0.0.1:10001",
+      "lab-cp1": "https://127.0.0.1:10001",
+      "lab-cp2": "https://127.0.0.1:10002",
+    });
+  });
+
   it("puts an IPv6 address into brackets", () => {
     assert.equal(hostAndPort({ host: "fd00::64", port: 6443 }), "[fd00::64]:6443");
   });

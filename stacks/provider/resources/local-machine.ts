@@ -178,7 +178,7 @@ function reach({ name }: LocalMachineInputs, outputs: Known): RotatingMachine {
     address: sshAddressOf(outputs),
     privateKey,
     hostKey,
-    machine: name,
+    ...(!outputs.apiPort && { machine: name }),
   };
   return { name, formerKeys, connection };
 }

@@ -3,7 +3,12 @@ import type { BundlesOptions } from "../../../../internal/toolchain/bundle/bundl
 import type { Intent, Operation } from "../../../../bootstrap/host/operation.ts";
 import type { RunLeases } from "../../../../bootstrap/lease/run-leases.ts";
 import type { Identity } from "../../../../clusters/identity.ts";
-import type { Machine, MachineDriver, MachineStatus } from "../../../../internal/machines/driver.ts";
+import type {
+  DriverKind,
+  Machine,
+  MachineDriver,
+  MachineStatus,
+} from "../../../../internal/machines/driver.ts";
 import type { Bootstrap, ProviderBackend } from "../../../../stacks/provider/backend.ts";
 import { KeelsonError, throwIfAborted } from "../../../../internal/errors.ts";
 import { FakeDelivery } from "./fake-delivery.ts";
@@ -93,13 +98,16 @@ export class FakeWorld implements ProviderBackend {
     pendingWorker: (operation) => this.#pending("pendingWorker", operation),
   };
 
-  readonly machines = (): MachineDriver => this.#driver as MachineDriver;
+  /** The driver that works on this computer. */
+  chosenDriver: DriverKind = "nspawn";
+
+  readonly machines = (kind = this.chosenDriver): MachineDriver =>
+    ({ ...this.#driver, kind }) as MachineDriver;
 
   readonly withExportedImage: ProviderBackend["withExportedImage"] = () =>
     Promise.reject(new Error("There is no engine"));
 
   readonly #driver: Partial<MachineDriver> = {
-    kind: "nspawn",
     create: async ({ name, fleet }) => {
       this.changes.push(`${name}: create`);
       await this.onChange(`${name}: create`);
