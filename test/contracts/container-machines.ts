@@ -1,5 +1,15 @@
 // The machines' contract, on the engine that KEELSON_MACHINE_DRIVER names. Run it with Mocha where that engine works.
 import assert from "node:assert/strict";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { buffer } from "node:stream/consumers";
+import {
+  buildImage,
+  type EngineImage,
+  withExportedImage,
+} from "../../internal/machines/container/engine-images.ts";
+import { bytesBlob, readBlob } from "../../internal/toolchain/oci.ts";
 import { newKeyPair } from "../../internal/ssh/new-key.ts";
 import { containerDriver } from "../../internal/machines/container/driver.ts";
 import { defaultLayout } from "../../internal/machines/folders.ts";
@@ -38,6 +48,20 @@ describe(`local machines in ${engine}`, function () {
       assert.ok(found);
       assert.equal(await sshTo(found.machine, "hostname"), "twin\n");
       assert.equal(await ours.locate?.(machine), undefined);
+    });
+  });
+
+  it("builds a user's image with the same ID each time, and exports its layers with their digests", async () => {
+    const folder = mkdtempSync(join(tmpdir(), "keelson-build-"));
+    writeFileSync(join(folder, "Dockerfile"), "FROM scratch\nCOPY Dockerfile /\n");
+    const build = (): Promise<EngineImage> => buildImage(folder, undefined);
+    const [first, second] = [await build(), await build()];
+    rmSync(folder, { recursive: true });
+
+    assert.deepEqual(second, first);
+    await withExportedImage(first, new AbortController().signal, async ({ layers: [layer] }) => {
+      assert.ok(layer);
+      assert.equal(bytesBlob("", await buffer(readBlob(layer))).digest, layer.digest);
     });
   });
 

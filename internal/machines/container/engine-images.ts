@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { KeelsonError, messageOf } from "../../errors.ts";
 import { type Blob, bytesBlob, descriptor, type Image, jsonBlob, mediaTypes } from "../../toolchain/oci.ts";
 import { runLocal } from "../command.ts";
+import { shortId } from "../folders.ts";
 import { type Engine, runEngine } from "./engine.ts";
 
 /** An image that an engine has. */
@@ -20,19 +21,13 @@ export interface EngineImage {
  * @throws KeelsonError KEELSON_INVALID_INPUT if none has it
  */
 export function findImage(image: string): Promise<EngineImage> {
-  const args = ["image", "inspect", "--format={{.Id}}", "--", image];
-  return inFirstEngine(
-    `find image "${image}"`,
-    `Build or pull it first, for example with \`docker build --tag ${image} .\``,
-    async (engine) => ({
-      engine,
-      id: hexOf(await runEngine(engine, "find it", args)),
-    }),
-  );
+  const fix = `Build or pull it first, for example with \`docker build --tag ${image} .\``;
+  return inFirstEngine(`find image "${image}"`, fix, (engine) => inspectImage(engine, image));
 }
 
 /**
- * Builds an image in the first engine that responds. It gets no tag, so a preview changes only the build cache.
+ * Builds an image in the first engine that responds. Its tag is keelson's own, and every run builds again, so a preview
+ * changes nothing that a later run acts on.
  *
  * @throws KeelsonError KEELSON_MACHINE_FAILED with the end of the build's output
  */
@@ -42,30 +37,30 @@ export async function buildImage(context: string, dockerfile: string | undefined
     await runEngine(each, "reach it", ["version"]);
     return each;
   });
-  return await inTemporaryFolder(async (folder) => {
-    const flags = [
-      `--iidfile=${join(folder, "id")}`,
-      ...(dockerfile === undefined ? [] : [`--file=${dockerfile}`]),
-    ];
-    const fix = `Correct the Dockerfile or the sources. \`${engine} build ${context}\` shows the whole output`;
-    await runEngine(engine, purpose, ["build", ...flags, context], { fix });
-    return { engine, id: hexOf(await readFile(join(folder, "id"), "utf8")) };
-  });
+  // With Docker's containerd image store, --iidfile can hold a digest that no other command accepts.
+  const tag = `localhost/keelson-build:${shortId(`${context} ${dockerfile ?? ""}`)}`;
+  const file = dockerfile === undefined ? [] : [`--file=${dockerfile}`];
+  const fix = `Correct the Dockerfile or the sources. \`${engine} build ${context}\` shows the whole output`;
+  await runEngine(engine, purpose, ["build", `--tag=${tag}`, ...file, context], { fix });
+  return await inspectImage(engine, tag);
 }
 
 /** Exports an image from its engine for the duration of `work`. Its layers are separate files, so that some can be skipped. */
-export function withExportedImage<T>(
+export async function withExportedImage<T>(
   { engine, id }: EngineImage,
   signal: AbortSignal,
   work: (image: Image) => Promise<T>,
 ): Promise<T> {
-  return inTemporaryFolder(async (folder) => {
+  const folder = await mkdtemp(join(tmpdir(), "keelson-image-"));
+  try {
     const [archive, files] = [join(folder, "image.tar"), join(folder, "files")];
     await runEngine(engine, "export the image", ["save", `--output=${archive}`, id], { signal });
     await mkdir(files);
     await runLocal("tar", ["-xf", archive, "-C", files], { signal, purpose: "unpack the exported image" });
     return await work(await readImage(files));
-  });
+  } finally {
+    await rm(folder, { recursive: true, force: true });
+  }
 }
 
 /** Reads the format of `docker save`, which both engines write. */
@@ -127,15 +122,13 @@ async function inFirstEngine<T>(
   throw new KeelsonError("KEELSON_INVALID_INPUT", `Cannot ${purpose}:\n${failures.join("\n")}`, { fix });
 }
 
-async function inTemporaryFolder<T>(work: (folder: string) => Promise<T>): Promise<T> {
-  const folder = await mkdtemp(join(tmpdir(), "keelson-image-"));
-  try {
-    return await work(folder);
-  } finally {
-    await rm(folder, { recursive: true, force: true });
-  }
-}
-
-function hexOf(id: string): string {
-  return id.trim().replace(/^sha256:/, "");
+async function inspectImage(engine: Engine, image: string): Promise<EngineImage> {
+  const id = await runEngine(engine, "inspect the image", [
+    "image",
+    "inspect",
+    "--format={{.Id}}",
+    "--",
+    image,
+  ]);
+  return { engine, id: id.trim().replace(/^sha256:/, "") };
 }

@@ -16,7 +16,8 @@ const answerMs = 8000;
 const advice = {
   docker: {
     install: "Install Docker Desktop or Docker Engine",
-    rootful: "Use Docker Desktop, or the system's Docker Engine as a member of the group docker",
+    rootful:
+      "Use Docker Desktop, or the system's Docker Engine without userns-remap, as a member of the group docker",
     memory: "Raise the memory limit in Docker Desktop under Settings > Resources, or in .wslconfig",
   },
   podman: {
@@ -43,7 +44,7 @@ export async function engineProblems(engine: Engine, memory?: number): Promise<r
   if (typeof info === "string") return problem("KEELSON_MACHINE_FAILED", info, startAdvice[engine]);
   if (info.OSType === "windows")
     return problem("KEELSON_NOT_SUPPORTED", "it runs Windows containers", "Switch to Linux containers");
-  const rootless = "the engine is rootless, but the kubelet needs privileged containers";
+  const rootless = "the engine is rootless or remaps users, but the kubelet needs privileged containers";
   return [
     ...(isRootless(info) ? problem("KEELSON_PRIVILEGE_MISSING", rootless, advice[engine].rootful) : []),
     ...memoryProblems(engine, info.host?.memTotal ?? info.MemTotal ?? 0, memory, advice[engine].memory),
@@ -67,7 +68,11 @@ async function readInfo(engine: Engine): Promise<Info | string> {
 }
 
 function isRootless({ host, SecurityOptions }: Info): boolean {
-  return host?.security?.rootless ?? SecurityOptions?.includes("name=rootless") ?? false;
+  return (
+    host?.security?.rootless ??
+    SecurityOptions?.some((option) => /^name=(rootless|userns)$/.test(option)) ??
+    false
+  );
 }
 
 function isRemote(host: string | undefined): boolean {

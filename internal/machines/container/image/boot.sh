@@ -1,4 +1,4 @@
-# The first process of a machine. It makes the container look like a computer of its own, then becomes systemd.
+# The first process of a machine. It makes the container look like a computer, then becomes systemd.
 #
 #   ADDRESS  the machine's address
 #   MIRROR   the address of the fleet's mirror, which is also its DNS server
@@ -29,7 +29,7 @@ first_boot() {
 cover() {
   [ -f "$1" ] || return 0
   echo "$2" >"/run/keelson-${1##*/}"
-  mount --bind -o ro "/run/keelson-${1##*/}" "$1"
+  mount --bind "/run/keelson-${1##*/}" "$1"
 }
 
 # The engine mounts its own versions, which could not be replaced, and would be reset by each start.
@@ -40,6 +40,10 @@ done
 
 cover /proc/sys/kernel/random/boot_id "$(cat /proc/sys/kernel/random/uuid)"
 cover /sys/class/dmi/id/product_uuid "$(sed -E 's/(.{8})(.{4})(.{4})(.{4})/\1-\2-\3-\4-/' /etc/machine-id)"
+# The kubelet would set these for the whole computer, which would then reboot after a kernel oops.
+cover /proc/sys/kernel/panic 10
+cover /proc/sys/kernel/panic_on_oops 1
+cover /proc/sys/vm/overcommit_memory 1
 # Podman mounts volumes without these options, but the pods' file systems are below /var.
 mount -o remount,bind,suid,dev,exec /var
 # A writable /sys tells systemd that udev manages the devices.

@@ -39,6 +39,6 @@ install -d -m 750 /var/lib/kubelet
 # The kernel log is shared with the whole computer.
 mkdir -p /etc/systemd/journald.conf.d /var/log/journal
 printf '[Journal]\nReadKMsg=no\n' >/etc/systemd/journald.conf.d/keelson.conf
-# What must differ between machines, Debian's own sources, and the rule that keeps packages from starting services.
+# What must differ between machines, Debian's sources, and the rule that no package starts a service.
 rm -rf /etc/ssh/ssh_host_* /etc/machine-id /var/lib/dbus/machine-id /var/lib/apt/lists/* /var/cache/apt/* \
   /etc/apt/sources.list.d/* /usr/sbin/policy-rc.d
