@@ -194,6 +194,22 @@ describe("the restore of a Volume", () => {
   });
 });
 
+describe("the folders of backups", () => {
+  const twoVolumes = (second: object): readonly string[] =>
+    render((chart) => {
+      new Volume(chart, "uploads", { size: "1Gi", backup });
+      new Volume(chart, "avatars", { size: "1Gi", backup: { ...backup, ...second } });
+    }).findings.map(({ message }) => message);
+
+  it("must differ between volumes", () => {
+    assert.deepEqual(twoVolumes({}), []);
+    assert.match(
+      twoVolumes({ to: `${backup.to}/`, folder: "uploads" }).join(),
+      /"uploads-backup".* another volume to the same folder/,
+    );
+  });
+});
+
 describe("the example of volume backups", () => {
   it("renders without a warning", async () => {
     const env = { ...process.env, CDK8S_OUTDIR: await mkdtemp(join(tmpdir(), "keelson-example-")) };
