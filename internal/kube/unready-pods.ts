@@ -98,12 +98,25 @@ const waitsForOthers = new Set(["PodInitializing", "ContainerCreating", "Complet
 
 function stateOf(pod: Pod, status: ContainerStatus, warnings: readonly Event[]): string {
   const { waiting, terminated } = status.state ?? {};
-  if (waiting) return `is in ${waiting.reason ?? "state Waiting"}${detail(waiting.message)}`;
-  if (terminated) return `has exited${detail(terminated.reason)}`;
+  const ending = endOf((terminated ?? status.lastState?.terminated)?.message);
+  if (waiting) return `is in ${waiting.reason ?? "state Waiting"}${detail(waiting.message)}${ending}`;
+  if (terminated) return `has exited${detail(terminated.reason)}${ending}`;
   const last = warnings.findLast(({ involvedObject }) =>
     involvedObject.fieldPath?.endsWith(`{${status.name}}`),
   );
   return `${failingProbe(pod, status)}${detail(last?.message)}`;
+}
+
+/** A termination message can be the end of a log, whose last lines have the cause. */
+function endOf(message: string | undefined): string {
+  return message
+    ? `: ${message
+        .trim()
+        .split(/\s*\n\s*/)
+        .slice(-2)
+        .join(" ")
+        .slice(0, 400)}`
+    : "";
 }
 
 function failingProbe({ spec }: Pod, { name, started }: ContainerStatus): string {

@@ -1,0 +1,39 @@
+import assert from "node:assert/strict";
+import type { BorrowedClient } from "../../../internal/kube/client.ts";
+import { unreadyPods } from "../../../internal/kube/unready-pods.ts";
+
+describe("unreadyPods", () => {
+  const terminated = {
+    reason: "Error",
+    message: "restic 0.19\nCannot restore: the volume has data\n  Fix: Set overwrite\n",
+  };
+  const states = {
+    "has just exited": { state: { terminated } },
+    "waits for its next start": {
+      state: { waiting: { reason: "CrashLoopBackOff" } },
+      lastState: { terminated },
+    },
+  };
+
+  for (const [title, state] of Object.entries(states)) {
+    it(`quotes the end of the termination message of a container that ${title}`, async () => {
+      const pod = {
+        metadata: { name: "web" },
+        status: { initContainerStatuses: [{ name: "restore-data", ...state }] },
+      };
+      const answer = (path: string): Promise<object> =>
+        Promise.resolve({ items: path.includes("/pods") ? [pod] : [] });
+      const client = {
+        request: ({ path }: { path: string }) => answer(path),
+        find: answer,
+      } as unknown as BorrowedClient;
+
+      const [found] = await unreadyPods(client, {});
+
+      assert.match(
+        found?.description ?? "",
+        /restore-data [^:]*: Cannot restore: the volume has data Fix: Set overwrite$/,
+      );
+    });
+  }
+});
