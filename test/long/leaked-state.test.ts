@@ -109,6 +109,8 @@ describeLong("a cluster whose state has leaked", () => {
     newer = await snapshot();
 
     assert.deepEqual(await opened(newer), []);
+    const provisioner = "get pods -n keelson-storage --no-headers";
+    assert.match(await kubectl(provisioner), /^provisioner\S+ +1\/1 +Running +0 /);
     assert.ok(await isAccepted(current.kubeconfig ?? ""));
     succeed(await stack.pulumi("preview", "--expect-no-changes"));
   });

@@ -8,5 +8,7 @@ export const { kubeconfig, digestKey } = new LocalCluster("lab", {
   workers: 0,
   controlPlane: { schedulable: true, backup: {} },
   network: { check: false },
+  // Its provisioner is ready only while it can call the API.
+  platform: { storage: true },
   ...(secretGeneration !== undefined && { secretGeneration }),
 });
