@@ -191,8 +191,8 @@ export const web = shop.addresses.apply((all) => all.west.web.urls[0]);
 
 function pullingProgram(ca: string): string {
   return `
-import { WebService } from "keelson/constructs";
-import { LocalCluster, Workload } from "keelson/stacks";
+import { WebService } from "../constructs/index.ts";
+import { LocalCluster, Workload } from "./index.ts";
 
 const registries = { "registry.test": { ca: ${JSON.stringify(ca)} } };
 const lab = new LocalCluster("lab", { workers: 0, controlPlane: { schedulable: true }, registries });

@@ -82,7 +82,7 @@ export async function createContainer(
     `--name=${name}.${role}.${owner}`,
     `--network=${networkName(spec)}`,
     `--ip=${address}`,
-    `--mac-address=${macAddressOf(address)}`,
+    ...(engine === "podman" ? [`--mac-address=${macAddressOf(address)}`] : []),
     "--pull=never",
     ...Object.entries(labels).map(([key, value]) => `--label=${prefix}${key}=${value}`),
     ...Object.entries(ports).flatMap(([inner, outer]) => [
@@ -94,7 +94,10 @@ export async function createContainer(
   return { ...spec, id: id.trim(), state: "new" };
 }
 
-/** With a new one at each start, a container would be unreachable until its neighbours' ARP entries expire. */
+/**
+ * Podman 4.3 would choose a new one at each start without announcing it, so the container would be unreachable until its
+ * neighbours' ARP entries expire. Docker needs none, and its client refuses the flag for an engine before API 1.44.
+ */
 function macAddressOf(address: string): string {
   return [2, 0x42, ...address.split(".")].map((byte) => Number(byte).toString(16).padStart(2, "0")).join(":");
 }
