@@ -5,7 +5,7 @@ import { hasTool } from "../../internal/machines/nspawn/requirements.ts";
 import { waitFor } from "../../internal/waiting/wait.ts";
 import { runCommand, succeed } from "../support/harness/command.ts";
 import { skipWithoutLocalMachines } from "../support/harness/skip.ts";
-import { PodmanLab } from "../support/podman/podman-lab.ts";
+import { baseImage, PodmanLab } from "../support/podman/podman-lab.ts";
 import { startRegistry } from "../support/podman/registry.ts";
 
 const pulumi = "npm run --silent pulumi --";
@@ -41,6 +41,12 @@ describe("local clusters in Podman, for a user without root or a route to the co
     lab = new PodmanLab();
     await lab.start();
     ca = await startRegistry(lab);
+    await lab.read("mkdir web");
+    lab.write("web/Dockerfile", dockerfile);
+    lab.write("web/index.html", "first");
+    await lab.read(
+      "podman build --quiet --tag registry.test/web:1 web && podman push --tls-verify=false --compression-format zstd registry.test/web:1",
+    );
   });
 
   after(() => lab.close());
@@ -97,15 +103,6 @@ describe("local clusters in Podman, for a user without root or a route to the co
   });
 
   it("builds the user's app, and serves each edit while keelson up watches", async () => {
-    const base = await lab.read(
-      "podman images --format '{{.Repository}}:{{.Tag}}' localhost/keelson-machine",
-    );
-    await lab.read("mkdir web");
-    lab.write(
-      "web/Dockerfile",
-      `FROM ${base}\nCOPY index.html /www/\nUSER 1000\nSTOPSIGNAL SIGKILL\nCMD ["busybox", "httpd", "-f", "-p", "8080", "-h", "/www"]\n`,
-    );
-    lab.write("web/index.html", "first");
     const demo = readFileSync(join(lab.clone, "stacks/demo.ts"), "utf8");
     const registries = `registries: { "registry.test": { ca: ${JSON.stringify(ca)} } },`;
     lab.write("stacks/demo.ts", demo.replace('labels: { region: "west" },', `$& ${registries}`) + ownApp);
@@ -135,10 +132,6 @@ describe("local clusters in Podman, for a user without root or a route to the co
   });
 
   it("pulls an image from a registry, whose name pods resolve too", async () => {
-    await lab.read(
-      "podman build --quiet --tag registry.test/web:1 web && podman push --tls-verify=false --compression-format zstd registry.test/web:1",
-    );
-
     await lab.read(`${kubectl("west")} run pulled --image registry.test/web:1`);
 
     await lab.read(`${kubectl("west")} wait pod/pulled --for condition=Ready --timeout 90s`);
@@ -175,6 +168,15 @@ describe("local clusters in Podman, for a user without root or a route to the co
     assert.match(succeed(started).output, /with nspawn[^]*curl http:\/\/10\./);
   });
 });
+
+const dockerfile = `
+FROM ${baseImage}
+RUN apt-get update && apt-get install --yes busybox
+COPY index.html /www/
+USER 1000
+STOPSIGNAL SIGKILL
+CMD ["busybox", "httpd", "-f", "-p", "8080", "-h", "/www"]
+`;
 
 const ownApp = `
 import { late } from "./sdk/late.ts";

@@ -26,7 +26,8 @@ import { type CommandResult, runCommand, type RunOptions, succeed } from "../har
 
 const root = join(import.meta.dirname, "../../..");
 const user = 64_000;
-const baseImage = "localhost/debian-root:test";
+/** Debian, with a few packages that apt can install. */
+export const baseImage = "localhost/debian-root:test";
 const inotifyLimit = "/proc/sys/fs/inotify/max_user_instances";
 const debianPackages = [
   "podman",
