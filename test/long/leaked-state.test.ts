@@ -109,8 +109,11 @@ describeLong("a cluster whose state has leaked", () => {
     newer = await snapshot();
 
     assert.deepEqual(await opened(newer), []);
-    const provisioner = "get pods -n keelson-storage --no-headers";
-    assert.match(await kubectl(provisioner), /^provisioner\S+ +1\/1 +Running +0 /);
+    // The provisioner's status is stale just after the API server has restarted, so its own answer counts.
+    const pod = await kubectl("get pods -n keelson-storage -o 'jsonpath={..podIP} {..restartCount}'");
+    const [address = "", restarts] = pod.split(" ");
+    const ready = `curl -sf --retry 60 --retry-delay 2 --retry-all-errors http://${address}:8080/ready`;
+    assert.deepEqual([await overSsh(current.hosts[0]?.connection, ready), restarts], ["OK", "0"]);
     assert.ok(await isAccepted(current.kubeconfig ?? ""));
     succeed(await stack.pulumi("preview", "--expect-no-changes"));
   });
