@@ -45,7 +45,7 @@ export interface PortSpec extends MachineSpec {
 
 /** Publishes ports of a fleet to which this computer has no route. They are removed with its last machine. */
 export interface PortPublisher {
-  /** Returns the port on loopback, which stays the same until `unpublish`. */
+  /** Returns the port on loopback, which stays the same for the same `port`. */
   publish(spec: PortSpec, options?: MachineOptions): Promise<number>;
   /** Whether it forwards connections now. */
   isPublished(name: string): Promise<boolean>;

@@ -92,6 +92,16 @@ export function header(entry: TarEntry): Buffer {
   return Buffer.concat([paxHead, pax, padding(pax.length), head]);
 }
 
+/** The name, without its prefix, and the size in a header. */
+export function parseHeader(head: Buffer): { readonly name: string; readonly size: number } {
+  const name = head.toString("latin1", 0, 100).replaceAll("\0", "");
+  const size =
+    head[124] === 0x80
+      ? Number(head.readBigUInt64BE(128))
+      : Number.parseInt(head.toString("latin1", 124, 135), 8);
+  return { name, size: Number.isSafeInteger(size) && size > 0 ? size : 0 };
+}
+
 /** The zeros that fill the last block of content. */
 export function padding(size: number): Buffer {
   return Buffer.alloc((block - (size % block)) % block);

@@ -98,13 +98,19 @@ function keepConstructs(dist: string): Plugin {
 
 /** Modules that locate shell files or other files of the package by their own URL keep that URL after bundling. */
 function keepModuleUrl(dist: string): Plugin {
-  const locatesFiles = /\/(toolchain\/(go-module|on-demand)|pulumi-internals\/package-paths)\.js$/;
+  const locatesFiles =
+    /\/(toolchain\/(go-module|on-demand)|pulumi-internals\/package-paths|container\/node-image)\.js$/;
   return {
     name: "keep-module-url",
     setup(builder) {
       builder.onLoad({ filter: /\.js$/ }, ({ path }) => {
         if (!path.startsWith(`${dist}/`)) return undefined;
         const text = readFileSync(path, "utf8");
+        // The preload is a bundle of its own, so its folder stays the same.
+        if (/import\.meta\.(dirname|filename)/.test(text) && !path.endsWith("/stacks/preload.js"))
+          throw new Error(
+            `Cannot bundle "${path}": locate its files with import.meta.url, and add it to locatesFiles`,
+          );
         if (!locatesFiles.test(path) && !text.includes("shellFile(import.meta.url")) return undefined;
         const place = JSON.stringify(`${distPlaceholder}/${relative(dist, path)}`);
         const contents = text.replaceAll("import.meta.url", `new URL(${place}, import.meta.url).href`);

@@ -82,14 +82,9 @@ export function serviceAddress(
   const { publishPort } = traitsOf(cluster);
   const { namespace = "", name } = object.metadata;
   const service = { name: `${workload}/${namespace}/${name}`, parent };
-  const urls =
-    publishPort && acceptsOutsideTcp(declared)
-      ? publishPort(
-          service,
-          targets.apply(([best]) => best),
-          direct,
-        )
-      : direct;
+  // A fixed node port is known in advance, but is published only once its Service exists.
+  const best = pulumi.all([targets, clusterIp]).apply(([[target]]) => target);
+  const urls = publishPort && acceptsOutsideTcp(declared) ? publishPort(service, best, direct) : direct;
   return { clusterIp, nodePort, loadBalancer, urls };
 }
 

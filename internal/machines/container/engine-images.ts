@@ -1,12 +1,12 @@
 // The user's own images, in the container engine on this computer.
-import { mkdir, mkdtemp, open, readFile, rm } from "node:fs/promises";
+import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { KeelsonError, messageOf } from "../../errors.ts";
-import { type Blob, bytesBlob, descriptor, type Image, jsonBlob, mediaTypes } from "../../toolchain/oci.ts";
-import { runLocal } from "../command.ts";
+import type { Image } from "../../toolchain/oci.ts";
 import { shortId } from "../folders.ts";
-import { type Engine, runEngine } from "./engine.ts";
+import { type Engine, engines, runEngine } from "./engine.ts";
+import { readSavedImage } from "./saved-image.ts";
 
 /** An image that an engine has. */
 export interface EngineImage {
@@ -21,7 +21,7 @@ export interface EngineImage {
  * @throws KeelsonError KEELSON_INVALID_INPUT if none has it
  */
 export function findImage(image: string): Promise<EngineImage> {
-  const fix = `Build or pull it first, for example with \`docker build --tag ${image} .\``;
+  const fix = `Check that the engine is running, and build or pull the image first, for example with \`docker build --tag ${image} .\``;
   return inFirstEngine(`find image "${image}"`, fix, (engine) => inspectImage(engine, image));
 }
 
@@ -34,7 +34,7 @@ export function findImage(image: string): Promise<EngineImage> {
 export async function buildImage(context: string, dockerfile: string | undefined): Promise<EngineImage> {
   const purpose = `build the image in "${context}"`;
   const engine = await inFirstEngine(purpose, "Install and start Docker or Podman", async (each) => {
-    await runEngine(each, "reach it", ["version"]);
+    await runEngine(each, "reach it", ["ps", "--quiet"]);
     return each;
   });
   // With Docker's containerd image store, --iidfile can hold a digest that no other command accepts.
@@ -45,7 +45,7 @@ export async function buildImage(context: string, dockerfile: string | undefined
   return await inspectImage(engine, tag);
 }
 
-/** Exports an image from its engine for the duration of `work`. Its layers are separate files, so that some can be skipped. */
+/** Exports an image from its engine for the duration of `work`. Its layers are separate blobs, so that some can be skipped. */
 export async function withExportedImage<T>(
   { engine, id }: EngineImage,
   signal: AbortSignal,
@@ -53,54 +53,11 @@ export async function withExportedImage<T>(
 ): Promise<T> {
   const folder = await mkdtemp(join(tmpdir(), "keelson-image-"));
   try {
-    const [archive, files] = [join(folder, "image.tar"), join(folder, "files")];
+    const archive = join(folder, "image.tar");
     await runEngine(engine, "export the image", ["save", `--output=${archive}`, id], { signal });
-    await mkdir(files);
-    await runLocal("tar", ["-xf", archive, "-C", files], { signal, purpose: "unpack the exported image" });
-    return await work(await readImage(files));
+    return await work(await readSavedImage(archive));
   } finally {
     await rm(folder, { recursive: true, force: true });
-  }
-}
-
-/** Reads the format of `docker save`, which both engines write. */
-async function readImage(folder: string): Promise<Image> {
-  const [{ Config, Layers }] = JSON.parse(await readFile(join(folder, "manifest.json"), "utf8")) as [
-    { readonly Config: string; readonly Layers: readonly string[] },
-  ];
-  const bytes = await readFile(join(folder, Config));
-  const { rootfs } = JSON.parse(bytes.toString()) as {
-    readonly rootfs: { readonly diff_ids: readonly string[] };
-  };
-  const config = bytesBlob(mediaTypes.config, bytes);
-  const layers = await Promise.all(
-    Layers.map((path, index) => readLayer(join(folder, path), rootfs.diff_ids[index] ?? "")),
-  );
-  const manifest = {
-    schemaVersion: 2,
-    mediaType: mediaTypes.manifest,
-    config: descriptor(config),
-    layers: layers.map(descriptor),
-  };
-  return { manifest: jsonBlob(mediaTypes.manifest, manifest), config, layers };
-}
-
-/** Docker's containerd image store exports layers compressed, in files that are named by their digests. */
-async function readLayer(path: string, diffId: string): Promise<Blob> {
-  const file = await open(path);
-  try {
-    const magic = (await file.read(Buffer.alloc(4), 0, 4, 0)).buffer.toString("hex");
-    const compression = magic.startsWith("1f8b") ? "+gzip" : magic === "28b52ffd" ? "+zstd" : "";
-    const digest = compression === "" ? diffId : `sha256:${path.slice(-64)}`;
-    const { size } = await file.stat();
-    return {
-      digest,
-      mediaType: `application/vnd.oci.image.layer.v1.tar${compression}`,
-      size,
-      from: { path },
-    };
-  } finally {
-    await file.close();
   }
 }
 
@@ -110,8 +67,8 @@ async function inFirstEngine<T>(
   work: (engine: Engine) => Promise<T>,
 ): Promise<T> {
   const failures: string[] = [];
-  const prefersPodman = process.env["KEELSON_MACHINE_DRIVER"] === "podman";
-  for (const engine of prefersPodman ? (["podman", "docker"] as const) : (["docker", "podman"] as const)) {
+  const named = engines.filter((engine) => engine === process.env["KEELSON_MACHINE_DRIVER"]);
+  for (const engine of named.length > 0 ? named : engines) {
     try {
       return await work(engine);
     } catch (error) {

@@ -1,8 +1,9 @@
 import { KeelsonError } from "../../errors.ts";
 import { execute } from "../../toolchain/execute.ts";
 
-/** The command of a container engine. keelson uses only subcommands and flags that both have. */
-export type Engine = "docker" | "podman";
+/** The commands of the container engines. keelson uses only subcommands and flags that both have. */
+export const engines = ["docker", "podman"] as const;
+export type Engine = (typeof engines)[number];
 
 export interface EngineOptions {
   readonly signal?: AbortSignal | undefined;

@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
+import { fileURLToPath } from "node:url";
 import { withLock } from "../../toolchain/lock.ts";
 import { debianRelease } from "../debian-sources.ts";
 import type { MachineOptions } from "../driver.ts";
@@ -8,7 +9,7 @@ import { basePackages, maskedUnits, mirroredPackages, sshdConfig } from "../gues
 import { namesIn } from "../records.ts";
 import { type Engine, runEngine } from "./engine.ts";
 
-const context = join(import.meta.dirname, "image");
+const context = fileURLToPath(new URL("image", import.meta.url));
 
 /** What the mirror container runs. */
 export const serverPackages = ["busybox", "dnsmasq-base"] as const;

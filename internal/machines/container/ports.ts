@@ -22,7 +22,10 @@ export function containerPorts(fleets: Fleets): PortPublisher {
       let proxy = fleets.find(containers, "port", name);
       if (proxy?.revision !== revision) {
         if (proxy !== undefined) await removeContainer(engine, proxy, options);
-        const ports = proxy?.ports ?? (await freePorts([port], containers, { keepsNumber: true }));
+        const ports =
+          proxy?.ports[port] === undefined
+            ? await freePorts([port], containers, { keepsNumber: true })
+            : proxy.ports;
         const spec = {
           name,
           fleet,
@@ -31,7 +34,7 @@ export function containerPorts(fleets: Fleets): PortPublisher {
           ports,
           address: freeAddress(subnet, numbers, containers),
         };
-        const listen = ["systemd-socket-activate", `--listen=0.0.0.0:${Object.keys(ports).join()}`];
+        const listen = ["systemd-socket-activate", `--listen=0.0.0.0:${String(port)}`];
         const command = [...listen, "/lib/systemd/systemd-socket-proxyd", target];
         proxy = await createContainer(
           engine,
@@ -41,7 +44,7 @@ export function containerPorts(fleets: Fleets): PortPublisher {
         );
       }
       await startContainer(engine, proxy, options);
-      return Number(Object.values(proxy.ports)[0]);
+      return Number(proxy.ports[port]);
     });
   }
 

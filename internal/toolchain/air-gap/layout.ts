@@ -1,7 +1,7 @@
 import { open } from "node:fs/promises";
 import { buffer } from "node:stream/consumers";
 import { type Blob, type Descriptor, type Image, readBlob } from "../oci.ts";
-import { block, contentOf, header, padding } from "../tar.ts";
+import { block, contentOf, header, padding, parseHeader } from "../tar.ts";
 import { damaged, hexOf } from "./format.ts";
 
 /** A manifest or an index. */
@@ -115,13 +115,4 @@ async function list(
   if (at !== end || !Buffer.alloc(2 * block).equals(await read(end, 2 * block)))
     throw damaged(path, "it is incomplete, or does not end as a tar archive does");
   return members;
-}
-
-function parseHeader(head: Buffer): { readonly name: string; readonly size: number } {
-  const name = head.toString("latin1", 0, 100).replaceAll("\0", "");
-  const size =
-    head[124] === 0x80
-      ? Number(head.readBigUInt64BE(128))
-      : Number.parseInt(head.toString("latin1", 124, 135), 8);
-  return { name, size: Number.isSafeInteger(size) && size > 0 ? size : 0 };
 }

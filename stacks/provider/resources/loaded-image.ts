@@ -1,5 +1,5 @@
 import type { ImageNames } from "../../../bootstrap/artifacts/load-image.ts";
-import type { Engine } from "../../../internal/machines/container/engine.ts";
+import { type Engine, engines } from "../../../internal/machines/container/engine.ts";
 import { oneOf } from "../../../internal/validation/schema.ts";
 import { pickDefined } from "../../../internal/validation/pick-defined.ts";
 import { type HostRecord, toReachableHosts } from "../hosts.ts";
@@ -31,7 +31,7 @@ export const loadedImage: Resource<LoadedImageInputs, Outputs> = {
   diff: { ignores: ([head, ...rest]) => head === "archive" || (head === "hosts" && rest.length > 1) },
   inputs: resourceInputs(
     { hosts: hostsSchema, sha256: nonEmptyText },
-    { archive: nonEmptyText, engine: oneOf("docker", "podman"), image: nonEmptyText },
+    { archive: nonEmptyText, engine: oneOf(...engines), image: nonEmptyText },
   ),
   id: () => "image",
   create: async (call, inputs) => ({ outputs: await load(call, inputs) }),

@@ -4,6 +4,7 @@ import { oneOf } from "../../../internal/validation/schema.ts";
 import { driverOf } from "../machine-location.ts";
 import type { Call, Drifting, Resource } from "../resource.ts";
 import { dnsLabel, nonEmptyText, port, resourceInputs } from "../schemas.ts";
+import { unknown } from "../values.ts";
 
 export interface PublishedPortInputs {
   readonly name: string;
@@ -46,7 +47,11 @@ export const publishedPort: Resource<PublishedPortInputs, Outputs> = {
       outputs: { ...(!call.operation.preview && { localPort: 0 }), ...(await publish(call, inputs)) },
     };
   },
-  update: publish,
+  async update(call, inputs, prior) {
+    const isMoved = inputs.target?.port !== prior.inputs.target?.port;
+    const outputs = await publish(call, inputs);
+    return call.operation.preview && isMoved ? ({ localPort: unknown } as unknown as Outputs) : outputs;
+  },
   async read(call, { inputs }) {
     if (inputs.target === undefined) return "unchanged";
     const isPublished = await (await publisherOf(call, inputs))?.isPublished(inputs.name);

@@ -76,7 +76,7 @@ export class PodmanLab {
       PATH: "/usr/bin:/bin:/usr/local/bin",
       CONTAINER_HOST: `unix://${this.folder}/podman.sock`,
       KEELSON_MACHINE_BASE_IMAGE: baseImage,
-      KEELSON_SOURCES: "cache,build",
+      KEELSON_SOURCES: "path,cache,build",
     };
     return [
       ...this.enter,
