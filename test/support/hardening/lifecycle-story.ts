@@ -75,7 +75,14 @@ export class LifecycleStory {
     const name = `step-${String(this.#checks)}`;
     const nodes = [this.#plane, this.#worker];
     for (const node of nodes) await cluster.kubectl(runPod(`${name}-${node}`, node));
-    await cluster.kubectl("wait pod -l story --for=condition=Ready --timeout=30s");
+    // After several restarts of the API server, a kubelet's watches back off for up to a minute.
+    await cluster
+      .kubectl("wait pod -l story --for=condition=Ready --timeout=90s")
+      .catch(async (cause: unknown) => {
+        throw new Error(`A new pod has not started:\n${await cluster.kubectl("describe pod -l story")}`, {
+          cause,
+        });
+      });
     await cluster.kubectl("delete pod -l story --grace-period=1");
     await waitForApp(nodes.map((node) => `http://${cluster.stack.machine(node).address}:30080`));
 
