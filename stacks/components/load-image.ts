@@ -61,12 +61,8 @@ function sourceOf(name: string, args: LoadImageArgs): Omit<LoadedImageArgs, "hos
     const file = pulumi.output(args.archive).apply(describeArchive);
     return { archive: file.path, sha256: file.sha256, ...pickDefined(args, ["image"]) };
   }
-  const {
-    image = `localhost/${name
-      .toLowerCase()
-      .replaceAll(/[^a-z0-9]+/g, "-")
-      .replace(/^-|-$/g, "")}:dev`,
-  } = args;
+  const words = name.toLowerCase().match(/[a-z0-9]+/g) ?? [];
+  const { image = `localhost/${words.join("-")}:dev` } = args;
   const found = pulumi.output({ ...pickDefined(args, ["build", "dockerfile"]), image }).apply(fromEngine);
   return { engine: found.engine, sha256: found.id, image };
 }

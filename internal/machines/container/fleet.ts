@@ -1,4 +1,4 @@
-import { mkdir } from "node:fs/promises";
+import { mkdir, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { withLock } from "../../toolchain/lock.ts";
 import type { MachineOptions } from "../driver.ts";
@@ -62,7 +62,9 @@ export class Fleets {
       const containers = await listContainers(this.engine, options);
       const bundles = join(this.#cache, "bundles");
       const image = await this.image(options);
-      const revision = shortId(`${image} ${bundles}`);
+      await mkdir(bundles, { recursive: true });
+      // A mount keeps showing a folder that was deleted, such as with the whole cache.
+      const revision = shortId(`${image} ${bundles} ${String((await stat(bundles)).ino)}`);
       let mirror = this.find(containers, "mirror", fleet);
       if (mirror?.revision !== revision) {
         if (mirror !== undefined) await removeContainer(this.engine, mirror, options);
@@ -98,7 +100,6 @@ export class Fleets {
   ): Promise<Container> {
     const { engine, owner } = this;
     const address = nthAddress(await ensureNetwork(engine, { fleet, owner }, options), 2);
-    await mkdir(bundles, { recursive: true });
     const spec = { role: "mirror", name: fleet, fleet, owner, address, ports: {}, revision } as const;
     // SELinux would deny access to the user's folder, and relabelling it would affect other programs.
     const mount = [`--volume=${bundles}:/srv/mirror/bundles:ro`, "--security-opt=label=disable"];
