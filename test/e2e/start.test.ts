@@ -55,7 +55,8 @@ describe("npm start and npm run stop", function () {
 
   it("stops at the first Ctrl-C, and saves everything that it created", async () => {
     const { exitCode, output } = await interruptOnTerminal(
-      "npm start",
+      // Only the table of a live terminal shows the steps.
+      "env -u CI TERM=xterm npm start",
       /install packages|fetch container images|import images/,
     );
 
