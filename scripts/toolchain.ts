@@ -14,8 +14,8 @@ import { tools } from "../internal/toolchain/tools.ts";
 import { extraImages } from "./local/images.ts";
 
 /**
- * Prepares everything that `npm start` needs and lists it. `prune` removes what earlier versions left in the cache.
- * `pin` records the digests of the official files and images.
+ * Prepares everything that `npm start` and the tests need, and lists it. `prune` removes what earlier versions left in
+ * the cache. `pin` records the digests of the official files and images.
  */
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -56,7 +56,8 @@ async function prepareAll(): Promise<void> {
   const bundle = await prepare({
     kubernetes: values.kubernetes,
     arch: localTarget().arch,
-    extraImages,
+    // Most cluster tests run keelson's own demo server.
+    extraImages: [...extraImages, "demo"],
     tools,
     ...options,
   });
