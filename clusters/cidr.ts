@@ -32,6 +32,12 @@ export function contains(range: Cidr, address: string): boolean {
   return overlaps(range, [parsed, parsed.kind() === "ipv4" ? 32 : 128]);
 }
 
+/** Whether a range lies in another one. False if either is invalid. */
+export function containsRange(outer: string, inner: string): boolean {
+  const [wide, narrow] = [parseCidr(outer), parseCidr(inner)];
+  return wide !== undefined && narrow !== undefined && wide[1] <= narrow[1] && overlaps(wide, narrow);
+}
+
 /** Whether two strings spell the same IP address. */
 export function sameAddress(left: string, right: string): boolean {
   return ipaddr.parse(left).toNormalizedString() === ipaddr.parse(right).toNormalizedString();

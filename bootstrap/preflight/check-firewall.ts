@@ -1,5 +1,5 @@
 import type { Network } from "../../clusters/cluster.ts";
-import { overlaps, parseCidr } from "../../clusters/cidr.ts";
+import { containsRange } from "../../clusters/cidr.ts";
 import type { DroppingChain, HostFacts } from "../../clusters/facts.ts";
 import { rangesOf } from "../../clusters/settings/dual-stack.ts";
 import type { HostProblem, PreflightInput } from "./input.ts";
@@ -39,11 +39,7 @@ export function firewallWarnings(
 
 /** A table that names the pod CIDR, or a wider range, presumably accepts it. The network check finds out. */
 function mentions({ cidrs }: DroppingChain, podCidr: string): boolean {
-  const pods = parseCidr(podCidr);
-  return cidrs.some((text) => {
-    const cidr = parseCidr(text);
-    return pods !== undefined && cidr !== undefined && overlaps(cidr, pods) && cidr[1] <= pods[1];
-  });
+  return cidrs.some((cidr) => containsRange(cidr, podCidr));
 }
 
 /** The name of a range's family in nftables. */

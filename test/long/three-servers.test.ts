@@ -108,6 +108,17 @@ for (const firewall of ["firewalld", "ufw"] as const) {
       await eventually(assertServes, 15);
     });
 
+    it("are created with ranges that a preview refuses to move", async () => {
+      const preview = (network: NonNullable<Settings["network"]>) =>
+        stack.pulumi(["preview"], { ...settings, network });
+
+      const pods = await preview({ podCidr: "10.200.0.0/16" });
+      const services = await preview({ serviceCidr: "10.96.0.0/16" });
+
+      assert.match(pods.stdout, /node "s\d" keeps the pod range 10\.244\./);
+      assert.match(services.stdout, /Services keep their addresses in 10\.96\.0\.0\/12/);
+    });
+
     it("keep serving the app and the API without the server that announces the gateway's address", async () => {
       const announcer = await findAnnouncer();
       const survivor = servers.find((name) => name !== announcer) ?? "";

@@ -138,6 +138,11 @@ export const RoleBinding = namespacedKind<RoleBinding>(
 export const Role = namespacedKind("rbac.authorization.k8s.io/v1", "Role", "roles");
 export const ClusterRole = clusterKind("rbac.authorization.k8s.io/v1", "ClusterRole", "clusterroles");
 export const NetworkPolicy = namespacedKind("networking.k8s.io/v1", "NetworkPolicy", "networkpolicies");
+export const ServiceCIDR = clusterKind<cluster.ServiceCIDR>(
+  "networking.k8s.io/v1",
+  "ServiceCIDR",
+  "servicecidrs",
+);
 export const PriorityClass = clusterKind("scheduling.k8s.io/v1", "PriorityClass", "priorityclasses");
 export const TokenReview = clusterKind<cluster.TokenReview>(
   "authentication.k8s.io/v1",

@@ -11,7 +11,7 @@ import {
 import { completeBackup } from "../../../clusters/settings/backup.ts";
 import { type Problem, ProblemsError } from "../../../internal/errors.ts";
 import { hostField, isConnection, isControlPlaneSetting, isRestoreFinished } from "../diff-rules.ts";
-import { assertSameFamilies } from "../fixed-families.ts";
+import { checkNetworkChange } from "../fixed-ranges.ts";
 import { type HostRecord, clusterOrPlaceholder, toReachableHosts, startedHosts } from "../hosts.ts";
 import { withLeaseForDeletion, previewWorkerRemovals, checkUpgradeDrains } from "../worker-removal.ts";
 import { type Pins, pinsOf, withPins } from "../host-key-pins.ts";
@@ -93,9 +93,9 @@ export const clusterHosts: Resource<ClusterHostsInputs, ClusterHostsOutputs> = {
   },
   async update(call, given, prior) {
     assertNoRenamedHosts(given, prior.inputs);
-    assertSameFamilies(call, given.cluster, (prior.lastCompleted ?? prior.inputs).cluster);
     const recorded = prior.outputs.facts ?? {};
     const inputs = withVersion(await withKnownPins(call, given, prior), prior);
+    await checkNetworkChange(call, inputs, (prior.lastCompleted ?? prior.inputs).cluster.network);
     const facts = await inspect(call, inputs, hostsToRead(call, inputs, prior), recorded);
     await refuseUnplacedAddOns(call, inputs);
     const isUpgrade = inputs.cluster.kubernetes !== runningVersion(prior) && inputs.restored === undefined;

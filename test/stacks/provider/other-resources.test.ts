@@ -198,6 +198,81 @@ describe("what a resource knows of the rest of its run", () => {
     }
   });
 
+  describe("a change of the network", () => {
+    const withNetwork = (changes: ValueRecord): ValueRecord => {
+      const inputs = clusterHosts();
+      const cluster = inputs["cluster"] as ValueRecord;
+      return {
+        ...inputs,
+        cluster: { ...cluster, network: { ...(cluster["network"] as ValueRecord), ...changes } },
+      };
+    };
+    const preview = (before: ValueRecord, after: ValueRecord): Promise<unknown> =>
+      provider.update(
+        subject("ClusterHosts"),
+        { id: "east", inputs: withNetwork(before), outputs: {} },
+        withNetwork(after),
+        true,
+      );
+    const refused = [
+      ["another pod range", { podCidr: "10.200.0.0/16" }, /node "w1" keeps the pod range 10\.244\.1\.0\/24/],
+      [
+        "a pod range that leaves out a node",
+        { podCidr: "10.244.0.0/24" },
+        /Restore network\.podCidr to "10\.244\.0\.0\/16"/,
+      ],
+      [
+        "another Service range",
+        { serviceCidr: "10.32.0.0/16" },
+        /Services keep their addresses in 10\.96\.0\.0\/12/,
+      ],
+      ["a wider Service range", { serviceCidr: "10.96.0.0/11" }, /Cannot change network\.serviceCidr/],
+      [
+        "a second family",
+        { ipv6: { podCidr: "fd00:1::/56", serviceCidr: "fd00:2::/112" } },
+        /Remove network\.ipv6/,
+      ],
+    ] as const;
+
+    beforeEach(async () => {
+      tell("ClusterHosts", await stored());
+      world.mintKubeconfig = () => Promise.resolve({ kubeconfig: api.kubeconfig });
+      api.nodes.set("w1", fakeNode("w1", { spec: { podCIDR: "10.244.1.0/24" } }));
+      api.answer = ({ path }) =>
+        path.endsWith("/servicecidrs/kubernetes")
+          ? { body: { spec: { cidrs: ["10.96.0.0/12"] } } }
+          : undefined;
+    });
+
+    for (const [title, changes, message] of refused) {
+      it(`is refused for ${title}, but only once the cluster has run`, async () => {
+        await assert.rejects(preview({}, changes), message);
+
+        tell("ClusterHosts");
+        await preview({}, changes);
+      });
+    }
+
+    it("may widen the pod range, and return to the ranges in use", async () => {
+      await preview({}, { podCidr: "10.244.0.0/15" });
+      await preview({ podCidr: "10.200.0.0/16", serviceCidr: "10.32.0.0/16" }, {});
+
+      assert.deepEqual(notes, []);
+    });
+
+    it("is refused if the cluster does not say which ranges it uses", async () => {
+      api.answer = () => ({ status: 400, body: {} });
+
+      await assert.rejects(preview({}, { podCidr: "10.244.0.0/15" }), /the ranges in use are unknown/);
+    });
+
+    it("names what a new DNS domain interrupts", async () => {
+      await preview({}, { dnsDomain: "east.local" });
+
+      assert.match(notes.join(), /running pods resolve no Service names/);
+    });
+  });
+
   describe("a new cluster", () => {
     const kept = storedFacts("ClusterIdentity");
     const removed = { ...kept, isRemoved: true } as const;

@@ -24,6 +24,10 @@ export interface Service extends NamespacedObject {
   };
 }
 
+export interface ServiceCIDR extends KubeObject {
+  readonly spec?: { readonly cidrs?: readonly string[] };
+}
+
 /** A ConfigMap, or a Secret, whose values are in base64. */
 export interface ConfigMap extends NamespacedObject {
   readonly data?: Readonly<Record<string, string>>;

@@ -5,6 +5,7 @@ export interface Node extends KubeObject {
   readonly spec?: {
     readonly unschedulable?: boolean;
     readonly providerID?: string;
+    readonly podCIDR?: string;
     readonly taints?: readonly NodeTaint[];
   };
   readonly status?: {
