@@ -16,6 +16,7 @@ const benchmarks: Readonly<Record<string, string>> = {
   ssh: "Connections through a bastion, and the cost of one more worker",
   upgrade: "A Kubernetes upgrade, beside kubeadm",
   uplink: "A new cluster from behind a slow link",
+  workers: "An unchanged update of a cluster with 50 and with 500 simulated workers",
 };
 
 const [name] = process.argv.splice(2, 1);

@@ -1,8 +1,7 @@
 import { rm } from "node:fs/promises";
-import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { sourcesOf } from "../../test/support/package/commit-sources.ts";
-import { type CommandCost, costOf, lastLogLines } from "./support/command-cost.ts";
+import { describeCost, pulumiCost } from "./support/command-cost.ts";
 import { describe, inTurns, type Samples } from "./support/in-turns.ts";
 import { node, print } from "./support/rivals.ts";
 
@@ -28,32 +27,34 @@ try {
     () => measure(today),
   );
   print(
-    [`pulumi up of ${values.ha ? "3+2" : "two clusters"} and an app, seconds`, earlier, "HEAD", "ratio"],
+    [`pulumi with ${values.ha ? "3+2" : "two clusters"} and an app, seconds`, earlier, "HEAD", "ratio"],
     rows,
   );
-  const { "without a change": floor = [] } = await measure(today, "scripts/bench/floor-program");
-  process.stdout.write(`Pulumi alone, six objects and no cluster, without a change: ${describe(floor)} s\n`);
+  const floor = Object.entries(await measure(today, "scripts/bench/floor-program"));
+  print(
+    ["pulumi with an empty program", "seconds"],
+    floor.map(([what, seconds]) => [what, describe(seconds)]),
+  );
 } finally {
   for (const sources of [then, today]) await rm(sources, { recursive: true });
 }
 
 async function measure(sources: string, program = "scripts/bench/program"): Promise<Samples> {
-  const run = (...words: readonly string[]): Promise<CommandCost> => pulumi(sources, ...words, "-C", program);
-  const up = async (): Promise<number> => (await run("up", "--yes", "--skip-preview", ...config)).seconds;
+  const run = async (...words: readonly string[]): Promise<number> => {
+    const cost = await pulumiCost(sources, [...words, "--stack=since", "-C", program]);
+    process.stderr.write(`${words[0] ?? ""}: ${describeCost(cost)}\n`);
+    return cost.seconds;
+  };
+  const up = (): Promise<number> => run("up", "--yes", "--skip-preview", ...config);
+  const preview = (): Promise<number> => run("preview");
   await run("stack", "init");
   try {
-    return { "from nothing": [await up()], "without a change": [await up(), await up(), await up()] };
+    return {
+      "up from nothing": [await up()],
+      "up without a change": [await up(), await up(), await up()],
+      "preview without a change": [await preview(), await preview(), await preview()],
+    };
   } finally {
     await run("destroy", "--yes", "--skip-preview", "--remove");
   }
-}
-
-async function pulumi(cwd: string, ...words: readonly string[]): Promise<CommandCost> {
-  const args = ["scripts/pulumi.ts", ...words, "--stack=since", "--non-interactive"];
-  const output = join(cwd, "log");
-  const cost = await costOf({ args, cwd, env: { KEELSON_STATE: join(cwd, "state") }, output });
-  if (cost.exitCode !== 0) throw new Error(await lastLogLines(output));
-  const busiest = cost.byProgram.slice(0, 5).map(([name, seconds]) => `${name} ${seconds.toFixed(1)}`);
-  process.stderr.write(`${words[0] ?? ""}: ${cost.seconds.toFixed(1)} s (${busiest.join(", ")})\n`);
-  return cost;
 }

@@ -1,5 +1,5 @@
 name: keelson-floor
-description: What Pulumi takes by itself, with no cluster to look at
+description: What Pulumi takes by itself
 runtime:
   name: nodejs
   options:

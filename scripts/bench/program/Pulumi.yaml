@@ -7,6 +7,8 @@ runtime:
     typescript: false
     nodeargs: --conditions=keelson-source --import=keelson/preload
 main: index.ts
+config:
+  keelson:defaults: recommended
 plugins:
   providers:
     - name: keelson

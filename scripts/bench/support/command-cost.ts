@@ -1,7 +1,7 @@
 import { spawn } from "node:child_process";
 import { readdirSync, readFileSync } from "node:fs";
 import { open, readFile } from "node:fs/promises";
-import { basename } from "node:path";
+import { basename, join } from "node:path";
 
 /** What a command took, with everything that it started. */
 export interface CommandCost {
@@ -66,6 +66,30 @@ export async function costOf({ args, cwd, env, output }: CostlyCommand): Promise
     .map(([name, all]) => [name, sum(all)] as const)
     .sort(([, left], [, right]) => right - left);
   return { exitCode, seconds, processorSeconds: sum([...used.values()]), byProgram, peakBytes };
+}
+
+/** Runs a checkout's Pulumi, with its state and log in a folder. Rejects if the command fails. */
+export async function pulumiCost(
+  checkout: string,
+  words: readonly string[],
+  { folder = checkout, env = {} }: { readonly folder?: string; readonly env?: CostlyCommand["env"] } = {},
+): Promise<CommandCost> {
+  const args = ["scripts/pulumi.ts", ...words, "--non-interactive"];
+  const output = join(folder, "log");
+  const cost = await costOf({
+    args,
+    cwd: checkout,
+    env: { ...env, KEELSON_STATE: join(folder, "state") },
+    output,
+  });
+  if (cost.exitCode !== 0) throw new Error(await lastLogLines(output));
+  return cost;
+}
+
+/** The seconds of a command, and the processor time of its busiest programs. */
+export function describeCost({ seconds, byProgram }: CommandCost): string {
+  const busiest = byProgram.slice(0, 5).map(([name, used]) => `${name} ${used.toFixed(1)}`);
+  return `${seconds.toFixed(1)} s (${busiest.join(", ")})`;
 }
 
 /** The last lines of a command's output. */

@@ -27,7 +27,8 @@ let lastAddress = 1;
 /** Two test processes may run at the same time. */
 export function newLoopbackAddress(): string {
   lastAddress += 1;
-  return `127.${251 + (process.pid % 4)}.${(process.pid >> 2) % 256}.${2 + (lastAddress % 250)}`;
+  const subnet = ((process.pid >> 2) + Math.floor(lastAddress / 250)) % 256;
+  return `127.${251 + (process.pid % 4)}.${subnet}.${2 + (lastAddress % 250)}`;
 }
 
 /** A host on a loopback address for the provider in this folder. Its disk is an object in the test's process. */

@@ -1,0 +1,6 @@
+import { readFileSync } from "node:fs";
+import { BareMetalCluster, type BareMetalHost } from "../../../stacks/index.ts";
+
+const { cp1, ...workers } = JSON.parse(readFileSync("hosts.json", "utf8")) as Record<"cp1", BareMetalHost>;
+
+new BareMetalCluster("large", { controlPlane: { hosts: { cp1 } }, pools: { general: { hosts: workers } } });
