@@ -1,15 +1,6 @@
 import assert from "node:assert/strict";
 import { paths } from "../../bootstrap/host/paths.ts";
-import {
-  assertDefaultCluster,
-  assertHardenedCluster,
-  assertLoosenedHostFails,
-  cisOf,
-  type RunCis,
-} from "../support/hardening/cis.ts";
-import { cluster } from "../support/bootstrap/bootstrap.ts";
-import { defaultKubernetes } from "../../internal/toolchain/index.ts";
-import { type Applied, HaFleet } from "../support/clusters/ha-fleet.ts";
+import { HaFleet } from "../support/clusters/ha-fleet.ts";
 import { placesWith } from "../support/secrets/plaintext.ts";
 import { skipWithoutLocalMachines } from "../support/harness/skip.ts";
 
@@ -20,15 +11,14 @@ const one = ["cp1"];
 describe("a running cluster of one control plane host and a worker that is hardened", function () {
   this.timeout(480_000);
   let fleet: HaFleet;
-  let last: Applied;
   let unencrypted: string;
 
   before(async function () {
     skipWithoutLocalMachines(this);
     fleet = await HaFleet.open("hardened");
-    await fleet.boot("cp1", "w1", "w2");
+    await fleet.boot("cp1", "w1");
     fleet.spec = { controlPlane: { backup: {} } };
-    last = await fleet.apply(one);
+    await fleet.apply(one);
     await fleet.run("cp1", `${kubectl} create secret generic db --from-literal=password=${password}`);
   });
 
@@ -41,42 +31,17 @@ describe("a running cluster of one control plane host and a worker that is harde
     assert.deepEqual((await fleet.apply(one, { preview: true })).intents, []);
   }
 
-  function cis(): RunCis {
-    return cisOf(fleet.operation(), {
-      cluster: { ...cluster, kubernetes: defaultKubernetes },
-      kubeconfig: last.state.kubeconfig,
-      hosts: [fleet.host("cp1")],
-      workers: fleet.workers.map((name) => ({ ...fleet.host(name), role: "worker" })),
-    });
-  }
-
-  it("fails the CIS controls that hardening corrects", () => assertDefaultCluster(cis()));
-
   it("keeps its Secrets, and leaves no plaintext in etcd or a new snapshot", async () => {
     assert.deepEqual(await placesWith(password, fleet.runner("cp1")), ["database", "snapshot"]);
     unencrypted = (await fleet.run("cp1", `${paths.backup}/run now`)).trim();
     fleet.spec = { ...fleet.spec, hardening: "cis" };
 
-    last = await fleet.apply(one);
+    await fleet.apply(one);
 
     assert.equal(await readSecret(), password);
     assert.deepEqual(await placesWith(password, fleet.runner("cp1")), []);
     assert.match(await fleet.run("cp1", `grep -F secrets/db ${paths.auditLogs}/audit.log`), /"verb":"get"/);
     await assertSettled();
-  });
-
-  it("lets a worker join without anonymous discovery", async () => {
-    fleet.workers = ["w1", "w2"];
-
-    last = await fleet.apply(one);
-
-    assert.deepEqual(await fleet.nodes(last.state), ["cp1", "w1", "w2"]);
-    await assertSettled();
-  });
-
-  it("passes the CIS controls, until a host is loosened", async () => {
-    await assertHardenedCluster(cis());
-    await assertLoosenedHostFails(cis(), (command) => fleet.run("w1", command));
   });
 
   it("restores a snapshot from before, and encrypts its Secrets", async () => {

@@ -1,14 +1,11 @@
 import assert from "node:assert/strict";
-import type { Operation } from "../../../bootstrap/index.ts";
 import { paths } from "../../../bootstrap/host/paths.ts";
 import type { Result } from "../../../cli/cis/assess.ts";
 import type { Status } from "../../../cli/cis/control.ts";
-import { inspect } from "../../../cli/cis/inspect.ts";
-import { hostedTarget } from "../../../cli/cis/targets.ts";
 import { waitFor } from "../../../internal/waiting/wait.ts";
 
-/** Runs the CIS checks: it returns the stdout of `keelson doctor --cis --json`, or the results of `cisOf`. */
-export type RunCis = () => Promise<string | readonly Result[]>;
+/** Runs the CIS checks, and returns the stdout of `keelson doctor --cis --json`. */
+export type RunCis = () => Promise<string>;
 
 /** The controls that a cluster fails without `hardening`. */
 export const failedByDefault: readonly string[] =
@@ -25,14 +22,6 @@ export function parseResults(stdout: string): readonly Result[] {
     .trim()
     .split("\n")
     .map((line) => JSON.parse(line) as Result);
-}
-
-/** Checks a cluster that has no stack. */
-export function cisOf(
-  { pool, signal }: Pick<Operation, "pool" | "signal">,
-  cluster: Parameters<typeof hostedTarget>[0],
-): RunCis {
-  return async () => (await inspect(hostedTarget(cluster, pool), signal)).results;
 }
 
 export async function assertDefaultCluster(run: RunCis): Promise<void> {
@@ -90,8 +79,7 @@ async function settled(run: RunCis): Promise<readonly Result[]> {
     what: "every CIS control to be known",
     deadlineMs: 120_000,
     probe: async () => {
-      const found = await run();
-      results = typeof found === "string" ? parseResults(found) : found;
+      results = parseResults(await run());
       return idsWith("unknown", results).length === 0 ? results : undefined;
     },
     diagnose: () => Promise.resolve(explain(results)),
