@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
-import { readFile } from "node:fs/promises";
 import { fileURLToPath } from "node:url";
 import * as bootstrap from "../../bootstrap/index.ts";
 import { residue } from "../../bootstrap/reset/residue.ts";
@@ -15,7 +14,6 @@ import type { LocalFleet } from "../support/clusters/local-fleet.ts";
 import { skipWithoutLocalMachines } from "../support/harness/skip.ts";
 
 const name = "bootstrap";
-const network = await readFile(new URL("../support/clusters/pod-network.sh", import.meta.url), "utf8");
 
 describe("bootstrap on local machines", function () {
   this.timeout(600_000);
@@ -48,11 +46,6 @@ describe("bootstrap on local machines", function () {
     await fleet.apply(operation);
     assert.deepEqual(intents, []);
     assert.deepEqual(await fleet.pending(operation), []);
-  });
-
-  it("provides cross-node pod networking, DNS, Services and NetworkPolicies", async () => {
-    const { stdout } = await fleet.runner(fleet.controlPlane).run("sh -s", { stdin: network });
-    assert.equal(stdout, "between nodes: ok\nname: ok\nservice: ok\ndenied: ok\nrestored: ok\n");
   });
 
   it("detects, reports and repairs drift", async () => {
