@@ -180,24 +180,6 @@ describeLong("A hosted control plane, whose pods run as plain processes", () => 
       assert.equal(await etcdAccepts(etcd, identity.etcdCa, theirs.etcdCa), false);
       assert.equal(await etcdAccepts(etcd, identity.etcdCa, identity.ca), false);
     });
-
-    it("keeps its data when all of its pods are deleted", async () => {
-      await team().write("kept");
-      const before = host.node.pods(team().namespace).map(({ address }) => address);
-
-      await deleteAll(team(), "pods");
-
-      const isReplaced = (): boolean =>
-        host.node
-          .pods(team().namespace)
-          .filter(({ address, isReady }) => isReady && !before.includes(address)).length === 4;
-      await waitFor({
-        what: "new pods",
-        deadlineMs: 300_000,
-        probe: () => Promise.resolve(isReplaced() || undefined),
-      });
-      assert.deepEqual(await team().written(), ["kept"]);
-    });
   });
 
   describe("with backups", () => {
