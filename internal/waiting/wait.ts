@@ -5,7 +5,10 @@ import { scaled, timeoutError } from "./timeout-scale.ts";
 
 const firstPauseMs = 200;
 const defaultPauseMs = 2000;
+const defaultReportMs = 5000;
 const longestDiagnosisMs = 5000;
+/** The largest part of a wait that diagnoses may take. */
+const diagnosisShare = 0.2;
 const transient: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   "KEELSON_HOST_UNREACHABLE",
   "KEELSON_API_UNAVAILABLE",
@@ -59,18 +62,22 @@ export async function waitFor<Value>(wait: Wait<Value>): Promise<Value> {
 /** Diagnoses a slow wait every few seconds and once at the deadline. */
 class Reporter {
   readonly #wait: Wait<unknown>;
-  #reported = performance.now();
+  #due: number;
   #why = "";
 
   constructor(wait: Wait<unknown>) {
     this.#wait = wait;
+    this.#due = performance.now() + (wait.reportMs ?? defaultReportMs);
   }
 
   async report(why: string, signal: AbortSignal): Promise<void> {
     if (why !== "") this.#why = why;
-    if (performance.now() - this.#reported < (this.#wait.reportMs ?? 5000)) return;
-    this.#reported = performance.now();
+    const began = performance.now();
+    if (began < this.#due) return;
     await this.#diagnose(signal);
+    // A diagnosis is slow if the host is overloaded, and must not take the processor time that the host is short of.
+    const tookMs = performance.now() - began;
+    this.#due = began + Math.max(this.#wait.reportMs ?? defaultReportMs, tookMs / diagnosisShare);
     if (!signal.aborted)
       this.#wait.onWaiting?.(this.#why === "" ? `waiting for ${this.#wait.what}` : this.#why);
   }

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { mock } from "node:test";
 import { errorCodes, KeelsonError } from "../../../internal/errors.ts";
 import { withTimeoutScale } from "../../../internal/waiting/timeout-scale.ts";
 import { waitFor } from "../../../internal/waiting/wait.ts";
@@ -81,6 +82,28 @@ describe("waitFor", () => {
       onWaiting: (diagnosis) => said.push(diagnosis),
     });
     assert.deepEqual(said, ["still pulling"]);
+  });
+
+  it("leaves a host alone for a while after a slow diagnosis", async () => {
+    let now = 0;
+    const clock = mock.method(performance, "now", () => now);
+    const diagnosed: number[] = [];
+
+    await waitFor({
+      what: "it",
+      deadlineMs: 60_000,
+      longestPauseMs: 0,
+      probe: () => Promise.resolve((now += 1000) > 110_000 || undefined),
+      diagnose: () => {
+        diagnosed.push(now);
+        now += 10_000;
+        return Promise.resolve("overloaded");
+      },
+    }).finally(() => {
+      clock.mock.restore();
+    });
+
+    assert.deepEqual(diagnosed, [5000, 55_000, 105_000]);
   });
 
   it("ends with the run", async () => {
