@@ -14,7 +14,6 @@ import { eventually } from "../support/platform/gateway-requests.ts";
 import { bytesToUdpPort, type Capture, captureDuring } from "../support/vm/capture.ts";
 import { offerPackages } from "../support/vm/offer-packages.ts";
 import { VirtualMachine } from "../support/vm/virtual-machine.ts";
-import { timeoutScale } from "../support/vm/vm-stack.ts";
 
 const marker = "keelson-marker-";
 /** It fills several packets, so it arrives only if the MTUs work. */
@@ -23,10 +22,17 @@ const encrypted = { encryption: "wireguard" } as const;
 /** The test's pods have no controller. */
 const drain = { force: true };
 const keyFile = "/var/lib/cni/wireguard/key";
+/** Each VM has one emulated processor. */
+const timeoutScale = 10;
+/** By default, containerd waits two seconds for a shim, and then takes minutes to notice that a container has exited. */
+const files = {
+  "/etc/containerd/conf.d/emulated.toml":
+    'version = 3\n[timeouts]\n"io.containerd.timeout.task.state" = "60s"\n',
+};
 
 // Local machines may lack the kernel module, so none can be a node. A hosted control plane runs on one without emulation.
 describe("pod traffic between two VMs, one of them behind ufw", function () {
-  this.timeout(1_800_000);
+  this.timeout(3_600_000);
   this.bail(true);
   let stack: MetalStack<Settings>;
   const vms: VirtualMachine[] = [];
@@ -43,8 +49,8 @@ describe("pod traffic between two VMs, one of them behind ufw", function () {
     stack = await MetalStack.open<Settings>("wireguard", "wireguard");
     await stack.boot("cp1");
     const beside = stack.machine("cp1");
-    vms.push((w1 = await VirtualMachine.create({ name: "w1", arch: "amd64", beside, number: 201 })));
-    vms.push((w2 = await VirtualMachine.create({ name: "w2", arch: "amd64", beside, number: 202 })));
+    vms.push((w1 = await VirtualMachine.create({ name: "w1", arch: "amd64", beside, files, number: 201 })));
+    vms.push((w2 = await VirtualMachine.create({ name: "w2", arch: "amd64", beside, files, number: 202 })));
     const boot = async (vm: VirtualMachine): Promise<void> => {
       await vm.start();
       await vm.finishSetup();
@@ -75,22 +81,6 @@ describe("pod traffic between two VMs, one of them behind ufw", function () {
       assert.ok(rules.includes(`allow ${port} 0.0.0.0/0 any ${w2.address} in`), rules);
   });
 
-  it("is dropped while the tunnel is down, and flows again with the same key", async () => {
-    const key = await w1.run("wg show flannel-wg public-key");
-    // It stands for a default gateway, which the VM lacks.
-    await w1.run(`ip route add 10.244.0.0/15 via ${w2.address}`);
-    // Only the key on the disk survives a reboot.
-    await w1.run("rm -f /run/flannel/wgkey; ip link delete flannel-wg");
-
-    const sent = await captureDuring(w1, inPod(`echo ${marker} >/dev/udp/${server}/9; sleep 3`));
-
-    assert.ok(!hasMarker(sent));
-    await w1.run("ip route delete 10.244.0.0/15; kill $(pidof flanneld)");
-    await assertEncrypted();
-    assert.equal(await w1.run("wg show flannel-wg public-key"), key);
-    assert.equal(await w1.run(`stat -c %a ${keyFile}`), "400");
-  });
-
   it("shows the marker after encryption is turned off, which leaves nothing of WireGuard", async () => {
     await stack.up(cluster({}));
     await startPods("second");
@@ -116,6 +106,22 @@ describe("pod traffic between two VMs, one of them behind ufw", function () {
 
     await assertEncrypted();
     for (const vm of vms) assert.doesNotMatch(await vm.run("ip link; ip route"), /flannel\.1/);
+  });
+
+  it("is dropped while the tunnel is down, and flows again with the same key", async () => {
+    const key = await w1.run("wg show flannel-wg public-key");
+    // It stands for a default gateway, which the VM lacks.
+    await w1.run(`ip route add 10.244.0.0/15 via ${w2.address}`);
+    // Only the key on the disk survives a reboot.
+    await w1.run("rm -f /run/flannel/wgkey; ip link delete flannel-wg");
+
+    const sent = await captureDuring(w1, inPod(`echo ${marker} >/dev/udp/${server}/9; sleep 3`));
+
+    assert.ok(!hasMarker(sent));
+    await w1.run("ip route delete 10.244.0.0/15; kill $(pidof flanneld)");
+    await assertEncrypted();
+    assert.equal(await w1.run("wg show flannel-wg public-key"), key);
+    assert.equal(await w1.run(`stat -c %a ${keyFile}`), "400");
   });
 
   it("has nothing to do in the next run", async () => {

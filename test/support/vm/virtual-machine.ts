@@ -42,6 +42,9 @@ const lazyWriteback = ["dirty_expire_centisecs=360000", "dirty_background_ratio=
   (setting) => `sysctl.vm.${setting}`,
 );
 
+/** QEMU translates a program again whenever it is loaded at a new address, and it clears memory slowly. */
+const cheapToEmulate = ["norandmaps", "init_on_alloc=0", "transparent_hugepage=never"];
+
 /** A Debian 13 host with its own kernel, under QEMU's software emulation. It ends with this process at the latest. */
 export class VirtualMachine {
   readonly address: string;
@@ -172,10 +175,10 @@ export class VirtualMachine {
     const kernelLine = [
       `root=/dev/nvme0n1 rootwait rw console=${console} quiet mitigations=off`,
       ...lazyWriteback,
+      ...cheapToEmulate,
     ];
-    // Under QEMU 7.2, the allocator's fast path leaves garbage in the flags register, and the kernel panics. With
-    // consistency checks, it does not take that path.
-    if (arch === "amd64") kernelLine.push("slab_debug=F");
+    // Under QEMU 7.2, the allocator's cmpxchg16b leaves garbage in the flags register, and the kernel panics.
+    if (arch === "amd64") kernelLine.push("clearcpuid=cx16 tsc=reliable");
     if (this.#isSetUp) kernelLine.push("cloud-init=disabled");
     return [
       ["-accel", "tcg", "-machine", machine, "-cpu", cpu, "-smp", String(cpus), "-m", "3072"],
