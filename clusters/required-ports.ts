@@ -1,6 +1,6 @@
 import type { Cluster, ClusterHost } from "./cluster.ts";
 import { apiPortOf } from "./endpoint.ts";
-import { type Tunnel, tunnelOf } from "./settings/pod-network.ts";
+import { metalLbPort, type Tunnel, tunnelOf } from "./settings/pod-network.ts";
 
 /** An inclusive range. A single port has the same first and last. */
 export interface PortRange {
@@ -53,8 +53,8 @@ export function requiredPorts(
       ...amongNodes,
     },
     // A speaker that is isolated from the others announces addresses that they also announce.
-    loadBalancer && { purpose: "MetalLB", protocol: "tcp", ports: portRange(7946), ...amongNodes },
-    loadBalancer && { purpose: "MetalLB", protocol: "udp", ports: portRange(7946), ...amongNodes },
+    loadBalancer && { purpose: "MetalLB", protocol: "tcp", ports: portRange(metalLbPort), ...amongNodes },
+    loadBalancer && { purpose: "MetalLB", protocol: "udp", ports: portRange(metalLbPort), ...amongNodes },
   ];
   return table.filter((entry) => entry !== false);
 }

@@ -9,6 +9,9 @@ export type PodTransport = Pick<Network, "cni" | "backend" | "port" | "encryptio
 /** The Linux kernel's port for VXLAN, which flannel uses unless it is told another. */
 export const defaultVxlanPort = 8472;
 
+/** The TCP and UDP port on which MetalLB's speakers find each other. */
+export const metalLbPort = 7946;
+
 /** The UDP packets in which nodes exchange pods' packets. */
 export interface Tunnel {
   readonly name: "VXLAN" | "WireGuard";
@@ -70,8 +73,10 @@ function encryptionProblems(network: PodTransport & Pick<Network, "ipv6">): read
       },
     ];
   if (network.encryption === undefined) return [];
-  if (network.port === 7946)
-    return [{ ...invalid("network.port", "7946 is the port of MetalLB"), fix: "Choose another UDP port" }];
+  if (network.port === metalLbPort)
+    return [
+      { ...invalid("network.port", `${metalLbPort} is the port of MetalLB`), fix: "Choose another UDP port" },
+    ];
   return (["backend", "ipv6"] as const)
     .filter((key) => network[key] !== undefined)
     .map((key) => ({

@@ -22,7 +22,10 @@ const typesWithOutputs = [
   "gcp:compute/networkEndpointGroup:NetworkEndpointGroup",
   "hcloud:index/server:Server",
   "openstack:compute/instance:Instance",
-];
+] as const;
+
+/** A type whose outputs `readStackStateSync` returns. */
+export type TypeWithOutputs = (typeof typesWithOutputs)[number];
 
 /** By monitor, because the Automation API runs several programs in one process. */
 const states = new WeakMap<object, readonly StoredResource[]>();
@@ -45,7 +48,7 @@ export function readStackStateSync(): readonly StoredResource[] {
 /** For keelson's own tests, whose mocks stand for an engine: until the next `setMocks`, the stack has these resources. */
 export function mockStackState(resources: readonly StoredResource[]): void {
   const read = resources.map((each) =>
-    typesWithOutputs.includes(each.type) ? each : { ...each, outputs: {} },
+    typesWithOutputs.some((type) => type === each.type) ? each : { ...each, outputs: {} },
   );
   states.set(currentRun(), read);
 }

@@ -38,7 +38,7 @@ export interface AwsArgs extends CommonArgs, UnsizedBalancerArgs {
   readonly spot?: boolean;
 }
 
-const storedZone = { type: "aws:ec2/instance:Instance", output: "availabilityZone" };
+const storedZone = { type: "aws:ec2/instance:Instance", output: "availabilityZone" } as const;
 
 const schemas = {
   required: { zones: awsZones(1) },
