@@ -51,7 +51,9 @@ describe("The CIS controls on what keelson renders", () => {
     const results = evaluate(hardened);
 
     assert.deepEqual(idsWith("unknown", results), [], explain(results));
-    await assertHardenedCluster(() => Promise.resolve(results));
+    await assertHardenedCluster(() =>
+      Promise.resolve(results.map((each) => JSON.stringify(each)).join("\n")),
+    );
     assert.deepEqual(idsWith("exception", results), ["1.1.12", "1.2.11", "4.2.7"]);
     assert.ok(results.every(({ status, reason }) => (status === "exception") === (reason !== undefined)));
   });
