@@ -1,6 +1,7 @@
 import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
+import { stringify } from "yaml";
 import { SimulatedNode } from "../../test/support/simulated-hosts/host.ts";
 import { simulatedProvider } from "../../test/support/simulated-hosts/provider.ts";
 import { type CommandCost, describeCost, pulumiCost } from "./support/command-cost.ts";
@@ -58,7 +59,7 @@ async function writeProject(folder: string, nodes: readonly SimulatedNode[]): Pr
     plugins: { providers: [{ name: "keelson", path: await simulatedProvider() }] },
   };
   const hosts = Object.fromEntries(nodes.map(({ name, args }) => [name, args]));
-  await writeFile(join(folder, "Pulumi.yaml"), JSON.stringify(project));
+  await writeFile(join(folder, "Pulumi.yaml"), stringify(project, { lineWidth: 0 }));
   await writeFile(join(folder, "index.mjs"), 'import "../../scripts/bench/workers-program/index.ts";\n');
   await writeFile(join(folder, "hosts.json"), JSON.stringify(hosts), { mode: 0o600 });
 }
