@@ -78,8 +78,10 @@ function container(host: string): object {
     ],
     env: [{ name: "HOST_IP", valueFrom: { fieldRef: { fieldPath: "status.hostIP" } } }],
     resources: { requests: { cpu: "20m", memory: "30Mi" } },
-    readinessProbe: { ...probe("/readyz"), periodSeconds: 2, failureThreshold: 5 },
-    livenessProbe: { ...probe("/healthz"), initialDelaySeconds: 15, timeoutSeconds: 15 },
+    // On an overloaded node, the liveness probe alone would kill the agent before it listens, again and again.
+    startupProbe: { ...probe("/healthz"), periodSeconds: 2, timeoutSeconds: 15, failureThreshold: 300 },
+    readinessProbe: { ...probe("/readyz"), periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 5 },
+    livenessProbe: { ...probe("/healthz"), timeoutSeconds: 15 },
     securityContext: {
       allowPrivilegeEscalation: false,
       readOnlyRootFilesystem: true,
