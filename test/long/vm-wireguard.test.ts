@@ -29,6 +29,9 @@ const files = {
   "/etc/containerd/conf.d/emulated.toml":
     'version = 3\n[timeouts]\n"io.containerd.timeout.task.state" = "60s"\n',
 };
+/** An emulated context switch takes a millisecond, and Go's runtime wakes up every 20 µs. New processes inherit the slack. */
+const fewerContextSwitches = `for task in /proc/[0-9]*/task/*; do echo 10000000 >"/proc/\${task##*/}/timerslack_ns"; done
+cd /sys/kernel/debug/sched && echo 8000000 >base_slice_ns && echo NO_WAKEUP_PREEMPTION >features`;
 
 // Local machines may lack the kernel module, so none can be a node. A hosted control plane runs on one without emulation.
 describe("pod traffic between two VMs, one of them behind ufw", function () {
@@ -54,6 +57,7 @@ describe("pod traffic between two VMs, one of them behind ufw", function () {
     const boot = async (vm: VirtualMachine): Promise<void> => {
       await vm.start();
       await vm.finishSetup();
+      await vm.run(fewerContextSwitches);
     };
     await Promise.all([
       boot(w1).then(async () => {
