@@ -41,6 +41,17 @@ describe("a dual-stack cluster", () => {
     assert.deepEqual(policies, ["PreferDualStack", "PreferDualStack", undefined, "SingleStack"]);
   });
 
+  it("takes the second family from running Services if the profile opts out", () => {
+    const { profile } = declare({ network, profile: { dualStack: false } });
+
+    const { objects } = render(
+      (chart) => new WebService(chart, "web", { image: "example.com/app:1", port: 8080 }),
+      { profile },
+    );
+
+    assert.match(JSON.stringify(objects), /"ipFamilyPolicy":"SingleStack"/);
+  });
+
   it("asks for local machines with IPv6 addresses", async () => {
     new LocalCluster("lab", { network });
     new LocalCluster("old");
