@@ -26,6 +26,7 @@ export async function updateKubeadmConfig(context: ControlPlaneContext): Promise
     {
       names,
       kubernetes: cluster.kubernetes,
+      network: cluster.network,
       ...(hosts.length > 1 && { endpoint: endpointReachableByAll(context) }),
     },
     operation.signal,

@@ -3,10 +3,11 @@ import { parse, parseDocument } from "yaml";
 import type { Document } from "yaml";
 import { hostAndPort } from "../../clusters/endpoint.ts";
 import type { Endpoint } from "../../clusters/endpoint.ts";
-import type { Cluster } from "../../clusters/cluster.ts";
+import type { Cluster, Network } from "../../clusters/cluster.ts";
 import { etcdImageTag } from "../../clusters/kubernetes-versions.ts";
 import { components } from "../../clusters/settings/control-plane.ts";
 import type { ComponentKey } from "../../clusters/settings/control-plane.ts";
+import { rangesOf } from "../../clusters/settings/dual-stack.ts";
 import { KubeApi, type ObjectRef } from "../../internal/kube/api.ts";
 import type { KubeClient } from "../../internal/kube/client.ts";
 import { ConfigMap } from "../../internal/kube/model/kinds.ts";
@@ -89,7 +90,7 @@ export async function endpointConfigUpdates(
 }
 
 /**
- * The update that gives kubeadm-config the SANs and versions with which a joining control plane host must start. It
+ * The update that gives kubeadm-config the SANs, versions and pod range with which a joining control plane host must start. It
  * also sets `endpoint` if there is none, as after a plain `kubeadm init`, because kubeadm would refuse the join.
  */
 export function joinConfigUpdates(
@@ -98,7 +99,13 @@ export function joinConfigUpdates(
     names,
     kubernetes,
     endpoint,
-  }: { readonly names: readonly string[]; readonly kubernetes: string; readonly endpoint?: Endpoint },
+    network,
+  }: {
+    readonly names: readonly string[];
+    readonly kubernetes: string;
+    readonly endpoint?: Endpoint;
+    readonly network?: Network;
+  },
   signal: AbortSignal,
 ): Promise<readonly ConfigMapUpdate[]> {
   const changes = [
@@ -107,19 +114,33 @@ export function joinConfigUpdates(
     [["etcd", "local", "imageTag"], etcdImageTag],
     ...removedKubeadmGates(kubernetes).map((name) => [["featureGates", name], undefined] as const),
   ] as const;
-  const withEndpoint: ConfigMapEdit["changes"] = (text) =>
-    endpoint === undefined || (parse(text) as Kubeadm | null)?.controlPlaneEndpoint
-      ? changes
-      : [...changes, [["controlPlaneEndpoint"], hostAndPort(endpoint)]];
+  const all: ConfigMapEdit["changes"] = (text) => {
+    const { controlPlaneEndpoint, networking } = (parse(text) ?? {}) as Kubeadm;
+    return [
+      ...changes,
+      ...(endpoint && !controlPlaneEndpoint
+        ? [[["controlPlaneEndpoint"], hostAndPort(endpoint)] as const]
+        : []),
+      ...(network && networking ? networkingChanges(network) : []),
+    ];
+  };
   return planUpdate(
     client,
     {
       ...kubeadmConfig,
       what: `${kubeadmConfig.what} (certificate SANs and versions)`,
-      changes: withEndpoint,
+      changes: all,
     },
     signal,
   );
+}
+
+/** The network settings that a running cluster can change. */
+function networkingChanges(network: Network): ReturnType<ConfigMapEdit["changes"]> {
+  return [
+    [["networking", "podSubnet"], rangesOf(network, "podCidr").join()],
+    [["networking", "dnsDomain"], network.dnsDomain],
+  ];
 }
 
 /**
@@ -259,4 +280,5 @@ function comparable({ extraArgs = [], extraVolumes = [] }: KubeadmComponent): ob
 interface Kubeadm {
   readonly controlPlaneEndpoint?: string;
   readonly apiServer?: KubeadmComponent;
+  readonly networking?: object;
 }

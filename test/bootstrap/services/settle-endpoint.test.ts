@@ -153,6 +153,22 @@ describe("the records of an endpoint", () => {
     assert.equal(await endpointAfter("10.0.0.11:6443"), "10.0.0.11:6443");
   });
 
+  it("follow a pod range that was widened", async () => {
+    const networking = {
+      podSubnet: "10.244.0.0/16",
+      serviceSubnet: "10.96.0.0/12",
+      dnsDomain: "cluster.local",
+    };
+    const client = await apiWith({ "kubeadm-config": { ClusterConfiguration: stringify({ networking }) } });
+    const network = { ...cluster.network, podCidr: "10.240.0.0/13" };
+
+    const [record] = await joinConfigUpdates(client, { names: [], kubernetes: "1.35.12", network }, signal);
+
+    assert.partialDeepStrictEqual(parse(record?.data["ClusterConfiguration"] ?? ""), {
+      networking: { ...networking, podSubnet: "10.240.0.0/13" },
+    });
+  });
+
   it("name keelson's etcd, and no gate that the new kubeadm refuses", async () => {
     const featureGates = { NodeLocalCRISocket: true, RootlessControlPlane: false };
     const client = await apiWith({ "kubeadm-config": { ClusterConfiguration: stringify({ featureGates }) } });
