@@ -3,4 +3,8 @@ import { BareMetalCluster, type BareMetalHost } from "../../../stacks/index.ts";
 
 const { cp1, ...workers } = JSON.parse(readFileSync("hosts.json", "utf8")) as Record<"cp1", BareMetalHost>;
 
-new BareMetalCluster("large", { controlPlane: { hosts: { cp1 } }, pools: { general: { hosts: workers } } });
+new BareMetalCluster("large", {
+  network: { podCidr: "10.128.0.0/12" },
+  controlPlane: { hosts: { cp1 } },
+  pools: { general: { hosts: workers } },
+});

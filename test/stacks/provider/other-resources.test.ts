@@ -218,7 +218,7 @@ describe("what a resource knows of the rest of its run", () => {
       ["another pod range", { podCidr: "10.200.0.0/16" }, /node "w1" keeps the pod range 10\.244\.1\.0\/24/],
       [
         "a pod range that leaves out a node",
-        { podCidr: "10.244.0.0/24" },
+        { podCidr: "10.244.2.0/23" },
         /Restore network\.podCidr to "10\.244\.0\.0\/16"/,
       ],
       [
@@ -252,6 +252,15 @@ describe("what a resource knows of the rest of its run", () => {
         await preview({}, changes);
       });
     }
+
+    it("is refused if the pod range has no part for one of the hosts", async () => {
+      tell("ClusterHosts");
+
+      await assert.rejects(
+        preview({}, { podCidr: "10.244.0.0/24" }),
+        /the 2 nodes .* too small.*to a \/23 or more/s,
+      );
+    });
 
     it("may widen the pod range, and return to the ranges in use", async () => {
       await preview({}, { podCidr: "10.244.0.0/15" });
