@@ -129,7 +129,10 @@ describe("pod traffic between two VMs, one of them behind ufw", function () {
   });
 
   it("has nothing to do in the next run", async () => {
-    succeed(await stack.pulumi(["preview", "--expect-no-changes"], cluster(encrypted)));
+    // Traffic flows again before the restarted flanneld has passed its probe.
+    await eventually(async () => {
+      succeed(await stack.pulumi(["preview", "--expect-no-changes"], cluster(encrypted)));
+    }, 300);
   });
 
   it("leaves nothing of WireGuard on a worker that is removed", async () => {
