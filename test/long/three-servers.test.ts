@@ -226,6 +226,13 @@ for (const firewall of ["firewalld", "ufw"] as const) {
         assert.ok(!`${stdout}${log}${state}`.includes(password));
       });
 
+      it("give the stack's output the gateway's new address in the next update", async () => {
+        await stack.up(withBgp(password));
+
+        const { stdout } = succeed(await stack.pulumi(["stack", "output", "gatewayAddress"], settings));
+        assert.equal(stdout.trim(), address);
+      });
+
       it("name in a preview only the changes that interrupt the sessions", async () => {
         const same = succeed(await stack.pulumi(["preview", "--expect-no-changes"], withBgp(password)));
 

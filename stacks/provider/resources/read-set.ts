@@ -1,3 +1,4 @@
+import { KubeApi } from "../../../internal/kube/api.ts";
 import { keyOf } from "../../../internal/kube/model/object-id.ts";
 import { type Session, targetOf } from "../../../delivery/session.ts";
 import { recordedOwner } from "../../../delivery/stack-owner.ts";
@@ -7,7 +8,8 @@ import { findApp, packAccess } from "../../state/app-location.ts";
 import { accessOfSet, objectsOfSet } from "../../state/set-inputs.ts";
 import { locateApp, type LocatedApp, onCluster } from "../app-cluster.ts";
 import type { Call, Drifting } from "../resource.ts";
-import type { AppliedSetInputs, PriorSet } from "./set-properties.ts";
+import type { PriorSet } from "./set-properties.ts";
+import { hasNewAddress } from "./set-services.ts";
 
 type OpenStore = (reference: string) => ReturnType<Call["backend"]["delivery"]["openStore"]>;
 
@@ -41,7 +43,7 @@ export async function readPending(call: Call, prior: PriorSet): Promise<Partial<
   if (isReplaced) return todo("the cluster was replaced: deploy");
   if (parent && ownerId && recordedOwner(parent)?.id !== ownerId)
     return todo("record this stack as the owner of");
-  const repair = await onCluster(call, access, (session) => findRepair(call, session, prior.inputs, version));
+  const repair = await onCluster(call, access, (session) => findRepair(call, session, prior, version));
   return repair === undefined ? { pending: [] } : todo(repair);
 }
 
@@ -49,7 +51,7 @@ export async function readPending(call: Call, prior: PriorSet): Promise<Partial<
 async function findRepair(
   call: Call,
   session: Session,
-  inputs: AppliedSetInputs,
+  { inputs, outputs: { services = {} } }: PriorSet,
   version: string,
 ): Promise<string | undefined> {
   const { delivery } = call.backend;
@@ -61,6 +63,9 @@ async function findRepair(
     ({ object, status }) => status === "Failed" && object.startsWith("batch/Job "),
   );
   if (failedJob !== undefined) return `rerun ${failedJob.object} of`;
+  const members = health.objects.map(({ object }) => object);
+  if (await hasNewAddress(new KubeApi(session.client, options.signal), members, services))
+    return "record the new load balancer address of";
   const unready = health.objects.filter(
     ({ status }) => inputs.wait === true && status !== "Current" && status !== "Paused",
   );

@@ -25,6 +25,30 @@ export async function readServices(
   return Object.fromEntries(entries);
 }
 
+/**
+ * Whether a load balancer has given one of a set's Services another address than its outputs have, as MetalLB does when
+ * its pool changes.
+ *
+ * @param members the keys of the set's objects
+ */
+export async function hasNewAddress(
+  api: KubeApi,
+  members: readonly string[],
+  recorded: SetServices,
+): Promise<boolean> {
+  const services = members.flatMap((key) => {
+    const [, namespace = "", name = ""] = /^Service ([^/]+)\/(.+)$/u.exec(key) ?? [];
+    return recorded[name]?.loadBalancer === undefined ? [] : [{ namespace, name }];
+  });
+  // The outputs have only one of the Services that share a name.
+  for (const [name, namesakes] of Map.groupBy(services, (each) => each.name)) {
+    const live = await Promise.all(namesakes.map((ref) => api.get(Service, ref)));
+    const addresses = live.flatMap((each) => addressOf(each).loadBalancer ?? []);
+    if (addresses.length > 0 && !addresses.includes(recorded[name]?.loadBalancer ?? "")) return true;
+  }
+  return false;
+}
+
 /** How long a set without `wait` waits, so that its outputs have the addresses in the usual case. */
 const briefMs = 120_000;
 

@@ -45,4 +45,4 @@ if (release !== undefined) {
   });
 }
 
-export const kubeconfig = cluster.kubeconfig;
+export const { kubeconfig, gatewayAddress } = cluster;

@@ -74,6 +74,23 @@ describe("An applied set", () => {
     assert.deepEqual((await harness.diff(type, state, waiting)).properties, ["unfinished"]);
   });
 
+  it("records the new address that a load balancer has given a Service", async () => {
+    const { delivery } = harness.world;
+    const pendingOf = async (state: State) =>
+      ((await harness.read(type, state)).outputs as ValueRecord)["pending"];
+    delivery.members = [{ object: "Service shop/web", status: "Current", message: "" }];
+    delivery.serviceStatus = { loadBalancer: { ingress: [{ ip: "10.0.0.50" }] } };
+    const state = await create();
+    assert.deepEqual(await pendingOf(state), []);
+
+    delivery.serviceStatus = { loadBalancer: { ingress: [{ ip: "10.0.0.60" }] } };
+
+    assert.match(JSON.stringify(await pendingOf(state)), /record the new load balancer address/u);
+    const { outputs } = await harness.update(type, state, inputs());
+    assert.partialDeepStrictEqual(outputs, { services: { web: { loadBalancer: "10.0.0.60" } } });
+    assert.deepEqual(await pendingOf({ ...state, outputs }), []);
+  });
+
   it("has nothing to do for the same release, however it is applied, and something for another", async () => {
     const state = await create();
 

@@ -63,7 +63,10 @@ export class FakeDelivery implements Delivery {
               items: this.warnings.map((message) => ({ metadata: {}, message })),
             } as never)
           : Promise.reject(new Error("Not used")),
-      find: (path) => Promise.resolve(path.includes("/services/") ? (service as never) : undefined),
+      find: (path) =>
+        Promise.resolve(
+          path.includes("/services/") ? ({ ...service, status: this.serviceStatus } as never) : undefined,
+        ),
       close: () => {
         this.calls.push("close");
       },
@@ -71,6 +74,12 @@ export class FakeDelivery implements Delivery {
 
   /** The messages of the Warning events in every cluster. */
   readonly warnings: string[] = [];
+
+  /** The status of every Service. */
+  serviceStatus: object = {};
+
+  /** The objects whose health is read. */
+  members: SetHealth["objects"] = [];
 
   /** More events that an apply emits. */
   readonly events: DeliveryEvent[] = [];
@@ -105,7 +114,7 @@ export class FakeDelivery implements Delivery {
   readonly readHealth: Delivery["readHealth"] = ({ name }): Promise<SetHealth> =>
     this.#answer("readHealth", name, () => {
       const release = this.live.get(name) ?? "nothing";
-      return { state: "healthy", release, reasons: [], objects: [] };
+      return { state: "healthy", release, reasons: [], objects: this.members };
     });
 
   #answer<Result>(what: string, cluster: string, work: () => Result): Promise<Result> {
