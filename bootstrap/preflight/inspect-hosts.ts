@@ -13,6 +13,7 @@ import { dataFoldersOf } from "../host/data-folders.ts";
 import { checkAirGap } from "./check-air-gap.ts";
 import { checkHost, checkAcrossHosts } from "./check-host.ts";
 import { checkHostGateway } from "./check-host-gateway.ts";
+import { checkPodRange } from "./check-pod-range.ts";
 import { checkProcessor } from "./check-processor.ts";
 import type { InspectHosts, Operation, ReachableHost } from "../host/operation.ts";
 import { waitForCloudInit } from "../phases/first-boot.ts";
@@ -40,6 +41,7 @@ export const inspectHosts: InspectHosts = async (operation, request) => {
   );
   const problems: Problem[] = [
     ...networkProblems(cluster.network),
+    ...checkPodRange(cluster, declared.length),
     ...endpointProblems(cluster.endpoint, declared),
     ...declared.flatMap(({ name, nodeAddress }) =>
       nodeAddressProblems(nodeAddress, `hosts.${name}.nodeAddress`),

@@ -1,5 +1,5 @@
 import { openClient } from "../../bootstrap/api/cluster-api.ts";
-import { containsRange, parseCidr } from "../../clusters/cidr.ts";
+import { containsRange } from "../../clusters/cidr.ts";
 import type { Ipv6Network, Network } from "../../clusters/cluster.ts";
 import { KeelsonError } from "../../internal/errors.ts";
 import { KubeApi } from "../../internal/kube/api.ts";
@@ -41,29 +41,6 @@ export async function checkNetworkChange(
       `Changing network.dnsDomain to "${network.dnsDomain}" also changes the issuer of ServiceAccount tokens. Until you replace them, running pods resolve no Service names, and the API server rejects their tokens`,
     );
   }
-}
-
-/** kube-controller-manager gives each node a range of this length, unless it has the flag `node-cidr-mask-size`. */
-const nodePrefixLength = 24;
-
-/**
- * Rejects more hosts than the pod range has parts for. Canal would never start on the last ones.
- *
- * @throws KeelsonError KEELSON_INVALID_INPUT
- */
-export function assertRangeForEachNode({ cluster, hosts, joining = [] }: ClusterHostsInputs): void {
-  const { cni, podCidr } = cluster.network;
-  const [, length] = parseCidr(podCidr) ?? [];
-  const hasOwnMask = JSON.stringify(cluster.controlPlane ?? {}).includes("node-cidr-mask-size");
-  if (cni !== "canal" || length === undefined || hasOwnMask) return;
-  const count = Object.keys(hosts).length + joining.length;
-  const needed = nodePrefixLength - Math.ceil(Math.log2(count));
-  if (length <= needed) return;
-  throw new KeelsonError(
-    "KEELSON_INVALID_INPUT",
-    `Cannot give the ${count} nodes of cluster "${cluster.name}" a /${nodePrefixLength} each: network.podCidr "${podCidr}" is too small`,
-    { fix: `Widen network.podCidr to a /${needed} or more` },
-  );
 }
 
 /** The cluster decides, so that a program can return to the ranges in use after a run that failed with others. */

@@ -314,6 +314,7 @@ describe("a bare-metal cluster on hosts that the stack does not own", function (
 /** The expected subjects and codes in output order. Pulumi sorts hosts by name. */
 const problems = [
   "network.serviceCidr KEELSON_NETWORK_OVERLAP",
+  "network.podCidr KEELSON_INVALID_INPUT",
   "cp1 KEELSON_HOST_PORT_TAKEN",
   "cp1 KEELSON_NETWORK_OVERLAP",
   "cp1 KEELSON_NETWORK_OVERLAP",

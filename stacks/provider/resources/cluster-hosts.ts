@@ -11,7 +11,7 @@ import {
 import { completeBackup } from "../../../clusters/settings/backup.ts";
 import { type Problem, ProblemsError } from "../../../internal/errors.ts";
 import { hostField, isConnection, isControlPlaneSetting, isRestoreFinished } from "../diff-rules.ts";
-import { assertRangeForEachNode, checkNetworkChange } from "../fixed-ranges.ts";
+import { checkNetworkChange } from "../fixed-ranges.ts";
 import { type HostRecord, clusterOrPlaceholder, toReachableHosts, startedHosts } from "../hosts.ts";
 import { withLeaseForDeletion, previewWorkerRemovals, checkUpgradeDrains } from "../worker-removal.ts";
 import { type Pins, pinsOf, withPins } from "../host-key-pins.ts";
@@ -85,7 +85,6 @@ export const clusterHosts: Resource<ClusterHostsInputs, ClusterHostsOutputs> = {
   id: ({ clusterId = "" }) => clusterId,
   admit: (call, { cluster }) => assertNotRenamedCluster(call, cluster.name),
   async create(call, given) {
-    assertRangeForEachNode(given);
     const inputs = withVersion(given);
     const facts = await inspect(call, inputs, Object.keys(inputs.hosts), {});
     await refuseUnplacedAddOns(call, inputs, Object.values(facts));
@@ -97,7 +96,6 @@ export const clusterHosts: Resource<ClusterHostsInputs, ClusterHostsOutputs> = {
     const recorded = prior.outputs.facts ?? {};
     const inputs = withVersion(await withKnownPins(call, given, prior), prior);
     await checkNetworkChange(call, inputs, (prior.lastCompleted ?? prior.inputs).cluster.network);
-    assertRangeForEachNode(given);
     const facts = await inspect(call, inputs, hostsToRead(call, inputs, prior), recorded);
     await refuseUnplacedAddOns(call, inputs);
     const isUpgrade = inputs.cluster.kubernetes !== runningVersion(prior) && inputs.restored === undefined;

@@ -253,15 +253,6 @@ describe("what a resource knows of the rest of its run", () => {
       });
     }
 
-    it("is refused if the pod range has no part for one of the hosts", async () => {
-      tell("ClusterHosts");
-
-      await assert.rejects(
-        preview({}, { podCidr: "10.244.0.0/24" }),
-        /the 2 nodes .* too small.*to a \/23 or more/s,
-      );
-    });
-
     it("may widen the pod range, and return to the ranges in use", async () => {
       await preview({}, { podCidr: "10.244.0.0/15" });
       await preview({ podCidr: "10.200.0.0/16", serviceCidr: "10.32.0.0/16" }, {});
