@@ -3,7 +3,8 @@ import { poolLabel } from "../../bootstrap/api/node-settings.ts";
 import type { GroupBalancer, JoinedCluster } from "../components/cloud-balancers.ts";
 import type { HostGroup } from "../components/machines.ts";
 import { promiseOf } from "../pulumi-internals/promise-of.ts";
-import { type ClusterServicesArgs, withProviderVersion } from "../sdk/resources.ts";
+import { KeelsonResource } from "../sdk/keelson-resource.ts";
+import type { ClusterServicesArgs } from "../sdk/resources.ts";
 import type { CloudMachine } from "./first-boot.ts";
 import { type CloudLoadBalancer, healthCheck, type LoadBalancerPlan } from "./load-balancer.ts";
 import { controlPlaneLabel } from "../../internal/names/platform-constants.ts";
@@ -109,7 +110,7 @@ interface MemberWaitArgs {
 }
 
 /** Waits for a new member's gateway pod, or for its health checks. */
-class MemberWait extends pulumi.CustomResource {
+class MemberWait extends KeelsonResource {
   constructor(name: string, { proxy, ...args }: MemberWaitArgs, options: pulumi.CustomResourceOptions) {
     const node = proxy && {
       nodeName: proxy.nodeName,
@@ -117,6 +118,6 @@ class MemberWait extends pulumi.CustomResource {
       kubeconfig: pulumi.secret(proxy.access.kubeconfig),
       controlPlane: pulumi.secret(proxy.access.controlPlane),
     };
-    super("keelson:index:MemberWait", name, { ...args, proxy: node }, withProviderVersion(options));
+    super("keelson:index:MemberWait", name, { ...args, proxy: node }, options);
   }
 }

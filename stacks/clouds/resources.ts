@@ -1,10 +1,10 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { ResizeGateInputs } from "../provider/resources/resize-gate.ts";
 import { usesRecommendedDefaults } from "../sdk/project-settings.ts";
-import { withProviderVersion, withOutputs } from "../sdk/resources.ts";
+import { KeelsonResource, withOutputs } from "../sdk/keelson-resource.ts";
 
 /** An SSH key pair for a login or a host. Only a new `secretGeneration` regenerates it. */
-export class SshKey extends pulumi.CustomResource {
+export class SshKey extends KeelsonResource {
   /** A secret. */
   declare readonly privateKey: pulumi.Output<string>;
   /** `ssh-ed25519 AAAA…` */
@@ -28,15 +28,15 @@ export class SshKey extends pulumi.CustomResource {
       "keelson:index:SshKey",
       name,
       withOutputs({ name, ...fixed }, ["privateKey", "publicKey", "defaults", "run"]),
-      withProviderVersion(options),
+      options,
     );
   }
 }
 
 /** Waits until all other control plane hosts are healthy, before the cloud stops one to resize it. */
-export class ResizeGate extends pulumi.CustomResource {
+export class ResizeGate extends KeelsonResource {
   constructor(name: string, args: ResizeGateInputs, options?: pulumi.CustomResourceOptions) {
-    super("keelson:index:ResizeGate", name, { ...args }, withProviderVersion(options));
+    super("keelson:index:ResizeGate", name, { ...args }, options);
   }
 }
 
@@ -53,7 +53,7 @@ export interface AdminAccessArgs {
 }
 
 /** A long-lived admin kubeconfig for a managed cluster, which needs no credential plugin. */
-export class AdminAccess extends pulumi.CustomResource {
+export class AdminAccess extends KeelsonResource {
   /** A secret. */
   declare readonly kubeconfig: pulumi.Output<string>;
 
@@ -63,12 +63,7 @@ export class AdminAccess extends pulumi.CustomResource {
       token: pulumi.secret(args.token),
       ...(usesRecommendedDefaults() && { requireReachable: true }),
     };
-    super(
-      "keelson:index:AdminAccess",
-      name,
-      withOutputs(inputs, ["kubeconfig"]),
-      withProviderVersion(options),
-    );
+    super("keelson:index:AdminAccess", name, withOutputs(inputs, ["kubeconfig"]), options);
   }
 }
 
@@ -84,8 +79,8 @@ export interface PoolDrainArgs {
 }
 
 /** Drains a pool of a managed cluster before the cloud removes it. */
-export class PoolDrain extends pulumi.CustomResource {
+export class PoolDrain extends KeelsonResource {
   constructor(name: string, args: PoolDrainArgs, options?: pulumi.CustomResourceOptions) {
-    super("keelson:index:PoolDrain", name, { ...args }, withProviderVersion(options));
+    super("keelson:index:PoolDrain", name, { ...args }, options);
   }
 }

@@ -1,13 +1,13 @@
-import * as pulumi from "@pulumi/pulumi";
+import type * as pulumi from "@pulumi/pulumi";
 import type { AppliedSetInputs, SetServices } from "../provider/resources/set-properties.ts";
-import { withProviderVersion, withOutputs } from "../sdk/resources.ts";
+import { KeelsonResource, withOutputs } from "../sdk/keelson-resource.ts";
 
 export type AppliedSetArgs = {
   readonly [Name in keyof AppliedSetInputs]: pulumi.Input<AppliedSetInputs[Name]>;
 };
 
 /** One app on one cluster. */
-export class AppliedSet extends pulumi.CustomResource {
+export class AppliedSet extends KeelsonResource {
   /** The digest of the last release that was applied completely, or undefined if there is none yet. */
   declare readonly applied: pulumi.Output<string | undefined>;
   /**
@@ -18,6 +18,6 @@ export class AppliedSet extends pulumi.CustomResource {
 
   constructor(name: string, args: AppliedSetArgs, options?: pulumi.CustomResourceOptions) {
     const inputs = withOutputs(args, ["applied", "version", "objects", "services", "pending"]);
-    super("keelson:index:AppliedSet", name, inputs, withProviderVersion(options));
+    super("keelson:index:AppliedSet", name, inputs, options);
   }
 }

@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { SshRoute } from "../../fleet/store/stack-records.ts";
 import type { CloudCleanupInputs } from "../provider/resources/cloud-cleanup.ts";
-import { withProviderVersion } from "../sdk/resources.ts";
+import { KeelsonResource } from "../sdk/keelson-resource.ts";
 
 export interface CloudCleanupArgs extends Pick<CloudCleanupInputs, "cluster" | "isManaged"> {
   readonly clusterId: pulumi.Input<string>;
@@ -38,8 +38,8 @@ export function declareCleanup(
   });
 }
 
-class Cleanup extends pulumi.CustomResource {
+class Cleanup extends KeelsonResource {
   constructor(type: string, name: string, inputs: pulumi.Inputs, options: pulumi.CustomResourceOptions) {
-    super(`keelson:index:${type}`, name, inputs, withProviderVersion(options));
+    super(`keelson:index:${type}`, name, inputs, options);
   }
 }

@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { Cluster } from "../cluster/cluster.ts";
 import type { DeletionGuardInputs } from "../provider/resources/deletion-guard.ts";
-import { withProviderVersion } from "../sdk/resources.ts";
+import { KeelsonResource } from "../sdk/keelson-resource.ts";
 import { guardType } from "./stored-apps.ts";
 import { currentStackId } from "../sdk/current-stack.ts";
 import { accessInput } from "./access.ts";
@@ -50,8 +50,8 @@ export async function holdPins(
   await pulumi.runtime.invoke("keelson:index:holdPins", { guard, held, except }, { parent, version });
 }
 
-class DeletionGuard extends pulumi.CustomResource {
+class DeletionGuard extends KeelsonResource {
   constructor(name: string, inputs: pulumi.Inputs, options: pulumi.CustomResourceOptions) {
-    super(guardType, name, inputs, withProviderVersion(options));
+    super(guardType, name, inputs, options);
   }
 }

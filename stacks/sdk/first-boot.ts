@@ -1,13 +1,8 @@
-import * as pulumi from "@pulumi/pulumi";
+import type * as pulumi from "@pulumi/pulumi";
 import type { EtcdMachines } from "../provider/etcd-machines.ts";
 import type { FirstBootInputs } from "../provider/resources/first-boot.ts";
-import {
-  connectionWithSecrets,
-  type Generation,
-  type HostArgs,
-  withOutputs,
-  withProviderVersion,
-} from "./resources.ts";
+import { KeelsonResource, withOutputs } from "./keelson-resource.ts";
+import { connectionWithSecrets, type Generation, type HostArgs } from "./resources.ts";
 
 export interface FirstBootArgs {
   /** The machine's ID in the cloud. */
@@ -29,7 +24,7 @@ export interface FirstBootArgs {
 }
 
 /** Waits until a new machine has booted and accepts SSH logins with its key. */
-export class FirstBoot extends pulumi.CustomResource {
+export class FirstBoot extends KeelsonResource {
   /** The machine's SSH address. */
   declare readonly address: pulumi.Output<string>;
   /** The login key that works. A secret. Undefined until the keys are rotated. */
@@ -43,7 +38,7 @@ export class FirstBoot extends pulumi.CustomResource {
       "keelson:index:FirstBoot",
       name,
       withOutputs(inputs, ["address", "privateKey", "hostKey"]),
-      withProviderVersion(options),
+      options,
     );
   }
 }

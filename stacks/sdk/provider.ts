@@ -1,6 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import { configureStore } from "../state/releases.ts";
-import { withProviderVersion } from "./resources.ts";
+import { withProviderVersion } from "./keelson-resource.ts";
 
 const config = new pulumi.Config("keelson");
 

@@ -18,14 +18,9 @@ import type { AddOnPlacement } from "../../platform/placement.ts";
 import type { DrainPolicy } from "../../internal/kube/drain-blockers.ts";
 import type { ArtifactRecord } from "../../internal/toolchain/bundle/bundle.ts";
 import type { ExtraImage } from "../../internal/toolchain/image-recipes.ts";
-import { maskDebugResponses } from "../pulumi-internals/debug-log.ts";
 import type { CertificateExpiry } from "../provider/certificate-expiry.ts";
-import { version } from "../provider/version.ts";
 import { usesRecommendedDefaults } from "./project-settings.ts";
-import { addSdkVersion } from "./sdk-version.ts";
-import { addStackFacts } from "./stack-facts.ts";
-
-maskDebugResponses();
+import { KeelsonResource, withOutputs, withProviderVersion } from "./keelson-resource.ts";
 
 /**
  * How to connect to a host over SSH. Private keys and passwords are stored as Pulumi secrets.
@@ -127,7 +122,7 @@ export interface LocalMachineArgs {
 }
 
 /** A local machine: a container with only systemd and sshd. */
-export class LocalMachine extends pulumi.CustomResource {
+export class LocalMachine extends KeelsonResource {
   declare readonly address: pulumi.Output<string>;
   declare readonly port: pulumi.Output<number>;
   declare readonly user: pulumi.Output<string>;
@@ -157,7 +152,7 @@ export class LocalMachine extends pulumi.CustomResource {
       "driver",
       "folder",
     ];
-    super("keelson:index:LocalMachine", name, withOutputs(args, outputs), withProviderVersion(options));
+    super("keelson:index:LocalMachine", name, withOutputs(args, outputs), options);
   }
 }
 
@@ -176,17 +171,12 @@ export interface PublishedPortArgs {
 }
 
 /** A port on this computer's loopback address that leads into the network of local machines. */
-export class PublishedPort extends pulumi.CustomResource {
+export class PublishedPort extends KeelsonResource {
   /** 0 until it has had a target. */
   declare readonly localPort: pulumi.Output<number>;
 
   constructor(name: string, args: PublishedPortArgs, options?: pulumi.CustomResourceOptions) {
-    super(
-      "keelson:index:PublishedPort",
-      name,
-      withOutputs(args, ["localPort"]),
-      withProviderVersion(options),
-    );
+    super("keelson:index:PublishedPort", name, withOutputs(args, ["localPort"]), options);
   }
 }
 
@@ -208,7 +198,7 @@ export interface ClusterIdentityArgs {
 }
 
 /** A cluster's certificate authorities and keys. */
-export class ClusterIdentity extends pulumi.CustomResource {
+export class ClusterIdentity extends KeelsonResource {
   declare readonly clusterId: pulumi.Output<string>;
   declare readonly caCertificate: pulumi.Output<string>;
   /** A secret. */
@@ -216,7 +206,7 @@ export class ClusterIdentity extends pulumi.CustomResource {
 
   constructor(name: string, args: ClusterIdentityArgs, options?: pulumi.CustomResourceOptions) {
     const outputs = ["clusterId", "caCertificate", "identity"];
-    super("keelson:index:ClusterIdentity", name, withOutputs(args, outputs), withProviderVersion(options));
+    super("keelson:index:ClusterIdentity", name, withOutputs(args, outputs), options);
   }
 }
 
@@ -246,7 +236,7 @@ export interface ClusterHostsArgs {
  * Runs the preflight checks of a cluster, and reports all problems of all hosts in one error. Deleting it resets the
  * hosts.
  */
-export class ClusterHosts extends pulumi.CustomResource {
+export class ClusterHosts extends KeelsonResource {
   /** The pinned SSH host keys, by host name. Undefined in the state of an older keelson version. */
   declare readonly pins: pulumi.Output<Readonly<Record<string, string>> | undefined>;
   /** The desired Kubernetes version. Undefined in the state of an older keelson version. */
@@ -254,12 +244,7 @@ export class ClusterHosts extends pulumi.CustomResource {
 
   constructor(name: string, args: ClusterHostsArgs, options?: pulumi.CustomResourceOptions) {
     const inputs = { ...args, hosts: hostsWithSecrets(args.hosts), identity: pulumi.secret(args.identity) };
-    super(
-      "keelson:index:ClusterHosts",
-      name,
-      withOutputs(inputs, ["pins", "kubernetes"]),
-      withProviderVersion(options),
-    );
+    super("keelson:index:ClusterHosts", name, withOutputs(inputs, ["pins", "kubernetes"]), options);
   }
 }
 
@@ -331,18 +316,18 @@ export interface HostedEndpointArgs {
 }
 
 /** The namespace of a hosted control plane, with the load balancer of its API. Deleting it deletes the cluster's data. */
-export class HostedEndpoint extends pulumi.CustomResource {
+export class HostedEndpoint extends KeelsonResource {
   /** The IPv4 address of the API. */
   declare readonly ip: pulumi.Output<string>;
 
   constructor(name: string, args: HostedEndpointArgs, options?: pulumi.CustomResourceOptions) {
     const inputs = { ...args, on: hostClusterWithSecrets(args.on) };
-    super("keelson:index:HostedEndpoint", name, withOutputs(inputs, ["ip"]), withProviderVersion(options));
+    super("keelson:index:HostedEndpoint", name, withOutputs(inputs, ["ip"]), options);
   }
 }
 
 /** All control plane hosts of a cluster, managed as one resource. */
-export class ControlPlane extends pulumi.CustomResource {
+export class ControlPlane extends KeelsonResource {
   /** The admin kubeconfig, which points to the cluster's endpoint. A secret. */
   declare readonly kubeconfig: pulumi.Output<string>;
   /** When the admin certificate expires, in ISO 8601. */
@@ -365,7 +350,7 @@ export class ControlPlane extends pulumi.CustomResource {
       "keelson:index:ControlPlane",
       name,
       withOutputs(inputs, ["kubeconfig", "expires", "certificates", "artifacts", "joined"]),
-      withProviderVersion(options),
+      options,
     );
   }
 }
@@ -380,7 +365,7 @@ export interface ClusterServicesArgs {
 }
 
 /** The cluster's system components: CNI, CoreDNS and kube-proxy. */
-export class ClusterServices extends pulumi.CustomResource {
+export class ClusterServices extends KeelsonResource {
   constructor(name: string, args: ClusterServicesArgs, options?: pulumi.CustomResourceOptions) {
     const { kubeconfig, controlPlane } = args;
     const inputs = {
@@ -389,7 +374,7 @@ export class ClusterServices extends pulumi.CustomResource {
       controlPlane: hostsWithSecrets(controlPlane),
       ...(usesRecommendedDefaults() && { requireReachable: true }),
     };
-    super("keelson:index:ClusterServices", name, inputs, withProviderVersion(options));
+    super("keelson:index:ClusterServices", name, inputs, options);
   }
 }
 
@@ -410,9 +395,9 @@ export interface ClusterEndpointArgs extends ClusterServicesArgs {
 }
 
 /** Completes a change of the endpoint, after all nodes have been updated. */
-export class ClusterEndpoint extends pulumi.CustomResource {
+export class ClusterEndpoint extends KeelsonResource {
   constructor(name: string, args: ClusterEndpointArgs, options?: pulumi.CustomResourceOptions) {
-    super("keelson:index:ClusterEndpoint", name, withHostSecrets(args), withProviderVersion(options));
+    super("keelson:index:ClusterEndpoint", name, withHostSecrets(args), options);
   }
 }
 
@@ -422,9 +407,9 @@ export interface NetworkCheckArgs extends ClusterEndpointArgs {
 }
 
 /** Checks that packets flow between hosts and pods, after a creation, join, upgrade or restore. */
-export class NetworkCheck extends pulumi.CustomResource {
+export class NetworkCheck extends KeelsonResource {
   constructor(name: string, args: NetworkCheckArgs, options?: pulumi.CustomResourceOptions) {
-    super("keelson:index:NetworkCheck", name, withHostSecrets(args), withProviderVersion(options));
+    super("keelson:index:NetworkCheck", name, withHostSecrets(args), options);
   }
 }
 
@@ -439,13 +424,13 @@ export interface LoadedImageArgs {
 }
 
 /** An image from an archive or a container engine, on every node of a LocalCluster. */
-export class LoadedImage extends pulumi.CustomResource {
+export class LoadedImage extends KeelsonResource {
   declare readonly tag: pulumi.Output<string>;
   declare readonly ref: pulumi.Output<string>;
 
   constructor(name: string, args: LoadedImageArgs, options?: pulumi.CustomResourceOptions) {
     const inputs = { ...args, hosts: hostsWithSecrets(args.hosts), tag: undefined, ref: undefined };
-    super("keelson:index:LoadedImage", name, inputs, withProviderVersion(options));
+    super("keelson:index:LoadedImage", name, inputs, options);
   }
 }
 
@@ -473,7 +458,7 @@ export interface WorkerNodeArgs extends ClusterServicesArgs, WorkerRemovalArgs, 
 }
 
 /** One host of a pool as a node of the cluster. */
-export class WorkerNode extends pulumi.CustomResource {
+export class WorkerNode extends KeelsonResource {
   /** Changes whenever the host joins. */
   declare readonly joined: pulumi.Output<string | undefined>;
 
@@ -485,7 +470,7 @@ export class WorkerNode extends pulumi.CustomResource {
       name,
       withOutputs({ ...args, ...secrets, host: hostWithSecrets(host) }, ["joined"]),
       // With --replace, Pulumi does not call Diff, and would remove the node after its replacement has joined.
-      withProviderVersion({ deleteBeforeReplace: true, ...options }),
+      { deleteBeforeReplace: true, ...options },
     );
   }
 }
@@ -502,7 +487,7 @@ export class ApiProxyProvider extends pulumi.ProviderResource {
 }
 
 /** A kubeconfig that connects through the proxy of its `ApiProxyProvider`. */
-export class ApiProxy extends pulumi.CustomResource {
+export class ApiProxy extends KeelsonResource {
   /** A secret. */
   declare readonly kubeconfig: pulumi.Output<string>;
 
@@ -511,20 +496,8 @@ export class ApiProxy extends pulumi.CustomResource {
     args: { readonly kubeconfig: pulumi.Input<string>; readonly proxyUrl: pulumi.Input<string> },
     options?: pulumi.CustomResourceOptions,
   ) {
-    super("keelson:index:ApiProxy", name, { ...args }, withProviderVersion(options));
+    super("keelson:index:ApiProxy", name, { ...args }, options);
   }
-}
-
-/** Pins the provider plugin to this package's version, and gives the resource's guards their facts. */
-export function withProviderVersion(
-  options: pulumi.CustomResourceOptions | undefined,
-): pulumi.CustomResourceOptions {
-  return pulumi.mergeOptions({ version, transformations: [addStackFacts, addSdkVersion] }, options);
-}
-
-/** Pulumi makes a property of a resource an Output only if it is named among the inputs. */
-export function withOutputs(inputs: object, names: readonly string[]): pulumi.Inputs {
-  return { ...Object.fromEntries(names.map((name) => [name, undefined])), ...inputs };
 }
 
 function hostClusterWithSecrets({ kubeconfig, managed, ...plain }: HostClusterArgs): pulumi.Inputs {

@@ -1,0 +1,34 @@
+import * as pulumi from "@pulumi/pulumi";
+import { version } from "../provider/version.ts";
+import { maskDebugResponses } from "../pulumi-internals/debug-log.ts";
+import { addSdkVersion } from "./sdk-version.ts";
+import { addStackFacts } from "./stack-facts.ts";
+
+maskDebugResponses();
+
+/** A resource of keelson's provider. */
+export class KeelsonResource extends pulumi.CustomResource {
+  constructor(type: string, name: string, inputs: pulumi.Inputs, options?: pulumi.CustomResourceOptions) {
+    // Pulumi formats four stack traces for each property, which takes a third of a large program's time. It shows them
+    // only with this variable. One frame still tells where an error was thrown.
+    const { stackTraceLimit } = Error;
+    if (!process.env["PULUMI_DEBUG_PROMISE_LEAKS"]) Error.stackTraceLimit = 1;
+    try {
+      super(type, name, inputs, withProviderVersion(options));
+    } finally {
+      Error.stackTraceLimit = stackTraceLimit;
+    }
+  }
+}
+
+/** Pins the provider plugin to this package's version, and gives the resource's guards their facts. */
+export function withProviderVersion(
+  options: pulumi.CustomResourceOptions | undefined,
+): pulumi.CustomResourceOptions {
+  return pulumi.mergeOptions({ version, transformations: [addStackFacts, addSdkVersion] }, options);
+}
+
+/** Pulumi makes a property of a resource an Output only if it is named among the inputs. */
+export function withOutputs(inputs: object, names: readonly string[]): pulumi.Inputs {
+  return { ...Object.fromEntries(names.map((name) => [name, undefined])), ...inputs };
+}
