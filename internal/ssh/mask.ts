@@ -8,12 +8,18 @@ const shown = "[secret]";
 export class Masker {
   readonly #forms = new Set<string>();
   readonly #secrets = new Set<string>();
+  /**
+   * The secrets that are longer than every text so far. No form is shorter than its secret, so their forms are not needed
+   * yet. A fleet has a long secret for each cluster, and short log lines.
+   */
+  readonly #longer: string[] = [];
+  #longestText = 0;
 
   /** Registers a secret. Values under four characters are ignored: hiding them would make every line unreadable. */
   add(secret: string | undefined): void {
     if (secret === undefined || this.#secrets.has(secret)) return;
     this.#secrets.add(secret);
-    for (const form of formsOf(secret)) this.#forms.add(form);
+    this.#register(partsOf(secret));
   }
 
   /** The text with every form of every registered secret replaced, as a terminal may show it. */
@@ -24,8 +30,18 @@ export class Masker {
     return shown === masked ? masked : this.#hide(shown);
   }
 
+  #register(parts: Iterable<string>): void {
+    for (const part of parts) {
+      if (part.length > this.#longestText) this.#longer.push(part);
+      else for (const form of spellings(part)) this.#forms.add(form);
+    }
+  }
+
   #hide(text: string): string {
-    // A fleet registers thousands of forms, and most lines contain none.
+    if (text.length > this.#longestText) {
+      this.#longestText = text.length;
+      this.#register(this.#longer.splice(0));
+    }
     const longestFirst = [...this.#forms]
       .filter((form) => text.includes(form))
       .sort((a, b) => b.length - a.length);
@@ -36,15 +52,15 @@ export class Masker {
   }
 }
 
-function* formsOf(secret: string): Generator<string> {
+function* partsOf(secret: string): Generator<string> {
   const trimmed = secret.trim();
   if (trimmed.length < shortest) return;
-  yield* spellings(trimmed);
+  yield trimmed;
   // Logs arrive line by line, so each line of a key is registered too. The BEGIN and END lines are not secret.
   const lines = trimmed.split(/\r?\n/);
   if (lines.length === 1) return;
   for (const line of lines.map((each) => each.trim())) {
-    if (line.length >= shortestLine && !line.startsWith("-----")) yield* spellings(line);
+    if (line.length >= shortestLine && !line.startsWith("-----")) yield line;
   }
 }
 

@@ -78,6 +78,22 @@ describe("Masker", () => {
     assert.equal(masker.mask("it is a long password"), "it is [secret]");
   });
 
+  it("hides the shortest encoding of a secret that was longer than all earlier texts", () => {
+    fc.assert(
+      fc.property(fc.stringMatching(/^[a-z]{4,40}$/), fc.nat(2), (secret, offset) => {
+        const masker = masking(secret);
+        masker.mask("...");
+        const encoded = Buffer.from(`${"\0".repeat(offset)}${secret}\0`).toString("base64");
+        const inner = encoded.slice(
+          Math.ceil((offset * 8) / 6),
+          Math.floor(((offset + secret.length) * 8) / 6),
+        );
+
+        assert.equal(masker.mask(inner), "[secret]");
+      }),
+    );
+  });
+
   it("learns secrets while it works", () => {
     const masker = masking("first-secret");
     masker.mask("anything");
