@@ -12,6 +12,7 @@ import { connectRecorded } from "../state/connect-recorded.ts";
 import { openReleases } from "../state/releases.ts";
 import { stateDirectory } from "../state/state-folder.ts";
 import { cacheClients } from "./client-cache.ts";
+import { cacheRollouts } from "./rollout-cache.ts";
 import { failFastPool } from "./unreachable-hosts.ts";
 import { watchedClusters } from "./watched-clusters.ts";
 import { deliveryMemory, type ProviderBackend } from "./backend.ts";
@@ -34,7 +35,7 @@ export function realBackend(): ProviderBackend {
     bundleRevision,
     delivery: {
       ...delivery,
-      openStore: openReleases,
+      openStore: cacheRollouts(openReleases),
       connect: cacheClients((kubeconfig, ssh) => connectRecorded({ kubeconfig, ...(ssh && { ssh }) })),
       isWatched: watchedClusters(),
       ...deliveryMemory(),
