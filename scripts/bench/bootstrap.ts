@@ -1,6 +1,7 @@
 import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { cpus, release, tmpdir, totalmem } from "node:os";
 import { join } from "node:path";
+import { parseArgs } from "node:util";
 
 import { waitForApp } from "../local/clusters.ts";
 import { printLine } from "../local/output.ts";
@@ -14,7 +15,11 @@ import { inTurns, type Samples } from "./support/in-turns.ts";
 import { createWithKubeadm } from "./support/kubeadm-create.ts";
 import { print } from "./support/rivals.ts";
 
-/** `npm run bench -- bootstrap`: how long it takes from nothing to two clusters with an app on both, and back, beside kubeadm. */
+/**
+ * `npm run bench -- bootstrap [--rounds 3]`: how long it takes from nothing to two clusters with an app on both, and back,
+ * beside kubeadm.
+ */
+const { values } = parseArgs({ options: { rounds: { type: "string", default: "3" } } });
 const stack = "bench";
 const program = join(import.meta.dirname, "program");
 // The file that holds the stack's salt; one of an earlier run belongs to another passphrase.
@@ -31,13 +36,12 @@ const pulumi = new PulumiRunner(await resolvePulumi({ onProgress: printLine }), 
 const common = ["--stack", stack];
 const up = ["up", "--yes", "--skip-preview", ...common];
 const destroy = ["destroy", "--yes", "--skip-preview", ...common];
-const fromNothing = "from nothing until both apps answer";
 const events = join(directory, "events.json");
 const rows: (readonly [what: string, seconds: number])[] = [];
 let log = "";
 try {
   await pulumi.read(["stack", "init", ...common]);
-  const beside = await inTurns(3, byScript, byKeelson);
+  const beside = await inTurns(Number(values.rounds), byScript, byKeelson);
   printDetails();
   print(["seconds", "kubeadm by a plain script", "keelson", "ratio"], beside);
 } finally {
@@ -53,20 +57,34 @@ async function byScript(): Promise<Samples> {
     const create = async (): Promise<void> => {
       await waitForApp(await createWithKubeadm(fleet, ["east", "west"], bundle));
     };
-    return { [fromNothing]: [await secondsOf(create)] };
+    return await creation(create);
   } finally {
     await fleet.close();
   }
 }
 
 async function byKeelson(): Promise<Samples> {
-  const seconds = await secondsOf(async () => {
+  const samples = await creation(async () => {
     await run([...up, "--event-log", events]);
     await waitForApp(await urls());
   });
   if (rows.length === 0) await measureChanges();
   else await run(destroy);
-  return { [fromNothing]: [seconds] };
+  return samples;
+}
+
+/** The hosts share this computer's CPUs, so the CPU time divided by their number is the floor of the duration. */
+async function creation(create: () => Promise<void>): Promise<Samples> {
+  const before = busySeconds();
+  const seconds = await secondsOf(create);
+  return {
+    "from nothing until both apps answer": [seconds],
+    "CPU time of this computer": [busySeconds() - before],
+  };
+}
+
+function busySeconds(): number {
+  return cpus().reduce((sum, { times: { user, nice, sys, irq } }) => sum + user + nice + sys + irq, 0) / 1000;
 }
 
 async function measureChanges(): Promise<void> {

@@ -6,7 +6,7 @@ import { pathToFileURL } from "node:url";
 import { parseArgs } from "node:util";
 import type { BenchSettings } from "./fleet-program/index.ts";
 import { buildIfChanged } from "../../stacks/provider/build.ts";
-import { type CommandCost, costOf, lastLogLines } from "./support/command-cost.ts";
+import { type CommandCost, costOf, describeCost, lastLogLines } from "./support/command-cost.ts";
 import { Members } from "./support/members.ts";
 import { print } from "./support/rivals.ts";
 
@@ -97,6 +97,8 @@ async function compareSizes(sizes: readonly number[]): Promise<void> {
       const stack = await newStack(name, { members: await members.add(count), engine: "set", configMaps: 1 });
       await stack.release(path, "3 objects: the first release", `${name}-1`);
       await stack.release(path, "3 objects: another release", `${name}-2`);
+      // The floor of each wave.
+      if (path === "unsaved") await stack.release(path, "3 objects: nothing has changed", `${name}-2`);
     }
   }
 }
@@ -130,8 +132,7 @@ async function newStack(name: string, base: Omit<BenchSettings, "version">): Pro
     const cost = await run(command);
     const bytes = (await stateBytes(name)) / base.members.length;
     const cells = [what, mode, ...shown(cost), bytes.toFixed(0)];
-    const programs = cost.byProgram.map(([name, seconds]) => `${name} ${seconds.toFixed(1)}`);
-    process.stderr.write(`${cells.join(" | ")} (${programs.slice(0, 4).join(", ")})\n`);
+    process.stderr.write(`${cells.join(" | ")} | ${describeCost(cost)}\n`);
     rows.push(cells);
   };
   // A killed run leaves a file that was encrypted with another passphrase.
