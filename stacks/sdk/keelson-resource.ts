@@ -9,7 +9,7 @@ maskDebugResponses();
 /** A resource of keelson's provider. */
 export class KeelsonResource extends pulumi.CustomResource {
   constructor(type: string, name: string, inputs: pulumi.Inputs, options?: pulumi.CustomResourceOptions) {
-    // Pulumi formats four stack traces for each property, which takes a third of a large program's time. It shows them
+    // Pulumi formats four stack traces for each property, which takes a fifth of a large program's time. It shows them
     // only with this variable. One frame still tells where an error was thrown.
     const { stackTraceLimit } = Error;
     if (!process.env["PULUMI_DEBUG_PROMISE_LEAKS"]) Error.stackTraceLimit = 1;
