@@ -92,6 +92,8 @@ export type InspectHosts = (
     readonly hosts: readonly ReachableHost[];
     /** All hosts of the cluster. @default - `hosts` */
     readonly declared?: readonly ClusterHost[];
+    /** The names of further workers, whose machines are created later in this run. @default [] */
+    readonly joining?: readonly string[];
     /** Facts recorded by earlier runs for hosts that this run does not change. */
     readonly known: Readonly<Record<string, HostFacts>>;
     /** The names of hosts that may be unreachable because this run starts or removes them. @default [] */

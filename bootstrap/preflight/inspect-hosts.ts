@@ -41,7 +41,7 @@ export const inspectHosts: InspectHosts = async (operation, request) => {
   );
   const problems: Problem[] = [
     ...networkProblems(cluster.network),
-    ...checkPodRange(cluster, declared.length),
+    ...checkPodRange(cluster, declared.length + (request.joining?.length ?? 0)),
     ...endpointProblems(cluster.endpoint, declared),
     ...declared.flatMap(({ name, nodeAddress }) =>
       nodeAddressProblems(nodeAddress, `hosts.${name}.nodeAddress`),

@@ -260,6 +260,7 @@ async function inspect(
     identity: { clusterId: inputs.clusterId ?? "", caCertificate: inputs.caCertificate ?? "" },
     hosts: declared.filter(({ name }) => names.includes(name)),
     declared,
+    joining: inputs.joining ?? [],
     known: Object.fromEntries(known),
     ...(inputs.restored !== undefined && { isRestore: true }),
   });

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { inspectHosts } from "../../../../bootstrap/preflight/inspect-hosts.ts";
 import { Secret, type ValueRecord } from "../../../../stacks/provider/values.ts";
 import { Harness } from "../support/harness.ts";
 import { clusterHosts } from "../support/inputs.ts";
@@ -34,6 +35,18 @@ describe("ClusterHosts", () => {
     await harness.delete("ClusterHosts", { ...created, inputs: clusterHosts() });
 
     assert.match(harness.notes.join(), /not reset: w1\..*run:\nkeelson reset 10\.0\.0\.21 --user root$/);
+  });
+
+  it("counts the workers that join later in the run against the pod range", async () => {
+    const { cluster, ...inputs } = clusterHosts();
+    const small = { ...cluster, network: { ...cluster.network, podCidr: "10.244.0.0/23" } };
+    harness.world.bootstrap.inspectHosts = (operation, request) =>
+      inspectHosts(operation, { ...request, hosts: [] });
+
+    await assert.rejects(
+      harness.create("ClusterHosts", { ...inputs, cluster: small, joining: ["w2"] }),
+      /too small to give each of 3 nodes/,
+    );
   });
 
   it("takes another name for a worker", async () => {
