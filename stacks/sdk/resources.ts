@@ -429,8 +429,8 @@ export class LoadedImage extends KeelsonResource {
   declare readonly ref: pulumi.Output<string>;
 
   constructor(name: string, args: LoadedImageArgs, options?: pulumi.CustomResourceOptions) {
-    const inputs = { ...args, hosts: hostsWithSecrets(args.hosts), tag: undefined, ref: undefined };
-    super("keelson:index:LoadedImage", name, inputs, options);
+    const inputs = { ...args, hosts: hostsWithSecrets(args.hosts) };
+    super("keelson:index:LoadedImage", name, withOutputs(inputs, ["tag", "ref"]), options);
   }
 }
 
