@@ -20,6 +20,7 @@ import type { Identity } from "../../clusters/identity.ts";
 import type { withExportedImage } from "../../internal/machines/container/engine-images.ts";
 import type { DriverKind, MachineDriver } from "../../internal/machines/driver.ts";
 import type { Masker } from "../../internal/ssh/mask.ts";
+import type { KnownRollouts } from "./skipped-hooks.ts";
 import type { RunnerPool } from "../../internal/ssh/runner.ts";
 import type { bundleRevision, Bundles, BundlesOptions } from "../../internal/toolchain/bundle/bundles.ts";
 import type { checkDrains } from "../../bootstrap/upgrade/check-drains.ts";
@@ -69,11 +70,17 @@ export interface DeliveryMemory {
   readonly skippedClusters: Map<string, Set<string>>;
   /** The IDs of the sets whose DeletionGuard was deleted. */
   readonly unguardedSets: Set<string>;
+  readonly rollouts: KnownRollouts;
 }
 
 /** The memory of a new run. */
 export function deliveryMemory(): DeliveryMemory {
-  return { unreachableClusters: new Map(), skippedClusters: new Map(), unguardedSets: new Set() };
+  return {
+    unreachableClusters: new Map(),
+    skippedClusters: new Map(),
+    unguardedSets: new Set(),
+    rollouts: new Map(),
+  };
 }
 
 /** The operations of bootstrap/index.ts. */

@@ -12,7 +12,6 @@ import { connectRecorded } from "../state/connect-recorded.ts";
 import { openReleases } from "../state/releases.ts";
 import { stateDirectory } from "../state/state-folder.ts";
 import { cacheClients } from "./client-cache.ts";
-import { cacheRollouts } from "./rollout-cache.ts";
 import { failFastPool } from "./unreachable-hosts.ts";
 import { watchedClusters } from "./watched-clusters.ts";
 import { deliveryMemory, type ProviderBackend } from "./backend.ts";
@@ -35,7 +34,7 @@ export function realBackend(): ProviderBackend {
     bundleRevision,
     delivery: {
       ...delivery,
-      openStore: cacheRollouts(openReleases),
+      openStore: openReleases,
       connect: cacheClients((kubeconfig, ssh) => connectRecorded({ kubeconfig, ...(ssh && { ssh }) })),
       isWatched: watchedClusters(),
       ...deliveryMemory(),

@@ -14,24 +14,45 @@ export interface SetChange {
   readonly release: string | null;
 }
 
+/**
+ * The rollouts that a run has read, by store and record. Every set consults its app's rollout, which lists all clusters,
+ * and `keelson fleet` changes it only between runs of Pulumi.
+ */
+export type KnownRollouts = Map<string, Rollout>;
+
+type Rollout = Promise<ReturnType<typeof parseRolloutRecord> | undefined>;
+type OpenStore = (reference: string) => Promise<Pick<ReleaseStore, "readRecord">>;
+
 /** The Helm releases whose delete hooks must not run: those that the user names, or all of them in a fleet's rollback. */
 export async function skippedDeleteHooks(
-  open: (reference: string) => Promise<Pick<ReleaseStore, "readRecord">>,
+  open: OpenStore,
   change: SetChange,
+  known: KnownRollouts = new Map(),
 ): Promise<true | readonly string[]> {
   const names = (process.env["KEELSON_SKIP_DELETE_HOOKS"] ?? "").split(",").map((name) => name.trim());
-  const isReverted = change.store !== undefined && (await isRollback(await open(change.store), change));
-  return isReverted || names.filter((name) => name !== "");
+  // The stored rollout tells, because any later run may be the one that completes a rollback.
+  const target = (await rolloutOf(open, change, known))?.targets[change.cluster];
+  const isRollback =
+    target?.from === change.release && ["reverting", "reverted", "stranded"].includes(target.state);
+  return isRollback || names.filter((name) => name !== "");
 }
 
-/** The stored rollout tells, because any later run may be the one that completes a rollback. */
-async function isRollback(
-  store: Pick<ReleaseStore, "readRecord">,
-  { stack, cluster, workload, inventory, release }: SetChange,
-): Promise<boolean> {
-  const record = await store.readRecord(
-    recordPath(stack, "rollouts", workload ?? inventory.name.replace(/^keelson-/u, "")),
-  );
-  const target = record === undefined ? undefined : parseRolloutRecord(record).targets[cluster];
-  return target?.from === release && ["reverting", "reverted", "stranded"].includes(target.state);
+async function rolloutOf(open: OpenStore, change: SetChange, known: KnownRollouts): Rollout {
+  const { store, stack, workload, inventory } = change;
+  if (store === undefined) return undefined;
+  const path = recordPath(stack, "rollouts", workload ?? inventory.name.replace(/^keelson-/u, ""));
+  const key = JSON.stringify([store, path]);
+  const rollout = known.get(key) ?? readRollout(open, store, path);
+  known.set(key, rollout);
+  try {
+    return await rollout;
+  } catch (error) {
+    known.delete(key);
+    throw error;
+  }
+}
+
+async function readRollout(open: OpenStore, store: string, path: string): Rollout {
+  const record = await (await open(store)).readRecord(path);
+  return record === undefined ? undefined : parseRolloutRecord(record);
 }

@@ -138,7 +138,11 @@ async function removeSet(call: Call, prior: PriorSet): Promise<void> {
       // A set that is replaced moves to another namespace or cluster.
       skipDeleteHooks:
         call.declared !== undefined ||
-        (await skippedDeleteHooks(storesOf(call), { ...inputs, release: null })),
+        (await skippedDeleteHooks(
+          storesOf(call),
+          { ...inputs, release: null },
+          call.backend.delivery.rollouts,
+        )),
       ...pickDefined(inputs, ["timeoutSeconds"]),
       onSpared: (losses) => {
         describeKept(losses).forEach(call.warn);

@@ -110,7 +110,7 @@ async function applyRelease(
 ): Promise<Outputs> {
   const { release, inventory, movedReleases = [] } = inputs;
   const objects = await objectsOfSet(inputs, storesOf(call));
-  const skipped = await skippedDeleteHooks(storesOf(call), inputs);
+  const skipped = await skippedDeleteHooks(storesOf(call), inputs, call.backend.delivery.rollouts);
   const options: ApplyOptions = {
     ...given,
     ...pickDefined(inputs, ["adopt", "drift", "force", "ignore", "allowRemoval", "wait", "timeoutSeconds"]),

@@ -27,4 +27,33 @@ describe("skippedDeleteHooks", () => {
       );
     });
   }
+
+  /** Counts the reads of all stores, of which the first few fail. */
+  const countingRun = (failures = 0) => {
+    const known = new Map();
+    const run = {
+      reads: 0,
+      ask: (cluster: string, store = "s3://a") =>
+        skippedDeleteHooks(open, { ...app, cluster, store, release: null }, known),
+    };
+    const readRecord = () =>
+      ++run.reads <= failures ? Promise.reject(new Error("down")) : Promise.resolve(undefined);
+    const open = () => Promise.resolve({ readRecord });
+    return run;
+  };
+
+  it("reads an app's rollout once for all clusters of a store", async () => {
+    const run = countingRun();
+
+    await Promise.all([run.ask("edge"), run.ask("core"), run.ask("edge", "s3://b")]);
+
+    assert.equal(run.reads, 2);
+  });
+
+  it("reads a rollout again after a failure", async () => {
+    const run = countingRun(1);
+
+    await assert.rejects(run.ask("edge"), /down/);
+    assert.deepEqual(await run.ask("edge"), []);
+  });
 });
