@@ -2,11 +2,15 @@ import { parseArgs } from "node:util";
 
 import { KeelsonError } from "../internal/errors.ts";
 import { cleanUpAfterDeadRuns, e2eFiles, runE2eFile } from "./testing/e2e.ts";
+import { savePasses, withSavedPasses } from "./testing/long-passes.ts";
 import { fits, pendingFiles, selectFiles, shardOf, UsageError } from "./testing/long-plan.ts";
-import { formatResults, readResults, recordRun } from "./testing/long-results.ts";
+import { formatResults, readResults, recordRun, type Results } from "./testing/long-results.ts";
 import { currentRevision, revisionOfRun, revisionsSince } from "./testing/revision.ts";
 import { TestRun } from "./testing/run.ts";
 import { Totals } from "./testing/totals.ts";
+
+const resultsFile = ".keelson/long-tests.json";
+const passesFile = "test/long/passes.json";
 
 const usage = `Usage: npm run test:long -- [options] [file or name…]
 
@@ -20,9 +24,9 @@ Files that you name run even if they have passed.
   --again          also run the files that have passed
   --no-bail        run a file's remaining tests after a failure
   --report         only show each file's last result
+  --save           write the passes to ${passesFile}, to commit them for other computers
 `;
 
-const resultsFile = ".keelson/long-tests.json";
 const start = Date.now();
 const { children, totals } = new TestRun();
 
@@ -49,6 +53,7 @@ async function main(): Promise<void> {
       again: { type: "boolean", default: false },
       "no-bail": { type: "boolean", default: false },
       report: { type: "boolean", default: false },
+      save: { type: "boolean", default: false },
       help: { type: "boolean", default: false },
     },
   });
@@ -60,19 +65,23 @@ async function main(): Promise<void> {
   if (files.length === 0) throw new UsageError("--shard and --except leave none of the files");
   const revision = await currentRevision();
   const accepted = [revision, ...(await commitsSince(values.since))];
-  const pending = async (): Promise<readonly string[]> =>
-    pendingFiles(files, await readResults(resultsFile), accepted);
+  const pending = async (): Promise<readonly string[]> => pendingFiles(files, await knownResults(), accepted);
 
   if (!values.report) {
     const toRun = values.again || positionals.length > 0 ? files : await pending();
     await runFiles(toRun, start + minutes * 60_000, !values["no-bail"]);
   }
-  process.stdout.write(`\n${formatResults(files, await readResults(resultsFile))}\n`);
+  if (values.save) await savePasses(passesFile, all, await knownResults(), accepted);
+  process.stdout.write(`\n${formatResults(files, await knownResults())}\n`);
   const passed = files.length - (await pending()).length;
   const when = values.since === undefined ? `at ${revision}` : `since ${values.since}`;
   process.stdout.write(`${passed} of ${files.length} files have passed ${when}\n`);
   const leftOut = "Not run: static checks and unit tests (npm test, npm run test:e2e)";
   if (!values.report) process.stdout.write(`${totals.recap}${leftOut}\n${String(totals)}\n`);
+}
+
+async function knownResults(): Promise<Results> {
+  return await withSavedPasses(await readResults(resultsFile), passesFile);
 }
 
 async function commitsSince(first: string | undefined): Promise<readonly string[]> {
@@ -86,7 +95,7 @@ async function runFiles(files: readonly string[], deadline: number, bail: boolea
   if (files.length === 0) return;
   if (process.env["MOCHA_OPTIONS"])
     throw new UsageError("Unset MOCHA_OPTIONS: with --grep, a part of a file would count as the whole");
-  const known = await readResults(resultsFile);
+  const known = await knownResults();
   const { exitCode } = await children.node(["scripts/toolchain.ts"]);
   if (exitCode !== 0) {
     totals.fail("prepare the toolchain", `exit code ${exitCode}: no test can run`);

@@ -1,5 +1,5 @@
 import { basename, normalize } from "node:path";
-import { outcomeOf, type Results } from "./long-results.ts";
+import { outcomeOf, type Results, runAt } from "./long-results.ts";
 
 /** A mistake in the command line. */
 export class UsageError extends Error {}
@@ -42,8 +42,7 @@ export function pendingFiles(
   revisions: readonly string[],
 ): readonly string[] {
   const outcome = (file: string): string => {
-    const { last, lastCommitted } = results[file] ?? {};
-    const run = [last, lastCommitted].find((each) => each !== undefined && revisions.includes(each.revision));
+    const run = runAt(results[file], revisions);
     return run === undefined ? "not run" : outcomeOf(run);
   };
   return ["not run", "failed", "skipped"].flatMap((wanted) =>

@@ -19,6 +19,8 @@ export interface FileResults {
   readonly lastPass?: FileRun;
   /** The last run without uncommitted changes. It counts again when such changes are undone. */
   readonly lastCommitted?: FileRun;
+  /** The pass that is committed to the repository, which may be another computer's. */
+  readonly saved?: FileRun;
 }
 
 /** By the file's path. */
@@ -28,6 +30,12 @@ export type Results = Readonly<Record<string, FileResults>>;
 export function outcomeOf({ passed, failed, skipped }: RunSummary): "passed" | "failed" | "skipped" {
   if (failed > 0) return "failed";
   return passed > 0 && skipped === 0 ? "passed" : "skipped";
+}
+
+/** The run that counts for these revisions. This checkout's own result comes before a saved pass. */
+export function runAt(results: FileResults | undefined, revisions: readonly string[]): FileRun | undefined {
+  const { last, lastCommitted, saved } = results ?? {};
+  return [last, lastCommitted, saved].find((each) => each !== undefined && revisions.includes(each.revision));
 }
 
 /** Throws KEELSON_INVALID_INPUT if the file is damaged. */

@@ -4,6 +4,7 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
+import { savePasses, withSavedPasses } from "../../scripts/testing/long-passes.ts";
 import { fits, pendingFiles, selectFiles, shardOf } from "../../scripts/testing/long-plan.ts";
 import { formatResults, readResults, recordRun } from "../../scripts/testing/long-results.ts";
 import { currentRevision, revisionOfRun, revisionsSince } from "../../scripts/testing/revision.ts";
@@ -85,6 +86,26 @@ describe("npm run test:long", () => {
 
     assert.deepEqual(pendingFiles(["passed", "failed"], results, ["new"]), ["failed"]);
     assert.deepEqual(pendingFiles(["passed", "failed"], results, ["new+1a2b3c"]), ["passed"]);
+  });
+
+  it("continues on another computer with the saved passes, unless the file has failed there", async () => {
+    const [saved, other] = [join(folder, "passes.json"), join(folder, "other.json")];
+    const all = ["passed", "flaky", "failed", "edited", "outdated"];
+    for (const file of ["passed", "flaky", "deleted"]) await recordRun(path, file, pass);
+    await recordRun(path, "failed", { ...pass, failed: 1 });
+    await recordRun(path, "edited", { ...pass, revision: "new+1a2b3c" });
+    await recordRun(path, "outdated", { ...pass, revision: "old" });
+    await savePasses(saved, all, await readResults(path), ["new", "new+1a2b3c"]);
+    await recordRun(other, "passed", { ...pass, failed: 1, revision: "old" });
+    await recordRun(other, "flaky", { ...pass, failed: 1 });
+
+    const results = await withSavedPasses(await readResults(other), saved);
+    await savePasses(saved, all, results, ["new"]);
+
+    assert.deepEqual(pendingFiles(all, results, ["new"]), ["failed", "edited", "outdated", "flaky"]);
+    const kept = await withSavedPasses({}, saved);
+    assert.deepEqual(Object.keys(kept), ["passed"]);
+    assert.equal(fits(kept["passed"], 59), false);
   });
 
   for (const text of ["", '{"a":{"last":{"pas', "null", '{"a":{}}', '{"a":{"last":{}}}']) {
