@@ -9,6 +9,7 @@ import type { ReachableHost } from "../../bootstrap/index.ts";
 import { KeelsonError } from "../../internal/errors.ts";
 import { localMachines } from "../../internal/machines/index.ts";
 import { waitFor } from "../../internal/waiting/wait.ts";
+import { itChangesItsEndpoint } from "../support/clusters/endpoint-cases.ts";
 import { localFleet } from "../support/clusters/local-fleet.ts";
 import type { LocalFleet } from "../support/clusters/local-fleet.ts";
 import { skipWithoutLocalMachines } from "../support/harness/skip.ts";
@@ -112,7 +113,9 @@ describe("bootstrap on local machines", function () {
     assert.equal(stdout, "node/bootstrap-cp\n");
   });
 
+  // test/e2e/kills.test.ts kills a run at the start of each phase, and during kubeadm init.
   for (const [phase, delayMs] of [
+    ["binaries", 1000],
     ["images", 1000],
     ["join", 400],
     ["join", 1500],
@@ -129,42 +132,36 @@ describe("bootstrap on local machines", function () {
     await waitForNothingPending(operation);
   });
 
-  it("resets all hosts of the cluster, leaves them clean, and does nothing the second time", async () => {
-    const { operation } = fleet.operation();
-    const hosts = [fleet.controlPlane, fleet.worker];
-    const request = { clusterId: fleet.identity.clusterId, hosts };
-    const names = hosts.map((host) => host.name);
-    assert.deepEqual(await bootstrap.resetHosts(operation, request), { reset: names, silent: [] });
-    for (const host of hosts) assert.deepEqual(residue(await look(host)), []);
-    assert.deepEqual(await bootstrap.resetHosts(operation, request), { reset: [], silent: [] });
+  describe("the endpoint", () => {
+    itChangesItsEndpoint(() => fleet);
   });
 
-  for (const [phase, delayMs] of [
-    ["binaries", 1000],
-    ["initialize", 1000],
-    ["initialize", 4000],
-    ["initialize", 7000],
-  ] as const) {
-    it(`resumes after a kill ${String(delayMs)} ms into "${phase}" on the control plane`, async () => {
-      await killIn(phase, delayMs);
-    });
-  }
+  describe("a reset", () => {
+    const hosts = (): ReachableHost[] => [fleet.controlPlane, fleet.worker];
+    const reset = () =>
+      bootstrap.resetHosts(fleet.operation().operation, {
+        clusterId: fleet.identity.clusterId,
+        hosts: hosts(),
+      });
 
-  it("ends with a complete cluster after those kills", async () => {
-    const { operation } = fleet.operation();
-    await fleet.apply(operation);
-    await waitForNothingPending(operation);
-  });
+    it("skips and reports an unreachable host", async () => {
+      await localMachines().powerOff(fleet.worker.name);
 
-  it("skips and reports an unreachable host during a reset", async () => {
-    await localMachines().powerOff(fleet.worker.name);
-    const { operation } = fleet.operation();
-    const hosts = [fleet.controlPlane, fleet.worker];
-    const { reset, silent } = await bootstrap.resetHosts(operation, {
-      clusterId: fleet.identity.clusterId,
-      hosts,
+      assert.deepEqual(await reset(), { reset: ["bootstrap-cp"], silent: ["bootstrap-w1"] });
     });
-    assert.deepEqual({ reset, silent }, { reset: ["bootstrap-cp"], silent: ["bootstrap-w1"] });
+
+    it("leaves all hosts clean once that is back, and does nothing the next time", async () => {
+      await localMachines().start(fleet.worker.name);
+
+      assert.deepEqual(await reset(), { reset: ["bootstrap-w1"], silent: [] });
+
+      for (const host of hosts()) {
+        assert.deepEqual(residue(await look(host)), []);
+        const { stdout } = await fleet.runner(host).run("ls /etc/systemd/system");
+        assert.doesNotMatch(stdout, /keelson-(balancer|vip)/);
+      }
+      assert.deepEqual(await reset(), { reset: [], silent: [] });
+    });
   });
 
   /** The CNI pods become ready shortly after the Node that they make Ready. */

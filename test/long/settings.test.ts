@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import type { ControlPlaneSettings } from "../../clusters/settings/control-plane.ts";
 import { watchApi } from "../support/kube/api-watch.ts";
 import { HaFleet } from "../support/clusters/ha-fleet.ts";
+import { itRotatesItsKeys } from "../support/clusters/rotation-case.ts";
 import { skipWithoutLocalMachines } from "../support/harness/skip.ts";
 
 const three = ["cp1", "cp2", "cp3"];
@@ -261,6 +262,10 @@ describe("the settings of a running cluster", function () {
     for (const name of three) assert.match(await fleet.run(name, manifest), /memory: 77Mi/);
     await becomes({});
     for (const name of three) assert.doesNotMatch(await fleet.run(name, manifest), /memory: 77Mi/);
+  });
+
+  describe("and its keys", () => {
+    itRotatesItsKeys(() => fleet, three);
   });
 
   /** When each worker's kubelet was started, in seconds. */

@@ -1,31 +1,22 @@
 import assert from "node:assert/strict";
-import * as bootstrap from "../../bootstrap/index.ts";
-import { residue } from "../../bootstrap/reset/residue.ts";
-import { gatherFacts } from "../../bootstrap/facts/gather.ts";
-import { completeEndpoint } from "../../clusters/endpoint.ts";
-import type { EndpointSpec } from "../../clusters/endpoint.ts";
-import { watchApi } from "../support/kube/api-watch.ts";
-import { localFleet } from "../support/clusters/local-fleet.ts";
-import type { LocalFleet } from "../support/clusters/local-fleet.ts";
-import { skipWithoutLocalMachines } from "../support/harness/skip.ts";
+import * as bootstrap from "../../../bootstrap/index.ts";
+import { completeEndpoint, type EndpointSpec } from "../../../clusters/endpoint.ts";
+import { watchApi } from "../kube/api-watch.ts";
+import type { LocalFleet } from "./local-fleet.ts";
 
-const name = "endpoint";
 const kubectl = "/usr/local/bin/kubectl --kubeconfig /etc/kubernetes/admin.conf";
 
-describe("the endpoint of a running cluster", function () {
-  this.timeout(580_000);
+/** Moves a running cluster through each kind of endpoint, and back to its control plane host's address. */
+export function itChangesItsEndpoint(runningFleet: () => LocalFleet): void {
   let fleet: LocalFleet;
 
-  before(async function () {
-    skipWithoutLocalMachines(this);
-    fleet = await localFleet(name, await bootstrap.createIdentity(name));
+  before(() => {
+    fleet = runningFleet();
   });
 
-  after(() => fleet.close());
-
   /** Applies the whole cluster with an endpoint, and returns what was done. */
-  async function apply(spec: EndpointSpec | undefined, preview = false): Promise<readonly string[]> {
-    const { operation, intents } = fleet.operation({ preview });
+  async function apply(spec: EndpointSpec | undefined): Promise<readonly string[]> {
+    const { operation, intents } = fleet.operation();
     const { controlPlane, worker, identity } = fleet;
     const endpoint = completeEndpoint(spec, { [controlPlane.name]: controlPlane.nodeAddress });
     const hosts = [controlPlane, worker];
@@ -50,7 +41,6 @@ describe("the endpoint of a running cluster", function () {
   }
 
   it("is one host's address at first", async () => {
-    await apply(undefined);
     await assertServes(`https://${fleet.controlPlane.nodeAddress}:6443`);
     assert.deepEqual(await apply(undefined), []);
   });
@@ -116,16 +106,4 @@ describe("the endpoint of a running cluster", function () {
     await run("controlPlane", `${kubectl} -n kube-system rollout status daemonset/canal --timeout=120s`);
     assert.deepEqual(await apply(undefined), []);
   });
-
-  it("leaves nothing behind when the hosts are reset", async () => {
-    const { operation } = fleet.operation();
-    const hosts = [fleet.controlPlane, fleet.worker];
-    await bootstrap.resetHosts(operation, { clusterId: fleet.identity.clusterId, hosts });
-    for (const host of hosts) {
-      const facts = await gatherFacts(fleet.runner(host), { files: [], units: {}, traces: true });
-      assert.deepEqual(residue(facts), []);
-      const { stdout } = await fleet.runner(host).run("ls /etc/systemd/system | grep keelson- || true");
-      assert.doesNotMatch(stdout, /keelson-(balancer|vip)/);
-    }
-  });
-});
+}
