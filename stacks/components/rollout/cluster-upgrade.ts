@@ -50,9 +50,12 @@ export class ClusterUpgrade implements ClusterChange {
   }
 
   readonly apply = async (cluster: string): Promise<void> => {
+    const member = this.#member(cluster);
+    // The version cannot be withdrawn. A cluster that got it first would be upgraded after its timeout, without a gate.
+    await this.#waitForInputs(member);
     this.#released.add(cluster);
     this.#setup.release(cluster);
-    await this.#waitForUpdate(this.#member(cluster));
+    await this.#waitForUpdate(member);
   };
 
   readonly verify = async (cluster: string, request: ClusterGateRequest): Promise<ClusterGateResult> => {
@@ -68,6 +71,7 @@ export class ClusterUpgrade implements ClusterChange {
       if (!waitsForHost) await atMost(patienceMs, promiseOf(inputs), request.signal);
       return withClient(recorded.get(cluster)?.access, (client) => this.#gate(cluster, client, request));
     }
+    await this.#waitForInputs(member);
     await this.#waitForUpdate(member);
     // This run may have the fix for an app.
     await atMost(patienceMs, members.appsSettled(cluster), request.signal);
@@ -88,15 +92,18 @@ export class ClusterUpgrade implements ClusterChange {
   }
 
   /** An upgrade has its own timeouts, and may wait for a maintenance window. Only its start has a deadline here. */
-  async #waitForUpdate({ name, declared }: Member): Promise<void> {
-    const { inputs, resources } = declared();
+  async #waitForInputs({ name, declared }: Member): Promise<void> {
+    const { inputs } = declared();
     const { deadlineSeconds } = this.#setup;
     for (let wasIdle = false; !(await atMost(deadlineSeconds * 500, promiseOf(inputs)));) {
       if (wasIdle && this.#busy.size === 0) throw stillWaiting(name, deadlineSeconds);
       wasIdle = this.#busy.size === 0;
     }
+  }
+
+  async #waitForUpdate({ name, declared }: Member): Promise<void> {
     this.#busy.add(name);
-    const hasSucceeded = await settle(resources);
+    const hasSucceeded = await settle(declared().resources);
     this.#busy.delete(name);
     if (!hasSucceeded)
       throw new KeelsonError("KEELSON_COMMAND_FAILED", "its update has failed", {
