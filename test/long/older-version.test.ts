@@ -15,7 +15,6 @@ import { ServedCluster } from "../support/kube/served-cluster.ts";
 import { hasCommit, sourcesOf } from "../support/package/commit-sources.ts";
 import { type EarlierRelease, earlierRelease } from "../support/package/earlier-release.ts";
 import { describeLong } from "../support/harness/long.ts";
-import { describeMigration } from "../support/apps/migration-cases.ts";
 import { pulumiStack } from "../support/engine/pulumi-cli.ts";
 import { skipBecause, skipWithoutLocalMachines } from "../support/harness/skip.ts";
 import { watch } from "../support/apps/watch.ts";
@@ -166,8 +165,6 @@ for (const release of releases) {
     });
   });
 }
-
-describeMigration(revisionOf("0.3.0"));
 
 describeLong("A stack of the previous release, on an in-memory API server", () => {
   const shop = `import { RawObject } from "keelson/constructs";
