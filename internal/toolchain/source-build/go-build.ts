@@ -213,6 +213,7 @@ async function requireSpace(cache: string): Promise<void> {
   );
 }
 
-function buildLock({ cache }: Pick<Toolchain, "cache">): string {
+/** The lock file that is held while Go compiles. */
+export function buildLock({ cache }: Pick<Toolchain, "cache">): string {
   return join(cache, "locks", "build.lock");
 }

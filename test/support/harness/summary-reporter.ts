@@ -3,6 +3,7 @@ import { writeFileSync } from "node:fs";
 import { relative } from "node:path";
 import { inspect } from "node:util";
 
+import { extendTimeoutsDuringBuilds } from "./build-timeouts.ts";
 import { skipReason } from "./skip.ts";
 
 /** The totals of one Mocha run. `scripts/test.ts` adds them up. */
@@ -50,6 +51,8 @@ class SummaryReporter {
     this.#runner = runner;
     this.#output = options.reporterOptions?.output;
     this.#isBrief = options.reporterOptions?.brief !== undefined;
+    // Only a reporter gets the runner.
+    if (process.env["KEELSON_LONG"] !== undefined) extendTimeoutsDuringBuilds(runner);
     runner.on("suite", (suite) => {
       this.#openSuite(suite);
     });
