@@ -138,6 +138,8 @@ async function reconcile(place: HostedNamespace, request: HostedRequest): Promis
           const state = { observed: await current(), record: last.record, isUpgrade, encryption: plan.file };
           last = await reconcileVersion(place, atVersion(wanted, version), state);
         }
+        // While a server with the dropped providers is stopping, the next run would rewrite the Secrets again.
+        if (plan.needsRewrite && !operation.preview) await waitForFormerServers(place);
       },
     };
   };
