@@ -226,8 +226,9 @@ function keepsAccess(
   { cluster }: ControlPlaneInputs,
   { inputs, outputs, lastCompleted = inputs }: Prior<ControlPlaneInputs, ControlPlaneOutputs>,
 ): boolean {
-  const isSame =
-    isDeepStrictEqual(cluster.endpoint, inputs.cluster.endpoint) && cluster.name === inputs.cluster.name;
+  // A failed update stores no kubeconfig, so this one is for the endpoint of the last completed run.
+  const { endpoint, name } = lastCompleted.cluster;
+  const isSame = isDeepStrictEqual(cluster.endpoint, endpoint) && cluster.name === name;
   // An upgrade renews the control plane's certificates, and this one should not expire before them.
   const isUpgrade = cluster.kubernetes !== lastCompleted.cluster.kubernetes;
   const due = renewal(cluster.name, outputs, isUpgrade ? renewOnUpgradeMs : renewBeforeMs);

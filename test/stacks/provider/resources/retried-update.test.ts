@@ -1,0 +1,55 @@
+import assert from "node:assert/strict";
+import { reveal, type ValueRecord } from "../../../../stacks/provider/values.ts";
+import { Harness, InitFailed, type State } from "../support/harness.ts";
+import { controlPlane } from "../support/inputs.ts";
+
+describe("an update that is repeated after a failure", () => {
+  let harness: Harness;
+
+  beforeEach(async () => {
+    harness = await Harness.start();
+  });
+
+  afterEach(() => {
+    harness.stop();
+  });
+
+  /** The state after an update that has failed. Pulumi keeps the previous inputs. */
+  async function failed(type: string, state: State, inputs: ValueRecord): Promise<State> {
+    const error = await harness.update(type, state, inputs).catch((reason: unknown) => reason);
+    assert.ok(error instanceof InitFailed);
+    return { ...state, outputs: error.answer.outputs };
+  }
+
+  it("stores the kubeconfig for a control plane's new endpoint", async () => {
+    const { bootstrap } = harness.world;
+    const inputs = controlPlane();
+    const endpoint = { mode: "vip", host: "10.0.0.100", port: 6443 };
+    const moved = { ...inputs, cluster: { ...(inputs["cluster"] as ValueRecord), endpoint } };
+    const created = { ...(await harness.create("ControlPlane", inputs)), inputs };
+    harness.world.onChange = () => Promise.reject(new Error("Connection lost"));
+    const state = await failed("ControlPlane", created, moved);
+    harness.world.onChange = () => undefined;
+    const apply = bootstrap.applyControlPlane;
+    bootstrap.applyControlPlane = async (...args) => ({ ...(await apply(...args)), kubeconfig: "moved" });
+
+    const { outputs } = await harness.update("ControlPlane", state, moved);
+
+    assert.equal((reveal(outputs) as ValueRecord)["kubeconfig"], "moved");
+  });
+
+  it("rotates a cluster's keys", async () => {
+    const { world } = harness;
+    const [inputs, next] = [{ name: "east" }, { name: "east", generation: 2 }];
+    const created = { ...(await harness.create("ClusterIdentity", inputs)), inputs };
+    const rotate = world.rotateIdentity.bind(world);
+    world.rotateIdentity = () => Promise.reject(new Error("Interrupted"));
+    const state = await failed("ClusterIdentity", created, next);
+    world.rotateIdentity = rotate;
+
+    const { outputs } = await harness.update("ClusterIdentity", state, next);
+
+    const { identity } = reveal(outputs) as { identity: { accepted?: unknown[] } };
+    assert.equal(identity.accepted?.length, 1);
+  });
+});
