@@ -140,7 +140,8 @@ export const controlPlane: Resource<ControlPlaneInputs, ControlPlaneOutputs> = {
     if (previewsStart(call, startedHosts(inputs.hosts, prior.inputs.hosts))) return {};
     const kubeconfig = await usableKubeconfig(inputs, prior);
     // A removed host may still be the only one that runs the cluster. Before a restore, it is considered lost.
-    const hosts = { ...(inputs.restore ? {} : prior.inputs.hosts), ...inputs.hosts };
+    const former = { ...prior.lastCompleted?.hosts, ...prior.inputs.hosts };
+    const hosts = { ...(inputs.restore ? {} : former), ...inputs.hosts };
     const held =
       kubeconfig === undefined
         ? call

@@ -38,6 +38,26 @@ describe("an update that is repeated after a failure", () => {
     assert.equal((reveal(outputs) as ValueRecord)["kubeconfig"], "moved");
   });
 
+  it("takes the cluster's Lease through the control plane host that it replaces", async () => {
+    const { world } = harness;
+    const inputs = controlPlane();
+    const cp2 = { ...(inputs.hosts["cp1"] as ValueRecord), nodeName: "cp2", nodeAddress: "10.0.0.12" };
+    const replaced = { ...inputs, hosts: { cp2 } };
+    const created = { ...(await harness.create("ControlPlane", inputs)), inputs };
+    world.onChange = () => Promise.reject(new Error("Connection lost"));
+    const state = await failed("ControlPlane", created, replaced);
+    world.onChange = () => undefined;
+    let routes: readonly string[] = [];
+    world.leases.hold = (_operation, { access }) => {
+      routes = access.controlPlane.map(({ name }) => name);
+      return Promise.resolve(new AbortController().signal);
+    };
+
+    await harness.update("ControlPlane", state, replaced);
+
+    assert.deepEqual(routes, ["cp1", "cp2"]);
+  });
+
   it("rotates a cluster's keys", async () => {
     const { world } = harness;
     const [inputs, next] = [{ name: "east" }, { name: "east", generation: 2 }];
