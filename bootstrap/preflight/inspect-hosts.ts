@@ -41,7 +41,7 @@ export const inspectHosts: InspectHosts = async (operation, request) => {
   );
   const problems: Problem[] = [
     ...networkProblems(cluster.network),
-    ...checkPodRange(cluster, declared.length + (request.joining?.length ?? 0)),
+    ...checkPodRange(cluster, countNodes(request)),
     ...endpointProblems(cluster.endpoint, declared),
     ...declared.flatMap(({ name, nodeAddress }) =>
       nodeAddressProblems(nodeAddress, `hosts.${name}.nodeAddress`),
@@ -75,6 +75,10 @@ export const inspectHosts: InspectHosts = async (operation, request) => {
   for (const warning of warnings) operation.onWarning?.(warning);
   return read;
 };
+
+function countNodes({ hosts, declared = hosts, joining = [] }: Parameters<InspectHosts>[1]): number {
+  return declared.length + joining.length;
+}
 
 /** cloud-init may still change the hostname and addresses, so facts are gathered again once it finishes. */
 async function readHost(operation: Operation, host: ReachableHost, cluster: Cluster): Promise<HostFacts> {

@@ -38,8 +38,12 @@ describe("ClusterHosts", () => {
   });
 
   it("counts the workers that join later in the run against the pod range", async () => {
-    const { cluster, ...inputs } = clusterHosts();
-    const small = { ...cluster, network: { ...cluster.network, podCidr: "10.244.0.0/23" } };
+    const inputs = clusterHosts();
+    const cluster = inputs["cluster"] as ValueRecord;
+    const small = {
+      ...cluster,
+      network: { ...(cluster["network"] as ValueRecord), podCidr: "10.244.0.0/23" },
+    };
     harness.world.bootstrap.inspectHosts = (operation, request) =>
       inspectHosts(operation, { ...request, hosts: [] });
 

@@ -26,6 +26,7 @@ export class FakeDelivery implements Delivery {
   readonly unreachableClusters = new Map<string, KeelsonError>();
   readonly skippedClusters = new Map<string, Set<string>>();
   readonly unguardedSets = new Set<string>();
+  readonly rollouts = new Map();
   isWatched: Delivery["isWatched"] = () => true;
 
   readonly #access = new Map<string, object>();
