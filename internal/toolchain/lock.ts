@@ -74,6 +74,17 @@ export async function readOwner(path: string): Promise<LockOwner | undefined> {
   }
 }
 
+/** The owner of a lock, unless it is free or its owner has exited. */
+export async function liveOwner(path: string): Promise<LockOwner | undefined> {
+  const owner = await readOwner(path);
+  return owner !== undefined && (await isAlive(owner)) ? owner : undefined;
+}
+
+/** The lock that is held while anything is built from source. */
+export function buildLock(cache: string): string {
+  return join(cache, "locks", "build.lock");
+}
+
 /** False only when the owner is certainly gone; an owner on another host counts as alive. */
 export async function isAlive(owner: LockOwner): Promise<boolean> {
   if (owner.host !== hostname()) return true;

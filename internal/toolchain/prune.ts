@@ -1,7 +1,7 @@
 import { lstat, readdir, rm } from "node:fs/promises";
 import { join, relative } from "node:path";
 import { KeelsonError, throwIfAborted } from "../errors.ts";
-import { isAlive, readOwner, withLock } from "./lock.ts";
+import { liveOwner, withLock } from "./lock.ts";
 
 /** Something that was removed from the cache, or would be. */
 export interface Pruned {
@@ -47,8 +47,8 @@ async function refuseWhileLocked(cache: string): Promise<void> {
   for (const folder of ["locks", "roots", "packages"]) {
     for (const name of await namesIn(join(cache, folder))) {
       if (!name.endsWith(".lock")) continue;
-      const owner = await readOwner(join(cache, folder, name));
-      if (owner === undefined || !(await isAlive(owner))) continue;
+      const owner = await liveOwner(join(cache, folder, name));
+      if (owner === undefined) continue;
       const who = `process ${String(owner.pid)} on ${owner.host} has been using it (${owner.what})`;
       throw new KeelsonError(
         "KEELSON_LOCKED",

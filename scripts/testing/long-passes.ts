@@ -1,5 +1,4 @@
-import { writeFile } from "node:fs/promises";
-import { readOptional } from "../../internal/machines/records.ts";
+import { readOptional, writeAtomically } from "../../internal/machines/records.ts";
 import { type FileResults, type FileRun, outcomeOf, type Results, runAt } from "./long-results.ts";
 import { isCommit } from "./revision.ts";
 
@@ -29,5 +28,5 @@ export async function savePasses(
     const { revision, passed, seconds } = run;
     return `  "${file}": { "revision": "${revision}", "passed": ${passed}, "seconds": ${Math.round(seconds)} }`;
   });
-  await writeFile(path, `{\n${lines.join(",\n")}\n}\n`);
+  await writeAtomically(path, `{\n${lines.join(",\n")}\n}\n`, 0o644);
 }

@@ -1,6 +1,7 @@
 import type { Inventory, ReleaseStore } from "../../delivery/index.ts";
 import { parseRolloutRecord } from "../../fleet/store/rollout-records.ts";
 import { recordPath } from "../../fleet/store/stack-records.ts";
+import type { RolloutState } from "../../fleet/waves/rollout.ts";
 
 /** A change to an app on one cluster. */
 export interface SetChange {
@@ -20,7 +21,7 @@ export interface SetChange {
  */
 export type KnownRollouts = Map<string, Rollout>;
 
-type Rollout = Promise<ReturnType<typeof parseRolloutRecord> | undefined>;
+type Rollout = Promise<RolloutState | undefined>;
 type OpenStore = (reference: string) => Promise<Pick<ReleaseStore, "readRecord">>;
 
 /** The Helm releases whose delete hooks must not run: those that the user names, or all of them in a fleet's rollback. */

@@ -12,7 +12,7 @@ import { compileAhead } from "./compile-ahead.ts";
 import { execute } from "../execute.ts";
 import { buildCache, compilerFlags, compilerCount, goEnvironment, requireGo } from "./go-environment.ts";
 import { moduleDirectory, recipeDigest } from "../go-module.ts";
-import { isAlive, readOwner, withLock } from "../lock.ts";
+import { buildLock, isAlive, liveOwner, readOwner, withLock } from "../lock.ts";
 import { timedCommand, cpuSecondsOf, parseTimes } from "./cpu-time.ts";
 import type { Toolchain } from "../settings.ts";
 
@@ -44,7 +44,7 @@ export async function buildFromSource(
     for (const file of artifact.files) await rename(join(staged, file), join(output, file));
     await rm(staged, { recursive: true });
   };
-  await withLock(buildLock(toolchain), `build ${titleOf([artifact])}`, work, {
+  await withLock(buildLock(toolchain.cache), `build ${titleOf([artifact])}`, work, {
     ...(toolchain.signal ? { signal: toolchain.signal } : {}),
     onWait: toolchain.progress,
   });
@@ -79,13 +79,13 @@ export async function clearBuildCache(toolchain: Pick<Toolchain, "cache" | "sign
   const caches = buildCache(toolchain.cache);
   if (!existsSync(caches)) return;
   // A run that has all it needs must not wait for another process's build, which can take many minutes.
-  const builder = await readOwner(buildLock(toolchain));
-  if (builder !== undefined && builder.pid !== process.pid && (await isAlive(builder))) return;
+  const builder = await liveOwner(buildLock(toolchain.cache));
+  if (builder !== undefined && builder.pid !== process.pid) return;
   const work = async (): Promise<void> => {
     if (!(await isBuildCacheInUse(toolchain.cache))) await rm(caches, { recursive: true, force: true });
   };
   const options = toolchain.signal ? { signal: toolchain.signal } : {};
-  await withLock(buildLock(toolchain), "remove Go's caches", work, options);
+  await withLock(buildLock(toolchain.cache), "remove Go's caches", work, options);
 }
 
 /** Builds artifacts of one module with one command, and moves each into its staging folder. */
@@ -211,9 +211,4 @@ async function requireSpace(cache: string): Promise<void> {
     `Cannot build in "${cache}": the disk has ${gib(free)} free, and a build needs ${gib(requiredFreeBytes)}`,
     { fix: "Free up disk space, or set KEELSON_CACHE to a folder on a larger disk" },
   );
-}
-
-/** The lock file that is held while Go compiles. */
-export function buildLock({ cache }: Pick<Toolchain, "cache">): string {
-  return join(cache, "locks", "build.lock");
 }

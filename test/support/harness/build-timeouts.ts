@@ -1,5 +1,4 @@
-import { buildLock } from "../../../internal/toolchain/source-build/go-build.ts";
-import { isAlive, readOwner } from "../../../internal/toolchain/lock.ts";
+import { buildLock, liveOwner } from "../../../internal/toolchain/lock.ts";
 import { cacheDirectory } from "../../../internal/toolchain/settings.ts";
 
 /**
@@ -28,6 +27,5 @@ export function extendTimeoutsDuringBuilds(
 }
 
 async function hasLiveBuild(): Promise<boolean> {
-  const owner = await readOwner(buildLock({ cache: cacheDirectory() }));
-  return owner !== undefined && (await isAlive(owner));
+  return (await liveOwner(buildLock(cacheDirectory()))) !== undefined;
 }
