@@ -114,9 +114,10 @@ export class Provider {
     await this.#during({ urn, timeout: 0 }, "read", [news], async (call) => {
       const deletesFirst = this.#replacements.admit(call, copy);
       // A forced replacement never shows the old copy. The preview of its deletion then uses the new inputs.
+      const { inputs } = copy;
       if (deletesFirst && !this.#existing.has(urn))
-        this.#existing.set(urn, { id: resource.id(copy.inputs), inputs: copy.inputs, outputs: {} });
-      await resource.admit?.(call, copy.inputs);
+        this.#existing.set(urn, { id: resource.id(inputs), inputs, lastCompleted: inputs, outputs: {} });
+      await resource.admit?.(call, inputs);
     });
   }
 

@@ -49,15 +49,13 @@ export interface Call {
   readonly inform: (message: string) => void;
 }
 
-/**
- * A resource as an earlier run left it. It has the latest inputs that were attempted; after a failure, outputs may be
- * missing.
- */
+/** A resource as an earlier run left it. After a failure, outputs may be missing. */
 export interface Prior<Inputs, Outputs> {
   readonly id: string;
+  /** The inputs of the last attempt, which may be applied only in part. They do not tell what is left to do. */
   readonly inputs: Inputs;
-  /** The inputs of the last run that finished. @default - `inputs` */
-  readonly lastCompleted?: Inputs;
+  /** The inputs of the last run that finished, or of a creation that failed. The outputs belong to these. */
+  readonly lastCompleted: Inputs;
   readonly outputs: Partial<Outputs>;
 }
 

@@ -93,6 +93,6 @@ function isOldKeyStored({ recorded }: Call, { connection }: RotatingMachine): bo
     return isOfMachine ? privateKey !== connection.privateKey : Object.values(value).some(isStale);
   };
   return typesThatLogIn.some((type) =>
-    recorded({ type }).some(({ inputs, lastCompleted = inputs }) => isStale(lastCompleted)),
+    recorded({ type }).some(({ lastCompleted }) => isStale(lastCompleted)),
   );
 }

@@ -45,7 +45,7 @@ export const adminAccess: Resource<AdminAccessInputs, AdminAccessOutputs> = {
   ),
   id: ({ name }) => name,
   create: async (call, inputs) => ({ outputs: await grant(call, inputs) }),
-  async update(call, inputs, { inputs: tried, lastCompleted = tried }) {
+  async update(call, inputs, { lastCompleted }) {
     if (isNewGeneration(inputs.secretGeneration, lastCompleted.secretGeneration)) await revoke(call, inputs);
     return grant(call, inputs);
   },

@@ -95,7 +95,7 @@ export const clusterHosts: Resource<ClusterHostsInputs, ClusterHostsOutputs> = {
     assertNoRenamedHosts(given, prior.inputs);
     const recorded = prior.outputs.facts ?? {};
     const inputs = withVersion(await withKnownPins(call, given, prior), prior);
-    await checkNetworkChange(call, inputs, (prior.lastCompleted ?? prior.inputs).cluster.network);
+    await checkNetworkChange(call, inputs, prior.lastCompleted.cluster.network);
     const facts = await inspect(call, inputs, hostsToRead(call, inputs, prior), recorded);
     await refuseUnplacedAddOns(call, inputs);
     const isUpgrade = inputs.cluster.kubernetes !== runningVersion(prior) && inputs.restored === undefined;
@@ -158,7 +158,7 @@ function withVersion(
 
 function runningVersion(prior?: Prior<ClusterHostsInputs, ClusterHostsOutputs>): string | undefined {
   if (prior === undefined) return undefined;
-  const { outputs, inputs, lastCompleted = inputs } = prior;
+  const { outputs, lastCompleted } = prior;
   // The state of older keelson versions has it only among the inputs.
   return outputs.kubernetes ?? lastCompleted.cluster.kubernetes ?? unrecordedKubernetes;
 }

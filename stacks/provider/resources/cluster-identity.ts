@@ -81,7 +81,7 @@ export const clusterIdentity: Resource<ClusterIdentityInputs, ClusterIdentityOut
     if (imported !== undefined && imported.clusterId !== own.clusterId)
       return outputsOf(await ensureRecoveryKey(call, inputs, imported));
     const recoverable = await ensureRecoveryKey(call, inputs, await withImportedKey(own, imported));
-    const identity = await rotateIfDue(call, inputs, prior.lastCompleted ?? prior.inputs, recoverable);
+    const identity = await rotateIfDue(call, inputs, prior.lastCompleted, recoverable);
     return identity === own ? {} : outputsOf(identity);
   },
   read(call, { outputs }) {

@@ -10,6 +10,7 @@ import type { HostedData, HostedRequest } from "../../../bootstrap/hosted/contex
 import { renewBeforeMs, renewOnUpgradeMs } from "../../../bootstrap/identity/leaves.ts";
 import type { HeldCluster } from "../../../bootstrap/lease/run-leases.ts";
 import type { Cluster } from "../../../clusters/cluster.ts";
+import { clientServers } from "../../../clusters/endpoint.ts";
 import { pickDefined } from "../../../internal/validation/pick-defined.ts";
 import type { MaintenanceWindow } from "../../../clusters/maintenance-window.ts";
 import type { DrainPolicy } from "../../../internal/kube/drain-blockers.ts";
@@ -140,7 +141,7 @@ export const controlPlane: Resource<ControlPlaneInputs, ControlPlaneOutputs> = {
     if (previewsStart(call, startedHosts(inputs.hosts, prior.inputs.hosts))) return {};
     const kubeconfig = await usableKubeconfig(inputs, prior);
     // A removed host may still be the only one that runs the cluster. Before a restore, it is considered lost.
-    const former = { ...prior.lastCompleted?.hosts, ...prior.inputs.hosts };
+    const former = { ...prior.lastCompleted.hosts, ...prior.inputs.hosts };
     const hosts = { ...(inputs.restore ? {} : former), ...inputs.hosts };
     const held =
       kubeconfig === undefined
@@ -158,13 +159,7 @@ export const controlPlane: Resource<ControlPlaneInputs, ControlPlaneOutputs> = {
     const changed = await recordingJoins(
       inputs.restore ? call : held,
       inputs.allowNewCluster === true ? undefined : prior.outputs,
-      (watched) =>
-        apply(
-          watched,
-          withRemovedDrains(inputs, prior.inputs),
-          before,
-          (prior.lastCompleted ?? prior.inputs).hosts,
-        ),
+      (watched) => apply(watched, withRemovedDrains(inputs, prior.inputs), before, prior.lastCompleted.hosts),
     );
     // The rest of a preview logs in with this output, and the update stores another.
     const isStandIn = call.operation.preview && kubeconfig !== prior.outputs.kubeconfig;
@@ -186,7 +181,7 @@ export const controlPlane: Resource<ControlPlaneInputs, ControlPlaneOutputs> = {
     const certificates = watch.collect(request.identity, certificateHolders(inputs), outputs.certificates);
     warnOfExpiry(call, certificates);
     const artifacts = withArtifacts(outputs.artifacts, call.usedArtifacts());
-    const pending = [...found, ...renewal(inputs.cluster.name, outputs)];
+    const pending = [...found, ...renewal(inputs.cluster, outputs)];
     return { certificates, pending, ...(artifacts && { artifacts }) };
   },
   // ClusterHosts resets the hosts. It is deleted after everything that depends on it.
@@ -225,15 +220,15 @@ function leaseTarget(
 /** Whether the previous admin kubeconfig still works, so that no dependent resource has to change. */
 function keepsAccess(
   { cluster }: ControlPlaneInputs,
-  { inputs, outputs, lastCompleted = inputs }: Prior<ControlPlaneInputs, ControlPlaneOutputs>,
+  { outputs, lastCompleted }: Prior<ControlPlaneInputs, ControlPlaneOutputs>,
 ): boolean {
   // A failed update stores no kubeconfig, so this one is for the endpoint of the last completed run.
   const { endpoint, name } = lastCompleted.cluster;
-  const isSame = isDeepStrictEqual(cluster.endpoint, endpoint) && cluster.name === name;
+  if (!isDeepStrictEqual(cluster.endpoint, endpoint) || cluster.name !== name) return false;
   // An upgrade renews the control plane's certificates, and this one should not expire before them.
   const isUpgrade = cluster.kubernetes !== lastCompleted.cluster.kubernetes;
-  const due = renewal(cluster.name, outputs, isUpgrade ? renewOnUpgradeMs : renewBeforeMs);
-  return isSame && outputs.kubeconfig !== undefined && due.length === 0;
+  const due = renewal(cluster, outputs, isUpgrade ? renewOnUpgradeMs : renewBeforeMs);
+  return outputs.kubeconfig !== undefined && due.length === 0;
 }
 
 /** Reuses the stored kubeconfig while it is valid, so that Read does not have to load the X.509 library. */
@@ -261,7 +256,7 @@ function getsRecoveryKey(parts: Change["parts"], kind: Change["kind"]): boolean 
 /** The nodes that have a WorkerNode resource, which drains them and checks their volumes before removing them. */
 function previousWorkers({
   inputs,
-  lastCompleted = inputs,
+  lastCompleted,
 }: Prior<ControlPlaneInputs, ControlPlaneOutputs>): string[] {
   return Object.values({ ...lastCompleted.ahead, ...inputs.ahead }).map(({ nodeName }) => nodeName);
 }
@@ -272,7 +267,7 @@ function previousWorkers({
  */
 function removedHosts(
   { hosts }: ControlPlaneInputs,
-  { inputs, lastCompleted = inputs }: Prior<ControlPlaneInputs, ControlPlaneOutputs>,
+  { inputs, lastCompleted }: Prior<ControlPlaneInputs, ControlPlaneOutputs>,
 ): readonly ReachableHost[] {
   const addresses = new Set(Object.values(hosts).map(({ nodeAddress }) => nodeAddress));
   const before = [...toReachableHosts(lastCompleted.hosts), ...toReachableHosts(inputs.hosts)];
@@ -367,10 +362,14 @@ async function requestOf(
 }
 
 function renewal(
-  host: string,
+  { name: host, endpoint }: Cluster,
   outputs: Partial<ControlPlaneOutputs>,
   withinMs = renewBeforeMs,
 ): Drifting["pending"] {
+  // Earlier releases kept the former kubeconfig when a change of the endpoint needed a second run.
+  const server = /server: (https:\S+)/u.exec(outputs.kubeconfig ?? "")?.[1];
+  if (server !== undefined && !Object.values(clientServers(endpoint, host)).includes(server))
+    return [{ host, what: `replace the admin kubeconfig, which still names ${server}` }];
   const expires = clientCertificate(outputs.kubeconfig ?? "")?.validToDate.toISOString() ?? outputs.expires;
   if (expires !== undefined && Date.parse(expires) - Date.now() > withinMs) return [];
   return [{ host, what: "renew the admin kubeconfig" }];

@@ -71,7 +71,7 @@ export const firstBoot: Resource<FirstBootInputs, FirstBootOutputs> = {
     if (inputs.ownKeys !== undefined) return updateOwnKeys(call, inputs, prior);
     const machine = rotatingMachine(inputs, prior);
     if (machine === undefined) return waitForBoot(call, inputs);
-    const { connection, size } = prior.lastCompleted ?? prior.inputs;
+    const { connection, size } = prior.lastCompleted;
     const isRunning = inputs.connection.address === connection.address && inputs.size === size;
     const booted = isRunning ? {} : await waitForBoot(call, { ...inputs, connection: machine.connection });
     const { next } = machine;
@@ -129,7 +129,7 @@ async function updateOwnKeys(
 /** The machine with the keys that work, and with those that it still has to get. Undefined if no rotation is due. */
 function rotatingMachine(
   { machine: name = "", connection }: FirstBootInputs,
-  { outputs, inputs, lastCompleted = inputs }: Prior<FirstBootInputs, FirstBootOutputs>,
+  { outputs, lastCompleted }: Prior<FirstBootInputs, FirstBootOutputs>,
 ): (RotatingMachine & { readonly next: MachineKeys | undefined }) | undefined {
   const [working, wanted] = [keysIn({ ...lastCompleted.connection, ...outputs }), keysIn(connection)];
   if (working === undefined || wanted === undefined) return undefined;

@@ -77,13 +77,13 @@ export const hostedEndpoint: Resource<HostedEndpointInputs, HostedEndpointOutput
     if (operation.preview && inputs.on.restored !== undefined) return Promise.resolve({});
     return apply(operation, inputs, { mayHoldData: true, current: prior.outputs.ip });
   },
-  async read({ operation }, { inputs, lastCompleted = inputs, outputs }) {
-    const pending = await listPending(operation, inputs.cluster.name, (quiet) =>
+  async read({ operation }, { lastCompleted, outputs }) {
+    const pending = await listPending(operation, lastCompleted.cluster.name, (quiet) =>
       apply(quiet, lastCompleted, { mayHoldData: true, current: outputs.ip }),
     );
     return pending === undefined ? "unchanged" : { pending };
   },
-  async delete(call, { inputs, lastCompleted = inputs }) {
+  async delete(call, { lastCompleted }) {
     const { operation } = call;
     const { cluster } = lastCompleted;
     const { namespace } = cluster.hosted;
@@ -135,7 +135,7 @@ async function requireSuitableHost(
 
 function requireSamePlace(
   { cluster, on }: HostedEndpointInputs,
-  { inputs, lastCompleted: before = inputs }: Prior<HostedEndpointInputs, HostedEndpointOutputs>,
+  { lastCompleted: before }: Prior<HostedEndpointInputs, HostedEndpointOutputs>,
 ): void {
   const {
     name,

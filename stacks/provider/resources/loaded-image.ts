@@ -37,7 +37,7 @@ export const loadedImage: Resource<LoadedImageInputs, Outputs> = {
   create: async (call, inputs) => ({ outputs: await load(call, inputs) }),
   async update(call, inputs, prior) {
     const outputs = await load(call, inputs);
-    const before = prior.lastCompleted ?? prior.inputs;
+    const before = prior.lastCompleted;
     if (call.operation.preview) {
       const isSame = inputs.sha256 === before.sha256 && inputs.image === before.image;
       // Only containerd knows the digest, and the old one would hide the rolling update from the preview.

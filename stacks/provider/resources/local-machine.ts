@@ -88,7 +88,7 @@ export const localMachine: Resource<LocalMachineInputs, LocalMachineOutputs> = {
     return { outputs: { ...added, ...(await revokeLoginKeys(call, inputs, added, driver)) } };
   },
   async update(call, inputs, prior) {
-    const { outputs, lastCompleted = prior.inputs } = prior;
+    const { outputs, lastCompleted } = prior;
     const driver = (await driverOf(call, prior)) ?? (await call.backend.machines(kindOf(outputs)));
     // Without `formerKeys` it was never rotated, as after a creation that failed.
     const isRotated = isNewGeneration(

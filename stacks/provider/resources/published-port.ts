@@ -48,7 +48,7 @@ export const publishedPort: Resource<PublishedPortInputs, Outputs> = {
     };
   },
   async update(call, inputs, prior) {
-    const isMoved = inputs.target?.port !== prior.inputs.target?.port;
+    const isMoved = inputs.target?.port !== prior.lastCompleted.target?.port;
     const outputs = await publish(call, inputs);
     return call.operation.preview && isMoved ? ({ localPort: unknown } as unknown as Outputs) : outputs;
   },

@@ -46,7 +46,7 @@ export const sshKey: Resource<SshKeyInputs, SshKeyOutputs> = {
       outputs: { ...(!operation.preview && newKeyPair()), defaults: 1, ...(run && { run }) },
     }),
   update(call, { name, arch, network, run, secretGeneration }, prior) {
-    const last = prior.lastCompleted ?? prior.inputs;
+    const last = prior.lastCompleted;
     assertSameNetwork(call, last.network, network);
     const before = last.arch ?? "amd64";
     const after = arch ?? "amd64";

@@ -133,7 +133,7 @@ export const workerNode: Resource<WorkerNodeInputs, WorkerNodeOutputs> = {
     const started = startedHosts({ [inputs.name]: inputs.host }, { [inputs.name]: prior.inputs.host });
     const isLater = previewsStart(call, started) || previewsRestore(call, inputs.name, inputs, prior.inputs);
     if (isLater) return Promise.resolve({});
-    const { host } = prior.lastCompleted ?? prior.inputs;
+    const { host } = prior.lastCompleted;
     return recordingJoins(call, prior.outputs, (watched) => apply(watched, inputs, host));
   },
   async read(call, { inputs, outputs }) {

@@ -5,7 +5,7 @@ import { cloudCleanup, cloudCleanupGuard } from "../../../../stacks/provider/res
 
 describe("the cleanup of a managed cluster's load balancers", () => {
   const inputs = { cluster: { name: "cloud" }, clusterId: "cloud-1", kubeconfig: "any", isManaged: true };
-  const state = { id: "load-balancers", inputs, outputs: {} };
+  const state = { id: "load-balancers", inputs, lastCompleted: inputs, outputs: {} };
   const unreachable = (): Promise<never> =>
     Promise.reject(new KeelsonError("KEELSON_API_UNAVAILABLE", "Cannot reach the API"));
 

@@ -45,7 +45,7 @@ describe("an update of a control plane whose stored admin certificate has expire
         const outputs = await controlPlane.update(
           call,
           { ...inputs, identity: await declare(running) },
-          { id: running.clusterId, inputs, outputs: expired },
+          { id: running.clusterId, inputs, lastCompleted: inputs, outputs: expired },
         );
         assert.equal(outputs.kubeconfig, renewed.kubeconfig);
       } finally {
@@ -75,7 +75,12 @@ describe("an update of a control plane whose stored admin certificate has expire
     } as unknown as Call;
     const inputs = { cluster, identity, clusterId: identity.clusterId, hosts };
     const declared = { ...inputs, cluster: { ...cluster, kubernetes } };
-    return controlPlane.update(call, declared, { id: identity.clusterId, inputs, outputs });
+    return controlPlane.update(call, declared, {
+      id: identity.clusterId,
+      inputs,
+      lastCompleted: inputs,
+      outputs,
+    });
   }
 
   it("gives the rest of a preview a certificate that is valid", async () => {

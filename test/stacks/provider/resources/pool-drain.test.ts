@@ -31,7 +31,7 @@ describe("the deletion of a PoolDrain", () => {
     };
     const inputs = { kubeconfig: server.kubeconfig, label: "pool", pool: "a" };
     await poolDrain
-      .delete(call as unknown as Call, { id: "a", inputs, outputs: {} })
+      .delete(call as unknown as Call, { id: "a", inputs, lastCompleted: inputs, outputs: {} })
       .finally(() => void server.stop());
     return [...new Set(said)];
   }

@@ -58,6 +58,28 @@ describe("an update that is repeated after a failure", () => {
     assert.deepEqual(routes, ["cp1", "cp2"]);
   });
 
+  it("replaces a kubeconfig that an earlier release kept for the former endpoint", async () => {
+    const { bootstrap } = harness.world;
+    const apply = bootstrap.applyControlPlane;
+    const cluster = controlPlane()["cluster"] as ValueRecord;
+    const inputs = {
+      ...controlPlane(),
+      cluster: { ...cluster, endpoint: { mode: "vip", host: "10.0.0.100", port: 6443 } },
+    };
+    let kubeconfig = "server: https://10.0.0.1:6443";
+    bootstrap.applyControlPlane = async (...args) => ({ ...(await apply(...args)), kubeconfig });
+    const stale = { ...(await harness.create("ControlPlane", inputs)), inputs };
+    kubeconfig = "server: https://10.0.0.100:6443";
+
+    const read = await harness.read("ControlPlane", stale);
+    const { outputs } = await harness.update("ControlPlane", stale, inputs);
+    const readAgain = await harness.read("ControlPlane", { ...stale, outputs });
+
+    assert.match(JSON.stringify(reveal(read.outputs)), /still names https:\/\/10\.0\.0\.1:6443/);
+    assert.equal((reveal(outputs) as ValueRecord)["kubeconfig"], kubeconfig);
+    assert.deepEqual((reveal(readAgain.outputs) as ValueRecord)["pending"], []);
+  });
+
   it("rotates a cluster's keys", async () => {
     const { world } = harness;
     const [inputs, next] = [{ name: "east" }, { name: "east", generation: 2 }];
