@@ -130,7 +130,7 @@ export class HostCommand {
       });
       await killer.process.ended;
     } catch {
-      // The host is unreachable or refuses more sessions, so the channel can only be abandoned.
+      // The host is unreachable, so the channel can only be abandoned.
     }
   }
 

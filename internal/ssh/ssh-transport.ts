@@ -61,7 +61,7 @@ export class SshTransport implements Transport {
 
   async start(line: string, options: StartOptions = {}): Promise<TerminalProcess> {
     const { urgent, terminal } = options;
-    if (urgent === true) return this.#send((link) => link.exec(line));
+    if (urgent === true) return this.#startUrgently(line);
     for (let refusals = 1; ; refusals += 1) {
       const leave = await this.#channels.enter(options.signal);
       try {
@@ -110,6 +110,22 @@ export class SshTransport implements Transport {
     this.#link = undefined;
     link?.end();
     await link?.gone;
+  }
+
+  /** sshd's MaxSessions applies to each connection, so a command that cannot wait for a session gets its own. */
+  async #startUrgently(line: string): Promise<TerminalProcess> {
+    try {
+      return await this.#send((link) => link.exec(line));
+    } catch (error) {
+      if (!(error instanceof ChannelRefused)) throw error;
+    }
+    const link = await this.#dialOnce(attemptMs);
+    const end = (): void => {
+      link.end();
+    };
+    const starting = link.exec(line);
+    void starting.then(({ ended }) => ended).then(end, end);
+    return await starting;
   }
 
   /** A connection that was lost unnoticed is replaced once, if the request cannot have reached the host. */

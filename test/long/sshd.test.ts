@@ -207,6 +207,25 @@ describe("a real sshd", function () {
       }
     });
 
+    it("kills a cancelled command although no session is free", async () => {
+      const narrow = await startRealSshd({ root, authorized: [user.publicKey], settings: ["MaxSessions 1"] });
+      ends.push(() => narrow.stop());
+      const box = runner(to({}, narrow));
+      const abort = new AbortController();
+      let pid = "";
+      const onLine = (line: string): void => {
+        pid = line;
+        abort.abort();
+      };
+
+      await assert.rejects(box.run("echo $$; exec sleep 300", { signal: abort.signal, onLine }), {
+        code: "KEELSON_ABORTED",
+      });
+
+      const state = await box.run(command`grep ^State /proc/${pid}/status || true`);
+      assert.doesNotMatch(state.stdout, /sleeping/);
+    });
+
     it("drops connections beyond MaxStartups, which all succeed on retry", async () => {
       const crowded = await startRealSshd({ root, authorized: [user.publicKey] });
       ends.push(() => crowded.stop());
