@@ -1,8 +1,16 @@
 import type { Draft } from "./draft.ts";
+import { isExceptionList } from "./exceptions.ts";
 import { type Exception, isSuppressible } from "./finding.ts";
 
 /** Validates `allow`: each code must be suppressible, and each entry needs a reason. */
 export function checkExceptions(draft: Draft, exceptions: readonly Exception[]): void {
+  if (!isExceptionList(exceptions)) {
+    draft.report("invalid-value", "allow", {
+      message: "the value is not a list of entries that each have a code and a reason",
+      fix: 'Write it like [{ code: "single-replica", reason: "a development cluster" }]',
+    });
+    return;
+  }
   exceptions.forEach(({ code, reason }, index) => {
     if (!isSuppressible(code)) {
       draft.report("invalid-value", `allow.${index}.code`, {

@@ -1,5 +1,6 @@
 import type { IConstruct } from "constructs";
 import { KeelsonError } from "../../internal/errors.ts";
+import { isRecord } from "../../internal/validation/is-record.ts";
 import {
   advisoryCodes,
   type Exception,
@@ -43,8 +44,16 @@ export function allow(scope: IConstruct, ...exceptions: readonly Exception[]): v
   addExceptions(scope, exceptions);
 }
 
-/** Adds exceptions without validating them, and skips duplicates. */
+/** Whether a value has the form of the `allow` property. JavaScript programs can pass anything. */
+export function isExceptionList(value: unknown): boolean {
+  const isException = (each: unknown): boolean =>
+    isRecord(each) && typeof each["code"] === "string" && typeof each["reason"] === "string";
+  return Array.isArray(value) && value.every(isException);
+}
+
+/** Adds exceptions, and skips duplicates. It leaves invalid ones for `checkExceptions` to report. */
 export function addExceptions(scope: IConstruct, exceptions: readonly Exception[]): void {
+  if (!isExceptionList(exceptions)) return;
   const known = exceptionsAt(scope);
   const fresh = exceptions.filter((each) => isSuppressible(each.code) && !known.includes(each));
   if (fresh.length === 0) return;

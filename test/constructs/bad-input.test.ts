@@ -175,6 +175,18 @@ const cases: Readonly<Record<string, Case>> = {
     fieldPath: "allow.0.reason",
     good: { allow: [{ code: "unreachable", reason: "a batch of its own" }] },
   },
+  "exceptions that are not a list": {
+    bad: { allow: { unreachable: "a batch of its own" } },
+    code: "invalid-value",
+    fieldPath: "allow",
+    good: { allow: [] },
+  },
+  "an exception that is only a code": {
+    bad: { allow: [{ code: "unreachable" }] },
+    code: "invalid-value",
+    fieldPath: "allow",
+    good: { allow: [{ code: "unreachable", reason: "a batch of its own" }] },
+  },
   "an exception from what cannot be excused": {
     bad: { allow: [{ code: "invalid-value", reason: "I insist" }] },
     code: "invalid-value",

@@ -43,7 +43,7 @@ export class HelmChart extends Construct {
 
   constructor(scope: Construct, id: string, props: HelmChartProps) {
     super(scope, id);
-    const draft = new Draft(this, Array.isArray(props.allow) ? props.allow : []);
+    const draft = new Draft(this, props.allow);
     checkProps(draft, id, props);
     if (!draft.hasErrors) this.#render(draft, props);
     reportDraft(this, draft, () => this.#rendered.findings);
