@@ -10,7 +10,8 @@ maskDebugResponses();
 export class KeelsonResource extends pulumi.CustomResource {
   constructor(type: string, name: string, inputs: pulumi.Inputs, options?: pulumi.CustomResourceOptions) {
     // Pulumi formats four stack traces for each property, which takes a fifth of a large program's time. It shows them
-    // only with this variable. One frame still tells where an error was thrown.
+    // only with this variable. The trace of a failed registration also shrinks to one frame, but its message
+    // names the resource.
     const { stackTraceLimit } = Error;
     if (!process.env["PULUMI_DEBUG_PROMISE_LEAKS"]) Error.stackTraceLimit = 1;
     try {
