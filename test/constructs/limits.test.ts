@@ -101,6 +101,12 @@ describe("a dollar sign in a container's variables and arguments", () => {
     assert.deepEqual(findings(build, "dollar-escape"), ["dollar-escape uses.db.values.user"]);
   });
 
+  it("is a warning in the command of a health check too", () => {
+    const build = service({ health: { ready: { exec: ["check", "a$$b"] } } });
+
+    assert.deepEqual(findings(build, "dollar-escape"), ["dollar-escape health.ready.exec.1"]);
+  });
+
   it("can refer to a variable without being reported as a secret", () => {
     const env = { DATABASE_URL: "postgres://app:$(DB_PASSWORD)@db/shop", API_TOKEN: "$(OTHER)" };
 

@@ -16,6 +16,7 @@ import {
 } from "../../../internal/validation/schema.ts";
 import type { Draft } from "../../core/draft.ts";
 import { isPlainObject } from "../../values/json.ts";
+import { checkEscapes } from "./check-escapes.ts";
 import type { Ports } from "./probes.ts";
 import { checkLiteralSecret } from "../../config/literal-secret.ts";
 
@@ -65,8 +66,11 @@ function checkForm(
   const own = [form, ...(hasPort ? ["port"] : []), ...(form.startsWith("http") ? ["headers"] : [])];
   checkProperties(draft, fieldPath, record, [...own, ...Object.keys(timing)]);
   checkOptions(draft, fieldPath, record);
-  if (form === "tcp") checkPort(draft, `${fieldPath}.tcp`, record["tcp"], ports);
-  else if (hasPort) checkPort(draft, `${fieldPath}.port`, record["port"], ports);
+  if (form === "exec")
+    for (const [index, word] of (record["exec"] as readonly unknown[]).entries())
+      checkEscapes(draft, `${fieldPath}.exec.${index}`, word);
+  else if (form === "tcp") checkPort(draft, `${fieldPath}.tcp`, record["tcp"], ports);
+  else checkPort(draft, `${fieldPath}.port`, record["port"], ports);
 }
 
 const timing = {
