@@ -12,6 +12,7 @@ import type { Settings } from "../e2e/programs/ha/index.ts";
 import { runCommand, succeed } from "../support/harness/command.ts";
 import { createKubeadmCluster } from "../support/clusters/kubeadm-cluster.ts";
 import { MetalStack } from "../support/clusters/metal-stack.ts";
+import { nextKubernetes } from "../support/clusters/next-kubernetes.ts";
 import { skipWithoutLocalMachines } from "../support/harness/skip.ts";
 import { askReady, dialFromHere, watch } from "../support/apps/watch.ts";
 
@@ -79,11 +80,14 @@ describe("a cluster created with kubeadm", function () {
   it("is upgraded like any other", async () => {
     const api = watch((signal) => askReady(() => dialFromHere(stack.machine("cp1").address, 6443), signal));
 
-    const { log } = await stack.up({ ...settings, kubernetes: "1.36.3" }).finally(() => void api.end());
+    const { log } = await stack.up({ ...settings, kubernetes: nextKubernetes }).finally(() => void api.end());
 
     console.table(phaseTimes(log));
     console.log(`the API was silent for ${(await api.end()).gapSeconds.toFixed(1)} s at the longest`);
-    assert.match(await ask("get nodes --no-headers"), /^(\w+ +Ready .*v1\.36\.3\n){2}$/);
+    assert.match(
+      await ask("get nodes --no-headers"),
+      new RegExp(`^(\\w+ +Ready .*v${nextKubernetes}\\n){2}$`),
+    );
     assert.equal(atob(await ask("get secret precious -o jsonpath={.data.data}")), "kept");
   });
 
@@ -129,7 +133,7 @@ describe("a cluster created with kubeadm", function () {
     };
     await stack.runner("cp1").write("/root/ceph.json", JSON.stringify(ceph));
     await ask("create -f /root/ceph.json");
-    settings = { ...settings, kubernetes: "1.36.3", apiAccess: "ssh", platform: { storage: true } };
+    settings = { ...settings, kubernetes: nextKubernetes, apiAccess: "ssh", platform: { storage: true } };
 
     await stack.up(settings);
 

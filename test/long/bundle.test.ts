@@ -13,10 +13,10 @@ import {
   unpackCommands,
 } from "../support/air-gap/project.ts";
 import { ask } from "../support/apps/app-answers.ts";
+import { nextKubernetes } from "../support/clusters/next-kubernetes.ts";
 import { skipWithoutLocalMachines } from "../support/harness/skip.ts";
 
 const fleet = "bundle";
-const newer = "1.36.3";
 
 /** The default route stays, because a host reaches Services through it, but it leads to no router. */
 const isolate = ({ mirror }: Machine): string => `set -e
@@ -158,12 +158,12 @@ describe("A cluster and its app behind an air gap", () => {
   });
 
   it("is upgraded to a newer Kubernetes from the next bundle", async () => {
-    await deliver("third", { kubernetes: newer });
+    await deliver("third", { kubernetes: nextKubernetes });
 
     await typed(up);
 
     const versions = await kubectl("get nodes -o jsonpath='{.items[*].status.nodeInfo.kubeletVersion}'");
-    assert.equal(versions, `v${newer} v${newer}`);
+    assert.equal(versions, `v${nextKubernetes} v${nextKubernetes}`);
     await kubectl("-n shop rollout status deployment --timeout=120s");
     assert.equal(await appVersion(), "2");
   });

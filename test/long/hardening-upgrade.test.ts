@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { assertHardenedCluster } from "../support/hardening/cis.ts";
 import { HardenedStack } from "../support/hardening/hardened-stack.ts";
+import { nextKubernetes } from "../support/clusters/next-kubernetes.ts";
 import { skipWithoutLocalMachines } from "../support/harness/skip.ts";
 
 describe("a cluster that was created hardened", function () {
@@ -16,7 +17,7 @@ describe("a cluster that was created hardened", function () {
   after(() => cluster.close());
 
   it("is upgraded, and stays hardened", async () => {
-    await cluster.change({ kubernetes: "1.36.3" });
+    await cluster.change({ kubernetes: nextKubernetes });
 
     await cluster.assertStored([]);
     await assertHardenedCluster(cluster.cis);

@@ -10,10 +10,10 @@ import { succeed } from "../support/harness/command.ts";
 import { HostedLab } from "../support/hosted/hosted-lab.ts";
 import { checkedRequest, denial, startWebhook } from "../support/hosted/webhook.ts";
 import { describeLong } from "../support/harness/long.ts";
+import { nextKubernetes } from "../support/clusters/next-kubernetes.ts";
 import { skipWithoutLocalMachines } from "../support/harness/skip.ts";
 import { waitForText } from "../support/harness/wait-for-text.ts";
 
-const upgraded = "1.36.3";
 const web = ["--namespace=shop", "deployment/web"];
 
 describeLong("Two hosted clusters on a LocalCluster, with one worker each", function () {
@@ -32,7 +32,7 @@ describeLong("Two hosted clusters on a LocalCluster, with one worker each", func
 
   before(async function () {
     skipWithoutLocalMachines(this);
-    await lab.open(defaultKubernetes, upgraded);
+    await lab.open(defaultKubernetes, nextKubernetes);
   });
 
   afterEach(async function () {
@@ -328,12 +328,15 @@ describeLong("Two hosted clusters on a LocalCluster, with one worker each", func
     await kubectl("blue", "create", "configmap", "kept");
     const others = await podsOf("edge", "hosted-red");
 
-    await lab.up({ tenants: { ...tenants, blue: { kubernetes: upgraded } } }, "--skip-preview");
+    await lab.up({ tenants: { ...tenants, blue: { kubernetes: nextKubernetes } } }, "--skip-preview");
 
-    assert.match(await kubectl("blue", "get", "--raw=/version"), new RegExp(`"gitVersion": "v${upgraded}"`));
+    assert.match(
+      await kubectl("blue", "get", "--raw=/version"),
+      new RegExp(`"gitVersion": "v${nextKubernetes}"`),
+    );
     assert.equal(
       await kubectl("blue", "get", "node/w1", "--output=jsonpath={.status.nodeInfo.kubeletVersion}"),
-      `v${upgraded}`,
+      `v${nextKubernetes}`,
     );
     await kubectl("blue", "get", "configmap", "kept");
     assert.equal(await podsOf("edge", "hosted-red"), others);

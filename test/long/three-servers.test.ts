@@ -14,6 +14,7 @@ import { enableFirewall } from "../support/clusters/firewalls.ts";
 import { MetalStack } from "../support/clusters/metal-stack.ts";
 import { packageVersion, publishPackage } from "../support/clusters/package-updates.ts";
 import { succeed } from "../support/harness/command.ts";
+import { nextKubernetes } from "../support/clusters/next-kubernetes.ts";
 import { skipWithoutLocalMachines } from "../support/harness/skip.ts";
 import { during, eventually, send } from "../support/platform/gateway-requests.ts";
 
@@ -143,11 +144,14 @@ for (const firewall of ["firewalld", "ufw"] as const) {
     });
 
     it("are upgraded to the next minor version without a failed request", async () => {
-      settings = { ...settings, kubernetes: "1.36.8" };
+      settings = { ...settings, kubernetes: nextKubernetes };
 
       await assertNoRequestFails(() => stack.up(settings));
 
-      assert.equal(await ask("get nodes -o jsonpath={..kubeletVersion}"), "v1.36.8 v1.36.8 v1.36.8");
+      assert.equal(
+        await ask("get nodes -o jsonpath={..kubeletVersion}"),
+        servers.map(() => `v${nextKubernetes}`).join(" "),
+      );
       await eventually(assertServes, 30);
     });
 

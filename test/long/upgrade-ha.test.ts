@@ -6,6 +6,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import { KillableRun } from "../support/clusters/killable-run.ts";
 import { HaScenario } from "../support/clusters/ha-scenario.ts";
 import type { TimedRun } from "../support/clusters/metal-stack.ts";
+import { nextKubernetes } from "../support/clusters/next-kubernetes.ts";
 import { skipWithoutLocalMachines } from "../support/harness/skip.ts";
 import { type Disruptions, watchUpgrade } from "../support/clusters/upgrade-watch.ts";
 
@@ -35,7 +36,7 @@ describe("the upgrade of three control plane hosts and two workers with an app, 
     story = await HaScenario.open("upgrade-ha");
     story.kubernetes = "1.34.4";
     await story.release("1", "make the cluster, with the app");
-    story.kubernetes = "1.36.3";
+    story.kubernetes = nextKubernetes;
     // These versions have the same etcd, so it takes another quota for the upgrade to restart the members.
     story.etcd = { quotaBackendBytes: 3 * 1024 ** 3 };
     // A feature gate that 1.36 removed, set where the program cannot see it.
@@ -96,7 +97,10 @@ describe("the upgrade of three control plane hosts and two workers with an app, 
 
     await story.stack.up(story.settings());
 
-    assert.match(await ask("get nodes --no-headers"), /^(\w+ +Ready .*v1\.36\.3\n){5}$/);
+    assert.match(
+      await ask("get nodes --no-headers"),
+      new RegExp(`^(\\w+ +Ready .*v${nextKubernetes}\\n){5}$`),
+    );
     await story.settle();
     const { app, violations, looks } = (await endWatch?.()) ?? assert.fail();
     console.log(`${app.asked} requests, ${looks} looks at budgets`);

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { waitForApp } from "../../../scripts/local/clusters.ts";
 import { waitFor } from "../../../internal/waiting/wait.ts";
 import { killAt } from "../clusters/killable-run.ts";
+import { nextKubernetes } from "../clusters/next-kubernetes.ts";
 import { succeed } from "../harness/command.ts";
 import type { HardenedStack } from "./hardened-stack.ts";
 
@@ -41,7 +42,7 @@ export class LifecycleStory {
   take(step: Step): Promise<unknown> {
     const cluster = this.#cluster;
     const actions: Record<Step, () => Promise<unknown>> = {
-      upgrade: () => this.#up({ kubernetes: "1.36.8" }),
+      upgrade: () => this.#up({ kubernetes: nextKubernetes }),
       "rotate the CAs": async () => {
         await this.#up({ keyGeneration: (cluster.options.keyGeneration ?? 1) + 1 });
         await this.#up();
