@@ -1,20 +1,33 @@
 import assert from "node:assert/strict";
+import { paths } from "../../bootstrap/host/paths.ts";
 import { assertHardenedCluster } from "../support/hardening/cis.ts";
 import { HardenedStack } from "../support/hardening/hardened-stack.ts";
 import { nextKubernetes } from "../support/clusters/next-kubernetes.ts";
 import { skipWithoutLocalMachines } from "../support/harness/skip.ts";
 
-describe("a cluster that was created hardened", function () {
+describe("a running cluster of one control plane host and two workers that is hardened", function () {
   this.timeout(1_200_000);
   let cluster: HardenedStack;
+  let unencrypted: string;
 
   before(async function () {
     skipWithoutLocalMachines(this);
     cluster = await HardenedStack.open("hardened-up");
-    await cluster.create({ planes: ["cp1"], workers: ["w1", "w2"] }, { hardening: "cis" });
+    await cluster.create({ planes: ["cp1"], workers: ["w1", "w2"] }, {});
+    unencrypted = await cluster.snapshot();
   });
 
   after(() => cluster.close());
+
+  it("keeps its Secrets, audits their use, and leaves no plaintext in etcd or a new snapshot", async () => {
+    await cluster.assertStored(["database", "snapshot"]);
+
+    await cluster.change({ hardening: "cis" });
+
+    await cluster.assertStored([]);
+    const events = await cluster.stack.run("cp1", `grep -F secrets/db ${paths.auditLogs}/audit.log`);
+    assert.match(events, /"verb":"get"/);
+  });
 
   it("is upgraded, and stays hardened", async () => {
     await cluster.change({ kubernetes: nextKubernetes });
@@ -23,10 +36,11 @@ describe("a cluster that was created hardened", function () {
     await assertHardenedCluster(cluster.cis);
   });
 
-  it("restores a snapshot", async () => {
-    await cluster.restore(await cluster.snapshot());
+  it("restores a snapshot from before it was hardened, and encrypts its Secrets", async () => {
+    await cluster.restore(unencrypted);
 
     await cluster.assertStored([]);
+    await cluster.runAgain();
   });
 
   it("runs the platform", async () => {

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { kubeClient } from "../../internal/kube/client.ts";
 import { waitForApp } from "../../scripts/local/clusters.ts";
 import { succeed } from "../support/harness/command.ts";
+import { assertHardenedCluster } from "../support/hardening/cis.ts";
 import { HardenedStack } from "../support/hardening/hardened-stack.ts";
 import { skipWithoutLocalMachines } from "../support/harness/skip.ts";
 
@@ -32,6 +33,10 @@ describe("a hardened cluster with a snapshot from before a rotation of its CAs a
     succeed(await cluster.stack.pulumi(["preview"], cluster.settings()));
     await cluster.stack.up(cluster.settings());
   }
+
+  it("passes the CIS controls as it was created", async () => {
+    await assertHardenedCluster(cluster.cis);
+  });
 
   it("accepts both the old and the new credentials after the first run of the rotation", async () => {
     await rotate();
