@@ -1,8 +1,18 @@
 import assert from "node:assert/strict";
+import { createHash } from "node:crypto";
 import { readFile } from "node:fs/promises";
+import { join } from "node:path";
+import { gatherFacts } from "../../bootstrap/facts/gather.ts";
 import * as bootstrap from "../../bootstrap/index.ts";
+import { residue } from "../../bootstrap/reset/residue.ts";
 import type { Machine } from "../../internal/machines/driver.ts";
 import { SshPool } from "../../internal/ssh/pool.ts";
+import type { Runner } from "../../internal/ssh/runner.ts";
+import { etcd } from "../../internal/toolchain/host-binaries.ts";
+import { defaultKubernetes } from "../../internal/toolchain/index.ts";
+import { resolveArtifact } from "../../internal/toolchain/resolve.ts";
+import { settings } from "../../internal/toolchain/settings.ts";
+import { releaseOf } from "../../internal/toolchain/versions.ts";
 import { localFleet } from "../support/clusters/local-fleet.ts";
 import type { LocalFleet } from "../support/clusters/local-fleet.ts";
 import { onMachine } from "../support/clusters/on-machine.ts";
@@ -46,9 +56,20 @@ sleep 3600;
 END
 systemd-run --quiet --unit=first-upgrade perl /run/first-upgrade.pl`;
 
+/** An etcd like Patroni's, with its own service and its data in the distribution's default folder. */
+const patroni = `set -e
+mkdir -p /var/lib/etcd/default /etc/cni/net.d
+systemd-run --quiet --unit=patroni-etcd --property=Restart=no /usr/local/bin/patroni-etcd --data-dir /var/lib/etcd/default
+until /usr/local/bin/patroni-etcdctl put leader pg1 >/dev/null 2>&1; do sleep 0.2; done
+echo '{"name": "old", "cniVersion": "1.0.0", "plugins": [{"type": "bridge"}]}' >/etc/cni/net.d/05-old.conflist`;
+
+/** Prints what the cluster must leave alone. */
+const otherSoftware = `systemctl show -P MainPID patroni-etcd; /usr/local/bin/patroni-etcdctl get leader; cat /etc/cni/net.d/05-old.conflist`;
+
 describe("hosts with realistic configurations", function () {
-  this.timeout(600_000);
+  this.timeout(900_000);
   let fleet: LocalFleet;
+  let former: string;
 
   before(async function () {
     skipWithoutLocalMachines(this);
@@ -67,6 +88,8 @@ describe("hosts with realistic configurations", function () {
         await pool.close();
       }
     });
+    await installPatroni(fleet.runner(fleet.worker));
+    former = (await fleet.runner(fleet.worker).run(otherSoftware)).stdout;
   });
 
   after(() => fleet.close());
@@ -119,17 +142,35 @@ describe("hosts with realistic configurations", function () {
     assert.deepEqual(await fleet.pending(operation), []);
   });
 
+  it("removes the worker while the API server stalls, and its other etcd keeps running with its data", async () => {
+    const worker = fleet.runner(fleet.worker);
+    const request = { files: [], units: {}, traces: true };
+    const joined = await gatherFacts(worker, request);
+    const removal = await fleet.workerRequest();
+    // The API server stalls for longer than one readiness check waits.
+    const controlPlane = fleet.runner(fleet.controlPlane);
+    await controlPlane.run("kill -STOP $(pidof kube-apiserver)");
+
+    const [warnings] = await Promise.all([
+      bootstrap.removeWorker(fleet.operation().operation, removal),
+      controlPlane.run("sleep 12 && kill -CONT $(pidof kube-apiserver)"),
+    ]);
+
+    assert.deepEqual(warnings, []);
+    assert.equal((await worker.run(otherSoftware)).stdout, former);
+    assert.deepEqual(residue(await gatherFacts(worker, request), joined), []);
+    assert.doesNotMatch((await worker.run("ufw status")).stdout, /8472|10250/);
+  });
+
   it("restores the firewall and swap when the hosts are reset", async () => {
     const { operation } = fleet.operation();
-    const hosts = [fleet.controlPlane, fleet.worker];
+    // The worker was reset when it was removed.
+    const hosts = [fleet.controlPlane];
 
     const { reset } = await bootstrap.resetHosts(operation, { clusterId: fleet.identity.clusterId, hosts });
 
-    assert.deepEqual(
-      reset,
-      hosts.map((host) => host.name),
-    );
-    for (const { name: host } of hosts) {
+    assert.deepEqual(reset, [fleet.controlPlane.name]);
+    for (const { name: host } of [fleet.controlPlane, fleet.worker]) {
       assert.equal(await onMachine(host, "ufw show added | grep -c '^ufw'"), "2\n");
     }
     assert.match(await onMachine(fleet.worker.name, "cat /etc/fstab"), /^\/swapfile none swap/m);
@@ -151,3 +192,15 @@ describe("hosts with realistic configurations", function () {
     assert.ok((facts[fleet.controlPlane.name]?.syncMs ?? 0) > 0);
   });
 });
+
+async function installPatroni(host: Runner): Promise<void> {
+  const { directory } = await resolveArtifact(etcd(releaseOf(defaultKubernetes).etcd), settings());
+  for (const binary of ["etcd", "etcdctl"]) {
+    const path = join(directory, binary);
+    const sha256 = createHash("sha256")
+      .update(await readFile(path))
+      .digest("hex");
+    await host.upload(path, `/usr/local/bin/patroni-${binary}`, { mode: 0o755, sha256 });
+  }
+  await host.run("sh -s", { stdin: patroni });
+}

@@ -109,6 +109,14 @@ for (const firewall of ["firewalld", "ufw"] as const) {
       await eventually(assertServes, 15);
     });
 
+    if (firewall === "ufw")
+      it("open the ports between nodes only to each other", async () => {
+        const rules = await stack.run("s1", "ufw status");
+
+        assert.match(rules, new RegExp(`^8472/udp +ALLOW +${stack.machine("s2").address}\\b`, "m"));
+        assert.doesNotMatch(rules, /^(8472|10250|2379).*Anywhere/m);
+      });
+
     it("are created with ranges that a preview refuses to move", async () => {
       const preview = (network: NonNullable<Settings["network"]>) =>
         stack.pulumi(["preview"], { ...settings, network });
