@@ -56,6 +56,11 @@ for (const firewall of ["firewalld", "ufw"] as const) {
     const ask = (words: string, on = "s1") => stack.run(on, `${kubectl} ${words}`);
     const route = (host: string) => ({ address: gateway, url: `http://${host}/` });
 
+    /** Declares a test that shows nothing new behind the second firewall. */
+    function itOnce(title: string, body: Mocha.AsyncFunc): void {
+      if (firewall === "firewalld") it(title, body);
+    }
+
     async function assertAnswers(host: string): Promise<void> {
       const { status, text } = await send(route(host));
       assert.equal(status, 200, text);
@@ -117,7 +122,7 @@ for (const firewall of ["firewalld", "ufw"] as const) {
         assert.doesNotMatch(rules, /^(8472|10250|2379).*Anywhere/m);
       });
 
-    it("are created with ranges that a preview refuses to move", async () => {
+    itOnce("are created with ranges that a preview refuses to move", async () => {
       const preview = (network: NonNullable<Settings["network"]>) =>
         stack.pulumi(["preview"], { ...settings, network });
 
@@ -177,7 +182,7 @@ for (const firewall of ["firewalld", "ufw"] as const) {
       await eventually(assertServes, 30);
     });
 
-    it("are rebooted without a failed request", async () => {
+    itOnce("are rebooted without a failed request", async () => {
       const before = await bootIds();
 
       await assertNoRequestFails(async () => succeed(await stack.keelson(["reboot", "--yes"], settings)));
@@ -238,14 +243,14 @@ for (const firewall of ["firewalld", "ufw"] as const) {
         assert.ok(!`${stdout}${log}${state}`.includes(password));
       });
 
-      it("give the stack's output the gateway's new address in the next update", async () => {
+      itOnce("give the stack's output the gateway's new address in the next update", async () => {
         await stack.up(withBgp(password));
 
         const { stdout } = succeed(await stack.pulumi(["stack", "output", "gatewayAddress"], settings));
         assert.equal(stdout.trim(), address);
       });
 
-      it("name in a preview only the changes that interrupt the sessions", async () => {
+      itOnce("name in a preview only the changes that interrupt the sessions", async () => {
         const same = succeed(await stack.pulumi(["preview", "--expect-no-changes"], withBgp(password)));
 
         assert.doesNotMatch(same.stdout, /interrupts/);
