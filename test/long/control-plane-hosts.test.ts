@@ -62,13 +62,6 @@ describe("control plane hosts that are added and removed", function () {
     assert.deepEqual(await fleet.members("cp1"), all);
   });
 
-  it("rejoin a host whose join was interrupted", async () => {
-    await fleet.run("cp2", `systemctl stop kubelet && rm /${mark}`);
-    const { intents } = await fleet.apply(all);
-    assert.ok(intents.includes("cp2: remove the leftovers of an incomplete control plane"));
-    assert.deepEqual(await fleet.members("cp1"), all);
-  });
-
   it("shrink to three without the first of them, and leave nothing on the hosts that left", async () => {
     await becomes("cp3", "cp4", "cp5");
     for (const name of ["cp1", "cp2"]) {

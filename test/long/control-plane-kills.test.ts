@@ -67,7 +67,11 @@ describe("a run that changes the control plane and is killed", function () {
     await killAt("Plane:clear", "run", await starter(three));
 
     assert.deepEqual(await fleet.members("cp2"), ["cp2", "cp3"]);
-    await fleet.apply(three);
+    const { intents } = await fleet.apply(three);
+    assert.ok(
+      intents.includes("cp1: remove the leftovers of an incomplete control plane"),
+      intents.join("\n"),
+    );
     assert.deepEqual(await fleet.members("cp1"), three);
   });
 
