@@ -103,6 +103,7 @@ describe("a cluster that lost its control plane", function () {
   it("is restored by a rerun after the restore was killed in each of its phases", async () => {
     await fleet.run("cp2", `${kubectl} create configmap before-the-kills`);
     const restore = { snapshot: await snapshot("cp2") };
+    await fleet.run("cp2", `${kubectl} delete configmap before-the-kills`);
     const phases = new Set<string>();
     await fleet.apply(["cp2"], { onPhase: (_, title) => phases.add(title) }, restore);
     for (const title of ["snapshot", "clear", "initialize", "backup"]) assert.ok(phases.has(title), title);
@@ -166,16 +167,6 @@ describe("a cluster that lost its control plane", function () {
       await until("cp2", `${kubectl} get configmap on-the-disk`);
       await until("w1", "pidof kube-proxy");
       assert.match(await fleet.run("w1", "systemctl show -p Wants kubelet"), /x2dstorage\.mount/);
-    });
-
-    it("is restored from a snapshot", async () => {
-      const sealed = await snapshot("cp2");
-      await fleet.run("cp2", `${kubectl} delete configmap on-the-disk`);
-
-      await fleet.apply(["cp2"], {}, { snapshot: sealed });
-
-      await fleet.run("cp2", `${kubectl} get configmap on-the-disk`);
-      assert.deepEqual((await fleet.apply(["cp2"])).intents, []);
     });
 
     it("is reset down to the user's links, mounts and files", async () => {
