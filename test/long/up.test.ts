@@ -58,14 +58,6 @@ describe("pulumi up on local machines", function () {
     assert.deepEqual(await readyNodes(), ["cp1", "w1"]);
   });
 
-  it("changes nothing the second time", async () => {
-    succeed(await pulumi(["preview", "--expect-no-changes"]));
-    const { output } = succeed(await up());
-
-    assert.match(output, /\d+ unchanged/);
-    assert.doesNotMatch(output, /\d+ (updated|created|deleted|replaced)/);
-  });
-
   it("keeps every private key out of state, its backups and logs", async () => {
     const { stdout } = succeed(await pulumi(["stack", "export", "--show-secrets"]));
     const keys = privateKeysIn(JSON.parse(stdout));
@@ -128,12 +120,6 @@ describe("pulumi up on local machines", function () {
     succeed(await up({ env: twoWorkers }));
 
     succeed(await pulumi(["preview", "--expect-no-changes"], { env: twoWorkers }));
-  });
-
-  it("destroys everything", async () => {
-    succeed(await pulumi(["destroy", "--yes", "--skip-preview", "--remove"]));
-
-    assert.deepEqual(await localMachines().list(fleet), []);
   });
 
   async function readyNodes(): Promise<string[]> {

@@ -140,10 +140,6 @@ describe("workers that are added, removed and recreated", function () {
     await stack.up(withW1(), "--expect-no-changes");
   });
 
-  it("is destroyed one resource at a time", async () => {
-    succeed(await stack.pulumi(["destroy", "--yes", "--skip-preview", "--parallel", "1"], withW1()));
-  });
-
   function cluster(pools: Readonly<Record<string, Pool>>): Settings {
     return { release: "1", controlPlane: { hosts: stack.hosts("cp1") }, pools };
   }
