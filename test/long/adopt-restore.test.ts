@@ -80,10 +80,10 @@ describe("a stack that loses its state, and then its control plane", function ()
     // Only the newest snapshot is verified, so the first scheduled one must not follow the one taken here.
     await stack.run("cp1", "timeout 90 sh -c 'until ls /var/lib/keelson/backups/*.backup; do sleep 1; done'");
     await stack.run("cp1", `${kubectl} create configmap precious --from-literal=data=kept`);
-    const taken = succeed(await stack.keelson(["snapshot", "--to", local], one)).stdout.trim();
-    const listed = succeed(await stack.keelson(["snapshots", "ha"], one)).stdout;
+    const taken = succeed(await stack.keelson(["snapshot", "create", "--output", local], one)).stdout.trim();
+    const listed = succeed(await stack.keelson(["snapshot", "list", "ha"], one)).stdout;
     assert.match(listed, new RegExp(`^ha .* cp1 +${basename(taken)}$`, "m"));
-    const verified = succeed(await stack.keelson(["snapshots", "--verify"], one)).stdout;
+    const verified = succeed(await stack.keelson(["snapshot", "verify"], one)).stdout;
     assert.match(verified, new RegExp(`^ok +ha +cp1 +${basename(taken)}$`, "m"));
     await stack.reinstall("cp1");
     const lost = cluster("cp1");
