@@ -9,6 +9,8 @@ import { waitFor } from "../../internal/waiting/wait.ts";
 import { fleetName } from "../../stacks/components/fleet-name.ts";
 import type { ObjectsSettings } from "../e2e/programs/fleet-objects/index.ts";
 import { type CommandResult, type Intervention, succeed } from "../support/harness/command.ts";
+import { killTree } from "../support/harness/process-tree.ts";
+import { askApi } from "../support/clouds/cloud-cluster.ts";
 import { FleetStack } from "../support/fleet/fleet-stack.ts";
 import { describeLong } from "../support/harness/long.ts";
 import { pulumiStack } from "../support/engine/pulumi-cli.ts";
@@ -19,6 +21,12 @@ const project = "local-fleet";
 const machinesOf = fleetName(project, "test");
 const names = ["one", "two", "three"] as const;
 const machinesOfThree = ["cp1", "w1"].map((host) => `${machinesOf}-three-${host}`);
+
+interface Deployment {
+  readonly spec: {
+    readonly template: { readonly spec: { readonly containers: readonly [{ readonly image: string }] } };
+  };
+}
 
 // The clusters and their apps are separate stacks, as for users. Updating the first stack would repair the failures
 // that these tests inject.
@@ -148,15 +156,26 @@ describeLong("A release across three local clusters", () => {
       await forgetStack("fleet-objects", "local");
     });
 
-    const up = async (
-      release: Omit<ObjectsSettings, "clusters">,
-      args: readonly string[] = [],
+    type Release = Omit<ObjectsSettings, "clusters">;
+    const run = async (
+      release: Release,
+      command: readonly string[],
       when?: Intervention,
     ): Promise<CommandResult> => {
       const path = join(folder, "settings.json");
       await writeFile(path, JSON.stringify({ clusters: kubeconfigs, ...release }), { mode: 0o600 });
-      const command = ["up", "--yes", "--skip-preview", ...args];
       return pulumi(command, { env: { TEST_SETTINGS: path }, ...(when !== undefined && { when }) });
+    };
+    const up = (
+      release: Release,
+      args: readonly string[] = [],
+      when?: Intervention,
+    ): Promise<CommandResult> => run(release, ["up", "--yes", "--skip-preview", ...args], when);
+
+    const imageOf = async (name: string): Promise<string> => {
+      const path = "/apis/apps/v1/namespaces/counter/deployments/web";
+      const { spec } = await askApi<Deployment>(kubeconfigs[name] ?? "", { path });
+      return spec.template.spec.containers[0].image;
     };
 
     /** An `up` ends when the new pods are ready; an old one may answer for a moment longer. */
@@ -227,6 +246,35 @@ describeLong("A release across three local clusters", () => {
       succeed(await up({ version: "4" }, ["--continue-on-error"]));
       await arrive({ one: "4", two: "4", three: "4" });
     });
+
+    const interruptions: Readonly<Record<string, Intervention["act"]>> = {
+      "Ctrl-C": (child) => void child.kill("SIGINT"),
+      "a kill": (child) => void killTree(child.pid ?? 0),
+    };
+    for (const [cause, interrupt] of Object.entries(interruptions)) {
+      it(`rolls an interrupted release back in the next run of the previous program, after ${cause}`, async () => {
+        const previous = { version: "4" };
+        const bad = "keelson.dev/demo:broken";
+        const { exitCode } = await up({ ...previous, ahead: { one: "broken" } }, [], {
+          isDue: (output) => output.includes("one/counter/Deployment/counter/web updating"),
+          act: async (child) => {
+            const probe = async (): Promise<true | undefined> =>
+              (await imageOf("one")) === bad ? true : undefined;
+            await waitFor({ what: "the bad release", deadlineMs: 60_000, probe });
+            await interrupt(child);
+          },
+        });
+        assert.notEqual(exitCode, 0);
+        assert.equal(await imageOf("one"), bad);
+
+        const { output } = succeed(await run(previous, ["preview", "--diff"]));
+        succeed(await up(previous));
+
+        assert.match(output, /reapplied because the last run was interrupted/);
+        assert.equal(await imageOf("one"), "keelson.dev/demo:1");
+        succeed(await run(previous, ["preview", "--expect-no-changes"]));
+      });
+    }
   });
 });
 
