@@ -15,6 +15,7 @@ import { FleetStack } from "../support/fleet/fleet-stack.ts";
 import { describeLong } from "../support/harness/long.ts";
 import { pulumiStack } from "../support/engine/pulumi-cli.ts";
 import { skipWithoutLocalMachines } from "../support/harness/skip.ts";
+import { itServesAcrossClusters } from "../support/apps/cluster-set-cases.ts";
 import { untilAnswered, type Watched, watch } from "../support/apps/watch.ts";
 
 const project = "local-fleet";
@@ -28,16 +29,20 @@ interface Deployment {
   };
 }
 
-// The clusters and their apps are separate stacks, as for users. Updating the first stack would repair the failures
-// that these tests inject.
-describeLong("A release across three local clusters", () => {
+// The releases have stacks of their own, as for users. Updating the clusters' stack would repair the failures that
+// their tests inject.
+describeLong("Apps across three local clusters", () => {
   const clusters = pulumiStack(project, "test");
   let kubeconfigs: Readonly<Record<string, string>>;
   let addresses: Readonly<Record<string, Readonly<Record<string, string>>>>;
 
   before(async function () {
     skipWithoutLocalMachines(this);
+    this.timeout(1_800_000);
     succeed(await clusters(["stack", "init"]));
+    // Neither the nodes' addresses nor the ports of the exported service are known yet.
+    const { output: planned } = succeed(await clusters(["preview"]));
+    assert.match(planned, /EndpointSlice.*two\/all\/orders\/api\/one.*create/);
     succeed(await clusters(["up", "--yes", "--skip-preview"]));
     const read = async (output: string): Promise<unknown> =>
       JSON.parse(succeed(await clusters(["stack", "output", output, "--json", "--show-secrets"])).stdout);
@@ -65,7 +70,15 @@ describeLong("A release across three local clusters", () => {
     return [result, await Promise.all(watches.map((each) => each.end()))];
   };
 
-  describe('with the engine "set" and keelson fleet', () => {
+  describe("a service in one cluster that another cluster uses", () => {
+    itServesAcrossClusters({
+      pulumi: clusters,
+      workerOf: (name) => addresses[name]?.["w1"] ?? "",
+      kubeconfigOf: (name) => kubeconfigs[name] ?? "",
+    });
+  });
+
+  describe('a release with the engine "set" and keelson fleet', () => {
     const port = 30_080;
     let fleet: FleetStack | undefined;
 
@@ -141,7 +154,7 @@ describeLong("A release across three local clusters", () => {
     });
   });
 
-  describe('with the engine "objects" and pulumi up', () => {
+  describe('a release with the engine "objects" and pulumi up', () => {
     const port = 30_081;
     const pulumi = pulumiStack("fleet-objects", "local");
     let folder: string;

@@ -1,5 +1,5 @@
 name: local-fleet
-description: Three clusters of this computer
+description: Three clusters of this computer, two of which share a service
 runtime:
   name: nodejs
   options:
