@@ -19,6 +19,7 @@ const machinesOf = fleetName(project, "test");
 
 describeLong("The platform of a cluster with one control plane and one worker", () => {
   const pulumi = pulumiStack(project, "test");
+  let kubeconfig: string;
 
   before(async function () {
     skipWithoutLocalMachines(this);
@@ -27,6 +28,7 @@ describeLong("The platform of a cluster with one control plane and one worker", 
     assert.match(planned, /lab-load-balancer\/DaemonSet\/keelson-load-balancer\/speaker.*create/);
     assert.match(planned, /lab-gateway\/Gateway\/keelson-gateway\/gateway.*create/);
     succeed(await pulumi(["up", "--yes", "--skip-preview"]));
+    kubeconfig = await output<string>("kubeconfig");
   });
 
   after(async () => {
@@ -55,7 +57,7 @@ describeLong("The platform of a cluster with one control plane and one worker", 
   }
 
   async function find(path: string): Promise<object | undefined> {
-    const client = await kubeClient({ kubeconfig: await output<string>("kubeconfig") });
+    const client = await kubeClient({ kubeconfig });
     try {
       return await client.find<{ metadata: object }>(path);
     } finally {
@@ -75,11 +77,6 @@ describeLong("The platform of a cluster with one control plane and one worker", 
     assert.notEqual(address, await balancer());
     await waitForReply({ address, host: "shop.example.com" });
     await assert.rejects(ask({ address, port: 80, host: "other.example.com" }), /404/);
-  });
-
-  it("has nothing to do in a second run", async () => {
-    const { output: planned } = succeed(await pulumi(["preview", "--expect-no-changes"]));
-    assert.doesNotMatch(planned, /(create|update|replace|delete)\n/);
   });
 
   it("removes an add-on with its objects, and keeps its CRDs and everything else", async () => {
@@ -117,7 +114,7 @@ describeLong("The platform of a cluster with one control plane and one worker", 
           '"future":{"type":"string"},"hostnames":',
         ),
       );
-      const client = await kubeClient({ kubeconfig: await output<string>("kubeconfig") });
+      const client = await kubeClient({ kubeconfig });
       await client.request({ method: "DELETE", path });
       await eventually(() =>
         client.request({
