@@ -70,7 +70,8 @@ describeLong("a pool with maxSurge, with the real Pulumi engine and simulated no
 
     assert.deepEqual(steps(), ["join 1", "leave 1", "join 2", "leave 2", "join 3", "leave 3"]);
     assert.deepEqual(sizes(), ["cx43", "cx43", "cx43"]);
-    succeed(await stack.pulumi("preview", "--expect-no-changes"));
+    const { output } = succeed(await stack.pulumi("preview", "--expect-no-changes"));
+    assert.doesNotMatch(output, /stops responding/);
   });
 
   it("has answered every request meanwhile", async () => {
@@ -83,10 +84,8 @@ describeLong("a pool with maxSurge, with the real Pulumi engine and simulated no
   it("warns that another name would cost its address", async () => {
     const { general } = await stack.output<{ general: string }>("loadBalancers");
 
-    const same = succeed(await stack.pulumi("preview"));
     const renamed = succeed(await stack.pulumi("preview", "--config", "pool=web"));
 
-    assert.doesNotMatch(same.output, /stops responding/);
     assert.ok(renamed.output.includes(`pool "general", and its address ${general} stops`), renamed.output);
   });
 
