@@ -29,18 +29,18 @@ describe("a running cluster of one control plane host and two workers that is ha
     assert.match(events, /"verb":"get"/);
   });
 
-  it("is upgraded, and stays hardened", async () => {
-    await cluster.change({ kubernetes: nextKubernetes });
-
-    await cluster.assertStored([]);
-    await assertHardenedCluster(cluster.cis);
-  });
-
   it("restores a snapshot from before it was hardened, and encrypts its Secrets", async () => {
     await cluster.restore(unencrypted);
 
     await cluster.assertStored([]);
     await cluster.runAgain();
+  });
+
+  it("is upgraded, and stays hardened", async () => {
+    await cluster.change({ kubernetes: nextKubernetes });
+
+    await cluster.assertStored([]);
+    await assertHardenedCluster(cluster.cis);
   });
 
   it("runs the platform", async () => {
