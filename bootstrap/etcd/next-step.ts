@@ -144,6 +144,11 @@ function checkRemoval(members: readonly EtcdMember[], member: EtcdMember): void 
   const rest = without(members, member);
   if (quorumOf(rest).holds) return;
   const name = member.name || member.address;
+  if (quorumOf(rest).voting === 0)
+    throw quorumError(
+      `remove etcd member "${name}": it is the only one, so the cluster's data would be lost`,
+      "Add another control plane host first. If this one has lost its data, restore the cluster from a snapshot",
+    );
   throw quorumError(`remove etcd member "${name}": etcd would lose quorum, with ${describeQuorum(rest)}`);
 }
 

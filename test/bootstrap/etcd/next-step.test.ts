@@ -92,10 +92,10 @@ describe("nextStep", () => {
     [
       "does not remove the last member",
       { members: [member("cp1")], declaredHosts: [], departingHosts: [departingHost("cp1")] },
-      /would lose quorum, with 0 of 0 voting members healthy, 1 needed/,
+      /"cp1": it is the only one, so the cluster's data would be lost/,
     ],
   ] as const satisfies readonly (readonly [string, Membership, RegExp])[]) {
-    it(`${title}, and shows the member counts`, () => {
+    it(`${title}, and says why`, () => {
       assert.throws(() => nextStep(membership), { code: "KEELSON_QUORUM_LOST", message });
     });
   }
