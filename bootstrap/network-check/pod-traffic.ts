@@ -28,6 +28,9 @@ export interface PodCheck extends Pick<ProbeContext, "warn"> {
 /** How long rules may take to reach a node whose system pods are ready. */
 const patienceMs = 15_000;
 
+/** After an API server's restart, kube-proxy's watches back off for up to a minute, and it misses the new Service. */
+const servicePatienceMs = 75_000;
+
 /**
  * Starts a pod on each node, and returns a problem for each that does not reach the next node's pod, a Service or DNS,
  * and for each node that does not forward a NodePort. It deletes the pods in any case.
@@ -112,20 +115,27 @@ async function probeFromPods(scene: Scene): Promise<readonly Problem[]> {
       const own = (host: ProbeHost): PodProbe[] => probes.filter(({ from }) => from === host);
       return (await onHosts(senders, signal, (host) => unanswered(host, own(host), seconds, scene))).flat();
     },
-    patienceMs: async () => {
+    patienceMs: async (left) => {
       if (await areSystemPodsStarting(scene)) startingMs = (performance.now() - start) / scaled(1);
-      return Math.min(startingMs, startMs) + patienceMs;
+      const awaitsService = firstCause(left) === "service";
+      return (
+        Math.min(startingMs, startMs) + (awaitsService ? Math.min(servicePatienceMs, startMs) : patienceMs)
+      );
     },
   });
   if (failures.length === 0) return [];
   // CoreDNS's second replica may wait for a node for ever, which explains nothing.
   const scope = { labelSelector: systemPods, signal };
   const unready = (await areSystemPodsStarting(scene)) ? describePods(await unreadyPods(client, scope)) : [];
-  // Services and DNS need the pod network, and DNS needs Services, so only the first cause is reported.
-  const cause = ["pod", "service", "dns"].find((each) => failures.some(({ kind }) => kind === each));
+  const cause = firstCause(failures);
   return failures
     .filter(({ kind }) => kind === cause)
     .map((probe, index) => failedPodTraffic(probe, cluster.network, index === 0 ? unready : []));
+}
+
+/** Services and DNS need the pod network, and DNS needs Services. */
+function firstCause(failures: readonly PodProbe[]): string | undefined {
+  return ["pod", "service", "dns"].find((each) => failures.some(({ kind }) => kind === each));
 }
 
 const systemPods = "k8s-app in (canal,kube-proxy,kube-dns)";

@@ -67,7 +67,7 @@ describe("the network check of a hardened cluster with tainted nodes", function 
     assert.deepEqual(await checkedNodes(), ["cp1", "w1"]);
   });
 
-  it("passes with a single node, whose pod reaches itself through the Service", async () => {
+  async function checkOnlyCp1(): Promise<void> {
     const machine = stack.machine("cp1");
     const cp1 = { role: "controlPlane" as const, address: machine.address };
     const defined = defineCluster({ name: "ha", kubernetes: defaultKubernetes, hosts: { cp1 } });
@@ -75,6 +75,18 @@ describe("the network check of a hardened cluster with tainted nodes", function 
     const access = { kubeconfig: await stack.kubeconfig(), controlPlane: hosts };
 
     await checkNetwork(openOperation({ pool: stack.pool }), { cluster: defined.cluster, access, hosts });
+  }
+
+  it("passes with a single node, whose pod reaches itself through the Service", async () => {
+    await checkOnlyCp1();
+
+    assert.deepEqual(await checkedNodes(), ["cp1"]);
+  });
+
+  it("waits for a kube-proxy that learns of the Service late, as after an API server's restart", async () => {
+    await stack.run("cp1", "kill -STOP $(pidof kube-proxy)");
+
+    await Promise.all([checkOnlyCp1(), stack.run("cp1", "sleep 50; kill -CONT $(pidof kube-proxy)")]);
 
     assert.deepEqual(await checkedNodes(), ["cp1"]);
   });
