@@ -8,6 +8,8 @@ import {
   type Schema,
   type Schemas,
 } from "../../internal/validation/schema.ts";
+import { describeValue } from "../../internal/validation/describe-value.ts";
+import { findTooDeep } from "../../internal/validation/input-limits.ts";
 import { isRecord } from "../../internal/validation/is-record.ts";
 import { violationsOf } from "../../internal/validation/validate.ts";
 import { isPlainObject } from "../values/json.ts";
@@ -88,5 +90,5 @@ export const portNumber = integer(1, 65_535);
 
 /** Quotes a value for a message. */
 export function show(value: unknown): string {
-  return JSON.stringify(value);
+  return findTooDeep(value) === undefined ? JSON.stringify(value) : describeValue(value);
 }

@@ -72,6 +72,18 @@ describe("the size of an object", () => {
     });
   }
 
+  for (const property of ["env", "podLabels", "podAnnotations", "image", "user", "rights"]) {
+    it(`is a finding if a workload's ${property} contains itself`, () => {
+      const { findings: all } = render(
+        (chart) => new WebService(chart, "web", { image, port: 8080, [property]: circular }),
+      );
+
+      assert.ok(
+        all.some(({ severity, fieldPath }) => severity === "error" && fieldPath.startsWith(property)),
+      );
+    });
+  }
+
   // A quadratic search would need half an hour for each of these.
   for (const unit of ["ab-", "eyJ-", "a://b:", "-----BEGIN "]) {
     it(`does not stall the search for secrets in 1 MiB of "${unit}"`, () => {
