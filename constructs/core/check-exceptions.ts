@@ -1,6 +1,7 @@
+import { didYouMean } from "../../internal/validation/nearest.ts";
 import type { Draft } from "./draft.ts";
 import { isExceptionList } from "./exceptions.ts";
-import { type Exception, isSuppressible } from "./finding.ts";
+import { type Exception, findingCodes, isSuppressible } from "./finding.ts";
 
 /** Validates `allow`: each code must be suppressible, and each entry needs a reason. */
 export function checkExceptions(draft: Draft, exceptions: readonly Exception[]): void {
@@ -13,8 +14,10 @@ export function checkExceptions(draft: Draft, exceptions: readonly Exception[]):
   }
   exceptions.forEach(({ code, reason }, index) => {
     if (!isSuppressible(code)) {
+      const hint =
+        code in findingCodes ? "" : didYouMean(code, Object.keys(findingCodes).filter(isSuppressible));
       draft.report("invalid-value", `allow.${index}.code`, {
-        message: `"${String(code)}" is not a finding code that can be suppressed`,
+        message: `"${String(code)}" is not a finding code that can be suppressed${hint}`,
         fix: "Remove the entry from the `allow` property, and fix the finding instead",
       });
     }

@@ -28,6 +28,12 @@ export interface FindingText {
  * allow(chart, { code: "unknown-field", fieldPath: "spec.newField", reason: "enabled by a feature gate" });
  */
 export function allow(scope: IConstruct, ...exceptions: readonly Exception[]): void {
+  if (!isExceptionList(exceptions))
+    throw new KeelsonError(
+      "KEELSON_INVALID_CONSTRUCT",
+      `Cannot suppress findings for "${scope.node.path}": each exception must be an object with a code and a reason`,
+      { fix: 'Pass each as its own argument: allow(chart, { code: "single-replica", reason: "a test" })' },
+    );
   for (const { code, reason } of exceptions) {
     if (isSuppressible(code) && reason.trim()) continue;
     const state = isSuppressible(code)

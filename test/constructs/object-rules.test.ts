@@ -82,6 +82,9 @@ describe("Objects of an app", () => {
       allow(newChart(), { code: "unknown-field", reason: " " });
     }, /Cannot suppress "unknown-field" for "shop": the reason is empty/);
     assert.throws(() => {
+      allow(chart, { code: "unknown-field" } as never);
+    }, /each exception must be an object with a code and a reason/);
+    assert.throws(() => {
       // @ts-expect-error: a wrong type is wrong everywhere
       allow(newChart(), { code: "wrong-type", reason: "I insist" });
     }, /cannot be suppressed and must be fixed/);
