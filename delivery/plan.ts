@@ -205,7 +205,7 @@ async function planAdoption(session: Session, step: Step, rules: Rules): Promise
   if (other === setId(rules.inventory)) return foreign("it was created by a controller, which manages it");
   if (other !== undefined) {
     const fix =
-      'If you renamed the Workload, add its former name to the resource option aliases. If you moved the object, set adopt: "always" for one run. Otherwise give the object another name';
+      'If you renamed the Workload, add its former name to the resource option aliases. If you moved the object, or an update has already run with the new name, set adopt: "always" for one run. Otherwise give the object another name';
     return foreign(`it belongs to another app (ApplySet "${other}")`, fix);
   }
   if (rules.adopt === "never")

@@ -71,7 +71,7 @@ function eventText(event: UpEvent): string {
     case "ends":
       return event.exitCode === 0
         ? "Done"
-        : "The update did not finish. Run the same command again to resume it";
+        : "The update did not finish. Fix any error above, then run the same command again";
     default:
       return `${subjectOf(event)}: ${event.text}`;
   }
