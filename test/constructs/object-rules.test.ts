@@ -82,7 +82,7 @@ describe("Objects of an app", () => {
       allow(newChart(), { code: "unknown-field", reason: " " });
     }, /Cannot suppress "unknown-field" for "shop": the reason is empty/);
     assert.throws(() => {
-      allow(chart, { code: "unknown-field" } as never);
+      allow(newChart(), { code: "unknown-field" } as never);
     }, /each exception must be an object with a code and a reason/);
     assert.throws(() => {
       // @ts-expect-error: a wrong type is wrong everywhere
