@@ -84,9 +84,16 @@ describe("the network check of a hardened cluster with tainted nodes", function 
   });
 
   it("waits for a kube-proxy that learns of the Service late, as after an API server's restart", async () => {
-    await stack.run("cp1", "kill -STOP $(pidof kube-proxy)");
+    // kube-proxy stays ready, and replaces a silent connection after 45 seconds.
+    const sockets = await stack.run("cp1", "ss -Htnp state established dport = :6443 | grep kube-proxy");
+    const [, port] = /:(\d+) /.exec(sockets) ?? assert.fail(sockets);
+    await setRules(stack.runner("cp1"), "input", `tcp dport ${port} drop`);
 
-    await Promise.all([checkOnlyCp1(), stack.run("cp1", "sleep 50; kill -CONT $(pidof kube-proxy)")]);
+    try {
+      await checkOnlyCp1();
+    } finally {
+      await setRules(stack.runner("cp1"));
+    }
 
     assert.deepEqual(await checkedNodes(), ["cp1"]);
   });
