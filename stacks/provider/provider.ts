@@ -113,8 +113,8 @@ export class Provider {
     if (!isCreated) return;
     await this.#during({ urn, timeout: 0 }, "read", [news], async (call) => {
       const deletesFirst = this.#replacements.admit(call, copy);
-      // A forced replacement never shows the old copy. The preview of its deletion then uses the new inputs.
       const { inputs } = copy;
+      // A forced replacement never shows the old copy. The preview of its deletion then uses the new inputs.
       if (deletesFirst && !this.#existing.has(urn))
         this.#existing.set(urn, { id: resource.id(inputs), inputs, lastCompleted: inputs, outputs: {} });
       await resource.admit?.(call, inputs);
