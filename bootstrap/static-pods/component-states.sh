@@ -12,6 +12,8 @@
 # for ten.
 back_off_seconds=300
 stable_seconds=600
+# Components also restart whenever their API server does. One that has run this long since then has recovered.
+recovered_seconds=60
 now=$(date +%s)
 
 print_unit() {
@@ -33,6 +35,7 @@ print_static_pod() {
     log=$folder/$restarts.log
     ended=$log
     if "$running"; then ended=$folder/$((restarts - 1)).log; fi
+    if "$running" && [ $((now - $(start_of "$log"))) -ge "$recovered_seconds" ]; then ended=; fi
     # The cause of a crash loop is at the end of the run that ended.
     if [ "$restarts" -ge 3 ] && was_short_and_recent "$ended"; then looping=true log=$ended; fi
   fi
@@ -45,10 +48,15 @@ print_static_pod() {
   fi
 }
 
+start_of() {
+  first=$(head -n 1 "$1" | cut -d ' ' -f 1)
+  date +%s -d "${first:-now}" || echo 0
+}
+
 was_short_and_recent() {
   [ -s "$1" ] || return 1
   end=$(stat -c %Y "$1")
-  start=$(date +%s -d "$(head -n 1 "$1" | cut -d ' ' -f 1)" || echo 0)
+  start=$(start_of "$1")
   [ $((now - end)) -le "$back_off_seconds" ] && [ $((end - start)) -lt "$stable_seconds" ]
 }
 

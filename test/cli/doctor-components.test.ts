@@ -86,13 +86,14 @@ describe("keelson doctor on a control-plane host", () => {
     );
   });
 
-  for (const [title, run] of [
-    ["after a long run", [9000, 20]],
-    ["long ago", [9000, 8990]],
+  for (const [title, run, current] of [
+    ["after a long run", [9000, 20], [5, 1]],
+    ["long ago", [9000, 8990], [5, 1]],
+    ["from which the component has recovered", [150, 100], [90, 1]],
   ] as const) {
     it(`accepts a restart ${title}`, async () => {
       logged("kube-scheduler", 4, run, ["stopping"]);
-      logged("kube-scheduler", 5, [5, 1], ["starting"]);
+      logged("kube-scheduler", 5, current, ["starting"]);
 
       assert.deepEqual(await examine(), []);
     });
