@@ -1,6 +1,6 @@
 import { didYouMean } from "../../internal/validation/nearest.ts";
 import type { Draft } from "./draft.ts";
-import { isExceptionList } from "./exceptions.ts";
+import { isExceptionList, misspelledFieldPath } from "./exceptions.ts";
 import { type Exception, findingCodes, isSuppressible } from "./finding.ts";
 
 /** Validates `allow`: each code must be suppressible, and each entry needs a reason. */
@@ -12,7 +12,15 @@ export function checkExceptions(draft: Draft, exceptions: readonly Exception[]):
     });
     return;
   }
-  exceptions.forEach(({ code, reason }, index) => {
+  exceptions.forEach((exception, index) => {
+    const { code, reason } = exception;
+    const misspelled = misspelledFieldPath(exception);
+    if (misspelled !== undefined) {
+      draft.report("unknown-property", `allow.${index}.${misspelled}`, {
+        message: "the property is unknown, so the entry would apply to every field",
+        fix: "Rename it to fieldPath",
+      });
+    }
     if (!isSuppressible(code)) {
       const hint =
         code in findingCodes ? "" : didYouMean(code, Object.keys(findingCodes).filter(isSuppressible));

@@ -63,6 +63,11 @@ export function checkProperties(
   check(draft, fieldPath, value, schema);
 }
 
+/** Whether a value says nothing, whatever its type. Programs without types pass these for an unset object. */
+export function isEmpty(value: unknown): boolean {
+  return value === undefined || value === null || (Array.isArray(value) && value.length === 0);
+}
+
 const plainObject = satisfying("an object literal", isPlainObject, { secret: true });
 
 /** Reports a value that is not an object literal. */

@@ -1,6 +1,7 @@
 import type { IConstruct } from "constructs";
 import { KeelsonError } from "../../internal/errors.ts";
 import { isRecord } from "../../internal/validation/is-record.ts";
+import { nearest } from "../../internal/validation/nearest.ts";
 import {
   advisoryCodes,
   type Exception,
@@ -23,7 +24,7 @@ export interface FindingText {
  * Suppresses findings for a construct and all its children, including raw objects and constructs from other libraries.
  * Each exception needs a reason. keelson's constructs accept the same exceptions in their `allow` property.
  *
- * @throws KeelsonError if a code cannot be suppressed, or a reason is empty
+ * @throws KeelsonError if a code cannot be suppressed, a reason is empty, or `fieldPath` is misspelled
  * @example
  * allow(chart, { code: "unknown-field", fieldPath: "spec.newField", reason: "enabled by a feature gate" });
  */
@@ -34,7 +35,15 @@ export function allow(scope: IConstruct, ...exceptions: readonly Exception[]): v
       `Cannot suppress findings for "${scope.node.path}": each exception must be an object with a code and a reason`,
       { fix: 'Pass each as its own argument: allow(chart, { code: "single-replica", reason: "a test" })' },
     );
-  for (const { code, reason } of exceptions) {
+  for (const exception of exceptions) {
+    const { code, reason } = exception;
+    const misspelled = misspelledFieldPath(exception);
+    if (misspelled !== undefined)
+      throw new KeelsonError(
+        "KEELSON_INVALID_CONSTRUCT",
+        `Cannot suppress "${code}" for "${scope.node.path}": unknown property "${misspelled}"`,
+        { fix: "Rename it to fieldPath" },
+      );
     if (isSuppressible(code) && reason.trim()) continue;
     const state = isSuppressible(code)
       ? "the reason is empty"
@@ -55,6 +64,14 @@ export function isExceptionList(value: unknown): boolean {
   const isException = (each: unknown): boolean =>
     isRecord(each) && typeof each["code"] === "string" && typeof each["reason"] === "string";
   return Array.isArray(value) && value.every(isException);
+}
+
+/** The property that was meant to be `fieldPath`, without which an exception covers every field. Others are ignored. */
+export function misspelledFieldPath(exception: Exception): string | undefined {
+  if (exception.fieldPath !== undefined) return undefined;
+  return Object.keys(exception).find(
+    (key) => key !== "fieldPath" && nearest(key, ["fieldPath", "field", "path"]) !== undefined,
+  );
 }
 
 /** Adds exceptions, and skips duplicates. It leaves invalid ones for `checkExceptions` to report. */

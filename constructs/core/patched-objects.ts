@@ -1,5 +1,6 @@
 import type { Construct } from "constructs";
-import { checkProperties } from "./check.ts";
+import { checkIsObject, checkProperties, isEmpty } from "./check.ts";
+import { isRecord } from "../../internal/validation/is-record.ts";
 import type { Draft } from "./draft.ts";
 import type { Finding } from "./finding.ts";
 import { checkPatches, type Manifest, PatchedObject, type UserPatch } from "./manifest.ts";
@@ -10,10 +11,10 @@ export class PatchedObjects {
   readonly #objects: PatchedObject[] = [];
 
   /** Validates the patches. `known` lists the ids of all objects that the construct can render. */
-  constructor(draft: Draft, patch: object = {}, known: readonly string[]) {
-    const given = (Object.entries(patch) as readonly (readonly [string, unknown])[]).filter(
-      ([, value]) => value !== undefined,
-    );
+  constructor(draft: Draft, patch: object | undefined, known: readonly string[]) {
+    if (!isRecord(patch) && !isEmpty(patch))
+      checkIsObject(draft, "patch", patch, `{ ${String(known[0])}: {} }`);
+    const given = isRecord(patch) ? Object.entries(patch).filter(([, value]) => value !== undefined) : [];
     this.#patches = new Map(
       given.map(([id, value]) => [id, [{ fieldPath: `patch.${id}`, at: [], value }]] as const),
     );

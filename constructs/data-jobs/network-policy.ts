@@ -1,4 +1,5 @@
 import type { NetworkPolicy } from "../kubernetes/types.ts";
+import { isRecord } from "../../internal/validation/is-record.ts";
 import { isHost, type Peer } from "../networking/access.ts";
 import { apiServerPeer } from "../workloads/rbac/api-server-egress.ts";
 import { ingressRules } from "../networking/network-policy-rules.ts";
@@ -33,9 +34,15 @@ export function dataJobPolicy(policy: NetworkPolicy, operator: OperatorAccess | 
  * data job that is usually object storage.
  */
 export function withApiServer(to: readonly Peer[]): readonly Peer[] {
+  // The workload reports a malformed list.
+  if (!isPeerList(to)) return to;
   const api = apiServerPeer([], []);
   const isAddedLater = apiServerPeer([], to) !== undefined;
   return api === undefined || isAddedLater || to.some(allowsApiPort) ? to : [...to, api];
+}
+
+function isPeerList(to: unknown): boolean {
+  return Array.isArray(to) && to.every((peer) => typeof peer === "string" || isRecord(peer));
 }
 
 function allowsApiPort(peer: Peer): boolean {

@@ -1,4 +1,4 @@
-import { check, checkIsObject, objectLiteral, integer, show } from "../core/check.ts";
+import { check, checkIsObject, objectLiteral, integer, isEmpty, show } from "../core/check.ts";
 import { checkLabelName } from "../core/names.ts";
 import { checkExceptions } from "../core/check-exceptions.ts";
 import {
@@ -12,6 +12,7 @@ import {
 import { at, partAt, textOf } from "../values/manifest-fields.ts";
 import type { Draft } from "../core/draft.ts";
 import { isPlainObject } from "../values/json.ts";
+import { isRecord } from "../../internal/validation/is-record.ts";
 import { thousandths } from "../../internal/validation/quantity.ts";
 import { checkDevices } from "../core/size.ts";
 import { storageSize } from "../storage/check.ts";
@@ -50,7 +51,7 @@ const namespaceRules = (): Schemas => ({
     },
   ),
   podSecurity: oneOf("restricted", "baseline", "privileged"),
-  labels: anything,
+  labels: satisfying("an object", (labels) => isRecord(labels) || isEmpty(labels)),
 });
 const namespaceSchema = onDemand(() => objectLiteral({}, namespaceRules()));
 

@@ -101,7 +101,10 @@ describe("a dollar sign in a container's variables and arguments", () => {
       new WebService(chart, "web", { image, port: 8080, ...props });
 
   it("is a warning where it is doubled, and the value stays as it is", () => {
-    const build = service({ env: { PRICE: "$$", ONE: "$ and $(PRICE)" }, args: ["-c", "echo $$"] });
+    const build = service({
+      env: { PRICE: "$$", ONE: "$ and $(PRICE)", FIXED: "$$$$" },
+      args: ["-c", "echo $$"],
+    });
 
     assert.deepEqual(findings(build, "dollar-escape"), ["dollar-escape args.1", "dollar-escape env.PRICE"]);
     assert.match(JSON.stringify(render(build).objects), /"name":"PRICE","value":"\$\$"/);

@@ -9,6 +9,7 @@ import type { NetworkPolicy } from "../../kubernetes/types.ts";
 import type { Ports } from "../pod/probes.ts";
 import type { RestorePlan } from "../volume-backup/restore.ts";
 import { withDefaults } from "./defaults.ts";
+import { readable } from "./shapes.ts";
 import type { Metrics } from "./metrics.ts";
 import type { Env, PodProps } from "../pod/props.ts";
 
@@ -109,7 +110,7 @@ export function blueprint<P extends ApplicationProps>(
   scope: IConstruct,
   own: P,
 ): Blueprint {
-  const props = withDefaults(scope, own, recipe.properties, recipe.ports !== undefined);
+  const { props, report } = readable(withDefaults(scope, own, recipe.properties, recipe.ports !== undefined));
   const ports = recipe.ports?.(props) ?? {};
   return {
     props,
@@ -120,6 +121,7 @@ export function blueprint<P extends ApplicationProps>(
     servicePorts: recipe.servicePorts?.(props) ?? ports,
     scheme: recipe.scheme?.(props),
     check: (draft) => {
+      report(draft);
       recipe.check(draft, props);
     },
     objects: (context) => recipe.objects(context, props),

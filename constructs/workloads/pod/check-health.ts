@@ -66,9 +66,7 @@ function checkForm(
   const own = [form, ...(hasPort ? ["port"] : []), ...(form.startsWith("http") ? ["headers"] : [])];
   checkProperties(draft, fieldPath, record, [...own, ...Object.keys(timing)]);
   checkOptions(draft, fieldPath, record);
-  if (form === "exec")
-    for (const [index, word] of (record["exec"] as readonly unknown[]).entries())
-      checkEscapes(draft, `${fieldPath}.exec.${index}`, word);
+  if (form === "exec") checkEscapes(draft, `${fieldPath}.exec`, record["exec"]);
   else if (form === "tcp") checkPort(draft, `${fieldPath}.tcp`, record["tcp"], ports);
   else checkPort(draft, `${fieldPath}.port`, record["port"], ports);
 }

@@ -137,7 +137,7 @@ function checkContainer(draft: Draft, property: string, container: ContainerProp
     if (container[key] !== undefined) check(draft, at(key), container[key], commandLine);
     if (!Array.isArray(container[key])) continue;
     checkSecretArguments(draft, at(key), container[key].map(String));
-    for (const [index, word] of container[key].entries()) checkEscapes(draft, `${at(key)}.${index}`, word);
+    checkEscapes(draft, at(key), container[key]);
   }
   checkUser(draft, at("user"), container.user);
   if (container.size !== undefined) checkSize(draft, at("size"), container.size);
@@ -153,9 +153,8 @@ const sources = list(
 function checkVariables(draft: Draft, at: (key: string) => string, container: ContainerProps): void {
   if (container.envFrom !== undefined) check(draft, at("envFrom"), container.envFrom, sources);
   if (container.uses !== undefined) checkUses(draft, at("uses"), container.uses);
-  if (container.env === undefined) return;
-  checkEnv(draft, at("env"), container.env, isEnvValue);
-  for (const [name, value] of Object.entries(container.env))
+  if (container.env !== undefined) checkEnv(draft, at("env"), container.env, isEnvValue);
+  for (const [name, value] of Object.entries(container.env ?? {}))
     checkLiteralSecret(draft, `${at("env")}.${name}`, name, value);
 }
 

@@ -14,7 +14,7 @@ export function apiServerPeer(
 ): ExternalHost | undefined {
   if (rights === undefined || to === undefined) return undefined;
   const isThere = to.some((peer) => {
-    if (typeof peer === "string") return peer === "anywhere";
+    if (typeof peer !== "object") return peer === "anywhere";
     const isRange = "cidr" in peer || isHost(peer);
     return isRange && (peer.ports === undefined || peer.ports.some((port) => ports.includes(Number(port))));
   });
