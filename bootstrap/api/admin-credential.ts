@@ -57,6 +57,11 @@ export function clientCertificate(kubeconfig: string): X509Certificate | undefin
   return pem.includes("-----END CERTIFICATE") ? new X509Certificate(pem) : undefined;
 }
 
+/** The URL of the first API server in a kubeconfig that keelson generated. */
+export function firstServer(kubeconfig: string): string | undefined {
+  return /server: (https:\S+)/u.exec(kubeconfig)?.[1];
+}
+
 function expiringCertificate(kubeconfig: string): X509Certificate | undefined {
   const certificate = clientCertificate(kubeconfig);
   const leftMs = (certificate?.validToDate.getTime() ?? Number.POSITIVE_INFINITY) - Date.now();

@@ -1,5 +1,9 @@
 import { isDeepStrictEqual } from "node:util";
-import { clientCertificate, renewedWithIdentity } from "../../../bootstrap/api/admin-credential.ts";
+import {
+  clientCertificate,
+  firstServer,
+  renewedWithIdentity,
+} from "../../../bootstrap/api/admin-credential.ts";
 import type {
   ApplyControlPlane,
   ControlPlaneState,
@@ -367,7 +371,7 @@ function renewal(
   withinMs = renewBeforeMs,
 ): Drifting["pending"] {
   // Earlier releases kept the former kubeconfig when a change of the endpoint needed a second run.
-  const server = /server: (https:\S+)/u.exec(outputs.kubeconfig ?? "")?.[1];
+  const server = firstServer(outputs.kubeconfig ?? "");
   if (server !== undefined && !Object.values(clientServers(endpoint, host)).includes(server))
     return [{ host, what: `replace the admin kubeconfig, which still names ${server}` }];
   const expires = clientCertificate(outputs.kubeconfig ?? "")?.validToDate.toISOString() ?? outputs.expires;
