@@ -163,7 +163,7 @@ export const controlPlane: Resource<ControlPlaneInputs, ControlPlaneOutputs> = {
     const changed = await recordingJoins(
       inputs.restore ? call : held,
       inputs.allowNewCluster === true ? undefined : prior.outputs,
-      (watched) => apply(watched, withRemovedDrains(inputs, prior.inputs), before, prior.lastCompleted.hosts),
+      (watched) => apply(watched, withRemovedDrains(inputs, prior), before, prior.lastCompleted.hosts),
     );
     // The rest of a preview logs in with this output, and the update stores another.
     const isStandIn = call.operation.preview && kubeconfig !== prior.outputs.kubeconfig;
@@ -279,9 +279,16 @@ function removedHosts(
   return [...new Map(gone.map((host) => [host.nodeAddress, host])).values()];
 }
 
-/** A removed host is drained with its own policy of the last run, or else with the control plane's current one. */
-function withRemovedDrains(inputs: ControlPlaneInputs, before: ControlPlaneInputs): ControlPlaneInputs {
-  const removed = Object.entries(before.hostDrains ?? {}).filter(([name]) => !(name in inputs.hosts));
+/** A removed host is drained with the policy that it was last declared with, or else with the control plane's current one. */
+function withRemovedDrains(
+  inputs: ControlPlaneInputs,
+  { inputs: tried, lastCompleted }: Prior<ControlPlaneInputs, ControlPlaneOutputs>,
+): ControlPlaneInputs {
+  // A failed removal was attempted without the host.
+  const earlier = Object.entries(lastCompleted.hostDrains ?? {}).filter(([name]) => !(name in tried.hosts));
+  const removed = [...earlier, ...Object.entries(tried.hostDrains ?? {})].filter(
+    ([name]) => !(name in inputs.hosts),
+  );
   return { ...inputs, hostDrains: { ...Object.fromEntries(removed), ...inputs.hostDrains } };
 }
 
