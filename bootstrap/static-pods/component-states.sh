@@ -12,7 +12,7 @@
 # for ten.
 back_off_seconds=300
 stable_seconds=600
-# Components also restart whenever their API server does. One that has run this long since then has recovered.
+# A component also exits when it loses its API server. Once it has run this long again, it has recovered.
 recovered_seconds=60
 now=$(date +%s)
 

@@ -63,9 +63,9 @@ export function checkProperties(
   check(draft, fieldPath, value, schema);
 }
 
-/** Whether a value says nothing, whatever its type. Programs without types pass these for an unset object. */
+/** Whether a value stands for an unset object in a program without types, such as the `false` of `isProd && { … }`. */
 export function isEmpty(value: unknown): boolean {
-  return value === undefined || value === null || (Array.isArray(value) && value.length === 0);
+  return Array.isArray(value) ? value.length === 0 : !value;
 }
 
 const plainObject = satisfying("an object literal", isPlainObject, { secret: true });

@@ -46,6 +46,14 @@ for (const [kind, job] of [
   const podsOf = (app: Rendering) => podPartsOf(app.get(kind)).map(({ spec }) => spec);
 
   describe(`The construct for a ${kind}`, () => {
+    it("reports a malformed list of peers", () => {
+      const found = (to: unknown) => findings(rendered((chart) => job(chart, { access: { to: to as [] } })));
+
+      assert.ok(found(5).includes("invalid-value access.to"));
+      assert.ok(found([null]).includes("invalid-value access.to.0"));
+      assert.ok(found([5]).includes("invalid-value access.to.0"));
+    });
+
     it("renders two restricted pod templates with a numeric user, and no findings", () => {
       const app = rendered((chart) => job(chart, { metrics: true }));
 

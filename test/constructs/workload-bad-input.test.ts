@@ -41,6 +41,14 @@ describe("Bad input of a workload", () => {
     });
   }
 
+  it("does not include what a program without types passes for an unset property", () => {
+    for (const props of [{ patch: false }, { files: [] }, { access: null }, { access: { from: null } }])
+      assert.deepEqual(
+        appFindingsOf(workload("webService", props)).filter(({ severity }) => severity === "error"),
+        [],
+      );
+  });
+
   it("includes a misspelled fieldPath, which would suppress a finding on every field", () => {
     const exception = { code: "dollar-escape", reason: "a shell script", fieldpath: "args" } as const;
     const app = workload("worker", {

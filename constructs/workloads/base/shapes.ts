@@ -1,16 +1,25 @@
 import { isRecord } from "../../../internal/validation/is-record.ts";
-import { anyText, list, record, satisfying, type Schemas } from "../../../internal/validation/schema.ts";
+import {
+  anything,
+  anyText,
+  dependingOn,
+  list,
+  record,
+  satisfying,
+  type Schemas,
+} from "../../../internal/validation/schema.ts";
 import { violationsOf } from "../../../internal/validation/validate.ts";
 import { check, isEmpty, someProperties } from "../../core/check.ts";
 import type { Draft } from "../../core/draft.ts";
 
 const entry = satisfying("a value", (value) => value !== null);
 const anObject = satisfying("an object", isRecord, { secret: true });
+const peers = list(entry);
 const objects = record(anyText, anObject);
 
 /** The properties that are read even if their own checks fail. A JavaScript program can pass anything for them. */
 const shapes: Schemas = {
-  access: someProperties({}, { from: list(entry), to: list(entry) }),
+  access: someProperties({}, { from: dependingOn((from) => (from === null ? anything : peers)), to: peers }),
   patch: anObject,
   env: anObject,
   shared: list(entry),
