@@ -14,12 +14,13 @@ import type { Draft } from "../../core/draft.ts";
 
 const entry = satisfying("a value", (value) => value !== null);
 const anObject = satisfying("an object", isRecord, { secret: true });
-const peers = list(entry);
+// The check of each peer reports a malformed one, with the valid forms.
+const clients = dependingOn((from) => (from === null ? anything : list(anything)));
 const objects = record(anyText, anObject);
 
 /** The properties that are read even if their own checks fail. A JavaScript program can pass anything for them. */
 const shapes: Schemas = {
-  access: someProperties({}, { from: dependingOn((from) => (from === null ? anything : peers)), to: peers }),
+  access: someProperties({}, { from: clients, to: list(entry) }),
   patch: anObject,
   env: anObject,
   shared: list(entry),
