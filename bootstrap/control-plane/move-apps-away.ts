@@ -51,6 +51,8 @@ interface PlannedDrain {
   readonly what: string;
 }
 
+const forceFix = "set controlPlane.drain.force, or force in the host's own drain if it has one";
+
 async function planDrain(
   context: ControlPlaneContext,
   host: ReachableHost,
@@ -61,8 +63,7 @@ async function planDrain(
   const policy = { ...request.drains?.[name], stays: toleratesTaint };
   const force = policy.force === true;
   const onWarning = (message: string): void => operation.onWarning?.({ host: name, message });
-  const alternatives =
-    ", or keep controlPlane.schedulable. To accept that no app can use it, set controlPlane.drain.force";
+  const alternatives = `, or keep controlPlane.schedulable. To accept that no app can use it, ${forceFix}`;
   const action = `turn off controlPlane.schedulable on "${name}"`;
   const volumes = { nodeNames: [nodeName], force, alternatives, signal, action };
   for (const message of await guardLocalVolumes(client, volumes)) onWarning(message);
@@ -77,7 +78,7 @@ async function planDrain(
   const cause = `no worker can run its pods, such as ${pods.slice(0, 3).map(podName).join(", ")}`;
   if (!force) {
     throw new KeelsonError("KEELSON_DRAIN_BLOCKED", `Cannot ${action}: ${cause}`, {
-      fix: "Add workers and run `pulumi up` before you turn it off. To leave the pods where they are, set controlPlane.drain.force",
+      fix: `Add workers and run \`pulumi up\` before you turn it off. To leave the pods where they are, ${forceFix}`,
     });
   }
   onWarning(`${cause}. They keep running, but cannot be replaced and get no traffic from load balancers`);

@@ -128,7 +128,8 @@ async function checkLocalVolumes(
   return await guardLocalVolumes(client, {
     nodeNames: [departingHost.nodeName],
     force: request.drains?.[departingHost.name]?.force === true,
-    alternatives: ". To accept the loss, set controlPlane.drain.force",
+    alternatives:
+      ". To accept the loss, set controlPlane.drain.force. If the host has its own drain, set force there, and run `pulumi up` once before you remove the host",
     signal: operation.signal,
   });
 }
