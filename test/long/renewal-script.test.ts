@@ -63,7 +63,9 @@ describe("a control plane host's renewal script, with the real kubeadm", functio
 
   async function run(prefix = ""): ReturnType<typeof runCommand> {
     await write(paths.renewalScript, below(renewalScript({ host, facts: blankFacts(host) })));
-    return runCommand("sh", ["-c", below(`${prefix} sh ${paths.renewalScript} due`)]);
+    // Like systemd at the end of the unit, this ends the processes that the script leaves.
+    const unit = `setsid ${prefix} sh ${paths.renewalScript} due & wait $!; code=$?; kill -- -$! 2>/dev/null; exit $code`;
+    return runCommand("/bin/bash", ["-c", below(unit)]);
   }
 
   const isRenewed = async (): Promise<boolean> =>
