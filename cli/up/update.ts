@@ -4,7 +4,7 @@ import { readEvent, type UpEvent } from "./events.ts";
 
 /** Runs `pulumi up` without questions, and emits its events. Returns the exit code. */
 export async function update(
-  pulumi: PulumiRunner,
+  pulumi: Pick<PulumiRunner, "stream">,
   options: readonly string[],
   emit: (event: UpEvent) => void,
   signal: AbortSignal,
@@ -19,10 +19,22 @@ export async function update(
     ...options,
   ];
   const errors: { readonly urn?: string; readonly text: string }[] = [];
-  const ended = await pulumi.stream(command, (line) => {
+  // Pulumi's own notice offers a second Ctrl-C, which is not forwarded.
+  const acknowledge = (): void => {
+    emit({
+      type: "message",
+      severity: "warning",
+      text: "Interrupted. Waiting for Pulumi to save the progress",
+    });
+  };
+  signal.addEventListener("abort", acknowledge);
+  const running = pulumi.stream(command, (line) => {
     const event = readEvent(line);
     if (event?.type === "message" && event.severity === "error") errors.push(event);
     if (event !== undefined) emit(event);
+  });
+  const ended = await running.finally(() => {
+    signal.removeEventListener("abort", acknowledge);
   });
   const exitCode = ended.exitCode === 0 ? 0 : failure(signal);
   const text = ended.stderr.trim().replace(/^(error|warning): /, "");

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { Board } from "../../cli/up/board.ts";
 import { jsonDisplay, lineDisplay } from "../../cli/up/displays.ts";
 import { readEvent, type UpEvent } from "../../cli/up/events.ts";
+import { update } from "../../cli/up/update.ts";
 import { encodeHostProgress, type HostProgress } from "../../stacks/provider/host-events.ts";
 import { problemOf, upEventSchema } from "../support/fleet/event-schema.ts";
 
@@ -31,6 +32,24 @@ const story: readonly (readonly [seconds: number, UpEvent])[] = [
 ];
 
 describe("keelson up", () => {
+  it("acknowledges Ctrl-C while Pulumi is still stopping, and not after an update has ended", async () => {
+    const controller = new AbortController();
+    const { signal } = controller;
+    const earlier: UpEvent[] = [];
+    const events: UpEvent[] = [];
+    const stopped = Promise.withResolvers<{ exitCode: number; stderr: string }>();
+    const succeeding = { stream: () => Promise.resolve({ exitCode: 0, stderr: "" }) };
+    await update(succeeding, [], (event) => earlier.push(event), signal);
+    const running = update({ stream: () => stopped.promise }, [], (event) => events.push(event), signal);
+
+    controller.abort();
+
+    assert.match(JSON.stringify(events), /Interrupted\. Waiting for Pulumi/);
+    assert.deepEqual(earlier, [{ type: "ends", exitCode: 0 }]);
+    stopped.resolve({ exitCode: 255, stderr: "" });
+    assert.equal(await running, 130);
+  });
+
   const shown = (more: readonly UpEvent[], size = { columns: 80, rows: 24 }): readonly string[] => {
     const board = new Board(new Map());
     for (const [seconds, event] of story) board.handle(event, seconds * 1000);
