@@ -72,6 +72,8 @@ export interface Change {
   readonly work: (context: ChangeContext) => Promise<void>;
   /** Whether the host behaves as before, so that the program's hooks need not run. @default false */
   readonly skipsHooks?: true;
+  /** For a wait: what has happened if it succeeded and is then needed again. */
+  readonly relapse?: string;
 }
 
 export interface ChangeContext {

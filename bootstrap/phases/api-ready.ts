@@ -15,6 +15,7 @@ export const apiReady: Phase<ControlPlaneView> = {
     return [
       {
         intent: "wait until the API server is ready",
+        relapse: "its API server became ready, and then failed /readyz again",
         work: async (context) => {
           await waitFor({
             what: `the API server of "${host.name}" to be ready`,

@@ -94,6 +94,7 @@ export const nodeReady: Phase<NodeView> = {
     return [
       {
         intent: "wait until the Node is Ready",
+        relapse: "its Node became Ready, and then NotReady again",
         work: async (context) => {
           await waitFor({
             what: `Node "${view.host.nodeName}" to be Ready`,

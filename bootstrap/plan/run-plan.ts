@@ -156,8 +156,15 @@ async function runPhase<View extends HostView>(
 }
 
 function verify<View extends HostView>(host: string, steps: readonly Step<View>[], view: View): void {
-  const left = plannedChanges(steps, view).map(({ intent }) => intent);
-  if (left.length === 0) return;
+  const changes = plannedChanges(steps, view);
+  if (changes.length === 0) return;
+  const left = changes.flatMap(({ intent, relapse }) => (relapse === undefined ? intent : []));
+  if (left.length === 0) {
+    const relapses = changes.map(({ relapse }) => relapse).join("; ");
+    throw new KeelsonError("KEELSON_COMMAND_FAILED", `Cannot finish configuring ${host}: ${relapses}`, {
+      fix: "Check whether the host is short of CPU or memory, and read `journalctl -u kubelet` on it. Then run the same command again",
+    });
+  }
   throw new KeelsonError(
     "KEELSON_COMMAND_FAILED",
     `Cannot finish configuring ${host}: these changes were applied but did not take effect: "${left.join('", "')}"`,

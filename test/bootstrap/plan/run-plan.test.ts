@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import type { ClusterHost } from "../../../clusters/cluster.ts";
 import type { FirewallFacts, HostFacts, KernelFeature } from "../../../clusters/facts.ts";
+import { apiReady } from "../../../bootstrap/phases/api-ready.ts";
 import { claim } from "../../../bootstrap/phases/claim.ts";
 import { controlPlanePlan, workerPlan } from "../../../bootstrap/plan/plan.ts";
 import { runPlan } from "../../../bootstrap/plan/run-plan.ts";
@@ -275,6 +276,20 @@ describe("runPlan", function () {
       run(simulated, wanted),
       /Cannot finish configuring w1: these changes were applied but did not take effect: "start containerd"/,
     );
+  });
+
+  it("does not blame a reverted change for an API server that stops being ready", async () => {
+    const wanted = clusterHost("controlPlane");
+    const simulated = new SimulatedHost(wanted.name).when([/readyz/, "ok"]);
+    const view = viewOf(simulated, wanted);
+    const kubernetes = { ...view.facts.kubernetes, initialized: view.clusterId, apiReady: false };
+    const gather = (): Promise<View> => Promise.resolve({ ...view, facts: { ...view.facts, kubernetes } });
+    const { operation } = operationOn([]);
+
+    await assert.rejects(runPlan<View>(operation, { ...targetOf(simulated, wanted), gather }, [[apiReady]]), {
+      message: "Cannot finish configuring cp1: its API server became ready, and then failed /readyz again",
+      fix: /short of CPU or memory/,
+    });
   });
 
   it("waits for all phases of a step before it fails", async () => {
