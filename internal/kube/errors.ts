@@ -9,8 +9,18 @@ export interface Cause {
   readonly field: string;
 }
 
-const loginFix =
-  "The API server rejected the credentials. Renew the credentials in the kubeconfig, or log in again";
+const serverFix =
+  "The API server, or a service that it calls, is overloaded or down. Check the cluster with keelson doctor, then run the same command again";
+
+/** For the statuses that neither the object nor RBAC causes. */
+const fixes: Readonly<Record<number, { readonly fix: string }>> = {
+  401: {
+    fix: "The API server rejected the credentials. Renew the credentials in the kubeconfig, or log in again",
+  },
+  502: { fix: serverFix },
+  503: { fix: serverFix },
+  504: { fix: serverFix },
+};
 
 /** The API server answered a request with an error. Decide on `status` and `reason`, never on the message. */
 export class KubeError extends KeelsonError {
@@ -33,7 +43,7 @@ export class KubeError extends KeelsonError {
   ) {
     const answer = parseStatus(body);
     const message = answer.message === "" ? `HTTP status ${String(status)}` : answer.message;
-    super("KEELSON_API_REFUSED", `Cannot ${action}: ${message}`, status === 401 ? { fix: loginFix } : {});
+    super("KEELSON_API_REFUSED", `Cannot ${action}: ${message}`, fixes[status]);
     this.name = "KubeError";
     this.status = status;
     this.serverMessage = answer.message;

@@ -39,7 +39,10 @@ export function retryCall<Answer>(call: RetriedCall<Answer>): Promise<Answer> {
     pauseAfter: (error, attempts) => {
       const failure = failureOf(error);
       const pauseMs = Math.min(firstPauseMs * 2 ** (attempts - races - 1), longestPauseMs);
-      if (!isRetried(failure, call) || performance.now() + pauseMs > deadline) return undefined;
+      // The API server gives up on a write after 34 seconds, so one timeout alone outlasts the default deadline.
+      const isFirstTimeout = attempts === 1 && deadlineMs > 0 && failure === "server";
+      const isLate = performance.now() + pauseMs > deadline && !isFirstTimeout;
+      if (!isRetried(failure, call) || isLate) return undefined;
       if (failure === "conflict") {
         races += 1;
         return races > maxRaces ? undefined : 0;

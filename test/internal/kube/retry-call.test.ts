@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { setTimeout as sleep } from "node:timers/promises";
 import { KeelsonError } from "../../../internal/errors.ts";
 import { KubeError } from "../../../internal/kube/errors.ts";
 import { retryCall } from "../../../internal/kube/retry-call.ts";
@@ -80,6 +81,20 @@ describe("retryCall()", () => {
     });
 
     await assert.rejects(sending, { code: "KEELSON_API_REFUSED", status: 500 });
+  });
+
+  it("tries once more if the server's own timeout outlasts the deadline, and then blames the server", async () => {
+    let attempts = 0;
+    const send = async () => {
+      attempts += 1;
+      await sleep(34);
+      throw refusal(504, undefined, "Timeout");
+    };
+
+    const sending = retryCall({ what: "apply it", signal: undefined, deadlineMs: 30, send });
+
+    await assert.rejects(sending, { status: 504, fix: /overloaded or down/ });
+    assert.equal(attempts, 2);
   });
 
   it("stops when the run is aborted", async () => {
