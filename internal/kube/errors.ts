@@ -1,31 +1,11 @@
 import { KeelsonError } from "../errors.ts";
-
-/** One of the reasons that an API server gives for a refusal. */
-export interface Cause {
-  /** Machine-readable, `FieldManagerConflict` for example. Empty if it has none. */
-  readonly reason: string;
-  readonly message: string;
-  /** The path of the field that it is about, as the server writes it. Empty if it is about none. */
-  readonly field: string;
-}
-
-const serverFix =
-  "The API server, or a service that it calls, is overloaded or down. Check the cluster with keelson doctor, then run the same command again";
-
-/** For the statuses that neither the object nor RBAC causes. */
-const fixes: Readonly<Record<number, { readonly fix: string }>> = {
-  401: {
-    fix: "The API server rejected the credentials. Renew the credentials in the kubeconfig, or log in again",
-  },
-  502: { fix: serverFix },
-  503: { fix: serverFix },
-  504: { fix: serverFix },
-};
+import { type Cause, type Failure, failureOfStatus, parseStatus } from "./status.ts";
 
 /** The API server answered a request with an error. Decide on `status` and `reason`, never on the message. */
 export class KubeError extends KeelsonError {
   /** HTTP status code. */
   readonly status: number;
+  readonly failure: Failure;
   /** The machine-readable reason, `NotFound` or `Conflict` for example. Empty if the answer had none. */
   readonly reason: string;
   /** The message of the Status object, or the start of the body if there is none, as from a proxied application. */
@@ -43,9 +23,11 @@ export class KubeError extends KeelsonError {
   ) {
     const answer = parseStatus(body);
     const message = answer.message === "" ? `HTTP status ${String(status)}` : answer.message;
-    super("KEELSON_API_REFUSED", `Cannot ${action}: ${message}`, fixes[status]);
+    const failure = failureOfStatus(status, answer);
+    super("KEELSON_API_REFUSED", `Cannot ${action}: ${message}`, adviceFor(status, failure));
     this.name = "KubeError";
     this.status = status;
+    this.failure = failure;
     this.serverMessage = answer.message;
     this.reason = answer.reason;
     this.causes = answer.causes;
@@ -58,36 +40,24 @@ export function hasStatus(error: unknown, status: number): error is KubeError {
   return error instanceof KubeError && error.status === status;
 }
 
-interface ParsedStatus {
-  readonly message: string;
-  readonly reason: string;
-  readonly causes: readonly Cause[];
-}
-
-function parseStatus(body: string): ParsedStatus {
-  try {
-    const parsed = JSON.parse(body) as {
-      kind?: string;
-      message?: string;
-      reason?: string;
-      details?: { causes?: Partial<Cause>[] };
-    };
+/** The advice if neither the object nor RBAC is the cause. */
+function adviceFor(status: number, failure: Failure): { readonly fix: string } | undefined {
+  if (status === 401)
     return {
-      message: parsed.message ?? (parsed.kind === "Status" ? "" : truncate(body)),
-      reason: parsed.reason ?? "",
-      causes: (parsed.details?.causes ?? []).map((cause) => ({
-        reason: "",
-        message: "",
-        field: "",
-        ...cause,
-      })),
+      fix: "The API server rejected the credentials. Renew the credentials in the kubeconfig, or log in again",
     };
-  } catch {
-    // A proxy in front of the API server may respond with plain text.
-    return { message: truncate(body), reason: "", causes: [] };
-  }
+  if (failure === "server" || failure === "etcd" || failure === "overloaded")
+    return {
+      fix: "The API server, or a service that it calls, is overloaded or down. Check the cluster with keelson doctor, then run the same command again",
+    };
+  return undefined;
 }
 
-function truncate(body: string): string {
-  return body.trim().slice(0, 200);
+/** Classifies an error the error of an API call. Pure. */
+export function failureOf(error: unknown): Failure {
+  if (error instanceof KubeError) return error.failure;
+  if (!KeelsonError.is(error)) return "final";
+  // keelson itself raises this code when discovery lacks a kind.
+  if (error.code === "KEELSON_API_REFUSED") return "missing";
+  return error.code === "KEELSON_API_UNAVAILABLE" ? "unreachable" : "final";
 }

@@ -1,8 +1,7 @@
 import { KeelsonError } from "../errors.ts";
 import { retry } from "../waiting/retry.ts";
 import type { DialingAgent } from "./dialing-agent.ts";
-import { hasStatus, KubeError } from "./errors.ts";
-import { failureOf } from "./failures.ts";
+import { failureOf, hasStatus, KubeError } from "./errors.ts";
 import type { KubeObject } from "./model/object.ts";
 import type { KubeRequest } from "./request.ts";
 import { describeRequest, type ReportProblem, type ServerProblem } from "./send-request.ts";

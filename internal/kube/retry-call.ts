@@ -1,6 +1,7 @@
 import { messageOf } from "../errors.ts";
 import { retry } from "../waiting/retry.ts";
-import { type Failure, failureOf } from "./failures.ts";
+import { failureOf } from "./errors.ts";
+import type { Failure } from "./status.ts";
 
 export interface RetriedCall<Answer> {
   /** `apply Deployment shop/web`, for messages. */
@@ -32,6 +33,7 @@ export function retryCall<Answer>(call: RetriedCall<Answer>): Promise<Answer> {
   const { what, send, onWaiting, signal, deadlineMs = 30_000, maxRaces = 5 } = call;
   const deadline = performance.now() + deadlineMs;
   let races = 0;
+  let serverFailures = 0;
   return retry({
     what,
     signal,
@@ -39,8 +41,9 @@ export function retryCall<Answer>(call: RetriedCall<Answer>): Promise<Answer> {
     pauseAfter: (error, attempts) => {
       const failure = failureOf(error);
       const pauseMs = Math.min(firstPauseMs * 2 ** (attempts - races - 1), longestPauseMs);
+      if (failure === "server") serverFailures += 1;
       // The API server gives up on a write after 34 seconds, so one timeout alone outlasts the default deadline.
-      const isFirstTimeout = attempts === 1 && deadlineMs > 0 && failure === "server";
+      const isFirstTimeout = failure === "server" && serverFailures === 1 && deadlineMs > 0;
       const isLate = performance.now() + pauseMs > deadline && !isFirstTimeout;
       if (!isRetried(failure, call) || isLate) return undefined;
       if (failure === "conflict") {

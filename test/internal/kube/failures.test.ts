@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
-import { KubeError } from "../../../internal/kube/errors.ts";
-import { failureOf } from "../../../internal/kube/failures.ts";
+import { failureOf, KubeError } from "../../../internal/kube/errors.ts";
 
 /** A Service that gets no address, as a server of 1.36 refuses it. */
 const noAddress = (why: string): string =>

@@ -97,6 +97,34 @@ describe("retryCall()", () => {
     assert.equal(attempts, 2);
   });
 
+  it("also tries once more if that timeout follows a conflict", async () => {
+    const refusals = [refusal(409), refusal(504, undefined, "Timeout")];
+    const send = async () => {
+      const next = refusals.shift();
+      if (next === undefined) return "done";
+      if (next.status === 504) await sleep(340);
+      throw next;
+    };
+
+    assert.equal(await retryCall({ what: "apply it", signal: undefined, deadlineMs: 300, send }), "done");
+  });
+
+  for (const [title, error, advice] of [
+    ["an unreachable webhook", refusal(500), /overloaded or down/],
+    ["an etcd error", refusal(422, "FieldValueInvalid", "Invalid", noAddress), /overloaded or down/],
+    ["an overloaded server", refusal(429), /overloaded or down/],
+    ["a missing RBAC permission", refusal(403), /RBAC/],
+    ["rejected credentials", refusal(401), /Renew the credentials/],
+  ] as const) {
+    it(`ends with the advice for ${title}`, async () => {
+      const send = () => Promise.reject(error);
+
+      await assert.rejects(retryCall({ what: "apply it", signal: undefined, deadlineMs: 0, send }), {
+        fix: advice,
+      });
+    });
+  }
+
   it("stops when the run is aborted", async () => {
     const abort = new AbortController();
     const sending = retryCall({

@@ -1,5 +1,46 @@
-import { KeelsonError } from "../errors.ts";
-import { KubeError } from "./errors.ts";
+/** One of the reasons that an API server gives for a refusal. */
+export interface Cause {
+  /** Machine-readable, `FieldManagerConflict` for example. Empty if it has none. */
+  readonly reason: string;
+  readonly message: string;
+  /** The path of the field that it is about, as the server writes it. Empty if it is about none. */
+  readonly field: string;
+}
+
+/** The Status object in the body of an error response. */
+export interface ParsedStatus {
+  readonly message: string;
+  readonly reason: string;
+  readonly causes: readonly Cause[];
+}
+
+export function parseStatus(body: string): ParsedStatus {
+  try {
+    const parsed = JSON.parse(body) as {
+      kind?: string;
+      message?: string;
+      reason?: string;
+      details?: { causes?: Partial<Cause>[] };
+    };
+    return {
+      message: parsed.message ?? (parsed.kind === "Status" ? "" : truncate(body)),
+      reason: parsed.reason ?? "",
+      causes: (parsed.details?.causes ?? []).map((cause) => ({
+        reason: "",
+        message: "",
+        field: "",
+        ...cause,
+      })),
+    };
+  } catch {
+    // A proxy in front of the API server may respond with plain text.
+    return { message: truncate(body), reason: "", causes: [] };
+  }
+}
+
+function truncate(body: string): string {
+  return body.trim().slice(0, 200);
+}
 
 /**
  * Why an API call failed, as far as a retry is concerned.
@@ -23,23 +64,15 @@ export type Failure =
   | "terminating"
   | "final";
 
-/** Classifies an error by the fields of its Status. Only etcd's errors have to be recognized by their message. Pure. */
-export function failureOf(error: unknown): Failure {
-  if (error instanceof KubeError)
-    return transientEtcdError.test(error.serverMessage) ? "etcd" : byStatus(error);
-  if (!KeelsonError.is(error)) return "final";
-  // keelson itself raises this code when discovery lacks a kind.
-  if (error.code === "KEELSON_API_REFUSED") return "missing";
-  return error.code === "KEELSON_API_UNAVAILABLE" ? "unreachable" : "final";
-}
-
 // The errors of the classes "unavailable" and "too many requests" (api/v3rpc/rpctypes/error.go of go.etcd.io/etcd), and
 // the etcd client's errors for a broken connection and an exceeded deadline. The API server reports them with an unrelated
 // status such as 500, or 422 for a Service that gets no cluster IP (kubernetes/kubernetes#118921).
 const transientEtcdError =
   /etcdserver: (?:leader changed|no leader|not capable|request timed out|server stopped|too many requests|unhealthy cluster)|rpc error: code = Unavailable|^context deadline exceeded$/u;
 
-function byStatus({ status, reason, causes }: KubeError): Failure {
+/** Classifies a response by the fields of its Status. Only etcd's errors have to be recognized by their message. Pure. */
+export function failureOfStatus(status: number, { message, reason, causes }: ParsedStatus): Failure {
+  if (transientEtcdError.test(message)) return "etcd";
   if (causes.some((cause) => cause.reason === "NamespaceTerminating")) return "terminating";
   const hasCauses = causes.length > 0;
   const byCode: Readonly<Record<number, Failure>> = {
