@@ -49,19 +49,19 @@ export class HaFleet {
 
   /**
    * Attaches to a fleet whose load balancer runs in another process, so that this process can be killed during an
-   * apply.
+   * apply. Machines that are powered off stay off.
    */
-  static async attach(settings: Attachment): Promise<HaFleet> {
+  static attach(settings: Attachment): HaFleet {
     const { fleet, identity, endpoint, declared, machines, spec } = settings;
     const attached = new HaFleet(fleet, identity);
     attached.spec = spec;
     attached.#endpoint = endpoint;
     attached.#declared = declared;
-    await attached.boot(...machines);
+    for (const [name, machine] of Object.entries(machines)) attached.#machines.set(name, machine);
     return attached;
   }
 
-  /** What another process needs to attach to this fleet. Contains the identity's private keys. */
+  /** What another process needs to attach to this fleet. Contains private keys. */
   attachment(): Attachment {
     const [fleet, identity, endpoint, declared] = [
       this.#fleet,
@@ -69,7 +69,14 @@ export class HaFleet {
       this.#endpoint,
       this.#declared,
     ];
-    return { fleet, identity, endpoint, declared, machines: [...this.#machines.keys()], spec: this.spec };
+    return {
+      fleet,
+      identity,
+      endpoint,
+      declared,
+      machines: Object.fromEntries(this.#machines),
+      spec: this.spec,
+    };
   }
 
   async close(): Promise<void> {
@@ -228,7 +235,7 @@ export interface Attachment {
   readonly identity: Identity;
   readonly endpoint: { readonly external: string; readonly port: number };
   readonly declared: readonly string[];
-  readonly machines: readonly string[];
+  readonly machines: Readonly<Record<string, Machine>>;
   readonly spec: Partial<ClusterSpec>;
 }
 

@@ -14,7 +14,7 @@ export interface ControlPlaneRunSettings extends Attachment {
 }
 
 const settings = JSON.parse(await readFile(process.argv[2] ?? "", "utf8")) as ControlPlaneRunSettings;
-const fleet = await HaFleet.attach(settings);
+const fleet = HaFleet.attach(settings);
 const onPhase = stopAt("Plane");
 await fleet.apply(settings.wanted, onPhase === undefined ? {} : { onPhase }, settings.restore);
 await fleet.pool.close();

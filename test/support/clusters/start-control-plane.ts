@@ -19,8 +19,8 @@ export async function controlPlaneStarter(
   restore?: Restore,
 ): Promise<Start> {
   const path = join(folder, "settings.json");
-  fleet.serve([...wanted, "cp1"]);
   const settings: ControlPlaneRunSettings = { ...fleet.attachment(), wanted, ...(restore && { restore }) };
+  fleet.serve([...new Set([...wanted, ...settings.declared])]);
   await writeFile(path, JSON.stringify(settings), { mode: 0o600 });
   const script = join(import.meta.dirname, "interruptible-control-plane.ts");
   return (env) => runCommand(process.execPath, [script, path], { env });
