@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync } from "node:fs";
+import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join, relative } from "node:path";
@@ -14,6 +14,13 @@ const substitutes: Readonly<Record<string, string>> = {
   "internal/ssh/pool.ts": "pool.ts",
   "internal/machines/index.ts": "machines.ts",
   "bootstrap/hosted/control-plane.ts": "hosted.ts",
+};
+
+/** Where the modules that are named here or by the substitutes were before `internal/` existed. */
+const formerPaths: Readonly<Record<string, string>> = {
+  "internal/errors.ts": "errors.ts",
+  "internal/ssh/pool.ts": "remote/pool.ts",
+  "internal/machines/index.ts": "machines/index.ts",
 };
 
 const built = new Map<string, Promise<string>>();
@@ -41,6 +48,9 @@ async function bundle(checkout: string): Promise<string> {
 }
 
 function simulate(checkout: string): Plugin {
+  const moved = existsSync(join(checkout, "internal")) ? {} : formerPaths;
+  const inCheckout = (module: string): string => join(checkout, moved[module] ?? module);
+  const replaced = new Map(Object.entries(substitutes).map(([module, file]) => [inCheckout(module), file]));
   return {
     name: "simulate",
     setup(builder) {
@@ -48,8 +58,8 @@ function simulate(checkout: string): Plugin {
         const target = join(resolveDir, path);
         if (dirname(target) === here) return undefined;
         // The substitutes import the checkout's own modules.
-        if (resolveDir === here) return { path: join(checkout, relative(root, target)) };
-        const substitute = substitutes[relative(checkout, target)];
+        if (resolveDir === here) return { path: inCheckout(relative(root, target)) };
+        const substitute = replaced.get(target);
         return substitute === undefined ? undefined : { path: join(here, substitute) };
       });
     },
