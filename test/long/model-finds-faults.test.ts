@@ -18,7 +18,7 @@ const faults = [
   },
   {
     name: "a preview with production's kubeconfig redirects the destroy of staging",
-    seed: 982,
+    seed: 2776,
     steps: [
       { to: { kubeconfig: "prod" } },
       { run: "preview" },
