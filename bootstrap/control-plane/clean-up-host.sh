@@ -9,12 +9,12 @@
 
 . ../host/data-folders.sh
 . ../host/flush.sh
+. ../host/kill-units.sh
 
 data=$ETCD_DATA_PATH/member
 
 remove_pods() {
-  systemctl kill --signal=KILL kubepods.slice
-  systemctl stop kubepods.slice
+  kill_units kubepods.slice
   cluster_mounts "$KUBELET_PATH" | unmount_listed
 }
 

@@ -4,6 +4,7 @@ import { pipeline } from "node:stream/promises";
 import type { HostFacts } from "../../clusters/facts.ts";
 import { KeelsonError, type Problem, ProblemsError } from "../../internal/errors.ts";
 import { command } from "../../internal/shell/quote.ts";
+import { shellFile } from "../../internal/shell/shell-file.ts";
 import type { Runner } from "../../internal/ssh/runner.ts";
 import { completeBackup } from "../../clusters/settings/backup.ts";
 import { downloadCopy } from "../backup/copies.ts";
@@ -123,6 +124,8 @@ async function uploadSnapshot(runner: Runner, path: string, signal: AbortSignal)
   await runner.upload(path, encryptedSnapshotPath, { sha256: hash.digest("hex"), mode: 0o600, signal });
 }
 
+const killUnits = shellFile(import.meta.url, "../host/kill-units.sh");
+
 const stopIntent = "stop the control plane, which has the data from before the restore";
 
 /**
@@ -139,8 +142,7 @@ async function stopControlPlane(
   if (manifests.length === 0 && !kubeletConf) return;
   onIntent({ host: host.name, what: stopIntent });
   if (preview) return;
-  const end =
-    "systemctl disable --quiet --now kubelet.service; systemctl kill --signal=KILL kubepods.slice; systemctl stop kubepods.slice";
+  const end = `systemctl disable --quiet --now kubelet.service; ${killUnits.call(["kill_units", "kubepods.slice"])}`;
   const disabled = flush("/etc/systemd/system/multi-user.target.wants/kubelet.service");
   await withHostLock(runner, signal, () => runner.run(`${end}; ${disabled}`, { signal }));
 }

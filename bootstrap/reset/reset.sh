@@ -18,6 +18,7 @@
 . ../facts/traces.sh
 . ../host/data-folders.sh
 . ../host/flush.sh
+. ../host/kill-units.sh
 . ../host/mask-units.sh
 . ../host-state/undo.sh
 . ../phases/network-manager.sh
@@ -50,8 +51,7 @@ stop_containers() {
   for folder in /run/containerd/io.containerd.runtime.v2.task/k8s.io/*; do
     [ ! -d "$folder" ] || set -- "$@" "cri-containerd-${folder##*/}.scope"
   done
-  systemctl kill --signal=KILL "$@"
-  systemctl stop "$@"
+  kill_units "$@"
   systemctl list-units --plain --no-legend --state=active 'cri-containerd-*.scope' 'crio-*.scope' |
     grep -q . || systemctl stop kubepods.slice
   systemctl disable --quiet containerd.service

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { resetHosts } from "../../bootstrap/index.ts";
 import { localMachines } from "../../internal/machines/index.ts";
 import { waitFor } from "../../internal/waiting/wait.ts";
+import { freezeContainer } from "../support/clusters/freeze-container.ts";
 import { fingerprint } from "../support/clusters/host-fingerprint.ts";
 import { killAt } from "../support/clusters/killable-run.ts";
 import { HaFleet } from "../support/clusters/ha-fleet.ts";
@@ -80,13 +81,14 @@ describe("a cluster that lost its control plane", function () {
     assert.deepEqual(again.intents, []);
   });
 
-  it("keeps its old etcd data and the operator's static pod when it is restored twice", async () => {
+  it("keeps its old etcd data and the operator's static pod when it is restored twice, with a frozen container", async () => {
     const sealed = await snapshot("cp2");
     const pod = `${kubectl} run own --image=keelson.dev/demo:1 --dry-run=client -o yaml`;
     await fleet.run(
       "cp2",
       `${pod} >/etc/kubernetes/manifests/own.yaml; ${kubectl} create configmap after-the-snapshot`,
     );
+    await freezeContainer(fleet.runner("cp2"));
 
     await fleet.apply(["cp2"], {}, { snapshot: sealed });
     await fleet.apply(["cp2"], {}, { snapshot: sealed });
@@ -169,8 +171,9 @@ describe("a cluster that lost its control plane", function () {
       assert.match(await fleet.run("w1", "systemctl show -p Wants kubelet"), /x2dstorage\.mount/);
     });
 
-    it("is reset down to the user's links, mounts and files", async () => {
+    it("is reset down to the user's links, mounts and files, with a frozen container", async () => {
       await fleet.run("w1", "touch /var/lib/keelson-storage/volume");
+      await freezeContainer(fleet.runner("w1"));
 
       await reset();
 
