@@ -53,7 +53,7 @@ function adviceFor(status: number, failure: Failure): { readonly fix: string } |
   return undefined;
 }
 
-/** Classifies an error the error of an API call. Pure. */
+/** Classifies the error of an API call. Pure. */
 export function failureOf(error: unknown): Failure {
   if (error instanceof KubeError) return error.failure;
   if (!KeelsonError.is(error)) return "final";
