@@ -63,17 +63,11 @@ export class HaFleet {
 
   /** What another process needs to attach to this fleet. Contains private keys. */
   attachment(): Attachment {
-    const [fleet, identity, endpoint, declared] = [
-      this.#fleet,
-      this.identity,
-      this.#endpoint,
-      this.#declared,
-    ];
     return {
-      fleet,
-      identity,
-      endpoint,
-      declared,
+      fleet: this.#fleet,
+      identity: this.identity,
+      endpoint: this.#endpoint,
+      declared: this.#declared,
       machines: Object.fromEntries(this.#machines),
       spec: this.spec,
     };
@@ -103,6 +97,11 @@ export class HaFleet {
     this.#balancer.upstreams = names.map((name) => this.host(name).nodeAddress);
   }
 
+  /** Points the load balancer at the wanted hosts, and then at those that the next apply removes. */
+  serveDuringApply(wanted: readonly string[]): void {
+    this.serve([...new Set([...wanted, ...this.#declared])]);
+  }
+
   powerOff(name: string): Promise<void> {
     return localMachines().powerOff(`${this.#fleet}-${name}`);
   }
@@ -128,12 +127,12 @@ export class HaFleet {
     const { cluster, hosts } = this.#define(controlPlanes);
     const gone = this.#declared.filter((name) => !controlPlanes.includes(name));
     const removed = gone.map((name) => this.host(name));
-    this.#balancer.upstreams = [...controlPlanes, ...gone].map((name) => this.host(name).nodeAddress);
+    this.serveDuringApply(controlPlanes);
     const request = { cluster, identity: this.identity, hosts, removed, ...(restore && { restore }) };
     const state = await bootstrap.applyCluster(operation, request);
     if (!operation.preview) {
       this.#declared = controlPlanes;
-      this.#balancer.upstreams = controlPlanes.map((name) => this.host(name).nodeAddress);
+      this.serve(controlPlanes);
     }
     return { state, intents: intents.map(({ host, what }) => `${host}: ${what}`) };
   }

@@ -20,7 +20,7 @@ export async function controlPlaneStarter(
 ): Promise<Start> {
   const path = join(folder, "settings.json");
   const settings: ControlPlaneRunSettings = { ...fleet.attachment(), wanted, ...(restore && { restore }) };
-  fleet.serve([...new Set([...wanted, ...settings.declared])]);
+  fleet.serveDuringApply(wanted);
   await writeFile(path, JSON.stringify(settings), { mode: 0o600 });
   const script = join(import.meta.dirname, "interruptible-control-plane.ts");
   return (env) => runCommand(process.execPath, [script, path], { env });
