@@ -1,9 +1,9 @@
-import { openClient } from "../../bootstrap/api/cluster-api.ts";
 import { containsRange } from "../../clusters/cidr.ts";
 import type { Ipv6Network, Network } from "../../clusters/cluster.ts";
 import { KeelsonError } from "../../internal/errors.ts";
 import { KubeApi } from "../../internal/kube/api.ts";
 import { Node, ServiceCIDR } from "../../internal/kube/model/kinds.ts";
+import { askCluster } from "./ask-cluster.ts";
 import type { Call } from "./resource.ts";
 import type { ClusterHostsInputs } from "./resources/cluster-hosts-inputs.ts";
 import { startedControlPlane } from "./stack-view.ts";
@@ -52,17 +52,13 @@ async function conflictOf(
   const unknown = "the ranges in use are unknown";
   const access = await createAdminAccess(call, inputs);
   if (access === undefined) return unknown;
-  const client = await openClient(call.operation, access);
-  try {
-    const api = new KubeApi(client, call.operation.signal);
-    const range = inputs.cluster.network[key];
-    return await (key === "podCidr" ? nodeOutside(api, range) : otherServiceRange(api, range));
-  } catch (error) {
-    if (!KeelsonError.is(error) || error.code === "KEELSON_ABORTED") throw error;
-    return `${unknown}. ${error.message}`;
-  } finally {
-    client.close();
-  }
+  const find = key === "podCidr" ? nodeOutside : otherServiceRange;
+  return askCluster(
+    call,
+    access,
+    (client, signal) => find(new KubeApi(client, signal), inputs.cluster.network[key]),
+    ({ message }) => `${unknown}. ${message}`,
+  );
 }
 
 /** kube-controller-manager exits at its start if it finds such a node. */

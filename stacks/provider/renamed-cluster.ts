@@ -1,7 +1,7 @@
-import { openClient } from "../../bootstrap/api/cluster-api.ts";
 import type { ClusterAccess } from "../../bootstrap/host/operation.ts";
 import { KeelsonError } from "../../internal/errors.ts";
 import { claimedVolumes, claimOf } from "../../internal/kube/local-volumes.ts";
+import { askCluster } from "./ask-cluster.ts";
 import { clusterAccessOf, clusterOrPlaceholder } from "./hosts.ts";
 import { ownsMachine } from "./machine-owner.ts";
 import type { Call, Stored } from "./resource.ts";
@@ -21,8 +21,7 @@ export async function assertNotRenamedCluster(call: Call, name: string): Promise
   for (const controlPlane of storedControlPlanes(call)) {
     const { name: former, scope } = controlPlane;
     if (!removed.some((identity) => identity.name === former && identity.scope === scope)) continue;
-    const loss = await describeLoss(call, controlPlane);
-    if (loss !== undefined) throw renameRefused(name, former, loss);
+    await checkLoss(call, name, controlPlane);
   }
 }
 
@@ -51,23 +50,34 @@ function renameRefused(name: string, former: string, loss: string): KeelsonError
   );
 }
 
-/** What deleting a cluster destroys. Undefined if its hosts stay, or it has no volumes. */
-async function describeLoss(
-  call: Call,
-  controlPlane: Stored<SharedControlPlane>,
-): Promise<string | undefined> {
-  const inputs = requireInputs(controlPlane, "check what replacing one cluster with another would delete");
-  const { cluster } = inputs;
-  if (cluster.hosted)
-    return `all of its objects, which are in namespace "${cluster.hosted.namespace}" of cluster "${cluster.hosted.on}"`;
-  const { kubeconfig } = controlPlane.outputs;
-  const losesMachines = Object.values(inputs.hosts).some(ownsMachine) || hasMachines(call, controlPlane);
-  if (kubeconfig === undefined || !losesMachines) return undefined;
+/** Refuses to lose a cluster's volumes, and warns of losing its machines. A cluster whose hosts stay loses nothing. */
+async function checkLoss(call: Call, name: string, controlPlane: Stored<SharedControlPlane>): Promise<void> {
+  const { cluster, hosts } = requireInputs(
+    controlPlane,
+    "check what replacing one cluster with another would delete",
+  );
+  const {
+    name: former,
+    outputs: { kubeconfig },
+  } = controlPlane;
+  if (cluster.hosted) {
+    const { namespace, on } = cluster.hosted;
+    throw renameRefused(
+      name,
+      former,
+      `all of its objects, which are in namespace "${namespace}" of cluster "${on}"`,
+    );
+  }
+  const losesMachines = Object.values(hosts).some(ownsMachine) || hasMachines(call, controlPlane);
+  if (kubeconfig === undefined || !losesMachines) return;
   const volumes = await describeVolumes(
     call,
-    clusterAccessOf(clusterOrPlaceholder(cluster), kubeconfig, inputs.hosts),
+    clusterAccessOf(clusterOrPlaceholder(cluster), kubeconfig, hosts),
   );
-  return volumes && `its machines and ${volumes}`;
+  if (volumes !== undefined) throw renameRefused(name, former, `its machines and ${volumes}`);
+  call.warn(
+    `Cluster "${name}" is created empty, and cluster "${former}" is deleted with its machines and the etcd snapshots on them. If you renamed it, restore its name`,
+  );
 }
 
 /** Whether the cluster's component has cloud machines or local ones, which are deleted with it. */
@@ -78,16 +88,15 @@ function hasMachines({ stored }: Call, { scope, name }: Stored<unknown>): boolea
 }
 
 /** Undefined if the cluster has no volumes. */
-async function describeVolumes({ operation }: Call, access: ClusterAccess): Promise<string | undefined> {
-  const client = await openClient(operation, access);
-  try {
-    const claims = (await claimedVolumes(client, operation.signal)).map(claimOf);
-    if (claims.length === 0) return undefined;
-    return `the volumes of ${claims.slice(0, maxListedClaims).join(", ")}${claims.length > maxListedClaims ? ", …" : ""}`;
-  } catch (error) {
-    if (!KeelsonError.is(error) || error.code === "KEELSON_ABORTED") throw error;
-    return "any volumes, which cannot be listed because its API server is unreachable";
-  } finally {
-    client.close();
-  }
+function describeVolumes(call: Call, access: ClusterAccess): Promise<string | undefined> {
+  return askCluster(
+    call,
+    access,
+    async (client, signal) => {
+      const claims = (await claimedVolumes(client, signal)).map(claimOf);
+      if (claims.length === 0) return undefined;
+      return `the volumes of ${claims.slice(0, maxListedClaims).join(", ")}${claims.length > maxListedClaims ? ", …" : ""}`;
+    },
+    () => "any volumes, which cannot be listed because its API server is unreachable",
+  );
 }

@@ -1,11 +1,10 @@
-import { openClient } from "../../bootstrap/api/cluster-api.ts";
 import { managedAnnotation, wasMadeSchedulable } from "../../bootstrap/api/node-settings.ts";
 import { listNodes } from "../../bootstrap/drain/nodes.ts";
 import type { NodeFacts } from "../../bootstrap/host/node-facts.ts";
 import type { Taint } from "../../clusters/cluster.ts";
 import type { HostFacts } from "../../clusters/facts.ts";
-import { KeelsonError } from "../../internal/errors.ts";
 import { refuseUnplaced, withoutNode } from "../../platform/placement.ts";
+import { askCluster } from "./ask-cluster.ts";
 import type { Call } from "./resource.ts";
 import type { ClusterHostsInputs } from "./resources/cluster-hosts-inputs.ts";
 import { createAdminAccess } from "./worker-removal.ts";
@@ -50,16 +49,9 @@ function lastingTaints({ taints }: NodeFacts): readonly Taint[] {
 async function readNodes(call: Call, inputs: ClusterHostsInputs): Promise<readonly NodeFacts[] | undefined> {
   const access = await createAdminAccess(call, inputs);
   if (access === undefined) return undefined;
-  const client = await openClient(call.operation, access);
-  try {
-    return [...(await listNodes(client, call.operation.signal)).values()];
-  } catch (error) {
-    if (!KeelsonError.is(error) || error.code === "KEELSON_ABORTED") throw error;
-    call.warn(
-      `No declared node can run the add-ons, and the cluster's other nodes are unknown. ${error.message}`,
-    );
+  const nodes = await askCluster(call, access, listNodes, ({ message }) => {
+    call.warn(`No declared node can run the add-ons, and the cluster's other nodes are unknown. ${message}`);
     return undefined;
-  } finally {
-    client.close();
-  }
+  });
+  return nodes && [...nodes.values()];
 }

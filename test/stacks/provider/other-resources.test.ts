@@ -323,11 +323,18 @@ describe("what a resource knows of the rest of its run", () => {
       await create(await stored(), kept, machine);
     });
 
-    it("replaces one without volumes, or one whose hosts stay", async () => {
+    it("replaces one whose hosts stay", async () => {
       await create(await stored({}, {}), removed);
 
+      assert.deepEqual(notes, []);
+    });
+
+    it("replaces one without volumes, and warns of the snapshots on its machines", async () => {
       api.lists["persistentvolumes"] = [];
+
       await create(await stored(), removed, machine);
+
+      assert.match(notes.join(), /cluster "east" is deleted with its machines and the etcd snapshots/);
     });
   });
 
