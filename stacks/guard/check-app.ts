@@ -18,6 +18,7 @@ import { pinGroups, pinOf } from "../provider/pinned-objects.ts";
 import { holdPins } from "./deletion-guard.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
 import { checkForbiddenChanges } from "./forbidden-changes.ts";
+import { checkNodePortsOfRemoved } from "./node-ports.ts";
 
 /** The URNs of an app's resources in the state. They become aliases, so that a rename deletes nothing. */
 export interface PreviousUrns {
@@ -70,6 +71,8 @@ async function check(run: ProgramRun, app: DeclaredApp): Promise<PreviousUrns & 
   const others = comparison.beside.filter((each) => comparison.own === undefined || !isUndeclared(run, each));
   if (app.set !== undefined) throwIfAppProblems(app, checkJoiningSet(run, app, others));
   const { own, beside } = comparison;
+  for (const removed of beside.filter((each) => each !== before && isUndeclared(run, each)))
+    throwIfAppProblems(app, await checkNodePortsOfRemoved(app, removed));
   await dropMovedHooks(
     run,
     app,

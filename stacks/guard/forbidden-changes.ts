@@ -2,7 +2,6 @@ import * as pulumi from "@pulumi/pulumi";
 import type { Problem } from "../../internal/errors.ts";
 import { listAt, valueAt } from "../../internal/kube/model/fields.ts";
 import {
-  takenNodePorts,
   claimSizeField,
   claimTemplatesField,
   type ImmutableField,
@@ -13,6 +12,7 @@ import { thousandths } from "../../internal/validation/quantity.ts";
 import { isSameData } from "../../internal/validation/stable-json.ts";
 import { ignoreUnreachable } from "./access.ts";
 import { forEachLive } from "./for-each-live.ts";
+import { checkNodePorts } from "./node-ports.ts";
 import type { DeclaredApp } from "./program-run.ts";
 import { hasChanged } from "./replaced.ts";
 import type { StoredObject } from "./stored-apps.ts";
@@ -28,17 +28,7 @@ export async function checkForbiddenChanges(
   taken: ReadonlyMap<KubeObject, StoredObject>,
   dropped: readonly KubeObject[],
 ): Promise<readonly Problem[]> {
-  // The user may have deleted the old Service by hand.
-  const holders = dropped.filter((old) => takenNodePorts(app.objects, [old]).length > 0);
-  const live = await forEachLive(app.cluster, holders, (_, found) => Promise.resolve(found)).catch(
-    ignoreUnreachable,
-  );
-  const problems = [
-    ...takenNodePorts(
-      app.objects,
-      (live ?? []).filter((each) => each !== undefined),
-    ),
-  ];
+  const problems = [...(await checkNodePorts(app, dropped))];
   for (const [wanted, { key, inputs }] of taken) {
     const field = await changedField(app, inputs, wanted);
     if (field === undefined) continue;

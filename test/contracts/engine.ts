@@ -192,14 +192,33 @@ export function engineContract(engine: App["engine"]): void {
     assertOrder(`deleted ${webhook}`, "deleted Deployment/webhook", "deleted LimitRange/defaults");
   });
 
-  it("refuses to move a node port to another Service, and names the steps", async () => {
+  describe("a fixed node port", () => {
     const spec = { type: "NodePort", ports: [{ port: 80, nodePort: 30_080 }] };
     const service = (name: string): KubeObject => object("v1", "Service", { metadata: { name }, spec });
-    await up([service("site")]);
 
-    const { isOk, output } = await tryUp([service("shop")]);
+    beforeEach(() => up([service("site")]));
 
-    assert.equal(isOk, false);
-    assert.match(output, /node port 30080 belongs to Service "site"/u);
+    it("cannot move to another Service", async () => {
+      const { isOk, output } = await tryUp([service("shop")]);
+
+      assert.equal(isOk, false);
+      assert.match(output, /node port 30080 belongs to Service "site"/u);
+    });
+
+    it("cannot move to another namespace with a renamed Workload", async () => {
+      const { isOk, output } = await tryUp([service("site")], { name: "store" });
+
+      assert.equal(isOk, false);
+      assert.match(output, /node port 30080 belongs to Service "site".*namespace: \{ name: "shop" \}/su);
+      assert.ok(!cluster.objects.has("/api/v1/namespaces/store"));
+    });
+
+    it("is free for a renamed Workload once the old Service is deleted", async () => {
+      cluster.objects.delete("/api/v1/namespaces/shop/services/site");
+
+      await up([service("site")], { name: "store" });
+
+      assert.ok(cluster.objects.has("/api/v1/namespaces/store/services/site"));
+    });
   });
 }

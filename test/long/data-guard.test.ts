@@ -46,6 +46,25 @@ describeLong("App data, with Pulumi and a real API server", () => {
       assert.deepEqual(await dataIn(stack.client), before);
     });
 
+    it(`keeps its namespace in a rename with the "${engine}" engine, if it has a fixed node port`, async () => {
+      const spec = { type: "NodePort", ports: [{ port: 80, nodePort: 30_080 }] };
+      const objects = [{ apiVersion: "v1", kind: "Service", metadata: { name: "site" }, spec }];
+      const app = { engine, items: [], objects };
+      const created = await stack.up(shop(app));
+      assert.ok(created.isOk, created.output);
+
+      const moved = await stack.run(["preview"], shop({ ...app, name: "store" }));
+      const kept = await stack.up(shop({ ...app, name: "store", namespace: "shop", adopts: true }));
+
+      assert.ok(!moved.isOk, moved.output);
+      assert.match(
+        moved.output,
+        /node port 30080 belongs to Service "site".*namespace: \{ name: "shop" \}/su,
+      );
+      assert.ok(kept.isOk, kept.output);
+      assert.ok(await stack.client.find("/api/v1/namespaces/shop/services/site"));
+    });
+
     it(`stays with a Postgres that the "${engine}" engine removes, until it says whenDeleted: "Delete"`, async () => {
       const db: Item = { name: "db", kind: "postgres" };
       const deploy = async (...items: readonly Item[]): Promise<readonly number[]> => {

@@ -73,26 +73,29 @@ export function immutableFieldsOf(object: KubeObject): readonly ImmutableField[]
   return table[kindOf(object)]?.() ?? [];
 }
 
+/** The node ports of a Service. Other objects have none. */
+export function nodePortsOf(object: KubeObject): readonly number[] {
+  if (kindOf(object) !== "Service") return [];
+  return listAt(object, "spec.ports").flatMap((port) => integer(port, "nodePort") ?? []);
+}
+
 /** The problems of Services that ask for the node port of one that the release drops, and deletes only at its end. */
 export function takenNodePorts(
   wanted: readonly KubeObject[],
   dropped: readonly KubeObject[],
+  fix = "Keep the Service's name with the construct's name property. Or deploy with another node port first, and change it back in the next release",
 ): readonly Problem[] {
-  const portsOf = (object: KubeObject): readonly number[] =>
-    kindOf(object) === "Service"
-      ? listAt(object, "spec.ports").flatMap((port) => integer(port, "nodePort") ?? [])
-      : [];
   const holders = new Map(
-    dropped.flatMap((old) => portsOf(old).map((port) => [port, old.metadata.name] as const)),
+    dropped.flatMap((old) => nodePortsOf(old).map((port) => [port, old.metadata.name] as const)),
   );
   return wanted.flatMap((service) =>
-    portsOf(service)
+    nodePortsOf(service)
       .filter((port) => holders.has(port))
       .map((port) => ({
         code: "KEELSON_API_REFUSED",
         where: keyOf(service),
         message: `node port ${port} belongs to Service "${holders.get(port) ?? ""}" until this release has finished`,
-        fix: "Keep the Service's name with the construct's name property. Or deploy with another node port first, and change it back in the next release",
+        fix,
       })),
   );
 }
