@@ -553,7 +553,7 @@ echo kernel/printk.ko >modules.builtin && touch modules.order modules.builtin.mo
       assert.equal(
         await fleet.run(
           "w1",
-          `find ${folder} /etc/sysctl.d /etc/modules-load.d -name '*.toml' -o -name '*declared*'`,
+          `find ${folder} /etc/sysctl.d /etc/modules-load.d -name '*.toml' ! -name 00-local-machine.toml -o -name '*declared*'`,
         ),
         "",
       );

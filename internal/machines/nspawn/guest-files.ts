@@ -31,6 +31,16 @@ RemainAfterExit=yes
 ExecStart=/bin/sh /usr/local/sbin/keelson-machine
 `;
 
+/**
+ * By default, containerd reads the cgroups of every container each second. That adds up when several nodes share a
+ * computer, and the kubelet asks only every ten seconds.
+ */
+const containerdDropIn = `version = 3
+
+[plugins.'io.containerd.cri.v1.runtime']
+  stats_collect_period = "10s"
+`;
+
 const guestSetup = shellFile(import.meta.url, "./guest-setup.sh");
 
 /**
@@ -115,6 +125,7 @@ function guestFiles(
     "etc/resolv.conf": `nameserver ${gateway}\n`,
     // The kernel log is shared with the whole computer.
     "etc/systemd/journald.conf.d/keelson.conf": "[Journal]\nReadKMsg=no\n",
+    "etc/containerd/conf.d/00-local-machine.toml": containerdDropIn,
     "root/.ssh/authorized_keys": `${authorized}\n`,
     "usr/local/sbin/keelson-machine": guestSetup.script({
       ADDRESS: address,
