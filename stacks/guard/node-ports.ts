@@ -1,8 +1,9 @@
+import { readSet } from "../../delivery/live-state.ts";
 import type { Problem } from "../../internal/errors.ts";
 import { nodePortsOf, takenNodePorts } from "../../internal/kube/model/immutable-fields.ts";
 import { keyOf } from "../../internal/kube/model/object-id.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
-import { ignoreUnreachable, inventoryOf } from "./access.ts";
+import { ignoreUnreachable, inventoryOf, storedAccess, withClusterSession } from "./access.ts";
 import { forEachLive } from "./for-each-live.ts";
 import type { DeclaredApp } from "./program-run.ts";
 import type { StoredApp } from "./stored-apps.ts";
@@ -23,22 +24,32 @@ export async function checkNodePorts(
 }
 
 /** The same check against an app that the program no longer declares, as after a rename. */
-export function checkNodePortsOfRemoved(app: DeclaredApp, removed: StoredApp): Promise<readonly Problem[]> {
-  const services = servicesOf(removed).filter((service) => !app.wanted.has(keyOf(service)));
+export async function checkNodePortsOfRemoved(
+  app: DeclaredApp,
+  removed: StoredApp,
+): Promise<readonly Problem[]> {
+  if (!app.objects.some(hasNodePorts)) return [];
+  const services = (await servicesOf(removed)).filter((service) => !app.wanted.has(keyOf(service)));
+  const namespace = removed.inventory?.namespace ?? services[0]?.metadata.namespace ?? "";
   return checkNodePorts(
     app,
     services,
-    `If you renamed workload "${removed.workload}", keep its namespace with namespace: { name: "${services[0]?.metadata.namespace ?? ""}" }. Otherwise, remove it in one run and use its node port in the next`,
+    `If you renamed workload "${removed.workload}", keep its namespace with namespace: { name: "${namespace}" }. Otherwise, remove it in one run and use its node port in the next`,
   );
 }
 
-function servicesOf(app: StoredApp): readonly KubeObject[] {
-  if (app.set === undefined)
-    return app.objects.map(({ live }) => live).filter((live) => nodePortsOf(live).length > 0);
-  return Object.entries(app.set.services ?? {}).map(([name, { nodePorts = {} }]) => ({
-    apiVersion: "v1",
-    kind: "Service",
-    metadata: { name, namespace: inventoryOf(app).namespace },
-    spec: { ports: Object.values(nodePorts).map((nodePort) => ({ nodePort })) },
-  }));
+async function servicesOf(app: StoredApp): Promise<readonly KubeObject[]> {
+  if (app.set === undefined) return app.objects.map(({ live }) => live).filter(hasNodePorts);
+  // The state lacks the namespaces of a set's Services, and an older one has only their first node ports.
+  const isExposed = Object.values(app.set.services ?? {}).some(({ nodePort }) => nodePort !== undefined);
+  const access = isExposed ? await storedAccess(app) : undefined;
+  if (access === undefined) return [];
+  const live = await withClusterSession(access, (session) => readSet(session, inventoryOf(app))).catch(
+    ignoreUnreachable,
+  );
+  return [...(live?.members.values() ?? [])].filter(hasNodePorts);
+}
+
+function hasNodePorts(object: KubeObject): boolean {
+  return nodePortsOf(object).length > 0;
 }

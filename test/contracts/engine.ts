@@ -213,6 +213,19 @@ export function engineContract(engine: App["engine"]): void {
       assert.ok(!cluster.objects.has("/api/v1/namespaces/store"));
     });
 
+    it("cannot be taken from a removed Workload's Service in another namespace", async () => {
+      const outside = object("v1", "Service", {
+        metadata: { name: "door", namespace: "default" },
+        spec: { ...spec, ports: [{ port: 80, nodePort: 30_081 }] },
+      });
+      await up([outside]);
+
+      const { isOk, output } = await tryUp([{ ...outside, metadata: { name: "door" } }], { name: "store" });
+
+      assert.equal(isOk, false);
+      assert.match(output, /node port 30081 belongs to Service "door"/u);
+    });
+
     it("is free for a renamed Workload once the old Service is deleted", async () => {
       cluster.objects.delete("/api/v1/namespaces/shop/services/site");
 
