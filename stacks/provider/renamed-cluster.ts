@@ -35,8 +35,10 @@ export async function assertNotRenamedManagedCluster(call: Call, key: string): P
   for (const { name, outputs, isRemoved } of managedTypes.flatMap((type) => call.stored.ofType(type))) {
     const { kubeconfig } = outputs;
     if (isRemoved !== true || kubeconfig === undefined) continue;
+    const successor = key.slice(0, -managedKeySuffix.length);
     const volumes = await describeVolumes(call, { kubeconfig, controlPlane: [], isDirect: true });
-    if (volumes !== undefined) throw renameRefused(key.slice(0, -managedKeySuffix.length), name, volumes);
+    if (volumes !== undefined) throw renameRefused(successor, name, volumes);
+    call.warn(renameWarning(successor, name, "all of its objects"));
   }
 }
 
@@ -48,6 +50,10 @@ function renameRefused(name: string, former: string, loss: string): KeelsonError
       fix: `A cluster cannot be renamed or moved: restore the name "${former}" and its parent. To replace it, declare both clusters, move the data, and remove "${former}" in a later run`,
     },
   );
+}
+
+function renameWarning(name: string, former: string, loss: string): string {
+  return `Cluster "${name}" is created empty, and cluster "${former}" is deleted with ${loss}. If you renamed it, restore its name`;
 }
 
 /** Refuses to lose a cluster's volumes, and warns of losing its machines. A cluster whose hosts stay loses nothing. */
@@ -75,9 +81,7 @@ async function checkLoss(call: Call, name: string, controlPlane: Stored<SharedCo
     clusterAccessOf(clusterOrPlaceholder(cluster), kubeconfig, hosts),
   );
   if (volumes !== undefined) throw renameRefused(name, former, `its machines and ${volumes}`);
-  call.warn(
-    `Cluster "${name}" is created empty, and cluster "${former}" is deleted with its machines and the etcd snapshots on them. If you renamed it, restore its name`,
-  );
+  call.warn(renameWarning(name, former, "its machines and the etcd snapshots on them"));
 }
 
 /** Whether the cluster's component has cloud machines or local ones, which are deleted with it. */

@@ -336,6 +336,31 @@ describe("what a resource knows of the rest of its run", () => {
 
       assert.match(notes.join(), /cluster "east" is deleted with its machines and the etcd snapshots/);
     });
+
+    describe("that is managed", () => {
+      function createManaged(): Promise<void> {
+        tell("SshKey", { ...storedFacts("EksCluster", { kubeconfig: api.kubeconfig }), isRemoved: true });
+        return provider.admit(urnOf("SshKey"), { name: "west-digests" }, { isCreated: true });
+      }
+
+      it("is refused if the run deletes one with volumes", async () => {
+        await assert.rejects(
+          createManaged(),
+          /create cluster "west".*delete cluster "east" with the volumes of shop\/data/s,
+        );
+      });
+
+      it("replaces one without volumes, and warns of its objects", async () => {
+        api.lists["persistentvolumes"] = [];
+
+        await createManaged();
+
+        assert.match(
+          notes.join(),
+          /"west" is created empty, and cluster "east" is deleted with all of its objects/,
+        );
+      });
+    });
   });
 
   describe("a worker that is deleted", () => {
