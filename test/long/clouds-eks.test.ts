@@ -62,18 +62,20 @@ describeLong("an EKS cluster, with a fake AWS plugin", () => {
   });
 
   it("moves the app to a node group of another size before the cloud removes the old one", async () => {
-    const left: number[] = [];
+    const left: string[][] = [];
     eks.beforeRemoval = async (node) => {
-      const path = "/api/v1/namespaces/shop/pods";
-      const { items } = await askApi<{ items: { spec: { nodeName?: string } }[] }>(kubeconfig, { path });
-      left.push(items.filter(({ spec }) => spec.nodeName === node).length);
+      // An evicted pod has finished some time before its kubelet deletes it.
+      const fieldSelector = `spec.nodeName=${node},status.phase!=Succeeded,status.phase!=Failed`;
+      const request = { path: "/api/v1/namespaces/shop/pods", query: { fieldSelector } };
+      const { items } = await askApi<{ items: { metadata: { name: string } }[] }>(kubeconfig, request);
+      left.push(items.map(({ metadata }) => metadata.name));
     };
     await stack.set({ size: "m7i.xlarge" });
 
-    await stack.up();
+    const { output } = await stack.up();
 
     eks.beforeRemoval = undefined;
-    assert.deepEqual(left, [0]);
+    assert.deepEqual(left, [[]], output);
   });
 
   it("gets a new token when its own is revoked", async () => {
