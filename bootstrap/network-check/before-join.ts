@@ -23,9 +23,13 @@ export async function checkPortsBeforeJoin(
     signal,
   );
   const own = hosts.find(({ address }) => address === host.nodeAddress);
+  if (own === undefined) {
+    log("the ports are not checked before the join, because the host did not answer");
+    return;
+  }
   // The firewall of a host that is not a member yet may still be closed.
   const members = hosts.filter((each) => each !== own && each.runsEtcd);
-  const links = own ? members.flatMap((peer) => [[own, peer] as const, [peer, own] as const]) : [];
+  const links = members.flatMap((peer) => [[own, peer] as const, [peer, own] as const]);
   const warn = (name: string, message: string): void => {
     log(`${name}: ${message}`);
   };
