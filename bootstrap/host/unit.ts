@@ -10,6 +10,9 @@ export const unitPrefix = "keelson-run-";
 
 const unitRunner = shellFile(import.meta.url, "./run-unit.sh");
 
+/** systemd counts a death by these signals as success, so a script that a shutdown cuts off would seem to be done. */
+const failOnStop = `trap 'echo "the unit was stopped before it had finished"; exit 143' HUP INT TERM`;
+
 export interface UnitRun {
   /** Names the unit `keelson-run-<name>`, under which a later run finds it. */
   readonly name: string;
@@ -23,7 +26,7 @@ export interface UnitRun {
  * Runs a long command as a named transient systemd unit, which survives a lost connection. Its output goes to a file
  * that only root can read, since kubeadm prints tokens. Errors include the last lines, with tokens removed.
  *
- * @throws CommandError if the script fails
+ * @throws CommandError if the script fails, or its unit is stopped
  * @throws KeelsonError KEELSON_TIMEOUT if systemd stopped it at its deadline
  */
 export async function runUnit(
@@ -39,7 +42,7 @@ export async function runUnit(
     `--property=RuntimeMaxSec=${String(seconds)}`,
     `--description=keelson: ${name}`,
   ]);
-  const stdin = `umask 077; exec >${log} 2>&1 </dev/null; umask 022\n${script}\n`;
+  const stdin = `umask 077; exec >${log} 2>&1 </dev/null; umask 022; ${failOnStop}\n${script}\n`;
   const started = performance.now();
   try {
     await runner.run(line, { signal, stdin });

@@ -3,6 +3,7 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gatherFacts } from "../../bootstrap/facts/gather.ts";
+import { runUnit } from "../../bootstrap/host/unit.ts";
 import * as bootstrap from "../../bootstrap/index.ts";
 import { residue } from "../../bootstrap/reset/residue.ts";
 import type { ReachableHost } from "../../bootstrap/index.ts";
@@ -29,9 +30,17 @@ describe("the hosts of a cluster, from its creation to their reset", function ()
   after(() => fleet.close());
 
   describe("a host that reboots in the middle of a run", () => {
-    for (const [role, moment] of [
-      ["controlPlane", "initialize the control plane"],
-      ["worker", "join the cluster with kubeadm"],
+    /** Pauses the unit first, or it might finish before the shutdown reaches it. */
+    async function rebootDuring(unit: string, host: ReachableHost): Promise<void> {
+      await fleet
+        .runner(host)
+        .run(`until systemctl kill --signal=STOP keelson-run-${unit}; do sleep 0.05; done`);
+      await localMachines().reboot(host.name);
+    }
+
+    for (const [role, moment, unit] of [
+      ["controlPlane", "initialize the control plane", "kubeadm-init"],
+      ["worker", "join the cluster with kubeadm", "kubeadm-join"],
     ] as const) {
       it(`is named in the error at "${moment}", and the next run resumes`, async () => {
         const host = fleet[role].name;
@@ -39,7 +48,7 @@ describe("the hosts of a cluster, from its creation to their reset", function ()
         const { operation } = fleet.operation({
           onIntent: (intent) => {
             if (intent.host === host && intent.what.startsWith(moment))
-              rebooted ??= localMachines().reboot(host);
+              rebooted ??= rebootDuring(unit, fleet[role]);
           },
         });
 
@@ -56,6 +65,20 @@ describe("the hosts of a cluster, from its creation to their reset", function ()
         assert.deepEqual(await fleet.pending(fleet.operation().operation), []);
       });
     }
+  });
+
+  it("fail a step whose unit is stopped before it has finished", async () => {
+    const context = {
+      ...fleet.operation().operation,
+      runner: fleet.runner(fleet.worker),
+      log: () => undefined,
+    };
+    const script = "systemctl stop --no-block keelson-run-stopped; sleep 60; true";
+
+    await assert.rejects(runUnit(context, { name: "stopped", script, deadlineSeconds: 120 }), {
+      code: "KEELSON_COMMAND_FAILED",
+      message: /the unit was stopped before it had finished/,
+    });
   });
 
   describe("the API server and its kubelets", () => {
