@@ -10,8 +10,8 @@ export const unitPrefix = "keelson-run-";
 
 const unitRunner = shellFile(import.meta.url, "./run-unit.sh");
 
-/** systemd counts a death by these signals as success, so a script that a shutdown cuts off would seem to be done. */
-const failOnStop = `trap 'echo "the unit was stopped before it had finished"; exit 143' HUP INT TERM`;
+/** What a shell exits with after SIGTERM. */
+const stoppedExitCode = 143;
 
 export interface UnitRun {
   /** Names the unit `keelson-run-<name>`, under which a later run finds it. */
@@ -37,12 +37,12 @@ export async function runUnit(
   const seconds = scaled(deadlineSeconds);
   const unit = `${unitPrefix}${name}`;
   const log = `${paths.run}/${name}.log`;
-  const line = unitRunner.script({ ...pathVariables, NAME: name }, [
+  const line = unitRunner.script({ ...pathVariables, NAME: name, UNIT: unit }, [
     `--unit=${unit}`,
     `--property=RuntimeMaxSec=${String(seconds)}`,
     `--description=keelson: ${name}`,
   ]);
-  const stdin = `umask 077; exec >${log} 2>&1 </dev/null; umask 022; ${failOnStop}\n${script}\n`;
+  const stdin = `umask 077; exec >${log} 2>&1 </dev/null; umask 022\n${script}\n`;
   const started = performance.now();
   try {
     await runner.run(line, { signal, stdin });
@@ -50,7 +50,8 @@ export async function runUnit(
     if (signal.aborted) await stopUnits(context, [`${unit}.service`]).catch(() => undefined);
     if (!(error instanceof CommandError)) throw error;
     const { host, exitCode, stdout, stderr } = error;
-    const failure = new CommandError({ host, command: name, exitCode, stdout, stderr });
+    const stopped = exitCode === stoppedExitCode ? "the unit was stopped before it had finished\n" : "";
+    const failure = new CommandError({ host, command: name, exitCode, stdout, stderr: stderr + stopped });
     // systemd-run has no exit code of its own for a deadline.
     if (performance.now() - started < seconds * 1000) throw failure;
     const last = stderr.trimEnd().split("\n").at(-1) ?? "";

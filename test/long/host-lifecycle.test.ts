@@ -67,17 +67,36 @@ describe("the hosts of a cluster, from its creation to their reset", function ()
     }
   });
 
-  it("fail a step whose unit is stopped before it has finished", async () => {
-    const context = {
-      ...fleet.operation().operation,
-      runner: fleet.runner(fleet.worker),
-      log: () => undefined,
-    };
-    const script = "systemctl stop --no-block keelson-run-stopped; sleep 60; true";
+  describe("a step on a host", () => {
+    const withoutBus = "systemctl stop dbus.socket dbus.service; sleep 2; systemctl start dbus.service";
 
-    await assert.rejects(runUnit(context, { name: "stopped", script, deadlineSeconds: 120 }), {
-      code: "KEELSON_COMMAND_FAILED",
-      message: /the unit was stopped before it had finished/,
+    function step(title: string, script: string): Promise<void> {
+      const context = {
+        runner: fleet.runner(fleet.worker),
+        signal: new AbortController().signal,
+        log: () => undefined,
+      };
+      return runUnit(context, { name: title, script, deadlineSeconds: 120 });
+    }
+
+    it("fails if its unit is stopped before it has finished", async () => {
+      await assert.rejects(step("stopped", "systemctl stop --no-block keelson-run-stopped; sleep 60; true"), {
+        code: "KEELSON_COMMAND_FAILED",
+        message: /the unit was stopped before it had finished/,
+      });
+    });
+
+    it("fails with its script after D-Bus has stopped", async () => {
+      await assert.rejects(step("failing", `${withoutBus}; echo no such disk; exit 3`), {
+        code: "KEELSON_COMMAND_FAILED",
+        message: /no such disk/,
+      });
+    });
+
+    it("ends only with its script after D-Bus has stopped", async () => {
+      await step("slow", `${withoutBus}; echo done >/run/slow-step`);
+
+      assert.equal((await fleet.runner(fleet.worker).run("cat /run/slow-step")).stdout, "done\n");
     });
   });
 
