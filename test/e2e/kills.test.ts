@@ -38,6 +38,8 @@ const damages: Readonly<Record<string, () => Promise<unknown>>> = {
   "ControlPlane:etcd mark": () => onMachine(controlPlane, `rm ${paths.etcdMark}`),
   "ControlPlane:node settings": () =>
     onMachine(controlPlane, `${kubectl} annotate node cp1 keelson.dev/host-`),
+  // A new host may get its timer while the system services are being planned, before the run stops at those.
+  "ControlPlane:certificate renewal": () => onMachine(controlPlane, `rm ${paths.renewalScript}`),
   "ControlPlane:swap": () => onMachine(controlPlane, addSwap),
   "ControlPlane:kubelet running": () => onMachine(controlPlane, "systemctl stop kubelet"),
   // Without its manifest, the API server cannot come back before the run has reached the phase.
