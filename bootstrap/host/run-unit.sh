@@ -10,12 +10,14 @@ log=$RUN_PATH/$NAME.log
 # The script is passed as a file, because systemd would expand variables in a command line.
 file=$RUN_PATH/$NAME.sh
 
-# systemd-run also exits with 0 if a signal ends the unit, or if D-Bus stops while the script runs. So the unit deletes
-# the script once that has succeeded. Its outer shell ignores a stop, to wait for a script that rolls back.
+# systemd-run also exits with 0 if a signal ends the unit, or if D-Bus stops while the script runs. So the
+# unit deletes the script once that has succeeded. Its outer shell ignores a stop, to wait for a script that
+# rolls back.
 # shellcheck disable=SC2174 # Only the last folder needs the mode.
 run() {
   mkdir -p -m 700 "$RUN_PATH" && cat >"$file" || return
-  systemd-run --quiet --wait --collect "$@" sh -c "trap : HUP INT TERM; sh '$file' && rm -f '$file'" || return
+  systemd-run --quiet --wait --collect "$@" \
+    sh -c "trap : HUP INT TERM; sh '$file' && rm -f '$file'" || return
   while [ -e "$file" ] && systemctl is-active --quiet "$UNIT.service"; do sleep 1; done
   [ ! -e "$file" ]
 }
