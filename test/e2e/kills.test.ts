@@ -22,6 +22,7 @@ import { skipWithoutLocalMachines } from "../support/harness/skip.ts";
 
 const project = "one-cluster";
 const stack = "kills";
+const configuration = join(import.meta.dirname, "programs", project, `Pulumi.${stack}.yaml`);
 const fleet = fleetName(project, stack);
 const controlPlane = `${fleet}-solo-cp1`;
 const worker = `${fleet}-solo-w1`;
@@ -89,12 +90,14 @@ describe("a run that is killed", function () {
 
   before(async function () {
     skipWithoutLocalMachines(this);
+    // An interrupted run leaves the file, with the salt of another passphrase.
+    await rm(configuration, { force: true });
     succeed(await pulumi(["stack", "init"]));
   });
 
   after(async () => {
     for (const machine of await localMachines().list(fleet)) await localMachines().destroy(machine);
-    await rm(join(import.meta.dirname, "programs", project, `Pulumi.${stack}.yaml`), { force: true });
+    await rm(configuration, { force: true });
   });
 
   for (const [index, stop] of stops.entries()) {

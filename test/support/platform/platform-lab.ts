@@ -44,9 +44,7 @@ export class PlatformLab {
       this.#client?.close();
       for (const machine of await localMachines().list(fleetName(project, stack)))
         await localMachines().destroy(machine);
-      await rm(join(import.meta.dirname, "../../e2e/programs", project, `Pulumi.${stack}.yaml`), {
-        force: true,
-      });
+      await this.#removeConfiguration();
     });
   }
 
@@ -115,7 +113,13 @@ export class PlatformLab {
     return parts;
   }
 
+  #removeConfiguration(): Promise<void> {
+    const programs = join(import.meta.dirname, "../../e2e/programs");
+    return rm(join(programs, project, `Pulumi.${this.#stack}.yaml`), { force: true });
+  }
+
   async #open(): Promise<void> {
+    await this.#removeConfiguration();
     await this.pulumi("stack", "init");
     this.began = Date.now();
     const slow = (await this.up({})).match(/\S+ \S+ created \(\d{2,}s\)/g) ?? [];
