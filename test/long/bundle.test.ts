@@ -1,6 +1,9 @@
 import assert from "node:assert/strict";
+import { rm } from "node:fs/promises";
 import { join } from "node:path";
+import { gatherFacts } from "../../bootstrap/facts/gather.ts";
 import { paths } from "../../bootstrap/host/paths.ts";
+import { residue } from "../../bootstrap/reset/residue.ts";
 import { localMachines, type Machine } from "../../internal/machines/index.ts";
 import { SshPool } from "../../internal/ssh/pool.ts";
 import type { Runner } from "../../internal/ssh/runner.ts";
@@ -14,9 +17,13 @@ import {
 } from "../support/air-gap/project.ts";
 import { ask } from "../support/apps/app-answers.ts";
 import { nextKubernetes } from "../support/clusters/next-kubernetes.ts";
-import { skipWithoutLocalMachines } from "../support/harness/skip.ts";
+import { skipBecause, skipWithoutLocalMachines } from "../support/harness/skip.ts";
+import { hasCommit } from "../support/package/commit-sources.ts";
+import { earlierRelease } from "../support/package/earlier-release.ts";
 
 const fleet = "bundle";
+/** 0.3.0, the first release that creates bundles. */
+const firstRelease = "155048ff";
 
 /** The default route stays, because a host reaches Services through it, but it leads to no router. */
 const isolate = ({ mirror }: Machine): string => `set -e
@@ -33,6 +40,7 @@ describe("A cluster and its app behind an air gap", () => {
   let settings: Settings;
   /** The folder of the latest bundle on the laptop. */
   let folder: string;
+  const cleanups: (() => Promise<void>)[] = [];
 
   before(async function () {
     skipWithoutLocalMachines(this);
@@ -58,6 +66,7 @@ describe("A cluster and its app behind an air gap", () => {
     await pool.close();
     for (const name of await localMachines().list(fleet)) await localMachines().destroy(name);
     await (project as ConnectedProject | undefined)?.remove();
+    for (const cleanup of cleanups) await cleanup();
   });
 
   function runner(name: Name): Runner {
@@ -74,8 +83,8 @@ describe("A cluster and its app behind an air gap", () => {
     return output;
   }
 
-  async function carry(file: string, name: string): Promise<void> {
-    const { path, sha256 } = await describeFile(join(project.path, file));
+  async function carry(file: string, name: string, from = project): Promise<void> {
+    const { path, sha256 } = await describeFile(join(from.path, file));
     await runner("laptop").upload(path, `/root/${name}`, { sha256, mode: 0o644 });
   }
 
@@ -166,5 +175,37 @@ describe("A cluster and its app behind an air gap", () => {
     assert.equal(versions, `v${nextKubernetes} v${nextKubernetes}`);
     await kubectl("-n shop rollout status deployment --timeout=120s");
     assert.equal(await appVersion(), "2");
+  });
+
+  it("is removed from its hosts", async () => {
+    await typed("pulumi destroy --yes --skip-preview --non-interactive --stack prod");
+
+    for (const name of ["cp1", "w1"] as const) {
+      const facts = await gatherFacts(runner(name), { files: [], units: {}, traces: true });
+      assert.deepEqual(residue(facts), [], name);
+    }
+  });
+
+  it("is installed again from a bundle that 0.3.0 has created", async function () {
+    this.timeout(1_800_000);
+    if (!(await hasCommit(firstRelease)))
+      skipBecause(this, `this clone does not reach back to ${firstRelease}`);
+    const { folder: sources, kubernetes } = await earlierRelease(firstRelease, []);
+    cleanups.push(() => rm(sources, { recursive: true }));
+    const earlier = await ConnectedProject.create(machines.cp1.privateKey, sources);
+    cleanups.push(() => earlier.remove());
+    await earlier.bundle({ ...settings, kubernetes, image: await earlier.publish("3") });
+    for (const file of ["edge.tar", "public.pem", "settings.json"])
+      await carry(file, `earlier-${file}`, earlier);
+    await run("w1", "dpkg --purge --force-depends nftables");
+
+    // The project, and so keelson itself, is still that of the latest bundle.
+    await typed(
+      `for file in edge.tar public.pem settings.json; do ln -sf ~/earlier-$file $file; done\n${up}`,
+    );
+
+    assert.equal(await appVersion(), "3");
+    assert.equal(await run("w1", "kubelet --version"), `Kubernetes v${kubernetes}\n`);
+    assert.match(await run("w1", "command -v nft"), /nft/);
   });
 });

@@ -82,8 +82,9 @@ export class ConnectedProject {
     this.#library = library;
   }
 
-  static async create(sshKey: string): Promise<ConnectedProject> {
-    const library = await PackedLibrary.make();
+  /** @param checkout the sources of the keelson to install, if they are not these */
+  static async create(sshKey: string, checkout?: string): Promise<ConnectedProject> {
+    const library = await PackedLibrary.make(checkout);
     const files = {
       "package.json": '{ "name": "shop", "type": "module" }',
       "Pulumi.yaml": pulumiYaml,

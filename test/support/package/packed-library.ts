@@ -21,9 +21,9 @@ export class PackedLibrary {
     this.tarball = tarball;
   }
 
-  static async make(): Promise<PackedLibrary> {
+  static async make(checkout = root): Promise<PackedLibrary> {
     const folder = await realpath(await mkdtemp(join(tmpdir(), "keelson-package-")));
-    await npm(root, "pack", "--pack-destination", folder);
+    await npm(checkout, "pack", "--pack-destination", folder);
     const packed = (await readdir(folder)).find((name) => name.endsWith(".tgz"));
     assert.ok(packed, "npm pack must write a tarball");
     return new PackedLibrary(folder, join(folder, packed));
