@@ -51,6 +51,8 @@ stop_containers() {
   for folder in /run/containerd/io.containerd.runtime.v2.task/k8s.io/*; do
     [ ! -d "$folder" ] || set -- "$@" "cri-containerd-${folder##*/}.scope"
   done
+  # It deletes that folder if runc was killed while it created the container, which may have left it frozen.
+  for scope in $(frozen_cgroups | grep -o 'cri-containerd-[0-9a-f]*\.scope'); do set -- "$@" "$scope"; done
   kill_units "$@"
   systemctl list-units --plain --no-legend --state=active 'cri-containerd-*.scope' 'crio-*.scope' |
     grep -q . || systemctl stop kubepods.slice

@@ -11,6 +11,7 @@ import { stateDirectory } from "../../stacks/state/state-folder.ts";
 import { type BareHosts, bareHosts } from "../support/clusters/bare-hosts.ts";
 import { Evidence } from "../support/secrets/evidence.ts";
 import { fingerprint } from "../support/clusters/host-fingerprint.ts";
+import { freezeContainer } from "../support/clusters/freeze-container.ts";
 import { describeLong, itLong } from "../support/harness/long.ts";
 import { clientKeyOf, privateKeysIn } from "../support/secrets/private-keys.ts";
 import { succeed } from "../support/harness/command.ts";
@@ -217,12 +218,14 @@ describe("a bare-metal cluster on hosts that the stack does not own", function (
 
     it("destroys the cluster, resets the reachable hosts and reports the unreachable one", async () => {
       await localMachines().powerOff(all.hosts.spare.machine.name);
+      await freezeContainer(all.hosts.cp1.runner);
       const { output } = succeed(await evidence.run(["destroy", "--yes", "--skip-preview"], cluster()));
 
       assert.match(output, /warning: .*not reset: spare/);
       for (const name of ["cp1", "w1"] as const) {
         const facts = await gatherFacts(all.hosts[name].runner, { files: [], units: {}, traces: true });
         assert.deepEqual(residue(facts), []);
+        assert.equal(await sh(name, "grep -ls kubepods /proc/[0-9]*/cgroup || :"), "", name);
       }
       const { deployment } = JSON.parse(await evidence.reveal(["stack", "export"])) as {
         readonly deployment: { readonly resources?: readonly unknown[] };
