@@ -18,8 +18,20 @@ run() {
   mkdir -p -m 700 "$RUN_PATH" && cat >"$file" || return
   systemd-run --quiet --wait --collect "$@" \
     sh -c "trap : HUP INT TERM; sh '$file' && rm -f '$file'" || return
-  while [ -e "$file" ] && systemctl is-active --quiet "$UNIT.service"; do sleep 1; done
+  wait_for_unit
   [ ! -e "$file" ]
+}
+
+# systemctl prints no state while systemd executes itself again, as it does after its own update.
+wait_for_unit() {
+  silent=0
+  while [ -e "$file" ] && [ "$silent" -lt 30 ]; do
+    case $(systemctl is-active "$UNIT.service" 2>/dev/null) in
+    inactive | failed | unknown) return ;;
+    '') silent=$((silent + 1)) ;;
+    esac
+    sleep 1
+  done
 }
 
 # Leaves out colours, tokens, credentials in URLs and the hint of kubeadm at its own stack traces.

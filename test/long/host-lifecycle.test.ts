@@ -93,6 +93,14 @@ describe("the hosts of a cluster, from its creation to their reset", function ()
       });
     });
 
+    it("waits for its script while systemd executes itself again", async () => {
+      const again = "for _ in 1 2 3 4 5 6 7 8 9 10; do systemctl daemon-reexec; done";
+
+      await step("update", `${withoutBus}; ${again}; echo done >/run/update-step`);
+
+      assert.equal((await fleet.runner(fleet.worker).run("cat /run/update-step")).stdout, "done\n");
+    });
+
     it("ends only with its script after D-Bus has stopped", async () => {
       await step("slow", `${withoutBus}; echo done >/run/slow-step`);
 

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { enableUnit, runUnit } from "../../../bootstrap/host/unit.ts";
+import { shellFile } from "../../../internal/shell/shell-file.ts";
 import { withTimeoutScale } from "../../../internal/waiting/timeout-scale.ts";
 import { execute } from "../../../internal/toolchain/execute.ts";
 import { FakeRunner } from "../../support/ssh/fake-runner.ts";
@@ -78,6 +79,29 @@ describe("runUnit", () => {
     await assert.rejects(run(runner, 120), { code: "KEELSON_COMMAND_FAILED" });
 
     assert.match(runner.commands.join(), /RuntimeMaxSec=300 /);
+  });
+
+  it("waits for a unit that systemd-run has left behind, also while systemd does not answer", async function () {
+    this.timeout(20_000);
+    const programs = await stubBinaries({
+      "systemd-run": "exit 0",
+      systemctl: `cd "$(dirname "$0")"; echo >>asked
+case $(grep -c '' asked) in 1) exit 1 ;; 2) echo deactivating; exit 3 ;; *) rm step.sh; echo inactive; exit 3 ;; esac`,
+    });
+    try {
+      const script = shellFile(import.meta.url, "../../../bootstrap/host/run-unit.sh").script({
+        NAME: "step",
+        UNIT: "step",
+        RUN_PATH: programs.path,
+      });
+      const env = { ...process.env, PATH: `${programs.path}:${process.env["PATH"] ?? ""}` };
+
+      const { code, tail } = await execute("sh", ["-c", `exec </dev/null\n${script}`], { env });
+
+      assert.equal(code, 0, tail);
+    } finally {
+      await programs.remove();
+    }
   });
 
   it("reports a unit that ended at its deadline as a timeout", async () => {
