@@ -1,14 +1,9 @@
 import { KeelsonError } from "../internal/errors.ts";
 import { hasStatus, KubeError } from "../internal/kube/errors.ts";
 import { nameOf, type KubeObject } from "../internal/kube/model/object.ts";
-import { scaled } from "../internal/waiting/timeout-scale.ts";
 import { keyOf } from "../internal/kube/model/object-id.ts";
-import { KubeApi } from "../internal/kube/api.ts";
 import { retryCall } from "../internal/kube/retry-call.ts";
 import type { Session } from "./session.ts";
-
-/** The API server's own limit. A large CRD or a slow webhook can take most of it. */
-const applyTimeoutMs = 60_000;
 
 /** A field that another field manager has set to a different value. */
 export interface FieldConflict {
@@ -73,9 +68,8 @@ export async function sendObject(
 ): Promise<KubeObject> {
   const { manager, force, dryRun = false, isExpected = false } = options;
   const what = `apply ${nameOf(object)} on cluster "${session.cluster}"`;
-  const api = new KubeApi(session.client, session.signal, scaled(applyTimeoutMs));
   const attempt = async (): Promise<KubeObject> =>
-    api.apply(await session.paths.resourceOf(object, session.signal), object, {
+    session.api.apply(await session.paths.resourceOf(object, session.signal), object, {
       fieldManager: manager,
       force,
       dryRun,

@@ -6,6 +6,10 @@ import { ResourcePaths } from "../internal/kube/resource-paths.ts";
 import { Masker } from "../internal/ssh/mask.ts";
 import { type FieldChange, secretsIn } from "./diff.ts";
 import type { HookPhase } from "./hooks.ts";
+import { scaled } from "../internal/waiting/timeout-scale.ts";
+
+/** The API server's own limit. A large CRD or a slow webhook can take most of it. */
+const writeTimeoutMs = 60_000;
 
 /** The cluster that objects are delivered to. */
 export interface TargetCluster {
@@ -78,7 +82,7 @@ export function openSession(
     run: randomUUID(),
     cluster: name,
     client,
-    api: new KubeApi(client, signal),
+    api: new KubeApi(client, signal, undefined, scaled(writeTimeoutMs)),
     paths: new ResourcePaths(client),
     limit,
     emit: onEvent,

@@ -38,9 +38,14 @@ const listRestarts = 3;
 export class KubeApi {
   readonly #client: BorrowedClient;
   readonly #options: Pick<KubeRequest, "signal" | "timeoutMs">;
+  readonly #writeTimeoutMs: number | undefined;
 
-  /** @param timeoutMs the timeout of one attempt, by default the client's */
-  constructor(client: BorrowedClient, signal?: AbortSignal, timeoutMs?: number) {
+  /**
+   * @param timeoutMs the timeout of one attempt, by default the client's
+   * @param writeTimeoutMs the same for a write or a deletion, by default `timeoutMs`
+   */
+  constructor(client: BorrowedClient, signal?: AbortSignal, timeoutMs?: number, writeTimeoutMs?: number) {
+    this.#writeTimeoutMs = writeTimeoutMs;
     this.#client = client;
     this.#options = { ...(signal && { signal }), ...(timeoutMs !== undefined && { timeoutMs }) };
   }
@@ -252,7 +257,12 @@ export class KubeApi {
   }
 
   #request<Answer>(request: KubeRequest): Promise<Answer> {
-    return this.#client.request<Answer>({ ...request, ...this.#options });
+    const timeoutMs = (request.method ?? "GET") === "GET" ? undefined : this.#writeTimeoutMs;
+    return this.#client.request<Answer>({
+      ...request,
+      ...this.#options,
+      ...(timeoutMs !== undefined && { timeoutMs }),
+    });
   }
 }
 

@@ -33,7 +33,7 @@ export function retryCall<Answer>(call: RetriedCall<Answer>): Promise<Answer> {
   const { what, send, onWaiting, signal, deadlineMs = 30_000, maxRaces = 5 } = call;
   const deadline = performance.now() + deadlineMs;
   let races = 0;
-  let serverFailures = 0;
+  let mayOverrun = deadlineMs > 0;
   return retry({
     what,
     signal,
@@ -41,11 +41,12 @@ export function retryCall<Answer>(call: RetriedCall<Answer>): Promise<Answer> {
     pauseAfter: (error, attempts) => {
       const failure = failureOf(error);
       const pauseMs = Math.min(firstPauseMs * 2 ** (attempts - races - 1), longestPauseMs);
-      if (failure === "server") serverFailures += 1;
-      // The API server gives up on a write after 34 seconds, so one timeout alone outlasts the default deadline.
-      const isFirstTimeout = failure === "server" && serverFailures === 1 && deadlineMs > 0;
-      const isLate = performance.now() + pauseMs > deadline && !isFirstTimeout;
-      if (!isRetried(failure, call) || isLate) return undefined;
+      if (!isRetried(failure, call)) return undefined;
+      if (performance.now() + pauseMs > deadline) {
+        // The API server gives up on a write after 34 seconds, so one timeout alone outlasts the default deadline.
+        if (failure !== "server" || !mayOverrun) return undefined;
+        mayOverrun = false;
+      }
       if (failure === "conflict") {
         races += 1;
         return races > maxRaces ? undefined : 0;

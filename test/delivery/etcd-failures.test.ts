@@ -62,6 +62,21 @@ describe("Delivery while the etcd of an API server fails it", function () {
     });
   }
 
+  it("waits longer for each write than the 34 seconds after which the API server reports its timeout", async () => {
+    const waits = new Set<string>();
+    const request = <Answer>(wanted: KubeRequest): Promise<Answer> => {
+      const { method = "GET", timeoutMs = 0 } = wanted;
+      waits.add(`${method} ${timeoutMs > 34_000 ? "long" : "short"}`);
+      return client.request<Answer>(wanted);
+    };
+    const cluster = { name: "edge", client: { request, find: client.find.bind(client) } };
+
+    await apply(cluster, [configMap("settings")], { inventory });
+    await remove(cluster, { inventory });
+
+    assert.deepEqual([...waits].sort(), ["DELETE long", "GET short", "PATCH long", "POST long"]);
+  });
+
   it("does not take the inventory that another run has changed for its own", async () => {
     const cluster = failing(false);
     await apply(cluster, [configMap("settings")], { inventory });

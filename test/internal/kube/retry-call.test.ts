@@ -97,17 +97,22 @@ describe("retryCall()", () => {
     assert.equal(attempts, 2);
   });
 
-  it("also tries once more if that timeout follows a conflict", async () => {
-    const refusals = [refusal(409), refusal(504, undefined, "Timeout")];
-    const send = async () => {
-      const next = refusals.shift();
-      if (next === undefined) return "done";
-      if (next.status === 504) await sleep(340);
-      throw next;
-    };
+  for (const [title, status] of [
+    ["a conflict", 409],
+    ["a quick failure of the server", 502],
+  ] as const) {
+    it(`also tries once more if that timeout follows ${title}`, async () => {
+      const refusals = [refusal(status), refusal(504, undefined, "Timeout")];
+      const send = async () => {
+        const next = refusals.shift();
+        if (next === undefined) return "done";
+        if (next.status === 504) await sleep(1040);
+        throw next;
+      };
 
-    assert.equal(await retryCall({ what: "apply it", signal: undefined, deadlineMs: 300, send }), "done");
-  });
+      assert.equal(await retryCall({ what: "apply it", signal: undefined, deadlineMs: 1000, send }), "done");
+    });
+  }
 
   for (const [title, error, advice] of [
     ["an unreachable webhook", refusal(500), /overloaded or down/],
