@@ -23,8 +23,13 @@ export async function persist<Item, Failure extends Item>(
 ): Promise<readonly Failure[]> {
   const start = performance.now();
   let failures = items.length === 0 ? [] : await attempt(items, 1);
+  // It never shrinks: an item may have failed only because of another one that has just passed.
+  let longestMs = 0;
   for (let count = 1; failures.length > 0; count += 1) {
-    if (count >= minAttempts && performance.now() - start > scaled(await patienceMs(failures))) break;
+    if (count >= minAttempts) {
+      longestMs = Math.max(longestMs, await patienceMs(failures));
+      if (performance.now() - start > scaled(longestMs)) break;
+    }
     await pause(count < minAttempts ? 100 : 1000, signal);
     throwIfAborted(signal, "check the network");
     failures = await attempt(failures, Math.min(count, 3));
