@@ -76,7 +76,8 @@ export function immutableFieldsOf(object: KubeObject): readonly ImmutableField[]
 /** The node ports of a Service. Other objects have none. */
 export function nodePortsOf(object: KubeObject): readonly number[] {
   if (kindOf(object) !== "Service") return [];
-  return listAt(object, "spec.ports").flatMap((port) => integer(port, "nodePort") ?? []);
+  const ports = listAt(object, "spec.ports").map((port) => integer(port, "nodePort"));
+  return [...ports, integer(object, "spec.healthCheckNodePort")].filter((port) => port !== undefined);
 }
 
 /** The problems of Services that ask for the node port of one that the release drops, and deletes only at its end. */
