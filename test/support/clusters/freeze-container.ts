@@ -8,7 +8,7 @@ scope=cri-containerd-f0.scope
 folder=/sys/fs/cgroup/freezer/kubepods.slice/$scope
 mkdir "$folder"
 setsid systemd-run --quiet --scope --slice=kubepods.slice --unit="$scope" sleep 4321 <&- >/dev/null 2>&1 &
-timeout 30 sh -c 'until pgrep -xf "sleep 4321"; do sleep 0.1; done' >"$folder/cgroup.procs"
+timeout 30 sh -c 'until pgrep -xf "[^ ]*sleep 4321"; do sleep 0.1; done' >"$folder/cgroup.procs"
 echo FROZEN >"$folder/freezer.state"`;
 
 /**
