@@ -9,6 +9,7 @@ import { SshPool } from "../../internal/ssh/pool.ts";
 import type { Runner } from "../../internal/ssh/runner.ts";
 import { defaultKubernetes } from "../../internal/toolchain/index.ts";
 import { describeFile } from "../../internal/toolchain/verify.ts";
+import { waitFor } from "../../internal/waiting/wait.ts";
 import {
   ConnectedProject,
   enterCommands,
@@ -101,8 +102,21 @@ describe("A cluster and its app behind an air gap", () => {
   const up = "pulumi up --yes --skip-preview --non-interactive --stack prod";
   const kubectl = (words: string): Promise<string> =>
     run("cp1", `kubectl --kubeconfig ${paths.adminConf} ${words}`);
-  const appVersion = async (): Promise<string> =>
-    (JSON.parse(await ask({ address: machines.w1.address, port: 30_080 })) as { version: string }).version;
+  /** kube-proxy refuses connections until it has seen the ready pod, up to a second after keelson has. */
+  const appVersion = (): Promise<string> =>
+    waitFor({
+      what: "the app to answer",
+      deadlineMs: 5000,
+      probe: () =>
+        ask({ address: machines.w1.address, port: 30_080 }).then(
+          (text) => (JSON.parse(text) as { version: string }).version,
+          (error: unknown) => {
+            if ((error as NodeJS.ErrnoException).code !== "ECONNREFUSED") throw error;
+            return undefined;
+          },
+        ),
+      diagnose: () => kubectl("get pods,endpointslices --all-namespaces -o wide"),
+    });
 
   const flip = "printf '\\377\\0\\377' | dd of=edge.tar bs=1 seek=300000000 conv=notrunc";
   const refusals = [
