@@ -7,7 +7,7 @@ import { residue } from "../../bootstrap/reset/residue.ts";
 import { localMachines, type Machine } from "../../internal/machines/index.ts";
 import { SshPool } from "../../internal/ssh/pool.ts";
 import type { Runner } from "../../internal/ssh/runner.ts";
-import { defaultKubernetes } from "../../internal/toolchain/index.ts";
+import { defaultKubernetes, resolveBundle } from "../../internal/toolchain/index.ts";
 import { describeFile } from "../../internal/toolchain/verify.ts";
 import { waitFor } from "../../internal/waiting/wait.ts";
 import {
@@ -45,6 +45,8 @@ describe("A cluster and its app behind an air gap", () => {
 
   before(async function () {
     skipWithoutLocalMachines(this);
+    // The project has a temporary cache, in which every run would build this version again.
+    await resolveBundle(nextKubernetes);
     const all = await Promise.all(
       names.map((name) => localMachines().create({ name: `${fleet}-${name}`, fleet })),
     );
