@@ -79,8 +79,11 @@ describeLong(
         await kubectl("edge", "get", "pods", "--namespace=hosted-red", priorities),
         "100001000 100000000 100000000 100000000",
       );
-      assert.equal(warnings.length, 1);
-      assert.match(warnings[0]!, /hosted-red\/etcd-0 is the only etcd member .* until this node is back/);
+      const lone = /(\S+) is the only etcd member .* until this node is back/;
+      assert.deepEqual(warnings.map((warning) => lone.exec(warning)?.[1] ?? warning).sort(), [
+        "hosted-blue/etcd-0",
+        "hosted-red/etcd-0",
+      ]);
     });
 
     it("meet the CIS controls with hardening, and fail some in their control plane without it", async () => {
