@@ -10,6 +10,7 @@ import type { Runner } from "../../internal/ssh/runner.ts";
 import { defaultKubernetes, resolveBundle } from "../../internal/toolchain/index.ts";
 import { describeFile } from "../../internal/toolchain/verify.ts";
 import { waitFor } from "../../internal/waiting/wait.ts";
+import { revisionOf } from "../../scripts/release/tags.ts";
 import {
   ConnectedProject,
   enterCommands,
@@ -23,8 +24,8 @@ import { hasCommit } from "../support/package/commit-sources.ts";
 import { earlierRelease } from "../support/package/earlier-release.ts";
 
 const fleet = "bundle";
-/** 0.3.0, the first release that creates bundles. */
-const firstRelease = "155048ff";
+/** The first release that creates bundles. */
+const firstRelease = revisionOf("0.3.0");
 
 /** The default route stays, because a host reaches Services through it, but it leads to no router. */
 const isolate = ({ mirror }: Machine): string => `set -e
