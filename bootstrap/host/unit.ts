@@ -73,6 +73,14 @@ export function enableUnit(unit: string): string {
 
 const unitFolder = "/etc/systemd/system";
 
+/**
+ * A command that prints a line for each of `units` that has not ended, which includes one that rolls its change back.
+ * It fails if systemd does not answer, as during its own update. `systemctl is-active` takes both for the end.
+ */
+export function listRunningUnits(units: readonly string[]): string {
+  return command`systemctl list-units --plain --no-legend ${"--state=active,activating,deactivating"} ${units}`;
+}
+
 /** Stops units and waits until they are gone. */
 export async function stopUnits(
   { runner }: Pick<ChangeContext, "runner">,

@@ -1,12 +1,11 @@
 import { CommandError, KeelsonError, throwIfAborted } from "../../internal/errors.ts";
-import { command } from "../../internal/shell/quote.ts";
 import { shellFile } from "../../internal/shell/shell-file.ts";
 import { printable } from "../../internal/ssh/printable.ts";
 import { unlessAborted } from "../../internal/waiting/unless-aborted.ts";
 import { waitFor } from "../../internal/waiting/wait.ts";
 import { packageLocks } from "./package-locks.ts";
 import { pathVariables } from "../host/paths.ts";
-import { runUnit, unitPrefix } from "../host/unit.ts";
+import { listRunningUnits, runUnit, unitPrefix } from "../host/unit.ts";
 import type { ChangeContext } from "../host/view.ts";
 import { packageManagers } from "./managers.ts";
 import { type PackageUpdate, updateParsers } from "./parse-updates.ts";
@@ -57,7 +56,7 @@ export async function applyUpdates(
 /** Waits for the package manager of a killed run, and for any other, such as that of unattended upgrades. */
 export async function waitForPackageManager({ runner, signal, log }: ChangeContext): Promise<void> {
   const unit = `${unitPrefix}${unitName}.service`;
-  const script = `${packageLocks.call(["lock_holders"])}\n${command`! systemctl is-active --quiet ${unit} || echo ${unit}`}`;
+  const script = `${packageLocks.call(["lock_holders"])}\nrunning=$(${listRunningUnits([unit])}) && echo "\${running%% *}"`;
   let holders = "";
   await waitFor({
     what: `the package manager on "${runner.host}" to finish`,

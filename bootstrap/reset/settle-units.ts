@@ -1,10 +1,9 @@
 import type { HostFacts } from "../../clusters/facts.ts";
 import type { Runner } from "../../internal/ssh/runner.ts";
 import { waitFor } from "../../internal/waiting/wait.ts";
-import { command } from "../../internal/shell/quote.ts";
 import type { Operation } from "../host/operation.ts";
 import { controlPlaneJoinUnit } from "../phases/join-control-plane.ts";
-import { stopUnits, unitPrefix } from "../host/unit.ts";
+import { listRunningUnits, stopUnits, unitPrefix } from "../host/unit.ts";
 import { components } from "../../clusters/settings/control-plane.ts";
 
 /** Stopping one of these would roll its change back, only for this run to apply it again. */
@@ -47,11 +46,8 @@ export async function settleUnits(
       deadlineMs: 300_000,
       signal,
       probe: async () => {
-        const { exitCode } = await runner.run(command`systemctl is-active --quiet ${waited}`, {
-          signal,
-          okCodes: [0, 1, 3, 4],
-        });
-        return exitCode === 0 ? undefined : true;
+        const { stdout } = await runner.run(listRunningUnits(waited), { signal });
+        return stdout.trim() === "" || undefined;
       },
     });
   }

@@ -9,10 +9,14 @@ const signal = new AbortController().signal;
 describe("settleUnits", () => {
   it("stops imports that a killed run left running beside packages, and waits for those", async () => {
     const heard: string[] = [];
-    const answers = [0, 3];
+    const answers = [
+      { stdout: "keelson-run-packages.service loaded active running keelson: packages\n" },
+      { exitCode: 1, stderr: "Failed to list units: Transport endpoint is not connected\n" },
+      { stdout: "keelson-run-packages.service loaded deactivating stop-sigterm keelson: packages\n" },
+    ];
     const runner = new FakeRunner("cp1", [
       [/^systemctl stop/, ""],
-      [/^systemctl is-active/, () => ({ exitCode: answers.shift() ?? 3 })],
+      [/^systemctl list-units .*keelson-run-packages.service$/, () => answers.shift() ?? { stdout: "" }],
     ]);
     const [packages, ...imports] = ["packages", "images-55555555", "images-66666666"].map(
       (name) => `keelson-run-${name}.service`,
@@ -29,10 +33,8 @@ describe("settleUnits", () => {
     );
 
     assert.ok(isSettled);
-    assert.deepEqual(runner.commands, [
-      `systemctl stop ${imports.join(" ")}`,
-      ...Array.from({ length: 2 }, () => `systemctl is-active --quiet ${packages ?? ""}`),
-    ]);
+    assert.equal(runner.commands[0], `systemctl stop ${imports.join(" ")}`);
+    assert.deepEqual(answers, [], "the wait outlasts a systemd that does not answer, and a unit that stops");
     assert.deepEqual(heard, [
       `stopping or waiting for the systemd units that an interrupted keelson run left running: ${running.join(", ")}`,
     ]);
