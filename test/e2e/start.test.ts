@@ -4,6 +4,9 @@ import { access, mkdtemp, readFile, rm, stat } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
+import type { Node, Pod } from "../../internal/kube/model/kinds.ts";
+import { isConditionTrue } from "../../internal/kube/model/readiness-conditions.ts";
+import type { ContainerStatus } from "../../internal/kube/model/types/pods.ts";
 import { localMachines } from "../../internal/machines/index.ts";
 import { waitFor } from "../../internal/waiting/wait.ts";
 import { waitForApp } from "../../scripts/local/clusters.ts";
@@ -145,6 +148,7 @@ describe("npm start and npm run stop", function () {
     const before = new Set((await nodes()).map(({ bootId }) => bootId));
     assert.equal(before.size, 4);
 
+    const rebooted = Date.now();
     await Promise.all(machines.map((machine) => localMachines().reboot(machine)));
 
     const isBack = async (): Promise<true | undefined> => {
@@ -154,6 +158,15 @@ describe("npm start and npm run stop", function () {
     };
     await waitFor({ what: "the nodes to come back", deadlineMs: 180_000, probe: isBack });
     await waitForApp(urls);
+    // The app can answer while a pod that started before its API server still waits for a restart.
+    let late: string[] = [];
+    await waitFor({
+      what: "all pods to run again",
+      deadlineMs: 180_000,
+      probe: async () => (late = await podsNotReadySince(rebooted)).length === 0 || undefined,
+      diagnose: () => Promise.resolve(late.join("; ")),
+      onWaiting: (why) => process.stdout.write(`      ${why}\n`),
+    });
     await previewNoChanges();
   });
 
@@ -247,21 +260,31 @@ function kubeconfig(cluster: string): string {
 
 /** The nodes of both clusters as `cluster node`. */
 async function nodes(): Promise<NodeState[]> {
+  return (await listInBoth<Node>("nodes")).map(({ name, object }) => ({
+    name,
+    ready: isConditionTrue(object, "Ready"),
+    bootId: object.status?.nodeInfo?.bootID ?? "",
+  }));
+}
+
+/** Describes the pods that are not ready, or whose status is still that of containers from before `time`. */
+async function podsNotReadySince(time: number): Promise<string[]> {
+  const isBack = ({ ready, state }: ContainerStatus): boolean =>
+    ready === true && Date.parse(state?.running?.startedAt ?? "") >= time;
+  return (await listInBoth<Pod>("pods")).flatMap(({ name, object }) =>
+    (object.status?.containerStatuses ?? [])
+      .filter((container) => !isBack(container))
+      .map(({ state, restartCount }) => `${name}: ${JSON.stringify({ ...state, restartCount })}`),
+  );
+}
+
+async function listInBoth<Item extends Node | Pod>(kind: string): Promise<{ name: string; object: Item }[]> {
   const { directory } = await resolve("kubectl");
   const lists = clusters.map(async (cluster) => {
-    const args = ["--kubeconfig", kubeconfig(cluster), "get", "nodes", "-o", "json", "--request-timeout=5s"];
+    const args = ["--kubeconfig", kubeconfig(cluster), "get", kind, "-A", "-o=json", "--request-timeout=5s"];
     const { stdout } = await promisify(execFile)(join(directory, "kubectl"), args);
-    const { items } = JSON.parse(stdout) as {
-      items: {
-        metadata: { name: string };
-        status: { conditions: { type: string; status: string }[]; nodeInfo: { bootID: string } };
-      }[];
-    };
-    return items.map(({ metadata, status }) => ({
-      name: `${cluster} ${metadata.name}`,
-      ready: status.conditions.some((each) => each.type === "Ready" && each.status === "True"),
-      bootId: status.nodeInfo.bootID,
-    }));
+    const { items } = JSON.parse(stdout) as { items: Item[] };
+    return items.map((object) => ({ name: `${cluster} ${object.metadata.name}`, object }));
   });
   return (await Promise.all(lists)).flat();
 }
