@@ -262,6 +262,10 @@ export interface HostStateFacts {
   readonly hookDigests?: Readonly<Record<string, string>>;
   /** How long logind lets a service delay a shutdown. Absent without logind or D-Bus. */
   readonly inhibitDelaySeconds?: number;
+  /** True if keelson has raised that delay. */
+  readonly hasRaisedInhibitDelay?: true;
+  /** The units that keelson masked: those of swap and of nm-cloud-setup. */
+  readonly maskedUnits?: readonly string[];
 }
 
 export interface RegistryFile extends FileFacts {

@@ -1,5 +1,5 @@
-import type { HostFacts } from "../../clusters/facts.ts";
-import { balancerUnit } from "../host/managed.ts";
+import type { FirewallFacts, HostFacts, HostStateFacts } from "../../clusters/facts.ts";
+import { balancerUnit, cloudSetupUnits, networkManagerUnit } from "../host/managed.ts";
 import { blankFacts } from "./blank.ts";
 
 /** Predicts a worker's facts after a reset: packages and kernel settings stay, and backed-up files are restored. Pure. */
@@ -13,15 +13,17 @@ export function afterReset(facts: HostFacts): HostFacts {
   const registries = Object.entries(facts.registries ?? {}).filter(([, { isOurs }]) => !isOurs);
   const { found = {}, owned = [] } = facts.hostFiles ?? {};
   const unowned = Object.entries(found).filter(([path]) => !owned.includes(path));
-  const { installedPackages = [], loadedModules = [] } = facts.hostState ?? {};
+  const folders = Object.entries(facts.folders ?? {});
   const empty = {
     listening,
     files: {},
     registries: Object.fromEntries(registries),
     hostFiles: { found: Object.fromEntries(unowned), owned: [] },
-    units: {},
+    ...unitsAfterReset(facts),
     running: [],
-    ...(facts.hostState && { hostState: { installedPackages, loadedModules } }),
+    ...(facts.hostState && { hostState: hostStateAfterReset(facts.hostState) }),
+    firewall: firewallAfterReset(facts.firewall),
+    folders: Object.fromEntries(folders.map(([path, folder]) => [path, { ...folder, hasData: false }])),
     dueHooks: [],
     traces: [],
     kubernetes: { ...kubernetes, ...(former && { former }) },
@@ -29,5 +31,42 @@ export function afterReset(facts: HostFacts): HostFacts {
   };
   const left: { -readonly [Name in keyof HostFacts]: HostFacts[Name] } = { ...facts, ...empty };
   delete left.owner;
+  delete left.awaitedMounts;
+  return left;
+}
+
+/** The cluster's units are gone, and the host's own are unmasked. */
+function unitsAfterReset({ units, swap, hostState }: HostFacts): Pick<HostFacts, "units" | "swap"> {
+  const { maskedUnits = [] } = hostState ?? {};
+  const enabled = { active: false, enabled: true, stale: false };
+  const cloudSetup = maskedUnits.filter((unit) => cloudSetupUnits.includes(unit));
+  const networkManager = units[networkManagerUnit];
+  return {
+    units: {
+      ...(networkManager && { [networkManagerUnit]: networkManager }),
+      ...Object.fromEntries(cloudSetup.map((unit) => [unit, enabled])),
+    },
+    swap: {
+      ...swap,
+      configured: [...swap.configured, ...maskedUnits.filter((unit) => !cloudSetup.includes(unit))],
+    },
+  };
+}
+
+function hostStateAfterReset(state: HostStateFacts): HostStateFacts {
+  const { installedPackages = [], loadedModules = [], inhibitDelaySeconds, hasRaisedInhibitDelay } = state;
+  // The host's own delay is hidden by keelson's, which it only got because its own was too short.
+  const delay = inhibitDelaySeconds !== undefined && {
+    inhibitDelaySeconds: hasRaisedInhibitDelay ? 0 : inhibitDelaySeconds,
+  };
+  return { installedPackages, loadedModules, ...delay };
+}
+
+/** The facts do not say who added a rule, so a preview also lists the ports that the host's own rules keep open. */
+function firewallAfterReset(firewall: FirewallFacts): FirewallFacts {
+  const left = { ...firewall, open: firewall.undo === undefined ? firewall.open : {} };
+  delete left.undo;
+  delete left.allowlistScript;
+  delete left.refusals;
   return left;
 }

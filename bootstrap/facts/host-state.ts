@@ -13,6 +13,8 @@ export const hostStateFiles: readonly WholeFile[] = [
   ["declaredModules", paths.declaredModules],
   ["declaredSysctls", paths.declaredSysctls],
   ["originalSysctls", paths.originalSysctls],
+  ["raisedInhibitDelay", paths.inhibitDelay],
+  ["maskedUnits", paths.maskedUnits],
 ];
 
 /** The names that the facts script looks up. It does not know the package manager yet, so it gets the names for all. */
@@ -43,6 +45,8 @@ export function parseHostState({ text, lines }: Sections): HostStateFacts | unde
     ...(lines("kept").includes("containerd") && { hasUnprovenDropIns: true }),
     ...(isRecorded !== undefined && { hookDigests: pairs(digests) }),
     ...(text("inhibitDelay") !== "" && { inhibitDelaySeconds: Number(text("inhibitDelay")) }),
+    ...(text("raisedInhibitDelay") !== "" && { hasRaisedInhibitDelay: true as const }),
+    ...nonEmpty("maskedUnits", lines("maskedUnits")),
   };
   return Object.keys(facts).length === 0 ? undefined : facts;
 }

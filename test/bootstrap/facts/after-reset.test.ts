@@ -1,7 +1,14 @@
 import assert from "node:assert/strict";
 import { afterReset } from "../../../bootstrap/facts/after-reset.ts";
 import { blankFacts } from "../../../bootstrap/facts/blank.ts";
+import { forwardText } from "../../../bootstrap/facts/firewall.ts";
+import { inhibitDelay } from "../../../bootstrap/host-state/inhibit-delay.ts";
+import { firstDataMounts } from "../../../bootstrap/phases/data-mounts.ts";
+import { firewall } from "../../../bootstrap/phases/firewall.ts";
+import { networkManager } from "../../../bootstrap/phases/network-manager.ts";
+import { swap } from "../../../bootstrap/phases/swap.ts";
 import { checkOwner } from "../../../bootstrap/preflight/check-owner.ts";
+import type { HostFacts } from "../../../clusters/facts.ts";
 import { blankView } from "../../support/bootstrap/bootstrap.ts";
 
 const on = { active: true, enabled: true, stale: false };
@@ -41,6 +48,39 @@ describe("the facts of a host after its reset", () => {
 
     assert.deepEqual(hostFiles, { found: { "/etc/other": file }, owned: [] });
     assert.deepEqual(Object.keys(registries ?? {}), ["other"]);
+  });
+
+  it("make the preview repeat the changes that a reset undoes", () => {
+    const view = blankView("worker");
+    const folders = { "/var/lib/kubelet": { mountPoint: "/var/lib/kubelet", hasData: false } };
+    const fresh = {
+      ...view.facts,
+      folders,
+      units: { "NetworkManager.service": on, "nm-cloud-setup.timer": on },
+      hostState: { inhibitDelaySeconds: 5 },
+      swap: { active: [], configured: ["swapfile.swap"] },
+      firewall: { manager: "ufw", open: {}, zones: {} },
+    } as const;
+    const forwarded = forwardText("to", view.cluster.network.podCidr);
+    const joined = {
+      ...view.facts,
+      folders,
+      awaitedMounts: { kubelet: ["/var/lib/kubelet"] },
+      hostState: {
+        inhibitDelaySeconds: 45,
+        hasRaisedInhibitDelay: true,
+        maskedUnits: ["swapfile.swap", "nm-cloud-setup.timer"],
+      },
+      units: { "NetworkManager.service": on },
+      firewall: { manager: "ufw", open: { "": [forwarded] }, zones: {}, undo: ["ufw route delete allow"] },
+    } as const;
+    const intents = (facts: HostFacts) =>
+      [firstDataMounts, inhibitDelay, swap, firewall, networkManager].map((phase) =>
+        phase.plan({ ...view, facts }).map(({ intent }) => intent),
+      );
+
+    assert.ok(intents(fresh).every((ofPhase) => ofPhase.length > 0));
+    assert.deepEqual(intents(afterReset(joined)), intents(fresh));
   });
 
   it("keep the ports of others, a balancer of the host's own among them", () => {
