@@ -5,7 +5,7 @@ import type { ClusterApi } from "../api/cluster-api.ts";
 import { retryingApi, retryOptionsOf } from "../api/retrying-api.ts";
 import { supplyFor } from "../artifacts/supply.ts";
 import { joinsOf } from "../drain/joins.ts";
-import { afterReset as factsAfterReset } from "../facts/after-reset.ts";
+import { afterReset as factsAfterReset } from "./after-reset.ts";
 import { blankFacts } from "../facts/blank.ts";
 import { declaredRequest, factsRequest, gatherFacts } from "../facts/gather.ts";
 import { expandHost } from "../hardening/expand.ts";
@@ -244,7 +244,7 @@ async function targetOf(
         ...(await supplyFor(operation, { cluster, host, facts, controlPlane: peers })),
       };
       if (afterReset && operation.preview)
-        return { ...supplied, facts: factsAfterReset(facts), node: undefined };
+        return { ...supplied, facts: factsAfterReset(facts, cluster.network), node: undefined };
       return { ...supplied, facts, node };
     },
     gatherNode: async (view) => ({ ...view, node: await api?.node(host.nodeName) }),

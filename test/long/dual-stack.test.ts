@@ -7,6 +7,7 @@ import { shellFile } from "../../internal/shell/shell-file.ts";
 import type { Settings } from "../e2e/programs/ha/index.ts";
 import { enableFirewall } from "../support/clusters/firewalls.ts";
 import { MetalStack } from "../support/clusters/metal-stack.ts";
+import { upAsPreviewed } from "../support/engine/up-as-previewed.ts";
 import { succeed } from "../support/harness/command.ts";
 import { skipWithoutLocalMachines } from "../support/harness/skip.ts";
 import { eventually, send } from "../support/platform/gateway-requests.ts";
@@ -142,7 +143,7 @@ describe("a dual-stack cluster behind ufw and firewalld", function () {
     }, 30);
   });
 
-  it("switches to host-gw, and leaves no route behind when it is destroyed", async () => {
+  it("switches to host-gw, recreates a worker as previewed, and leaves no route behind when it is destroyed", async () => {
     const settings = cluster({ backend: "host-gw" });
     const routes = (): Promise<string> => stack.run("cp1", `ip -6 route show root ${ranges.podCidr}`);
 
@@ -152,7 +153,14 @@ describe("a dual-stack cluster behind ufw and firewalld", function () {
     assert.match(await routes(), new RegExp(`via ${addressesOf("w1")[1] ?? ""} dev host0`));
     assert.doesNotMatch(await stack.run("w1", "ip link"), /flannel/);
 
-    succeed(await stack.pulumi(["destroy", "--yes", "--skip-preview"], settings));
+    await stack.run("cp1", `${kubectl} delete pod w1`);
+    const again = {
+      ...settings,
+      pools: { general: { hosts: { w1: { ...stack.host("w1"), generation: 2 } } } },
+    };
+    assert.match((await upAsPreviewed(stack, again)).join("\n"), /^w1: open in firewalld/m);
+
+    succeed(await stack.pulumi(["destroy", "--yes", "--skip-preview"], again));
 
     assert.equal(await routes(), "");
     assert.doesNotMatch(await stack.run("cp1", "ufw status"), /fd00:10:244|8472/);

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { afterReset } from "../../../bootstrap/facts/after-reset.ts";
+import { afterReset as predict } from "../../../bootstrap/workers/after-reset.ts";
 import { blankFacts } from "../../../bootstrap/facts/blank.ts";
 import { forwardText } from "../../../bootstrap/facts/firewall.ts";
 import { inhibitDelay } from "../../../bootstrap/host-state/inhibit-delay.ts";
@@ -7,10 +7,12 @@ import { firstDataMounts } from "../../../bootstrap/phases/data-mounts.ts";
 import { firewall } from "../../../bootstrap/phases/firewall.ts";
 import { networkManager } from "../../../bootstrap/phases/network-manager.ts";
 import { swap } from "../../../bootstrap/phases/swap.ts";
+import { checkHost } from "../../../bootstrap/preflight/check-host.ts";
 import { checkOwner } from "../../../bootstrap/preflight/check-owner.ts";
 import type { HostFacts } from "../../../clusters/facts.ts";
-import { blankView } from "../../support/bootstrap/bootstrap.ts";
+import { blankView, cluster } from "../../support/bootstrap/bootstrap.ts";
 
+const afterReset = (facts: HostFacts): HostFacts => predict(facts, cluster.network);
 const on = { active: true, enabled: true, stale: false };
 const listening = [
   { port: 7443, process: "haproxy" },
@@ -23,7 +25,7 @@ describe("the facts of a host after its reset", () => {
     assert.deepEqual(afterReset(facts).listening, [{ port: 22, process: "sshd" }]);
   });
 
-  it("pass the preflight checks, although the worker's kubelet runs now", () => {
+  it("pass the preflight checks, although the worker has a kubelet and routes to pods now", () => {
     const view = blankView("worker");
     const { clusterId, host } = view;
     const owner = {
@@ -33,9 +35,12 @@ describe("the facts of a host after its reset", () => {
       role: host.role,
       kubernetes: "1.35.4",
     };
-    const facts = { ...view.facts, owner, listening: [{ port: 10_250, process: "kubelet" }] };
+    const routes = [{ destination: cluster.network.podCidr.replace(/\d+$/, "24"), interface: "eth0" }];
+    const facts = { ...view.facts, owner, routes, listening: [{ port: 10_250, process: "kubelet" }] };
+    const input = { ...view, caSha256: undefined };
 
-    assert.deepEqual(checkOwner({ ...view, caSha256: undefined, facts: afterReset(facts) }), []);
+    assert.deepEqual(checkOwner({ ...input, facts: afterReset(facts) }), []);
+    assert.deepEqual(checkHost({ ...input, facts: afterReset(facts) }), checkHost(input));
   });
 
   it("lack the host files and registry files that keelson wrote", () => {

@@ -1,9 +1,12 @@
+import type { Network } from "../../clusters/cluster.ts";
 import type { FirewallFacts, HostFacts, HostStateFacts } from "../../clusters/facts.ts";
+import { rangesOf } from "../../clusters/settings/dual-stack.ts";
 import { balancerUnit, cloudSetupUnits, networkManagerUnit } from "../host/managed.ts";
-import { blankFacts } from "./blank.ts";
+import { isRouteToPods } from "../preflight/check-host-gateway.ts";
+import { blankFacts } from "../facts/blank.ts";
 
 /** Predicts a worker's facts after a reset: packages and kernel settings stay, and backed-up files are restored. Pure. */
-export function afterReset(facts: HostFacts): HostFacts {
+export function afterReset(facts: HostFacts, network: Network): HostFacts {
   const { kubernetes, images } = blankFacts({ name: facts.hostname });
   const { former } = facts.kubernetes;
   const balances = facts.units[balancerUnit.name]?.active === true;
@@ -22,6 +25,7 @@ export function afterReset(facts: HostFacts): HostFacts {
     ...unitsAfterReset(facts),
     running: [],
     ...(facts.hostState && { hostState: hostStateAfterReset(facts.hostState) }),
+    ...networkAfterReset(facts, network),
     firewall: firewallAfterReset(facts.firewall),
     folders: Object.fromEntries(folders.map(([path, folder]) => [path, { ...folder, hasData: false }])),
     dueHooks: [],
@@ -33,6 +37,17 @@ export function afterReset(facts: HostFacts): HostFacts {
   delete left.owner;
   delete left.awaitedMounts;
   return left;
+}
+
+/** A reset removes the routes of keelson's pod network, and the address that the kubelet registered. */
+function networkAfterReset(facts: HostFacts, network: Network): Pick<HostFacts, "routes" | "ipv6"> {
+  const pods = network.cni === "none" ? [] : rangesOf(network, "podCidr");
+  const ipv6 = facts.ipv6 && { ...facts.ipv6 };
+  delete ipv6?.registered;
+  return {
+    routes: facts.routes.filter((route) => !pods.some((cidr) => isRouteToPods(route, facts, cidr))),
+    ...(ipv6 && { ipv6 }),
+  };
 }
 
 /** The cluster's units are gone, and the host's own are unmasked. */
@@ -62,7 +77,7 @@ function hostStateAfterReset(state: HostStateFacts): HostStateFacts {
   return { installedPackages, loadedModules, ...delay };
 }
 
-/** The facts do not say who added a rule, so a preview also lists the ports that the host's own rules keep open. */
+/** Takes every rule for keelson's if it added any, so a preview may also list a port that the host's own rules keep open. */
 function firewallAfterReset(firewall: FirewallFacts): FirewallFacts {
   const left = { ...firewall, open: firewall.undo === undefined ? firewall.open : {} };
   delete left.undo;
