@@ -49,12 +49,13 @@ function keepRunning(view: HostView, files: readonly WantedFile[]): readonly Cha
 
 function wantedFiles(view: HostView): readonly WantedFile[] {
   return [
-    { path: paths.containerdConfig, content: config(view) },
+    { path: paths.containerdConfig, content: containerdConfig(view) },
     { path: paths.containerdUnit, content: unitFile },
   ];
 }
 
-function config({ facts, bundle }: HostView): string {
+/** The configuration of containerd, which names the pause image of the Kubernetes version. Pure. */
+export function containerdConfig({ facts, bundle }: Pick<HostView, "facts" | "bundle">): string {
   // Otherwise a power cut leaves images with empty files, which containerd takes for complete.
   const flush = needsFlush({ facts })
     ? "[plugins.'io.containerd.cri.v1.images']\n  image_pull_with_sync_fs = true\n\n"

@@ -3,6 +3,9 @@ import { compareVersions } from "../../clusters/kubernetes-versions.ts";
 import { filesFor } from "../../internal/toolchain/bundle/bundle.ts";
 import type { Bundle } from "../../internal/toolchain/bundle/bundle.ts";
 import { deliveryOf } from "../artifacts/delivery.ts";
+import { paths } from "../host/paths.ts";
+import { sha256 as digestOf } from "../host/view.ts";
+import { containerdConfig } from "../phases/containerd.ts";
 
 /** The versions of a host's API server, controller manager and scheduler, oldest first. Pure. */
 export function componentVersions({ kubernetes }: Pick<HostFacts, "kubernetes">): readonly string[] {
@@ -26,9 +29,10 @@ export function factsAfterUpgrade(facts: HostFacts, bundle: Bundle): HostFacts {
       name === "etcd" ? bundle.images.etcd : pod.image?.replace(/:[^:]*$/, `:v${bundle.kubernetes}`);
     return [name, { ...pod, ...(image !== undefined && { image }) }] as const;
   });
+  const config = { sha256: digestOf(containerdConfig({ facts, bundle })), mode: "644" };
   return {
     ...facts,
-    files: { ...facts.files, ...Object.fromEntries(binaries) },
+    files: { ...facts.files, ...Object.fromEntries(binaries), [paths.containerdConfig]: config },
     images: {
       ...facts.images,
       names: [...facts.images.names, ...archives.flatMap(({ images = [] }) => images)],

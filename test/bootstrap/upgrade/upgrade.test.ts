@@ -9,6 +9,10 @@ import type { NodeView } from "../../../bootstrap/phases/node.ts";
 import { plannedChanges } from "../../../bootstrap/plan/run-plan.ts";
 import { controlPlanePlan, servingPlan } from "../../../bootstrap/plan/plan.ts";
 import { kubeletVersion } from "../../../bootstrap/upgrade/kubelet-version.ts";
+import { factsAfterUpgrade } from "../../../bootstrap/upgrade/versions.ts";
+import { paths } from "../../../bootstrap/host/paths.ts";
+import { containerd } from "../../../bootstrap/phases/containerd.ts";
+import { HostTree } from "../../support/bootstrap/host-tree.ts";
 import { versionRecord } from "../../../bootstrap/upgrade/version-record.ts";
 import type { HostFacts } from "../../../clusters/facts.ts";
 import type { ControlPlaneView, HostView, Phase } from "../../../bootstrap/host/view.ts";
@@ -77,6 +81,27 @@ function livingView(
 function intentsOf<View extends HostView>(phase: Phase<View>, view: View): readonly string[] {
   return phase.plan(view).map(({ intent }) => intent);
 }
+
+describe("the preview of an upgrade across several minor versions", () => {
+  it("configures containerd only in the steps that change the pause image", async () => {
+    const view = livingView("controlPlane");
+    const withPause = (tag: string) => ({
+      ...newer,
+      images: { ...newer.images, pause: `registry.k8s.io/pause:${tag}` },
+    });
+    const tree = new HostTree();
+    const written = await tree
+      .apply(containerd.plan({ ...view, bundle: withPause("3") }).slice(0, 1))
+      .then(() => tree.gatherFacts({ files: [paths.containerdUnit, paths.containerdConfig] }).files)
+      .finally(() => tree.close());
+    const facts = factsAfterUpgrade({ ...view.facts, files: written }, newer);
+
+    assert.ok(!intentsOf(containerd, { ...view, facts }).includes("configure containerd"));
+    assert.ok(
+      intentsOf(containerd, { ...view, facts, bundle: withPause("4") }).includes("configure containerd"),
+    );
+  });
+});
 
 describe("the upgrade of a worker", () => {
   it("installs the other binaries at once, and the kubelet in the node's turn", () => {
