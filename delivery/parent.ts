@@ -69,7 +69,11 @@ export async function removeParent(
   inventory: Inventory,
   { metadata }: KubeObject,
 ): Promise<void> {
-  await session.api.delete(Secret, inventory, { preconditions: { uid: metadata.uid } });
+  await retryCall({
+    what: `delete inventory Secret "${inventory.namespace}/${inventory.name}" from cluster "${session.cluster}"`,
+    signal: session.signal,
+    send: () => session.api.delete(Secret, inventory, { preconditions: { uid: metadata.uid } }),
+  });
 }
 
 function hasRecord(

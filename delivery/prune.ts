@@ -119,11 +119,13 @@ async function detach(session: Session, member: KubeObject, { manager }: SetOwne
     labels: { [partOfLabel]: null },
     annotations: { [digestAnnotation]: null },
   };
-  await session.api
-    .patch(kind, member.metadata, { metadata }, { fieldManager: manager })
-    .catch((error: unknown) => {
-      // A delete hook may have deleted it.
-      if (!hasStatus(error, 404)) throw error;
-    });
+  await retryCall({
+    what: `keep ${nameOf(member)} on cluster "${session.cluster}"`,
+    signal: session.signal,
+    send: () => session.api.patch(kind, member.metadata, { metadata }, { fieldManager: manager }),
+  }).catch((error: unknown) => {
+    // A delete hook may have deleted it.
+    if (!hasStatus(error, 404)) throw error;
+  });
   return "kept";
 }

@@ -10,7 +10,6 @@ import { leftoversOf } from "./leftovers.ts";
 import { readSet, type LiveState } from "./live-state.ts";
 import { listMembers } from "./members.ts";
 import { describeCommand, keyOf } from "../internal/kube/model/object-id.ts";
-import { retryCall } from "../internal/kube/retry-call.ts";
 import { prune, type Pruned } from "./prune.ts";
 import { dropSkippedHooks, type Pruning, pruneWithHooks } from "./uninstall.ts";
 import { planUninstalls, type UninstallOptions } from "./uninstall-plan.ts";
@@ -70,13 +69,7 @@ export async function remove(cluster: TargetCluster, options: RemoveOptions): Pr
   const leftovers = all.filter((each) => !home.includes(each));
   expectGone(await pruneWithHooks(session, { leftovers, uninstalls }, owner));
   expectGone(await prune(session, home, owner));
-  if (parent !== undefined) {
-    await retryCall({
-      what: `delete inventory Secret "${inventory.namespace}/${inventory.name}" from cluster "${cluster.name}"`,
-      signal: session.signal,
-      send: () => removeParent(session, inventory, parent),
-    });
-  }
+  if (parent !== undefined) await removeParent(session, inventory, parent);
   return objects;
 }
 

@@ -62,6 +62,17 @@ describe("Delivery while the etcd of an API server fails it", function () {
     });
   }
 
+  it("leaves an object that is to be kept, although the first try to take it out of the set fails", async () => {
+    const cluster = failing(false);
+    const kept = configMap("kept");
+    const metadata = { ...kept.metadata, annotations: { "helm.sh/resource-policy": "keep" } };
+    await apply(cluster, [{ ...kept, metadata }], { inventory });
+
+    await remove(cluster, { inventory });
+
+    assert.deepEqual([...server.names("configmaps"), ...server.names("secrets")], ["kept"]);
+  });
+
   it("waits longer for each write than the 34 seconds after which the API server reports its timeout", async () => {
     const waits = new Set<string>();
     const request = <Answer>(wanted: KubeRequest): Promise<Answer> => {

@@ -1,7 +1,6 @@
 /** An app of the "objects" engine has an inventory without members, which records its objects and the stack that owns them. */
 import { defaultManager, idLabel, type Inventory, readParent } from "../../../delivery/apply-set.ts";
 import { readClusterUid } from "../../../delivery/live-state.ts";
-import { KubeApi } from "../../../internal/kube/api.ts";
 import { Secret } from "../../../internal/kube/model/kinds.ts";
 import { type ListedObject, objectListOf, objectsAnnotation } from "../../../delivery/listed-objects.ts";
 import { removeParent, writeParent } from "../../../delivery/parent.ts";
@@ -10,6 +9,7 @@ import { recordedOwner, type StackOwner } from "../../../delivery/stack-owner.ts
 import { KeelsonError } from "../../../internal/errors.ts";
 import { hasStatus } from "../../../internal/kube/errors.ts";
 import type { KubeObject } from "../../../internal/kube/model/object.ts";
+import { retryCall } from "../../../internal/kube/retry-call.ts";
 import { findApp, type FoundApp } from "../../state/app-location.ts";
 
 interface OwnerRecord {
@@ -21,7 +21,7 @@ interface OwnerRecord {
 /** The inventories of both engines in a namespace. Empty without the permission to list Secrets. */
 export async function listInventories(session: Session, namespace: string): Promise<readonly KubeObject[]> {
   try {
-    return await new KubeApi(session.client, session.signal).list(Secret, { namespace, labels: idLabel });
+    return await session.api.list(Secret, { namespace, labels: idLabel });
   } catch (error) {
     if (hasStatus(error, 403) || hasStatus(error, 404)) return [];
     throw error;
@@ -49,12 +49,17 @@ export async function writeOwnerRecord(
     await writeParent(session, writer, { record: readParent(inventory, before), before });
     const digests = objectListOf(objects);
     if (before?.metadata.annotations?.[objectsAnnotation] !== digests)
-      await new KubeApi(session.client, session.signal).patch(
-        Secret,
-        inventory,
-        { metadata: { annotations: { [objectsAnnotation]: digests } } },
-        { fieldManager: writer.manager },
-      );
+      await retryCall({
+        what: `record the objects in Secret "${inventory.namespace}/${inventory.name}"`,
+        signal: session.signal,
+        send: () =>
+          session.api.patch(
+            Secret,
+            inventory,
+            { metadata: { annotations: { [objectsAnnotation]: digests } } },
+            { fieldManager: writer.manager },
+          ),
+      });
     return undefined;
   } catch (error) {
     const refusals = [
