@@ -45,10 +45,10 @@ describeLong("the nodes of cloud machines, on local machines", () => {
   });
 
   it("keep a pod, but not its host, from a mock of the metadata service", async () => {
-    // The worker's SSH server is the mock, and CoreDNS the pod.
+    // The worker's SSH server is the mock, and CoreDNS the pod. Those of the network check may still be stopping.
     const { controlPlane, worker } = fleet;
     const dial = `timeout 10 bash -c 'exec 3<>/dev/tcp/${worker.nodeAddress}/22' && echo reached || echo refused`;
-    const pod = "$(grep -lsx coredns /proc/[0-9]*/comm | head -n 1 | cut -d / -f 3)";
+    const pod = "$(grep -lszx /etc/coredns/Corefile /proc/[0-9]*/cmdline | head -n 1 | cut -d / -f 3)";
     const fromPod = `nsenter --net --target ${pod} ${dial}`;
     assert.equal(await run(controlPlane, fromPod), "reached");
 
