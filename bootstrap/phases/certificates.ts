@@ -14,6 +14,12 @@ const folder = `${paths.run}/certificates`;
 const config = `${folder}/kubeadm.yaml`;
 
 /**
+ * An API server without etcd lets each request wait for a minute. A kubelet that has just started asks it for its Node
+ * twice before it has mounted the volumes of its static pods.
+ */
+const restartMs = 240_000;
+
+/**
  * Renews a control plane host's certificates before or after they expire. It does not use the API, which is down once
  * they have expired. The API server and etcd reload their certificates; the other components are restarted.
  */
@@ -36,7 +42,7 @@ async function renew(view: ControlPlaneView, context: ChangeContext, due: readon
   await runUnit(context, { name: "certificates", script: renewScript(view, due), deadlineSeconds: 120 });
   await waitFor({
     what: `the controller manager and scheduler of "${view.host.name}" to restart with their new certificates`,
-    deadlineMs: 90_000,
+    deadlineMs: restartMs,
     signal,
     probe: async () => {
       const ask = "timeout 3 bash -c '</dev/tcp/127.0.0.1/10257 && </dev/tcp/127.0.0.1/10259' 2>/dev/null";

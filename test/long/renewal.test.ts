@@ -96,6 +96,10 @@ describe("the certificates of a cluster that nobody attends to", function () {
     await untilAnswered(ask);
   }
 
+  /** A renewal that the timer has just started would repair what the test breaks. */
+  const stopTimers = (): Promise<unknown> =>
+    on(hosts, "systemctl disable --now keelson-renewal.timer && systemctl stop keelson-renewal.service");
+
   async function shortenLifetimes(): Promise<void> {
     const timer = String.raw`[Timer]\nOnActiveSec=1\nOnUnitInactiveSec=12\nAccuracySec=100ms\n`;
     await on(
@@ -239,7 +243,7 @@ describe("the certificates of a cluster that nobody attends to", function () {
   });
 
   it("are repaired by one up after all have expired", async () => {
-    await on(hosts, "systemctl disable --now keelson-renewal.timer");
+    await stopTimers();
     await kubectl(
       `annotate nodes --all --overwrite keelson.dev/serving-certificate=${new Date().toISOString()}`,
     );
@@ -259,6 +263,19 @@ describe("the certificates of a cluster that nobody attends to", function () {
     });
     await assertWorks("repaired");
     succeed(await stack.pulumi(["preview", "--expect-no-changes"], settings));
+  });
+
+  it("are repaired by one up if the kubelets' have expired, and API servers still run without etcd", async () => {
+    await stopTimers();
+    const files = [paths.kubeletCertificate];
+    await Promise.all(planes.map((name) => expireFiles(stack.runner(name), stack.runner("cp1"), files)));
+    await on(planes, "systemctl stop kubelet");
+    const stop = ["stop_components", "kube-scheduler", "etcd"] as const;
+    await on(planes, containers.call(stop, { BINARIES_PATH: paths.binaries }));
+
+    await stack.up(settings);
+
+    await assertWorks("revived");
   });
 
   it("are renewed by control plane hosts that were off until all had expired", async () => {
