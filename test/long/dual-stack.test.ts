@@ -153,12 +153,17 @@ describe("a dual-stack cluster behind ufw and firewalld", function () {
     assert.match(await routes(), new RegExp(`via ${addressesOf("w1")[1] ?? ""} dev host0`));
     assert.doesNotMatch(await stack.run("w1", "ip link"), /flannel/);
 
-    await stack.run("cp1", `${kubectl} delete pod w1`);
-    const again = {
+    // w1 has a local volume, which a new generation would lose.
+    const withClient = (generation: number): Settings => ({
       ...settings,
-      pools: { general: { hosts: { w1: { ...stack.host("w1"), generation: 2 } } } },
-    };
-    assert.match((await upAsPreviewed(stack, again)).join("\n"), /^w1: open in firewalld/m);
+      pools: {
+        general: { hosts: { ...stack.hosts("w1"), client: { ...stack.host("client"), generation } } },
+      },
+    });
+    await enableFirewall((command) => stack.run("client", command), "ufw", { ipv6: true });
+    await stack.up(withClient(1));
+    const again = withClient(2);
+    assert.match((await upAsPreviewed(stack, again)).join("\n"), /^client: open in ufw/m);
 
     succeed(await stack.pulumi(["destroy", "--yes", "--skip-preview"], again));
 
