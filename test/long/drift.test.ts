@@ -218,6 +218,8 @@ describe("a cluster that drifts", function () {
       assert.deepEqual(await upAsPreviewed(stack, last(large)), [
         "cp1: defragment the etcd member: etcd is out of space",
         `cp1: restart etcd with --quota-backend-bytes=${String(large)} (was ${String(small)})`,
+        // The failed update may have joined a host.
+        "ha: check the network of cp1",
         "ha: clear etcd's NOSPACE alarm, so that it accepts writes again",
         "ha: compact the etcd history: etcd is out of space",
         "ha: update ConfigMap kube-system/kubeadm-config",
