@@ -4,7 +4,7 @@ import { access, mkdtemp, readFile, rm, stat } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import type { Node, Pod } from "../../internal/kube/model/kinds.ts";
+import { type Kind, Node, Pod } from "../../internal/kube/model/kinds.ts";
 import { isConditionTrue } from "../../internal/kube/model/readiness-conditions.ts";
 import type { ContainerStatus } from "../../internal/kube/model/types/pods.ts";
 import { localMachines } from "../../internal/machines/index.ts";
@@ -260,7 +260,7 @@ function kubeconfig(cluster: string): string {
 
 /** The nodes of both clusters as `cluster node`. */
 async function nodes(): Promise<NodeState[]> {
-  return (await listInBoth<Node>("nodes")).map(({ name, object }) => ({
+  return (await listInBoth(Node)).map(({ name, object }) => ({
     name,
     ready: isConditionTrue(object, "Ready"),
     bootId: object.status?.nodeInfo?.bootID ?? "",
@@ -271,14 +271,16 @@ async function nodes(): Promise<NodeState[]> {
 async function podsNotReadySince(time: number): Promise<string[]> {
   const isBack = ({ ready, state }: ContainerStatus): boolean =>
     ready === true && Date.parse(state?.running?.startedAt ?? "") >= time;
-  return (await listInBoth<Pod>("pods")).flatMap(({ name, object }) =>
+  return (await listInBoth(Pod)).flatMap(({ name, object }) =>
     (object.status?.containerStatuses ?? [])
       .filter((container) => !isBack(container))
       .map(({ state, restartCount }) => `${name}: ${JSON.stringify({ ...state, restartCount })}`),
   );
 }
 
-async function listInBoth<Item extends Node | Pod>(kind: string): Promise<{ name: string; object: Item }[]> {
+async function listInBoth<Item extends Node | Pod>({
+  name: kind,
+}: Kind<Item>): Promise<{ name: string; object: Item }[]> {
   const { directory } = await resolve("kubectl");
   const lists = clusters.map(async (cluster) => {
     const args = ["--kubeconfig", kubeconfig(cluster), "get", kind, "-A", "-o=json", "--request-timeout=5s"];

@@ -93,7 +93,9 @@ describe("the preview of an upgrade across several minor versions", () => {
     const written = await tree
       .apply(containerd.plan({ ...view, bundle: withPause("3") }).slice(0, 1))
       .then(() => tree.gatherFacts({ files: [paths.containerdUnit, paths.containerdConfig] }).files)
-      .finally(() => tree.close());
+      .finally(() => {
+        tree.close();
+      });
     const facts = factsAfterUpgrade({ ...view.facts, files: written }, newer);
 
     assert.ok(!intentsOf(containerd, { ...view, facts }).includes("configure containerd"));
