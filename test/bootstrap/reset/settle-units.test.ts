@@ -33,7 +33,11 @@ describe("settleUnits", () => {
     );
 
     assert.ok(isSettled);
-    assert.equal(runner.commands[0], `systemctl stop ${imports.join(" ")}`);
+    const list = "systemctl list-units --plain --no-legend --state=active,activating,deactivating";
+    assert.deepEqual(runner.commands, [
+      `systemctl stop ${imports.join(" ")}`,
+      ...Array.from({ length: 4 }, () => `${list} ${packages ?? ""}`),
+    ]);
     assert.deepEqual(answers, [], "the wait outlasts a systemd that does not answer, and a unit that stops");
     assert.deepEqual(heard, [
       `stopping or waiting for the systemd units that an interrupted keelson run left running: ${running.join(", ")}`,
