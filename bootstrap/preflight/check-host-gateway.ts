@@ -47,8 +47,13 @@ function checkOneSubnet([first, ...others]: readonly {
     }));
 }
 
+/** A host's routes without those that host-gw gives it for these pod CIDRs. Pure. */
+export function withoutRoutesToPods(facts: HostFacts, podCidrs: readonly string[]): readonly HostRoute[] {
+  return facts.routes.filter((route) => !podCidrs.some((cidr) => isRouteToPods(route, facts, cidr)));
+}
+
 /** Whether a route is one that host-gw gives a node, which it may still have after the program changed the backend. */
-export function isRouteToPods({ destination }: HostRoute, { owner }: HostFacts, podCidr: string): boolean {
+function isRouteToPods({ destination }: HostRoute, { owner }: HostFacts, podCidr: string): boolean {
   const [route, pods] = [parseCidr(destination), parseCidr(podCidr)];
   if (owner === undefined || route === undefined || pods === undefined) return false;
   return route[1] > pods[1] && contains(pods, route[0].toString());

@@ -11,7 +11,7 @@ import { rangesOf } from "../../clusters/settings/dual-stack.ts";
 import { clusterInterfaces } from "../facts/ipv6.ts";
 import { checkDualStack } from "./check-dual-stack.ts";
 import { checkFeatureGates } from "./check-feature-gates.ts";
-import { isRouteToPods } from "./check-host-gateway.ts";
+import { withoutRoutesToPods } from "./check-host-gateway.ts";
 import { checkFirewall } from "./check-firewall.ts";
 import { checkFolders } from "./check-folders.ts";
 import { checkSpace } from "./check-space.ts";
@@ -175,7 +175,7 @@ function checkNetworkOverlap({ cluster, facts }: PreflightInput): HostProblem[] 
   // A third-party CNI may give its interfaces and routes any name.
   if (network.cni === "none" && facts.kubernetes.kubeletConf) return [];
   const pods = rangesOf(network, "podCidr");
-  const routes = facts.routes.filter((route) => !pods.some((cidr) => isRouteToPods(route, facts, cidr)));
+  const routes = withoutRoutesToPods(facts, pods);
   const ranges = [
     ...pods.map((text) => ["pod", text] as const),
     ...rangesOf(network, "serviceCidr").map((text) => ["service", text] as const),

@@ -2,7 +2,7 @@ import type { Network } from "../../clusters/cluster.ts";
 import type { FirewallFacts, HostFacts, HostStateFacts } from "../../clusters/facts.ts";
 import { rangesOf } from "../../clusters/settings/dual-stack.ts";
 import { balancerUnit, cloudSetupUnits, networkManagerUnit } from "../host/managed.ts";
-import { isRouteToPods } from "../preflight/check-host-gateway.ts";
+import { withoutRoutesToPods } from "../preflight/check-host-gateway.ts";
 import { blankFacts } from "../facts/blank.ts";
 
 /** Predicts a worker's facts after a reset: packages and kernel settings stay, and backed-up files are restored. Pure. */
@@ -45,7 +45,7 @@ function networkAfterReset(facts: HostFacts, network: Network): Pick<HostFacts, 
   const ipv6 = facts.ipv6 && { ...facts.ipv6 };
   delete ipv6?.registered;
   return {
-    routes: facts.routes.filter((route) => !pods.some((cidr) => isRouteToPods(route, facts, cidr))),
+    routes: withoutRoutesToPods(facts, pods),
     ...(ipv6 && { ipv6 }),
   };
 }
