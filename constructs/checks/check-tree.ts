@@ -111,15 +111,20 @@ function identityOf({ apiGroup, kind, metadata, name }: ApiObject): string {
   return JSON.stringify([apiGroup, kind, metadata.namespace ?? "", name]);
 }
 
+// The API server gives a number to one Service, whatever the protocol. That Service may use it once per protocol.
 function nodePortsOf({ json }: Rendered): readonly string[] {
-  const ports: unknown = (json as Partial<Service>).spec?.ports;
+  const { spec } = json as Partial<Service>;
+  const ports: unknown = spec?.ports;
   // Schema validation reports a `ports` that is not a list.
-  const list = Array.isArray(ports)
-    ? (ports as readonly unknown[]).filter((port) => isPlainObject(port))
-    : [];
-  return (list as readonly Partial<ServicePort>[]).flatMap(({ nodePort, protocol }) =>
-    nodePort ? [`${nodePort}/${protocol ?? "TCP"}`] : [],
-  );
+  const list = (
+    Array.isArray(ports) ? (ports as readonly unknown[]).filter((port) => isPlainObject(port)) : []
+  ) as readonly Partial<ServicePort>[];
+  const allocated = list.filter(({ nodePort, protocol = "TCP" }) => {
+    const first = list.find((port) => port.nodePort === nodePort);
+    return protocol === (first?.protocol ?? "TCP");
+  });
+  const numbers = [...allocated.map(({ nodePort }) => nodePort), spec?.healthCheckNodePort];
+  return numbers.flatMap((number) => (number ? [String(number)] : []));
 }
 
 function collisions<T>(
