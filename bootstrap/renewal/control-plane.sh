@@ -111,9 +111,10 @@ restart_components() {
 
 # The next host's turn starts when this one works again.
 verify() {
-  wait_until "the controller manager and the scheduler to start" \
+  # A new kubelet first waits two minutes for an API server that has no etcd; see phases/certificates.ts.
+  wait_until 240 "the controller manager and the scheduler to start" \
     timeout 3 bash -c '</dev/tcp/127.0.0.1/10257 && </dev/tcp/127.0.0.1/10259'
-  wait_until "the API server to be ready" query_local_api 5 /readyz
+  wait_until 120 "the API server to be ready" query_local_api 5 /readyz
   record_serving_certificate
 }
 

@@ -106,10 +106,10 @@ restart_kubelet() {
   rm -f "$restart_due"
 }
 
-# wait_until WHAT COMMAND...
+# wait_until SECONDS WHAT COMMAND...
 wait_until() {
-  what=$1 deadline=$(($(date +%s) + 120))
-  shift
+  what=$2 deadline=$(($(date +%s) + $1))
+  shift 2
   until "$@" >"$work/answer" 2>&1; do
     [ "$(date +%s)" -lt "$deadline" ] || fail "timed out waiting for $what: $(tail -n 1 "$work/answer")"
     sleep 1
@@ -122,11 +122,11 @@ is_kubelet_healthy() {
 
 # Without this, the next `pulumi up` would find the Node's annotation outdated. Needs `patch_node JSON`.
 record_serving_certificate() {
-  wait_until "the kubelet to be healthy" is_kubelet_healthy
+  wait_until 120 "the kubelet to be healthy" is_kubelet_healthy
   if has_serving_certificate; then
     read_validity "$SERVING_CERTIFICATE_PATH"
     ends=$(date -u -d "@$not_after" +%FT%T.000Z)
-    wait_until "the API server to annotate Node $NODE_NAME" \
+    wait_until 120 "the API server to annotate Node $NODE_NAME" \
       patch_node "{\"metadata\":{\"annotations\":{\"$ANNOTATION\":\"$ends\"}}}"
   fi
   rm -f "$annotation_due"
