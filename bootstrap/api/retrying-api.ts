@@ -20,15 +20,23 @@ export function retryOptionsOf(operation: Operation, host: string): RetryOptions
   return { signal: operation.signal, onWaiting, ...(operation.preview && { deadlineMs: 0 }) };
 }
 
-/**
- * Retries calls while the API server or etcd is overloaded or restarting. The client retries only quick failures, and
- * no POST. These calls are safe to repeat: a token or signing request whose response was lost is never used, and expires.
- */
+/** Retries reads and writes while the API server or etcd is overloaded or restarting. */
 export function retryingApi(api: ClusterApi, options: RetryOptions): ClusterApi {
   return {
-    ...api,
+    ...retryingWrites(api, options),
     node: (name) => retry(() => api.node(name), options),
     leaseRenewal: (name) => retry(() => api.leaseRenewal(name), options),
+  };
+}
+
+/**
+ * Retries only the writes, for a caller whose reads find out whether the API is down. The client retries only quick
+ * failures, and no POST. These calls are safe to repeat: a token or signing request whose response was lost is never
+ * used, and expires.
+ */
+export function retryingWrites(api: ClusterApi, options: RetryOptions): ClusterApi {
+  return {
+    ...api,
     deleteNode: (name) => retry(() => api.deleteNode(name), options),
     patchNode: (name, patch) => retry(() => api.patchNode(name, patch), options),
     mintJoinToken: (nodeName) => retry(() => api.mintJoinToken(nodeName), options),

@@ -2,6 +2,7 @@ import { controlPlaneCountProblem } from "../../clusters/define-cluster.ts";
 import { apiPortOf } from "../../clusters/endpoint.ts";
 import { KeelsonError } from "../../internal/errors.ts";
 import { accessThrough, clusterApi, openClient } from "../api/cluster-api.ts";
+import { retryingWrites, retryOptionsOf } from "../api/retrying-api.ts";
 import { grantKubeletAccess } from "../upgrade/kubelet-access.ts";
 import { beforeUpgrade } from "./before-upgrade.ts";
 import { defragmentAll } from "./maintain-etcd.ts";
@@ -51,7 +52,9 @@ const applyWithIdentity: ApplyControlPlane = async (operation, request) => {
     apiPort: apiPortOf(request.cluster.endpoint),
   });
   try {
-    const api = clusterApi(client, operation.signal);
+    // etcd fails writes for a moment when a member joins or leaves.
+    const retries = retryOptionsOf(operation, request.cluster.name);
+    const api = retryingWrites(clusterApi(client, operation.signal), retries);
     const left = await reconcileInStages(operation, request, { client, api }, async (found) => {
       await adoptControlPlane(found);
       await moveAppsAway(found);

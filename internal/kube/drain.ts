@@ -181,7 +181,8 @@ async function evict(client: KubeClient, pod: Pod, signal?: AbortSignal): Promis
     await new KubeApi(client, signal).create(
       Pod,
       { ...body, deleteOptions: preconditions(pod) },
-      { subresource: "eviction" },
+      // The UID precondition protects a new pod of the same name.
+      { subresource: "eviction", isRepeatable: true },
     );
     return undefined;
   } catch (error) {

@@ -2,7 +2,6 @@ import { KeelsonError } from "../errors.ts";
 import { retry } from "../waiting/retry.ts";
 import type { DialingAgent } from "./dialing-agent.ts";
 import { failureOf, hasStatus, KubeError } from "./errors.ts";
-import type { KubeObject } from "./model/object.ts";
 import type { KubeRequest } from "./request.ts";
 import { describeRequest, type ReportProblem, type ServerProblem } from "./send-request.ts";
 
@@ -126,13 +125,18 @@ function isFromProxiedApp({ path }: KubeRequest, error: unknown): boolean {
 }
 
 /**
- * Whether repeating a request that already took effect gives the same result: a GET, or a PATCH without a
+ * Whether repeating a request that already took effect gives the same result: a GET, or a PATCH or DELETE without a
  * resourceVersion.
  */
-function isIdempotent({ method = "GET", body }: KubeRequest): boolean {
-  if (method !== "PATCH") return method === "GET";
-  return (body as Partial<KubeObject> | undefined)?.metadata?.resourceVersion === undefined;
+function isIdempotent({ method = "GET", body, isRepeatable }: KubeRequest): boolean {
+  if (isRepeatable !== undefined) return isRepeatable;
+  if (method !== "PATCH" && method !== "DELETE") return method === "GET";
+  const { metadata, preconditions = metadata } = (body ?? {}) as Versioned;
+  return preconditions?.resourceVersion === undefined;
 }
+
+/** A patch, or DeleteOptions. */
+type Versioned = Partial<Record<"metadata" | "preconditions", { readonly resourceVersion?: string }>>;
 
 function notReady(what: string, cause: Error): KeelsonError {
   return new KeelsonError(

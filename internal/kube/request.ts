@@ -16,9 +16,9 @@ export interface KubeRequest {
   /** Whether the response is returned as text, even if it is valid JSON. @default false */
   readonly isText?: boolean;
   /**
-   * Whether the request may be resent when its response is lost. Set it if the caller can report its own repeated
-   * request from another client's.
-   * @default - true, except for POST
+   * Whether the request may be resent when its response is lost, or after an etcd error. Set it if a second request
+   * does no harm, or if the caller can tell its own from another client's.
+   * @default - for a lost response true, except for POST; for an etcd error, whether the request is idempotent
    */
   readonly isRepeatable?: boolean;
   /** Called with each warning in the response, such as that of Pod Security admission. @default - they are ignored */

@@ -168,6 +168,8 @@ describe("kubeClient", () => {
     ["reads", {}, true],
     ["applies", { method: "PATCH", body: { metadata: { name: "a" } } }, true],
     ["never applies", { method: "PATCH", body: { metadata: { name: "a", resourceVersion: "7" } } }, false],
+    ["deletes", { method: "DELETE", body: { preconditions: { uid: "a" } } }, true],
+    ["never deletes", { method: "DELETE", body: { preconditions: { resourceVersion: "7" } } }, false],
     ["never creates", { method: "POST", body: {} }, false],
     ["never replaces", { method: "PUT", body: {} }, false],
   ] as const) {

@@ -68,6 +68,23 @@ describe("drain", () => {
     assert.deepEqual(cordons(), [true]);
   });
 
+  const leaderChanged = { status: 500, body: { kind: "Status", message: "etcdserver: leader changed" } };
+  for (const [what, failure] of [
+    ["an etcd error", leaderChanged],
+    ["a lost response", "cut"],
+  ] as const) {
+    it(`repeats an eviction after ${what}`, async () => {
+      const pods = [pod("web")];
+      const failures: Answer[] = [failure];
+      const { client, cordons } = await node(
+        pods,
+        () => failures.shift() ?? { body: { evicted: pods.pop() } },
+      );
+      await drain(client, "w1", { retryMs: 1 });
+      assert.deepEqual([pods, cordons()], [[], [true]]);
+    });
+  }
+
   it("names the budget that keeps a pod, and gives the node back", async () => {
     const { client, cordons } = await node([pod("web")], () => kept);
     await assert.rejects(drain(client, "w1", { timeoutSeconds: 0, retryMs: 1 }), {
