@@ -94,3 +94,8 @@ function hash(text: string): number {
   for (const character of text) value = Math.imul(value ^ (character.codePointAt(0) ?? 0), 16777619) >>> 0;
   return value;
 }
+
+/** With another MAC address than before, an IP address would be unreachable until its neighbours' ARP entries expire. */
+export function macAddressOf(address: string): string {
+  return [2, 0x42, ...address.split(".")].map((byte) => Number(byte).toString(16).padStart(2, "0")).join(":");
+}

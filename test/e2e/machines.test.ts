@@ -81,6 +81,22 @@ describe("local machines on this computer", function () {
     });
   });
 
+  it("gives a reused address its former MAC address, which neighbours still have in their ARP caches", async () => {
+    const addressesOf = async (name: string) => {
+      const machine = await localMachines().create({ ...spec, name });
+      return [machine.address, await sshTo(machine, "cat /sys/class/net/host0/address")];
+    };
+    try {
+      await localMachines().create(spec);
+      const former = await addressesOf("former");
+      await localMachines().destroy("former");
+
+      assert.deepEqual(await addressesOf("next"), former);
+    } finally {
+      for (const name of await localMachines().list(spec.fleet)) await localMachines().destroy(name);
+    }
+  });
+
   describe("a run that is killed", () => {
     const stages: readonly (readonly [name: string, path: string])[] = [
       ["the machine has a folder", paths.directory],

@@ -1,4 +1,5 @@
 import { loopback } from "../driver.ts";
+import { macAddressOf } from "../free-subnet.ts";
 import { type Engine, type EngineOptions, runEngine } from "./engine.ts";
 
 /** One of keelson's containers. The engine is the only record of it, so its labels hold all that keelson knows. */
@@ -82,6 +83,7 @@ export async function createContainer(
     `--name=${name}.${role}.${owner}`,
     `--network=${networkName(spec)}`,
     `--ip=${address}`,
+    // Podman 4.3 would choose a new one at each start. Docker's client refuses the flag for an engine before API 1.44.
     ...(engine === "podman" ? [`--mac-address=${macAddressOf(address)}`] : []),
     "--pull=never",
     ...Object.entries(labels).map(([key, value]) => `--label=${prefix}${key}=${value}`),
@@ -92,14 +94,6 @@ export async function createContainer(
   ];
   const id = await runEngine(engine, `create ${role} "${name}"`, ["create", ...flags, ...args], options);
   return { ...spec, id: id.trim(), state: "new" };
-}
-
-/**
- * Podman 4.3 would choose a new one at each start without announcing it, so the container would be unreachable until its
- * neighbours' ARP entries expire. Docker needs none, and its client refuses the flag for an engine before API 1.44.
- */
-function macAddressOf(address: string): string {
-  return [2, 0x42, ...address.split(".")].map((byte) => Number(byte).toString(16).padStart(2, "0")).join(":");
 }
 
 /** Starts a container unless it is running. */

@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { chmod, mkdir, rm, symlink, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { shellFile } from "../../shell/shell-file.ts";
-import { ipv6Of } from "../free-subnet.ts";
+import { ipv6Of, macAddressOf } from "../free-subnet.ts";
 import type { Fleet } from "./fleet.ts";
 import { ensureKey, hostKeyPath, publicKey, type KeyType } from "./keys.ts";
 import type { Layout } from "../folders.ts";
@@ -130,6 +130,7 @@ function guestFiles(
     "usr/local/sbin/keelson-machine": guestSetup.script({
       ADDRESS: address,
       GATEWAY: gateway,
+      MAC_ADDRESS: macAddressOf(address),
       IPV6_ADDRESS: ipv6 ? ipv6Of(address) : "",
       IPV6_GATEWAY: ipv6 ? ipv6Of(gateway) : "",
     }),
