@@ -243,6 +243,12 @@ describe("Constructs on a real cluster", function () {
       });
     await evict(first);
     await assert.rejects(evict(second), (error) => hasStatus(error, 429));
+    // The Deployment's status still counts the evicted pod for a moment.
+    await waitFor({
+      what: "the evicted pod's replacement",
+      deadlineMs: 60_000,
+      probe: async () => ((await podsOf("web")).length === 3 ? true : undefined),
+    });
     await cluster.settle(samplesNamespace);
 
     const nodes = (await podsOf("web")).map(({ spec }) => spec.nodeName);
