@@ -111,7 +111,7 @@ function identityOf({ apiGroup, kind, metadata, name }: ApiObject): string {
   return JSON.stringify([apiGroup, kind, metadata.namespace ?? "", name]);
 }
 
-// The API server gives a number to one Service, whatever the protocol. That Service may use it once per protocol.
+// The API server gives a number to one Service, whatever the protocol. Only the protocols of one `port` may share it.
 function nodePortsOf({ json }: Rendered): readonly string[] {
   const { spec } = json as Partial<Service>;
   const ports: unknown = spec?.ports;
@@ -119,9 +119,9 @@ function nodePortsOf({ json }: Rendered): readonly string[] {
   const list = (
     Array.isArray(ports) ? (ports as readonly unknown[]).filter((port) => isPlainObject(port)) : []
   ) as readonly Partial<ServicePort>[];
-  const allocated = list.filter(({ nodePort, protocol = "TCP" }) => {
-    const first = list.find((port) => port.nodePort === nodePort);
-    return protocol === (first?.protocol ?? "TCP");
+  const allocated = list.filter((entry) => {
+    const { port, protocol = "TCP" } = list.find(({ nodePort }) => nodePort === entry.nodePort) ?? entry;
+    return entry.port !== port || (entry.protocol ?? "TCP") === protocol;
   });
   const numbers = [...allocated.map(({ nodePort }) => nodePort), spec?.healthCheckNodePort];
   return numbers.flatMap((number) => (number ? [String(number)] : []));

@@ -328,6 +328,8 @@ describe("Bad input", () => {
 
     assert.equal(taken({ ports: [tcp, udp] }), 0);
     assert.equal(taken({ ports: [tcp, { ...tcp, name: "other", port: 54 }] }), 1);
+    assert.equal(taken({ ports: [tcp, { ...udp, port: 54 }] }), 1);
+    assert.equal(taken({ ports: [tcp, udp, { ...udp, name: "other", port: 54 }] }), 1);
     assert.equal(taken({ ports: [tcp] }, { ports: [udp] }), 1);
     assert.equal(taken({ ports: [udp] }, checked), 1);
   });
