@@ -97,6 +97,23 @@ describe("local machines on this computer", function () {
     }
   });
 
+  it("keeps the gateway's MAC address when the first machine is replaced by another", async () => {
+    const gatewayOf = async (name: string) => {
+      const machine = await localMachines().create({ ...spec, name });
+      const entry = await sshTo(machine, `ip neighbour show ${machine.address.replace(/\d+$/, "1")}`);
+      return /lladdr (\S+)/.exec(entry)?.[1] ?? assert.fail(entry);
+    };
+    try {
+      const seen = [await gatewayOf("first"), await gatewayOf("second")];
+      await localMachines().destroy("first");
+      seen.push(await gatewayOf("third"));
+
+      assert.equal(new Set(seen).size, 1, seen.join());
+    } finally {
+      for (const name of await localMachines().list(spec.fleet)) await localMachines().destroy(name);
+    }
+  });
+
   describe("a run that is killed", () => {
     const stages: readonly (readonly [name: string, path: string])[] = [
       ["the machine has a folder", paths.directory],

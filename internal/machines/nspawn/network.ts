@@ -1,5 +1,6 @@
 import { rmdir } from "node:fs/promises";
 import { runLocal } from "../command.ts";
+import { macAddressOf } from "../free-subnet.ts";
 
 interface Address {
   readonly ifname: string;
@@ -25,18 +26,9 @@ export async function usedNetworks(): Promise<readonly string[]> {
 /** Creates the bridge with its address, or completes a partly created one. */
 export async function ensureBridge(bridge: string, gateway: string): Promise<void> {
   if (!(await linkExists(bridge))) {
-    await runLocal("ip", [
-      "link",
-      "add",
-      "name",
-      bridge,
-      "type",
-      "bridge",
-      "stp_state",
-      "0",
-      "forward_delay",
-      "0",
-    ]);
+    // A bridge without a MAC address of its own uses its ports' lowest, which changes as machines come and go.
+    const link = ["name", bridge, "address", macAddressOf(gateway)];
+    await runLocal("ip", ["link", "add", ...link, "type", "bridge", "stp_state", "0", "forward_delay", "0"]);
   }
   await runLocal("ip", ["address", "replace", `${gateway}/24`, "dev", bridge]);
   await runLocal("ip", ["link", "set", "dev", bridge, "up"]);
