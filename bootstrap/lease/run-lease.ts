@@ -133,7 +133,9 @@ async function write({ client, owner, durationMs = 30_000 }: LeaseRequest, lease
   };
   try {
     const api = new KubeApi(client);
-    await (lease ? api.replace(Lease, body) : api.create(Lease, body));
+    // If the first attempt took effect, a second gets 409, and the caller then reads that the lease is ours.
+    const options = { isRepeatable: true };
+    await (lease ? api.replace(Lease, body, options) : api.create(Lease, body, options));
     return true;
   } catch (error) {
     if (hasStatus(error, 409) || hasStatus(error, 404)) return false;

@@ -52,6 +52,26 @@ describe("takeLease", () => {
     assert.equal(lease.stored, undefined);
   });
 
+  for (const tookEffect of [true, false]) {
+    it(`takes the lease after an etcd error of a write that ${tookEffect ? "took effect" : "was lost"}`, async () => {
+      const failures = [{ status: 500, body: { kind: "Status", message: "etcdserver: leader changed" } }];
+      const flaky = await startApiServer((sent) => {
+        const failure = sent.method === "GET" ? undefined : failures.shift();
+        if (failure && tookEffect) lease.answer(sent);
+        return failure ?? lease.answer(sent);
+      });
+      const through = await kubeClient({ kubeconfig: flaky.kubeconfig });
+      try {
+        await takeLease(request(ann, { client: through }));
+      } finally {
+        through.close();
+        await flaky.stop();
+      }
+
+      await assert.rejects(takeLease(request(bob, { deadlineMs: 0 })), { message: /locked by ann@laptop/ });
+    });
+  }
+
   it("is refused while another run renews, with the owner and how long it has been at it", async () => {
     await takeLease(request(ann));
     const lines: string[] = [];
