@@ -43,11 +43,11 @@ async function release(api: KubeApi, { metadata, spec }: PersistentVolume): Prom
   if (claim?.spec.volumeName !== metadata.name) return [];
   const { name, namespace, uid } = claim.metadata;
   await api.patch(PersistentVolume, metadata.name, { spec: { persistentVolumeReclaimPolicy: "Retain" } });
-  await api.delete(PersistentVolumeClaim, claim.metadata);
+  await api.deleteByUid(PersistentVolumeClaim, claim);
   // These pods hold the claim's finalizer, and no kubelet is left to confirm that they have stopped.
   for (const pod of await api.list(Pod, { namespace })) {
     if (pod.spec?.volumes?.some((each) => each.persistentVolumeClaim?.claimName === name))
-      await api.delete(Pod, pod.metadata, { gracePeriodSeconds: 0 });
+      await api.deleteByUid(Pod, pod, { gracePeriodSeconds: 0 });
   }
   await api.waitFor(PersistentVolumeClaim, claim.metadata, {
     what: `the deletion of PersistentVolumeClaim ${namespace}/${name}`,

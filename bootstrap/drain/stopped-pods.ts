@@ -19,11 +19,5 @@ export async function deleteStoppedPods(
   };
   const pods = await podsToEvict(client, nodeName, signal).catch(ignore);
   const api = new KubeApi(client, signal);
-  await Promise.all(
-    pods.map(({ metadata }) =>
-      api
-        .delete(Pod, metadata, { gracePeriodSeconds: 0, preconditions: { uid: metadata.uid } })
-        .catch(ignore),
-    ),
-  );
+  await Promise.all(pods.map((pod) => api.deleteByUid(Pod, pod, { gracePeriodSeconds: 0 }).catch(ignore)));
 }

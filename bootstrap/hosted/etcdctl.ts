@@ -39,7 +39,7 @@ export async function etcdctl(
   const own = { restartPolicy: "Never", terminationGracePeriodSeconds: 1, containers: [container] };
   const { spec } = podTemplate(name, request, { ...own, volumes: member.volumes });
   const ref = { namespace, name: `${name}-${randomBytes(4).toString("hex")}` };
-  await api.create(Pod, { metadata: metadataOf(name, namespace, ref.name), spec });
+  await api.createOwn(Pod, { metadata: metadataOf(name, namespace, ref.name), spec });
   const phase = await api.waitFor(Pod, ref, {
     what: `pod ${namespace}/${ref.name} to run \`etcdctl ${words.join(" ")}\``,
     deadlineMs: 420_000,

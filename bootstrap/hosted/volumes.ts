@@ -52,15 +52,16 @@ export async function discardVolume(place: HostedNamespace, member: string): Pro
   const { namespace } = place;
   const api = hostApi(place);
   const ref = { namespace, name: claimOf(member) };
-  const uid = (await getIn(place, PersistentVolumeClaim, ref.name))?.metadata.uid;
-  await api?.delete(PersistentVolumeClaim, ref);
+  const claim = await getIn(place, PersistentVolumeClaim, ref.name);
+  if (claim !== undefined) await api?.deleteByUid(PersistentVolumeClaim, claim);
+  const pod = await getIn(place, Pod, member);
   // The pod's node may never answer again. The next pod shares nothing with it.
-  await api?.delete(Pod, { namespace, name: member }, { gracePeriodSeconds: 0 });
+  if (pod !== undefined) await api?.deleteByUid(Pod, pod, { gracePeriodSeconds: 0 });
   await api?.waitFor(PersistentVolumeClaim, ref, {
     what: `claim ${namespace}/${ref.name} to be deleted`,
     deadlineMs: 180_000,
     longestPauseMs: 500,
-    until: (found) => found === undefined || found.metadata.uid !== uid,
+    until: (found) => found === undefined || found.metadata.uid !== claim?.metadata.uid,
   });
 }
 
@@ -92,9 +93,9 @@ export async function bindVolume(place: HostedNamespace, volume: BoundVolume): P
   if (live !== undefined) await discardVolume(place, claim.replace(claimOf(""), ""));
   if ((await api.get(PersistentVolume, name)) === undefined) {
     const claimRef = { namespace, name: claim };
-    await api.create(PersistentVolume, { metadata: { name, annotations }, spec: { ...spec, claimRef } });
+    await api.createOwn(PersistentVolume, { metadata: { name, annotations }, spec: { ...spec, claimRef } });
   }
-  await api.create(PersistentVolumeClaim, {
+  await api.createOwn(PersistentVolumeClaim, {
     metadata: metadataOf("etcd", namespace, claim),
     spec: claimSpec,
   });

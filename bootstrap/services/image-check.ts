@@ -70,7 +70,7 @@ async function pullFailure(
   };
   const api = new KubeApi(client, signal);
   const metadata = { namespace: "kube-system", name };
-  await api.create(Pod, { metadata, spec });
+  await api.createOwn(Pod, { metadata, spec });
   try {
     const { failure } = await waitFor({
       what: `a node to pull "${image}"`,

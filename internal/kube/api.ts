@@ -103,6 +103,15 @@ export class KubeApi {
     return this.#write({ method: "POST", path, body: typed(kind, body) }, options);
   }
 
+  /** Creates an object under a name that only the caller uses, which makes the request safe to repeat. */
+  async createOwn(kind: Kind, body: NamedObject): Promise<void> {
+    try {
+      await this.create(kind, body, { isRepeatable: true });
+    } catch (error) {
+      if (!hasStatus(error, 409) || error.reason !== "AlreadyExists") throw error;
+    }
+  }
+
   /** Replaces an object. The server refuses with 409 if its `resourceVersion` is out of date. */
   replace<T extends KubeObject>(kind: Kind<T>, body: NamedObject, options: WriteOptions = {}): Promise<T> {
     return this.#write(
@@ -145,6 +154,15 @@ export class KubeApi {
     } catch (error) {
       if (hasStatus(error, 404)) return false;
       throw error;
+    }
+  }
+
+  /** Deletes the object that was read, but not one that a controller has since created under its name. */
+  async deleteByUid(kind: Kind, { metadata }: KubeObject, body: object = {}): Promise<void> {
+    try {
+      await this.delete(kind, metadata, { ...body, preconditions: { uid: metadata.uid } });
+    } catch (error) {
+      if (!hasStatus(error, 409)) throw error;
     }
   }
 

@@ -175,12 +175,12 @@ async function evictOrDelete(
 
 /** Requests one eviction, and returns the reason if it is refused for now. */
 async function evict(client: KubeClient, pod: Pod, signal?: AbortSignal): Promise<string | undefined> {
-  const { name, namespace } = pod.metadata;
+  const { name, namespace, uid } = pod.metadata;
   const body = { apiVersion: "policy/v1", kind: "Eviction", metadata: { name, namespace } };
   try {
     await new KubeApi(client, signal).create(
       Pod,
-      { ...body, deleteOptions: preconditions(pod) },
+      { ...body, deleteOptions: { preconditions: { uid } } },
       // The UID precondition protects a new pod of the same name.
       { subresource: "eviction", isRepeatable: true },
     );
@@ -196,21 +196,13 @@ async function evict(client: KubeClient, pod: Pod, signal?: AbortSignal): Promis
 }
 
 async function deletePod(client: KubeClient, pod: Pod, signal?: AbortSignal): Promise<undefined> {
-  try {
-    await new KubeApi(client, signal).delete(Pod, pod.metadata, preconditions(pod));
-  } catch (error) {
-    if (!isGone(error)) throw error;
-  }
+  await new KubeApi(client, signal).deleteByUid(Pod, pod);
   return undefined;
 }
 
 /** 409 means that the UID precondition failed: another pod has the name now, so this one is gone. */
 function isGone(error: unknown): boolean {
   return hasStatus(error, 404) || hasStatus(error, 409);
-}
-
-function preconditions({ metadata: { uid } }: Pod): object {
-  return { preconditions: { uid } };
 }
 
 function drainTimeoutError(node: string, pods: readonly Pod[], waits: readonly string[]): KeelsonError {

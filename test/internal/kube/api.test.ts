@@ -126,6 +126,32 @@ describe("KubeApi", () => {
     assert.equal(await api.waitFor(Service, { namespace: "shop", name: "web" }, wait), "10.0.0.1");
   });
 
+  describe("after an etcd error of a write that took effect", () => {
+    const timedOut = { status: 500, body: { kind: "Status", message: "etcdserver: request timed out" } };
+    const conflict = (reason: string): Answer => ({ status: 409, body: { kind: "Status", reason } });
+    const pod = { apiVersion: "v1", kind: "Pod", metadata: { namespace: "shop", name: "a", uid: "u1" } };
+
+    it("accepts that the caller's own object exists", async () => {
+      const { api, seen } = await answering(timedOut, conflict("AlreadyExists"));
+
+      await api.createOwn(Pod, pod);
+
+      assert.equal(seen.length, 2);
+    });
+
+    it("does not delete the object that has replaced the deleted one", async () => {
+      const { api, seen } = await answering(timedOut, conflict("Conflict"));
+
+      await api.deleteByUid(Pod, pod, { gracePeriodSeconds: 0 });
+
+      const options = { gracePeriodSeconds: 0, preconditions: { uid: "u1" } };
+      assert.deepEqual(
+        seen.map(({ body }) => body),
+        [options, options],
+      );
+    });
+  });
+
   it("repeats a read after a load balancer's 502, but not a creation", async () => {
     const badGateway = { status: 502, body: "Bad Gateway" };
     const { api } = await answering(badGateway, page(["a"]), badGateway, page([]));
