@@ -15,6 +15,9 @@ const patient = {
   },
 };
 
+/** Under emulation, building the OpenAPI document can take longer than the default minute. */
+const apiServer = { extraArgs: { "request-timeout": "5m" } };
+
 describe("a control plane with its own kernel", function () {
   this.timeout(2_700_000);
   this.bail(true);
@@ -37,7 +40,7 @@ describe("a control plane with its own kernel", function () {
     await vm.finishSetup();
     settings = {
       timeoutScale,
-      controlPlane: { hosts: { cp1: vm.host }, controllerManager: patient, scheduler: patient },
+      controlPlane: { hosts: { cp1: vm.host }, apiServer, controllerManager: patient, scheduler: patient },
       pools: { general: { hosts: stack.hosts("w1") } },
     };
   });
