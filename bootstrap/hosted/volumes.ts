@@ -93,9 +93,9 @@ export async function bindVolume(place: HostedNamespace, volume: BoundVolume): P
   if (live !== undefined) await discardVolume(place, claim.replace(claimOf(""), ""));
   if ((await api.get(PersistentVolume, name)) === undefined) {
     const claimRef = { namespace, name: claim };
-    await api.createOwn(PersistentVolume, { metadata: { name, annotations }, spec: { ...spec, claimRef } });
+    await api.create(PersistentVolume, { metadata: { name, annotations }, spec: { ...spec, claimRef } });
   }
-  await api.createOwn(PersistentVolumeClaim, {
+  await api.create(PersistentVolumeClaim, {
     metadata: metadataOf("etcd", namespace, claim),
     spec: claimSpec,
   });
