@@ -1,4 +1,5 @@
 // The claims and PersistentVolumes of etcd's members.
+import { KeelsonError } from "../../internal/errors.ts";
 import {
   Event,
   Node,
@@ -93,12 +94,19 @@ export async function bindVolume(place: HostedNamespace, volume: BoundVolume): P
   if (live !== undefined) await discardVolume(place, claim.replace(claimOf(""), ""));
   if ((await api.get(PersistentVolume, name)) === undefined) {
     const claimRef = { namespace, name: claim };
-    await api.create(PersistentVolume, { metadata: { name, annotations }, spec: { ...spec, claimRef } });
+    await api.createOwn(PersistentVolume, { metadata: { name, annotations }, spec: { ...spec, claimRef } });
   }
-  await api.create(PersistentVolumeClaim, {
+  await api.createOwn(PersistentVolumeClaim, {
     metadata: metadataOf("etcd", namespace, claim),
     spec: claimSpec,
   });
+  // The StatefulSet creates claims of the same name, which would give etcd an empty volume.
+  if ((await api.read(PersistentVolumeClaim, { namespace, name: claim })).spec.volumeName === name) return;
+  throw new KeelsonError(
+    "KEELSON_OBJECT_FOREIGN",
+    `Cannot bind claim ${namespace}/${claim} to its volume "${name}": the claim was created meanwhile without that volume`,
+    { fix: "Run `pulumi up` again, which replaces the claim" },
+  );
 }
 
 async function volumeOf(

@@ -8,7 +8,7 @@ import { boundVolumes } from "../../../bootstrap/hosted/volumes.ts";
 import { createIdentity } from "../../../bootstrap/identity/identity.ts";
 import { openOperation } from "../../../bootstrap/open-operation.ts";
 import { applyObjects } from "../../../internal/kube/apply.ts";
-import type { KubeRequest } from "../../../internal/kube/client.ts";
+import type { KubeClient, KubeRequest } from "../../../internal/kube/client.ts";
 import type { KubeObject } from "../../../internal/kube/model/object.ts";
 import { cluster } from "../../support/bootstrap/bootstrap.ts";
 import { MemoryCluster } from "../../support/kube/memory-cluster.ts";
@@ -100,6 +100,47 @@ describe("A hosted control plane on a host cluster that was restored", () => {
       assert.equal(await undoRewind(place, request, await observe(place)), false);
     });
   }
+
+  describe("whose volume is created again", () => {
+    const creatingWith = async (
+      create: (wanted: KubeRequest, send: KubeClient["request"]) => Promise<unknown>,
+    ): Promise<HostedNamespace> => {
+      const place = await hostWith([]);
+      const client = place.client!;
+      const send = (wanted: KubeRequest): Promise<unknown> =>
+        wanted.method === "POST" ? create(wanted, client.request) : client.request(wanted);
+      return { ...place, client: { ...client, request: send as KubeClient["request"] } };
+    };
+
+    it("gets it back although etcd has timed out in each creation", async () => {
+      // The client repeats only what is marked as repeatable.
+      const place = await creatingWith(async (wanted, send) => {
+        await send(wanted);
+        if (wanted.isRepeatable !== true) throw new Error("etcdserver: request timed out");
+        return send(wanted);
+      });
+
+      await undoRewind(place, request, await observe(place));
+
+      assert.deepEqual(await stateOf(place), request.recorded);
+    });
+
+    it("fails if a claim without that volume appears, and replaces it in the next run", async () => {
+      const resources = { requests: { storage: "8Gi" } };
+      let isRacing = true;
+      const place = await creatingWith(async (wanted, send) => {
+        if (isRacing && wanted.path.endsWith("/persistentvolumeclaims"))
+          await send({ ...wanted, body: { ...(wanted.body as object), spec: { resources } } });
+        return send(wanted);
+      });
+
+      await assert.rejects(undoRewind(place, request, await observe(place)), /created meanwhile without/);
+
+      isRacing = false;
+      await undoRewind(place, request, await observe(place));
+      assert.deepEqual(await stateOf(place), request.recorded);
+    });
+  });
 
   for (const [when, objects, preview] of [
     ["in a preview", () => objectsAt({ epoch: 1 }), true],
