@@ -101,7 +101,10 @@ function sharedNodePorts(rendered: readonly Rendered[]): readonly Finding[] {
   const services = rendered.filter(({ object }) => object.kind === "Service" && object.apiGroup === "core");
   return collisions(services, nodePortsOf).map(([first, second, port]) =>
     findAt(second.object, "node-port-taken", "spec.ports", {
-      message: `node port ${port} is also used by the Service at "${first.object.node.path}"`,
+      message:
+        first === second
+          ? `node port ${port} is used twice in this Service, so the API server would refuse to create it`
+          : `node port ${port} is also used by the Service at "${first.object.node.path}"`,
       fix: "Use a different node port, or let Kubernetes allocate one",
     }),
   );

@@ -315,15 +315,16 @@ describe("Bad input", () => {
   it("counts a node port for every protocol, and for a load balancer's health check", () => {
     const tcp = { name: "tcp", port: 53, nodePort: 30_053 };
     const udp = { ...tcp, name: "udp", protocol: "UDP" };
-    const taken = (...specs: object[]) => {
+    const clashes = (...specs: object[]) => {
       const chart = newChart();
       for (const [index, spec] of specs.entries()) {
         const metadata = { name: `dns-${index}` };
         const service = { metadata, spec: { type: "LoadBalancer", ...spec } };
         new ApiObject(chart, metadata.name, { apiVersion: "v1", kind: "Service", ...service });
       }
-      return findingsOf(chart).filter(({ code }) => code === "node-port-taken").length;
+      return findingsOf(chart).filter(({ code }) => code === "node-port-taken");
     };
+    const taken = (...specs: object[]) => clashes(...specs).length;
     const checked = { ports: [{ port: 80 }], externalTrafficPolicy: "Local", healthCheckNodePort: 30_053 };
 
     assert.equal(taken({ ports: [tcp, udp] }), 0);
@@ -332,5 +333,7 @@ describe("Bad input", () => {
     assert.equal(taken({ ports: [tcp, udp, { ...udp, name: "other", port: 54 }] }), 1);
     assert.equal(taken({ ports: [tcp] }, { ports: [udp] }), 1);
     assert.equal(taken({ ports: [udp] }, checked), 1);
+    assert.match(clashes({ ports: [tcp, { ...udp, port: 54 }] })[0]!.message, /used twice in this Service/);
+    assert.match(clashes({ ports: [tcp] }, { ports: [udp] })[0]!.message, /by the Service at ".*dns-0"/);
   });
 });
