@@ -102,14 +102,15 @@ describe("A hosted control plane on a host cluster that was restored", () => {
   }
 
   describe("whose volume is created again", () => {
+    type Send = (wanted: KubeRequest) => Promise<unknown>;
     const creatingWith = async (
-      create: (wanted: KubeRequest, send: KubeClient["request"]) => Promise<unknown>,
+      create: (wanted: KubeRequest, send: Send) => Promise<unknown>,
     ): Promise<HostedNamespace> => {
       const place = await hostWith([]);
       const client = place.client!;
-      const send = (wanted: KubeRequest): Promise<unknown> =>
-        wanted.method === "POST" ? create(wanted, client.request) : client.request(wanted);
-      return { ...place, client: { ...client, request: send as KubeClient["request"] } };
+      const send: Send = (wanted) => client.request(wanted);
+      const routed: Send = (wanted) => (wanted.method === "POST" ? create(wanted, send) : send(wanted));
+      return { ...place, client: { ...client, request: routed as KubeClient["request"] } };
     };
 
     it("gets it back although etcd has timed out in each creation", async () => {
