@@ -89,24 +89,30 @@ export async function bindVolume(place: HostedNamespace, volume: BoundVolume): P
   const { namespace } = place;
   const { claim, claimSpec, name, annotations, spec } = volume;
   const api = hostApi(place);
+  const ref = { namespace, name: claim };
   const live = await getIn(place, PersistentVolumeClaim, claim);
   if (api === undefined || live?.spec.volumeName === name) return;
-  if (live !== undefined) await discardVolume(place, claim.replace(claimOf(""), ""));
+  // An unbound claim stays. Kubernetes may be binding it to the recorded volume, and would delete that volume with it.
+  if (live?.spec.volumeName || live?.metadata.deletionTimestamp)
+    await discardVolume(place, claim.replace(claimOf(""), ""));
   if ((await api.get(PersistentVolume, name)) === undefined) {
-    const claimRef = { namespace, name: claim };
-    await api.createOwn(PersistentVolume, { metadata: { name, annotations }, spec: { ...spec, claimRef } });
+    const reserved = { ...spec, claimRef: ref };
+    await api.createOwn(PersistentVolume, { metadata: { name, annotations }, spec: reserved });
   }
   await api.createOwn(PersistentVolumeClaim, {
     metadata: metadataOf("etcd", namespace, claim),
     spec: claimSpec,
   });
-  // The StatefulSet creates claims of the same name, which would give etcd an empty volume.
-  if ((await api.read(PersistentVolumeClaim, { namespace, name: claim })).spec.volumeName === name) return;
-  throw new KeelsonError(
-    "KEELSON_OBJECT_FOREIGN",
-    `Cannot bind claim ${namespace}/${claim} to its volume "${name}": the claim was created meanwhile without that volume`,
-    { fix: "Run `pulumi up` again, which replaces the claim" },
-  );
+  // The StatefulSet creates claims of the same name, which name no volume until they are bound.
+  const { volumeName } = (await api.read(PersistentVolumeClaim, ref)).spec;
+  if (!volumeName)
+    await api.patch(PersistentVolumeClaim, ref, { spec: { volumeName: name } }, { isRepeatable: true });
+  else if (volumeName !== name)
+    throw new KeelsonError(
+      "KEELSON_API_REFUSED",
+      `Cannot bind claim ${namespace}/${claim} to its volume "${name}": Kubernetes has just bound it to "${volumeName}"`,
+      { fix: "Run `pulumi up` again, which replaces the claim" },
+    );
 }
 
 async function volumeOf(

@@ -103,7 +103,10 @@ export class KubeApi {
     return this.#write({ method: "POST", path, body: typed(kind, body) }, options);
   }
 
-  /** Creates an object under a name that only the caller uses, which makes the request safe to repeat. */
+  /**
+   * Creates an object unless it exists, which makes the request safe to repeat. If others may create the same name,
+   * the caller must check the object afterwards.
+   */
   async createOwn(kind: Kind, body: NamedObject): Promise<void> {
     try {
       await this.create(kind, body, { isRepeatable: true });

@@ -1,7 +1,11 @@
 import assert from "node:assert/strict";
 import { setTimeout as pause } from "node:timers/promises";
 import { describeDrain } from "../../bootstrap/drain/describe-drain.ts";
+import { hostApi } from "../../bootstrap/hosted/context.ts";
+import { bindVolume } from "../../bootstrap/hosted/volumes.ts";
+import { openOperation } from "../../bootstrap/open-operation.ts";
 import { kubeClient } from "../../internal/kube/client.ts";
+import { PersistentVolumeClaim } from "../../internal/kube/model/kinds.ts";
 import { defaultKubernetes } from "../../internal/toolchain/versions.ts";
 import type { HostedProgram } from "../e2e/programs/hosted/index.ts";
 import { idsWith, parseResults } from "../support/hardening/cis.ts";
@@ -84,6 +88,38 @@ describeLong(
         "hosted-blue/etcd-0",
         "hosted-red/etcd-0",
       ]);
+    });
+
+    it("give a recorded volume to a claim that is waiting, without deleting that claim", async () => {
+      const [namespace, name, claim] = ["default", "recorded", "data-etcd-0"];
+      const shared = { accessModes: ["ReadWriteOnce"], storageClassName: "" };
+      const waiting = { ...shared, resources: { requests: { storage: "1Mi" } } };
+      const spec = { ...shared, capacity: { storage: "1Mi" }, hostPath: { path: "/tmp/recorded" } };
+      const client = await kubeClient({ kubeconfig: lab.cluster("edge").kubeconfig! });
+      const place = { operation: openOperation({}), client, name: "red", namespace };
+      try {
+        const { metadata } = await hostApi(place)!.create(PersistentVolumeClaim, {
+          metadata: { namespace, name: claim },
+          spec: waiting,
+        });
+
+        await bindVolume(place, {
+          claim,
+          claimSpec: { ...waiting, volumeName: name },
+          name,
+          annotations: {},
+          spec,
+        });
+
+        await kubectl("edge", "wait", `pvc/${claim}`, "--for=jsonpath={.status.phase}=Bound");
+        assert.equal(
+          await kubectl("edge", "get", `pv/${name}`, "--output=jsonpath={.spec.claimRef.uid}"),
+          metadata.uid,
+        );
+        await kubectl("edge", "delete", `pvc/${claim}`, `pv/${name}`);
+      } finally {
+        client.close();
+      }
     });
 
     it("meet the CIS controls with hardening, and fail some in their control plane without it", async () => {

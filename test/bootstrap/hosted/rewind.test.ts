@@ -14,6 +14,7 @@ import { cluster } from "../../support/bootstrap/bootstrap.ts";
 import { MemoryCluster } from "../../support/kube/memory-cluster.ts";
 
 const namespace = "hosted-red";
+const resources = { requests: { storage: "8Gi" } };
 const kinds = {
   "/api/v1": {
     pods: { kind: "Pod", namespaced: true },
@@ -24,7 +25,7 @@ const kinds = {
 
 function volumeOf(name: string): readonly KubeObject[] {
   const claimRef = { namespace, name: "data-etcd-0", uid: "former" };
-  const claim = { volumeName: name, resources: { requests: { storage: "8Gi" } } };
+  const claim = { volumeName: name, resources };
   return [
     {
       apiVersion: "v1",
@@ -126,21 +127,48 @@ describe("A hosted control plane on a host cluster that was restored", () => {
       assert.deepEqual(await stateOf(place), request.recorded);
     });
 
-    it("fails if a claim without that volume appears, and replaces it in the next run", async () => {
-      const resources = { requests: { storage: "8Gi" } };
+    /** Another claim of the same name is created just before the first attempt. */
+    const racingWith = (spec: object): Promise<HostedNamespace> => {
       let isRacing = true;
-      const place = await creatingWith(async (wanted, send) => {
-        if (isRacing && wanted.path.endsWith("/persistentvolumeclaims"))
-          await send({ ...wanted, body: { ...(wanted.body as object), spec: { resources } } });
+      return creatingWith(async (wanted, send) => {
+        if (isRacing && wanted.path.endsWith("/persistentvolumeclaims")) {
+          isRacing = false;
+          await send({ ...wanted, body: { ...(wanted.body as object), spec } });
+        }
         return send(wanted);
       });
+    };
 
-      await assert.rejects(undoRewind(place, request, await observe(place)), /created meanwhile without/);
+    it("gives it to an unbound claim that appears meanwhile", async () => {
+      const place = await racingWith({ resources });
 
-      isRacing = false;
+      await undoRewind(place, request, await observe(place));
+
+      assert.deepEqual(await stateOf(place), request.recorded);
+    });
+
+    it("fails if a claim with another volume appears, and replaces it in the next run", async () => {
+      const place = await racingWith({ resources, volumeName: "empty" });
+
+      await assert.rejects(undoRewind(place, request, await observe(place)), /has just bound it to "empty"/);
+
       await undoRewind(place, request, await observe(place));
       assert.deepEqual(await stateOf(place), request.recorded);
     });
+  });
+
+  it("keeps a claim that is half bound, because Kubernetes would delete the volume with it", async () => {
+    const [volume, claim] = volumeOf("new");
+    const place = await hostWith([volume!, { ...claim!, spec: { resources } }]);
+    const uidOfClaim = async (): Promise<string | undefined> =>
+      (await observe(place)).claims[0]!.metadata.uid;
+    const before = await uidOfClaim();
+
+    await undoRewind(place, request, await observe(place));
+
+    assert.ok(before);
+    assert.equal(await uidOfClaim(), before);
+    assert.deepEqual(await stateOf(place), request.recorded);
   });
 
   for (const [when, objects, preview] of [
