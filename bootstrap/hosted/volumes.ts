@@ -105,8 +105,7 @@ export async function bindVolume(place: HostedNamespace, volume: BoundVolume): P
   });
   // The StatefulSet creates claims of the same name, which name no volume until they are bound.
   const { volumeName } = (await api.read(PersistentVolumeClaim, ref)).spec;
-  if (!volumeName)
-    await api.patch(PersistentVolumeClaim, ref, { spec: { volumeName: name } }, { isRepeatable: true });
+  if (!volumeName) await api.patch(PersistentVolumeClaim, ref, { spec: { volumeName: name } });
   else if (volumeName !== name)
     throw new KeelsonError(
       "KEELSON_API_REFUSED",
