@@ -61,7 +61,7 @@ export async function apply(
 ): Promise<ApplyResult> {
   const session = openSession(cluster, objects, options);
   const rules = rulesOf(options);
-  const decision = await prepareApply(session, objects, rules, options.previous);
+  const decision = await prepareApply(session, objects, rules, options);
   const { release, seen, hooks } = decision;
   const { inventory, manager } = rules;
   const owner = { inventory, manager, stack: rules.owner };

@@ -30,9 +30,14 @@ export function deleteHookSecrets(
   });
 }
 
+/** Whether an object is a Secret with a record. */
+export function holdsRecord(object: KubeObject): boolean {
+  return object.kind === "Secret" && object["type"] === secretType;
+}
+
 /** The record that a Secret holds; undefined for any other object. */
 export function recordIn(object: KubeObject): DeleteHookRecord | undefined {
-  if (object.kind !== "Secret" || object["type"] !== secretType) return undefined;
+  if (!holdsRecord(object)) return undefined;
   return JSON.parse(Buffer.from(text(object, "data.record"), "base64").toString()) as DeleteHookRecord;
 }
 

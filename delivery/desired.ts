@@ -81,6 +81,20 @@ export async function resolveRelease(
   };
 }
 
+/** The Secrets with the delete hooks of an earlier release, whose other objects need no longer be valid. */
+export async function resolveDeleteHooks(
+  session: Session,
+  objects: readonly KubeObject[],
+  {
+    inventory,
+    namespace = inventory.namespace,
+  }: { readonly inventory: Inventory; readonly namespace?: string },
+): Promise<readonly KubeObject[]> {
+  const scopes = await kindScopes(session, objects);
+  const all = objects.map((object) => place(object, scopes.get(kindText(object)), namespace));
+  return deleteHookSecrets(all, inventory, (hook) => markObject(hook, inventory).object);
+}
+
 function isApplied(object: KubeObject): boolean {
   return !isHook(object) || isReleaseHook(object);
 }

@@ -6,13 +6,13 @@ import type { IgnoredField } from "./ignored-fields.ts";
 import { type Adoption, type DriftRule, planApply, type Plan, type Rules } from "./plan.ts";
 import { readLiveState, readParentOf, type LiveState } from "./live-state.ts";
 import type { Session } from "./session.ts";
-import { planUninstalls, type UninstallPlan } from "./uninstall-plan.ts";
+import { planUninstalls, type UninstallOptions, type UninstallPlan } from "./uninstall-plan.ts";
 import { type Release, resolveRelease } from "./desired.ts";
 import { assertOwner, type StackOwner } from "./stack-owner.ts";
 import { isJob } from "../internal/kube/model/job.ts";
 
 /** Controls how an app's objects are applied. */
-export interface DeliveryRules {
+export interface DeliveryRules extends Pick<UninstallOptions, "deployed"> {
   readonly inventory: Inventory;
   /** Is recorded in the inventory. An inventory with another owner is refused. @default - the owner is not checked */
   readonly owner?: StackOwner;
@@ -78,7 +78,7 @@ export async function prepareApply(
   session: Session,
   objects: readonly KubeObject[],
   rules: Rules,
-  readPrevious?: DeliveryRules["previous"],
+  { previous: readPrevious, deployed }: Pick<DeliveryRules, "previous" | "deployed"> = {},
 ): Promise<PreparedApply> {
   // This request comes first and has a short timeout, so that an unreachable cluster fails fast.
   const parent = await readParentOf(session, rules.inventory);
@@ -91,7 +91,13 @@ export async function prepareApply(
   const plan = await planApply(session, { release, previous, seen, rules });
   const hooks = await planHooks(session, { release, seen, inventory: rules.inventory });
   const wanted = [...release.objects, ...release.hooks].map(({ object }) => object);
-  const uninstalls = await planUninstalls(session, { ...rules, seen, leftovers: plan.leftovers, wanted });
+  const uninstalls = await planUninstalls(session, {
+    ...rules,
+    deployed,
+    seen,
+    leftovers: plan.leftovers,
+    wanted,
+  });
   if (uninstalls.problems.length > 0)
     throw new ProblemsError(`apply objects to cluster "${session.cluster}"`, uninstalls.problems);
   return { ...plan, release, seen, hooks, uninstalls };

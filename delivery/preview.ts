@@ -49,12 +49,7 @@ export async function preview(
 ): Promise<readonly Preview[]> {
   const session = openSession(cluster, objects, options);
   const rules = rulesOf(options);
-  const { steps, leftovers, hooks, uninstalls } = await prepareApply(
-    session,
-    objects,
-    rules,
-    options.previous,
-  );
+  const { steps, leftovers, hooks, uninstalls } = await prepareApply(session, objects, rules, options);
   warnOfSkippedHooks(session, uninstalls);
   const previews = await parallel(
     steps,

@@ -3,7 +3,8 @@ import type { Problem } from "../internal/errors.ts";
 import { type KubeObject, nameOf } from "../internal/kube/model/object.ts";
 import { type Inventory, partOfLabel, setId } from "./apply-set.ts";
 import { findLosses, type IsLeaving, type Loss } from "./data-loss.ts";
-import { type DeleteHookRecord, recordIn } from "./delete-hook-records.ts";
+import { type DeleteHookRecord, holdsRecord, recordIn } from "./delete-hook-records.ts";
+import { resolveDeleteHooks } from "./desired.ts";
 import { appliedDigest } from "./digest.ts";
 import { valueAt } from "../internal/kube/model/fields.ts";
 import { batchOf, foreignProblems, type HookBatch } from "./hook-plan.ts";
@@ -39,6 +40,13 @@ export interface UninstallOptions {
   readonly skipDeleteHooks?: boolean | readonly string[];
   /** Whether delete hooks may run although their chart has data that is protected. @default false */
   readonly allowRemoval?: boolean;
+  /**
+   * The objects of each release that may be on the cluster. Only their delete hooks run.
+   * @default - the hooks are read from the cluster, so whoever may write Secrets next to the inventory chooses them
+   */
+  readonly deployed?: (() => Promise<readonly (readonly KubeObject[])[]>) | undefined;
+  /** The namespace of those objects that do not set one. @default - the inventory's namespace */
+  readonly namespace?: string;
 }
 
 export interface UninstallInput extends UninstallOptions {
@@ -66,14 +74,20 @@ export async function planUninstalls(session: Session, input: UninstallInput): P
   const skipped: UninstallPlan["skipped"][number][] = [];
   const problems: Problem[] = [];
   for (const { object: secret } of input.leftovers) {
-    const record = recordIn(secret);
     // A release that stays has only lost its delete hooks.
     if (
-      record === undefined ||
+      !holdsRecord(secret) ||
       input.wanted.some((each) => helmReleaseIdOf(each) === helmReleaseIdOf(secret))
     )
       continue;
-    const decision = await decide(session, secret, record, input);
+    const unwanted = whyUnwanted(secret, input);
+    const record = unwanted === undefined ? await trustedRecord(session, secret, input) : recordIn(secret);
+    if (record === undefined) {
+      const warning = `the delete hooks of Helm release "${helmReleaseOf(secret)}" do not run, because the app's last known releases do not have them. If you never deployed that chart, find out who wrote this Secret`;
+      skipped.push({ secret, warning });
+      continue;
+    }
+    const decision = unwanted ?? (await decide(session, secret, record, input));
     if (typeof decision === "string") {
       const names = [...new Set(record.hooks.map(nameOf))].join(", ");
       const warning = `the delete hooks of Helm release "${helmReleaseOf(secret)}" (${names}) do not run, because ${decision}`;
@@ -93,6 +107,35 @@ export async function planUninstalls(session: Session, input: UninstallInput): P
   return { due, skipped, problems };
 }
 
+function whyUnwanted(
+  secret: KubeObject,
+  { skipDeleteHooks: skip = false }: UninstallInput,
+): string | undefined {
+  if (skip === true) return "the whole app is moved or rolled back";
+  return skip !== false && skip.includes(helmReleaseOf(secret))
+    ? "another Workload gains the chart, or you have asked to skip them"
+    : undefined;
+}
+
+/**
+ * Hooks run with the deployer's permissions, and a tenant of the namespace can write the live Secret. So it only chooses
+ * among the versions that the deployer has declared.
+ */
+async function trustedRecord(
+  session: Session,
+  live: KubeObject,
+  input: UninstallInput,
+): Promise<DeleteHookRecord | undefined> {
+  if (input.deployed === undefined) return recordIn(live);
+  const releases = await input.deployed();
+  const declared = (await Promise.all(releases.map((each) => resolveDeleteHooks(session, each, input))))
+    .flat()
+    .filter((each) => keyOf(each) === keyOf(live) && helmReleaseIdOf(each) === helmReleaseIdOf(live));
+  const secret =
+    declared.find((each) => valueAt(each, "data.record") === valueAt(live, "data.record")) ?? declared[0];
+  return secret && recordIn(secret);
+}
+
 /** Returns why the hooks are skipped, or else the problems that keep the removal from starting. */
 async function decide(
   session: Session,
@@ -100,10 +143,7 @@ async function decide(
   record: DeleteHookRecord,
   input: UninstallInput,
 ): Promise<string | readonly Problem[]> {
-  const { skipDeleteHooks: skip = false, allowRemoval = false } = input;
-  if (skip === true) return "the whole app is moved or rolled back";
-  if (skip !== false && skip.includes(helmReleaseOf(secret)))
-    return "another Workload gains the chart, or you have asked to skip them";
+  const { allowRemoval = false } = input;
   const live = await findAllLive(session, record.objects);
   const isStarted = appliedDigest(secret) === uninstalling;
   const reason =

@@ -9,7 +9,7 @@ import { removeUnlessGone, onCluster, ownerOf } from "../app-cluster.ts";
 import type { Call, Resource } from "../resource.ts";
 import { dnsLabel, nonEmptyText, resourceInputs } from "../schemas.ts";
 import { skippedDeleteHooks } from "../skipped-hooks.ts";
-import { deliver, isOnlyPending, progressReporter } from "./deliver-set.ts";
+import { deliver, deployedReleases, isOnlyPending, progressReporter } from "./deliver-set.ts";
 import { requireOwnCluster } from "./own-cluster.ts";
 import { locateSet, readPending, storesOf } from "./read-set.ts";
 import { bulkVariable } from "./reserved-set.ts";
@@ -91,11 +91,12 @@ export const appliedSet: Resource<AppliedSetInputs, AppliedSetOutputs> = {
       },
     };
   },
-  async update(call, inputs, { inputs: previous, outputs }) {
+  async update(call, inputs, prior) {
+    const { outputs } = prior;
     // A cluster that was unreachable is only retried by its own wave, or by a run that covers all clusters.
     const staysPending = !call.backend.delivery.isWatched(inputs.cluster) && isOnlyPending(inputs, outputs);
     return {
-      ...(!staysPending && (await deliver(call, inputs, outputs, { previous }))),
+      ...(!staysPending && (await deliver(call, inputs, outputs, { prior }))),
       target: setTarget(inputs),
     };
   },
@@ -135,6 +136,7 @@ async function removeSet(call: Call, prior: PriorSet): Promise<void> {
       owner,
       allowRemoval: inputs.allowRemoval === true || goesWithCluster(call, prior),
       keepData: true,
+      deployed: () => deployedReleases(call, prior),
       // A set that is replaced moves to another namespace or cluster.
       skipDeleteHooks:
         call.declared !== undefined ||

@@ -15,7 +15,7 @@ import { hasSameServices } from "./own-cluster.ts";
 import { previewSet } from "./preview-set.ts";
 import { storesOf } from "./read-set.ts";
 import { reservedOutputs } from "./reserved-set.ts";
-import type { AppliedSetInputs, AppliedSetOutputs } from "./set-properties.ts";
+import type { AppliedSetInputs, AppliedSetOutputs, PriorSet } from "./set-properties.ts";
 import { awaitAddresses, readServices } from "./set-services.ts";
 
 type Outputs = Partial<AppliedSetOutputs>;
@@ -28,10 +28,7 @@ export async function deliver(
   call: Call,
   inputs: AppliedSetInputs,
   before: Outputs,
-  {
-    isUnrecorded = false,
-    previous,
-  }: { readonly isUnrecorded?: boolean; readonly previous?: AppliedSetInputs } = {},
+  { isUnrecorded = false, prior }: { readonly isUnrecorded?: boolean; readonly prior?: PriorSet } = {},
 ): Promise<Outputs> {
   const { release, cluster, access } = inputs;
   if (release === undefined || access === undefined) {
@@ -59,7 +56,12 @@ export async function deliver(
           call,
           session,
           { ...inputs, release },
-          { owner, onEvent, previous: () => lastObjects(call, previous) },
+          {
+            owner,
+            onEvent,
+            previous: () => lastObjects(call, prior?.inputs),
+            deployed: () => deployedReleases(call, prior),
+          },
         )),
         ...location,
       };
@@ -106,7 +108,7 @@ async function applyRelease(
   call: Call,
   session: Session,
   inputs: AppliedSetInputs & { readonly release: string },
-  given: Pick<ApplyOptions, "owner" | "onEvent" | "previous">,
+  given: Pick<ApplyOptions, "owner" | "onEvent" | "previous" | "deployed">,
 ): Promise<Outputs> {
   const { release, inventory, movedReleases = [] } = inputs;
   const objects = await objectsOfSet(inputs, storesOf(call));
@@ -126,6 +128,18 @@ async function applyRelease(
     ? awaitAddresses(call, session.client, objects, inputs)
     : readServices(session.client, objects, inventory.namespace));
   return { ...done, version: result.release, services };
+}
+
+/** The releases that may be on the cluster. They differ after a failed run, and while the cluster is unreachable. */
+export async function deployedReleases(
+  call: Call,
+  prior: PriorSet | undefined,
+): Promise<readonly (readonly KubeObject[])[]> {
+  if (prior === undefined) return [];
+  const { inputs, lastCompleted, outputs } = prior;
+  const applied = outputs.applied === undefined ? [] : [{ ...lastCompleted, release: outputs.applied }];
+  const found = await Promise.all([inputs, lastCompleted, ...applied].map((each) => lastObjects(call, each)));
+  return found.filter((objects) => objects !== undefined);
 }
 
 /** The first versions of keelson kept the objects in a release store, which may be on another computer. */

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { mock } from "node:test";
 import { pathToFileURL } from "node:url";
 import * as delivery from "../../../../delivery/index.ts";
 import { type Delivery, deliveryMemory } from "../../../../stacks/provider/backend.ts";
@@ -103,6 +104,49 @@ describe("An applied set, from the store to the API", () => {
 
     assert.deepEqual(cluster.names("configmaps"), ["one", "two"]);
     assert.deepEqual(mended.outputs, outputs);
+  });
+
+  describe("whose namespace has a Secret with delete hooks that a tenant wrote", () => {
+    const inventory = { name: "keelson-shop", namespace: "shop" };
+    const plain = [configMap("one")];
+    const annotations = { "helm.sh/hook": "pre-delete", "meta.helm.sh/release-name": "db" };
+    const withHook = (name: string): readonly delivery.KubeObject[] => [
+      ...plain,
+      { apiVersion: "v1", kind: "ServiceAccount", metadata: { name, namespace: "kube-system", annotations } },
+    ];
+    const removals = {
+      "an update": async (state: State) => harness.update(type, state, inputs(await store.put(plain))),
+      "a deletion": (state: State) => harness.delete(type, state),
+      "a resumed update": async (state: State) => {
+        const next = inputs(await store.put(plain));
+        const outputs = { ...(state.outputs as ValueRecord), unfinished: { reason: "failed", inputs: next } };
+        return harness.update(type, { ...state, outputs }, next);
+      },
+      "a postponed update": async (state: State) => {
+        const next = inputs(await store.put(plain));
+        return harness.update(type, { ...state, inputs: next }, next);
+      },
+    };
+
+    for (const [removal, run] of Object.entries(removals))
+      for (const declared of [[], ["cleanup"]])
+        it(`runs ${declared.length === 0 ? "none" : "only the chart's own"} in ${removal}`, async () => {
+          const first = inputs(await store.put(declared.map(withHook)[0] ?? plain));
+          const { id, outputs } = await harness.create(type, first);
+          await delivery.apply({ name: "edge", client: cluster.client }, withHook("forged"), { inventory });
+          const writes = mock.method(cluster.objects, "set");
+
+          await run({ id, inputs: first, outputs });
+
+          const written = writes.mock.calls.map(({ arguments: [, { metadata }] }) => metadata);
+          const hooks = written.filter(({ namespace }) => namespace === "kube-system");
+          assert.deepEqual(
+            hooks.map(({ name }) => name),
+            declared,
+          );
+          assert.equal(harness.notes.join().includes("who wrote this Secret"), declared.length === 0);
+          assert.doesNotMatch(cluster.names("secrets").join(), /delete-hooks/);
+        });
   });
 
   it("is pending if the cluster is unreachable", async () => {
