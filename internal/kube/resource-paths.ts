@@ -70,7 +70,9 @@ export class ResourcePaths {
    */
   async findPreferred(group: string, kind: string, signal?: AbortSignal): Promise<Resource | undefined> {
     if (group === "") return this.find("v1", kind, signal);
-    const known = await this.#client.find<GroupVersions>(`/apis/${group}`, { ...(signal && { signal }) });
+    const known = await this.#client.find<GroupVersions>(`/apis/${encodeURIComponent(group)}`, {
+      ...(signal && { signal }),
+    });
     if (known === undefined) return undefined;
     const apiVersions = [known.preferredVersion, ...known.versions].map(({ groupVersion }) => groupVersion);
     for (const apiVersion of new Set(apiVersions)) {
@@ -116,8 +118,10 @@ export function objectPath(
   return `${collectionPath(resource, namespace ?? "default")}/${encodeURIComponent(name)}`;
 }
 
+/** An API version may come from an owner reference, which the API server hardly validates. */
 function groupPath(apiVersion: string): string {
-  return apiVersion.includes("/") ? `/apis/${apiVersion}` : `/api/${apiVersion}`;
+  const encoded = encodeURIComponent(apiVersion).replace("%2F", "/");
+  return apiVersion.includes("/") ? `/apis/${encoded}` : `/api/${encoded}`;
 }
 
 /** Subresources such as `pods/eviction` are listed beside the resources. */
