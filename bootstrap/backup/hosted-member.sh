@@ -32,10 +32,12 @@ etcd() (
     "$@"
 )
 
+# Any node can create a mirror pod with etcd's labels, but only with itself as the owner.
 ready_members() {
+  owner='{.metadata.ownerReferences[*].kind}'
   line='{.metadata.name} {.status.conditions[?(@.type=="Ready")].status}{"\n"}'
-  kube get pods -l app.kubernetes.io/name=etcd -o "jsonpath={range .items[*]}$line{end}" |
-    sed -n 's/ True$//p'
+  kube get pods -l app.kubernetes.io/name=etcd -o "jsonpath={range .items[*]}$owner $line{end}" |
+    sed -n 's/^StatefulSet \(etcd-[0-9]\) True$/\1/p'
 }
 
 turn() { echo "$POSITION"; }
@@ -50,6 +52,7 @@ running_version() {
 # The record is in the tenant's namespace, where no pod of the monitoring add-on can mount it.
 report() {
   taken=$(recorded taken) failed=0
+  case $taken in *[!0-9]*) taken=0 ;; esac
   [ -z "$(recorded failure)" ] || failed=1
   {
     printf "keelson_hosted_backup_%s{hosted_in=\"$NAMESPACE\"} %s\n" \

@@ -71,13 +71,17 @@ export async function getIn<T extends KubeObject>(
   return await hostApi(place)?.get(kind, { namespace: place.namespace, name });
 }
 
-/** Lists a kind in the namespace. Empty in a preview that creates the host cluster. */
+/**
+ * Lists a kind in the namespace. Empty in a preview that creates the host cluster. Mirror pods are left out, because any
+ * node can create one there, with any labels and status.
+ */
 export async function listIn<T extends KubeObject>(
   place: HostedNamespace,
   kind: Kind<T>,
   which: Selection,
 ): Promise<readonly T[]> {
-  return (await hostApi(place)?.list(kind, { ...which, namespace: place.namespace })) ?? [];
+  const all = (await hostApi(place)?.list(kind, { ...which, namespace: place.namespace })) ?? [];
+  return all.filter(({ metadata }) => metadata.annotations?.["kubernetes.io/config.mirror"] === undefined);
 }
 
 /** Stores the record of etcd's data on the host cluster. */

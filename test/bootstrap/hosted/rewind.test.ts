@@ -86,6 +86,23 @@ describe("A hosted control plane on a host cluster that was restored", () => {
     };
   });
 
+  for (const [who, annotations, isBelieved] of [
+    ["its own pod", {}, true],
+    ["a mirror pod", { "kubernetes.io/config.mirror": "1" }, false],
+  ] as const)
+    it(`${isBelieved ? "follows" : "ignores"} a later mark that ${who} reports`, async () => {
+      const terminated = { exitCode: 3, message: `900 1 1 1.35.4 ${"a".repeat(64)} ${"b".repeat(64)}` };
+      const pod = {
+        apiVersion: "v1",
+        kind: "Pod",
+        metadata: { name: "etcd-0", namespace, labels: { "app.kubernetes.io/name": "etcd" }, annotations },
+        status: { initContainerStatuses: [{ name: "check-volume", state: { terminated } }] },
+      };
+      const place = await hostWith([...objectsAt({}), pod], true);
+
+      assert.equal(await undoRewind(place, request, await observe(place)), isBelieved);
+    });
+
   for (const [since, objects] of Object.entries({
     restored: () => objectsAt({ generation: 100, epoch: 5 }),
     "rotated or upgraded": () => objectsAt({ epoch: 1 }),
