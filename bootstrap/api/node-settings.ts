@@ -218,10 +218,16 @@ function withDedication(
   };
 }
 
+/** Workers can write the annotation, so it never takes a control plane node's role or taint away. */
 function parseManaged(text: string | undefined): Managed {
+  const removable = (keys: readonly string[] = []): readonly string[] =>
+    keys.filter(
+      (key) =>
+        key !== controlPlaneLabel && !dedication.taints.map(taintId).includes(key) && typeof key === "string",
+    );
   try {
     const { labels, taints, cloudProvider, schedulable } = JSON.parse(text ?? "{}") as Partial<Managed>;
-    return { labels: labels ?? [], taints: taints ?? [], cloudProvider, schedulable };
+    return { labels: removable(labels), taints: removable(taints), cloudProvider, schedulable };
   } catch {
     return { labels: [], taints: [] };
   }

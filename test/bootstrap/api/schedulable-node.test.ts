@@ -36,6 +36,18 @@ function after(node: NodeFacts, settings: Partial<WantedNode>): NodeFacts {
 const marks = ({ labels, taints }: NodeFacts): object => ({ labels, taints });
 const open = { labels: { [role]: "" }, taints: [foreign] };
 
+describe("the Node of a dedicated control plane host", () => {
+  for (const [what, managed] of Object.entries({
+    "lists them": { labels: [role], taints: [`${role}:NoSchedule`] },
+    "is malformed": { labels: 1, taints: {} },
+  }))
+    it(`keeps its role and taint if the annotation of managed keys ${what}`, () => {
+      const annotations = { "keelson.dev/managed": JSON.stringify(managed) };
+
+      assert.deepEqual(marks(after({ ...joined, annotations }, {})), marks(joined));
+    });
+});
+
 describe("the Node of a schedulable control plane host", () => {
   it("loses kubeadm's taint and label, also when they come back, and keeps the taints of others", () => {
     const node = after(joined, { schedulable: true });
