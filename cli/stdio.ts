@@ -1,11 +1,14 @@
+// Lines may quote pod logs, events and Node conditions, which must not control the terminal.
+import { printable } from "../internal/ssh/printable.ts";
+
 /** Writes a line of a command's result to stdout. */
 export function print(line: string): void {
-  process.stdout.write(`${line}\n`);
+  process.stdout.write(`${printable(line)}\n`);
 }
 
 /** Writes a line of progress or a warning to stderr, so that scripts can read stdout. */
 export function printToStderr(line: string): void {
-  process.stderr.write(`${line}\n`);
+  process.stderr.write(`${printable(line)}\n`);
 }
 
 /** Whether a command can ask the user a question. */

@@ -5,7 +5,7 @@ import { noClusterFix } from "../backup/no-cluster.ts";
 import { chooseCluster } from "../stack/clusters.ts";
 import { openStack } from "../stack/open-stack.ts";
 import { withPool } from "../stack/with-pool.ts";
-import { print } from "../stdio.ts";
+import { print, printToStderr } from "../stdio.ts";
 import { examineClouds } from "./clouds.ts";
 import { checkCluster } from "./cluster.ts";
 import { checkLocalMachine } from "./local-machine.ts";
@@ -32,7 +32,7 @@ async function checkHealth(args: DoctorArguments, signal: AbortSignal): Promise<
   };
   // With --json, stdout has only problems, so notes go to stderr.
   const note = (lines: readonly string[]): void => {
-    for (const line of lines) (args.json ? process.stderr : process.stdout).write(`  ${line}\n`);
+    for (const line of lines) (args.json ? printToStderr : print)(`  ${line}`);
   };
   report("this computer", await checkLocalMachine());
   note(await cacheOrigins(cacheDirectory()));
