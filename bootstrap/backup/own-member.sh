@@ -6,6 +6,7 @@
 
 . ./backup.sh
 . ../etcd/etcdctl.sh
+. ../host/processes.sh
 
 kube() { kubectl --kubeconfig "$ADMIN_CONF_PATH" --request-timeout=10s -n kube-system "$@"; }
 
@@ -39,8 +40,7 @@ copy_keys() {
 copy_encryption_config() {
   config=$(read_api_server_manifest 's/^ *- --encryption-provider-config=//p')
   [ -n "$config" ] || return 0
-  # shellcheck disable=SC2013 # Paths in /proc have no spaces.
-  for root in $(grep -lsx kube-apiserver /proc/[0-9]*/comm | sed 's/comm$/root/') ""; do
+  for root in $(host_processes kube-apiserver | sed 's,.*,/proc/&/root,') ""; do
     if cp "$root$config" pki/encryption.yaml 2>/dev/null; then break; fi
   done
 }

@@ -20,7 +20,8 @@ basic_facts() {
   now=$(date +%s.%N)
   read -r uptime _ </proc/uptime
   kernel=$(uname -rm)
-  listening=$(ss -Htlnp)
+  # A process chooses its own name, which must not start a section.
+  listening=$(ss -Htlnp | tr -d '\036')
   section clock
   echo "$now"
   section uname

@@ -6,6 +6,8 @@ lock_holders() {
   descriptors=$(find /proc/[0-9]*/fd -lname '/var/lib/dpkg/lock*' -o -lname /var/lib/apt/lists/lock \
     -o -lname /var/cache/apt/archives/lock -o -lname '*/rpm/.rpm.lock')
   for descriptor in $descriptors; do
+    # A container has its own files under these names.
+    [ "$descriptor" -ef "$(readlink "$descriptor")" ] || continue
     pid=${descriptor#/proc/}
     pids="$pids ${pid%%/*}"
   done

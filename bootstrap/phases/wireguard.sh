@@ -3,11 +3,13 @@
 # Variables:
 #   WIREGUARD_KEYS_PATH  see paths.ts
 
+. ../host/processes.sh
+
 set -e
 rm -rf "$WIREGUARD_KEYS_PATH"
 
 # A flanneld that still uses the device removes it when it stops. One that was killed has not.
-for name in $(grep -lsx flanneld /proc/[0-9]*/comm || :); do
-  ! grep -qs WIREGUARD_KEY_FILE= "${name%/comm}/environ" || exit 0
+for pid in $(host_processes flanneld); do
+  ! grep -qs WIREGUARD_KEY_FILE= "/proc/$pid/environ" || exit 0
 done
 [ ! -e /sys/class/net/flannel-wg ] || ip link delete flannel-wg

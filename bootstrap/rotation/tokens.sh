@@ -2,7 +2,7 @@
 # of other issuers, which no rotation changes.
 #
 #   FORMER_KEY_IDS  the `kid` of each former key
-#   CNI_CONFIG_PATH, KUBELET_PATH
+#   CNI_CONFIG_PATH, KUBELET_PATH, POD_LOGS_PATH
 
 plugin_token=$CNI_CONFIG_PATH/calico-token
 
@@ -19,7 +19,7 @@ list_stale_tokens() {
 renew_plugin_token() {
   if [ -e "$plugin_token" ] && is_stale "$plugin_token"; then
     pod_tokens | while read -r token; do
-      if ! is_stale "$token" && has_text 2 "$token" ':kube-system:canal"'; then
+      if ! is_stale "$token" && is_of_canal "$token"; then
         (umask 077 && cat "$token" >"$plugin_token.new" && mv -f "$plugin_token.new" "$plugin_token")
         break
       fi
@@ -29,6 +29,13 @@ renew_plugin_token() {
 }
 
 pod_tokens() { grep -ls '^eyJ' "$KUBELET_PATH"/pods/*/volumes/kubernetes.io~projected/*/*; }
+
+# Any pod can mount a file that claims to be Canal's token. The kubelet names log folders NAMESPACE_POD_UID.
+is_of_canal() {
+  below=${1#"$KUBELET_PATH"/pods/}
+  ls -d "$POD_LOGS_PATH"/kube-system_canal-*_"${below%%/*}" >/dev/null 2>&1 &&
+    has_text 2 "$1" ':kube-system:canal"'
+}
 
 is_stale() {
   for key_id in $FORMER_KEY_IDS; do

@@ -7,6 +7,7 @@
 #   MANIFESTS_PATH
 
 . ../host/local-api.sh
+. ../host/processes.sh
 
 # The kubelet waits at most five minutes before a restart, and forgets the failures of a container that ran
 # for ten.
@@ -26,7 +27,7 @@ print_unit() {
 # shellcheck disable=SC2012 # The kubelet names these files.
 print_static_pod() {
   running=false restarts=0 looping=false
-  grep -qsx "$(printf %.15s "$1")" /proc/[0-9]*/comm && running=true
+  [ -z "$(host_processes "$1")" ] || running=true
   log=$(ls -t "/var/log/pods/kube-system_$1"-*/"$1"/*.log 2>/dev/null | head -n 1)
   if [ -n "$log" ]; then
     # The kubelet names a container's log after its restart count, and keeps the one before it.

@@ -18,6 +18,7 @@
 #   KEPT_PATH, KUBERNETES_PATH, MANIFESTS_PATH
 
 . ../host/local-api.sh
+. ../host/processes.sh
 . ./containers.sh
 
 live=$MANIFESTS_PATH/$COMPONENT.yaml
@@ -77,7 +78,7 @@ roll_back() {
 # kubelet is stopped meanwhile: a running one that sees the old process retries only after 10 to 15 seconds,
 # while a restarted one starts the pod at once.
 restart_with() {
-  old_processes=$(processes | tr '\n' ' ')
+  old_processes=$(host_processes "$COMPONENT" | tr '\n' ' ')
   draft=$KUBERNETES_PATH/.$COMPONENT.yaml
   { cp -p "$1" "$draft" && chmod 600 "$draft" && sync -d "$draft"; } || return
   systemctl stop kubelet.service
@@ -100,7 +101,7 @@ becomes_ready() {
 }
 
 has_new_process() {
-  for pid in $(processes); do
+  for pid in $(host_processes "$COMPONENT"); do
     case " $old_processes " in
       *" $pid "*) continue ;;
     esac
@@ -120,14 +121,6 @@ is_crash_looping() {
   logs=$(new_log_folder) || return 1
   # shellcheck disable=SC2012 # The kubelet names these files.
   [ "$absences" -ge 8 ] && [ "$(ls "$logs" | wc -l)" -ge 2 ]
-}
-
-# The kernel truncates process names to 15 characters.
-processes() {
-  short_name=$(printf %.15s "$COMPONENT")
-  for process in /proc/[0-9]*; do
-    read -r name <"$process/comm" && [ "$name" = "$short_name" ] && echo "${process#/proc/}"
-  done 2>/dev/null
 }
 
 # Prints the container's log folder, and fails unless it has changed during this trial. A pod's folder also

@@ -43,6 +43,7 @@ describe("keelson doctor on a control-plane host", () => {
     for (const [index, pod] of pods.entries()) {
       const comm = `/proc/${String(index + 1)}/comm`;
       tree.write([comm]).run(`echo ${pod.slice(0, 15)} >${comm}`);
+      tree.write(["/proc/self/ns/net"]).run(`ln -s /proc/self/ns /proc/${String(index + 1)}/ns`);
       logged(pod, 0, [9000, 1], ["serving"]);
     }
   });
@@ -57,6 +58,13 @@ describe("keelson doctor on a control-plane host", () => {
     tree.stub("systemctl", "exit 3").run("rm /etc/kubernetes/manifests/*");
 
     assert.deepEqual(await examine(), []);
+  });
+
+  it("does not take a pod's process of the same name for a component", async () => {
+    end("kube-apiserver");
+    tree.write(["/proc/77/ns/net"]).run("echo kube-apiserver >/proc/77/comm");
+
+    assert.match((await examine()).join(), /^cp1: kube-apiserver /);
   });
 
   it("reports a crashing component with its restarts and last log lines, without a panic's stack trace", async () => {

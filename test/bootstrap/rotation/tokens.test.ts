@@ -29,6 +29,7 @@ describe("the tokens of a host's pods", () => {
   const volume = (name: string): string =>
     `/var/lib/kubelet/pods/${name}/volumes/kubernetes.io~projected/kube-api-access/token`;
   const plugin = "/etc/cni/net.d/calico-token";
+  const canalLog = "/var/log/pods/kube-system_canal-x7k2p_canal/flannel/0.log";
 
   function token(identity: Identity | undefined, account: string): string {
     const part = (value: object): string => Buffer.from(JSON.stringify(value)).toString("base64url");
@@ -44,7 +45,8 @@ describe("the tokens of a host's pods", () => {
   /** A host whose files are below a folder, and whose kubelet brings new tokens when it is started anew. */
   function hostWith(onRestart: () => Promise<void>): { readonly runner: Runner; readonly ran: string[] } {
     const ran: string[] = [];
-    const below = (text: string): string => text.replaceAll(/\/(?=var\/lib\/kubelet|etc\/cni)/g, `${root}/`);
+    const below = (text: string): string =>
+      text.replaceAll(/\/(?=var\/lib\/kubelet|var\/log|etc\/cni)/g, `${root}/`);
     const run: Runner["run"] = async (command, { stdin = "" } = {}) => {
       ran.push(command);
       if (command.startsWith("systemctl")) {
@@ -65,11 +67,13 @@ describe("the tokens of a host's pods", () => {
 
   const signal = new AbortController().signal;
 
-  it("are rotated by a kubelet restart, and the CNI plugin's by a copy", async () => {
+  it("are rotated by a kubelet restart, and the CNI plugin's by a copy from Canal's own pod", async () => {
     assert.ok(present);
     const key = present;
     await put(volume("web"), token(former, "shop:web"));
     await put(volume("canal"), token(former, "kube-system:canal"));
+    await put(canalLog, "");
+    await put(volume("app"), token(undefined, "kube-system:canal"));
     await put(plugin, token(former, "kube-system:canal"));
     const { runner, ran } = hostWith(async () => {
       await put(volume("web"), token(key, "shop:web"));
@@ -90,6 +94,7 @@ describe("the tokens of a host's pods", () => {
     host.put("/etc/kubernetes/pki/ca.key", former.ca.privateKey);
     host.put("/etc/kubernetes/pki/ca.crt", former.ca.certificate);
     host.put(volume("canal"), token(identity, "kube-system:canal"));
+    host.put(canalLog, "");
     host.put(plugin, token(former, "kube-system:canal"));
     const connection = { address: "127.0.0.1", port: 1, user: "root" };
     const request = { cluster, identity, hosts: [{ ...clusterHost("controlPlane"), connection }] };

@@ -81,7 +81,10 @@ export class BackupHost extends FakeRunner {
   }
 
   #inside(script: string): string {
-    return script.replaceAll(/\/(?=etc\/|var\/lib\/|run\/keelson|usr\/local\/bin)/g, `${this.#root}/`);
+    return script.replaceAll(
+      /\/(?=etc\/|var\/lib\/|var\/log\/|run\/keelson|usr\/local\/bin)/g,
+      `${this.#root}/`,
+    );
   }
 
   async #shell(command: string, stdin = ""): Promise<{ exitCode: number; stdout: string; stderr: string }> {
