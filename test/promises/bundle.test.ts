@@ -6,27 +6,30 @@ import { Layout, type Manifest } from "../../internal/toolchain/air-gap/layout.t
 import { Bundles } from "../../internal/toolchain/bundle/bundles.ts";
 import { sampleImage } from "../support/air-gap/sample-bundle.ts";
 import { useFileTrees } from "../support/harness/file-tree.ts";
-import recorded from "./0.3.0/bundle.json" with { type: "json" };
+import first from "./0.3.0/bundle.json" with { type: "json" };
+import second from "./0.4.0/bundle.json" with { type: "json" };
 
-describe("an air-gap bundle that 0.3.0 created", () => {
-  const tree = useFileTrees();
+for (const [version, recorded] of Object.entries({ "0.3.0": first, "0.4.0": second })) {
+  describe(`an air-gap bundle that ${version} created`, () => {
+    const tree = useFileTrees();
 
-  it("is verified, and supplies a host with binaries and app images", async () => {
-    const { kubernetes, ...trust } = recorded;
-    const packed = await readFile(join(import.meta.dirname, "0.3.0/bundle.tar.gz"));
-    const file = join(tree({ "edge.tar": gunzipSync(packed) }), "edge.tar");
+    it("is verified, and supplies a host with binaries and app images", async () => {
+      const { kubernetes, ...trust } = recorded;
+      const packed = await readFile(join(import.meta.dirname, version, "bundle.tar.gz"));
+      const file = join(tree({ "edge.tar": gunzipSync(packed) }), "edge.tar");
 
-    const bundle = await new Bundles({ cache: tree({}), sources: ["cache"], env: {} }).get(kubernetes, {
-      cluster: { name: "edge", artifacts: { bundle: { file, ...trust } } },
-      host: { arch: "amd64", role: "worker", installedOrigin: () => Promise.resolve(undefined) },
+      const bundle = await new Bundles({ cache: tree({}), sources: ["cache"], env: {} }).get(kubernetes, {
+        cluster: { name: "edge", artifacts: { bundle: { file, ...trust } } },
+        host: { arch: "amd64", role: "worker", installedOrigin: () => Promise.resolve(undefined) },
+      });
+      const files = await bundle.prepare!(bundle.files);
+
+      const pathOf = (name: string): string =>
+        join(bundle.directory, files.find((each) => each.name === name)!.path);
+      assert.equal(await readFile(pathOf("kubelet"), "utf8"), "kubelet for amd64");
+      const index = await (await Layout.open(pathOf(sampleImage))).file("index.json");
+      const [image] = (JSON.parse(index.toString()) as Manifest).manifests!;
+      assert.equal(image?.annotations?.["io.containerd.image.name"], sampleImage);
     });
-    const files = await bundle.prepare!(bundle.files);
-
-    const pathOf = (name: string): string =>
-      join(bundle.directory, files.find((each) => each.name === name)!.path);
-    assert.equal(await readFile(pathOf("kubelet"), "utf8"), "kubelet for amd64");
-    const index = await (await Layout.open(pathOf(sampleImage))).file("index.json");
-    const [image] = (JSON.parse(index.toString()) as Manifest).manifests!;
-    assert.equal(image?.annotations?.["io.containerd.image.name"], sampleImage);
   });
-});
+}

@@ -17,10 +17,12 @@ const modules = {
   errors: "internal/errors.ts",
   stacks: "stacks/index.ts",
   policy: "stacks/policy.ts",
+  stacksTesting: "stacks/testing/index.ts",
   ...Object.fromEntries(clouds.map((name) => [name, `stacks/clouds/${name}/index.ts`])),
 } as const;
 const specifiers: Readonly<Record<string, string>> = {
   testing: "keelson/constructs/testing",
+  stacksTesting: "keelson/stacks/testing",
   ...Object.fromEntries(clouds.map((name) => [name, `keelson/clouds/${name}`])),
 };
 const deepest = 5;
