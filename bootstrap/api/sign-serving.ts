@@ -21,7 +21,7 @@ export async function signServing(
     metadata: { generateName: "keelson-serving-" },
     spec: {
       request: Buffer.from(request).toString("base64"),
-      signerName: "kubernetes.io/kubelet-serving",
+      signerName: servingSigner,
       usages: ["digital signature", "server auth"],
     },
   });
@@ -40,6 +40,10 @@ export async function signServing(
   }
 }
 
+/** The signer of kubelet serving certificates. */
+export const servingSigner = "kubernetes.io/kubelet-serving";
+/** The user as whom control plane hosts approve the workers' renewals. */
+export const servingApprover = "system:keelson:serving-approver";
 /** With a Node's name, the ConfigMap that has the request for its next serving certificates. */
 export const requestPrefix = "keelson-serving-";
 /** On a Node: a digest of that request. */

@@ -4,52 +4,81 @@
 #
 # Variables:
 #   ANNOTATION      the Node's annotation with the expiry of the certificate that its kubelet serves
+#   APPROVER        the user whose RBAC permissions allow approvals for no other signer
 #   REQUEST_LABEL   marks these requests, with the expiry of the certificate to replace
 #   REQUEST_PREFIX  with a Node's name, the ConfigMap that has its request
+#   SIGNER          the signer of kubelet serving certificates
 
 . ./lease.sh
 
 # A worker restarts its kubelet when it gets the certificate, so the next has to wait for that. The request
 # of a worker that has died meanwhile is garbage-collected after an hour.
 approve_next_request() {
-  list_requests | grep -q ' <none>$' || return 0
+  # The Lease blocks keelson's runs, so requests that will never be approved must not take it.
+  read_recorded_requests && grep -q '^pending ' "$work/recorded" || return 0
   take_lease || return 0
-  list_requests >"$work/requests"
-  next=
-  while read -r name user signer replaces request state; do
-    node=${user#system:node:}
-    [ "$node" != "$user" ] && [ "$signer" = kubernetes.io/kubelet-serving ] || continue
+  read_recorded_requests || fail "cannot list the signing requests"
+  while read -r state name version replaces node _; do
     if [ "$state" = Approved ] && ! has_replaced "$node" "$replaces"; then
       echo "Waiting: Node $node has yet to load its new serving certificate"
       return 0
     fi
-    if [ "$state" = '<none>' ] && [ -z "$next" ] && is_recorded "$node" "$request"; then next=$name; fi
-  done <"$work/requests"
-  [ -z "$next" ] || kube certificate approve "$next" || fail "cannot approve the signing request $next"
+  done <"$work/recorded"
+  grep -m 1 '^pending ' "$work/recorded" >"$work/next" || return 0
+  read -r _ name version _ <"$work/next"
+  approve "$name" "$version" || fail "cannot approve the signing request $name"
 }
 
-# Oldest first.
+# Leaves those lines of list_requests in $work/recorded that end with a line of list_records.
+read_recorded_requests() {
+  : >"$work/recorded"
+  list_requests >"$work/requests" || return
+  grep -q '^pending ' "$work/requests" || return 0
+  list_records >"$work/records" || return
+  grep -vFf "$work/records" "$work/requests" | grep '^pending ' | cut -d ' ' -f 5 | sort -u |
+    sed 's/.*/Not approving a request of Node &: it differs from the one that keelson recorded/' >&2
+  grep -Ff "$work/records" "$work/requests" >"$work/recorded" || [ $? = 1 ]
+}
+
+# Prints "STATE NAME VERSION EXPIRY NODE <REQUEST>" for each request that looks like one from worker.sh,
+# oldest first. A node can put any character into a name, so kubectl URL-encodes every field: none can then
+# contain a separator, and a name that needed encoding does not match.
 list_requests() {
-  label=$(echo "$REQUEST_LABEL" | sed 's/\./\\./g')
-  columns="A:.metadata.name,B:.spec.username,C:.spec.signerName,D:.metadata.labels.$label,E:.spec.request"
-  kube get csr --selector "$REQUEST_LABEL" --sort-by .metadata.creationTimestamp --no-headers \
-    --ignore-not-found -o "custom-columns=$columns,F:.status.conditions[*].type"
+  kube get csr --selector "$REQUEST_LABEL" --field-selector "spec.signerName=$SIGNER" \
+    --sort-by .metadata.creationTimestamp -o "go-template={{range .items}}
+      {{- range .status.conditions}}{{urlquery .type}}{{else}}pending{{end}}
+      {{- with .metadata}} {{urlquery .name}} {{urlquery .resourceVersion}}{{end}}
+      {{- with .metadata.labels}} {{urlquery (index . \"$REQUEST_LABEL\")}}{{end}}
+      {{- with .spec}} {{range .usages}}{{urlquery .}},{{end}}{{end}}
+      {{- with .spec}} {{urlquery .username}} <{{urlquery .request}}>{{end}}
+      {{- println}}{{end}}" >"$work/listed" || return
+  start='[A-Za-z]+ keelson-renewal-[a-z0-9]+ [0-9]+ [0-9]+'
+  usages='digital\+signature,server\+auth,'
+  sed -nE "s/^($start) $usages system%3Anode%3A([a-z0-9][-.a-z0-9]* <)/\\1 \\2/p" "$work/listed"
+}
+
+# Prints " NODE <REQUEST>" for each request that keelson recorded, encoded in the same way.
+list_records() {
+  kube get configmaps -o 'go-template={{range .items}}
+    {{- .metadata.name}} <{{urlquery .data.request}}>{{println}}{{end}}' >"$work/listed" || return
+  sed -n "s/^$REQUEST_PREFIX/ /p" "$work/listed"
 }
 
 # has_replaced NODE EXPIRY: a Node that is gone does not hold up the others.
 has_replaced() {
-  template="{{index .metadata.annotations \"$ANNOTATION\"}}"
+  template="{{urlquery (index .metadata.annotations \"$ANNOTATION\")}}"
   ends=$(kube get node "$1" --ignore-not-found -o "go-template=$template") || return
   case $ends in
     '') ;;
-    [0-9]*) [ "$(date -d "$ends" +%s)" != "$2" ] ;;
+    [0-9]*) [ "$ends" != "$(date -u -d "@$2" +%FT%H%%3A%M%%3A%S.000Z)" ] ;;
     *) return 1 ;;
   esac
 }
 
-# is_recorded NODE REQUEST
-is_recorded() {
-  [ "$(kube get configmap "$REQUEST_PREFIX$1" -o 'jsonpath={.data.request}')" = "$2" ] && return
-  echo "Not approving a request of Node $1: it differs from the one that keelson recorded" >&2
-  return 1
+# approve NAME VERSION: the API server refuses if the name now belongs to another object than the checked one.
+approve() {
+  kube --as "$APPROVER" patch csr "$1" --subresource approval --type merge --patch "{
+    \"metadata\": {\"resourceVersion\": \"$2\"},
+    \"status\": {\"conditions\": [{\"type\": \"Approved\", \"status\": \"True\",
+      \"reason\": \"RecordedByKeelson\", \"message\": \"It equals the request that keelson recorded\"}]}}"
 }

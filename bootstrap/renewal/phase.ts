@@ -1,6 +1,6 @@
 import { shellFile } from "../../internal/shell/shell-file.ts";
 import { servingAnnotation } from "../api/node-settings.ts";
-import { requestAnnotation, requestPrefix } from "../api/sign-serving.ts";
+import { requestAnnotation, requestPrefix, servingApprover, servingSigner } from "../api/sign-serving.ts";
 import { startTimerCommand } from "../backup/timer.ts";
 import { renewalTimer } from "../host/managed.ts";
 import { paths, pathVariables } from "../host/paths.ts";
@@ -23,6 +23,12 @@ export const renewal: Phase<NodeView> = {
   title: "certificate renewal",
   isVerifiedLater: true,
   plan: (view) => (view.cluster.hosted ? [] : [...recordRequest(view), ...installTimer(view)]),
+};
+
+/** Replaces a joined worker's renewal key during a CA rotation, because the new CA would otherwise certify the old one. */
+export const renewalKey: Phase<NodeView> = {
+  title: "renewal key",
+  plan: (view) => (view.cluster.hosted || view.node === undefined ? [] : recordRequest(view)),
 };
 
 function installTimer(view: HostView): readonly Change[] {
@@ -54,18 +60,21 @@ export function renewalScript(view: Pick<HostView, "host" | "facts">): string {
     ANNOTATION: servingAnnotation,
     REQUEST_LABEL: "keelson.dev/replaces",
     REQUEST_PREFIX: requestPrefix,
+    APPROVER: servingApprover,
+    SIGNER: servingSigner,
   });
 }
 
 /**
  * A worker has no CA key and no tool that creates a signing request. So it gets a key and a request in advance, which the
- * control plane will recognize. The Node's annotation comes last, and shows that both have the same request.
+ * control plane will recognize. The Node's annotation comes last, and shows that both have the same request, and that
+ * the key is not older than the signing CA.
  */
 function recordRequest(view: NodeView): readonly Change[] {
   const { host, facts, node } = view;
   if (host.role !== "worker" || !managesServing(view)) return [];
   const digestOf = (requestSha256 = ""): string =>
-    sha256([requestSha256, host.nodeName, host.nodeAddress].join()).slice(0, 16);
+    sha256([requestSha256, host.nodeName, host.nodeAddress, facts.kubernetes.caSha256].join()).slice(0, 16);
   const isRecorded =
     node?.annotations[requestAnnotation] === digestOf(facts.files[paths.renewalRequest]?.sha256);
   if (isRecorded && facts.files[paths.renewalKey] !== undefined) return [];

@@ -8,6 +8,7 @@ import { accessThrough, clusterApi, openClient } from "../api/cluster-api.ts";
 import { kubernetesYaml } from "../host/kubernetes-yaml.ts";
 import type { ApplyControlPlane, Operation, ReachableHost } from "../host/operation.ts";
 import { mintKubeconfig } from "../identity/identity.ts";
+import { renewalKey } from "../renewal/phase.ts";
 import { changeWorker } from "../workers/worker.ts";
 import type { Pass } from "./passes.ts";
 import { waitForTokenReaders, renewTokens } from "./tokens.ts";
@@ -35,7 +36,7 @@ export async function updateClients(
   try {
     const access = { client, api: clusterApi(client, operation.signal) };
     const { clusterId, ca } = identity;
-    const steps = [[workerKeys(ca)]];
+    const steps = [[workerKeys(ca)], [renewalKey]];
     await parallel(ahead, options(operation, "update the CAs on the workers"), (host) =>
       changeWorker(operation, { cluster, clusterId, caCertificate: ca.certificate, host }, access, steps),
     );

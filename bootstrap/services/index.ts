@@ -8,6 +8,7 @@ import { konnectivityObjects } from "./konnectivity.ts";
 import { kubeProxyObjects } from "./kube-proxy.ts";
 import { serviceInputs } from "./object.ts";
 import type { ClusterService, ServiceInputs } from "./object.ts";
+import { servingApproverRbac } from "./serving-approver.ts";
 
 /** The cluster's system services, in the order in which they are applied. Pure. */
 export function clusterServicesOf(cluster: Cluster, bundle: Bundle): readonly ClusterService[] {
@@ -22,7 +23,9 @@ export function clusterServicesOf(cluster: Cluster, bundle: Bundle): readonly Cl
       ...service("CoreDNS", coreDnsObjects(inputs), waitsForDns),
       earlierForms: [earlierCoreDnsDeployment(inputs)],
     },
-    ...(cluster.hosted ? [service("the Konnectivity agent", konnectivityObjects(inputs))] : []),
+    cluster.hosted
+      ? service("the Konnectivity agent", konnectivityObjects(inputs))
+      : service("the RBAC permissions of the certificate renewal", servingApproverRbac),
   ];
 }
 

@@ -121,7 +121,7 @@ describe("the certificates of a cluster that nobody attends to", function () {
     const object = {
       apiVersion: "certificates.k8s.io/v1",
       kind: "CertificateSigningRequest",
-      metadata: { name: "other-name", labels: { "keelson.dev/replaces": "1" } },
+      metadata: { name: "keelson-renewal-other", labels: { "keelson.dev/replaces": "1" } },
       spec: {
         request: btoa(request),
         signerName: "kubernetes.io/kubelet-serving",
@@ -171,8 +171,8 @@ describe("the certificates of a cluster that nobody attends to", function () {
     await requestOtherName();
     await shortenLifetimes();
     await untilServed("w1", "a short-lived certificate", (end) => !lastsAYear(end));
-    assert.match(await kubectl("get csr other-name"), /Pending/);
-    await kubectl("delete csr other-name");
+    assert.match(await kubectl("get csr keelson-renewal-other"), /Pending/);
+    await kubectl("delete csr keelson-renewal-other");
     const first = await Promise.all(hosts.map(served));
 
     await delayRenewals();
@@ -287,5 +287,24 @@ describe("the certificates of a cluster that nobody attends to", function () {
 
     await Promise.all(planes.map((name) => untilServed(name, "certificates for a year", lastsAYear)));
     await assertWorks("restarted");
+  });
+
+  it("are renewed with a new key after a CA rotation", async () => {
+    const digestOf = (path: string): Promise<string> => stack.run("w1", `sha256sum <${path}`);
+    const before = await digestOf(paths.renewalKey);
+    const rotated = { ...settings, keyGeneration: 2 };
+
+    await stack.up(rotated);
+    const renewalKey = await digestOf(paths.renewalKey);
+    await stack.up(rotated);
+    await stopTimers();
+    await stack.run("w1", `${paths.renewalScript} now`);
+
+    assert.notEqual(renewalKey, before);
+    await until("w1 to serve with its new renewal key", async () => {
+      await on(["cp1", "w1"], "systemctl start keelson-renewal.service");
+      return (await digestOf(paths.servingKey)) === renewalKey;
+    });
+    await assertWorks("rotated");
   });
 });

@@ -99,6 +99,7 @@ describe("reconcileControlPlane", function () {
       "edge: install the Canal CNI",
       "edge: install kube-proxy",
       "edge: install CoreDNS",
+      "edge: install the RBAC permissions of the certificate renewal",
     ]);
     assert.deepEqual(await plane.run(three, { ahead: [] }), []);
   });

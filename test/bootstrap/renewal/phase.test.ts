@@ -49,6 +49,16 @@ describe("the renewal timer of a worker", () => {
     );
   });
 
+  it("gets a new key when another CA signs", async () => {
+    await reconcile();
+    const before = runner.files.get(paths.renewalKey);
+    runner.changeOutOfBand({ caSha256: "0f".repeat(32) });
+
+    assert.deepEqual([await reconcile(), await reconcile()], [[prepare], []]);
+
+    assert.notDeepEqual(runner.files.get(paths.renewalKey), before);
+  });
+
   it("leaves the program's own serving certificate alone", async () => {
     assert.deepEqual(await reconcile({ files: { [paths.servingCertificate]: { content: "PEM" } } }), [
       schedule,

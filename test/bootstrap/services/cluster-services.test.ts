@@ -16,12 +16,13 @@ interface Workload {
 
 describe("clusterServicesOf", () => {
   it("installs no CNI and does not wait for CoreDNS if cni is none", () => {
-    assert.deepEqual(titles("canal"), ["the Canal CNI", "kube-proxy", "CoreDNS"]);
-    assert.deepEqual(titles("none"), ["kube-proxy", "CoreDNS"]);
+    const others = ["kube-proxy", "CoreDNS", "the RBAC permissions of the certificate renewal"];
+    assert.deepEqual(titles("canal"), ["the Canal CNI", ...others]);
+    assert.deepEqual(titles("none"), others);
     const services = clusterServicesOf({ ...cluster, network: { ...cluster.network, cni: "none" } }, bundle);
     assert.deepEqual(
       services.map(({ gates }) => gates.length),
-      [1, 0],
+      [1, 0, 0],
     );
   });
 
@@ -39,7 +40,7 @@ describe("clusterServicesOf", () => {
   });
 
   it("spreads each revision of CoreDNS separately, so that it can roll out on a single node", () => {
-    const [deployment] = clusterServicesOf(cluster, bundle).at(-1)!.gates;
+    const [deployment] = clusterServicesOf(cluster, bundle).find(({ title }) => title === "CoreDNS")!.gates;
 
     assert.partialDeepStrictEqual(deployment, {
       spec: {
