@@ -110,6 +110,11 @@ export interface Network {
   /** CIDRs of the host addresses on which NodePort Services listen. @default - only the node address */
   readonly nodePortAddresses?: readonly string[];
   /**
+   * CIDRs of other machines, such as a VPN's, that may route to pod IPs and cluster IPs through hosts with ufw or
+   * firewalld. The firewall's own rules still apply. @default - none
+   */
+  readonly trustedCidrs?: readonly string[];
+  /**
    * Whether keelson probes the required ports before a host joins, and pod traffic after a creation, join, upgrade or
    * restore. Turn it off only for a working network that the check rejects. @default true
    */

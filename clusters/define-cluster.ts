@@ -3,7 +3,7 @@ import { proxyProblems } from "./proxy.ts";
 import type { Proxy } from "./proxy.ts";
 import { ProblemsError } from "../internal/errors.ts";
 import type { Problem } from "../internal/errors.ts";
-import { flag } from "../internal/validation/schema.ts";
+import { anyText, flag, list } from "../internal/validation/schema.ts";
 import { invalid, problemsOf } from "../internal/validation/validate.ts";
 import { policyProblems } from "./address-policy.ts";
 import { formatCidr, overlaps, parseCidr } from "./cidr.ts";
@@ -163,7 +163,7 @@ export function networkProblems(network: Network): Problem[] {
   const [pods, services] = [parseCidr(podCidr), parseCidr(serviceCidr)];
   const problems = [
     ...policyProblems(nodeAddresses),
-    ...nodePortProblems(network),
+    ...cidrListProblems(network),
     ...checkProblems(network),
     ...podTransportProblems(network),
     ...dualStackProblems(network),
@@ -189,11 +189,15 @@ function checkProblems({ check = true }: Network): readonly Problem[] {
   return problemsOf(flag, check, "network.check");
 }
 
-function nodePortProblems({ nodePortAddresses = [] }: Network): Problem[] {
-  const wrong = nodePortAddresses.filter((range) => parseCidr(range) === undefined);
-  return wrong.map((range) =>
-    invalid("network.nodePortAddresses", `"${range}" is not a CIDR such as 0.0.0.0/0`),
-  );
+function cidrListProblems(network: Network): Problem[] {
+  return (["nodePortAddresses", "trustedCidrs"] as const).flatMap((key) => {
+    const ranges = network[key] ?? [];
+    const malformed = problemsOf(list(anyText), ranges, `network.${key}`);
+    if (malformed.length > 0) return malformed;
+    return ranges
+      .filter((range) => parseCidr(range) === undefined)
+      .map((range) => invalid(`network.${key}`, `"${range}" is not a CIDR such as 10.0.0.0/24`));
+  });
 }
 
 /** Explains why a control plane cannot have this many hosts, or returns undefined if it can. */

@@ -17,6 +17,7 @@ import {
   metadataUnit,
   networkManagerUnit,
   nodeAllowlistUnit,
+  podFilterUnit,
   patchPaths,
   renewalFiles,
   renewalTimer,
@@ -77,6 +78,7 @@ export function factsRequest(role: "controlPlane" | "worker", bundle?: Bundle): 
     ...balancerUnit.paths,
     ...virtualAddressUnit.paths,
     ...nodeAllowlistUnit.paths,
+    ...podFilterUnit.paths,
     ...metadataUnit.paths,
     ...wireguardUnit.paths,
     ...(role === "controlPlane"
@@ -93,6 +95,7 @@ export function factsRequest(role: "controlPlane" | "worker", bundle?: Bundle): 
       [balancerUnit.name]: balancerUnit.paths,
       [virtualAddressUnit.name]: virtualAddressUnit.paths,
       [nodeAllowlistUnit.name]: nodeAllowlistUnit.paths,
+      [podFilterUnit.name]: podFilterUnit.paths,
       ...Object.fromEntries([networkManagerUnit, ...cloudSetupUnits].map((unit) => [unit, []])),
       // A oneshot unit and a timer have no process that could be older than a file.
       [metadataUnit.name]: [],

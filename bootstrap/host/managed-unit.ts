@@ -15,6 +15,8 @@ export interface ManagedUnit {
   readonly what: string;
   /** The unit file comes first. */
   readonly paths: readonly [string, ...string[]];
+  /** The nftables table that it loads and leaves behind. What one table drops is gone, whatever the others accept. */
+  readonly table?: string;
 }
 
 /** One of a service's files. */
@@ -60,7 +62,7 @@ function rewriteScript({ path, content, mode = 0o644 }: WantedFile): Change {
 }
 
 /** Stops and removes a service that is no longer needed. */
-export function removeUnit(facts: HostFacts, { name, what, paths }: ManagedUnit): readonly Change[] {
+export function removeUnit(facts: HostFacts, { name, what, paths, table }: ManagedUnit): readonly Change[] {
   const { active = false, enabled = false } = facts.units[name] ?? {};
   const isThere = active || enabled || paths.some((path) => facts.files[path] !== undefined);
   if (!isThere) return [];
@@ -69,7 +71,8 @@ export function removeUnit(facts: HostFacts, { name, what, paths }: ManagedUnit)
       intent: `remove ${what}`,
       work: async ({ runner, signal }) => {
         const stop = command`systemctl disable --quiet --now ${name} || true`;
-        await runner.run(`${stop}; ${command`rm -f ${paths}`}; systemctl daemon-reload`, { signal });
+        const unload = table === undefined ? "" : command`nft delete table ${table.split(" ")} || true; `;
+        await runner.run(`${stop}; ${unload}${command`rm -f ${paths}`}; systemctl daemon-reload`, { signal });
       },
     },
   ];

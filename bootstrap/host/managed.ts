@@ -26,11 +26,20 @@ export const nodeAllowlistUnit: ManagedUnit = {
   paths: [paths.allowlistUnit, paths.allowlistScript],
 };
 
+/** Keeps other machines from routing to pods and Services through a host that has a firewall. */
+export const podFilterUnit: Required<ManagedUnit> = {
+  name: "keelson-pod-filter.service",
+  what: "the rules that keep other machines from pod IPs and cluster IPs",
+  paths: [paths.podFilterUnit, paths.podFilterScript],
+  table: "inet keelson-pod-filter",
+};
+
 /** Loads the rules that keep pods from the cloud's metadata service. */
-export const metadataUnit: ManagedUnit = {
+export const metadataUnit: Required<ManagedUnit> = {
   name: "keelson-metadata.service",
   what: "the rules that keep pods from the cloud's metadata service",
   paths: [paths.metadataUnit, paths.metadataRules],
+  table: "inet keelson-metadata",
 };
 
 /** Keeps pods' packets from leaving the host unencrypted. */

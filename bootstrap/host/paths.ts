@@ -84,6 +84,8 @@ export const paths = {
   /** The ports and addresses that the allowlist has opened. */
   allowlist: "/etc/keelson/node-door.list",
   allowlistUnit: "/etc/systemd/system/keelson-node-door.service",
+  podFilterScript: "/etc/keelson/pod-filter",
+  podFilterUnit: "/etc/systemd/system/keelson-pod-filter.service",
   /** The folder of the node's private WireGuard key, which flannel creates. A reset removes all of /var/lib/cni. */
   wireguardKeys: "/var/lib/cni/wireguard",
   wireguardUnit: "/etc/systemd/system/keelson-wireguard.service",

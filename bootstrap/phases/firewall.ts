@@ -76,7 +76,7 @@ function changeRules(
 }
 
 /** The CIDR of all nodes, if the program sets one. Otherwise each node maintains an allowlist. */
-function nodeCidrOf({ network: { nodeAddresses } }: HostView["cluster"]): string {
+export function nodeCidrOf({ network: { nodeAddresses } }: HostView["cluster"]): string {
   return nodeAddresses !== undefined && "cidr" in nodeAddresses ? nodeAddresses.cidr : "";
 }
 
@@ -114,7 +114,7 @@ function sourcesOf(
 /**
  * Both firewalls drop forwarded packets by default. firewalld makes exceptions for traffic to Services, and for traffic
  * from the pod CIDR, which includes all that arrives through VXLAN. With host-gw, packets for pods also arrive from
- * the addresses of other nodes.
+ * the addresses of other nodes. pod-filter.ts narrows all of this to the cluster and to what it exposes.
  */
 function forwardRules({ cluster }: HostView, { manager }: FirewallZone): readonly ForwardRule[] {
   return rangesOf(cluster.network, "podCidr").flatMap((cidr): readonly ForwardRule[] => {

@@ -1,11 +1,7 @@
-import { command } from "../../internal/shell/quote.ts";
 import { metadataUnit } from "../host/managed.ts";
 import { ensureUnit, removeUnit } from "../host/managed-unit.ts";
 import { paths } from "../host/paths.ts";
-import type { Change, Phase } from "../host/view.ts";
-
-/** The nftables table. A packet that one table rejects is gone, whatever the tables of a CNI or a firewall accept. */
-export const metadataTable = "inet keelson-metadata";
+import type { Phase } from "../host/view.ts";
 
 /** The addresses at which clouds serve a machine its user data and credentials. */
 export interface MetadataAddresses {
@@ -29,7 +25,7 @@ export const metadata: Phase = {
           { path: paths.metadataUnit, content: unitFile },
           { path: paths.metadataRules, content: metadataRules() },
         ])
-      : removeUnit(facts, metadataUnit).map(afterDeletingRules),
+      : removeUnit(facts, metadataUnit),
 };
 
 /**
@@ -44,9 +40,9 @@ const newConnection = "tcp dport != 53 tcp flags & (syn | ack) == syn";
  */
 export function metadataRules({ ipv4, ipv6 } = metadataAddresses): string {
   return `# Written by keelson: pods cannot reach the cloud's metadata service.
-table ${metadataTable}
-delete table ${metadataTable}
-table ${metadataTable} {
+table ${metadataUnit.table}
+delete table ${metadataUnit.table}
+table ${metadataUnit.table} {
   chain forward {
     type filter hook forward priority filter - 10; policy accept;
     ip daddr { ${ipv4.join(", ")} } ${newConnection} reject with tcp reset
@@ -54,17 +50,6 @@ table ${metadataTable} {
   }
 }
 `;
-}
-
-function afterDeletingRules({ intent, work }: Change): Change {
-  return {
-    intent,
-    work: async (context) => {
-      const remove = command`nft delete table ${metadataTable.split(" ")}`;
-      await context.runner.run(`${remove} || true`, { signal: context.signal });
-      await work(context);
-    },
-  };
 }
 
 /**

@@ -32,6 +32,7 @@ import { networkManager } from "../phases/network-manager.ts";
 import { nodeReady, nodeSettings } from "../phases/node.ts";
 import type { NodeView } from "../phases/node.ts";
 import { containersNeedPackages, modulesNeedPackages, needrestart, packages } from "../phases/packages.ts";
+import { podFilter } from "../phases/pod-filter.ts";
 import { proxy } from "../phases/proxy.ts";
 import { podPatches } from "../static-pods/pod-patches.ts";
 import { apiServerRepair, componentVersions, staticPods } from "../static-pods/phase.ts";
@@ -82,7 +83,7 @@ function preparation<View extends HostView>(...last: Step<View>): Step<View> {
     needrestart,
     ...base,
     ...after((view) => (containersNeedPackages(view) ? [systemPackages, ...base] : base), runtime),
-    ...after(() => [systemPackages], [balancer, metadata, wireguard]),
+    ...after(() => [systemPackages], [balancer, metadata, podFilter, wireguard]),
     ...after(() => runtime, [images, binariesFromImages, ...last]),
   ];
 }

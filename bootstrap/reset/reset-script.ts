@@ -4,13 +4,14 @@ import {
   backupTimer,
   balancerUnit,
   kubeadmFiles,
+  metadataUnit,
   nodeAllowlistUnit,
+  podFilterUnit,
   virtualAddressUnit,
   wireguardUnit,
 } from "../host/managed.ts";
 import { mountDropIns } from "../host/data-folders.ts";
 import { paths, pathVariables, stagingFolder } from "../host/paths.ts";
-import { metadataTable } from "../phases/metadata.ts";
 
 const reset = shellFile(import.meta.url, "./reset.sh");
 const release = shellFile(import.meta.url, "./release.sh");
@@ -49,7 +50,8 @@ export function resetScript(role: "controlPlane" | "worker"): string {
     FILES: files,
     STAGING_FOLDERS: [paths.binaries, paths.cniPlugins].map(stagingFolder),
     KUBEADM_FILES: kubeadmFiles,
-    METADATA_TABLE: metadataTable.split(" "),
+    METADATA_TABLE: metadataUnit.table,
+    POD_FILTER_TABLE: podFilterUnit.table,
     MANAGED_FILE_HEADER: managedFileHeader,
   });
 }

@@ -9,11 +9,12 @@
 #   STAGING_FOLDERS       the folders in which binaries are staged
 #   KUBEADM_FILES         what kubeadm creates
 #   METADATA_TABLE        the family and name of the nftables table that blocks the metadata service
+#   POD_FILTER_TABLE      those of the table that keeps other machines from pods
 #   HOSTED_BACKUP_TIMER_PATH, HOSTED_BACKUP_UNIT_PATH, METADATA_UNIT_PATH, KUBELET_PATH, ETCD_DATA_PATH,
 #   SUMS_PATH, BINARIES_PATH, CNI_PLUGINS_PATH, FSTAB_PATH, LIMITS_PATH, NETWORK_MANAGER_PATH,
 #   CONTAINERD_REGISTRIES_PATH, KUBERNETES_PATH, COPIED_FILES_PATH, ALLOWLIST_SCRIPT_PATH, FIREWALL_UNDO_PATH,
 #   STATE_PATH, CONTAINERD_DATA_PATH, POD_LOGS_PATH, CNI_CONFIG_PATH, INITIALIZED_PATH, CONTAINERD_UNIT_PATH,
-#   BACKUP_UNIT_PATH, RENEWAL_TIMER_PATH, RENEWAL_UNIT_PATH, RUN_PATH  see paths.ts
+#   BACKUP_UNIT_PATH, RENEWAL_TIMER_PATH, RENEWAL_UNIT_PATH, POD_FILTER_UNIT_PATH, RUN_PATH  see paths.ts
 
 . ../facts/traces.sh
 . ../host/data-folders.sh
@@ -66,6 +67,14 @@ unmount_volumes() {
   rm -f /run/netns/cni-*
 }
 
+# remove_table UNIT_FILE TABLE: removes an nftables table, and the unit that loads it.
+remove_table() {
+  [ -e "$1" ] || return 0
+  stop_unit "${1##*/}"
+  nft "delete table $2"
+  rm -f "$1"
+}
+
 remove_pod_network() {
   for link in $(pod_network_links); do ip link delete "$link"; done
   for family in ip ip6; do
@@ -80,11 +89,8 @@ remove_pod_network() {
   sed -n 's/^FLANNEL_IPV6_NETWORK=//p' /run/flannel/subnet.env* | while read -r pods; do
     ip -6 route flush root "$pods"
   done
-  if [ -e "$METADATA_UNIT_PATH" ]; then
-    stop_unit "${METADATA_UNIT_PATH##*/}"
-    eval "nft delete table $METADATA_TABLE"
-    rm -f "$METADATA_UNIT_PATH"
-  fi
+  remove_table "$METADATA_UNIT_PATH" "$METADATA_TABLE"
+  remove_table "$POD_FILTER_UNIT_PATH" "$POD_FILTER_TABLE"
   chains='(cali-|cali:|KUBE-|FLANNEL|CNI-)'
   for tool in iptables ip6tables; do
     "$tool-save" | grep -qE "$chains" && "$tool-save" | grep -vE "$chains" | "$tool-restore"

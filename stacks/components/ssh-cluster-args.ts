@@ -122,6 +122,7 @@ export const sshClusterProperties: PropertiesOf<SshClusterArgs> = {
     interface: true,
     nodeAddresses: properties<AddressPolicy>({ cidr: true, interface: true }),
     nodePortAddresses: true,
+    trustedCidrs: true,
     check: true,
   }),
   proxy: properties<Proxy>({ http: true, https: true, noProxy: true }),

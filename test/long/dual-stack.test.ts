@@ -90,6 +90,23 @@ describe("a dual-stack cluster behind ufw and firewalld", function () {
     assert.deepEqual(await Promise.all(addressesOf("client").map(ssh)), ["SSH-", "SSH-"]);
   });
 
+  it("keeps a machine that routes through a node from pod IPs and cluster IPs, in both families", async () => {
+    for (const name of nodes) {
+      for (const address of [...(await podIps(name)), ...(await clusterIps(name))]) {
+        const route = `${address} via ${addressesOf(name).find((own) => isIP(own) === isIP(address)) ?? ""}`;
+        const request = `timeout 1 bash -c '${get(address, 8080)}'`;
+
+        const answer = await stack.run(
+          "client",
+          `ip route add ${route} && ${request}; ip route delete ${route}`,
+        );
+
+        assert.equal(answer, "", route);
+      }
+      assert.doesNotMatch(await stack.run(name, "nft list table inet keelson-pod-filter"), /packets 0 /);
+    }
+  });
+
   it("blocks both families with a NetworkPolicy", async () => {
     const spec = { podSelector: { matchLabels: { name: "w1" } }, policyTypes: ["Ingress"] };
     await apply({

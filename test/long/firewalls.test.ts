@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
+import { setTimeout } from "node:timers/promises";
 import * as bootstrap from "../../bootstrap/index.ts";
 import { isKubeletPortOpen } from "../../bootstrap/workers/kubelet-port.ts";
+import { nthAddress } from "../../internal/machines/free-subnet.ts";
 import { localMachines } from "../../internal/machines/index.ts";
 import { waitFor } from "../../internal/waiting/wait.ts";
 import { enableFirewall } from "../support/clusters/firewalls.ts";
@@ -9,6 +11,9 @@ import { skipWithoutLocalMachines } from "../support/harness/skip.ts";
 
 const kubectl = "kubectl --kubeconfig /etc/kubernetes/admin.conf";
 const nodePort = 30_080;
+const hostPort = 8081;
+
+const exposed = ["NodePort", "hostPort", "LoadBalancer"];
 
 const cases = {
   firewalld: {
@@ -29,8 +34,8 @@ done; firewall-cmd --permanent --get-policies`,
   },
 };
 
-/** A web server on each of two nodes, and a NodePort that leads only to the one on the worker. */
-const app = `set -e
+/** A web server on each of two nodes, and a Service that leads only to the one on the worker. */
+const app = (loadBalancer: string): string => `set -e
 image=$(${kubectl} -n kube-system get ds canal -o jsonpath='{.spec.template.spec.containers[0].image}')
 for node in cp1 w1; do
   ${kubectl} apply -f - <<END
@@ -43,6 +48,7 @@ spec:
   containers:
   - name: web
     image: $image
+    ports: [{containerPort: 8080, hostPort: ${hostPort}}]
     command: [/bin/sh, -c, "mkdir /tmp/w; echo $node >/tmp/w/index.html; exec busybox httpd -f -p 8080 -h /tmp/w"]
 END
 done
@@ -50,8 +56,9 @@ ${kubectl} apply -f - <<END
 apiVersion: v1
 kind: Service
 metadata: {name: web}
-spec: {type: NodePort, selector: {node: w1}, ports: [{port: 8080, nodePort: ${nodePort}}]}
-END`;
+spec: {type: LoadBalancer, selector: {node: w1}, ports: [{port: 8080, nodePort: ${nodePort}}]}
+END
+${kubectl} patch service web --subresource status -p '{"status": {"loadBalancer": {"ingress": [{"ip": "${loadBalancer}"}]}}}'`;
 
 for (const manager of ["firewalld", "ufw"] as const) {
   const { controlPlanes, restarts, listRules, closeKubelet } = cases[manager];
@@ -64,6 +71,7 @@ for (const manager of ["firewalld", "ufw"] as const) {
 
     const enable = (name: string): Promise<void> => enableFirewall((line) => fleet.run(name, line), manager);
     const addressOf = (name: string): string => fleet.host(name).nodeAddress;
+    const loadBalancer = (): string => nthAddress(`${addressOf("cp1")}/24`, 210);
     const onAll = (line: string): Promise<string[]> =>
       Promise.all(nodes.map((name) => fleet.run(name, line)));
     const connect = (address: string, port: number | string): string =>
@@ -78,6 +86,30 @@ for (const manager of ["firewalld", "ufw"] as const) {
         () => "",
       );
       return answer === "w1\n" ? true : undefined;
+    }
+
+    /** What another machine on the subnet can connect to if it routes through a node. */
+    async function reachableThrough(node: string): Promise<readonly string[]> {
+      const get = (what: string): Promise<string> => fleet.run("cp1", `${kubectl} get ${what}`);
+      const targets = [
+        ["NodePort", addressOf(node), nodePort],
+        ["hostPort", addressOf(node), hostPort],
+        ["LoadBalancer", loadBalancer(), 8080],
+        ["cluster IP", await get("service web -o jsonpath={.spec.clusterIP}"), 8080],
+        ["pod IP", await get("pod w1 -o jsonpath={.status.podIP}"), 8080],
+      ] as const;
+      const found = await Promise.all(
+        targets.map(async ([name, address, port]) => {
+          if (address !== addressOf(node))
+            await fleet.run("neighbor", `ip route replace ${address} via ${addressOf(node)}`);
+          return fleet.run("neighbor", `! ${connect(address, port)} || printf '${name}'`);
+        }),
+      );
+      return found.filter(Boolean);
+    }
+
+    async function assertOnlyExposed(): Promise<void> {
+      for (const node of ["cp1", "w1"]) assert.deepEqual(await reachableThrough(node), exposed, node);
     }
 
     /** Requests come from this computer, from a pod and from the API server. */
@@ -99,7 +131,7 @@ ${kubectl} exec w1 -- busybox nslookup web.default.svc.cluster.local`;
     before(async function () {
       skipWithoutLocalMachines(this);
       fleet = await HaFleet.open(manager);
-      await fleet.boot(...nodes);
+      await fleet.boot(...nodes, "neighbor");
       await Promise.all(controlPlanes.map(enable));
       defaultRules = await fleet.run("cp1", listRules);
     });
@@ -107,7 +139,9 @@ ${kubectl} exec w1 -- busybox nslookup web.default.svc.cluster.local`;
     afterEach(async function () {
       if (this.currentTest?.state !== "failed") return;
       console.log(
-        ...(await onAll(`hostname; ${listRules}; ip route; journalctl -u keelson-node-door -n 20 -o cat`)),
+        ...(await onAll(
+          `hostname; ${listRules}; ip route; journalctl -u keelson-node-door -u keelson-pod-filter -n 20 -o cat`,
+        )),
       );
     });
 
@@ -131,7 +165,7 @@ ${kubectl} exec w1 -- busybox nslookup web.default.svc.cluster.local`;
       fleet.workers = ["w1"];
 
       await fleet.apply(controlPlanes);
-      await fleet.run("cp1", "sh -s", { stdin: app });
+      await fleet.run("cp1", "sh -s", { stdin: app(loadBalancer()) });
 
       assert.deepEqual(await fleet.members("cp1"), controlPlanes);
       await waitForTraffic();
@@ -149,8 +183,40 @@ ${kubectl} exec w1 -- busybox nslookup web.default.svc.cluster.local`;
       await fleet.apply(controlPlanes);
 
       await waitForTraffic();
+      await assertOnlyExposed();
       assert.equal(await looksOpen(), true);
       assert.deepEqual((await fleet.apply(controlPlanes, { preview: true })).intents, []);
+    });
+
+    it("shuts the neighbor out of hosts that 0.4.0 has set up, while the app keeps answering", async () => {
+      await onAll(`systemctl disable --now keelson-pod-filter && nft delete table inet keelson-pod-filter &&
+rm /etc/keelson/pod-filter /etc/systemd/system/keelson-pod-filter.service`);
+      assert.ok((await reachableThrough("w1")).includes("cluster IP"));
+
+      const update = fleet.apply(controlPlanes);
+      do assert.ok(await askNodePort("cp1"));
+      while (!(await Promise.race([update, setTimeout(100, false)])));
+
+      for (const intent of (await update).intents) assert.match(intent, /keep other machines from pod IPs/);
+      await assertOnlyExposed();
+    });
+
+    it("admits the neighbor for as long as it is in trustedCidrs", async () => {
+      fleet.spec = { network: { trustedCidrs: [`${addressOf("neighbor")}/32`] } };
+      await fleet.apply(controlPlanes);
+      assert.ok((await reachableThrough("cp1")).includes("cluster IP"));
+
+      fleet.spec = {};
+      await fleet.apply(controlPlanes);
+
+      await assertOnlyExposed();
+    });
+
+    it("restores its table after something has deleted it", async () => {
+      await onAll("nft delete table inet keelson-pod-filter");
+
+      await eventually("the table", () => onAll("nft list table inet keelson-pod-filter"));
+      await assertOnlyExposed();
     });
 
     for (const restart of restarts) {
@@ -159,6 +225,7 @@ ${kubectl} exec w1 -- busybox nslookup web.default.svc.cluster.local`;
 
         await waitForTraffic();
         await eventually("Calico's rules", () => onAll("iptables -S FORWARD | grep cali-FORWARD"));
+        await assertOnlyExposed();
       });
     }
 
@@ -173,12 +240,14 @@ ${kubectl} exec w1 -- busybox nslookup web.default.svc.cluster.local`;
 
       await waitForTraffic();
       await eventually("the kubelet's port", () => fleet.run("w1", connect(addressOf("cp1"), 10_250)));
+      await assertOnlyExposed();
     });
 
     it("comes back after all hosts reboot at once", async () => {
       await Promise.all(nodes.map((name) => localMachines().reboot(`${manager}-${name}`)));
 
       await waitForTraffic(180_000);
+      await assertOnlyExposed();
       assert.deepEqual(await fleet.members("cp1"), controlPlanes);
       assert.deepEqual(new Set(await onAll(`systemctl is-active ${manager}`)), new Set(["active\n"]));
     });
@@ -195,6 +264,8 @@ ${kubectl} exec w1 -- busybox nslookup web.default.svc.cluster.local`;
         await onAll(listRules),
         nodes.map(() => defaultRules),
       );
+      for (const left of await onAll("nft list tables; ls -R /etc/systemd/system; systemctl list-units"))
+        assert.doesNotMatch(left, /keelson-pod-filter/);
     });
   });
 }

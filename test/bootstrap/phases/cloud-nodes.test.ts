@@ -46,7 +46,7 @@ describe("the metadata service of a cloud machine", () => {
     assert.deepEqual(metadata.plan(plain), []);
     assert.match(
       await effectsOf(metadata, { ...plain, facts: { ...plain.facts, units } }),
-      /nft delete table inet keelson-metadata[^]*systemctl disable/,
+      /systemctl disable[^]*nft delete table inet keelson-metadata/,
     );
   });
 });
