@@ -30,7 +30,7 @@ export class OutputFolder {
   readonly #root: string;
   readonly #stack: string;
   /** Left by an export that was killed. */
-  readonly #drafts: string[] = [];
+  readonly #drafts = new Set<string>();
   /** All files in the stack's folders, except for drafts. */
   readonly #found: string[] = [];
 
@@ -82,8 +82,7 @@ export class OutputFolder {
       }
       throw this.#failure("write", cause);
     } finally {
-      for (const path of [...this.#drafts, ...changes.map((change) => change.path + draftSuffix)])
-        this.#tidy(path);
+      this.#tidy([...this.#drafts, ...changes.map(({ path }) => path + draftSuffix)]);
     }
   }
 
@@ -103,7 +102,7 @@ export class OutputFolder {
     for (const entry of this.#entries(folder)) {
       const path = `${folder}/${entry.name}`;
       if (entry.isDirectory()) this.#read(path);
-      else if (entry.isFile() && path.endsWith(draftSuffix)) this.#drafts.push(path);
+      else if (entry.isFile() && path.endsWith(draftSuffix)) this.#drafts.add(path);
       else this.#found.push(path);
       if (!entry.isFile() || !path.endsWith(".yaml")) continue;
       // git may check files out with other line endings.
@@ -146,7 +145,7 @@ export class OutputFolder {
     if (text === undefined) return;
     const draft = join(this.#root, path + draftSuffix);
     mkdirSync(dirname(draft), { recursive: true });
-    if (this.#drafts.includes(path + draftSuffix)) rmSync(draft, { force: true });
+    if (this.#drafts.has(path + draftSuffix)) rmSync(draft, { force: true });
     writeFileSync(draft, this.#header(path) + text, { flag: "wx" });
   }
 
@@ -156,11 +155,17 @@ export class OutputFolder {
     else renameSync(file + draftSuffix, file);
   }
 
-  /** Removes a draft, and the folders above it that are empty. */
-  #tidy(draft: string): void {
-    const isFile = lstatSync(join(this.#root, draft), { throwIfNoEntry: false })?.isFile() === true;
-    if (isFile) rmSync(join(this.#root, draft));
-    for (let folder = posix.dirname(draft); folder !== "."; folder = posix.dirname(folder)) {
+  /** Removes drafts, and the folders above them that are empty. */
+  #tidy(drafts: readonly string[]): void {
+    const folders = new Set<string>();
+    for (const draft of drafts) {
+      const isFile = lstatSync(join(this.#root, draft), { throwIfNoEntry: false })?.isFile() === true;
+      if (isFile) rmSync(join(this.#root, draft));
+      for (let folder = posix.dirname(draft); folder !== "."; folder = posix.dirname(folder))
+        folders.add(folder);
+    }
+    // Each folder is listed once, after those within it.
+    for (const folder of [...folders].sort((a, b) => b.length - a.length)) {
       const found = lstatSync(join(this.#root, folder), { throwIfNoEntry: false });
       if (found !== undefined && this.#entries(folder).length === 0) rmdirSync(join(this.#root, folder));
     }

@@ -1,6 +1,7 @@
 // The content of a `Config` or `Secret`.
 import { fileURLToPath } from "node:url";
 import { KeelsonError } from "../../internal/errors.ts";
+import { sizeLimits } from "../../internal/validation/input-limits.ts";
 import { satisfying } from "../../internal/validation/schema.ts";
 import { check, checkIsObject, show } from "../core/check.ts";
 import type { Draft } from "../core/draft.ts";
@@ -9,7 +10,7 @@ import { findUnresolvable } from "../core/late-findings.ts";
 import { checkDataKey } from "../core/names.ts";
 import { dataLimit, describeOversize } from "../core/size-limits.ts";
 import { asString, isLate, type Late, lateDigest, latesIn } from "../values/late.ts";
-import { parseEnvFile } from "./parse-env-file.ts";
+import { OversizeError, parseEnvFile } from "./parse-env-file.ts";
 
 /** The data of a ConfigMap or Secret, by key. */
 export type TextData = Readonly<Record<string, string | Uint8Array | Late<string> | undefined>>;
@@ -118,11 +119,11 @@ function readEnvFiles(draft: Draft, files: EnvFiles, supplied: readonly string[]
   try {
     for (const file of [files].flat()) {
       const path = typeof file === "string" ? file : fileURLToPath(file.href);
-      earlier = parseEnvFile(readText(path), `"${path}"`, { earlier, supplied });
+      earlier = parseEnvFile(readText(path, sizeLimits.envFile), `"${path}"`, { earlier, supplied });
     }
   } catch (error) {
     if (!KeelsonError.is(error)) throw error;
-    draft.report("invalid-value", "envFile", {
+    draft.report(error instanceof OversizeError ? "too-large" : "invalid-value", "envFile", {
       message: error.message,
       fix: error.fix,
     });

@@ -1,5 +1,7 @@
 // The syntax is Docker Compose's: https://docs.docker.com/reference/compose-file/services/#env_file-format
 // Node's parseEnv and the dotenv package skip lines that they cannot read, and cut a password at its first "#".
+import { KeelsonError } from "../../internal/errors.ts";
+import { dataLimit, requestLimit, type SizeLimit } from "../core/size-limits.ts";
 import { type Fail, lineFinder, unreadable } from "../core/source.ts";
 
 /** What a file is read against. */
@@ -9,6 +11,9 @@ export interface EnvFileContext {
   /** The keys that get their values elsewhere, and so need none in the file. */
   readonly supplied: readonly string[];
 }
+
+/** The variables have outgrown a ConfigMap or Secret. */
+export class OversizeError extends KeelsonError {}
 
 /**
  * Parses a `.env` file, and returns its variables together with the earlier ones. Unlike Compose, it never reads the
@@ -22,13 +27,31 @@ export function parseEnvFile(
   context: EnvFileContext,
 ): ReadonlyMap<string, string> {
   const text = content.replaceAll(/\r\n?/g, "\n");
-  const variables = new Map(context.earlier);
+  const variables = new Map<string, string>();
+  // A character takes at least one byte. The exact size is checked later, with the rest of the data.
+  const sizes = { names: 0, values: 0 };
+  const set = (name: string, value: string): void => {
+    sizes.names += variables.has(name) ? 0 : `"${name}":""`.length;
+    sizes.values += value.length - (variables.get(name)?.length ?? 0);
+    variables.set(name, value);
+  };
+  for (const [name, value] of context.earlier) set(name, value);
   const fail: Fail = (offset, problem, fix) => {
     throw unreadable(source, lineFinder(text)(offset), problem, fix);
   };
   for (let offset = skipComments(text, 0); offset < text.length; offset = skipComments(text, offset)) {
     const start = offset;
     const refuse: Refuse = (problem, fix) => fail(start, problem, fix);
+    const limit: Scope["limit"] = (size, { bytes, rule, fix }) => {
+      if (size <= bytes) return;
+      const { code, message } = unreadable(
+        source,
+        lineFinder(text)(start),
+        `the variables are too large, because ${rule}`,
+        fix,
+      );
+      throw new OversizeError(code, message, { fix });
+    };
     const [head = "", name = "", separator = ""] =
       matchAt(assignment, text, offset) ??
       refuse(
@@ -43,8 +66,10 @@ export function parseEnvFile(
         "Write NAME=value, or set the key in data. Quote a value that has several lines",
       );
     }
-    const { value, end } = readValue(text, offset, { variables, refuse });
-    variables.set(name, value);
+    const { value, end } = readValue(text, offset, { variables, refuse, limit });
+    set(name, value);
+    limit(sizes.values, dataLimit);
+    limit(sizes.names, requestLimit);
     offset = end;
   }
   return variables;
@@ -55,6 +80,7 @@ type Refuse = (problem: string, fix: string) => never;
 interface Scope {
   readonly variables: ReadonlyMap<string, string>;
   readonly refuse: Refuse;
+  readonly limit: (size: number, limit: SizeLimit) => void;
 }
 
 const assignment = /(?:export[^\S\n]+)?([\w.-]+)(?:[^\S\n]*([=:])[^\S\n]*|[^\S\n]*(?=\n|$))/y;
@@ -114,6 +140,7 @@ const literally = "For a literal $, put the value in single quotes or write $$";
 function interpolate(text: string, scope: Scope): string {
   let result = "";
   for (let offset = 0; offset < text.length;) {
+    scope.limit(result.length, dataLimit);
     const [token = "", name] = matchAt(/\$\$|\$\{|\$([A-Za-z_]\w*)|\$|[^$]+/y, text, offset) ?? [];
     if (token === "${") {
       const end = closingBrace(text, offset, scope.refuse);

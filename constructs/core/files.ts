@@ -16,11 +16,11 @@ export function entriesOf(folder: string): readonly Dirent[] {
 }
 
 /** Reads a file as UTF-8, or as UTF-16 if it starts with that byte-order mark, which Windows PowerShell writes. */
-export function readText(path: string): string {
+export function readText(path: string, limit = sizeLimits.manifests): string {
   const stats = attempt(path, () => statSync(path));
   // A pipe would block, and would be empty for the second cluster.
   if (!stats.isFile()) throw cannotRead(path, "it is not a regular file", "Save the content in a file");
-  checkSize({ length: stats.size }, sizeLimits.manifests, `"${path}"`);
+  checkSize({ length: stats.size }, limit, `"${path}"`);
   const bytes = attempt(path, () => readFileSync(path));
   const mark = bytes.subarray(0, 2).toString("hex");
   const encoding = mark === "fffe" ? "utf-16le" : mark === "feff" ? "utf-16be" : "utf-8";

@@ -6,6 +6,7 @@ import { KeelsonError } from "../../internal/errors.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
 import { parallel } from "../../internal/waiting/parallel.ts";
 import type { Blob, BlobOptions, Blobs } from "./blobs.ts";
+import { notUnpacked, unpackOptions, withinReleaseLimit } from "./release-size.ts";
 import type { Seal } from "./seal.ts";
 import { readRelease, writeRelease } from "./sealed-objects.ts";
 
@@ -55,7 +56,7 @@ export class ReleaseStore {
 
   /** Stores a release unless it already exists, and returns its digest (`sha256:…`). */
   async put(objects: readonly KubeObject[], options: BlobOptions = {}): Promise<string> {
-    const text = writeRelease(objects, this.#seal);
+    const text = withinReleaseLimit(writeRelease(objects, this.#seal));
     const digest = digestOf(text);
     const name = nameOf(digest);
     const before = await this.#blobs.writtenAt(name, options);
@@ -79,8 +80,9 @@ export class ReleaseStore {
         `Cannot read release "${digest}": it is not in the release store "${this.place}"`,
       );
     }
-    const text = await unpack(packed).then(String, () => undefined);
-    if (text === undefined || digestOf(text) !== digest) {
+    const text = await unpack(packed, unpackOptions).then(String, () => undefined);
+    if (text === undefined) throw unreadable(`release "${digest}"`, notUnpacked);
+    if (digestOf(text) !== digest) {
       throw unreadable(`release "${digest}"`, "its contents do not match its digest");
     }
     const objects = readRelease(text, this.#seal);

@@ -1,6 +1,8 @@
 import { createHash } from "node:crypto";
 import { AwsClient } from "aws4fetch";
 import { KeelsonError, messageOf } from "../../internal/errors.ts";
+import { readLimited } from "../../internal/toolchain/read-input.ts";
+import { sizeLimits } from "../../internal/validation/input-limits.ts";
 import { retry } from "../../internal/waiting/retry.ts";
 import { unlessAborted } from "../../internal/waiting/unless-aborted.ts";
 import type { Blob, BlobOptions, Blobs, WriteOptions } from "./blobs.ts";
@@ -54,7 +56,9 @@ export function s3Blobs(bucket: Bucket): Blobs {
     place,
     read: async (name, options) => {
       const response = await sendRequest({ verb: "read", method: "GET", key: keyOf(name), name, ...options });
-      return response.status === 404 ? undefined : Buffer.from(await response.arrayBuffer());
+      return response.status === 404
+        ? undefined
+        : await readLimited(response.body, sizeLimits.release, `"${name}" in ${place}`);
     },
     write: async (name, data, { ifAbsent = false, ...options }: WriteOptions = {}) => {
       // Servers that ignore If-None-Match would overwrite the object, so its existence is checked first.
@@ -129,7 +133,7 @@ async function list(
       query,
       ...options,
     });
-    const page = parseListing(response.ok ? await response.text() : "");
+    const page = parseListing(response.ok ? await textOf(response) : "");
     if (page === undefined) throw unavailable("list", start, "the response is not an S3 object listing");
     const cut = prefix === "" ? 0 : prefix.length + 1;
     blobs.push(...page.blobs.map((blob) => ({ ...blob, name: blob.name.slice(cut) })));
@@ -148,7 +152,7 @@ function send(connection: S3Connection, request: S3Request): Promise<Response> {
     attempt: async () => {
       const response = await sendOnce(connection, request);
       if (response.ok || response.status === 412) return response;
-      const { code, text } = parseError(await response.text(), response.status);
+      const { code, text } = parseError(await textOf(response), response.status);
       // A missing object is a normal result, but a missing bucket is an error.
       if (response.status === 404 && code !== "NoSuchBucket") return response;
       throw isTransient(response.status, code) ? new Error(text) : unavailable(verb, where, text);
@@ -159,6 +163,10 @@ function send(connection: S3Connection, request: S3Request): Promise<Response> {
       return 100 * 2 ** attempts;
     },
   });
+}
+
+async function textOf({ body }: Response): Promise<string> {
+  return String(await readLimited(body, sizeLimits.response, "the answer of the S3 server"));
 }
 
 function isTransient(status: number, code: string): boolean {

@@ -1,4 +1,6 @@
 import { KubeApi } from "../../internal/kube/api.ts";
+import { readLimited } from "../../internal/toolchain/read-input.ts";
+import { sizeLimits } from "../../internal/validation/input-limits.ts";
 import { queryDefaults } from "../waves/probes.ts";
 import type { PrometheusAddress, PrometheusProbe, PrometheusService } from "../waves/probes.ts";
 import type { TargetCluster } from "../../delivery/index.ts";
@@ -122,7 +124,8 @@ async function queryAddress(
       redirect: "manual",
       signal: AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]),
     });
-    return { status: response.status, body: parseBody(await response.text()) };
+    const body = await readLimited(response.body, sizeLimits.response, "the result of the query");
+    return { status: response.status, body: parseBody(body.toString()) };
   } catch (error) {
     return reasonOf(error);
   }
@@ -139,6 +142,7 @@ function parseBody(text: string): unknown {
 // A failed fetch always has the same message. The real reason is in its cause.
 function reasonOf(error: unknown): string {
   if (!(error instanceof Error)) return "the request failed";
+  if (KeelsonError.is(error)) return error.message;
   if (error.name === "TimeoutError") return "the request timed out";
   const { code, message } = (error.cause ?? error) as { readonly code?: string; readonly message?: string };
   return code ?? message ?? error.name;

@@ -45,3 +45,23 @@ export function readInputIfReadable(path: string, limit: number, what: string): 
     return undefined;
   }
 }
+
+/**
+ * Reads a stream, and stops as soon as it exceeds the limit. `fetch` unpacks a response, so its headers do not tell the size.
+ *
+ * @throws KeelsonError KEELSON_INVALID_INPUT if it is larger than the limit
+ */
+export async function readLimited(
+  stream: AsyncIterable<Uint8Array> | null,
+  limit: number,
+  what: string,
+): Promise<Buffer> {
+  const chunks: Uint8Array[] = [];
+  let length = 0;
+  for await (const chunk of stream ?? []) {
+    length += chunk.length;
+    checkSize({ length }, limit, what);
+    chunks.push(chunk);
+  }
+  return Buffer.concat(chunks);
+}

@@ -14,6 +14,11 @@ export const sizeLimits = {
   /** The files of one `Manifests` construct together, or the output of Helm or Kustomize. */
   manifests: 64 * mebibyte,
   digests: 4 * mebibyte,
+  envFile: 8 * mebibyte,
+  /** An app's objects for one cluster as JSON, in the state or the release store. */
+  release: 256 * mebibyte,
+  /** A server's answer that is parsed in memory, such as an image's manifest or the result of a query. */
+  response: 32 * mebibyte,
 } as const;
 
 /** The deepest nesting of objects and lists in any input. */
@@ -33,7 +38,7 @@ export function checkSize({ length }: { readonly length: number }, limit: number
 /** The error for an input that exceeds a limit. */
 export function overLimit(what: string, state: string): KeelsonError {
   return new KeelsonError("KEELSON_INVALID_INPUT", `Cannot read ${what}: ${state}`, {
-    fix: "Check that it is the right file. docs/reference/limits.md lists the limits",
+    fix: "Check that it is the right file or address. docs/reference/limits.md lists the limits",
   });
 }
 

@@ -2,6 +2,8 @@ import { get } from "node:https";
 import { get as getPlain } from "node:http";
 import { isIPv4 } from "node:net";
 import { KeelsonError, messageOf } from "../../internal/errors.ts";
+import { readLimited } from "../../internal/toolchain/read-input.ts";
+import { sizeLimits } from "../../internal/validation/input-limits.ts";
 
 /** Amazon's service that returns the caller's IP address. */
 const service = "https://checkip.amazonaws.com/";
@@ -20,12 +22,8 @@ function fetchText(url: string): Promise<string> {
   return new Promise((resolve, reject) => {
     const open = url.startsWith("https:") ? get : getPlain;
     const request = open(url, { family: 4, timeout: timeoutMs }, (response) => {
-      response.toArray().then((parts) => {
-        resolve(
-          Buffer.concat(parts as Buffer[])
-            .toString()
-            .trim(),
-        );
+      readLimited(response, sizeLimits.response, "the response").then((body) => {
+        resolve(body.toString().trim());
       }, reject);
     });
     request.once("timeout", () => request.destroy(new Error("the request timed out")));

@@ -152,4 +152,25 @@ describe("The data of a Config or Secret", () => {
     assert.equal(at(secretOf({ type, data: { ".dockerconfigjson": "{}" } }), "type"), type);
     assert.match(problemsOf({ type, data: { "config.json": "{}" } }), /needs the key "\.dockerconfigjson"/);
   });
+
+  const oversized = [
+    ["a value that doubles", `A=xxxxxxxx\n${"A=$A$A\n".repeat(30)}`, 19],
+    ["a value with many references", `A=${"x".repeat(1e6)}\nB=${"$A".repeat(1000)}`, 2],
+    ["many values", `A=${"x".repeat(4e5)}\nB=$A\nC=$A\n!`, 3],
+    ["names without values", `${"A".repeat(2e6)}=\n${"B".repeat(2e6)}=\n!`, 2],
+  ] as const;
+  for (const [name, text, line] of oversized) {
+    it(`is refused at the line that exceeds the limit: ${name}`, () => {
+      assert.match(
+        problemsOf({ envFile: file(text) }),
+        new RegExp(`line ${line}: the variables are too large`),
+      );
+    });
+  }
+
+  it("may fill the limit, and does not count a replaced value", () => {
+    const A = "x".repeat(2 ** 20);
+
+    assert.deepEqual(at(configOf({ envFile: file(`A=${A}\nA=$A`) }), "data"), { A });
+  });
 });

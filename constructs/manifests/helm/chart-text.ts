@@ -15,8 +15,10 @@ export function surelyMentions(source: ChartSource, text: string): boolean {
 
 function search(source: ChartSource, words: readonly string[], ifUnsure: boolean): boolean {
   const isIn = (path: string): boolean => {
-    if (statSync(path).isDirectory())
+    const stats = statSync(path);
+    if (stats.isDirectory())
       return readdirSync(path).some((name) => name !== ".git" && isIn(join(path, name)));
+    if (!stats.isFile() || stats.size > maxUnpackedBytes) return ifUnsure;
     const content = readFileSync(path);
     if (!content.subarray(0, gzipStart.length).equals(gzipStart))
       return words.some((word) => content.includes(word));

@@ -15,7 +15,7 @@ export interface ValuesFile {
 export function readValuesFile(path: string): ValuesFile {
   const text = readText(path);
   // Helm would deploy the ciphertext.
-  if (!/^\s*"?mac"?: "?ENC\[AES256_GCM,/mu.test(text)) return { path, text };
+  if (!/^[ \t]*"?mac"?: "?ENC\[AES256_GCM,/mu.test(text)) return { path, text };
   throw new KeelsonError("KEELSON_INVALID_INPUT", `Cannot read "${path}": it is encrypted with SOPS`, {
     fix: "Keep the secrets in Pulumi's configuration, and pass them in the chart's values with lateSecret()",
   });

@@ -66,6 +66,8 @@ export class Layout {
 
   /** A verified blob that is JSON. */
   async json<T = Manifest>(descriptor: Descriptor, owner?: string): Promise<T> {
+    if (descriptor.size > limits.documentBytes)
+      throw damaged(this.path, `its blob ${descriptor.digest} is too large`);
     return JSON.parse((await buffer(readBlob(this.blob(descriptor, owner)))).toString()) as T;
   }
 

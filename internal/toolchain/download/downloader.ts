@@ -2,10 +2,11 @@ import { createHash } from "node:crypto";
 import { createReadStream, createWriteStream } from "node:fs";
 import { mkdir, rename, rm, stat } from "node:fs/promises";
 import { dirname } from "node:path";
-import { buffer } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
 import { KeelsonError } from "../../errors.ts";
+import { sizeLimits } from "../../validation/input-limits.ts";
 import { pickDefined } from "../../validation/pick-defined.ts";
+import { readLimited } from "../read-input.ts";
 import { DownloadError, redactedUrl, statusError } from "./download-error.ts";
 import { request } from "./http.ts";
 import type { HttpOptions, HttpResponse } from "./http.ts";
@@ -82,7 +83,8 @@ export class Downloader {
     return await this.#retry(url, options, async (send) => {
       const answer = await send();
       if (answer.status >= 300) throw await statusError(url, answer, secretsOf(options));
-      return { bytes: await buffer(answer.body), mediaType: answer.headers["content-type"]?.split(";")[0] };
+      const bytes = await readLimited(answer.body, sizeLimits.response, `"${redactedUrl(url)}"`);
+      return { bytes, mediaType: answer.headers["content-type"]?.split(";")[0] };
     });
   }
 

@@ -1,6 +1,6 @@
-import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { KeelsonError } from "../../errors.ts";
+import { sizeLimits } from "../../validation/input-limits.ts";
 import type { Target } from "../artifact.ts";
 import { DownloadError, redactedUrl } from "../download/download-error.ts";
 import { withProgress } from "../download/progress.ts";
@@ -8,6 +8,7 @@ import { withLock } from "../lock.ts";
 import { bytesBlob, mediaTypes } from "../oci.ts";
 import type { Blob, Image } from "../oci.ts";
 import { pinOf, recordPin } from "../pins.ts";
+import { readInput } from "../read-input.ts";
 import { openRepository } from "./repository.ts";
 import type { Repository } from "./repository.ts";
 import { requireDownloads } from "../settings.ts";
@@ -69,8 +70,9 @@ export async function pullImage(
     const { blob, manifest } = await platformManifest(session, arch);
     if (!manifest.config || !manifest.layers) throw unusable(name, "its manifest has no layers");
     const config = await fetchBlob(session, manifest.config, () => undefined);
+    const stated = readInput(config.path, sizeLimits.response, `the configuration of image "${name}"`);
     // An image without an index states its platform only in its configuration.
-    const { os = "linux", architecture = arch } = (parse(await readFile(config.path)) ?? {}) as Platform;
+    const { os = "linux", architecture = arch } = (parse(stated) ?? {}) as Platform;
     if (os !== "linux" || architecture !== arch) throw wrongPlatform(name, arch, [{ os, architecture }]);
     const total = manifest.layers.reduce((sum, { size }) => sum + size, 0);
     const layers: CachedBlob[] = [];

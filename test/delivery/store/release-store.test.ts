@@ -11,6 +11,7 @@ import { diskBlobs } from "../../../delivery/store/disk-blobs.ts";
 import { ReleaseStore } from "../../../delivery/store/release-store.ts";
 import { openReleaseStore, referenceProblem } from "../../../delivery/store/open-store.ts";
 import { Seal } from "../../../delivery/store/seal.ts";
+import { unpackManifests } from "../../../stacks/state/manifests.ts";
 import { configMap, deployment, secret } from "../../support/delivery/objects.ts";
 import { findSecret } from "../../support/secrets/secret-search.ts";
 
@@ -106,9 +107,19 @@ describe("The release store", () => {
       await writeFile(fileOf(digest), changed);
       await assert.rejects(store.get(digest), {
         code: "KEELSON_RELEASE_UNREADABLE",
-        message: /its contents do not match its digest/,
+        message: /its contents do not match its digest|it is damaged/,
       });
     }
+  });
+
+  it("stops unpacking a release at the limit, as the state's reader does", async () => {
+    const digest = await store.put([configMap("settings")]);
+    const spaces = gzipSync(Buffer.alloc(2 ** 20, " "));
+    const packed = Buffer.concat([...Array<Buffer>(256).fill(spaces), gzipSync("[]")]);
+    await writeFile(fileOf(digest), packed);
+
+    await assert.rejects(store.get(digest), /more than 256 MiB/);
+    assert.throws(() => unpackManifests(packed.toString("base64")), /more than 256 MiB/);
   });
 
   it("is not opened with another key", async () => {

@@ -1,11 +1,18 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { once } from "node:events";
+import { createReadStream, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { pipeline } from "node:stream";
 import { inspect } from "node:util";
+import { readValuesFile } from "../../../constructs/manifests/helm/values-files.ts";
+import { s3Blobs } from "../../../delivery/store/s3-blobs.ts";
 import { readLockFile } from "../../../fleet/lock/lock-file.ts";
 import { connectionOf } from "../../../cli/host-login.ts";
 import { mergeKubeconfig } from "../../../cli/kubeconfig/merge.ts";
+import { Downloader } from "../../../internal/toolchain/download/downloader.ts";
 import { depthLimit, sizeLimits } from "../../../internal/validation/input-limits.ts";
 import { jsonValueLimit, parseJsonText } from "../../../internal/validation/json-text.ts";
 import { parseFleetFacts, parseLock } from "../../../fleet/index.ts";
@@ -17,6 +24,8 @@ import { KnownHosts } from "../../../internal/ssh/known-hosts.ts";
 import { usableKey } from "../../../internal/ssh/private-key.ts";
 import { readInputIfPresent } from "../../../internal/toolchain/read-input.ts";
 import { settings } from "../../../internal/toolchain/settings.ts";
+import { detectPublicIp } from "../../../stacks/clouds/public-ip.ts";
+import { useFileTrees } from "../../support/harness/file-tree.ts";
 
 const endless = "/dev/zero";
 const secret = "Zk3-not-for-logs";
@@ -44,6 +53,7 @@ function assertRefused(read: () => unknown, reason: RegExp): void {
 }
 
 describe("a file that users bring", () => {
+  const tree = useFileTrees();
   const readers: Readonly<Record<string, () => unknown>> = {
     "a kubeconfig": () => readKubeconfig(endless),
     "a kubeconfig's token file": () => readReferencedFile("tokenFile", endless),
@@ -66,6 +76,12 @@ describe("a file that users bring", () => {
   });
 
   // A quadratic search would need minutes.
+  it("is read if it is a values file of a million blank lines", () => {
+    const text = "\n".repeat(1e6);
+
+    assert.equal(readValuesFile(join(tree({ "values.yaml": text }), "values.yaml")).text, text);
+  });
+
   for (const unit of ["BEGIN ", "-----BEGIN PRIVATE KEY-----"]) {
     it(`is no private key if it is 1 MiB of "${unit}"`, () => {
       const text = unit.repeat(sizeLimits.credential / unit.length);
@@ -155,4 +171,29 @@ describe("a kubeconfig that cannot be parsed", () => {
     assertRefused(() => mergeKubeconfig("users: { a: b }", kubeconfig(), options), /"users" is not a list/);
     assert.match(mergeKubeconfig("users: null", kubeconfig(), options).text, /users:\n  - name: b/);
   });
+});
+
+describe("an answer that never ends", () => {
+  const server = createServer((_, response) =>
+    pipeline(createReadStream(endless), response, () => undefined),
+  );
+  before(() => once(server.listen(0, "127.0.0.1"), "listening"));
+  after(() => {
+    server.close().closeAllConnections();
+  });
+
+  const credentials = () => Promise.resolve({ accessKeyId: "id", secretAccessKey: secret });
+  const readers: Readonly<Record<string, (url: string) => Promise<unknown>>> = {
+    checksums: (url) => new Downloader({ env: {} }).text(url),
+    "the public address": detectPublicIp,
+    "an S3 listing": (endpoint) => s3Blobs({ name: "releases", endpoint, credentials }).list(""),
+  };
+  for (const [title, read] of Object.entries(readers)) {
+    it(`is refused: ${title}`, async () => {
+      await assert.rejects(
+        read(`http://127.0.0.1:${(server.address() as AddressInfo).port}`),
+        /larger than 32 MiB/,
+      );
+    });
+  }
 });
