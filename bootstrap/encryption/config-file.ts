@@ -1,7 +1,6 @@
-import { stringify } from "yaml";
 import { KeelsonError } from "../../internal/errors.ts";
+import { yamlText } from "../../internal/validation/yaml-text.ts";
 import { type GeneratedFile, isGenerated } from "../hardening/generated-files.ts";
-import { kubernetesYaml } from "../host/kubernetes-yaml.ts";
 import { paths } from "../host/paths.ts";
 import type { SecretsKey } from "./keys.ts";
 import { plain, type Providers } from "./stages.ts";
@@ -28,7 +27,7 @@ export function encryptionFile(providers: Providers, keys: readonly SecretsKey[]
   return {
     path: `${prefix}${providers.join("-")}.yaml`,
     // Not JSON, in which kube-bench does not find the provider.
-    content: stringify(config, kubernetesYaml),
+    content: yamlText(config),
   };
 }
 

@@ -5,6 +5,7 @@ import type { ComponentSettings, ExtraVolume } from "../../clusters/settings/con
 import { ownAuthenticationFlags } from "../../clusters/settings/hardening.ts";
 import type { HostFiles } from "../../clusters/settings/host-files.ts";
 import type { KubeletSettings } from "../../clusters/settings/kubelet.ts";
+import { yamlSafeJson } from "../../internal/validation/yaml-safe-json.ts";
 import { paths } from "../host/paths.ts";
 import { shutdownSettings } from "../host/graceful-shutdown.ts";
 import { admissionConfig } from "./admission.ts";
@@ -126,7 +127,7 @@ function filesByFlag({ hardening, oidc, controlPlane }: Cluster): Record<string,
     ownAuthenticationFlags(apiServer).length > 0
       ? undefined
       : authenticationConfig({ hardening: limits, oidc });
-  const json = (value: object): string => `${JSON.stringify(value, undefined, 2)}\n`;
+  const json = (value: object): string => `${yamlSafeJson(value, 2)}\n`;
   return {
     ...(authentication !== undefined && {
       "authentication-config": generatedFile("authentication", authentication),

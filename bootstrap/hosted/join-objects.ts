@@ -1,9 +1,8 @@
-import { stringify } from "yaml";
 import { nthAddress, parseCidr } from "../../clusters/cidr.ts";
 import type { Cluster } from "../../clusters/cluster.ts";
 import { hostAndPort } from "../../clusters/endpoint.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
-import { kubernetesYaml } from "../host/kubernetes-yaml.ts";
+import { yamlText } from "../../internal/validation/yaml-text.ts";
 import { paths } from "../host/paths.ts";
 import { gracefulShutdown } from "../host/graceful-shutdown.ts";
 import { konnectivity } from "../services/konnectivity.ts";
@@ -86,9 +85,7 @@ function readableConfig(
   documents: Readonly<Record<string, object>>,
   { role, subjects }: { readonly role: string; readonly subjects: readonly object[] },
 ): readonly KubeObject[] {
-  const data = Object.entries(documents).map(
-    ([key, value]) => [key, stringify(value, kubernetesYaml)] as const,
-  );
+  const data = Object.entries(documents).map(([key, value]) => [key, yamlText(value)] as const);
   const ofRole = { ...metadata, name: role };
   const rule = { apiGroups: [""], resources: ["configmaps"], resourceNames: [metadata.name], verbs: ["get"] };
   return [

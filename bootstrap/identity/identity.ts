@@ -1,10 +1,9 @@
 import { X509Certificate, createHash, generateKeyPairSync, randomBytes } from "node:crypto";
-import { stringify } from "yaml";
 import type { Cluster } from "../../clusters/cluster.ts";
 import { clientServers } from "../../clusters/endpoint.ts";
 import { type CertificateAuthorities, type Identity, seedOf } from "../../clusters/identity.ts";
 import { pickDefined } from "../../internal/validation/pick-defined.ts";
-import { kubernetesYaml } from "../host/kubernetes-yaml.ts";
+import { yamlText } from "../../internal/validation/yaml-text.ts";
 import { withRecoveryKey } from "./recovery.ts";
 
 const DAY_MS = 24 * 60 * 60 * 1000;
@@ -109,7 +108,7 @@ export async function mintKubeconfig(
     contexts: servers.map(([name]) => ({ name, context: { cluster: name, user } })),
     "current-context": cluster.name,
   };
-  return { kubeconfig: stringify(config, kubernetesYaml), expires: client.expires.toISOString() };
+  return { kubeconfig: yamlText(config), expires: client.expires.toISOString() };
 }
 
 /** Returns the SHA-256 of a certificate's DER form as lower-case hex, which identifies a cluster's CA. */

@@ -1,12 +1,11 @@
-import { stringify } from "yaml";
 import { apiPortOf, hostAndPort } from "../../clusters/endpoint.ts";
 import type { HostFacts } from "../../clusters/facts.ts";
 import { etcdImageTag } from "../../clusters/kubernetes-versions.ts";
 import { ipv6NodeAddress, rangesOf } from "../../clusters/settings/dual-stack.ts";
+import { yamlText } from "../../internal/validation/yaml-text.ts";
 import { settingsFile } from "./kubelet-settings-file.ts";
 import { isGenerated } from "../hardening/generated-files.ts";
 import { kubeadmTimeouts } from "../host/kubeadm-timeouts.ts";
-import { kubernetesYaml } from "../host/kubernetes-yaml.ts";
 import { etcdArgs } from "./etcd-quota.ts";
 import { paths } from "../host/paths.ts";
 import { certificatesIn } from "../identity/bundle.ts";
@@ -257,5 +256,5 @@ function hostIgnores(facts: HostFacts): readonly string[] {
 }
 
 function documents(values: readonly object[]): string {
-  return values.map((value) => stringify(value, kubernetesYaml)).join("---\n");
+  return values.map((value) => yamlText(value)).join("---\n");
 }

@@ -1,7 +1,6 @@
-import { stringify } from "yaml";
 import type { HostFacts, NameFacts } from "../../clusters/facts.ts";
+import { yamlText } from "../../internal/validation/yaml-text.ts";
 import { diskOf } from "../host/disks.ts";
-import { kubernetesYaml } from "../host/kubernetes-yaml.ts";
 import { paths } from "../host/paths.ts";
 import { isContainer } from "../host/view.ts";
 
@@ -21,7 +20,7 @@ export function kubeletPatch(facts: HostFacts): string | undefined {
       imageGCHighThresholdPercent: 100,
     }),
   };
-  return Object.keys(patch).length === 0 ? undefined : stringify(patch, kubernetesYaml);
+  return Object.keys(patch).length === 0 ? undefined : yamlText(patch);
 }
 
 /** Inside a pod, systemd-resolved's loopback address is the pod itself, so DNS queries would loop. */

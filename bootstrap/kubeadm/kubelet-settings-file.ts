@@ -1,8 +1,7 @@
-import { stringify } from "yaml";
 import type { HostFacts } from "../../clusters/facts.ts";
 import type { KubeletSettings } from "../../clusters/settings/kubelet.ts";
+import { yamlText } from "../../internal/validation/yaml-text.ts";
 import { paths } from "../host/paths.ts";
-import { kubernetesYaml } from "../host/kubernetes-yaml.ts";
 import type { WantedFile } from "../host/view.ts";
 import { withoutInheritedShutdown } from "../host/graceful-shutdown.ts";
 
@@ -15,6 +14,6 @@ export function settingsFile(facts: HostFacts, settings: KubeletSettings = {}): 
   if (isEmpty && facts.files[paths.kubeletSettings] === undefined) return undefined;
   return {
     path: paths.kubeletSettings,
-    content: stringify(withoutInheritedShutdown(settings), { ...kubernetesYaml, sortMapEntries: true }),
+    content: yamlText(withoutInheritedShutdown(settings), { sortMapEntries: true }),
   };
 }

@@ -1,9 +1,8 @@
-import { stringify } from "yaml";
 import { components } from "../../clusters/settings/control-plane.ts";
 import type { ComponentKey, Requests } from "../../clusters/settings/control-plane.ts";
 import { kubeadmEtcdRequests } from "../../clusters/settings/reservations.ts";
+import { yamlText } from "../../internal/validation/yaml-text.ts";
 import { etcdPatchPath, patchPath } from "../host/managed.ts";
-import { kubernetesYaml } from "../host/kubernetes-yaml.ts";
 import { sha256 } from "../host/view.ts";
 import type { ControlPlaneView, HostView, WantedFile } from "../host/view.ts";
 import { etcdKeys } from "../identity/component-keys.ts";
@@ -14,9 +13,7 @@ export const patchAnnotation = "keelson.dev/patch";
 /** The digest of a component's desired patch; empty if it has none. Pure. */
 export function patchDigest({ cluster }: Pick<HostView, "cluster">, key: ComponentKey): string {
   const patch = cluster.controlPlane?.[key]?.patch;
-  return patch === undefined
-    ? ""
-    : sha256(stringify(patch, { ...kubernetesYaml, sortMapEntries: true })).slice(0, 16);
+  return patch === undefined ? "" : sha256(yamlText(patch, { sortMapEntries: true })).slice(0, 16);
 }
 
 /**
@@ -34,7 +31,7 @@ export function patchFile(
   }
   const { metadata = {}, ...rest } = patch as Patch;
   const annotations = { ...metadata.annotations, [patchAnnotation]: patchDigest(view, key) };
-  return { path, content: stringify({ ...rest, metadata: { ...metadata, annotations } }, kubernetesYaml) };
+  return { path, content: yamlText({ ...rest, metadata: { ...metadata, annotations } }) };
 }
 
 /**
@@ -54,7 +51,7 @@ export function etcdPatchFile(
     metadata: { annotations: { [patchAnnotation]: stamp } },
     ...(requests && { spec: { containers: [{ name: "etcd", resources: { requests } }] } }),
   };
-  return { path: etcdPatchPath, content: stringify(patch, kubernetesYaml) };
+  return { path: etcdPatchPath, content: yamlText(patch) };
 }
 
 /**

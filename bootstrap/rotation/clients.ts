@@ -1,11 +1,11 @@
-import { parse, stringify } from "yaml";
+import { parse } from "yaml";
 import type { Identity } from "../../clusters/identity.ts";
 import { KubeApi } from "../../internal/kube/api.ts";
 import type { KubeClient } from "../../internal/kube/client.ts";
 import { ConfigMap } from "../../internal/kube/model/kinds.ts";
+import { yamlText } from "../../internal/validation/yaml-text.ts";
 import { parallel } from "../../internal/waiting/parallel.ts";
 import { accessThrough, clusterApi, openClient } from "../api/cluster-api.ts";
-import { kubernetesYaml } from "../host/kubernetes-yaml.ts";
 import type { ApplyControlPlane, Operation, ReachableHost } from "../host/operation.ts";
 import { mintKubeconfig } from "../identity/identity.ts";
 import { renewalKey } from "../renewal/phase.ts";
@@ -105,7 +105,7 @@ async function updateClusterInfo(
     ...each,
     cluster: { ...each.cluster, "certificate-authority-data": caBundle },
   }));
-  const data = { kubeconfig: stringify({ ...info, clusters }, kubernetesYaml) };
+  const data = { kubeconfig: yamlText({ ...info, clusters }) };
   await api.patch(ConfigMap, clusterInfo, { data });
 }
 

@@ -1,6 +1,6 @@
-import { stringify } from "yaml";
 import { rangesOf } from "../../clusters/settings/dual-stack.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
+import { yamlText } from "../../internal/validation/yaml-text.ts";
 import { sha256 } from "../host/view.ts";
 import { inKubeSystem, labelled, probeTimeoutSeconds, startupProbe } from "./object.ts";
 import type { ServiceInputs } from "./object.ts";
@@ -53,7 +53,7 @@ const joinRbac: readonly KubeObject[] = [
 /** The kernel phase sizes the conntrack table, because only some hosts allow it. */
 function proxyConfig({ cluster }: ServiceInputs): string {
   const { nodePortAddresses } = cluster.network;
-  return stringify({
+  return yamlText({
     apiVersion: "kubeproxy.config.k8s.io/v1alpha1",
     kind: "KubeProxyConfiguration",
     mode: "nftables",
@@ -66,7 +66,7 @@ function proxyConfig({ cluster }: ServiceInputs): string {
 
 function kubeconfig({ endpoint }: ServiceInputs): string {
   const account = "/var/run/secrets/kubernetes.io/serviceaccount";
-  return stringify({
+  return yamlText({
     apiVersion: "v1",
     kind: "Config",
     clusters: [

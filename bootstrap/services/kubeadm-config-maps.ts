@@ -11,10 +11,10 @@ import { rangesOf } from "../../clusters/settings/dual-stack.ts";
 import { KubeApi, type ObjectRef } from "../../internal/kube/api.ts";
 import type { KubeClient } from "../../internal/kube/client.ts";
 import { ConfigMap } from "../../internal/kube/model/kinds.ts";
+import { documentText } from "../../internal/validation/yaml-text.ts";
 import { etcdArgs } from "../kubeadm/etcd-quota.ts";
 import { expandCluster } from "../hardening/expand.ts";
 import { isGenerated } from "../hardening/generated-files.ts";
-import { kubernetesYaml } from "../host/kubernetes-yaml.ts";
 import { type KubeadmComponent, kubeadmComponent } from "../kubeadm/component.ts";
 import { recordedBurst } from "../kubeadm/controller-burst.ts";
 import { recordedKubeletCaArgs } from "../kubeadm/kubelet-ca.ts";
@@ -212,7 +212,7 @@ async function planUpdate(
 ): Promise<readonly ConfigMapUpdate[]> {
   const text = (await new KubeApi(client, signal).get(ConfigMap, configMap))?.data?.[key];
   if (text === undefined) return [];
-  const document = parseDocument(text, kubernetesYaml);
+  const document = parseDocument(text, { version: "1.1" });
   const before = JSON.stringify(document);
   for (const [place, value] of changes(text)) {
     if (value !== undefined) put(document, place, value);
@@ -220,7 +220,7 @@ async function planUpdate(
   }
   return JSON.stringify(document) === before
     ? []
-    : [{ what, configMap, data: { [key]: document.toString() } }];
+    : [{ what, configMap, data: { [key]: documentText(document) } }];
 }
 
 /** `setIn` would create missing parents as Maps, which YAML 1.1 writes as lists of pairs. */

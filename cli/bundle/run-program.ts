@@ -9,6 +9,7 @@ import type { ProgramNeeds } from "../../internal/toolchain/air-gap/needs.ts";
 import { execute } from "../../internal/toolchain/execute.ts";
 import type { StackArguments } from "../stack/options.ts";
 import { preparePulumi } from "../stack/prepare-pulumi.ts";
+import { configSecrets, leavesOf, type StackConfig } from "./config-secrets.ts";
 import { storedOutputs } from "./stored-outputs.ts";
 
 /** A Pulumi project, as its Pulumi.yaml describes it. */
@@ -26,8 +27,7 @@ export interface Project {
 /** How the program is run. */
 export interface ProgramRun {
   readonly stack: string;
-  /** As `pulumi config --json --show-secrets` prints it. */
-  readonly config: Readonly<Record<string, { readonly value?: string; readonly secret: boolean }>>;
+  readonly config: StackConfig;
   /** An empty private folder. The charts that the program downloads end up in its `charts`. */
   readonly folder: string;
   /** Folders to put first on the PATH. */
@@ -39,6 +39,8 @@ export interface ProgramRun {
 export interface ExportRun extends Pick<ProgramRun, "stack" | "config" | "signal"> {
   /** As `pulumi stack export --show-secrets` prints it. */
   readonly state: string;
+  /** As `pulumi config` prints it, with the secrets hidden. @default - every part of a secret value counts as secret */
+  readonly configListing?: string;
 }
 
 /** In the package this module is bundled into a file of another folder. */
@@ -99,9 +101,7 @@ export async function programNeeds(project: Project, run: ProgramRun): Promise<P
 /** The program's GitOpsWorkloads. Other resources have the outputs of the last update. */
 export async function programExport(project: Project, run: ExportRun): Promise<ProgramExport> {
   const stored = storedOutputs(run.state);
-  const secrets = stored
-    .flatMap((each) => Object.values(each.secrets))
-    .filter((value) => typeof value === "string");
+  const secrets = stored.flatMap((each) => leavesOf(each.secrets));
   const fix = "Correct the program. It runs without providers here, so provider functions return nothing";
   const input = JSON.stringify(stored);
   return (await runMocked(project, run, { command: "export", input, secrets, fix })) as ProgramExport;
@@ -148,7 +148,7 @@ async function runMocked(
   });
   if (code === 0) return JSON.parse(channel) as unknown;
   const masker = new Masker();
-  for (const { value = "", secret } of Object.values(config)) if (secret) masker.add(value);
+  for (const { value } of configSecrets(config)) masker.add(value);
   for (const value of secrets) masker.add(value);
   throw new KeelsonError(
     "KEELSON_COMMAND_FAILED",

@@ -9,7 +9,8 @@ export async function runExport(args: ExportArguments, signal: AbortSignal): Pro
   const project = await readProject(resolve(args.directory));
   const { read, ...stack } = await readStack(args, signal);
   const state = await read(["stack", "export", "--show-secrets"]);
-  const { changes, warnings } = await exportStack(args, project, { ...stack, state, signal });
+  const configListing = await read(["config", "--show-secrets=false", "--color=never"]);
+  const { changes, warnings } = await exportStack(args, project, { ...stack, state, configListing, signal });
   for (const warning of warnings) printToStderr(`warning: ${warning}`);
   for (const { action, path } of changes) print(`${action} ${path}`);
   const count = `${changes.length} ${changes.length === 1 ? "file" : "files"}`;

@@ -5,12 +5,14 @@ import { KeelsonError, ProblemsError, throwIfAborted } from "../../internal/erro
 import { valueAt } from "../../internal/kube/model/fields.ts";
 import { isJob, ttlField } from "../../internal/kube/model/job.ts";
 import { nameOf } from "../../internal/kube/model/object.ts";
+import { configSecrets } from "../bundle/config-secrets.ts";
 import { type ExportRun, programExport, type Project } from "../bundle/run-program.ts";
+import { fileText } from "./file-text.ts";
 import type { ExportArguments } from "./options.ts";
 import { type FileChange, OutputFolder } from "./output-folder.ts";
-import { rejectPlainSecrets, renderExport } from "./render.ts";
+import { rejectPlainSecrets } from "./plain-secrets.ts";
+import { renderExport } from "./render.ts";
 import { Sops } from "./sops.ts";
-import { yamlText } from "./yaml-text.ts";
 
 /** What an export has done, or would do. */
 export interface ExportResult {
@@ -37,21 +39,16 @@ export async function exportStack(
   const report = await programExport(project, run);
   requireComplete(report, stack);
   const files = renderExport(report.apps, args, { name, base });
-  const secrets = Object.entries(run.config).flatMap(([key, { value, secret }]) =>
-    secret && value ? [[key, value] as const] : [],
-  );
-  rejectPlainSecrets(files, args.tool, new Map(secrets));
-  const [sops, earlier] = [new Sops(run.signal), [...folder.earlier.values()]];
+  const matches = rejectPlainSecrets(files, args.tool, configSecrets(run.config, run.configListing));
+  const sops = new Sops(folder.earlier, run.signal);
   const texts = new Map<string, string>();
   for (const { path, content, sops: keys } of files)
-    texts.set(
-      path,
-      keys === undefined ? yamlText(content) : await sops.encrypt(content, keys, path, earlier),
-    );
+    texts.set(path, keys === undefined ? fileText(content) : await sops.encrypt(content, keys, path));
   const changes = folder.plan(texts);
   throwIfAborted(run.signal, "export the program");
   if (!args.preview) folder.write(texts, changes);
-  return { changes, warnings: [...new Set([...report.warnings, ...report.apps.flatMap(expiryWarnings)])] };
+  const warnings = new Set([...report.warnings, ...report.apps.flatMap(expiryWarnings), ...matches]);
+  return { changes, warnings: [...warnings] };
 }
 
 function requireComplete({ apps, unknown }: ProgramExport, stack: string): void {
@@ -61,8 +58,8 @@ function requireComplete({ apps, unknown }: ProgramExport, stack: string): void 
     (where) => ({ code: "KEELSON_INVALID_INPUT", where, message: "the value is not known", fix }) as const,
   );
   if (problems.length > 0) throw new ProblemsError(`export stack "${stack}"`, problems);
-  const places = apps.map(({ cluster, workload }) => `${cluster}/${workload}`);
-  const repeated = places.find((place, index) => places.indexOf(place) !== index);
+  const places = apps.map(({ cluster, workload }) => `${cluster}/${workload}`).sort();
+  const repeated = places.find((place, index) => place === places[index + 1]);
   if (apps.length > 0 && repeated === undefined) return;
   const [cause, advice] =
     repeated === undefined

@@ -1,4 +1,5 @@
 import { parseDocument } from "yaml";
+import { documentText } from "../../internal/validation/yaml-text.ts";
 import { hasBackups, type templates } from "./options.ts";
 import { type ProjectFile, readTemplate } from "./template.ts";
 
@@ -23,7 +24,7 @@ export function pipelineFiles(
     pipeline.deleteIn(ci === "github" ? ["jobs", job] : [job]);
   const scripts = ["preview.sh", ...(isFleet ? ["release.sh"] : [])];
   return [
-    [paths[ci], pipeline.toString({ lineWidth: 0 })],
+    [paths[ci], documentText(pipeline, { lineWidth: 0 })],
     ...scripts.map((name): ProjectFile => [`ci/${name}`, readTemplate(name)]),
   ];
 }

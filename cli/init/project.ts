@@ -1,6 +1,6 @@
-import { stringify } from "yaml";
 import { emptyLock, serializeLock } from "../../fleet/lock/lock.ts";
 import manifest from "../../package.json" with { type: "json" };
+import { yamlText } from "../../internal/validation/yaml-text.ts";
 import { hasBackups, type pipelines, type templates } from "./options.ts";
 import { pipelineFiles } from "./pipeline.ts";
 import { type ProjectFile, readTemplate } from "./template.ts";
@@ -62,7 +62,7 @@ function stackFiles({ name, template, policy, isInWorkspace = false }: Choices):
       ? [["plugin/pulumi-resource-keelson", readTemplate("pulumi-resource-keelson")] as const]
       : []),
     ...(own.length > 0
-      ? [["Pulumi.dev.yaml", note + stringify({ config: Object.fromEntries(own) })] as const]
+      ? [["Pulumi.dev.yaml", note + yamlText({ config: Object.fromEntries(own) })] as const]
       : []),
     ...(template === "fleet" ? [["fleet.lock.json", serializeLock(emptyLock)] as const] : []),
     ...(policy ? policyFiles : []),
@@ -142,7 +142,7 @@ function packageFile(choices: Choices, isPulumi: boolean): string {
 }
 
 function pulumiFile(name: string, plugin: string): string {
-  return `name: ${name}
+  return `${yamlText({ name }).trimEnd()}
 description: Kubernetes clusters and their apps
 runtime:
   name: nodejs

@@ -3,6 +3,7 @@ import { isMap, isSeq, parseDocument, type Document } from "yaml";
 import { isRecord } from "../../internal/validation/is-record.ts";
 import { KeelsonError } from "../../internal/errors.ts";
 import { parseKubeconfigYaml, toData } from "../../internal/kube/kubeconfig-yaml.ts";
+import { documentText } from "../../internal/validation/yaml-text.ts";
 
 /** The lists of a kubeconfig whose entries have names. */
 const lists = ["clusters", "users", "contexts"] as const;
@@ -31,7 +32,7 @@ export function mergeKubeconfig(
   const added = renamed(parseDocument(kubeconfig).toJS() as Config, name);
   for (const list of lists) for (const entry of added[list]) upsertEntry(document, list, entry, path);
   if (use || document.get("current-context") === undefined) document.set("current-context", name);
-  return { text: document.toString({ lineWidth: 0 }), context: name };
+  return { text: documentText(document, { lineWidth: 0 }), context: name };
 }
 
 interface Config extends Readonly<Record<(typeof lists)[number], readonly Entry[]>> {

@@ -1,4 +1,5 @@
 import { ciPrefix } from "../../internal/names/user-names.ts";
+import { yamlSafeJson } from "../../internal/validation/yaml-safe-json.ts";
 import { oidcDefaults, type OidcJob, type OidcSettings, type RequiredClaims, valuesOf } from "./oidc.ts";
 
 /** The settings that share the API server's one AuthenticationConfiguration. */
@@ -21,7 +22,7 @@ export function authenticationConfig({ hardening, oidc }: AuthenticationSettings
     ...(hardening && { anonymous: { enabled: true, conditions: healthPaths.map((path) => ({ path })) } }),
     jwt: oidc === undefined ? [] : authenticatorsOf(oidc),
   };
-  return `${JSON.stringify(config, undefined, 2)}\n`;
+  return `${yamlSafeJson(config, 2)}\n`;
 }
 
 /** The kubelet's probes and load balancers' health checks have no credentials. */

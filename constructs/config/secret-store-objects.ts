@@ -1,4 +1,5 @@
 import type { CsiSecrets, ExternalSecrets } from "../../clusters/profile.ts";
+import { yamlSafeJson } from "../../internal/validation/yaml-safe-json.ts";
 import type { ExternalSecret, SecretProviderClass } from "../kubernetes/types-custom.ts";
 
 /** The name or path of a secret in the store, optionally with a property and version. */
@@ -70,7 +71,7 @@ const objectsOf: Readonly<
   Record<CsiSecrets["provider"], (places: readonly StoreEntry[]) => Readonly<Record<string, string>>>
 > = {
   vault: (places) => ({
-    objects: JSON.stringify(
+    objects: yamlSafeJson(
       places.map(({ file, path, property }) => ({
         objectName: file,
         secretPath: path,
@@ -79,7 +80,7 @@ const objectsOf: Readonly<
     ),
   }),
   aws: (places) => ({
-    objects: JSON.stringify(
+    objects: yamlSafeJson(
       places.map(({ file, path, property, version }) => ({
         objectName: path,
         objectType: "secretsmanager",
@@ -91,7 +92,7 @@ const objectsOf: Readonly<
     ),
   }),
   gcp: (places) => ({
-    secrets: JSON.stringify(
+    secrets: yamlSafeJson(
       places.map(({ file, path, version = "latest" }) => ({
         resourceName: `${path}/versions/${version}`,
         path: file,

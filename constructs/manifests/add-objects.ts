@@ -1,5 +1,6 @@
 import type { ApiObject } from "cdk8s";
 import type { Construct, IConstruct } from "constructs";
+import { withoutAppliedCopies } from "../../internal/kube/model/applied-copies.ts";
 import { wellKnownKind } from "../checks/schema/crd-registry.ts";
 import { validateOnSynth } from "../checks/findings.ts";
 import { catalogueOf } from "../core/catalogue/catalogue.ts";
@@ -24,7 +25,8 @@ export function addObjects(scope: Construct, manifests: readonly Typed[]): reado
     const { apiVersion, kind } = manifest;
     const builtIn = catalogue.find(apiVersion, kind);
     const id = freeId(scope, manifest);
-    const filled = fillNulls(withoutCaPlaceholders(manifest), builtIn?.type);
+    const declared = kind === "Secret" ? withoutAppliedCopies(manifest) : manifest;
+    const filled = fillNulls(withoutCaPlaceholders(declared), builtIn?.type);
     const object = new PlainObject(scope, id, () => filled);
     setOrigin(object, "");
     const { namespace } = object.metadata;

@@ -1,4 +1,5 @@
 import { monitoringConfigMaps } from "../../internal/names/platform-constants.ts";
+import { yamlSafeJson } from "../../internal/validation/yaml-safe-json.ts";
 import type { Identity } from "../core/identity.ts";
 import type { ConfigMap } from "../kubernetes/types.ts";
 
@@ -13,6 +14,8 @@ export function loadedConfigMap(
     apiVersion: "v1",
     kind: "ConfigMap",
     metadata: { name, labels: { ...labels, [label]: kind } },
-    data: { [keys[kind]]: JSON.stringify(content, undefined, 2) },
+    data: {
+      [keys[kind]]: kind === "rules" ? yamlSafeJson(content, 2) : JSON.stringify(content, undefined, 2),
+    },
   };
 }

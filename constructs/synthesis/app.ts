@@ -1,11 +1,11 @@
 import { mkdirSync, writeFileSync } from "node:fs";
-import { App as StockApp, type AppProps, Chart, Names, YamlOutputType } from "cdk8s";
+import { App as StockApp, type AppProps, Chart, Names, Yaml, YamlOutputType } from "cdk8s";
 import { validateOnSynth } from "../checks/findings.ts";
 import { isStandardChart } from "../checks/write-charts.ts";
 import { YamlWriter } from "./yaml.ts";
 
 /**
- * A drop-in replacement for the cdk8s `App`. It writes identical manifests faster, and validates every object in the
+ * A drop-in replacement for the cdk8s `App`. It writes the same manifests faster, and validates every object in the
  * app, including objects that no keelson construct created.
  *
  * @example
@@ -32,7 +32,9 @@ export class App extends StockApp {
     const isUsual = this.yamlOutputType === YamlOutputType.FILE_PER_CHART && !this.#recordsMetadata;
     const charts = isUsual ? this.#render() : undefined;
     if (charts === undefined) {
-      super.synth();
+      withOwnWriter(() => {
+        super.synth();
+      });
       return;
     }
     const isOrdered = charts.some(([chart]) => chart.node.dependencies.some((on) => Chart.of(on) !== chart));
@@ -48,7 +50,9 @@ export class App extends StockApp {
   /** Validates the app and returns the manifests of all charts as one multi-document YAML string. */
   override synthYaml(): string {
     const objects = this.#render()?.flatMap(([, each]) => each);
-    return objects === undefined ? super.synthYaml() : new YamlWriter().stringify(objects);
+    return objects === undefined
+      ? withOwnWriter(() => super.synthYaml())
+      : new YamlWriter().stringify(objects);
   }
 
   /** Renders the charts in dependency order. Returns undefined if every chart overrides `toJson`. */
@@ -58,5 +62,16 @@ export class App extends StockApp {
     // Rendering any one chart makes cdk8s resolve the dependencies of the whole app and validate it.
     const objects = Chart.prototype.toJson.call(first);
     return this.charts.map((chart) => [chart, chart === first ? objects : Object.values(chart.toJson())]);
+  }
+}
+
+/** cdk8s has no option for its writer, some of whose strings Kubernetes misreads. */
+function withOwnWriter<T>(synthesize: () => T): T {
+  const [original, writer] = [Reflect.get(Yaml, "stringify"), new YamlWriter()];
+  Yaml.stringify = (...documents: unknown[]) => writer.stringify(documents);
+  try {
+    return synthesize();
+  } finally {
+    Yaml.stringify = original;
   }
 }

@@ -1,9 +1,9 @@
-import { Yaml } from "cdk8s";
+import { yamlText } from "../../internal/validation/yaml-text.ts";
 
 /**
- * Produces the same output as cdk8s' `Yaml.stringify`, which spends most of its time deciding how to quote each
- * scalar. This class asks cdk8s once per distinct scalar, caches the answer and only adds indentation. A document that
- * needs more than that is delegated to cdk8s as a whole.
+ * Writes manifests in the layout of cdk8s. `yamlText` spends most of its time deciding how to quote each scalar, so this
+ * class asks it once per distinct scalar, caches the answer and only adds indentation. A document that needs more than
+ * that is delegated as a whole.
  */
 export class YamlWriter {
   readonly #words = new Map<unknown, string | undefined>();
@@ -15,13 +15,13 @@ export class YamlWriter {
       this.#seen.clear();
       const parts: string[] = [];
       const isWritten = isBlock(document) && this.#block(document, "", "", parts);
-      return isWritten ? parts.join("") : Yaml.stringify(document);
+      return isWritten ? parts.join("") : manifestText(document);
     });
     return texts.join("---\n");
   }
 
   /**
-   * Appends the lines of a list or mapping, the first one after `start`. Returns false if cdk8s must write the
+   * Appends the lines of a list or mapping, the first one after `start`. Returns false if `yamlText` must write the
    * document.
    */
   #block(block: object, start: string, indent: string, parts: string[]): boolean {
@@ -54,6 +54,10 @@ export class YamlWriter {
   }
 }
 
+function manifestText(document: unknown): string {
+  return document === undefined ? "\n" : yamlText(document, { keepUndefined: true, lineWidth: 0 });
+}
+
 function isBlock(value: unknown): value is object {
   if (typeof value !== "object" || value === null) return false;
   return Array.isArray(value) || Object.getPrototypeOf(value) === Object.prototype;
@@ -64,12 +68,12 @@ function formatScalar(value: unknown): string | undefined {
   const isWord =
     typeof value === "string" ? !contextDependent.test(value) : ["number", "boolean"].includes(typeof value);
   if (!isWord) return undefined;
-  const word = Yaml.stringify([value]).slice("- ".length, -1);
+  const word = manifestText([value]).slice("- ".length, -1);
   return word.length > longestKey ? undefined : word;
 }
 
-/** Matches multi-line strings and strings that look like YAML directives or document markers. */
-const contextDependent = /\n|^(?:%|---|\.\.\.)/m;
+/** Matches multi-line strings, YAML directives, document markers, and invalid Unicode, whose error names the place. */
+const contextDependent = /\n|^(?:%|---|\.\.\.)|\p{Surrogate}/mu;
 
 /** YAML writes longer keys in the explicit `? key` form. */
 const longestKey = 1024;

@@ -1,5 +1,6 @@
 // What an app's objects need under any controller that applies them again and again.
 import { KeelsonError } from "../../internal/errors.ts";
+import { withoutAppliedCopies } from "../../internal/kube/model/applied-copies.ts";
 import { autoscalersOf, isAutoscaler, replicasField } from "../../internal/kube/model/autoscaling.ts";
 import { integer, valueAt, without, withValue } from "../../internal/kube/model/fields.ts";
 import { isJob, ttlField } from "../../internal/kube/model/job.ts";
@@ -31,7 +32,7 @@ export function prepareCluster(apps: readonly ExportedApp[]): readonly PreparedA
     const scalers = app.objects.filter(isAutoscaler);
     const objects = withoutHooks(app.objects, action).map((object) => {
       const stays = isKept(object) || (!app.allowRemoval && mayHoldData(object));
-      const marked = withAnnotations(object, stays ? pruneProtection(object) : {});
+      const marked = withAnnotations(withoutAppliedCopies(object), stays ? pruneProtection(object) : {});
       return withReplicas(withoutExpiry(marked), autoscalersOf(object, scalers)[0]);
     });
     const scaled = objects.filter((object) => autoscalersOf(object, scalers).length > 0);

@@ -1,7 +1,8 @@
-import { parse, stringify } from "yaml";
+import { parse } from "yaml";
 import { oidcDefaults, type OidcSettings } from "../../clusters/settings/oidc.ts";
 import { KeelsonError } from "../errors.ts";
 import { pickDefined } from "../validation/pick-defined.ts";
+import { yamlText } from "../validation/yaml-text.ts";
 import { ciTokenPlugin } from "./ci-token-plugin.ts";
 import type { Fields } from "./kubeconfig-text.ts";
 
@@ -47,7 +48,7 @@ export function toOidcKubeconfig(admin: string, { cluster, context, exec }: Oidc
     contexts: clusters.map(({ name }) => ({ name, context: { cluster: name, user: context } })),
     "current-context": context,
   };
-  return stringify(config, { version: "1.1", lineWidth: 0 });
+  return yamlText(config, { lineWidth: 0 });
 }
 
 /** @see https://github.com/int128/kubelogin/blob/master/docs/usage.md */

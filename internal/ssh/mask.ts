@@ -64,9 +64,14 @@ function* partsOf(secret: string): Generator<string> {
   }
 }
 
-function* spellings(text: string): Generator<string> {
+/** A secret as it is, and as JSON, URLs, hexadecimal and Base64 have it. */
+export function* spellings(text: string): Generator<string> {
   yield text;
   yield JSON.stringify(text).slice(1, -1);
+  yield new URLSearchParams({ "": text }).toString().slice(1);
+  // The buffer repairs invalid Unicode, for which encodeURIComponent throws.
+  yield encodeURIComponent(Buffer.from(text).toString());
+  yield Buffer.from(text).toString("hex");
   yield* base64Spellings(Buffer.from(text));
 }
 

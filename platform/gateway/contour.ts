@@ -1,6 +1,7 @@
 import type { Chart } from "cdk8s";
 import { unreachablePods } from "../../internal/names/platform-constants.ts";
 import { Config, jsonPatch, WebService, type WebServicePatch } from "../../constructs/index.ts";
+import { yamlSafeJson } from "../../internal/validation/yaml-safe-json.ts";
 import type { PlatformContext } from "../add-on.ts";
 import { recordEvents, smallContainer, read } from "../presets.ts";
 import { crds } from "./contour-crds.ts";
@@ -77,7 +78,7 @@ function add(chart: Chart, context: PlatformContext, exposure: Exposure): WebSer
     },
     shared: ["/admin"],
     files: {
-      "/etc/gateway": new Config(chart, "settings", { data: { "contour.yaml": JSON.stringify(settings) } }),
+      "/etc/gateway": new Config(chart, "settings", { data: { "contour.yaml": yamlSafeJson(settings) } }),
     },
     port: 8080,
     ports: { https: 8443 },

@@ -2,6 +2,7 @@ import type { Chart } from "cdk8s";
 import type { TracesProfile } from "../../clusters/profile.ts";
 import { Config, WebService } from "../../constructs/index.ts";
 import { latencyBucketsMs, unreachablePods } from "../../internal/names/platform-constants.ts";
+import { yamlSafeJson } from "../../internal/validation/yaml-safe-json.ts";
 import type { PlatformContext } from "../add-on.ts";
 import { gatewayServiceName } from "./entrance.ts";
 import { type Exposure, exposedPods } from "./exposure.ts";
@@ -62,7 +63,7 @@ function add(
     ],
     ...(Object.keys(env).length > 0 && { env }),
     files: {
-      "/etc/gateway": new Config(chart, "defaults", { data: { "defaults.yaml": JSON.stringify(defaults) } }),
+      "/etc/gateway": new Config(chart, "defaults", { data: { "defaults.yaml": yamlSafeJson(defaults) } }),
     },
     port: 80,
     ports: { https: 443 },

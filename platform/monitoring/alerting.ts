@@ -1,5 +1,6 @@
 import type { Chart } from "cdk8s";
 import { Config, type Late, Secret, WebService } from "../../constructs/index.ts";
+import { yamlSafeJson } from "../../internal/validation/yaml-safe-json.ts";
 import type { PlatformContext } from "../add-on.ts";
 import { smallContainer, singleReplica } from "../presets.ts";
 import type { MonitoringOptions } from "./options.ts";
@@ -36,7 +37,7 @@ export function addAlerting(
     health: { ready: "/-/ready" },
   });
   const data = {
-    "rules.yaml": JSON.stringify({ groups: [{ name: "cluster", rules: rulesOf(options, context) }] }),
+    "rules.yaml": yamlSafeJson({ groups: [{ name: "cluster", rules: rulesOf(options, context) }] }),
   };
   new WebService(chart, "rules", {
     ...smallContainer(context.image("vmalert")),
@@ -85,7 +86,7 @@ function receiversOf(
     inhibit_rules: [fastBurnMutesSlow],
   };
   return {
-    "config.yaml": alertmanager === undefined ? JSON.stringify(config) : secret(alertmanager),
+    "config.yaml": alertmanager === undefined ? yamlSafeJson(config) : secret(alertmanager),
     ...(webhook !== undefined && { webhook: secret(webhook) }),
   };
 }

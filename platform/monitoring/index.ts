@@ -1,5 +1,6 @@
 import type { Chart } from "cdk8s";
 import { Config, WebService } from "../../constructs/index.ts";
+import { yamlSafeJson } from "../../internal/validation/yaml-safe-json.ts";
 import { type AddOn, type AddOnPlan, namespaceOf, type PlatformContext } from "../add-on.ts";
 import { read, victoriaDatabase } from "../presets.ts";
 import { type MonitoringOptions, monitoringSchema, validateMonitoring } from "./options.ts";
@@ -54,7 +55,7 @@ function plan(options: MonitoringOptions<unknown>, context: PlatformContext): Ad
 
 function addDatabase(chart: Chart, options: MonitoringOptions<unknown>, context: PlatformContext): void {
   const data = {
-    "scrape.yaml": JSON.stringify(scrapeConfig(options)),
+    "scrape.yaml": yamlSafeJson(scrapeConfig(options)),
     "cluster.json": JSON.stringify(dashboard),
   };
   const args = [

@@ -1,6 +1,7 @@
 import type { Chart } from "cdk8s";
 import { managedServiceOf } from "../../clusters/managed-services.ts";
 import { Config, RawObject, Worker } from "../../constructs/index.ts";
+import { yamlSafeJson } from "../../internal/validation/yaml-safe-json.ts";
 import type { AddOn, AddOnPlan, PlatformContext } from "../add-on.ts";
 import { recordEvents, manage, recreateStrategy, smallContainer, read, singleReplica } from "../presets.ts";
 import { type StorageOptions, storageSchema } from "./options.ts";
@@ -82,7 +83,7 @@ function addProvisioner(chart: Chart, path: string, context: PlatformContext): v
     data: {
       // How long it waits for a helper pod that failed to start before it retries. The default is two minutes.
       "config.json": JSON.stringify({ nodePathMap, cmdTimeoutSeconds: 30 }),
-      "helperPod.yaml": JSON.stringify(helper),
+      "helperPod.yaml": yamlSafeJson(helper),
       // Every user in a pod may write to the volume, but no unprivileged user of the node can reach it.
       setup: 'set -eu\nmkdir -m 0777 -p "$VOL_DIR"\nchmod 700 "$VOL_DIR/.."\n',
       teardown: 'set -eu\nrm -rf "$VOL_DIR"\n',

@@ -1,6 +1,7 @@
 import type { Chart } from "cdk8s";
 import type { TracesProfile } from "../../clusters/profile.ts";
 import { Config, WebService } from "../../constructs/index.ts";
+import { yamlSafeJson } from "../../internal/validation/yaml-safe-json.ts";
 import { type AddOn, type AddOnPlan, namespaceOf, type PlatformContext } from "../add-on.ts";
 import { singleReplica } from "../presets.ts";
 import { headerVariable, jaegerConfig, memoryOf, ports } from "./config.ts";
@@ -40,7 +41,7 @@ function addJaeger(chart: Chart, options: Options, context: PlatformContext): vo
   const { endpoint, headers = {}, clients = [] } = options;
   const isStoring = endpoint === undefined;
   const memory = memoryOf(options);
-  const data = { "config.yaml": JSON.stringify(jaegerConfig(options)) };
+  const data = { "config.yaml": yamlSafeJson(jaegerConfig(options)) };
   const secrets = Object.values(headers).map(
     (value, index) => [headerVariable(index), context.secret(value)] as const,
   );

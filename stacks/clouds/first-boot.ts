@@ -1,4 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
+import { yamlSafeJson } from "../../internal/validation/yaml-safe-json.ts";
 import type { BareMetalHost } from "../components/bare-metal-args.ts";
 import type { EtcdMachines } from "../provider/etcd-machines.ts";
 import { promiseOf } from "../pulumi-internals/promise-of.ts";
@@ -33,7 +34,7 @@ export function userDataOf({ user, login, host }: MachineKeys, more: object = {}
       const access = user === "root" ? { disable_root: false } : { users: [account] };
       const settings = { ssh_deletekeys: true, ssh_keys: { ed25519_private: hostKey }, ...access, ...more };
       // JSON is valid YAML.
-      return `#cloud-config\n${JSON.stringify(settings)}\n`;
+      return `#cloud-config\n${yamlSafeJson(settings)}\n`;
     }),
   );
 }

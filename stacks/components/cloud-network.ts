@@ -1,9 +1,10 @@
 import * as pulumi from "@pulumi/pulumi";
-import { parse, stringify } from "yaml";
+import { parse } from "yaml";
 import { invalid } from "../../internal/validation/validate.ts";
 import type { Network } from "../../clusters/cluster.ts";
 import type { EndpointSpec } from "../../clusters/endpoint.ts";
 import { type Problem, ProblemsError } from "../../internal/errors.ts";
+import { yamlText } from "../../internal/validation/yaml-text.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import type { Hosts } from "./machines.ts";
 
@@ -88,6 +89,6 @@ export function publicKubeconfig(
         "tls-server-name": "kubernetes",
       });
     }
-    return stringify(config, { lineWidth: 0 });
+    return yamlText(config, { version: "1.2", lineWidth: 0 });
   });
 }

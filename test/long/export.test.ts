@@ -9,8 +9,12 @@ import type { FluxArguments } from "../../cli/export/options.ts";
 import { backupScript, restoreScript } from "../../constructs/workloads/volume-backup/scripts.ts";
 import { text, valueAt, valueIn } from "../../internal/kube/model/fields.ts";
 import { dataTemplate, hookTemplate, useHelm, writeChart } from "../support/charts/charts.ts";
+import { EngineProject } from "../support/engine/project.ts";
 import { type AgeKey, createAgeKey } from "../support/gitops/age.ts";
+import { awkwardStrings } from "../support/harness/awkward-strings.ts";
+import { runCommand, succeed } from "../support/harness/command.ts";
 import { useFileTrees } from "../support/harness/file-tree.ts";
+import { readWithKubectl } from "../support/harness/read-with-kubectl.ts";
 import { findSecret } from "../support/secrets/secret-search.ts";
 
 const root = join(import.meta.dirname, "../..");
@@ -35,7 +39,7 @@ describe("keelson export with a program", () => {
       "Pulumi.yaml": "name: shop\nmain: main.ts\nruntime: { name: nodejs, options: { typescript: false } }",
       "package.json": '{ "type": "module" }',
       "main.ts": `import * as pulumi from "@pulumi/pulumi";
-        import { Config, HelmChart, Job, Secret, SecretRef, Volume, Worker } from "${root}/constructs/index.ts";
+        import { Config, HelmChart, Job, Manifests, Secret, SecretRef, Volume, Worker } from "${root}/constructs/index.ts";
         import { GitOpsWorkload, late, lateSecret } from "${root}/stacks/index.ts";
         const config = new pulumi.Config();
         const sops = { age: ["${key.recipient}"], digestKey: config.requireSecret("digestKey") };
@@ -100,6 +104,75 @@ describe("keelson export with a program", () => {
     const args = `sops: { ...sops, age: { edge: ["${other.recipient}"] } }`;
     await exportApp(output, secretApp, { secret: "another", args });
     assert.equal(text(await other.decrypt(path), "stringData.password"), "another");
+  });
+
+  it("writes 1,000 seeded strings that kubectl and sops read back unchanged", async () => {
+    const output = tree({});
+    const data = Object.fromEntries(awkwardStrings(1000).map((value, index) => [`text-${index}`, value]));
+    const app = `const data = ${JSON.stringify(data)};
+      new Config(chart, "texts", { data });
+      const { metadata } = new Secret(chart, "db", { data: { password } }).node.findChild("secret");
+      for (const [key, value] of Object.entries(data)) metadata.addAnnotation(key, value);`;
+
+    await exportApp(output, app);
+
+    const name = readdirSync(join(output, apps)).find((each) => each.startsWith("configmap_"))!;
+    const secret = join(output, apps, "secret_db.yaml");
+    assert.equal(Object.keys(data).length, 1000);
+    assert.deepEqual(valueAt(await readWithKubectl(join(output, apps, name)), "data"), data);
+    for (const object of [await readWithKubectl(secret), await key.decrypt(secret)])
+      assert.partialDeepStrictEqual(valueAt(object, "metadata.annotations"), data);
+  });
+
+  it("leaves out the copies of themselves that objects from `kubectl get` have", async () => {
+    const [output, saved] = [tree({}), "saved-long-ago"];
+    const annotations = { "kubectl.kubernetes.io/last-applied-configuration": JSON.stringify({ saved }) };
+    const shared = { apiVersion: "v1", metadata: { name: "db", annotations } };
+    const path = tree({
+      "secret.json": JSON.stringify({ ...shared, kind: "Secret", data: { saved: btoa(saved) } }),
+      "config.json": JSON.stringify({ ...shared, kind: "ConfigMap" }),
+    });
+
+    await exportApp(output, `new Manifests(chart, "old", { path: "${path}" });`);
+
+    assert.deepEqual(await findSecret(saved, [output]), []);
+    assert.equal(text(await key.decrypt(join(output, apps, "secret_db.yaml")), "data.saved"), btoa(saved));
+  });
+
+  it("tells the plain part of a structured value from the secret one with Pulumi's CLI", async () => {
+    const program = `import * as pulumi from "@pulumi/pulumi";
+      import { Config } from "keelson/constructs";
+      import { GitOpsWorkload } from "keelson/stacks";
+      const value = new pulumi.Config().requireObject("db")[process.env.PART];
+      new GitOpsWorkload("shop", { clusters: [{ name: "edge", profile: { kubernetes: "1.35" } }],
+        app: (chart) => { new Config(chart, "db", { data: { value } }); } });`;
+    const project = await EngineProject.create({ program });
+    const env = {
+      PULUMI_BACKEND_URL: `file://${join(project.folder, "../backend")}`,
+      PULUMI_CONFIG_PASSPHRASE: "test",
+    };
+    const words = [
+      "--conditions=keelson-source",
+      "cli/main.ts",
+      "export",
+      "flux",
+      "--path=.",
+      "--stack=prod",
+    ];
+    const exportPart = (PART: string) =>
+      runCommand(process.execPath, [...words, "-C", project.folder, "-o", tree({})], {
+        env: { ...env, PART },
+      });
+    try {
+      await project.must("prod", ["stack", "init"]);
+      const values = [`--plaintext=db.host=${"shop.".repeat(40)}example`, `--secret=db.password=${password}`];
+      await project.must("prod", ["config", "set-all", "--path", ...values]);
+
+      succeed(await exportPart("host"));
+      assert.match((await exportPart("password")).output, /a part of the secret configuration value/u);
+    } finally {
+      await project.remove();
+    }
   });
 
   const database = `class Database extends pulumi.CustomResource {
@@ -207,6 +280,12 @@ describe("keelson export with a program", () => {
       configApp('config.require("password")'),
       {},
       /would show the secret configuration value "shop:password"/u,
+    ],
+    [
+      "an encoded part of a secret configuration value",
+      configApp('encodeURIComponent(config.requireObject("password").admin)'),
+      { secret: JSON.stringify({ admin: password }) },
+      /would show a part of the secret configuration value "shop:password"/u,
     ],
     [
       "a chart that puts a secret into a ConfigMap",

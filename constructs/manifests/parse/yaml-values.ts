@@ -9,8 +9,8 @@ import {
   type YAMLMap,
 } from "yaml";
 import { depthLimit } from "../../../internal/validation/input-limits.ts";
+import { resolveScalar } from "../../../internal/validation/yaml-scalars.ts";
 import { isPlainObject, isReservedKey, type Json } from "../../values/json.ts";
-import { resolveScalar } from "./scalars.ts";
 import type { Fail } from "../../core/source.ts";
 
 /** How much the aliases of one input may add to it, in values and in characters. */

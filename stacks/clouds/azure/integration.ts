@@ -4,8 +4,8 @@ import { UserAssignedIdentity } from "@pulumi/azure/authorization/userAssignedId
 import { NetworkSecurityGroup } from "@pulumi/azure/network/networkSecurityGroup.js";
 import type { network } from "@pulumi/azure/types/input.js";
 import * as pulumi from "@pulumi/pulumi";
-import { stringify } from "yaml";
 import { KeelsonError } from "../../../internal/errors.ts";
+import { yamlText } from "../../../internal/validation/yaml-text.ts";
 import type { CloudAddOnKey } from "../../../platform/cloud/options.ts";
 import type { CloudIntegration } from "../../components/cloud-integration.ts";
 import type { CloudGroup } from "../cloud-machines.ts";
@@ -153,7 +153,7 @@ function declareIdentity(
     settings: (addOn) => ({
       "cloud.conf": pulumi
         .output({ ...common, ...(addOn === "loadBalancer" && ofBalancers) })
-        .apply((known) => stringify(known)),
+        .apply((known) => yamlText(known, { version: "1.2" })),
     }),
   });
   return identity.id;

@@ -1,6 +1,7 @@
-import { parse, stringify } from "yaml";
+import { parse } from "yaml";
 import { apiServerName } from "../../../bootstrap/api/api-names.ts";
 import { KeelsonError } from "../../../internal/errors.ts";
+import { yamlText } from "../../../internal/validation/yaml-text.ts";
 import type { Resource } from "../resource.ts";
 import { nonEmptyText, resourceInputs } from "../schemas.ts";
 
@@ -47,5 +48,5 @@ function throughProxy({ kubeconfig, proxyUrl }: ApiProxyInputs): Partial<ApiProx
   for (const { cluster } of config.clusters) {
     Object.assign(cluster, { "proxy-url": proxyUrl, "tls-server-name": apiServerName });
   }
-  return { kubeconfig: stringify(config) };
+  return { kubeconfig: yamlText(config, { version: "1.2" }) };
 }

@@ -2,8 +2,9 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import { parse } from "yaml";
 import type { ArgoCdArguments, ExportArguments, FluxArguments } from "../../../cli/export/options.ts";
-import { rejectPlainSecrets, renderExport } from "../../../cli/export/render.ts";
-import { yamlText } from "../../../cli/export/yaml-text.ts";
+import { rejectPlainSecrets } from "../../../cli/export/plain-secrets.ts";
+import { renderExport } from "../../../cli/export/render.ts";
+import { fileText } from "../../../cli/export/file-text.ts";
 import type { ExportedApp } from "../../../delivery/gitops/exported-app.ts";
 import { listAt, text, valueAt, valueIn } from "../../../internal/kube/model/fields.ts";
 import { type KubeObject, withAnnotations } from "../../../internal/kube/model/object.ts";
@@ -250,7 +251,7 @@ describe("The files of an export", () => {
     );
 
     assert.throws(() => {
-      rejectPlainSecrets(files, "argocd", new Map());
+      rejectPlainSecrets(files, "argocd", []);
     }, /Argo CD cannot decrypt SOPS files/u);
   });
 
@@ -272,7 +273,7 @@ describe("The files of an export", () => {
     fc.assert(
       fc.property(fc.oneof(tricky, fc.string({ unit: "binary-ascii" })), (value) => {
         for (const version of ["1.1", "1.2"] as const)
-          assert.deepEqual(parse(yamlText({ value }), { version }), { value });
+          assert.deepEqual(parse(fileText({ value }), { version }), { value });
       }),
     );
   });

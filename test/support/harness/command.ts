@@ -43,13 +43,13 @@ export function runCommand(
   });
   const texts = { output: "", stdout: "" };
   let intervention: Promise<void> | undefined;
-  const hear = (stream: "stdout" | "stderr") => (chunk: Buffer) => {
-    texts.output += chunk.toString();
-    if (stream === "stdout") texts.stdout += chunk.toString();
+  const hear = (stream: "stdout" | "stderr") => (chunk: string) => {
+    texts.output += chunk;
+    if (stream === "stdout") texts.stdout += chunk;
     if (when !== undefined && when.isDue(texts.output)) intervention ??= Promise.resolve(when.act(child));
   };
-  child.stdout?.on("data", hear("stdout"));
-  child.stderr?.on("data", hear("stderr"));
+  child.stdout?.setEncoding("utf8").on("data", hear("stdout"));
+  child.stderr?.setEncoding("utf8").on("data", hear("stderr"));
   return new Promise((resolve, reject) => {
     child.once("error", reject);
     child.once("close", (code) => {

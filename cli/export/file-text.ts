@@ -1,7 +1,8 @@
 import { Document, Scalar, visit } from "yaml";
+import { documentText } from "../../internal/validation/yaml-text.ts";
 
-/** Writes YAML that Go's parsers read as the same data. They know more spellings of numbers than either YAML version. */
-export function yamlText(content: object): string {
+/** The YAML of an exported file. It quotes all that resembles a number or a date, because Kustomize and sops read it too. */
+export function fileText(content: object): string {
   const document = new Document(content, { aliasDuplicateObjects: false, compat: "yaml-1.1" });
   visit(document, {
     Scalar: (_, node) => {
@@ -9,5 +10,5 @@ export function yamlText(content: object): string {
         node.type = Scalar.QUOTE_DOUBLE;
     },
   });
-  return document.toString({ lineWidth: 0, blockQuote: "literal" });
+  return documentText(document, { lineWidth: 0, blockQuote: "literal" });
 }
