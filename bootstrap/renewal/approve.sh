@@ -18,15 +18,21 @@ approve_next_request() {
   read_recorded_requests && grep -q '^pending ' "$work/recorded" || return 0
   take_lease || return 0
   read_recorded_requests || fail "cannot list the signing requests"
-  while read -r state name version replaces node _; do
+  while read -r state _ _ replaces node _; do
     if [ "$state" = Approved ] && ! has_replaced "$node" "$replaces"; then
       echo "Waiting: Node $node has yet to load its new serving certificate"
       return 0
     fi
   done <"$work/recorded"
-  grep -m 1 '^pending ' "$work/recorded" >"$work/next" || return 0
-  read -r _ name version _ <"$work/next"
-  approve "$name" "$version" || fail "cannot approve the signing request $name"
+  next_request >"$work/next"
+  read -r _ name version _ node _ <"$work/next" || return 0
+  approve "$name" "$version" >/dev/null || fail "cannot approve the signing request $name"
+  echo "The signing request $name of Node $node is approved"
+}
+
+# The oldest of each node's newest requests, so that a node that keeps submitting goes to the back.
+next_request() {
+  grep -n '^pending ' "$work/recorded" | sort -rn | sort -su -k 5,5 | sort -n | sed -n 1p
 }
 
 # Leaves those lines of list_requests in $work/recorded that end with a line of list_records.

@@ -135,7 +135,7 @@ describe("the renewal timer's approval of signing requests, with a real API serv
     assert.doesNotMatch(await readFile(join(root, "calls"), "utf8"), /lease/);
 
     await submit("system:node:w1", request({ name: "keelson-renewal-zzzzz" }));
-    succeed(await runTimer());
+    assert.match(succeed(await runTimer()).output, /keelson-renewal-zzzzz of Node w1 is approved/);
 
     assert.deepEqual(await approved(), ["keelson-renewal-zzzzz"]);
   });
@@ -163,6 +163,16 @@ describe("the renewal timer's approval of signing requests, with a real API serv
     assert.ok((await readFile(join(root, "calls"), "utf8")).includes(`--as ${servingApprover} patch csr`));
     assert.match(output, /not permitted to approve requests with signerName/);
     assert.deepEqual(await approved(), [name]);
+  });
+
+  it("lets other workers go before one that keeps submitting its request", async () => {
+    await submit("system:node:w1", request({ name }));
+    await submit("system:node:w2", request({ name: `${name}2` }, { request: btoa(pems.w2) }));
+    await submit("system:node:w1", request({ name: `${name}3` }));
+
+    succeed(await runTimer());
+
+    assert.deepEqual(await approved(), [`${name}2`]);
   });
 
   it("approves the next worker's request once the previous one serves its new certificate", async () => {
