@@ -95,8 +95,8 @@ export class PulumiRunner {
     });
     const texts = { stdout: "", stderr: "" };
     if (typeof output === "function" && child.stdout) createInterface(child.stdout).on("line", output);
-    else child.stdout?.on("data", (chunk: Buffer) => (texts.stdout += chunk.toString()));
-    child.stderr?.on("data", (chunk: Buffer) => (texts.stderr += chunk.toString()));
+    else child.stdout?.setEncoding("utf8").on("data", (chunk: string) => (texts.stdout += chunk));
+    child.stderr?.setEncoding("utf8").on("data", (chunk: string) => (texts.stderr += chunk));
     const release = forwardSignals((signal) => child.kill(signal));
     const ended = new Promise<CommandResult>((resolve, reject) => {
       child.once("error", reject);
