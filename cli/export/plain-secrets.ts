@@ -6,7 +6,7 @@ import { omit } from "../../internal/kube/model/fields.ts";
 import { type KubeObject, nameOf } from "../../internal/kube/model/object.ts";
 import { dependsOnAnnotation } from "../../internal/kube/model/order.ts";
 import { spellings } from "../../internal/ssh/mask.ts";
-import { type ConfigSecret, leavesOf } from "../bundle/config-secrets.ts";
+import { type ConfigSecret, isIdentifier, leavesOf } from "../bundle/config-secrets.ts";
 import type { ExportArguments } from "./options.ts";
 
 /** Shorter secrets also appear by chance, as "postgres" does. */
@@ -36,15 +36,15 @@ export function rejectPlainSecrets(
       ];
     const plain = sops === undefined ? object : omit(omit(object, "data"), "stringData");
     const text = searchable([...textsOf(plain), ...leavesOf(object["binaryData"]).map(fromBase64)]);
-    const { long = [], short = [] } = Object.groupBy(
+    const { refused = [], warned = [] } = Object.groupBy(
       sought.filter(({ isIn }) => isIn(text)),
-      ({ value }) => (value.length >= shortest.refused ? "long" : "short"),
+      ({ value, mayBePublic }) => (value.length < shortest.refused || mayBePublic ? "warned" : "refused"),
     );
-    for (const { key } of short)
+    for (const { key, isPart } of warned)
       warnings.add(
-        `The export has text that matches the short secret configuration value "${key}". Check that this is by chance before you commit it`,
+        `The export has text that matches ${isPart ? "a part of the" : "the short"} secret configuration value "${key}". Check that it is public, or matches by chance, before you commit it`,
       );
-    if (long[0] !== undefined) return [shownValue(where, long[0])];
+    if (refused[0] !== undefined) return [shownValue(where, refused[0])];
     return sops === undefined ? [] : repeatedValues(where, object);
   });
   if (problems.length > 0) throw new ProblemsError("export the program", problems);
@@ -67,7 +67,13 @@ function shownValue(where: string, { key, isPart }: ConfigSecret): Problem {
 function repeatedValues(where: string, secret: KubeObject): readonly Problem[] {
   const { annotations = {}, name, namespace, labels } = secret.metadata;
   const names = leavesOf([name, namespace, labels, annotations[dependsOnAnnotation]]).join("\n");
-  const finders = [...leavesOf(secret["stringData"]), ...leavesOf(secret["data"]).map(fromBase64)]
+  const valuesIn = (field: string, read: (text: string) => string): readonly string[] =>
+    Object.entries(secret[field] ?? {}).flatMap(([key, text]) =>
+      leavesOf(text)
+        .map(read)
+        .filter((value) => !isIdentifier(key, value)),
+    );
+  const finders = [...valuesIn("stringData", String), ...valuesIn("data", fromBase64)]
     .filter((value) => value.trim().length >= shortest.refused && !names.includes(value.trim()))
     .map(finder);
   return Object.entries(annotations).flatMap(([key, value]) => {

@@ -1,5 +1,10 @@
 import type { Draft } from "../core/draft.ts";
-import { isSecret, looksSecret, secretArgumentText, secretArgumentIndexes } from "../core/secret-patterns.ts";
+import {
+  isSecret,
+  looksSecret,
+  secretArgumentText,
+  secretArgumentIndexes,
+} from "../../internal/validation/secret-patterns.ts";
 
 /** Reports a plaintext secret in a manifest, where it is visible to every reader and stays in version control. */
 export function checkLiteralSecret(

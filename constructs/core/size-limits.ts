@@ -1,4 +1,4 @@
-import { findTooDeep, tooDeep } from "../../internal/validation/input-limits.ts";
+import { findTooDeep, sizeLimits, tooDeep } from "../../internal/validation/input-limits.ts";
 import type { Draft } from "./draft.ts";
 import type { FindingText } from "./exceptions.ts";
 
@@ -26,7 +26,7 @@ export const annotationsLimit: SizeLimit = {
 
 /** The API server's `MaxRequestBodyBytes`, which no flag changes. */
 export const requestLimit: SizeLimit = {
-  bytes: 3 * 1024 * 1024,
+  bytes: sizeLimits.object,
   rule: "the API server accepts at most 3 MiB in a request",
   fix: "Split the object",
 };

@@ -15,6 +15,8 @@ export const sizeLimits = {
   manifests: 64 * mebibyte,
   digests: 4 * mebibyte,
   envFile: 8 * mebibyte,
+  /** One Kubernetes object as JSON. */
+  object: 3 * mebibyte,
   /** An app's objects for one cluster as JSON, in the state or the release store. */
   release: 256 * mebibyte,
   /** A server's answer that is parsed in memory, such as an image's manifest or the result of a query. */

@@ -7,7 +7,7 @@ import {
   looksSecret,
   secretArgumentText,
   secretArgumentIndexes,
-} from "../../core/secret-patterns.ts";
+} from "../../../internal/validation/secret-patterns.ts";
 import type { Workload } from "../../capacity/workloads.ts";
 import { at, listAt, numberAt, type Part, textAt } from "../../values/manifest-fields.ts";
 

@@ -8,9 +8,18 @@ describe("The search for secrets in an export", () => {
   const host = "db.shop.example.com";
   const config = {
     "shop:db": {
-      value: JSON.stringify({ host, users: [{ password }], key, project: "acme-production" }),
+      value: JSON.stringify({
+        host,
+        users: [{ password, name: "marked-as-secret" }],
+        key,
+        project: "acme-production",
+      }),
       secret: true,
     },
+    "shop:account": { value: JSON.stringify({ universe_domain: "googleapis.com" }), secret: true },
+    "shop:env": { value: 'MODE=a-mode-of-the-app\r\nDB_PASSWORD="from-one-of-its-lines"\r\n', secret: true },
+    "shop:url": { value: "postgres://app:inside%20of%20a%20URL@db/shop", secret: true },
+    "shop:encoded": { value: btoa("decoded-by-the-program"), secret: true },
     "shop:pin": { value: "postgres", secret: true },
     "gcp:project": { value: "acme-production", secret: false },
   };
@@ -50,6 +59,23 @@ describe("The search for secrets in an export", () => {
     assert.deepEqual(check({ data: { host, image: "gcr.io/acme-production/web" } }), []);
   });
 
+  for (const text of [
+    "from-one-of-its-lines",
+    "inside of a URL",
+    "decoded-by-the-program",
+    "marked-as-secret",
+  ]) {
+    it(`finds a password that the program took out of a secret: ${text}`, () => {
+      assert.throws(() => check({ data: { text } }), /a part of the secret configuration value/u);
+    });
+  }
+
+  it("only warns of the parts of credentials that are usually public", () => {
+    const warnings = check({ data: { url: "https://storage.googleapis.com/b", mode: "a-mode-of-the-app" } });
+
+    assert.match(warnings.join(), /"shop:account".*"shop:env"/u);
+  });
+
   it("warns of a short secret", () => {
     assert.match(
       check({ data: { image: "postgres:17" } }).join(),
@@ -58,12 +84,13 @@ describe("The search for secrets in an export", () => {
   });
 
   it("finds a Secret's value in its annotation, unless that is a name", () => {
-    const secret = (value: string): object => ({
+    const secret = (value: string, field = "value"): object => ({
       metadata: { name: "shop-database", annotations: { note: value } },
-      data: { value: btoa(value) },
+      data: { [field]: btoa(value) },
     });
 
     assert.throws(() => check(secret("from-another-file"), "Secret"), /the annotation "note" would show/u);
+    assert.deepEqual(check(secret("orders-service", "username"), "Secret"), []);
     assert.deepEqual(check(secret("shop-database"), "Secret"), []);
   });
 });

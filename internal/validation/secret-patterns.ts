@@ -1,4 +1,4 @@
-import { requestLimit } from "./size-limits.ts";
+import { sizeLimits } from "./input-limits.ts";
 
 /** True if the name or the format of a value identifies it as a secret. */
 export function isSecret(name: string, value: string): boolean {
@@ -58,7 +58,7 @@ export function looksSecret(name: string, value: string): boolean {
 
 /** An oversized value is already an error, so scanning it would only waste time. */
 function isOversized(value: string): boolean {
-  return value.length > requestLimit.bytes;
+  return value.length > sizeLimits.object;
 }
 
 function isNamedSecret(name: string, value: string): boolean {
