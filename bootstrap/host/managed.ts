@@ -29,7 +29,7 @@ export const nodeAllowlistUnit: ManagedUnit = {
 /** Keeps other machines from routing to pods and Services through a host that has a firewall. */
 export const podFilterUnit: Required<ManagedUnit> = {
   name: "keelson-pod-filter.service",
-  what: "the rules that keep other machines from pod IPs and cluster IPs",
+  what: "the rules that keep other machines from pod IPs and cluster IPs, unless they are in network.trustedCidrs",
   paths: [paths.podFilterUnit, paths.podFilterScript],
   table: "inet keelson-pod-filter",
 };

@@ -37,6 +37,17 @@ export function firewallWarnings(
   ];
 }
 
+/** A firewall suggests a protection that only Canal's hosts get, from their pod network filter. Pure. */
+export function exposureWarnings(
+  { firewall: { manager } }: HostFacts,
+  { cni, trustedCidrs = [] }: Partial<Network>,
+): string[] {
+  if (manager === "none" || cni !== "none" || trustedCidrs.includes("0.0.0.0/0")) return [];
+  return [
+    `with your own CNI, ${manager} does not keep other machines on the subnet from routing to pods and ClusterIP Services: protect them with NetworkPolicies, and set network.trustedCidrs to ["0.0.0.0/0"] to hide this warning`,
+  ];
+}
+
 /** A table that names the pod CIDR, or a wider range, presumably accepts it. The network check finds out. */
 function mentions({ cidrs }: DroppingChain, podCidr: string): boolean {
   return cidrs.some((cidr) => containsRange(cidr, podCidr));

@@ -6,7 +6,7 @@ import { summarizePaths, isEtcdData } from "../facts/preexisting.ts";
 import type { HostWarning } from "../host/operation.ts";
 import { isContainer } from "../host/view.ts";
 import { dualStackWarnings } from "./check-dual-stack.ts";
-import { firewallWarnings } from "./check-firewall.ts";
+import { exposureWarnings, firewallWarnings } from "./check-firewall.ts";
 
 type Named = Pick<ClusterHost, "name" | "nodeAddress">;
 
@@ -28,6 +28,7 @@ export function hostWarnings(
       ...diskWarning(each),
       ...legacyIptablesWarning(each),
       ...firewallWarnings(each, network),
+      ...exposureWarnings(each, network),
       ...dualStackWarnings(each, network),
       ...routeWarning(each),
     ].map((message) => ({ host: host.name, message })),

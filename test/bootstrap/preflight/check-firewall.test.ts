@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { checkFirewall, firewallWarnings } from "../../../bootstrap/preflight/check-firewall.ts";
+import { hostWarnings } from "../../../bootstrap/preflight/host-warnings.ts";
 import { blankView } from "../../support/bootstrap/bootstrap.ts";
 import { FirewallHost } from "../../support/bootstrap/firewall-host.ts";
 
@@ -69,6 +70,30 @@ describe("a firewall that keelson does not configure", function () {
   ] as const) {
     it(`causes no warning if ${title}`, () => {
       assert.deepEqual(warningsFor(name, policy, rules), []);
+    });
+  }
+});
+
+describe("a cluster behind ufw", () => {
+  for (const [settings, isWarned] of [
+    [{ cni: "none" }, true],
+    [{ cni: "none", trustedCidrs: ["0.0.0.0/0"] }, false],
+    [{ cni: "canal" }, false],
+  ] as const) {
+    it(`gets ${isWarned ? "a" : "no"} warning about its neighbors with ${JSON.stringify(settings)}`, () => {
+      const { host, facts, cluster } = blankView("worker");
+      const firewall = { ...facts.firewall, manager: "ufw" as const };
+
+      const warnings = hostWarnings(
+        [host],
+        { [host.name]: { ...facts, firewall } },
+        { ...cluster.network, ...settings },
+      );
+
+      assert.equal(
+        warnings.some(({ message }) => message.includes("routing to pods")),
+        isWarned,
+      );
     });
   }
 });
