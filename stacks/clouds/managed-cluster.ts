@@ -1,5 +1,4 @@
 import { createHash } from "node:crypto";
-import type * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
 import { poolLabel } from "../../bootstrap/api/node-settings.ts";
 import type { Taint } from "../../clusters/cluster.ts";
@@ -105,7 +104,7 @@ export abstract class ManagedCluster<Args extends ManagedArgs>
    * on AKS.
    */
   readonly identities: DeclaredCluster["identities"];
-  #provider: k8s.Provider | undefined;
+  #provider: pulumi.ProviderResource | undefined;
 
   protected constructor(
     service: ManagedService<Args>,
@@ -188,7 +187,7 @@ export abstract class ManagedCluster<Args extends ManagedArgs>
     this.registerOutputs({ kubeconfig: this.kubeconfig, clusterId: this.clusterId, fixed, orders });
   }
 
-  get provider(): k8s.Provider {
+  get provider(): pulumi.ProviderResource {
     return (this.#provider ??= createKubernetesProvider(this.name, this.kubeconfig, this.clusterId, {
       parent: this,
     }));

@@ -1,4 +1,3 @@
-import type * as k8s from "@pulumi/kubernetes";
 import type * as pulumi from "@pulumi/pulumi";
 import type { Profile } from "../../clusters/profile.ts";
 
@@ -24,8 +23,9 @@ export interface Cluster {
   /**
    * The Pulumi Kubernetes provider for this cluster. It identifies the cluster by a stable ID, so a new kubeconfig
    * never replaces its resources. It is created on first use, because each provider is a separate process.
+   * The project must install `@pulumi/kubernetes` to use it, and can pass it wherever a `k8s.Provider` is expected.
    */
-  readonly provider: k8s.Provider;
+  readonly provider: pulumi.ProviderResource;
   /** The capabilities that the cluster offers to applications. */
   readonly profile: Profile;
   /** A unique ID that never changes during the cluster's life. */

@@ -1,11 +1,11 @@
-import { Provider } from "@pulumi/kubernetes/provider.js";
 import * as pulumi from "@pulumi/pulumi";
+import { kubernetesSdk } from "../objects/kubernetes-sdk.ts";
 import type { Cluster } from "./cluster.ts";
 
 /** Keeps a hanging connection or pod network from blocking the run. */
 const apiTimeoutSeconds = 30;
 
-const kubeconfigs = new WeakMap<Provider, pulumi.Input<string>>();
+const kubeconfigs = new WeakMap<pulumi.ProviderResource, pulumi.Input<string>>();
 
 /** The Kubernetes provider of one cluster. */
 export function createKubernetesProvider(
@@ -14,7 +14,8 @@ export function createKubernetesProvider(
   clusterIdentifier: pulumi.Input<string>,
   options: pulumi.CustomResourceOptions,
   timeoutScale = 1,
-): Provider {
+): pulumi.ProviderResource {
+  const { Provider } = kubernetesSdk(`create the Kubernetes provider of cluster "${name}"`);
   const args = {
     kubeconfig,
     clusterIdentifier,

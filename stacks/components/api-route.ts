@@ -1,4 +1,3 @@
-import type { Provider } from "@pulumi/kubernetes/provider.js";
 import type * as pulumi from "@pulumi/pulumi";
 import { apiPortOf } from "../../clusters/endpoint.ts";
 import type { SshRoute } from "../../fleet/store/stack-records.ts";
@@ -9,7 +8,7 @@ import { type ApiProxyArgs, proxiedKubeconfig, sshRoute } from "./api-proxy.ts";
 /** How a run reaches a cluster's API. The proxy and the provider are separate processes, so each is declared on first use. */
 export interface ApiRoute {
   readonly kubeconfig: () => pulumi.Output<string>;
-  readonly provider: () => Provider;
+  readonly provider: () => pulumi.ProviderResource;
   /** The route of the "set" engine, which needs no proxy. Undefined if it connects directly. */
   readonly ssh: pulumi.Output<SshRoute> | undefined;
   readonly isBehindBastion: boolean;
@@ -33,7 +32,7 @@ export function apiRoute(args: ApiRouteArgs): ApiRoute {
   const lacksSharedEndpoint = endpoint.mode === "nodeLocal" && hosts.length > 1;
   const { apiAccess = hasBastion || lacksSharedEndpoint ? "ssh" : "direct" } = args;
   let reachable: pulumi.Output<string> | undefined;
-  let provider: Provider | undefined;
+  let provider: pulumi.ProviderResource | undefined;
   const kubeconfig = (): pulumi.Output<string> =>
     (reachable ??=
       apiAccess === "ssh" ? proxiedKubeconfig({ ...args, apiPort: apiPortOf(endpoint) }) : args.kubeconfig);

@@ -1,4 +1,3 @@
-import type * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
 import type { Profile } from "../../clusters/profile.ts";
 import { type BareMetalClusterArgs, bareMetalClusterSchema } from "./bare-metal-args.ts";
@@ -120,7 +119,7 @@ export class BareMetalCluster extends pulumi.ComponentResource implements SshClu
     this.registerOutputs({ kubeconfig, clusterId, ...(hasMachines && { loadBalancers }) });
   }
 
-  get provider(): k8s.Provider {
+  get provider(): pulumi.ProviderResource {
     return this.#cluster.provider;
   }
 }

@@ -1,5 +1,4 @@
 import { createHash } from "node:crypto";
-import type * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
 import { stableJson } from "../../internal/validation/stable-json.ts";
 import type { Profile } from "../../clusters/profile.ts";
@@ -67,8 +66,8 @@ export class ExistingCluster extends pulumi.ComponentResource implements Cluster
   readonly nodeAddresses: Readonly<Record<string, pulumi.Output<string>>> = {};
   readonly deletedWith: pulumi.Resource | undefined = undefined;
   readonly digestKey: pulumi.Output<string>;
-  readonly #openProvider: () => k8s.Provider;
-  #provider: k8s.Provider | undefined;
+  readonly #openProvider: () => pulumi.ProviderResource;
+  #provider: pulumi.ProviderResource | undefined;
 
   constructor(name: string, args: ExistingClusterArgs, options?: pulumi.ComponentResourceOptions) {
     rejectUnknownArguments("ExistingCluster", name, args, argsSchema);
@@ -90,7 +89,7 @@ export class ExistingCluster extends pulumi.ComponentResource implements Cluster
     this.registerOutputs({ clusterId: this.clusterId, digestKey: this.digestKey });
   }
 
-  get provider(): k8s.Provider {
+  get provider(): pulumi.ProviderResource {
     return (this.#provider ??= this.#openProvider());
   }
 

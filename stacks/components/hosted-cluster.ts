@@ -1,4 +1,3 @@
-import type * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
 import type { Hosting } from "../../clusters/cluster.ts";
 import type { Profile } from "../../clusters/profile.ts";
@@ -156,7 +155,7 @@ export class HostedCluster extends pulumi.ComponentResource implements SshCluste
     this.registerOutputs({ kubeconfig, clusterId, ...(machines && { loadBalancers }) });
   }
 
-  get provider(): k8s.Provider {
+  get provider(): pulumi.ProviderResource {
     return this.#cluster.provider;
   }
 }

@@ -1,4 +1,3 @@
-import type * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
 import { pickDefined } from "../../internal/validation/pick-defined.ts";
 import type { Profile } from "../../clusters/profile.ts";
@@ -145,7 +144,7 @@ export class LocalCluster extends pulumi.ComponentResource implements SshCluster
     this.registerOutputs({ kubeconfig: this.kubeconfig, clusterId: this.clusterId });
   }
 
-  get provider(): k8s.Provider {
+  get provider(): pulumi.ProviderResource {
     return this.#cluster.provider;
   }
 

@@ -10,6 +10,7 @@ import { comparableDigest } from "../objects/interrupted-run.ts";
 import type { Plan } from "../objects/plan.ts";
 import { markKept } from "../objects/keep.ts";
 import { KubernetesObject, type ObjectInputs } from "../objects/kubernetes-object.ts";
+import { kubernetesSdk } from "../objects/kubernetes-sdk.ts";
 import type { GuardedObject } from "../provider/resources/guarded-objects.ts";
 import { inventoryFor } from "../guard/check-owner.ts";
 import { type Cluster, crdDependencies } from "../cluster/cluster.ts";
@@ -38,6 +39,8 @@ export class ObjectsEngine implements Engine {
   readonly #parent: pulumi.Resource;
 
   constructor(name: string, allowRemoval: boolean, parent: pulumi.Resource) {
+    // Fails before any of the app's resources is registered.
+    kubernetesSdk(`deploy workload "${name}" with the "objects" engine`);
     this.#name = name;
     this.#allowRemoval = allowRemoval;
     this.#parent = parent;

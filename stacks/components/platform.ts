@@ -1,4 +1,3 @@
-import type * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
 import { managedServiceOf } from "../../clusters/managed-services.ts";
 import type { Profile } from "../../clusters/profile.ts";
@@ -73,7 +72,7 @@ export class Platform extends pulumi.ComponentResource implements Cluster {
     this.registerOutputs({});
   }
 
-  get provider(): k8s.Provider {
+  get provider(): pulumi.ProviderResource {
     return this.#cluster.provider;
   }
 }

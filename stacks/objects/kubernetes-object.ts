@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
 import { fieldManagerOutput, inputsOutput } from "../pulumi-internals/kubernetes-state.ts";
-import kubernetes from "@pulumi/kubernetes/package.json" with { type: "json" };
+import { kubernetesSdk } from "./kubernetes-sdk.ts";
 
 /** An object as `@pulumi/kubernetes` takes it; any value in it may be an Output. */
 export type ObjectInputs = KubeObject;
@@ -34,7 +34,7 @@ export class KubernetesObject extends pulumi.CustomResource {
     for (const key of secrets) if (key in inputs) inputs[key] = pulumi.secret(inputs[key]);
     super(typeOf(object), name, inputs, {
       ...options,
-      version: kubernetes.version,
+      version: kubernetesSdk(`declare "${name}"`).version,
       additionalSecretOutputs: secrets,
     });
   }

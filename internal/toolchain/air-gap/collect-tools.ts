@@ -37,7 +37,9 @@ export async function collectTools(
   requirePortableNode();
   // An installed tool may be a version manager's shim, or need libraries that the other computer lacks.
   const options = { ...given, sources: settings(given).sources.filter((source) => source !== "path") };
-  const pulumi = await resolvePulumi(options);
+  const plugins = await pluginsOf(root, ["kubernetes", ...packages]);
+  const providerOnDemand = !plugins.some(({ name }) => name === "kubernetes");
+  const pulumi = await resolvePulumi({ ...options, providerOnDemand });
   const entries = [
     ...folderEntries(dirname(pulumi.program), "bin"),
     await binary("bin/node", process.execPath),
@@ -48,7 +50,7 @@ export async function collectTools(
     entries.push(await binary(`bin/${name}`, join(directory, name)));
     found[name] = version;
   }
-  for (const plugin of await pluginsOf(root, ["kubernetes", ...packages])) {
+  for (const plugin of plugins) {
     const [file, folder] = [
       `pulumi-resource-${plugin.name}`,
       `plugins/resource-${plugin.name}-v${plugin.version}`,
