@@ -1,11 +1,14 @@
-/** The commits of the releases that were numbered afterwards. Each of them calls itself 0.1.0. */
+/** The commits of the earlier releases. Those before 0.4.0 were numbered afterwards, and call themselves 0.1.0. */
 export const earlyReleases: Readonly<Record<string, string>> = {
   "0.1.0": "4b637157c2a7398537a230d111105c9cfc96c255",
   "0.2.0": "a0f51085d3ca41a01cbd3c72338aa8a2909abef0",
   "0.3.0": "155048ff7ea1ed134657092f291d4295572f6415",
+  "0.4.0": "479e0aa9b303d27325b4a3e4625710d640f85d9b",
 };
 
-/** The git revision of a release. An early release is found even in a clone without tags. */
+/** The commit of an earlier release. A clone may have no tags. */
 export function revisionOf(version: string): string {
-  return earlyReleases[version] ?? `v${version}`;
+  const commit = earlyReleases[version];
+  if (commit !== undefined) return commit;
+  throw new Error(`Cannot find release ${version}: add its commit to scripts/release/tags.ts`);
 }
