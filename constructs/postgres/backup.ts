@@ -53,6 +53,7 @@ export function objectStoreOf(
   use: "backup" | "restore",
   { url, endpoint, region, credentials }: PostgresArchive,
   { whenDeleted, maxAge }: Pick<PostgresProps, "whenDeleted"> & Pick<PostgresBackup, "maxAge">,
+  isSidecarSized: boolean,
 ): OperatorResource {
   const s3Credentials =
     credentials === "iam"
@@ -67,6 +68,10 @@ export function objectStoreOf(
     ...(region === undefined ? [] : [{ name: "AWS_DEFAULT_REGION", value: region }]),
     ...(endpoint === undefined ? [] : withoutChecksums),
   ];
+  const sidecar = {
+    ...(env.length > 0 && { env }),
+    ...(isSidecarSized && { resources: resourcesOf(backupSidecar.size) }),
+  };
   return {
     apiVersion: "barmancloud.cnpg.io/v1",
     kind: "ObjectStore",
@@ -80,10 +85,7 @@ export function objectStoreOf(
         data: { compression: "gzip" },
       },
       ...(maxAge !== undefined && { retentionPolicy: maxAge }),
-      instanceSidecarConfiguration: {
-        ...(env.length > 0 && { env }),
-        resources: resourcesOf(backupSidecar.size),
-      },
+      ...(Object.keys(sidecar).length > 0 && { instanceSidecarConfiguration: sidecar }),
     },
   };
 }

@@ -23,6 +23,7 @@ import { clusterOf, defaultDatabase } from "./cluster.ts";
 import { metricsPort, networkPolicyOf, podSelectorOf, postgresPort } from "./network.ts";
 import type { PostgresArchive, PostgresProps, PostgresVersion } from "./props.ts";
 import { databaseOf } from "./extensions.ts";
+import { checkSidecarSize, isSidecarSized } from "./sidecar-size.ts";
 
 /**
  * A replicated PostgreSQL database that the CloudNativePG operator runs. A workload that names it in `uses` gets its
@@ -136,9 +137,13 @@ export class Postgres extends Construct implements AppReference {
         profile: profileOf(this),
       }),
     );
+    // A store's first rendering only fixes its metadata, and the rest of the namespace may not exist by then.
+    const isSized = (id: string): boolean => !this.node.tryFindChild(id) || isSidecarSized(this, props);
     const source = sourceOf(props);
     if (source)
-      objects.add(this, "restoreStore", () => objectStoreOf(identity, "restore", source, { whenDeleted }));
+      objects.add(this, "restoreStore", () =>
+        objectStoreOf(identity, "restore", source, { whenDeleted }, isSized("restoreStore")),
+      );
     const cluster = clusterOf(draft, identity, props);
     objects.add(this, "cluster", () => cluster(profileOf(this)));
     this.#addExtensions(identity, props, objects);
@@ -146,7 +151,7 @@ export class Postgres extends Construct implements AppReference {
       const maxAge = maxAgeOf(draft, backup);
       const schedule = scheduledBackupOf(draft, identity, archive, backup);
       objects.add(this, "objectStore", () =>
-        objectStoreOf(identity, "backup", archive, { whenDeleted, maxAge }),
+        objectStoreOf(identity, "backup", archive, { whenDeleted, maxAge }, isSized("objectStore")),
       );
       objects.add(this, "scheduledBackup", () => schedule);
     }
@@ -166,7 +171,10 @@ export class Postgres extends Construct implements AppReference {
     checkCluster(late, props, profileOf(this));
     checkBuckets(late, this, props);
     const isRendered = this.node.children.length > 0;
-    if (isRendered) checkServiceNames(late, this);
+    if (isRendered) {
+      checkServiceNames(late, this);
+      checkSidecarSize(late, this, props);
+    }
     for (const [id, patch] of Object.entries(props.patch ?? {})) {
       if (!isRendered || patch === undefined || this.node.tryFindChild(id) !== undefined) continue;
       late.report("patch-target-missing", `patch.${id}`, {

@@ -203,17 +203,37 @@ describe("The instances of a database", () => {
     );
   });
 
+  for (const [memory, isSized] of [
+    ["2Gi", false],
+    ["3Gi", true],
+  ] as const) {
+    it(`get ${isSized ? "keelson's" : "the namespace's"} size for the sidecar under a quota of ${memory}`, () => {
+      const app = inTenant({ quota: { memory } }, { postgres }, (chart) => {
+        new Postgres(chart, "db", { version: 17, size: "20Gi", backup: backup() });
+      });
+
+      const sidecar = at(app.get("ObjectStore"), "spec", "instanceSidecarConfiguration");
+      assert.equal(at(sidecar, "resources", "limits", "memory"), isSized ? "512Mi" : undefined);
+      assert.equal(messagesOf(app, "quota-exceeded"), "");
+      assert.equal(messagesOf(app, "sidecar-undersized") === "", isSized);
+    });
+  }
+
   it("have a sidecar with resources of its own during a restore, which must fit the LimitRange", () => {
     const { to: url, credentials } = backup();
     const restore = { from: { url, credentials, folder: "old-pg17" } };
     const resources = { cpu: 1, memory: "256Mi" } as const;
 
-    const app = inTenant({ limits: { max: { memory: "256Mi" } } }, { postgres }, (chart) => {
-      new Postgres(chart, "db", { ...props, resources, restore });
-    });
+    const spec = { instanceSidecarConfiguration: { resources: { limits: { memory: "512Mi" } } } };
+    const appWith = (patch: object) =>
+      inTenant({ limits: { max: { memory: "256Mi" } } }, { postgres }, (chart) => {
+        new Postgres(chart, "db", { ...props, resources, restore, patch });
+      });
 
+    assert.equal(messagesOf(appWith({}), "limits-violated"), "");
+    assert.match(messagesOf(appWith({}), "sidecar-undersized"), /^restore: /u);
     assert.match(
-      messagesOf(app, "limits-violated"),
+      messagesOf(appWith({ restoreStore: { spec } }), "limits-violated"),
       /"plugin-barman-cloud" .* 512Mi .* ObjectStore "db-restore"/u,
     );
   });
