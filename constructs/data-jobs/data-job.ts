@@ -96,7 +96,8 @@ function blueprintOf<P extends Props>(scope: Construct, engine: Engine<P>, given
         const user = context.draft.withDefault("user", props.user, engine.user, why);
         const made = engine.render(context, { ...given, ...props, metrics, user, rights: given.rights });
         return {
-          ...supportingObjects(context, props),
+          // These pods get no TMPDIR by default, and so need no ConfigMap for it.
+          ...supportingObjects(context, { ...props, tmp: { setEnv: false } }),
           networkPolicy: () => dataJobPolicy(context.networkPolicy(), operatorAccess(context, engine)),
           [resource]: () => made,
         };

@@ -2,10 +2,12 @@ import assert from "node:assert/strict";
 import { Chart } from "cdk8s";
 import {
   Config,
+  jsonPatch,
   lateValue,
   Route,
   Secret,
   SecretRef,
+  strategicPatch,
   useDefaults,
   useProfile,
   Volume,
@@ -108,6 +110,45 @@ describe("The temporary directories of a pod", () => {
     );
   });
 
+  const envFrom = [{ configMapRef: { name: "settings", optional: true } }];
+  const patches = {
+    "a container's envFrom": { container: { envFrom } },
+    "the pod's envFrom": { pod: strategicPatch({ containers: [{ name: "app", envFrom }] }) },
+    "envFrom in a JSON patch": { container: jsonPatch({ op: "add", path: "/envFrom", value: envFrom }) },
+    TMP: { container: strategicPatch({ env: [{ name: "TMP", value: "/work" }] }) },
+  } as const;
+  for (const [what, patch] of Object.entries(patches)) {
+    it(`do not hide the user's directory if a patch sets ${what}, unless the program asks for them`, () => {
+      const hasTmpDir = (tmp: object) =>
+        podOf({ patch, tmp }).main.env?.some(({ name }) => name === "TMPDIR");
+
+      assert.ok(!hasTmpDir({}));
+      assert.ok(hasTmpDir({ setEnv: true }));
+    });
+  }
+
+  it("keep the list of variables to which a JSON patch appends", () => {
+    const value = { name: "MODE", value: "fast" };
+    const patch = { container: jsonPatch({ op: "add", path: "/env/-", value }) };
+
+    assert.deepEqual(podOf({ envFrom: [new SecretRef("settings")], patch }).main.env, [...tmpEnv, value]);
+  });
+
+  it("offer the variables as defaults that a Secret with unknown keys overrides", () => {
+    const props = { name: "rails", envFrom: [new SecretRef("settings")] };
+
+    const { main } = podOf(props);
+    const config = rendered((chart) => workload("worker", props, chart)).get("ConfigMap", "rails-tmp-env");
+
+    assert.equal(main.env, undefined);
+    assert.deepEqual(main.envFrom, [
+      { configMapRef: { name: "rails-tmp-env" } },
+      { secretRef: { name: "settings" } },
+    ]);
+    assert.deepEqual(at(config, "data"), { TMPDIR: "/tmp", TEMP: "/dev/shm" });
+    assert.deepEqual(podOf(props, "job").main.env, tmpEnv);
+  });
+
   it("give way to a persistent volume at /tmp", () => {
     const { main } = podOf({ ...single, volumes: { scratch: { path: "/tmp", size: "1Ti" } } });
 
@@ -117,7 +158,7 @@ describe("The temporary directories of a pod", () => {
 
 describe("The everyday properties of a pod", () => {
   it("render envFrom, and replace the pods when a source's revision changes", () => {
-    const { metadata, main } = podOf({ envFrom: [new SecretRef("env", { revision: "2" })] });
+    const { metadata, main } = podOf({ envFrom: [new SecretRef("env", { revision: "2", keys: ["TOKEN"] })] });
 
     assert.deepEqual(main.envFrom, [{ secretRef: { name: "env" } }]);
     assert.deepEqual(metadata?.annotations, { "config.keelson.dev/env": "2" });
@@ -140,7 +181,7 @@ describe("The everyday properties of a pod", () => {
       assert.deepEqual(metadata?.annotations, { team: "shop", tier: "2" });
       assert.equal(metadata.labels?.["role"], "mail");
       assert.deepEqual(spec?.imagePullSecrets, [{ name: "registry" }]);
-      assert.equal(spec.containers[0]?.envFrom?.length, 1);
+      assert.deepEqual(spec.containers[0]?.envFrom?.at(-1), { secretRef: { name: "env" } });
       assert.equal(spec.containers[0].securityContext?.readOnlyRootFilesystem, undefined);
     }
   });

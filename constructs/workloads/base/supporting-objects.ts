@@ -5,6 +5,7 @@ import type { NetworkPolicy, PodDisruptionBudget, ServiceAccount } from "../../k
 import { envSecret } from "../pod/env.ts";
 import type { Listener } from "../../networking/ports.ts";
 import type { PodProps } from "../pod/props.ts";
+import { tmpVariablesConfig } from "../pod/tmp-variables.ts";
 import { rbacObjects } from "../rbac/objects.ts";
 import { claimName, claimOf, isOwnVolume, retentionAnnotations } from "../../storage/claim.ts";
 import type { Context, Render } from "./recipe.ts";
@@ -20,7 +21,7 @@ export interface Connections {
 
 /**
  * Renders the objects that accompany every workload: ServiceAccount, RBAC objects, a Secret for late secrets,
- * NetworkPolicy, PersistentVolumeClaims and PodMonitor.
+ * a ConfigMap for default variables, NetworkPolicy, PersistentVolumeClaims and PodMonitor.
  */
 export function supportingObjects(
   context: Context,
@@ -28,10 +29,12 @@ export function supportingObjects(
 ): Readonly<Record<string, Render | undefined>> {
   const { identity, namespace, networkPolicy, podMonitor, profile } = context;
   const secret = envSecret(props, identity);
+  const tmpConfig = tmpVariablesConfig(props, identity);
   return {
     serviceAccount: () => serviceAccountOf(identity),
     ...rbacObjects(props.rights, { identity, namespace, minor: profile().kubernetes }),
     secret: secret && (() => secret),
+    tmpVariables: tmpConfig && (() => tmpConfig),
     networkPolicy,
     ...claimsOf(context, props),
     podMonitor,

@@ -27,7 +27,7 @@ export const job: Recipe<JobProps> = {
   check: checkRun,
   objects: (context, props) => {
     const made = jobOf(context, props);
-    return { ...supportingObjects(context, props), job: () => made };
+    return { ...supportingObjects(context, withFixedTmpVariables(props)), job: () => made };
   },
 };
 
@@ -35,7 +35,7 @@ function jobOf(context: Context, props: JobProps): Job {
   const { name } = context.identity;
   const metadata = { name, labels: podLabels(context.identity, props) };
   const withTtl = { ...props, keepSeconds: props.keepSeconds ?? formerTtl };
-  const spec = jobSpecOf(context, withTtl, "job.spec");
+  const spec = jobSpecOf(context, withFixedTmpVariables(withTtl), "job.spec");
   // Its own draft keeps these defaults out of explain().
   const hashed = jobSpecOf(
     { ...context, draft: new Draft(context.draft.construct) },
@@ -58,6 +58,11 @@ function jobOf(context: Context, props: JobProps): Job {
     metadata: { ...metadata, name: `${name}-${hash}`, annotations: { [jobRevisionAnnotation]: revision } },
     spec: expires ? spec : lasting,
   };
+}
+
+/** The template of an existing Job is immutable, so its TMPDIR stays in `env` even where that hides the user's own. */
+function withFixedTmpVariables(props: JobProps): JobProps {
+  return { ...props, tmp: { ...props.tmp, setEnv: props.tmp?.setEnv ?? true } };
 }
 
 /** What the name is computed from is a stored format: another name would run a finished Job again. */

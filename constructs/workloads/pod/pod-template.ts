@@ -20,9 +20,9 @@ import {
   tmpMount,
   type TmpOwner,
   tmpOwnersOf,
-  tmpVariables,
   tmpVolume,
 } from "./scratch.ts";
+import { tmpVariables, tmpVariablesField, tmpVariablesSource } from "./tmp-variables.ts";
 
 /** The pod settings that depend on the kind of workload. */
 export interface PodPlan {
@@ -221,7 +221,7 @@ function withVariables(props: ContainerProps, added: Env): ContainerProps {
   return missing.length === 0 ? props : { ...props, env: { ...Object.fromEntries(missing), ...env } };
 }
 
-/** These variables come last, so that patches which address the others by index keep working. */
+/** In `env`, these variables come last, so that patches which address the others by index keep working. */
 function withTmpVariables(
   plan: PodPlan,
   pod: PodProps,
@@ -229,13 +229,13 @@ function withTmpVariables(
   path: string,
 ): ContainerProps {
   const isWanted = container.tmp?.setEnv ?? pod.tmp?.setEnv ?? plan.keepsOldDefaults !== true;
-  const variables = isWanted ? tmpVariables(container) : {};
-  if (Object.keys(variables).length === 0) return container;
+  const field = isWanted ? tmpVariablesField(pod, container) : undefined;
+  if (field === undefined) return container;
   const why = "Ruby refuses a /tmp without the sticky bit, and falls back to TEMP";
-  return {
-    ...container,
-    env: { ...container.env, ...plan.draft.withDefault(`${path}.env`, undefined, variables, why) },
-  };
+  const variables = plan.draft.withDefault(`${path}.${field}`, undefined, tmpVariables, why);
+  return field === "env"
+    ? { ...container, env: { ...container.env, ...variables } }
+    : { ...container, envFrom: [tmpVariablesSource(plan.identity), ...(container.envFrom ?? [])] };
 }
 
 type Group = "sidecars" | "init" | "containers";

@@ -112,7 +112,7 @@ export interface Tmp extends Scratch {
    * Sets `TMPDIR=/tmp` and `TEMP=/dev/shm`, so that Ruby falls back to `/dev/shm`. Turn it off to keep the image's own
    * values.
    *
-   * @default - as for the main container, where it is true
+   * @default - as for the main container, which gets them unless its `env`, `envFrom` or `patch` may have its own
    */
   readonly setEnv?: boolean;
 }

@@ -1,6 +1,6 @@
 // The writable directories of a pod whose root file system is read-only: each container's /tmp, and `shared`.
 import type { Container, EmptyDirVolumeSource, Volume, VolumeMount } from "../../kubernetes/types.ts";
-import type { ContainerProps, Env, PodProps, Scratch, SharedDirectory } from "./props.ts";
+import type { ContainerProps, PodProps, Scratch, SharedDirectory } from "./props.ts";
 
 /** A container with the name of the volume behind its /tmp. */
 export interface TmpOwner {
@@ -57,16 +57,6 @@ export function stickyTmpContainer(volume: string, owner: Container): Container 
     ...(securityContext && { securityContext }),
     volumeMounts: [{ name: volume, mountPath: "/tmp" }],
   };
-}
-
-/**
- * Returns the variables that give Ruby a temporary directory. It refuses an emptyDir on disk, which is world-writable
- * without the sticky bit, and goes on to TEMP. TMPDIR keeps Python and Node.js, which also read TEMP, at /tmp.
- */
-export function tmpVariables({ tmp = {}, env = {}, envFrom = [] }: ContainerProps): Env {
-  if (tmp.sticky === true || tmp.medium === "Memory") return {};
-  const names = [...Object.keys(env), ...envFrom.flatMap(({ keys = [] }) => keys)];
-  return names.some((name) => /^(TMPDIR|TMP|TEMP)$/.test(name)) ? {} : { TMPDIR: "/tmp", TEMP: "/dev/shm" };
 }
 
 /** Kubernetes itself limits a volume in memory to the pod's memory limit. */
