@@ -6,6 +6,13 @@ export const read = ["get", "list", "watch"] as const;
 export const manage = [...read, "create", "update", "patch", "delete"] as const;
 export const recordEvents: Right = { verbs: ["create", "patch"], resources: ["events"], scope: "cluster" };
 
+/** For a server that has the API server authenticate and authorize its clients. */
+export const reviewClients: Right = {
+  verbs: ["create"],
+  resources: ["tokenreviews.authentication.k8s.io", "subjectaccessreviews.authorization.k8s.io"],
+  scope: "cluster",
+};
+
 /** For a controller without leader election, which must never run twice, not even during an update. */
 export const recreateStrategy = {
   deployment: { spec: { strategy: { type: "Recreate", rollingUpdate: null } } },

@@ -1,13 +1,11 @@
 import type { Chart } from "cdk8s";
 import { Config, NodeAgent, type Right, SecretRef, Worker } from "../../constructs/index.ts";
 import type { PlatformContext } from "../add-on.ts";
-import { recordEvents, manage, read } from "../presets.ts";
+import { recordEvents, manage, read, reviewClients } from "../presets.ts";
 
 /** The Secret with which speakers authenticate each other. The controller creates it. */
 const memberlist = "memberlist";
-/**
- * Probed by TCP: MetalLB 0.16 serves authenticated HTTPS on this port, while 0.15 (in built images) serves plain HTTP.
- */
+/** Probed by TCP, because a request for the metrics needs a token. */
 const metrics = 7472;
 const configurationKinds: readonly `${string}.${string}`[] = [
   ...(["bfdprofiles", "bgpadvertisements", "bgppeers", "communities"] as const),
@@ -41,6 +39,7 @@ export function addController(chart: Chart, context: PlatformContext): void {
       { verbs: ["update"], resources: ["services/status"], scope: "cluster" },
       { verbs: read, resources: ["namespaces", "nodes"] },
       recordEvents,
+      reviewClients,
       { verbs: [...read, "create", "update", "patch", "delete"], resources: ["secrets"] },
       { verbs: ["get"], resources: ["deployments.apps"], names: ["controller"] },
       { verbs: read, resources: configurationKinds },
@@ -78,6 +77,7 @@ export function addSpeaker(chart: Chart, context: PlatformContext): void {
       { verbs: read, resources: ["services", "endpointslices.discovery.k8s.io"], scope: "cluster" },
       { verbs: read, resources: ["namespaces", "nodes"] },
       recordEvents,
+      reviewClients,
       { verbs: read, resources: ["pods", "secrets", "configmaps", ...configurationKinds] },
       { verbs: ["*"], resources: statuses("servicel2statuses"), scope: "cluster" },
       { verbs: ["*"], resources: statuses("servicebgpstatuses") },

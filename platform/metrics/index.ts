@@ -3,7 +3,7 @@ import { RawObject, WebService } from "../../constructs/index.ts";
 import { flag, object } from "../../internal/validation/schema.ts";
 import { type AddOn, type AddOnPlan, namespaceOf, type PlatformContext } from "../add-on.ts";
 import type { KubeletAccess } from "../common-options.ts";
-import { read, singleReplica, smallContainer } from "../presets.ts";
+import { read, reviewClients, singleReplica, smallContainer } from "../presets.ts";
 
 const name = "metrics";
 const namespace = namespaceOf({ name });
@@ -77,11 +77,7 @@ function addServer(chart: Chart, verifyKubelets: boolean, context: PlatformConte
         names: ["extension-apiserver-authentication"],
         scope: "cluster",
       },
-      {
-        verbs: ["create"],
-        resources: ["tokenreviews.authentication.k8s.io", "subjectaccessreviews.authorization.k8s.io"],
-        scope: "cluster",
-      },
+      reviewClients,
     ],
   });
 }
