@@ -27,10 +27,16 @@ export const buildableKubernetes: readonly string[] = kubernetesMinors.flatMap(
 );
 
 /** The Kubernetes version of a new cluster that does not name one. */
-export const defaultKubernetes: string = "1.35.12";
+export const defaultKubernetes: string = "1.36.8";
 
 /** The version assumed for a cluster whose state records none: the default of the keelson releases that did not record it. */
 export const unrecordedKubernetes = "1.35.4";
+
+/**
+ * The minor that apps are rendered for if their program names none. It does not follow `defaultKubernetes`: a running
+ * cluster keeps its version, and Helm charts and cloud add-ons render differently for another minor.
+ */
+export const assumedMinor = "1.35";
 
 /** The versions that the schemas of the constructs are generated from, one per minor, oldest first. */
 export const schemaVersions: readonly string[] = kubernetesMinors.map(

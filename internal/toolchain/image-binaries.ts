@@ -14,7 +14,7 @@ export function coredns(version: string): Artifact {
       packages: { coredns: "." },
       tags: ["grpcnotrace"],
       values: { "github.com/coredns/coredns/coremain.GitCommit": "keelson" },
-      go: "1.25.0",
+      go: "1.26.0",
       minutes: 0.2,
     },
   };
@@ -31,7 +31,7 @@ export function flannel(): Artifact {
       module: "flannel",
       packages: { flanneld: "." },
       values: { "github.com/flannel-io/flannel/pkg/version.Version": `v${versions.flannel}` },
-      go: "1.25.0",
+      go: "1.26.0",
       minutes: 0.1,
     },
   };

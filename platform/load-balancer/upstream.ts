@@ -1,13 +1,14 @@
 import { releaseOfTag, startsAt } from "../../internal/toolchain/pinned-image.ts";
 import type { Upstream } from "../upstream.ts";
 
-const tag = "v0.16.2";
+const version = "0.16.2";
+const tag = `v${version}`;
 const releases = ["0.16.2"];
 const build = {
   module: "metallb",
-  version: "0.15.2",
+  version,
   packages: { controller: "go.universe.tf/metallb/controller", speaker: "go.universe.tf/metallb/speaker" },
-  go: "1.25.0",
+  go: "1.26.0",
   minutes: 0.4,
 };
 

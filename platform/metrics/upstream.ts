@@ -16,7 +16,7 @@ export const upstream: Upstream = {
         module: "metrics-server",
         version: "0.8.1",
         packages: { "metrics-server": "." },
-        go: "1.25.0",
+        go: "1.26.0",
         minutes: 1,
       },
     },

@@ -1,10 +1,10 @@
+import { defaultKubernetes } from "../../clusters/kubernetes-versions.ts";
 import { kubernetesBuild } from "../../internal/toolchain/kubernetes.ts";
 import { startsAt } from "../../internal/toolchain/pinned-image.ts";
 import { type Upstream, victoriaDockerfile } from "../upstream.ts";
 
 const tag = "v1.153.0";
 const releases = ["1.153.0"];
-const kubectl = "1.35.12";
 const apps = "github.com/VictoriaMetrics/VictoriaMetrics/app";
 const build = {
   module: "victoria-metrics",
@@ -35,13 +35,13 @@ export const upstream: Upstream = {
     // It only runs `kubectl proxy`, which works with any version of the API server.
     kubectl: {
       repository: "registry.k8s.io/kubectl",
-      tag: `v${kubectl}`,
+      tag: `v${defaultKubernetes}`,
       dockerfile: {
-        releases: ["1.35"],
+        releases: ["1.36"],
         source: "kubernetes/kubernetes build/server-image/kubectl/Dockerfile",
         ...startsAt("bin/kubectl"),
       },
-      build: { version: kubectl, ...kubernetesBuild(kubectl, ["kubectl"], 0.3) },
+      build: { version: defaultKubernetes, ...kubernetesBuild(defaultKubernetes, ["kubectl"], 0.3) },
     },
     alertmanager: {
       repository: "quay.io/prometheus/alertmanager",

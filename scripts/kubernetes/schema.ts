@@ -1,4 +1,4 @@
-import { defaultKubernetes, minorOf } from "../../clusters/kubernetes-versions.ts";
+import { assumedMinor } from "../../clusters/kubernetes-versions.ts";
 import { closure, isServerWritten, type Kind, referred, type Schema, type Spec } from "./spec.ts";
 
 /**
@@ -15,7 +15,7 @@ export function renderSchema(specs: readonly Spec[], lifecycles: readonly string
 export const minors = ${JSON.stringify(minors).replaceAll(",", ", ")} as const;
 
 /** The minor version that is meant if nothing else is said. */
-export const defaultMinor = ${JSON.stringify(minorOf(defaultKubernetes))};
+export const defaultMinor = ${JSON.stringify(assumedMinor)};
 
 /** A line per kind: apiVersion, kind, definition, and whether it is in a namespace. */
 export const kinds = \`

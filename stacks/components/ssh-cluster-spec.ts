@@ -8,7 +8,7 @@ import type { Profile } from "../../clusters/profile.ts";
 import type { AddOnPlan } from "../../platform/add-on.ts";
 import { mapValues } from "../sdk/map-values.ts";
 import type { ClusterHostsArgs, ControlPlaneArgs, HostRecordArgs } from "../sdk/resources.ts";
-import { defaultKubernetes } from "../../clusters/kubernetes-versions.ts";
+import { assumedMinor } from "../../clusters/kubernetes-versions.ts";
 import type { AddOnPlacement } from "../../platform/placement.ts";
 import { appHostCount, unplacedAddOns } from "./add-on-nodes.ts";
 import { withAirGapBundle } from "./air-gap.ts";
@@ -185,9 +185,9 @@ function ipv6InUse({ podCidr, serviceCidr, nodeCidrs = [] }: Ipv6Network): Addre
   };
 }
 
-/** If the program names no Kubernetes version, its apps are validated for the version that a new cluster gets. */
+/** Apps are rendered before the preflight checks find the version of a cluster whose program names none. */
 function clusterProfile(
-  { kubernetes = defaultKubernetes, profile, oidc }: SshClusterArgs,
+  { kubernetes = assumedMinor, profile, oidc }: SshClusterArgs,
   { dnsDomain, ipv6 }: Network,
   addOns: readonly AddOnPlan[],
 ): Profile {

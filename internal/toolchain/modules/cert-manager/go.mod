@@ -5,7 +5,7 @@ go 1.26.0
 require github.com/cert-manager/cert-manager v1.21.3
 
 require (
-	cel.dev/expr v0.25.2
+	cel.dev/expr v0.25.1
 	cloud.google.com/go/auth v0.20.0
 	cloud.google.com/go/auth/oauth2adapt v0.2.8
 	cloud.google.com/go/compute/metadata v0.9.0
@@ -21,7 +21,7 @@ require (
 	github.com/NYTimes/gziphandler v1.1.1
 	github.com/Venafi/vcert/v5 v5.13.7
 	github.com/akamai/AkamaiOPEN-edgegrid-golang/v13 v13.2.0
-	github.com/antlr4-go/antlr/v4 v4.13.1
+	github.com/antlr4-go/antlr/v4 v4.13.0
 	github.com/aws/aws-sdk-go-v2 v1.42.0
 	github.com/aws/aws-sdk-go-v2/config v1.32.25
 	github.com/aws/aws-sdk-go-v2/credentials v1.19.24
@@ -79,7 +79,7 @@ require (
 	github.com/golang-jwt/jwt/v5 v5.3.1
 	github.com/golang/protobuf v1.5.4
 	github.com/golang/snappy v0.0.4
-	github.com/google/cel-go v0.30.0
+	github.com/google/cel-go v0.26.0
 	github.com/google/certificate-transparency-go v1.3.1
 	github.com/google/gnostic-models v0.7.0
 	github.com/google/go-cmp v0.7.0
@@ -91,7 +91,7 @@ require (
 	github.com/gorilla/websocket v1.5.4-0.20250319132907-e064f32e3674
 	github.com/grpc-ecosystem/go-grpc-middleware/providers/prometheus v1.1.0
 	github.com/grpc-ecosystem/go-grpc-middleware/v2 v2.3.3
-	github.com/grpc-ecosystem/grpc-gateway/v2 v2.29.0
+	github.com/grpc-ecosystem/grpc-gateway/v2 v2.27.7
 	github.com/hashicorp/errwrap v1.1.0
 	github.com/hashicorp/go-cleanhttp v0.5.2
 	github.com/hashicorp/go-hmac-drbg v0.0.0-20210916214228-a6e5a68489f6
@@ -135,39 +135,39 @@ require (
 	github.com/x448/float16 v0.8.4
 	github.com/youmark/pkcs8 v0.0.0-20240726163527-a2c0da244d78
 	go.etcd.io/etcd/api/v3 v3.6.8
-	go.etcd.io/etcd/client/pkg/v3 v3.6.14
+	go.etcd.io/etcd/client/pkg/v3 v3.6.8
 	go.etcd.io/etcd/client/v3 v3.6.8
 	go.opentelemetry.io/auto/sdk v1.2.1
-	go.opentelemetry.io/contrib/instrumentation/google.golang.org/grpc/otelgrpc v0.67.0
-	go.opentelemetry.io/contrib/instrumentation/net/http/otelhttp v0.67.0
-	go.opentelemetry.io/otel v1.45.0
-	go.opentelemetry.io/otel/exporters/otlp/otlptrace v1.45.0
-	go.opentelemetry.io/otel/exporters/otlp/otlptrace/otlptracegrpc v1.45.0
-	go.opentelemetry.io/otel/metric v1.45.0
-	go.opentelemetry.io/otel/sdk v1.45.0
-	go.opentelemetry.io/otel/trace v1.45.0
-	go.opentelemetry.io/proto/otlp v1.11.0
+	go.opentelemetry.io/contrib/instrumentation/google.golang.org/grpc/otelgrpc v0.65.0
+	go.opentelemetry.io/contrib/instrumentation/net/http/otelhttp v0.65.0
+	go.opentelemetry.io/otel v1.41.0
+	go.opentelemetry.io/otel/exporters/otlp/otlptrace v1.40.0
+	go.opentelemetry.io/otel/exporters/otlp/otlptrace/otlptracegrpc v1.40.0
+	go.opentelemetry.io/otel/metric v1.41.0
+	go.opentelemetry.io/otel/sdk v1.40.0
+	go.opentelemetry.io/otel/trace v1.41.0
+	go.opentelemetry.io/proto/otlp v1.9.0
 	go.uber.org/multierr v1.11.0
 	go.uber.org/ratelimit v0.3.1
 	go.uber.org/zap v1.27.1
 	go.yaml.in/yaml/v2 v2.4.3
 	go.yaml.in/yaml/v3 v3.0.4
-	golang.org/x/crypto v0.57.0
+	golang.org/x/crypto v0.58.0
 	golang.org/x/exp v0.0.0-20251219203646-944ab1f22d93
 	golang.org/x/mod v0.41.0
-	golang.org/x/net v0.49.0
+	golang.org/x/net v0.62.0
 	golang.org/x/oauth2 v0.34.0
-	golang.org/x/sync v0.23.0
-	golang.org/x/sys v0.40.0
-	golang.org/x/term v0.39.0
-	golang.org/x/text v0.33.0
+	golang.org/x/sync v0.24.0
+	golang.org/x/sys v0.49.0
+	golang.org/x/term v0.47.0
+	golang.org/x/text v0.43.0
 	golang.org/x/time v0.14.0
-	golang.org/x/tools v0.49.0
+	golang.org/x/tools v0.51.0
 	gomodules.xyz/jsonpatch/v2 v2.5.0
 	google.golang.org/api v0.286.0
-	google.golang.org/genproto/googleapis/api v0.0.0-20260803160001-6ac0973c030d
-	google.golang.org/genproto/googleapis/rpc v0.0.0-20260803160001-6ac0973c030d
-	google.golang.org/grpc v1.83.2
+	google.golang.org/genproto/googleapis/api v0.0.0-20260128011058-8636f8732409
+	google.golang.org/genproto/googleapis/rpc v0.0.0-20260128011058-8636f8732409
+	google.golang.org/grpc v1.79.3
 	google.golang.org/protobuf v1.36.12-0.20260120151049-f2248ac996af
 	gopkg.in/evanphx/json-patch.v4 v4.13.0
 	gopkg.in/inf.v0 v0.9.1
@@ -182,10 +182,10 @@ require (
 	k8s.io/client-go v0.0.0
 	k8s.io/component-base v0.0.0
 	k8s.io/klog/v2 v2.140.0
-	k8s.io/kms v0.0.0
-	k8s.io/kube-aggregator v0.0.0
+	k8s.io/kms v0.36.8
+	k8s.io/kube-aggregator v0.36.2
 	k8s.io/kube-openapi v0.0.0-20260317180543-43fb72c5454a
-	k8s.io/streaming v0.0.0
+	k8s.io/streaming v0.36.8
 	k8s.io/utils v0.0.0-20260210185600-b8788abfbbc2
 	sigs.k8s.io/apiserver-network-proxy/konnectivity-client v0.34.0
 	sigs.k8s.io/controller-runtime v0.24.1
@@ -197,101 +197,146 @@ require (
 	software.sslmate.com/src/go-pkcs12 v0.7.2
 )
 
+require github.com/stoewer/go-strcase v1.3.0 // indirect
+
 // The very versions of Kubernetes' own module, so that what both use is compiled once.
 replace (
-	k8s.io/api => k8s.io/api v0.36.3
-	k8s.io/apiextensions-apiserver => k8s.io/apiextensions-apiserver v0.36.3
-	k8s.io/apimachinery => k8s.io/apimachinery v0.36.3
-	k8s.io/apiserver => k8s.io/apiserver v0.36.3
-	k8s.io/client-go => k8s.io/client-go v0.36.3
-	k8s.io/cloud-provider => k8s.io/cloud-provider v0.36.3
-	k8s.io/cluster-bootstrap => k8s.io/cluster-bootstrap v0.36.3
-	k8s.io/component-base => k8s.io/component-base v0.36.3
-	k8s.io/component-helpers => k8s.io/component-helpers v0.36.3
-	k8s.io/controller-manager => k8s.io/controller-manager v0.36.3
-	k8s.io/csi-translation-lib => k8s.io/csi-translation-lib v0.36.3
-	k8s.io/dynamic-resource-allocation => k8s.io/dynamic-resource-allocation v0.36.3
-	k8s.io/endpointslice => k8s.io/endpointslice v0.36.3
-	k8s.io/externaljwt => k8s.io/externaljwt v0.36.3
-	k8s.io/kms => k8s.io/kms v0.36.3
-	k8s.io/kube-aggregator => k8s.io/kube-aggregator v0.36.3
-	k8s.io/kube-controller-manager => k8s.io/kube-controller-manager v0.36.3
-	k8s.io/kube-proxy => k8s.io/kube-proxy v0.36.3
-	k8s.io/kube-scheduler => k8s.io/kube-scheduler v0.36.3
-	k8s.io/kubectl => k8s.io/kubectl v0.36.3
-	k8s.io/kubelet => k8s.io/kubelet v0.36.3
-	k8s.io/metrics => k8s.io/metrics v0.36.3
-	k8s.io/mount-utils => k8s.io/mount-utils v0.36.3
-	k8s.io/pod-security-admission => k8s.io/pod-security-admission v0.36.3
-	k8s.io/streaming => k8s.io/streaming v0.36.3
+	k8s.io/api => k8s.io/api v0.36.8
+	k8s.io/apiextensions-apiserver => k8s.io/apiextensions-apiserver v0.36.8
+	k8s.io/apimachinery => k8s.io/apimachinery v0.36.8
+	k8s.io/apiserver => k8s.io/apiserver v0.36.8
+	k8s.io/client-go => k8s.io/client-go v0.36.8
+	k8s.io/component-base => k8s.io/component-base v0.36.8
+	k8s.io/kms => k8s.io/kms v0.36.8
+	k8s.io/kube-aggregator => k8s.io/kube-aggregator v0.36.8
+	k8s.io/streaming => k8s.io/streaming v0.36.8
 )
 
+exclude github.com/spf13/pflag v1.0.10
+
 exclude (
-	github.com/fxamacker/cbor/v2 v2.9.1
-	github.com/go-logr/logr v1.4.4
-	github.com/go-openapi/jsonpointer v0.22.5
-	github.com/go-openapi/jsonpointer v0.23.1
-	github.com/go-openapi/jsonreference v0.21.5
-	github.com/go-openapi/swag v0.26.0
-	github.com/google/gnostic-models v0.7.1
-	github.com/spf13/pflag v1.0.10
-	go.yaml.in/yaml/v2 v2.4.4
-	golang.org/x/net v0.50.0
-	golang.org/x/net v0.51.0
-	golang.org/x/net v0.52.0
-	golang.org/x/net v0.53.0
-	golang.org/x/net v0.55.0
-	golang.org/x/net v0.56.0
-	golang.org/x/net v0.57.0
-	golang.org/x/net v0.58.0
-	golang.org/x/net v0.60.0
-	golang.org/x/oauth2 v0.36.0
-	golang.org/x/sys v0.41.0
-	golang.org/x/sys v0.42.0
-	golang.org/x/sys v0.45.0
-	golang.org/x/sys v0.46.0
-	golang.org/x/sys v0.47.0
-	golang.org/x/sys v0.48.0
-	golang.org/x/term v0.41.0
-	golang.org/x/term v0.43.0
-	golang.org/x/term v0.46.0
-	golang.org/x/text v0.34.0
-	golang.org/x/text v0.35.0
-	golang.org/x/text v0.36.0
-	golang.org/x/text v0.37.0
-	golang.org/x/text v0.38.0
-	golang.org/x/text v0.40.0
-	golang.org/x/text v0.41.0
-	golang.org/x/text v0.42.0
-	golang.org/x/time v0.15.0
-	k8s.io/api v0.36.0
-	k8s.io/api v0.36.1
-	k8s.io/api v0.36.2
-	k8s.io/api v0.36.3
-	k8s.io/apiextensions-apiserver v0.36.0
-	k8s.io/apiextensions-apiserver v0.36.2
 	k8s.io/apimachinery v0.36.0
 	k8s.io/apimachinery v0.36.1
 	k8s.io/apimachinery v0.36.2
-	k8s.io/apimachinery v0.36.3
-	k8s.io/apiserver v0.36.0
-	k8s.io/apiserver v0.36.2
-	k8s.io/apiserver v0.36.3
+	k8s.io/apimachinery v0.36.8
+)
+
+exclude go.yaml.in/yaml/v2 v2.4.4
+
+exclude (
+	go.opentelemetry.io/otel v1.42.0
+	go.opentelemetry.io/otel v1.43.0
+	go.opentelemetry.io/otel v1.45.0
+)
+
+exclude (
+	go.opentelemetry.io/otel/trace v1.42.0
+	go.opentelemetry.io/otel/trace v1.43.0
+	go.opentelemetry.io/otel/trace v1.45.0
+)
+
+exclude (
+	k8s.io/component-base v0.36.0
+	k8s.io/component-base v0.36.2
+	k8s.io/component-base v0.36.8
+)
+
+exclude github.com/go-logr/logr v1.4.4
+
+exclude github.com/fxamacker/cbor/v2 v2.9.1
+
+exclude k8s.io/kube-openapi v0.0.0-20260501160325-927ab1f70cd6
+
+exclude sigs.k8s.io/structured-merge-diff/v6 v6.4.0
+
+exclude (
+	k8s.io/utils v0.0.0-20260319190234-28399d86e0b5
+	k8s.io/utils v0.0.0-20260626114624-be93311217bd
+)
+
+exclude (
+	k8s.io/api v0.36.0
+	k8s.io/api v0.36.1
+	k8s.io/api v0.36.2
+	k8s.io/api v0.36.8
+)
+
+exclude (
+	k8s.io/apiextensions-apiserver v0.36.0
+	k8s.io/apiextensions-apiserver v0.36.2
+)
+
+exclude github.com/google/gnostic-models v0.7.1
+
+exclude github.com/go-openapi/jsonpointer v0.23.1
+
+exclude github.com/go-openapi/jsonreference v0.21.5
+
+exclude github.com/go-openapi/swag v0.26.0
+
+exclude (
 	k8s.io/client-go v0.36.0
 	k8s.io/client-go v0.36.1
 	k8s.io/client-go v0.36.2
-	k8s.io/client-go v0.36.3
-	k8s.io/component-base v0.36.0
-	k8s.io/component-base v0.36.2
-	k8s.io/component-base v0.36.3
-	k8s.io/kms v0.36.2
-	k8s.io/kms v0.36.3
-	k8s.io/kube-aggregator v0.36.2
-	k8s.io/kube-openapi v0.0.0-20260501160325-927ab1f70cd6
-	k8s.io/streaming v0.36.0
-	k8s.io/streaming v0.36.2
-	k8s.io/streaming v0.36.3
-	k8s.io/utils v0.0.0-20260319190234-28399d86e0b5
-	k8s.io/utils v0.0.0-20260626114624-be93311217bd
-	sigs.k8s.io/structured-merge-diff/v6 v6.4.0
+	k8s.io/client-go v0.36.8
 )
+
+exclude golang.org/x/oauth2 v0.36.0
+
+exclude golang.org/x/time v0.15.0
+
+exclude (
+	k8s.io/apiserver v0.36.0
+	k8s.io/apiserver v0.36.2
+	k8s.io/apiserver v0.36.8
+)
+
+exclude (
+	google.golang.org/grpc v1.80.0
+	google.golang.org/grpc v1.81.1
+	google.golang.org/grpc v1.83.2
+)
+
+exclude (
+	google.golang.org/genproto/googleapis/rpc v0.0.0-20260319201613-d00831a3d3e7
+	google.golang.org/genproto/googleapis/rpc v0.0.0-20260330182312-d5a96adf58d8
+	google.golang.org/genproto/googleapis/rpc v0.0.0-20260401024825-9d38bb4040a9
+	google.golang.org/genproto/googleapis/rpc v0.0.0-20260610212136-7ab31c22f7ad
+	google.golang.org/genproto/googleapis/rpc v0.0.0-20260803160001-6ac0973c030d
+)
+
+exclude go.opentelemetry.io/contrib/instrumentation/net/http/otelhttp v0.67.0
+
+exclude (
+	go.opentelemetry.io/otel/metric v1.42.0
+	go.opentelemetry.io/otel/metric v1.43.0
+	go.opentelemetry.io/otel/metric v1.45.0
+)
+
+exclude (
+	go.opentelemetry.io/otel/sdk v1.43.0
+	go.opentelemetry.io/otel/sdk v1.45.0
+)
+
+exclude go.opentelemetry.io/proto/otlp v1.11.0
+
+exclude go.opentelemetry.io/otel/exporters/otlp/otlptrace v1.45.0
+
+exclude go.opentelemetry.io/otel/exporters/otlp/otlptrace/otlptracegrpc v1.45.0
+
+exclude github.com/grpc-ecosystem/grpc-gateway/v2 v2.29.0
+
+exclude (
+	google.golang.org/genproto/googleapis/api v0.0.0-20260319201613-d00831a3d3e7
+	google.golang.org/genproto/googleapis/api v0.0.0-20260803160001-6ac0973c030d
+)
+
+exclude go.etcd.io/etcd/client/pkg/v3 v3.6.14
+
+exclude go.opentelemetry.io/contrib/instrumentation/google.golang.org/grpc/otelgrpc v0.67.0
+
+exclude github.com/google/cel-go v0.30.0
+
+exclude cel.dev/expr v0.25.2
+
+exclude github.com/antlr4-go/antlr/v4 v4.13.1

@@ -216,7 +216,7 @@ describe("ClusterHosts", () => {
     it("and gives a new one the default", async () => {
       assert.deepEqual(await harness.check("ClusterHosts", without()), []);
       for (const preview of [true, false])
-        assert.equal(versionIn(await harness.create("ClusterHosts", without(), { preview })), "1.35.12");
+        assert.equal(versionIn(await harness.create("ClusterHosts", without(), { preview })), "1.36.8");
     });
 
     it("also if an older keelson wrote the state, and after a failed update", async () => {
