@@ -19,7 +19,7 @@ const heldBack: Readonly<Record<string, string>> = {
 /** Everything that keelson and its tests build from a Go module. */
 export function goBuilds(): readonly GoBuild[] {
   return [...currentArtifacts(), ...testArtifacts()].flatMap((artifact) =>
-    "build" in artifact && hasModule(artifact) ? [artifact.build] : [],
+    "build" in artifact && artifact.files.length > 0 && hasModule(artifact) ? [artifact.build] : [],
   );
 }
 
