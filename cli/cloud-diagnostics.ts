@@ -1,4 +1,3 @@
-// This file must be one folder deep, like the files of the built package, so that the computed import works in both.
 import manifest from "../package.json" with { type: "json" };
 import type { CloudDiagnostics } from "../stacks/clouds/diagnostics.ts";
 

@@ -1,19 +1,13 @@
-// Builds the package into dist/: a few bundled files, their declarations, and a CommonJS copy of the constructs.
-import { execFileSync } from "node:child_process";
-import { chmodSync, cpSync, mkdirSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+// Builds the package into dist/: a few bundled files, a CommonJS copy of the constructs, and the declarations.
+import { chmodSync, cpSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { bundleCode } from "./packaging/bundle-constructs.ts";
 import { bundleLibrary, bundleProvider } from "./packaging/bundle-library.ts";
 import type { Files } from "./packaging/bundle.ts";
 import { constructEntryPoints } from "./packaging/construct-entry-points.ts";
-import { bundleDeclarations } from "./packaging/declarations.ts";
+import { bundleDeclarations, compileDeclarations } from "./packaging/declarations.ts";
 import { embeddedWorks } from "./packaging/embedded-works.ts";
-import {
-  exportedEntryPoints,
-  exportedLibraryEntryPoints,
-  libraryEntryPoints,
-  providerEntryPoint,
-} from "./packaging/entry-points.ts";
+import { exportedLibraryEntryPoints } from "./packaging/entry-points.ts";
 import { renderNotices } from "./packaging/notices.ts";
 import { readPackages } from "./packaging/npm-packages.ts";
 import { renderSbom } from "./packaging/sbom.ts";
@@ -23,23 +17,15 @@ const root = join(import.meta.dirname, "..");
 const dist = join(root, "dist");
 
 rmSync(dist, { recursive: true, force: true });
-compile([...new Set([...exportedEntryPoints, ...libraryEntryPoints, providerEntryPoint])]);
-const library = await bundleLibrary(dist);
-const provider = await bundleProvider(dist);
-const libraryDeclarations = await bundleDeclarations(
-  dist,
-  exportedLibraryEntryPoints,
-  join(dist, "constructs"),
-);
-const ofConstructs = await packConstructs(join(dist, "constructs"), join(dist, "commonjs/constructs"));
-removeModules();
-write(dist, library.files, provider.files, libraryDeclarations);
-const packages = readPackages(root, [...library.packages, ...provider.packages, ...ofConstructs]);
+const packages = readPackages(root, await writeCode());
+await writeDeclarations(join(dist, "types"));
+// Node and TypeScript read these folders as CommonJS, although the package has `"type": "module"`. Both module formats
+// can import CommonJS declarations. With a copy for each, classes and unique symbols would be incompatible with their twins.
+for (const folder of ["commonjs", "types"])
+  writeFileSync(join(dist, folder, "package.json"), '{ "type": "commonjs" }\n');
 const works = embeddedWorks(root);
 writeFileSync(join(dist, "THIRD-PARTY.txt"), renderNotices(packages, works));
 writeFileSync(join(dist, "sbom.cdx.json"), renderSbom(packages, works));
-// Makes Node load `.js` files in this folder as CommonJS, although the package has `"type": "module"`.
-writeFileSync(join(dist, "commonjs/package.json"), '{ "type": "commonjs" }\n');
 cpSync(join(root, "internal/toolchain/modules"), join(dist, "internal/toolchain/modules"), {
   recursive: true,
 });
@@ -48,36 +34,35 @@ const launcher = join(dist, "stacks/provider/bin/pulumi-resource-keelson");
 cpSync(join(root, "scripts/packaging/provider-launcher.sh"), launcher);
 chmodSync(launcher, 0o755);
 
-/** Compiles the entry points and what they import. `npm run types` does the type checking. */
-function compile(entryPoints: readonly string[]): void {
-  const project = join(root, ".keelson/tsconfig.build.json");
-  const files = entryPoints.map((name) => `../${name}.ts`);
-  mkdirSync(dirname(project), { recursive: true });
-  writeFileSync(project, JSON.stringify({ extends: "../tsconfig.build.json", files }));
-  const compiler = join(root, "node_modules/typescript/bin/tsc");
-  execFileSync(process.execPath, [compiler, "-p", project, "--noCheck"], { cwd: root, stdio: "inherit" });
+/** Returns the folders of the bundled npm packages. */
+async function writeCode(): Promise<readonly string[]> {
+  const bundles = [
+    [".", await bundleLibrary(root)],
+    [".", await bundleProvider(root)],
+    ["constructs", await bundleCode(join(root, "constructs"), "esm")],
+    ["commonjs/constructs", await bundleCode(join(root, "constructs"), "cjs")],
+  ] as const;
+  for (const [folder, { files }] of bundles) write(join(dist, folder), files);
+  return bundles.flatMap(([, bundle]) => bundle.packages);
 }
 
-/** Deletes the compiler's output, which the bundles replace. The constructs are already bundled. */
-function removeModules(): void {
-  for (const name of readdirSync(dist)) {
-    if (name !== "constructs" && name !== "commonjs") rmSync(join(dist, name), { recursive: true });
-  }
+/** The constructs' declarations are bundled apart, so that they need neither Pulumi's types nor Node's. */
+async function writeDeclarations(folder: string): Promise<void> {
+  const constructs = join(folder, "constructs");
+  const entryPoints = [
+    ...exportedLibraryEntryPoints,
+    ...constructEntryPoints.map((name) => `constructs/${name}`),
+  ];
+  write(folder, compileDeclarations(root, entryPoints));
+  const ofLibrary = await bundleDeclarations(folder, exportedLibraryEntryPoints, constructs);
+  const ofConstructs = await bundleDeclarations(constructs, constructEntryPoints);
+  rmSync(folder, { recursive: true });
+  write(folder, ofLibrary);
+  write(constructs, ofConstructs);
 }
 
-/** Replaces the constructs' modules by bundles, writes a CommonJS copy, and returns the folders of the bundled npm packages. */
-async function packConstructs(modules: string, commonjs: string): Promise<readonly string[]> {
-  const declarations = await bundleDeclarations(modules, constructEntryPoints);
-  const asModules = await bundleCode(modules, "esm");
-  const asCommonjs = await bundleCode(modules, "cjs");
-  rmSync(modules, { recursive: true });
-  write(modules, asModules.files, declarations);
-  write(commonjs, asCommonjs.files, declarations);
-  return [...asModules.packages, ...asCommonjs.packages];
-}
-
-function write(folder: string, ...all: readonly Files[]): void {
-  for (const [name, text] of all.flatMap((files) => [...files])) {
+function write(folder: string, files: Files): void {
+  for (const [name, text] of files) {
     const path = join(folder, name);
     mkdirSync(dirname(path), { recursive: true });
     writeFileSync(path, text);

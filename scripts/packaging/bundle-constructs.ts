@@ -4,7 +4,7 @@ import { dirname, join, relative, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { build, type Plugin } from "esbuild";
 import { shellFile } from "../../internal/shell/shell-file.ts";
-import { type Bundle, bundledPackages, nodeCheck, peerPackages } from "./bundle.ts";
+import { builtPath, type Bundle, bundledPackages, nodeCheck, peerPackages } from "./bundle.ts";
 import { constructEntryPoints } from "./construct-entry-points.ts";
 
 /** The ES module build of `yaml`. Unlike its build for Node, it can be tree-shaken and does not call `require`. */
@@ -13,12 +13,12 @@ const yamlModules = join(createRequire(import.meta.url).resolve("yaml/package.js
 /**
  * Bundles the constructs into one file per entry point, because opening a hundred files would take most of an import's time.
  *
- * @param from the folder of the compiled ES modules
+ * @param from the folder of their sources
  */
 export async function bundleCode(from: string, format: "esm" | "cjs"): Promise<Bundle> {
   const shared = format === "cjs" ? ["../internal/errors"] : [];
   const bundles = await Promise.all(
-    [...constructEntryPoints, ...shared].map((name) => bundle(from, `${name}.js`, format)),
+    [...constructEntryPoints, ...shared].map((name) => bundle(from, `${name}.ts`, format)),
   );
   return {
     files: new Map(bundles.flatMap(({ files }) => [...files])),
@@ -38,21 +38,24 @@ async function bundle(from: string, entry: string, format: "esm" | "cjs"): Promi
     external: [...peerPackages],
     alias: { yaml: yamlModules },
     inject: [nodeCheck],
-    plugins: [keepShared(from, join(from, entry)), inlineShellFiles(from)],
+    plugins: [keepShared(from, join(from, entry)), inlineShellFiles()],
     logLevel: "warning",
   });
-  return { files: new Map([[entry, outputFiles[0]?.text ?? ""]]), packages: bundledPackages(metafile) };
+  return {
+    files: new Map([[builtPath(entry), outputFiles[0]?.text ?? ""]]),
+    packages: bundledPackages(metafile),
+  };
 }
 
 /** Keeps modules external that must exist only once in a process: the error classes, and the constructs' index. */
 function keepShared(from: string, entry: string): Plugin {
-  const shared = [join(from, "../internal/errors.js"), join(from, "index.js")];
+  const shared = [join(from, "../internal/errors.ts"), join(from, "index.ts")];
   return {
     name: "keep-shared",
     setup(builder) {
       builder.onResolve({ filter: /^\.\.?\// }, ({ path, resolveDir }) =>
         shared.includes(resolve(resolveDir, path))
-          ? { path: relative(dirname(entry), resolve(resolveDir, path)), external: true }
+          ? { path: builtPath(relative(dirname(entry), resolve(resolveDir, path))), external: true }
           : undefined,
       );
     },
@@ -60,19 +63,18 @@ function keepShared(from: string, entry: string): Plugin {
 }
 
 /** Replaces `shellFile(…).script()` by the script. CommonJS has no `import.meta`, and users may bundle the constructs. */
-function inlineShellFiles(from: string): Plugin {
-  const sources = join(import.meta.dirname, "../../constructs");
+function inlineShellFiles(): Plugin {
   return {
     name: "inline-shell-files",
     setup(builder) {
-      builder.onLoad({ filter: /\/scripts\.js$/ }, ({ path }) => {
-        const source = pathToFileURL(join(sources, relative(from, path))).href;
+      builder.onLoad({ filter: /\/scripts\.ts$/ }, ({ path }) => {
+        const source = pathToFileURL(path).href;
         const contents = readFileSync(path, "utf8")
           .replace(/^import \{ shellFile \}.*\n/m, "")
           .replaceAll(/shellFile\(import\.meta\.url, "(.+?)"\)\.script\(\)/g, (_, name: string) =>
             JSON.stringify(shellFile(source, name).script()),
           );
-        return { contents, loader: "js" };
+        return { contents, loader: "ts" };
       });
     },
   };

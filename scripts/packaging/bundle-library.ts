@@ -9,7 +9,7 @@ import {
   requireHttp,
   withoutWhitespace,
 } from "../../stacks/provider/build.ts";
-import { type Bundle, bundledPackages, nodeCheck, peerPackages } from "./bundle.ts";
+import { builtPath, type Bundle, bundledPackages, nodeCheck, peerPackages } from "./bundle.ts";
 import { libraryEntryPoints, providerEntryPoint } from "./entry-points.ts";
 
 /** Optional native add-ons that speed up ssh2 slightly. It works without them. */
@@ -25,14 +25,14 @@ const wrappedPlaceholder = new RegExp(distPlaceholder.replaceAll(/./g, String.ra
  * Bundles the library with all its dependencies except the peers, so that users of the constructs alone do not install what
  * clusters need.
  *
- * @param dist the folder of the compiled ES modules
+ * @param root the folder of the sources, whose layout dist/ keeps
  */
-export async function bundleLibrary(dist: string): Promise<Bundle> {
-  return await bundle(dist, libraryEntryPoints, {
+export async function bundleLibrary(root: string): Promise<Bundle> {
+  return await bundle(root, libraryEntryPoints, {
     splitting: true,
     chunkNames: "shared/[name]-[hash]",
     external: [...peerPackages, ...nativeAddons],
-    plugins: [keepConstructs(dist), keepModuleUrl(dist), dropUnusedModels(), requireHttp()],
+    plugins: [keepConstructs(root), keepModuleUrl(root), dropUnusedModels(), requireHttp()],
   });
 }
 
@@ -40,16 +40,16 @@ export async function bundleLibrary(dist: string): Promise<Bundle> {
  * Bundles the provider into one file, because Pulumi starts it as a separate process. AWS's credential chain becomes a
  * second file, which the provider and the library load on demand.
  */
-export async function bundleProvider(dist: string): Promise<Bundle> {
-  return await bundle(dist, [providerEntryPoint, awsChain], {
+export async function bundleProvider(root: string): Promise<Bundle> {
+  return await bundle(root, [providerEntryPoint, awsChain], {
     external: nativeAddons,
     ...withoutWhitespace,
-    plugins: [keepModuleUrl(dist), dropUnusedModels(), requireHttp()],
+    plugins: [keepModuleUrl(root), dropUnusedModels(), requireHttp()],
   });
 }
 
 async function bundle(
-  dist: string,
+  root: string,
   entries: readonly string[],
   options: Pick<
     BuildOptions,
@@ -59,8 +59,8 @@ async function bundle(
   const { outputFiles, metafile } = await build({
     ...options,
     plugins: [loadAwsChainFrom(`${distPlaceholder}/${awsChain}.js`), ...(options.plugins ?? [])],
-    entryPoints: Object.fromEntries(entries.map((name) => [name, join(dist, `${name}.js`)])),
-    outdir: dist,
+    entryPoints: Object.fromEntries(entries.map((name) => [name, join(root, `${name}.ts`)])),
+    outdir: root,
     write: false,
     metafile: true,
     bundle: true,
@@ -74,22 +74,22 @@ async function bundle(
     logLevel: "warning",
   });
   const files = outputFiles.map(({ path, text }) => {
-    const toDist = relative(dirname(path), dist) || ".";
-    return [relative(dist, path), text.replaceAll(wrappedPlaceholder, toDist)] as const;
+    const toDist = relative(dirname(path), root) || ".";
+    return [relative(root, path), text.replaceAll(wrappedPlaceholder, toDist)] as const;
   });
   return { files: new Map(files), packages: bundledPackages(metafile) };
 }
 
 /** Keeps the constructs external, so that the library and the user's program share one copy. */
-function keepConstructs(dist: string): Plugin {
-  const folder = join(dist, "constructs");
+function keepConstructs(root: string): Plugin {
+  const folder = join(root, "constructs");
   return {
     name: "keep-constructs",
     setup(builder) {
       builder.onResolve({ filter: /^\.\.?\// }, ({ path, resolveDir }) => {
         const target = resolve(resolveDir, path);
         return target.startsWith(`${folder}/`) && !resolveDir.startsWith(folder)
-          ? { path: `${distPlaceholder}/${relative(dist, target)}`, external: true }
+          ? { path: `${distPlaceholder}/${builtPath(relative(root, target))}`, external: true }
           : undefined;
       });
     },
@@ -97,24 +97,23 @@ function keepConstructs(dist: string): Plugin {
 }
 
 /** Modules that locate shell files or other files of the package by their own URL keep that URL after bundling. */
-function keepModuleUrl(dist: string): Plugin {
+function keepModuleUrl(root: string): Plugin {
   const locatesFiles =
-    /\/(toolchain\/(go-module|on-demand)|pulumi-internals\/package-paths|container\/node-image)\.js$/;
+    /\/(toolchain\/(go-module|on-demand)|pulumi-internals\/package-paths|container\/node-image)\.ts$/;
   return {
     name: "keep-module-url",
     setup(builder) {
-      builder.onLoad({ filter: /\.js$/ }, ({ path }) => {
-        if (!path.startsWith(`${dist}/`)) return undefined;
+      builder.onLoad({ filter: /\.ts$/ }, ({ path }) => {
         const text = readFileSync(path, "utf8");
         // The preload is a bundle of its own, so its folder stays the same.
-        if (/import\.meta\.(dirname|filename)/.test(text) && !path.endsWith("/stacks/preload.js"))
+        if (/import\.meta\.(dirname|filename)/.test(text) && !path.endsWith("/stacks/preload.ts"))
           throw new Error(
             `Cannot bundle "${path}": locate its files with import.meta.url, and add it to locatesFiles`,
           );
         if (!locatesFiles.test(path) && !text.includes("shellFile(import.meta.url")) return undefined;
-        const place = JSON.stringify(`${distPlaceholder}/${relative(dist, path)}`);
+        const place = JSON.stringify(`${distPlaceholder}/${builtPath(relative(root, path))}`);
         const contents = text.replaceAll("import.meta.url", `new URL(${place}, import.meta.url).href`);
-        return { contents, loader: "js", resolveDir: dirname(path) };
+        return { contents, loader: "ts", resolveDir: dirname(path) };
       });
     },
   };

@@ -18,6 +18,11 @@ export interface Bundle {
   readonly packages: readonly string[];
 }
 
+/** The path that a source file has in the package. */
+export function builtPath(source: string): string {
+  return source.replace(/\.ts$/, ".js");
+}
+
 /** The folders of the npm packages that have code in esbuild's output after tree shaking. */
 export function bundledPackages({ outputs }: Metafile): readonly string[] {
   const inputs = Object.values(outputs).flatMap((output) => Object.entries(output.inputs));

@@ -1,12 +1,55 @@
 import { dirname, join, resolve } from "node:path";
 import { type Plugin, rollup } from "rollup";
 import { dts } from "rollup-plugin-dts";
+import ts from "typescript";
 import type { Files } from "./bundle.ts";
+import { compilerOptions } from "./compiler-options.ts";
 
 /** The packages that users install next to keelson. Only these may appear in its declarations. */
-const installed = /^(node:|cdk8s$|constructs$|@pulumi\/)/;
+const installed = /^(node:|cdk8s$|constructs$|@pulumi\/(pulumi|policy)\b)/;
+
+/** No public type comes from these, and they take longer to parse than all of keelson. */
+const largeSdks = /\/node_modules\/(@pulumi\/(?!pulumi\/|policy\/)|@kubernetes\/|@aws-sdk\/|@smithy\/)/;
 
 const zod = "zod/mini";
+
+/**
+ * Compiles the declarations of the entry points, and of the modules that these declarations import. `npm run types` does
+ * the type checking.
+ */
+export function compileDeclarations(root: string, entryPoints: readonly string[]): Files {
+  const sources = new Set(entryPoints.map((name) => `${name}.ts`));
+  const options = {
+    ...compilerOptions(root),
+    noEmit: false,
+    noCheck: true,
+    declaration: true,
+    emitDeclarationOnly: true,
+    types: ["node"],
+  };
+  const host = ts.createCompilerHost(options);
+  host.fileExists = (path) => !largeSdks.test(path) && ts.sys.fileExists(path);
+  host.jsDocParsingMode = ts.JSDocParsingMode.ParseNone;
+  const program = ts.createProgram(
+    [...sources].map((path) => join(root, path)),
+    options,
+    host,
+  );
+  const files = new Map<string, string>();
+  for (const path of sources) {
+    const source = program.getSourceFile(join(root, path));
+    if (source === undefined) throw new Error(`Cannot compile the declarations of ${path}: no such module`);
+    const { diagnostics } = program.emit(source, (_, text) => {
+      files.set(path.replace(/\.ts$/, ".d.ts"), text);
+      for (const name of importsOf(text)) if (name.startsWith(".")) sources.add(join(dirname(path), name));
+    });
+    if (diagnostics.length > 0)
+      throw new Error(
+        `Cannot compile the declarations of ${path}: ${ts.formatDiagnostics(diagnostics, host)}`,
+      );
+  }
+  return files;
+}
 
 /**
  * Bundles declarations into one file per entry point, and drops what no entry point exposes. Without `skipLibCheck`, a

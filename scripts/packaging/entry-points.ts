@@ -1,7 +1,7 @@
 // Every list of entry points is derived from `exports` and `bin` of package.json.
 // An entry point is a source path relative to the repository, without its extension.
 import { globSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import manifest from "../../package.json" with { type: "json" };
 
 const root = join(import.meta.dirname, "../..");
@@ -25,12 +25,6 @@ export const exportedLibraryEntryPoints = exportedEntryPoints.filter(
 export const libraryEntryPoints: readonly string[] = [
   ...exportedLibraryEntryPoints,
   ...Object.values(manifest.bin).map((path) => path.replace(/^dist\/|\.js$/g, "")),
-  // `keelson doctor` loads these by name, without importing the cloud's SDK.
-  ...find(
-    exportedEntryPoints
-      .filter((name) => name.startsWith("stacks/clouds/"))
-      .map((name) => `${dirname(name)}/doctor.ts`),
-  ),
   // The launcher in internal/toolchain/on-demand.ts runs this script.
   "internal/toolchain/prepare-tool",
   // `keelson bundle create` has Node import this before the user's program.

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
-import { cp, readdir, readFile, writeFile } from "node:fs/promises";
+import { cp, readdir, readFile, rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { PulumiRunner } from "../../stacks/pulumi-cli/runner.ts";
@@ -29,7 +29,7 @@ describe("The npm package", function () {
     const { stdout } = await run("tar", ["-tzf", library.tarball]);
     const files = stdout.trim().split("\n");
     assert.ok(files.includes("package/dist/constructs/index.js"));
-    assert.ok(files.includes("package/dist/commonjs/constructs/index.d.ts"));
+    assert.ok(files.includes("package/dist/commonjs/constructs/index.js"));
     assert.ok(!files.some((file) => file.includes("/constructs/workloads/")), "the constructs are few files");
     const known =
       /^package\/(dist\/|package\.json$|README\.md$|LICENSE$|docs\/(errors|findings)\.md$|cli\/templates\/)/;
@@ -100,7 +100,6 @@ describe("The npm package", function () {
 
   describe("in the Pulumi project that the documentation shows", () => {
     let home: string;
-    let pulumi: PulumiRunner;
 
     before(async () => {
       home = await project("platform", { type: "module" }, ["@pulumi/pulumi", "@pulumi/kubernetes"]);
@@ -113,10 +112,10 @@ describe("The npm package", function () {
       });`;
       await writeFile(join(home, "index.ts"), `${firstBlock(workloads, "ts")}\n${withObjectsEngine}\n`);
       await writeFile(join(home, "Pulumi.yaml"), firstBlock(guide, "yaml"));
-      pulumi = new PulumiRunner(await resolvePulumi(), await openState(), home);
     });
 
     it("previews the whole plan with the packaged provider", async () => {
+      const pulumi = new PulumiRunner(await resolvePulumi(), await openState(), home);
       await pulumi.read(["stack", "init", "test"]);
       const output = await pulumi.read(["preview", "--stack", "test", "--non-interactive"], {
         explain: true,
@@ -129,40 +128,68 @@ describe("The npm package", function () {
       assert.match(output, /kubernetes:apps\/v1:Deployment lab\/blog\/Deployment\/blog\/web create/);
     });
 
-    it("runs the unit test of the guide for Pulumi users", async () => {
-      const guide = await readFile(join(root, "docs/guides/pulumi.md"), "utf8");
-      await writeFile(
-        join(home, "stack.test.js"),
-        firstBlock(guide.slice(guide.indexOf("## Unit tests")), "ts"),
-      );
+    describe("without @pulumi/kubernetes", () => {
+      const [installed, aside] = ["node_modules/@pulumi/kubernetes", "aside"];
+      before(() => rename(join(home, installed), join(home, aside)));
+      after(() => rename(join(home, aside), join(home, installed)));
 
-      const { stdout } = await run(process.execPath, ["stack.test.js"], { cwd: home });
+      it("declares add-ons and apps, and names the package when a program needs it", async () => {
+        const program = `
+          import { LocalCluster, Workload } from "keelson/stacks";
+          import { mockStack } from "keelson/stacks/testing";
+          const config = { "keelson:defaults": "recommended" };
+          const deploy = (args) => (lab) => new Workload("shop", { clusters: [lab], app() {}, ...args });
+          for (const use of [deploy({}), deploy({ engine: "objects" }), (lab) => lab.provider]) {
+            const stack = mockStack(() => void use(new LocalCluster("lab", { platform: { storage: true } })), { config });
+            console.log(await stack.then(() => "declared", ({ message }) => message));
+          }`;
+        await writeFile(join(home, "optional.js"), program);
 
-      assert.match(stdout, /pass 1/);
-    });
+        const { stdout } = await run(process.execPath, ["optional.js"], { cwd: home });
 
-    it("exports values and types from every entry point", async () => {
-      const program = [
-        'import { type Cluster, defineCluster, type HostFacts, type Profile } from "keelson/clusters";',
-        'import { createIdentity, type Identity } from "keelson/bootstrap";',
-        'import { KeelsonError } from "keelson/errors";',
-        'import type { BareMetalCluster, BareMetalHost, ConnectionArgs, Pool } from "keelson/stacks";',
-        "export type Named = BareMetalCluster | BareMetalHost | ConnectionArgs | Pool | HostFacts | Profile;",
-        'const hosts = { cp1: { role: "controlPlane", address: "10.0.0.11" } } as const;',
-        'const spec = { name: "edge", kubernetes: "1.35.4", hosts };',
-        "const cluster: Cluster = defineCluster(spec).cluster;",
-        "const identity: Identity = await createIdentity(cluster.name);",
-        "try {",
-        '  defineCluster({ ...spec, kubernetes: "1.0" });',
-        "} catch (error) {",
-        "  console.log(cluster.endpoint.host, identity.clusterId, KeelsonError.is(error) && error.code);",
-        "}",
-      ].join("\n");
-      await writeFile(join(home, "entries.ts"), program);
+        assert.deepEqual(stdout.match(/^(declared|Cannot).*/gm), [
+          "declared",
+          'Cannot deploy workload "shop" with the "objects" engine: "@pulumi/kubernetes" is not installed',
+          'Cannot create the Kubernetes provider of cluster "lab": "@pulumi/kubernetes" is not installed',
+        ]);
+      });
 
-      await check(home, ["--module", "nodenext"]);
-      const { stdout } = await run(process.execPath, ["entries.ts"], { cwd: home });
-      assert.match(stdout, /^10\.0\.0\.11 edge-[0-9a-f]{16} KEELSON_PROBLEMS$/m);
+      it("runs the unit test of the guide for Pulumi users", async () => {
+        const guide = await readFile(join(root, "docs/guides/pulumi.md"), "utf8");
+        await writeFile(
+          join(home, "stack.test.js"),
+          firstBlock(guide.slice(guide.indexOf("## Unit tests")), "ts"),
+        );
+
+        const { stdout } = await run(process.execPath, ["stack.test.js"], { cwd: home });
+
+        assert.match(stdout, /pass 1/);
+      });
+
+      it("exports values and types from every entry point, and the same types to CommonJS", async () => {
+        const program = [
+          'import { type Cluster, defineCluster, type HostFacts, type Profile } from "keelson/clusters";',
+          'import { createIdentity, type Identity } from "keelson/bootstrap";',
+          'import { KeelsonError } from "keelson/errors";',
+          'import type { BareMetalCluster, BareMetalHost, ConnectionArgs, Pool } from "keelson/stacks";',
+          "export type Named = BareMetalCluster | BareMetalHost | ConnectionArgs | Pool | HostFacts | Profile;",
+          'const hosts = { cp1: { role: "controlPlane", address: "10.0.0.11" } } as const;',
+          'const spec = { name: "edge", kubernetes: "1.35.4", hosts };',
+          "const cluster: Cluster = defineCluster(spec).cluster;",
+          "const identity: Identity = await createIdentity(cluster.name);",
+          "try {",
+          '  defineCluster({ ...spec, kubernetes: "1.0" });',
+          "} catch (error) {",
+          "  console.log(cluster.endpoint.host, identity.clusterId, KeelsonError.is(error) && error.code);",
+          "}",
+        ].join("\n");
+        await writeFile(join(home, "entries.ts"), program);
+        await writeFile(join(home, "secret.cts"), passesSecret);
+
+        await check(home, ["--module", "nodenext"]);
+        const { stdout } = await run(process.execPath, ["entries.ts"], { cwd: home });
+        assert.match(stdout, /^10\.0\.0\.11 edge-[0-9a-f]{16} KEELSON_PROBLEMS$/m);
+      });
     });
   });
 
@@ -230,7 +257,7 @@ describe("The npm package", function () {
   async function check(cwd: string, options: readonly string[]): Promise<void> {
     const tsc = join(root, "node_modules/typescript/bin/tsc");
     const fixed = ["--strict", "--noEmit", "--target", "es2022", "--ignoreConfig"];
-    const programs = (await readdir(cwd)).filter((name) => name.endsWith(".ts"));
+    const programs = (await readdir(cwd)).filter((name) => /\.c?ts$/.test(name));
     await run(process.execPath, [tsc, ...fixed, ...options, ...programs], { cwd }).catch((error: unknown) => {
       assert.fail((error as { stdout: string }).stdout);
     });
@@ -245,6 +272,13 @@ describe("The npm package", function () {
     return await library.project(name, { "package.json": description }, ["cdk8s", "constructs", ...more]);
   }
 });
+
+const passesSecret = `
+import { WebService } from "keelson/constructs";
+import { lateSecret } from "keelson/stacks";
+export const app = (chart: import("cdk8s").Chart) =>
+  new WebService(chart, "web", { image: "web:1", port: 8080, env: { PASSWORD: lateSecret("secret") } });
+`;
 
 /** The first code block of a Markdown page in the given language. */
 function firstBlock(page: string, language: string): string {

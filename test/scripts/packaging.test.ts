@@ -8,7 +8,7 @@ import { build } from "esbuild";
 import { schemaVersions, supportedMinors } from "../../clusters/kubernetes-versions.ts";
 import manifest from "../../package.json" with { type: "json" };
 import { bundleProvider } from "../../scripts/packaging/bundle-library.ts";
-import { bundledPackages } from "../../scripts/packaging/bundle.ts";
+import { builtPath, bundledPackages } from "../../scripts/packaging/bundle.ts";
 import { requireInstalledImports } from "../../scripts/packaging/declarations.ts";
 import { embeddedWorks } from "../../scripts/packaging/embedded-works.ts";
 import {
@@ -44,15 +44,15 @@ describe("Packaging", () => {
   describe("the provider's bundle", () => {
     it("keeps the URL of each module that loads a shell file, wherever its lines are wrapped", async () => {
       const dist = await realpath(folder);
-      const modules = Array.from({ length: 200 }, (_, index) => `bootstrap/m${index}.js`);
-      const module = 'import { shellFile } from "./loader.js"; export default shellFile(import.meta.url);';
+      const modules = Array.from({ length: 200 }, (_, index) => `bootstrap/m${index}.ts`);
+      const module = 'import { shellFile } from "./loader.ts"; export default shellFile(import.meta.url);';
       const main = modules.map((path, index) => `export { default as m${index} } from "../../${path}";`);
-      await put("bootstrap/loader.js", "export const shellFile = (url) => url;");
+      await put("bootstrap/loader.ts", "export const shellFile = (url) => url;");
       // Statements of different lengths move the URLs across the columns of a line.
       for (const [index, path] of modules.entries())
         await put(path, `JSON.parse("1${"0".repeat(index)}"); ${module}`);
-      await put(`${awsChain}.js`, "");
-      await put(`${providerEntryPoint}.js`, main.join("\n"));
+      await put(`${awsChain}.ts`, "");
+      await put(`${providerEntryPoint}.ts`, main.join("\n"));
 
       const { files } = await bundleProvider(dist);
 
@@ -60,7 +60,7 @@ describe("Packaging", () => {
       const urls = (await import(join(dist, `${providerEntryPoint}.mjs`))) as Record<string, string>;
       assert.deepEqual(
         Object.values(urls).sort(),
-        modules.map((path) => pathToFileURL(join(dist, path)).href).sort(),
+        modules.map((path) => pathToFileURL(join(dist, builtPath(path))).href).sort(),
       );
     });
   });
@@ -92,13 +92,11 @@ describe("Packaging", () => {
     it("export the files that their sources are built into", () => {
       for (const { name, target } of exported) {
         const stem = target["keelson-source"].slice("./".length, -".ts".length);
-        const built = (prefix: string): object => ({
-          types: `${prefix}/${stem}.d.ts`,
-          default: `${prefix}/${stem}.js`,
-        });
-        const expected = name.startsWith("constructs")
-          ? { import: built("./dist"), require: built("./dist/commonjs") }
-          : built("./dist");
+        const expected = {
+          types: `./dist/types/${stem}.d.ts`,
+          ...(name.startsWith("constructs") && { require: `./dist/commonjs/${stem}.js` }),
+          default: `./dist/${stem}.js`,
+        };
 
         assert.deepEqual(target, { "keelson-source": `./${stem}.ts`, ...expected }, name);
       }
@@ -110,11 +108,7 @@ describe("Packaging", () => {
         const last = name.slice(name.lastIndexOf("/") + 1);
         const [mapped] = mappings[name] ?? mappings[`${dirname(name)}/*`] ?? [];
 
-        assert.equal(
-          mapped?.replace("*", last),
-          "require" in target ? target.require.types : target.types,
-          name,
-        );
+        assert.equal(mapped?.replace("*", last), target.types, name);
       }
     });
 

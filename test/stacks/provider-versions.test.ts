@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import type { Provider } from "@pulumi/kubernetes/provider.js";
 import kubernetes from "@pulumi/kubernetes/package.json" with { type: "json" };
 import * as pulumi from "@pulumi/pulumi";
 import { compareVersions } from "../../clusters/kubernetes-versions.ts";
@@ -20,7 +21,9 @@ describe(`With @pulumi/kubernetes ${kubernetes.version}`, () => {
   it("a cluster's provider takes over existing objects, and has the identifier that keeps it from being replaced", async () => {
     const needsOption = compareVersions(kubernetes.version, "4.29.0") >= 0;
 
-    await engine.valueOf(createKubernetesProvider("edge", "kubeconfig", "edge-id", {}).urn);
+    // Programs pass it to functions that take a k8s.Provider.
+    const provider: Provider = createKubernetesProvider("edge", "kubeconfig", "edge-id", {});
+    await engine.valueOf(provider.urn);
 
     const { upsertExistingObjects, clusterIdentifier } = engine.find("edge").inputs;
     assert.equal(upsertExistingObjects, needsOption ? "true" : undefined);
