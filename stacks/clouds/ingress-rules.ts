@@ -3,6 +3,7 @@ import { defaultApiPort } from "../../clusters/endpoint.ts";
 import type { HostGroup } from "../components/machines.ts";
 import { createsBastion, type GroupAccess } from "./cluster-access.ts";
 import { networkRange, oncePerCluster } from "./common.ts";
+import { isMocked } from "../pulumi-internals/current-run.ts";
 import { detectPublicIp } from "./public-ip.ts";
 
 export interface IngressRule {
@@ -45,6 +46,8 @@ export function ingressRules(
 }
 
 const detectedSshRange = oncePerCluster(async ({ parent }) => {
+  // A run under mocks contacts nothing. This address is reserved for documentation.
+  if (isMocked()) return "192.0.2.1/32";
   const own = `${await detectPublicIp()}/32`;
   await pulumi.log.warn(
     `sshFrom is not set, so the cloud firewall allows SSH only from this computer's public address (${own}). A run from another address changes the rule to that address and locks this one out. If a team or a pipeline runs this stack, list all their CIDR blocks in sshFrom`,
