@@ -16,6 +16,9 @@ const files = repositoryFiles(root, /./);
 const pages = new Map([...files].filter(([path]) => path.endsWith(".md")));
 const readme = pages.get("README.md")?.trimEnd().split("\n").length ?? 0;
 const exists = (path: string): boolean => existsSync(join(root, path));
+const snippets = [...pages].flatMap(([page, text]) => findSnippets(page, text));
+// The programs of earlier releases cannot be corrected.
+const current = snippets.filter(({ page }) => !page.startsWith("test/promises/"));
 
 const problems = [
   ...(readme > readmeLines ? [`README.md: Cannot have ${readme} lines: ${readmeLines} is the limit`] : []),
@@ -23,10 +26,7 @@ const problems = [
   ...findDeadPaths(pages, exists),
   ...findStrayStatus(pages),
   ...findOrphans(pages, "docs/README.md"),
-  ...checkSnippets(
-    root,
-    [...pages].flatMap(([page, text]) => findSnippets(page, text)),
-  ),
+  ...checkSnippets(root, snippets, current),
   ...findStale(root, pages),
   ...findMissingTests("docs/reference/reliability.md", files),
   ...findVersionMismatches(files),

@@ -1,6 +1,9 @@
+import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 
 import ts from "typescript";
+
+import { compilerOptions } from "../packaging/compiler-options.ts";
 
 /** A complete TypeScript program on a page: a `ts` block with at least one import. */
 export interface Snippet {
@@ -21,34 +24,51 @@ export function findSnippets(page: string, text: string): readonly Snippet[] {
     .filter((snippet) => /^import\s/m.test(snippet.text));
 }
 
-/** Type-checks snippets as if each were a file beside `package.json`, so that `keelson/…` is this repository. */
-export function checkSnippets(root: string, snippets: readonly Snippet[]): readonly string[] {
-  const byFile = new Map(snippets.map((snippet, index) => [join(root, `snippet-${index}.ts`), snippet]));
-  const options = compilerOptions(root);
+/** The errors by which this repository's `verbatimModuleSyntax` forbids `import` and `export` in CommonJS. */
+const verbatimErrors = new Set([1286, 1287, 1295]);
+
+/**
+ * Type-checks snippets as if each were a file beside `package.json`, so that `keelson/…` is this repository.
+ *
+ * @param commonJs the snippets that must also compile as CommonJS, as in a project from `pulumi new` or `cdk8s init`
+ */
+export function checkSnippets(
+  root: string,
+  snippets: readonly Snippet[],
+  commonJs = snippets,
+): readonly string[] {
+  const byFile = new Map([
+    ...snippets.map((snippet, index) => [join(root, `snippet-${index}.ts`), snippet] as const),
+    ...commonJs.map((snippet, index) => [join(root, `snippet-${index}.cts`), snippet] as const),
+  ]);
+  // A page may name a value only to show that it exists.
+  const options = { ...compilerOptions(root), noUnusedLocals: false, noUnusedParameters: false };
   const program = ts.createProgram([...byFile.keys()], options, overlayHost(options, byFile));
-  // The type check covers the sources that the snippets import.
-  const sources = program.getSourceFiles().filter(({ fileName }) => byFile.has(fileName));
-  const diagnostics = sources.flatMap((source) => ts.getPreEmitDiagnostics(program, source));
-  return diagnostics.flatMap((diagnostic) => {
-    const snippet = diagnostic.file && byFile.get(diagnostic.file.fileName);
+  const problems = program.getSourceFiles().flatMap((source) => {
+    const snippet = byFile.get(source.fileName);
+    // The type check covers the sources that the snippets import.
     if (snippet === undefined) return [];
-    const { line } = ts.getLineAndCharacterOfPosition(
-      diagnostic.file as ts.SourceFile,
-      diagnostic.start ?? 0,
-    );
-    return [
-      `${snippet.page}:${snippet.line + line}: ${ts.flattenDiagnosticMessageText(diagnostic.messageText, " ")}`,
-    ];
+    return [...program.getSyntacticDiagnostics(source), ...program.getSemanticDiagnostics(source)]
+      .filter(({ code }) => !verbatimErrors.has(code))
+      .map(({ start = 0, messageText }) => {
+        const line = snippet.line + source.getLineAndCharacterOfPosition(start).line;
+        return `${snippet.page}:${line}: ${ts.flattenDiagnosticMessageText(messageText, " ")}`;
+      });
   });
+  return [...new Set(problems)];
 }
 
-function compilerOptions(root: string): ts.CompilerOptions {
-  const config: unknown = ts.readConfigFile(join(root, "tsconfig.json"), (path) =>
-    ts.sys.readFile(path),
-  ).config;
-  const { options } = ts.parseJsonConfigFileContent(config, { ...ts.sys, readDirectory: () => [] }, root);
-  // A page may name a value only to show that it exists.
-  return { ...options, noUnusedLocals: false, noUnusedParameters: false };
+/** Runs the complete programs under Pulumi's mocks, all in one child process, and returns their errors. */
+export function runSnippets(snippets: readonly Snippet[]): readonly string[] {
+  const args = ["--conditions=keelson-source", join(import.meta.dirname, "programs/main.ts")];
+  const { status, output, stderr, error } = spawnSync(process.execPath, args, {
+    input: JSON.stringify(snippets),
+    stdio: ["pipe", "ignore", "pipe", "pipe"],
+    encoding: "utf8",
+    timeout: 600_000,
+  });
+  if (status !== 0) return [`Cannot run the documented programs: ${error?.message ?? stderr}`];
+  return JSON.parse(output[3] ?? "") as string[];
 }
 
 function overlayHost(options: ts.CompilerOptions, overlay: ReadonlyMap<string, Snippet>): ts.CompilerHost {

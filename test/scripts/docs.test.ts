@@ -4,7 +4,7 @@ import { findForbidden } from "../../scripts/gates/forbidden.ts";
 import { findDeadLinks, findDeadPaths, findOrphans } from "../../scripts/gates/links.ts";
 import { findSharedSymbols } from "../../scripts/gates/global-symbols.ts";
 import { findMissingTests } from "../../scripts/gates/named-tests.ts";
-import { checkSnippets, findSnippets } from "../../scripts/gates/snippets.ts";
+import { checkSnippets, findSnippets, runSnippets } from "../../scripts/gates/snippets.ts";
 import { findStrayStatus } from "../../scripts/gates/test-status.ts";
 
 describe("findDeadLinks()", () => {
@@ -104,26 +104,51 @@ describe("findStrayStatus()", () => {
   }
 });
 
-describe("checkSnippets()", () => {
+describe("The programs of a page", () => {
   const page = (code: string): string => `# Page\n\n\`\`\`ts\n${code}\n\`\`\`\n`;
 
-  it("takes programs with an import and leaves fragments and other languages alone", () => {
+  it("are the TypeScript blocks with an import", () => {
     const text = `${page("const a = 1;")}${page('import "node:fs";')}\n\`\`\`sh\nimport x\n\`\`\`\n`;
 
     assert.deepEqual(findSnippets("a.md", text), [{ page: "a.md", line: 9, text: 'import "node:fs";\n' }]);
   });
 
-  it("names the page and the line of what does not compile", () => {
+  it("must compile as an ES module and as CommonJS", () => {
     const good = page(
       'import { errorCodes } from "./internal/errors.ts";\nerrorCodes.KEELSON_INTERNAL.trim();',
     );
     const bad = page('import { errorCodes } from "./internal/errors.ts";\n\nerrorCodes.KEELSON_NONSENSE;');
-    const snippets = [...findSnippets("good.md", good), ...findSnippets("bad.md", bad)];
+    const esm = page('import "node:fs";\nawait Promise.resolve();');
+    const snippets = Object.entries({ good, bad, esm }).flatMap(([name, text]) =>
+      findSnippets(`${name}.md`, text),
+    );
 
     const problems = checkSnippets(process.cwd(), snippets);
 
-    assert.equal(problems.length, 1);
-    assert.match(problems[0] ?? "", /^bad\.md:6: .*KEELSON_NONSENSE/);
+    assert.match(problems.join("\n"), /^bad\.md:6: .*KEELSON_NONSENSE.*\nesm\.md:5: .*CommonJS.*$/);
+  }).timeout(120_000);
+
+  it("must run under mocks, without the network", () => {
+    const imports = `import { App, Chart } from "cdk8s";
+      import { WebService } from "keelson/constructs";
+      import { LocalCluster } from "keelson/stacks";`;
+    const programs = {
+      output: 'new LocalCluster("lab").clusterId.apply(() => { throw new Error("too late"); });',
+      good: 'new LocalCluster("lab");',
+      construct:
+        'const chart = new Chart(new App(), "a");\nnew WebService(chart, "b", { image: "b:1", port: 99999 });',
+      network: '(await import("node:net")).connect("./no.socket");',
+    };
+    const snippets = Object.entries(programs).flatMap(([name, code]) =>
+      findSnippets(name, page(`${imports}\n${code}`)),
+    );
+
+    const problems = runSnippets(snippets);
+
+    assert.match(
+      problems.join("\n"),
+      /^output:4: too late\nconstruct:4: .*99999.*\nnetwork:4: .*not use the network/s,
+    );
   }).timeout(120_000);
 });
 
