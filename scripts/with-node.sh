@@ -13,11 +13,22 @@ installed() {
 # Two installations at once would each delete what the other one has unpacked.
 take_lock() {
   mkdir -p .keelson
+  deadline=$(($(date +%s) + 3600))
+  reported=
   # A symbolic link appears at once with its content, the owner.
   until ln -s "pid-$$" "$lock" 2>/dev/null; do
     sleep 1
     owner=$(readlink "$lock" || true)
-    if [ -n "$owner" ] && ! kill -0 "${owner#pid-}" 2>/dev/null; then rm -f "$lock"; fi
+    if [ -n "$owner" ] && ! kill -0 "${owner#pid-}" 2>/dev/null; then
+      rm -f "$lock"
+    elif [ "$(date +%s)" -gt "$deadline" ]; then
+      echo "Cannot install npm dependencies: the lock \"$root/$lock\" has been held for an hour" >&2
+      echo "Stop the other installation. If none is running, remove that file" >&2
+      exit 1
+    elif [ -n "$owner" ] && [ "$owner" != "$reported" ]; then
+      echo "Waiting for process ${owner#pid-} to install npm dependencies. Its lock is \"$root/$lock\"" >&2
+      reported=$owner
+    fi
   done
   trap 'rm -f "$lock"' EXIT
   trap 'exit 130' INT TERM

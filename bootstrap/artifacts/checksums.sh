@@ -9,7 +9,10 @@ record_checksums() {
   mkdir -p "$STATE_PATH"
   touch "$SUMS_PATH"
   (
-    flock 8
+    if ! flock -w 300 8; then
+      echo "another process has held $SUMS_PATH.lock for 5 minutes" >&2
+      exit 1
+    fi
     stats=$(printf '%s\n' "$@" | with_paths stat -Lc '= %i:%s:%.9Y:%.9Z %n')
     # awk reads the sums, then the output of stat, then the old list, of which it keeps the other lines.
     printf '%s\n' "$@" "$stats" | awk '

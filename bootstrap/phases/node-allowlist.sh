@@ -121,7 +121,10 @@ update_rules() {
 # report FUNCTION: runs it while no other process does. Prints the refusals, and leaves them for keelson to
 # read.
 report() (
-  flock 9
+  if ! flock -w 600 9; then
+    echo "another process has held $RUN_PATH/node-door.lock for 10 minutes" >&2
+    exit 1
+  fi
   refusals=$("$1") || exit
   if [ -z "$refusals" ]; then
     rm -f "$REFUSALS_FILE"

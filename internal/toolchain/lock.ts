@@ -1,10 +1,10 @@
 import { randomUUID } from "node:crypto";
-import { link, mkdir, readdir, readFile, rm, unlink, writeFile } from "node:fs/promises";
+import { link, mkdir, readdir, readFile, rm, stat, unlink, utimes, writeFile } from "node:fs/promises";
 import { hostname } from "node:os";
 import { basename, dirname, join } from "node:path";
 import { KeelsonError, throwIfAborted } from "../errors.ts";
 import { pause } from "../waiting/pause.ts";
-import { bootId, startTime } from "./processes.ts";
+import { bootId, processTable, startTime } from "./processes.ts";
 
 /** Who holds a lock. */
 export interface LockOwner {
@@ -17,6 +17,8 @@ export interface LockOwner {
   readonly started: string;
   readonly boot: string;
   readonly host: string;
+  /** Missing up to keelson 0.4, which does not renew its locks. */
+  readonly processTable?: string;
   /** What the owner does, `build etcd` for example. */
   readonly what: string;
   /** ISO 8601. */
@@ -27,7 +29,15 @@ export interface LockOptions {
   readonly signal?: AbortSignal;
   /** Called with a sentence about the owner, once for each owner that is waited for. */
   readonly onWait?: (message: string) => void;
+  /** How long to wait for an owner that does not renew the lock, in milliseconds. @default - 5 minutes */
+  readonly silenceMs?: number;
+  /** How long to wait for any one owner, in milliseconds. @default - 6 hours, which no build takes */
+  readonly deadlineMs?: number;
 }
+
+const defaultSilenceMs = 5 * 60_000;
+const defaultDeadlineMs = 6 * 3_600_000;
+const renewalsPerSilence = 30;
 
 /** A long wait is reported again at this interval, because callers treat a lack of progress as a stall. */
 const reminderMilliseconds = 60_000;
@@ -36,8 +46,10 @@ const pollMilliseconds = 150;
 
 /**
  * Runs work while holding an exclusive lock file. Waits for a running owner, and takes the lock over from one that has
- * exited. The file identifies its owner and has no heartbeat, so `kill -9` frees it at once and a busy event loop
- * never loses it. Throws KEELSON_ABORTED if the signal is aborted during the wait.
+ * exited. The file identifies its owner, so `kill -9` frees it at once. The owner renews the file's time so that others go
+ * on waiting. If it stops doing so, they fail, but it never loses the lock.
+ *
+ * @throws KeelsonError KEELSON_LOCKED at a deadline of the wait; KEELSON_ABORTED if the signal is aborted during it
  */
 export async function withLock<T>(
   path: string,
@@ -48,10 +60,14 @@ export async function withLock<T>(
   const mine = await newOwner(what);
   await mkdir(dirname(path), { recursive: true });
   await acquire(path, mine, options);
+  // A failed renewal must not fail the work. Those who wait report it.
+  const renew = (): void => void utimes(path, new Date(), new Date()).catch(() => undefined);
+  const renewal = setInterval(renew, (options.silenceMs ?? defaultSilenceMs) / renewalsPerSilence).unref();
   try {
     await removeDeadDrafts(path);
     return await work();
   } finally {
+    clearInterval(renewal);
     const owner = await readOwner(path);
     if (owner?.id === mine.id) await unlink(path);
   }
@@ -87,9 +103,14 @@ export function buildLock(cache: string): string {
 
 /** False only when the owner is certainly gone; an owner on another host counts as alive. */
 export async function isAlive(owner: LockOwner): Promise<boolean> {
-  if (owner.host !== hostname()) return true;
+  if (!(await isLocal(owner))) return true;
   if (owner.boot !== (await bootId())) return false;
   return (await startTime(owner.pid)) === owner.started;
+}
+
+/** A laptop's host name can change with its network. */
+async function isLocal({ host, processTable: table = "" }: LockOwner): Promise<boolean> {
+  return host === hostname() || (table !== "" && table === (await processTable()));
 }
 
 async function newOwner(what: string): Promise<LockOwner> {
@@ -99,33 +120,51 @@ async function newOwner(what: string): Promise<LockOwner> {
     started: (await startTime(process.pid)) ?? "",
     boot: await bootId(),
     host: hostname(),
+    processTable: await processTable(),
     what,
     since: new Date().toISOString(),
   };
 }
 
-async function acquire(path: string, mine: LockOwner, { signal, onWait }: LockOptions): Promise<void> {
-  let reportedOwner = "";
-  let reportedAt = 0;
+async function acquire(path: string, mine: LockOwner, options: LockOptions): Promise<void> {
   while (!(await create(path, mine))) {
-    throwIfAborted(signal, `lock "${path}"`);
+    throwIfAborted(options.signal, `lock "${path}"`);
     const owner = await readOwner(path);
-    if (owner === undefined) continue;
-    if (!(await isAlive(owner))) {
-      await breakLock(path, owner, mine);
-      continue;
-    }
+    if (owner !== undefined) await waitForOwner(path, owner, mine, options);
+  }
+}
+
+/** It adds up its pauses instead of reading a clock, so the time in which the computer sleeps does not count. */
+async function waitForOwner(
+  path: string,
+  owner: LockOwner,
+  mine: LockOwner,
+  { signal, onWait, silenceMs = defaultSilenceMs, deadlineMs = defaultDeadlineMs }: LockOptions,
+): Promise<void> {
+  const who = `process ${owner.pid} on ${owner.host}: ${owner.what}, since ${owner.since}`;
+  const giveUp = (state: string): KeelsonError =>
+    new KeelsonError("KEELSON_LOCKED", `Cannot ${mine.what}: the owner of "${path}" ${state} (${who})`, {
+      fix: `Resume or stop that process. If it no longer exists, remove "${path}"`,
+    });
+  const mustRenew = owner.processTable !== undefined || !(await isLocal(owner));
+  let renewal = { time: await modifiedAt(path), waited: 0 };
+  for (let waited = 0; (await readOwner(path))?.id === owner.id; waited += pollMilliseconds) {
+    throwIfAborted(signal, `lock "${path}"`);
+    const time = await modifiedAt(path);
+    if (time !== renewal.time) renewal = { time, waited };
+    if (mustRenew && waited - renewal.waited > silenceMs) throw giveUp("has stopped renewing that lock");
+    if (waited > deadlineMs) throw giveUp("has held that lock for too long");
+    if (!(await isAlive(owner))) await breakLock(path, owner, mine);
     // Waiting for another task of this same process is not worth reporting.
-    if (
-      (owner.id !== reportedOwner || Date.now() - reportedAt > reminderMilliseconds) &&
-      owner.pid !== process.pid
-    ) {
-      reportedOwner = owner.id;
-      reportedAt = Date.now();
-      onWait?.(`Waiting for process ${owner.pid} on ${owner.host}: ${owner.what}, since ${owner.since}`);
-    }
+    else if (waited % reminderMilliseconds < pollMilliseconds && owner.pid !== process.pid)
+      onWait?.(`Waiting for ${who}`);
     await pause(pollMilliseconds, signal);
   }
+}
+
+/** Undefined if the lock has just been released. */
+async function modifiedAt(path: string): Promise<number | undefined> {
+  return (await stat(path).catch(() => undefined))?.mtimeMs;
 }
 
 /** Creating a hard link is atomic, so no reader sees a partly written lock file. */

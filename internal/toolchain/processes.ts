@@ -1,5 +1,5 @@
 import { execFile } from "node:child_process";
-import { readFile } from "node:fs/promises";
+import { readFile, readlink } from "node:fs/promises";
 import { promisify } from "node:util";
 
 /** A process's start time in the operating system's format. Undefined if the pid does not exist or is a zombie. */
@@ -19,6 +19,18 @@ export async function startTime(pid: number): Promise<string | undefined> {
 export async function bootId(): Promise<string> {
   try {
     return (await readFile("/proc/sys/kernel/random/boot_id", "utf8")).trim();
+  } catch {
+    return "";
+  }
+}
+
+/** The same for two processes only if they see the same process IDs, whatever the host name is. Empty if unknown. */
+export async function processTable(): Promise<string> {
+  try {
+    if (process.platform === "darwin")
+      return (await promisify(execFile)("/usr/sbin/sysctl", ["-n", "kern.bootsessionuuid"])).stdout.trim();
+    const boot = await bootId();
+    return boot && `${boot} ${await readlink("/proc/self/ns/pid")}`;
   } catch {
     return "";
   }

@@ -73,6 +73,15 @@ describe("scripts/with-node.sh", () => {
     assert.deepEqual(systems, ["darwin/arm64", "darwin/x64", "linux/arm64", "linux/x64"]);
   });
 
+  it("names the lock while it waits for another installation, and gives up in the end", async () => {
+    await mkdir(join(root, ".keelson"));
+    await symlink(`pid-${process.pid}`, join(root, ".keelson/install.lock"));
+    const date = "#!/bin/sh\necho >>calls\necho $(($(wc -l <calls) * 2000))\n";
+    await writeFile(join(root, "bin/date"), date, { mode: 0o755 });
+
+    await assert.rejects(run(), /Waiting for process \d+ .*\n.*install\.lock" has been held for an hour/);
+  });
+
   it("takes over from an installation that was killed", async () => {
     await mkdir(join(root, ".keelson"));
     await symlink("pid-999999999", join(root, ".keelson/install.lock"));

@@ -143,7 +143,10 @@ describe("withLock", () => {
   it("waits for an owner on another host, and stops waiting when it is cancelled", async () => {
     await withLock(path, "record", async () => {
       const record = JSON.parse(await readFile(path, "utf8")) as Record<string, unknown>;
-      await writeFile(path, JSON.stringify({ ...record, id: "far", host: "elsewhere", pid: 1 }));
+      await writeFile(
+        path,
+        JSON.stringify({ ...record, id: "far", host: "elsewhere", processTable: "other", pid: 1 }),
+      );
     });
     const controller = new AbortController();
     const waiting = withLock(path, "mine", async () => Promise.resolve(), {
@@ -153,6 +156,39 @@ describe("withLock", () => {
       },
     });
     await assert.rejects(waiting, (error) => KeelsonError.is(error) && error.code === "KEELSON_ABORTED");
+  });
+
+  it("takes over from a killed process after the computer was renamed", async () => {
+    const child = await holder();
+    child.kill("SIGKILL");
+    await once(child, "exit");
+    await writeFile(path, JSON.stringify({ ...(await readOwner(path)), host: "former-name" }));
+
+    assert.equal(await withLock(path, "mine", () => Promise.resolve("in"), { silenceMs: 300 }), "in");
+  });
+
+  const silentOwners = {
+    "is suspended": {},
+    "is an earlier release on another host": { host: "elsewhere", processTable: undefined },
+  };
+  for (const [title, fields] of Object.entries(silentOwners)) {
+    it(`gives up with the file's path if the owner ${title}`, async () => {
+      const child = await holder();
+      child.kill("SIGSTOP");
+      await writeFile(path, JSON.stringify({ ...(await readOwner(path)), ...fields }));
+
+      const waiting = withLock(path, "mine", () => Promise.resolve(), { silenceMs: 1 });
+
+      await assert.rejects(waiting, { code: "KEELSON_LOCKED", message: /\/lock" has stopped renewing/ });
+      assert.equal((await readOwner(path))?.pid, child.pid);
+    });
+  }
+
+  it("waits until the last deadline for an owner that renews the lock", async () => {
+    const limits = { silenceMs: 600, deadlineMs: 900 };
+    const wait = (): Promise<void> => withLock(path, "mine", () => Promise.resolve(), limits);
+
+    await assert.rejects(withLock(path, "build", wait, limits), /has held that lock for too long/);
   });
 
   it("names a lock file that is no record", async () => {
