@@ -3,7 +3,7 @@ import { randomUUID } from "node:crypto";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { KeelsonError } from "../../internal/errors.ts";
+import { KeelsonError, type Problem, ProblemsError } from "../../internal/errors.ts";
 import { command } from "../../internal/shell/quote.ts";
 import type { Runner } from "../../internal/ssh/runner.ts";
 import { fullImageName } from "../../internal/toolchain/air-gap/image-name.ts";
@@ -40,21 +40,28 @@ interface ImageArchive {
 /**
  * Imports an image on each host, and exempts it from the kubelet's garbage collection, because no registry has it.
  *
- * @throws KeelsonError KEELSON_INVALID_INPUT if the file is not an archive with that image
+ * @throws KeelsonError KEELSON_INVALID_INPUT if the file is not an archive with that image; ProblemsError if several hosts fail
  */
 export async function loadImage(
   operation: Operation,
   request: LoadImageRequest,
 ): Promise<ImageNames | undefined> {
   const { pool, preview, signal } = operation;
+  const problems: Problem[] = [];
   const loads = request.hosts.flatMap(({ name, connection }) => {
     operation.onIntent({ host: name, what: "load the image" });
     if (preview || connection === undefined) return [];
     const runner = pool.get(name, connection);
-    return "parts" in request ? loadParts(runner, request, signal) : loadOn(runner, request, signal);
+    const load = "parts" in request ? loadParts(runner, request, signal) : loadOn(runner, request, signal);
+    return load.catch((error: unknown) => {
+      if (KeelsonError.is(error))
+        problems.push({ code: error.code, where: name, message: error.message, fix: error.fix });
+      throw error;
+    });
   });
   // The caller may delete the image's files as soon as this ends.
   await Promise.allSettled(loads);
+  if (problems.length > 1 && !signal.aborted) throw new ProblemsError("load the image", problems);
   return (await Promise.all(loads))[0];
 }
 
