@@ -1,6 +1,6 @@
 import { KeelsonError } from "../errors.ts";
 import { architectures, forHosts } from "./artifact.ts";
-import { isUnreachable } from "./download/downloader.ts";
+import { Downloader, isUnreachable } from "./download/downloader.ts";
 import { kubernetesNode } from "./kubernetes.ts";
 import { filesToFetch, publishedChecksum } from "./official-downloads.ts";
 import { resolveArtifact } from "./resolve.ts";
@@ -11,6 +11,8 @@ export interface ChosenOrigin {
   readonly origin: Origin;
   /** The error that showed upstream to be unreachable. @default - upstream responded, or was not contacted */
   readonly unreachable?: KeelsonError;
+  /** Replaces `unreachable` if an earlier run has already built Kubernetes. */
+  readonly warning?: string;
 }
 
 /**
@@ -22,10 +24,18 @@ export async function chooseOrigin(kubernetes: string, toolchain: Toolchain): Pr
   const { sources, places } = toolchain;
   const [mayDownload, mayBuild] = [sources.includes("download"), sources.includes("build")];
   if (mayDownload !== mayBuild) return { origin: mayDownload ? "upstream" : "build" };
-  if (await isDownloaded(kubernetes, toolchain)) return { origin: "upstream" };
+  // A laptop that is offline goes on using the official binaries.
+  if (await isCached(kubernetes, "upstream", toolchain)) return { origin: "upstream" };
   if (!mayDownload) return { origin: "build" };
   const { download, target } = kubernetesNode(kubernetes);
   const [file] = download ? filesToFetch(download(places, target)) : [];
+  if (file && (await isCached(kubernetes, "build", toolchain))) {
+    // This computer has done without upstream before, so one failed connection is enough.
+    const once = { ...toolchain, downloader: new Downloader({ env: toolchain.env, retries: 0 }) };
+    const warning = `${new URL(file.url).host} is unreachable, so Kubernetes ${kubernetes} comes from the source build in the cache`;
+    if (await publishedChecksum(file, once).then(() => false, isUnreachable))
+      return { origin: "build", warning };
+  }
   try {
     if (file) await publishedChecksum(file, toolchain);
     return { origin: "upstream" };
@@ -35,9 +45,8 @@ export async function chooseOrigin(kubernetes: string, toolchain: Toolchain): Pr
   }
 }
 
-/** Whether the cache has this version's official binaries, so that a laptop that is offline goes on using them. */
-async function isDownloaded(kubernetes: string, toolchain: Toolchain): Promise<boolean> {
-  const cacheOnly: Toolchain = { ...toolchain, origin: "upstream", sources: ["cache"] };
+async function isCached(kubernetes: string, origin: Origin, toolchain: Toolchain): Promise<boolean> {
+  const cacheOnly: Toolchain = { ...toolchain, origin, sources: ["cache"] };
   const tries = architectures.map((arch) =>
     resolveArtifact(forHosts(kubernetesNode(kubernetes), arch), cacheOnly),
   );

@@ -3,7 +3,7 @@ import { bundleBinaries } from "./bundle/contents.ts";
 import type { Bundle } from "./bundle/bundle.ts";
 import { clearBuildCache, withBuildCache } from "./source-build/go-build.ts";
 import { extraImageNames, extraImageRecipe, imageRecipes, isBuildable } from "./image-recipes.ts";
-import { chooseOrigin } from "./origin.ts";
+import { chooseOrigin, type ChosenOrigin } from "./origin.ts";
 import { resolveBundle } from "./bundle/resolve-bundle.ts";
 import type { BundleOptions } from "./bundle/resolve-bundle.ts";
 import { fallBackToBuild, resolveArtifact } from "./resolve.ts";
@@ -16,6 +16,8 @@ import { releaseOf } from "./versions.ts";
 /** What a command needs before it can start. */
 export interface PrepareOptions extends Omit<BundleOptions, "origin"> {
   readonly kubernetes: string;
+  /** The origin of the existing cluster that the bundle is for. @default - that of a new cluster */
+  readonly origin?: Origin | undefined;
   /** Tools for the machine that runs keelson. */
   readonly tools: readonly (typeof tools)[number][];
   /** Other work to run while the compilers do, such as building the root image of local machines. */
@@ -30,6 +32,7 @@ export interface PrepareOptions extends Omit<BundleOptions, "origin"> {
 export async function prepare({
   kubernetes,
   tools: wanted,
+  origin: known,
   beside,
   ...options
 }: PrepareOptions): Promise<Bundle> {
@@ -38,10 +41,9 @@ export async function prepare({
   const artifacts = wanted.map(toolArtifact);
   const planned = planOf(kubernetes, options, artifacts);
   const { downloader } = settings(options);
-  const { origin, unreachable } = await chooseOrigin(
-    kubernetes,
-    settings({ ...options, signal, downloader }),
-  );
+  const { origin, unreachable }: ChosenOrigin = known
+    ? { origin: known }
+    : await chooseOrigin(kubernetes, settings({ ...options, signal, downloader }));
   const shared = { ...options, planned, signal, downloader };
   const toolchain = settings(shared);
   const failures: unknown[] = [];

@@ -125,7 +125,7 @@ export class Bundles {
     };
     const toolchain = settings({ ...this.#options, ...given, ...overrides });
     const known = cluster.artifacts?.origin ?? this.#options.origin ?? recorded?.origin;
-    const { origin, unreachable } = await this.#chooseOnce(() =>
+    const { origin, unreachable, warning } = await this.#chooseOnce(() =>
       choose(known, release.kubernetes, host, toolchain),
     );
     const pins = new Map([...toolchain.pins, ...Object.entries(recorded?.digests ?? {})]);
@@ -134,6 +134,7 @@ export class Bundles {
     const assemble = (): ReturnType<typeof assembleBundle> =>
       assembleBundle(wanted, directory, { ...toolchain, origin, pins });
     const fallback = { sources: toolchain.sources, progress: this.#options.onFallback ?? toolchain.progress };
+    if (warning !== undefined) fallback.progress(warning);
     const what = `the binaries and images of Kubernetes ${release.kubernetes}`;
     const { bundle, digests } = await (unreachable
       ? fallBackToBuild(unreachable, what, fallback, assemble)

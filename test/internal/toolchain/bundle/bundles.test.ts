@@ -129,6 +129,19 @@ describe("the bundles of a cluster", () => {
     assert.match(said.join(), /Cannot download .*Building .* from source instead/s);
   });
 
+  it("come from an earlier build without retries, but only while upstream is unreachable", async () => {
+    const cache = join(directory, "built-before");
+    await computer(nowhere, { cache }, fakeBuilds).get(defaultKubernetes, request("amd64"));
+    const said: string[] = [];
+    const options = { cache, onProgress: (line: string) => said.push(line) };
+
+    await computer(nowhere, options, fakeBuilds).get(defaultKubernetes, request("amd64"));
+    const online = await computer(upstream.url, { cache }).get(defaultKubernetes, request("amd64"));
+
+    assert.match(said.join("\n"), /^\S+ is unreachable, .* the source build in the cache$/);
+    assert.equal(online.origin, "upstream");
+  });
+
   it("name the failed download where upstream is unreachable and Go is missing", async () => {
     await assert.rejects(
       computer(nowhere, { sources: ["cache", "download", "build"] }).get(defaultKubernetes, request("amd64")),
