@@ -1,4 +1,5 @@
 // Runs one benchmark of scripts/bench/. Each of them reads its own options from the command line.
+import "../test/support/harness/machine-driver.ts";
 
 const benchmarks: Readonly<Record<string, string>> = {
   bootstrap: "Two clusters and an app from nothing, beside kubeadm",

@@ -5,11 +5,15 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { sshAddressOf } from "../internal/machines/driver.ts";
-import { chooseDriver, type Machine } from "../internal/machines/index.ts";
+import { chooseDriver, localMachines, type Machine } from "../internal/machines/index.ts";
 import { stateDirectory } from "../stacks/state/state-folder.ts";
 import { fleetsIn } from "./testing/leftovers.ts";
 
-const driver = await chooseDriver();
+const [action = "", ...words] = process.argv.slice(2);
+// The first word names a machine or a fleet, which keeps its driver.
+const [subject = (await fleetsIn(stateDirectory()))[0] ?? ""] = words;
+const known = await localMachines("nspawn").inspect(subject);
+const driver = await chooseDriver(undefined, { fleet: known?.machine.fleet ?? subject });
 const onProgress = (line: string): void => {
   console.error(line);
 };
@@ -56,13 +60,12 @@ function ssh(machine: Machine, command: readonly string[]): number {
   }
 }
 
-const [action = "", ...args] = process.argv.slice(2);
 const run = actions[action];
 if (run === undefined) {
   console.error(`Cannot run "${action}": expected one of ${Object.keys(actions).join(", ")}`);
   process.exitCode = 2;
 } else {
-  await run(args).catch((error: unknown) => {
+  await run(words).catch((error: unknown) => {
     console.error(error instanceof Error ? error.message : error);
     process.exitCode = 1;
   });

@@ -3,15 +3,16 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { update } from "../cli/up/update.ts";
 import { KeelsonError } from "../internal/errors.ts";
-import { chooseDriver, driverWith, type MachineDriver } from "../internal/machines/index.ts";
+import { chooseDriver, type MachineDriver } from "../internal/machines/index.ts";
 import { defaultKubernetes, prepare } from "../internal/toolchain/index.ts";
 import { listNodes, waitForApp, writeKubeconfigs } from "./local/clusters.ts";
 import { localTarget } from "../internal/toolchain/artifact.ts";
 import { extraImages } from "./local/images.ts";
 import { fleetName } from "../stacks/components/fleet-name.ts";
 import { progressVariable } from "../stacks/provider/host-events.ts";
-import { describeError } from "./local/output.ts";
+import { describeError, printLine } from "./local/output.ts";
 import { Progress } from "./local/progress.ts";
+import { recordedDriver, recordedOrigin } from "./local/recorded.ts";
 import {
   findLocalStack,
   openLocalStack,
@@ -21,8 +22,8 @@ import {
   type LocalStack,
 } from "./local/stack.ts";
 
-/** In GiB, for four machines. */
-const memory = 3;
+/** In GiB, for four machines, which use 2.4, and for the engine and the user's own app. */
+const memory = 4;
 const fleet = fleetName(project, stack);
 
 /**
@@ -37,8 +38,9 @@ try {
 
 async function start(): Promise<number> {
   const { values } = parseArgs({ options: { verbose: { type: "boolean", default: false } } });
-  const { folder, exists } = await findLocalStack();
-  const machines = (exists ? await driverWith(fleet) : undefined) ?? (await chooseDriver(memory));
+  const { folder, state } = await findLocalStack();
+  const machines =
+    (await recordedDriver(state)) ?? (await chooseDriver(memory, { fleet, onProgress: printLine }));
   // The provider must come to the same choice, although it only knows what one cluster needs.
   process.env["KEELSON_MACHINE_DRIVER"] = machines.kind;
   process.env[progressVariable] = "data";
@@ -49,8 +51,8 @@ async function start(): Promise<number> {
   await prepare({
     kubernetes: defaultKubernetes,
     extraImages,
-    // Local machines have the architecture of this computer.
-    arch: localTarget().arch,
+    origin: await recordedOrigin(state),
+    arch: ((await machines.engine?.()) ?? localTarget()).arch,
     tools: ["pulumi", "pulumi-language-nodejs"],
     beside: (options) => machines.prepare(options),
     onProgress: progress.step,

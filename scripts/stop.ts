@@ -1,10 +1,12 @@
 import { rm } from "node:fs/promises";
-import { driverWith } from "../internal/machines/index.ts";
+import { KeelsonError } from "../internal/errors.ts";
+import { allowedKinds, localMachines, type MachineDriver } from "../internal/machines/index.ts";
 import { fleetName } from "../stacks/components/fleet-name.ts";
 import { importState } from "../stacks/pulumi-cli/import-state.ts";
 import type { PulumiRunner } from "../stacks/pulumi-cli/runner.ts";
 import { type StateResource, withoutLocalContents } from "./local/forget-contents.ts";
 import { describeError, printLine } from "./local/output.ts";
+import { recordedDriver } from "./local/recorded.ts";
 import { findLocalStack, openLocalStack, project, stack } from "./local/stack.ts";
 
 /** `npm run stop`: deletes everything that `npm start` created, including machines whose state was lost. */
@@ -16,20 +18,31 @@ try {
 }
 
 async function stop(): Promise<number> {
-  const { folder, exists } = await findLocalStack();
+  const { state, folder, exists } = await findLocalStack();
+  // If the machines are out of reach, this fails while the state is still complete.
+  const recorded = await recordedDriver(state);
   if (exists) {
     const { pulumi } = await openLocalStack(printLine);
+    printLine("Deleting the clusters and their machines");
     await forgetLocalContents(pulumi);
-    const exitCode = await pulumi.run(["destroy", "--yes", "--skip-preview", "--remove", "--stack", stack]);
+    const exitCode = await destroy(pulumi);
     if (exitCode !== 0) return exitCode;
   }
-  const hadLeftovers = await removeLeftovers();
-  if (!exists && !hadLeftovers)
-    printLine(
-      "Found nothing to delete. If the machines are in Docker or Podman, start it and run this again",
-    );
+  const drivers = recorded ? [recorded] : allowedKinds().map((kind) => localMachines(kind));
+  const hadLeftovers = (await Promise.all(drivers.map(removeLeftovers))).includes(true);
   await rm(folder, { recursive: true, force: true });
+  printLine(exists || hadLeftovers ? "Deleted the clusters" : "Found nothing to delete");
   return 0;
+}
+
+/** Shows Pulumi's warnings, and the rest of its output only if it fails. */
+async function destroy(pulumi: PulumiRunner): Promise<number> {
+  const lines: string[] = [];
+  const args = ["destroy", "--yes", "--skip-preview", "--remove", "--stack", stack];
+  const { exitCode, stderr } = await pulumi.stream(args, (line) => lines.push(line));
+  lines.push(...stderr.split("\n"));
+  for (const line of lines) if (exitCode !== 0 || /^\s*warning:/.test(line)) printLine(line);
+  return exitCode;
 }
 
 /** Deleting a machine deletes everything on it, so the destroy must not depend on a working cluster. */
@@ -40,9 +53,6 @@ async function forgetLocalContents(pulumi: PulumiRunner): Promise<void> {
   const all = exported.deployment?.resources ?? [];
   const resources = withoutLocalContents(all);
   if (resources.length === all.length) return;
-  printLine(
-    `${String(all.length - resources.length)} resources on local clusters are deleted with their machines`,
-  );
   await importState(
     pulumi,
     stack,
@@ -51,16 +61,18 @@ async function forgetLocalContents(pulumi: PulumiRunner): Promise<void> {
 }
 
 /** Deletes the machines that no stack's state records, and says whether there were any. */
-async function removeLeftovers(): Promise<boolean> {
-  const fleet = fleetName(project, stack);
-  const machines = await driverWith(fleet);
-  if (machines === undefined) return false;
-  const names = await machines.list(fleet);
+async function removeLeftovers(machines: MachineDriver): Promise<boolean> {
+  const names = await machines.list(fleetName(project, stack)).catch((error: unknown) => {
+    if (!KeelsonError.is(error)) throw error;
+    if (error.code !== "KEELSON_TOOL_MISSING")
+      printLine(`${error.message}\nIf ${machines.kind} has machines, they remain. ${error.fix}`);
+    return [];
+  });
   await Promise.all(
     names.map((name) => {
       printLine(`Deleting ${name}, which belongs to no stack`);
       return machines.destroy(name, { onProgress: printLine });
     }),
   );
-  return true;
+  return names.length > 0;
 }

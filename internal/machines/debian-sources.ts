@@ -31,7 +31,7 @@ const format = "$(CREATED_BY)|$(REPO_URI)|$(RELEASE)|$(COMPONENT)";
 
 /** The sources of a Debian release in what `apt-get indextargets` prints, the release itself first. */
 export function parseIndexTargets(text: string, wanted: DebianRelease): readonly DebianSource[] {
-  const rows = text.split("\n").map((line) => line.split("|"));
+  const rows = [...new Set(text.split("\n"))].map((line) => line.split("|"));
   const sources = rows.flatMap(([createdBy, uri, release, component]) => {
     const isDebian =
       createdBy === "Packages" && component === "main" && /\/debian(-security)?\/?$/.test(uri ?? "");
@@ -55,7 +55,9 @@ export async function debianSources(
 ): Promise<readonly DebianSource[]> {
   const mirror = environment["KEELSON_DEBIAN_MIRROR"] || undefined;
   if (mirror !== undefined) return [{ uri: mirror, release }];
-  const sources = parseIndexTargets(await runLocal("apt-get", ["indextargets", "--format", format]), release);
+  // Without this flag, apt names no source before its first update.
+  const args = ["indextargets", "--no-release-info", "--format", format];
+  const sources = parseIndexTargets(await runLocal("apt-get", args), release);
   if (sources.length > 0) return sources;
   throw new KeelsonError(
     "KEELSON_NOT_SUPPORTED",

@@ -1,7 +1,7 @@
 import type { Problem } from "../errors.ts";
 
 /** The drivers, in the order in which keelson tries them. */
-export const driverKinds = ["nspawn", "docker", "podman"] as const;
+export const driverKinds = ["docker", "podman", "nspawn"] as const;
 export type DriverKind = (typeof driverKinds)[number];
 
 /** The address on which ports are published. */
@@ -62,6 +62,15 @@ export interface RecordedMachine
   readonly folder?: string;
 }
 
+/** The container engine that a driver's commands reach now. */
+export interface EngineFacts {
+  readonly id: string;
+  /** How a user recognizes it, such as `Docker's context "colima"`. */
+  readonly description: string;
+  /** That of its machines, which can differ from that of this process. */
+  readonly arch: "amd64" | "arm64";
+}
+
 export type MachineStatus = "running" | "stopped";
 
 export interface MachineOptions {
@@ -77,6 +86,8 @@ export interface MachineDriver {
   readonly ports?: PortPublisher;
   /** Where it keeps its machines. @default - they do not depend on the home folder */
   readonly folder?: string;
+  /** @default - the machines run on this computer without an engine */
+  engine?(): Promise<EngineFacts>;
   /**
    * The driver for the folder that has a machine, which may be in another home folder. Undefined if none has it.
    *
@@ -84,11 +95,12 @@ export interface MachineDriver {
    */
   locate?(recorded: RecordedMachine): Promise<MachineDriver | undefined>;
   /**
-   * What this computer lacks for the driver: privileges, tools, kernel features, memory. Empty when it can work.
+   * What this computer lacks for the driver: privileges, tools, kernel features, memory, a source for the machines' image.
+   * Empty when it can work. An engine may pull the base image, and run a container for a moment.
    *
    * @param memory in GiB. @default - enough for one small cluster
    */
-  check(memory?: number): Promise<readonly Problem[]>;
+  check(memory?: number, options?: MachineOptions): Promise<readonly Problem[]>;
   /** Builds the base image and package archive in advance. Otherwise the first `create` does. */
   prepare(options?: MachineOptions): Promise<void>;
   /** Creates the machine, or starts it if it exists and is stopped. Returns when sshd responds. */

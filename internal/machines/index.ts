@@ -1,6 +1,12 @@
 import { KeelsonError, type Problem, ProblemsError } from "../errors.ts";
 import { containerDriver } from "./container/driver.ts";
-import { type DriverKind, driverKinds, type MachineDriver } from "./driver.ts";
+import {
+  type DriverKind,
+  driverKinds,
+  type MachineDriver,
+  type MachineOptions,
+  type MachineSpec,
+} from "./driver.ts";
 import { nspawnDriver } from "./nspawn/driver.ts";
 
 export type { Machine, MachineDriver, MachineOptions, MachineSpec, MachineStatus } from "./driver.ts";
@@ -16,29 +22,31 @@ export function localMachines(kind: DriverKind = "nspawn"): MachineDriver {
  * @param memory what the machines need, in GiB. @default - enough for one small cluster
  * @throws ProblemsError with what each driver lacks
  */
-export async function chooseDriver(memory?: number): Promise<MachineDriver> {
+export async function chooseDriver(
+  memory?: number,
+  { fleet, ipv6, ...options }: Partial<MachineSpec> & MachineOptions = {},
+): Promise<MachineDriver> {
+  const allowed = allowedKinds();
+  // Only nspawn has IPv6, and the machines of a fleet must share a network.
+  const needsNspawn = ipv6 === true || (fleet !== undefined && (await nspawnDriver().list(fleet)).length > 0);
+  const kinds =
+    needsNspawn && allowed.includes("nspawn") ? new Set(["nspawn" as const, ...allowed]) : allowed;
   const problems: Problem[] = [];
-  const kinds = allowedKinds();
   for (const kind of kinds) {
     const driver = localMachines(kind);
-    const found = await driver.check(memory);
+    const found = await driver.check(memory, options);
     if (found.length === 0) return driver;
     problems.push(...found.map((problem) => ({ ...problem, where: `driver "${kind}"` })));
   }
-  const needs = kinds.length > 1 ? ", because none of the drivers works. One is enough" : "";
+  // What is installed is the easiest to fix, so it comes first.
+  const rank = ({ code }: Problem): number => Number(code === "KEELSON_TOOL_MISSING");
+  problems.sort((a, b) => rank(a) - rank(b));
+  const needs = allowed.length > 1 ? ", because none of the drivers works. One is enough" : "";
   throw new ProblemsError(`run local machines${needs}`, problems);
 }
 
-/** The first driver that works and has machines of a fleet. */
-export async function driverWith(fleet: string): Promise<MachineDriver | undefined> {
-  for (const kind of driverKinds) {
-    const driver = localMachines(kind);
-    if ((await driver.check(0)).length === 0 && (await driver.list(fleet)).length > 0) return driver;
-  }
-  return undefined;
-}
-
-function allowedKinds(): readonly DriverKind[] {
+/** The driver that KEELSON_MACHINE_DRIVER names, or else all. */
+export function allowedKinds(): readonly DriverKind[] {
   const name = process.env["KEELSON_MACHINE_DRIVER"] || undefined;
   const kinds = driverKinds.filter((kind) => name === undefined || kind === name);
   if (kinds.length > 0) return kinds;

@@ -3,6 +3,7 @@ import { createWriteStream } from "node:fs";
 import { mkdir } from "node:fs/promises";
 import { dirname } from "node:path";
 import type { Readable, Writable } from "node:stream";
+import { pipeline } from "node:stream/promises";
 import { StringDecoder } from "node:string_decoder";
 import { KeelsonError, throwIfAborted } from "../errors.ts";
 
@@ -14,6 +15,8 @@ export interface ExecuteOptions {
   readonly log?: string;
   /** The command's stdin. @default - none */
   readonly input?: string;
+  /** A file that gets the command's stdout, which is then in neither the result nor the log. @default - none */
+  readonly outputFile?: string | undefined;
   /** Gives the command a pipe as file descriptor 3, for data that must stay out of logs and errors. @default false */
   readonly opensChannel?: boolean;
 }
@@ -41,7 +44,7 @@ export async function execute(
   args: readonly string[],
   options: ExecuteOptions = {},
 ): Promise<ExecuteResult> {
-  const { cwd, env = process.env, signal, log, input, opensChannel } = options;
+  const { cwd, env = process.env, signal, log, input, outputFile, opensChannel } = options;
   if (log) await mkdir(dirname(log), { recursive: true });
   throwIfAborted(signal, `run "${file}"`);
   const child = spawn(file, args, {
@@ -59,13 +62,16 @@ export async function execute(
   child.stdin?.on("error", () => undefined).end(input);
   const sent: Buffer[] = [];
   child.stdio[3]?.on("data", (chunk: Buffer) => sent.push(chunk));
-  const output = collect(child, log);
+  const output = collect(child, log, outputFile === undefined ? ["stdout", "stderr"] : ["stderr"]);
   const end = (): void => {
     stopProcessGroup(child);
   };
   signal?.addEventListener("abort", end, { once: true });
   try {
-    const code = await exitCodeOf(child, file);
+    const [code] = await Promise.all([
+      exitCodeOf(child, file),
+      outputFile && pipeline(child.stdout, createWriteStream(outputFile)),
+    ]);
     throwIfAborted(signal, `run "${file}"`);
     return {
       code,
@@ -79,13 +85,17 @@ export async function execute(
 }
 
 /** Collects the command's output. A multi-byte character may be split across chunks. */
-function collect(child: Child, path: string | undefined): { stdout: string; both: string } {
+function collect(
+  child: Child,
+  path: string | undefined,
+  streams: readonly ("stdout" | "stderr")[],
+): { stdout: string; both: string } {
   const kept = { stdout: "", both: "" };
   const log = path ? createWriteStream(path, { flags: "a" }) : undefined;
   // A full disk must not fail the command. The last lines are also kept in memory.
   log?.on("error", () => undefined);
   child.once("close", () => log?.end());
-  for (const stream of ["stdout", "stderr"] as const) {
+  for (const stream of streams) {
     const decoder = new StringDecoder("utf8");
     child[stream].on("data", (chunk: Buffer) => {
       log?.write(chunk);

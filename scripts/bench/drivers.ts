@@ -2,12 +2,12 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type CommandResult, runCommand, succeed } from "../../test/support/harness/command.ts";
-import { PodmanLab } from "../../test/support/podman/podman-lab.ts";
+import { EngineLab } from "../../test/support/containers/engine-lab.ts";
 
 /** `npm run bench -- drivers`: `npm start` with warm caches, as root with nspawn and as another user with Podman. */
 succeed(await runCommand("npm", ["run", "toolchain"]));
 const state = mkdtempSync(join(tmpdir(), "keelson-drivers-"));
-const lab = new PodmanLab();
+const lab = new EngineLab("podman");
 try {
   await lab.start();
   // This user has not yet verified the cache, bundled the provider or built the image of machines.

@@ -31,6 +31,7 @@ const destroyFleets = ["scripts/testing/destroy-fleets.ts"];
 export const standalone = [
   "--no-config",
   "--require=./test/support/harness/no-instance-metadata.ts",
+  "--require=./test/support/harness/machine-driver.ts",
   "--forbid-only",
   "--timeout=900000",
   "--reporter=test/support/harness/summary-reporter.ts",

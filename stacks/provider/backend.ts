@@ -18,7 +18,7 @@ import type { KeelsonError } from "../../internal/errors.ts";
 import type { SshRoute } from "../../fleet/store/stack-records.ts";
 import type { Identity } from "../../clusters/identity.ts";
 import type { withExportedImage } from "../../internal/machines/container/engine-images.ts";
-import type { DriverKind, MachineDriver } from "../../internal/machines/driver.ts";
+import type { DriverKind, MachineDriver, MachineSpec } from "../../internal/machines/driver.ts";
 import type { Masker } from "../../internal/ssh/mask.ts";
 import type { KnownRollouts } from "./skipped-hooks.ts";
 import type { RunnerPool } from "../../internal/ssh/runner.ts";
@@ -36,8 +36,8 @@ export interface ProviderBackend {
     identity: Identity,
     cluster: Pick<Cluster, "name" | "endpoint">,
   ) => Promise<{ readonly kubeconfig: string }>;
-  /** The driver of local machines of this kind, or else the one that keelson chooses for new machines. */
-  readonly machines: (kind?: DriverKind) => MachineDriver | Promise<MachineDriver>;
+  /** The driver of local machines of this kind, or else the one that keelson chooses for the fleet of a new machine. */
+  readonly machines: (kind?: DriverKind, spec?: MachineSpec) => MachineDriver | Promise<MachineDriver>;
   readonly withExportedImage: typeof withExportedImage;
   readonly openBundles: (options: BundlesOptions) => Pick<Bundles, "get" | "used">;
   readonly bundleRevision: typeof bundleRevision;

@@ -18,13 +18,18 @@ import { deliveryMemory, type ProviderBackend } from "./backend.ts";
 
 /** The production backend. */
 export function realBackend(): ProviderBackend {
-  let chosen: Promise<MachineDriver> | undefined;
+  const driversByFleet = new Map<string | undefined, Promise<MachineDriver>>();
   return {
     bootstrap: { ...bootstrap, hostsWithoutImage, loadImage, releaseImage },
     createIdentity: bootstrap.createIdentity,
     rotateIdentity: bootstrap.rotateIdentity,
     mintKubeconfig: bootstrap.mintKubeconfig,
-    machines: (kind) => (kind === undefined ? (chosen ??= chooseDriver()) : localMachines(kind)),
+    machines(kind, spec) {
+      if (kind !== undefined) return localMachines(kind);
+      const chosen = driversByFleet.get(spec?.fleet) ?? chooseDriver(undefined, spec);
+      driversByFleet.set(spec?.fleet, chosen);
+      return chosen;
+    },
     withExportedImage,
     snapshotFolder: join(stateDirectory(), "snapshots"),
     // After an upgrade of keelson, a run has two providers, which share its Leases: the state's, which deletes, and the

@@ -44,9 +44,14 @@ export async function openState(path: string = stateDirectory()): Promise<StateF
 /** Whether the backend has a stack of that name. */
 export async function hasStack(state: StateFolder, project: string, stack: string): Promise<boolean> {
   try {
-    await access(join(state.backend, ".pulumi/stacks", project, `${stack}.json`));
+    await access(stackFile(state, project, stack));
     return true;
   } catch {
     return false;
   }
+}
+
+/** The file in which the folder's backend keeps a stack's state. */
+export function stackFile(state: StateFolder, project: string, stack: string): string {
+  return join(state.backend, ".pulumi/stacks", project, `${stack}.json`);
 }

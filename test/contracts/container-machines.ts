@@ -11,6 +11,7 @@ import {
 } from "../../internal/machines/container/engine-images.ts";
 import { bytesBlob, readBlob } from "../../internal/toolchain/oci.ts";
 import { newKeyPair } from "../../internal/ssh/new-key.ts";
+import { killContainer, listContainers, networkName } from "../../internal/machines/container/containers.ts";
 import { containerDriver } from "../../internal/machines/container/driver.ts";
 import { defaultLayout } from "../../internal/machines/folders.ts";
 import { succeed, runCommand } from "../support/harness/command.ts";
@@ -51,6 +52,30 @@ describe(`local machines in ${engine}`, function () {
     });
   });
 
+  it("starts a machine with its address and files after its network was removed", async () => {
+    const driver = containerDriver(engine);
+    const machine = await driver.create({ fleet: "pruned", name: "pruned" });
+    try {
+      await sshTo(machine, "echo kept >/root/file");
+      for (const container of (await listContainers(engine)).filter(({ fleet }) => fleet === "pruned")) {
+        await killContainer(engine, container, {});
+        // Docker agrees once the last container has stopped. Podman never does.
+        await runCommand(engine, ["network", "rm", networkName(container)]);
+      }
+      assert.equal(
+        succeed(await runCommand(engine, ["network", "ls"])).stdout.includes("pruned."),
+        engine === "podman",
+      );
+
+      await driver.start("pruned");
+
+      const seen = await sshTo(machine, "apt-get -qq update --error-on=any && cat /root/file && hostname -I");
+      assert.equal(seen.trim(), `kept\n${machine.address}`);
+    } finally {
+      await driver.destroy("pruned");
+    }
+  });
+
   it("builds a user's image with the same ID each time, and exports its layers with their digests", async () => {
     const folder = mkdtempSync(join(tmpdir(), "keelson-build-"));
     writeFileSync(join(folder, "Dockerfile"), "FROM scratch\nCOPY Dockerfile /\n");
@@ -67,6 +92,6 @@ describe(`local machines in ${engine}`, function () {
 
   after(async () => {
     const networks = succeed(await runCommand(engine, ["network", "ls"])).stdout;
-    assert.doesNotMatch(networks, /contract|twins/);
+    assert.doesNotMatch(networks, /contract|twins|pruned/);
   });
 });

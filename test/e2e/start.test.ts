@@ -15,6 +15,7 @@ import { processesOf } from "../../scripts/testing/leftovers.ts";
 import { fleetName } from "../../stacks/components/fleet-name.ts";
 import { stateDirectory } from "../../stacks/state/state-folder.ts";
 import { resolve } from "../../internal/toolchain/index.ts";
+import { closedUrl } from "../internal/toolchain/support/file-server.ts";
 import { type CommandResult, interruptOnTerminal, runCommand, succeed } from "../support/harness/command.ts";
 import { itLong } from "../support/harness/long.ts";
 import { runScript } from "../support/engine/pulumi-cli.ts";
@@ -136,12 +137,16 @@ describe("npm start and npm run stop", function () {
     }
   });
 
-  it("changes nothing the second time", async () => {
+  it("changes nothing the second time, and neither tries a download nor announces a build", async () => {
     await previewNoChanges();
-    const { output } = await start();
+    const env = { KEELSON_SOURCES: "path,cache,download,build", KEELSON_MIRROR: await closedUrl() };
+    const { output } = succeed(await runCommand("npm", ["start"], { env }));
 
     assert.match(output, /Resources: \d+ same\n/);
-    assert.doesNotMatch(await readFile(log, "utf8"), /(create|update|delete) started/);
+    assert.doesNotMatch(
+      await readFile(log, "utf8"),
+      /(create|update|delete) started|Retrying|Building|is unreachable/,
+    );
   });
 
   itLong("recovers by itself after all machines reboot at once", async () => {
@@ -184,8 +189,10 @@ describe("npm start and npm run stop", function () {
     for (const host of ["west-cp1", "west-w1", "east-cp1"])
       await localMachines().powerOff(`${fleet}-${host}`);
 
-    succeed(await timed("npm run stop", ["run", "stop"]));
+    const { output } = succeed(await timed("npm run stop", ["run", "--silent", "stop"]));
 
+    assert.ok(output.trim().split("\n").length <= 5, output);
+    assert.match(output, /Deleted the clusters/);
     assert.deepEqual(await localMachines().list(fleet), []);
     assert.deepEqual(await runningParts(), []);
     const stacks = await runScript("pulumi.ts", ["stack", "ls", "--json"]);

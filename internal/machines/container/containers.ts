@@ -99,10 +99,12 @@ export async function createContainer(
 /** Starts a container unless it is running. */
 export async function startContainer(
   engine: Engine,
-  { id, role, name, state, ports }: Container,
+  container: Container,
   options: EngineOptions,
 ): Promise<void> {
+  const { id, role, name, state, ports } = container;
   if (state === "running") return;
+  if (state !== "paused") await reconnect(engine, container, options);
   const needed = Object.values(ports).map((port) => `${loopback}:${String(port)}`);
   const fix = `Check that the engine is running${needed.length > 0 ? `, and that no other program listens on ${needed.join(" or ")}` : ""}`;
   const command = state === "paused" ? "unpause" : "start";
@@ -130,4 +132,20 @@ export async function removeContainer(
   // Podman's `rm --force` would wait for a shutdown.
   await killContainer(engine, container, options);
   await runEngine(engine, `remove ${role} "${name}"`, ["rm", "--force", "--volumes", id], options);
+}
+
+/** Docker remembers a container's network by its ID, which changes when the network is recreated. */
+async function reconnect(engine: Engine, container: Container, options: EngineOptions): Promise<void> {
+  const { id, role, name, address } = container;
+  const network = networkName(container);
+  const run = (...args: readonly string[]): Promise<string> =>
+    runEngine(engine, `connect ${role} "${name}" to its network`, args, options);
+  const text = await run("container", "inspect", "--format={{json .NetworkSettings.Networks}}", id);
+  const known = (JSON.parse(text) as Record<string, { readonly NetworkID?: string }> | null)?.[network];
+  if (known !== undefined) {
+    // The ID is empty before the first start, and Podman has the name in its place.
+    if (!known.NetworkID || (await run("network", "inspect", network)).includes(known.NetworkID)) return;
+    await run("network", "disconnect", network, id);
+  }
+  await run("network", "connect", `--ip=${address}`, network, id);
 }

@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
 import { defaultApiPort } from "../../../clusters/endpoint.ts";
 import {
+  type EngineFacts,
   loopback,
   type Machine,
   type MachineDriver,
@@ -85,8 +86,12 @@ class ContainerDriver implements MachineDriver {
     return found.state !== "new" && (await driver.#describe(found)).hostKey === hostKey ? driver : undefined;
   }
 
-  check(memory?: number): ReturnType<MachineDriver["check"]> {
-    return engineProblems(this.kind, memory);
+  engine(): Promise<EngineFacts> {
+    return this.#fleets.facts();
+  }
+
+  check(memory?: number, options: MachineOptions = {}): ReturnType<MachineDriver["check"]> {
+    return engineProblems(this.kind, memory, options);
   }
 
   async prepare(options: MachineOptions = {}): Promise<void> {

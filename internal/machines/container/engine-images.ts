@@ -54,7 +54,8 @@ export async function withExportedImage<T>(
   const folder = await mkdtemp(join(tmpdir(), "keelson-image-"));
   try {
     const archive = join(folder, "image.tar");
-    await runEngine(engine, "export the image", ["save", `--output=${archive}`, id], { signal });
+    // Docker's containerd image store refuses a bare ID, and Docker from a snap cannot see the temporary folder.
+    await runEngine(engine, "export the image", ["save", `sha256:${id}`], { signal, outputFile: archive });
     return await work(await readSavedImage(archive));
   } finally {
     await rm(folder, { recursive: true, force: true });

@@ -11,13 +11,16 @@ export interface EngineOptions {
   readonly input?: string;
   /** Whether its stdout is a secret. @default false */
   readonly printsSecret?: boolean;
-  /** @default - check that the engine is running */
+  /** A file that gets its stdout. */
+  readonly outputFile?: string;
+  /** @default - start the engine, if it does not respond */
   readonly fix?: string;
 }
 
 /** What to do about an engine that does not respond. */
 export const startAdvice: Readonly<Record<Engine, string>> = {
-  docker: "Start Docker, and check that `docker info` works for your user",
+  docker:
+    "Start Docker, and check that `docker info` works for your user, who on Linux must be in the group docker",
   podman:
     "Start Podman with `podman machine start` or its socket, and check that `podman info` works for your user",
 };
@@ -32,17 +35,30 @@ export async function runEngine(
   engine: Engine,
   purpose: string,
   args: readonly string[],
-  { signal, input, printsSecret = false, fix = startAdvice[engine] }: EngineOptions = {},
+  { signal, input, outputFile, printsSecret = false, fix }: EngineOptions = {},
 ): Promise<string> {
-  // An attestation has a timestamp, which would give each build of the same sources another ID.
-  const env = { ...process.env, BUILDX_NO_DEFAULT_ATTESTATIONS: "1" };
+  const env = {
+    ...process.env,
+    // An attestation has a timestamp, which would give each build of the same sources another ID.
+    BUILDX_NO_DEFAULT_ATTESTATIONS: "1",
+    // Machines and the images that they run have the engine's own architecture.
+    DOCKER_DEFAULT_PLATFORM: undefined,
+  };
   const { code, stdout, tail } = await execute(engine, args, {
     env,
     signal,
+    outputFile,
     ...(input !== undefined && { input }),
   });
   if (code === 0) return stdout;
   const isShown = tail !== "" && (!printsSecret || stdout === "");
   const cause = isShown ? `${engine} reports: ${tail}` : `${engine} exited with code ${String(code)}`;
-  throw new KeelsonError("KEELSON_MACHINE_FAILED", `Cannot ${purpose}: ${cause}`, { fix });
+  throw new KeelsonError("KEELSON_MACHINE_FAILED", `Cannot ${purpose}: ${cause}`, {
+    fix: fix ?? (await adviceFor(engine, signal)),
+  });
+}
+
+async function adviceFor(engine: Engine, signal: AbortSignal | undefined): Promise<string> {
+  const { code } = await execute(engine, ["version"], { signal });
+  return code === 0 ? `Fix what ${engine} reports, then run the same command again` : startAdvice[engine];
 }

@@ -1,9 +1,10 @@
 import { mkdir, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { withLock } from "../../toolchain/lock.ts";
-import type { MachineOptions } from "../driver.ts";
+import type { EngineFacts, MachineOptions } from "../driver.ts";
 import { type Layout, shortId } from "../folders.ts";
 import { nthAddress } from "../free-subnet.ts";
+import { lockOptions } from "../lock-options.ts";
 import {
   type Container,
   createContainer,
@@ -12,6 +13,7 @@ import {
   removeContainer,
   startContainer,
 } from "./containers.ts";
+import { readEngineInfo } from "./engine-info.ts";
 import { type Engine, runEngine } from "./engine.ts";
 import { ensureNetwork, listNetworks } from "./network.ts";
 import { ensureNodeImage } from "./node-image.ts";
@@ -40,11 +42,16 @@ export class Fleets {
   readonly engine: Engine;
   readonly owner: string;
   readonly #cache: string;
+  #facts: EngineFacts | undefined;
 
   constructor(engine: Engine, { state, cache }: Layout) {
     this.engine = engine;
     this.owner = shortId(state);
     this.#cache = cache;
+  }
+
+  async facts(): Promise<EngineFacts> {
+    return (this.#facts ??= await readEngineInfo(this.engine));
   }
 
   async containers(options?: MachineOptions): Promise<readonly Container[]> {
@@ -65,13 +72,14 @@ export class Fleets {
       await mkdir(bundles, { recursive: true });
       // A mount keeps showing a folder that was deleted, such as with the whole cache.
       const revision = shortId(`${image} ${bundles} ${String((await stat(bundles)).ino)}`);
+      const subnet = await ensureNetwork(this.engine, { fleet, owner: this.owner }, containers, options);
       let mirror = this.find(containers, "mirror", fleet);
       if (mirror?.revision !== revision) {
         if (mirror !== undefined) await removeContainer(this.engine, mirror, options);
-        mirror = await this.#createMirror({ fleet, revision, image, bundles }, options);
+        mirror = await this.#createMirror({ fleet, subnet, revision, image, bundles }, options);
       }
       await startContainer(this.engine, mirror, options);
-      return await work({ subnet: `${nthAddress(`${mirror.address}/24`, 0)}/24`, image, containers });
+      return await work({ subnet, image, containers });
     });
   }
 
@@ -90,16 +98,22 @@ export class Fleets {
   }
 
   /** The image of all containers, which is built if the engine lacks it. */
-  image(options: MachineOptions): Promise<string> {
-    return ensureNodeImage(this.engine, this.#cache, options);
+  async image(options: MachineOptions): Promise<string> {
+    return await ensureNodeImage(this.engine, (await this.facts()).arch, this.#cache, options);
   }
 
   async #createMirror(
-    { fleet, revision, image, bundles }: Readonly<Record<"fleet" | "revision" | "image" | "bundles", string>>,
+    {
+      fleet,
+      subnet,
+      revision,
+      image,
+      bundles,
+    }: Readonly<Record<"fleet" | "subnet" | "revision" | "image" | "bundles", string>>,
     options: MachineOptions,
   ): Promise<Container> {
     const { engine, owner } = this;
-    const address = nthAddress(await ensureNetwork(engine, { fleet, owner }, options), 2);
+    const address = nthAddress(subnet, 2);
     const spec = { role: "mirror", name: fleet, fleet, owner, address, ports: {}, revision } as const;
     // SELinux would deny access to the user's folder, and relabelling it would affect other programs.
     const mount = [`--volume=${bundles}:/srv/mirror/bundles:ro`, "--security-opt=label=disable"];
@@ -107,7 +121,7 @@ export class Fleets {
     return await createContainer(engine, spec, [...serverFlags, ...mount, image, ...command], options);
   }
 
-  #locked<T>(what: string, { signal }: MachineOptions, work: () => Promise<T>): Promise<T> {
-    return withLock(join(this.#cache, "locks", "containers.lock"), what, work, signal && { signal });
+  #locked<T>(what: string, options: MachineOptions, work: () => Promise<T>): Promise<T> {
+    return withLock(join(this.#cache, "locks", "containers.lock"), what, work, lockOptions(options));
   }
 }

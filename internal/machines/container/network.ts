@@ -12,22 +12,39 @@ type Fleet = Pick<Container, "fleet" | "owner">;
 /** Below the ports of API proxies, and those that systems assign to outgoing connections. */
 const [firstPort, portCount] = [10_000, 10_000];
 
-/** Creates a fleet's network unless it exists, and returns its subnet. */
-export async function ensureNetwork(engine: Engine, fleet: Fleet, options: EngineOptions): Promise<string> {
+/**
+ * Creates a fleet's network unless it exists, and returns its subnet. Docker prunes the network of stopped containers, which
+ * then need the same subnet again.
+ *
+ * @param containers keelson's containers, of every fleet and owner
+ */
+export async function ensureNetwork(
+  engine: Engine,
+  fleet: Fleet,
+  containers: readonly Container[],
+  options: EngineOptions,
+): Promise<string> {
   const name = networkName(fleet);
-  const run = (...args: readonly string[]): Promise<string> =>
-    runEngine(engine, `create the network "${name}"`, ["network", ...args], options);
   const names = await listNetworks(engine, options);
   // The engines describe networks in different JSON, but both write a subnet as a CIDR string.
-  const described = await run("inspect", ...(names.includes(name) ? [name] : names));
+  const described = await runEngine(
+    engine,
+    "inspect the networks",
+    ["network", "inspect", ...(names.includes(name) ? [name] : names)],
+    options,
+  );
   const subnets = described.match(/(?<="subnet": ?")[\d.]+\/\d+/gi) ?? [];
   if (names.includes(name) && subnets[0] !== undefined) return subnets[0];
   const own = Object.values(networkInterfaces()).flatMap((all = []) => all.flatMap(({ cidr }) => cidr ?? []));
-  const subnet = freeSubnet([...subnets, ...own], name);
+  const member = containers.find((each) => networkName(each) === name);
+  const subnet = member
+    ? subnetOf(member)
+    : freeSubnet([...subnets, ...own, ...containers.map(subnetOf)], name);
   // Docker applies a lower MTU, such as a VPN's, only to its default network.
   const mtu = /"(com\.docker\.network\.driver\.mtu)": ?"(1[0-4]\d\d)"/.exec(described);
   const flags = mtu === null ? [] : [`--opt=${mtu.slice(1).join("=")}`];
-  await run("create", `--subnet=${subnet}`, ...flags, name);
+  const purpose = `create the network "${name}" with the subnet ${subnet}`;
+  await runEngine(engine, purpose, ["network", "create", `--subnet=${subnet}`, ...flags, name], options);
   return subnet;
 }
 
@@ -76,6 +93,10 @@ export async function freePorts(
     chosen[inner] = port;
   }
   return chosen;
+}
+
+function subnetOf({ address }: Container): string {
+  return `${nthAddress(`${address}/24`, 0)}/24`;
 }
 
 function randomPort(): number {

@@ -1,17 +1,22 @@
+import { hostname } from "node:os";
 import { KeelsonError, type Problem } from "../../errors.ts";
+import { loopback, type MachineOptions } from "../driver.ts";
 import { memoryProblems } from "../memory.ts";
-import { type Engine, runEngine, startAdvice } from "./engine.ts";
+import { retryUntil } from "../retry.ts";
+import { hasSshBanner } from "../ssh-banner.ts";
+import { readEngineInfo } from "./engine-info.ts";
+import { type Engine, runEngine } from "./engine.ts";
+import { freePorts } from "./network.ts";
+import { ensureDebianImage } from "./node-image.ts";
 
-/** The output of `info`. It follows the program and not its name, because `docker` may be an alias of Podman. */
-interface Info {
-  readonly MemTotal?: number;
-  readonly OSType?: string;
-  readonly SecurityOptions?: readonly string[] | null;
-  readonly ServerErrors?: readonly string[];
-  readonly host?: { readonly memTotal: number; readonly security?: { readonly rootless?: boolean } };
-}
+/** Greets like sshd, and exits by itself if keelson is killed. Every Debian image has Perl with this module. */
+const greeter = `
+use IO::Socket::INET;
+my $server = IO::Socket::INET->new(LocalPort => 22, Listen => 5, Timeout => 60);
+while (my $client = $server->accept) { print $client "SSH-2.0-probe" }
+`;
 
-const answerMs = 8000;
+const greetingMs = 15_000;
 
 const advice = {
   docker: {
@@ -29,7 +34,29 @@ const advice = {
 } as const;
 
 /** What keeps an engine from running local machines that need `memory` GiB. */
-export async function engineProblems(engine: Engine, memory?: number): Promise<readonly Problem[]> {
+export async function engineProblems(
+  engine: Engine,
+  memory: number | undefined,
+  options: MachineOptions,
+): Promise<readonly Problem[]> {
+  try {
+    return await findProblems(engine, memory, options);
+  } catch (error) {
+    if (!KeelsonError.is(error) || error.code === "KEELSON_ABORTED") throw error;
+    const { code, fix } = error;
+    if (code === "KEELSON_TOOL_MISSING")
+      return [{ code, where: engine, message: `${engine} is not installed`, fix: advice[engine].install }];
+    // The lines before the reason are advice, or the client's own JSON.
+    const reason = error.message.split("\n").findLast((line) => !line.includes('{"'));
+    return [{ code, where: engine, message: reason ?? "the engine is not running", fix }];
+  }
+}
+
+async function findProblems(
+  engine: Engine,
+  memory: number | undefined,
+  options: MachineOptions,
+): Promise<readonly Problem[]> {
   const problem = (code: Problem["code"], message: string, fix: string): readonly Problem[] => [
     { code, where: engine, message, fix },
   ];
@@ -38,44 +65,43 @@ export async function engineProblems(engine: Engine, memory?: number): Promise<r
     const message = "the engine is on another computer, so its published ports are not on this one";
     return problem("KEELSON_NOT_SUPPORTED", message, `Unset ${variable}, or run keelson on that computer`);
   }
-  const info = await readInfo(engine);
-  if (info === "missing")
-    return problem("KEELSON_TOOL_MISSING", `${engine} is not installed`, advice[engine].install);
-  if (typeof info === "string") return problem("KEELSON_MACHINE_FAILED", info, startAdvice[engine]);
-  if (info.OSType === "windows")
+  const info = await readEngineInfo(engine);
+  if (info.isWindows)
     return problem("KEELSON_NOT_SUPPORTED", "it runs Windows containers", "Switch to Linux containers");
   const rootless = "the engine is rootless or remaps users, but the kubelet needs privileged containers";
-  return [
-    ...(isRootless(info) ? problem("KEELSON_PRIVILEGE_MISSING", rootless, advice[engine].rootful) : []),
-    ...memoryProblems(engine, info.host?.memTotal ?? info.MemTotal ?? 0, memory, advice[engine].memory),
+  const problems = [
+    ...(info.isRootless ? problem("KEELSON_PRIVILEGE_MISSING", rootless, advice[engine].rootful) : []),
+    ...memoryProblems(engine, info.memory, memory, advice[engine].memory),
   ];
-}
-
-/** Returns "missing" if the engine is not installed, and the reason if it does not respond. */
-async function readInfo(engine: Engine): Promise<Info | string> {
-  try {
-    const signal = AbortSignal.timeout(answerMs);
-    const text = await runEngine(engine, "reach the engine", ["info", "--format", "{{json .}}"], { signal });
-    const info = JSON.parse(text) as Info;
-    return info.ServerErrors?.[0] ?? info;
-  } catch (error) {
-    if (!KeelsonError.is(error)) throw error;
-    if (error.code === "KEELSON_TOOL_MISSING") return "missing";
-    if (error.code === "KEELSON_ABORTED") return `the engine did not respond in ${String(answerMs / 1000)} s`;
-    // The lines before the reason are advice, or the client's own JSON.
-    return error.message.split("\n").findLast((line) => !line.includes('{"')) ?? "the engine is not running";
-  }
-}
-
-function isRootless({ host, SecurityOptions }: Info): boolean {
-  return (
-    host?.security?.rootless ??
-    SecurityOptions?.some((option) => /^name=(rootless|userns)$/.test(option)) ??
-    false
+  if (problems.length > 0) return problems;
+  const image = await ensureDebianImage(engine, info.arch, options);
+  // An engine with another host name may be in a VM that forwards its ports, or out of reach.
+  if (info.host === hostname() || (await reachesPublishedPort(engine, image, options))) return [];
+  return problem(
+    "KEELSON_NOT_SUPPORTED",
+    `the engine runs on "${info.host}", and a port that it publishes is not reachable at ${loopback} here`,
+    "Run keelson on the engine's computer. In a dev container, use Docker-in-Docker instead of the host's socket",
   );
 }
 
+async function reachesPublishedPort(
+  engine: Engine,
+  image: string,
+  options: MachineOptions,
+): Promise<boolean> {
+  const purpose = "test a published port";
+  const port = Number((await freePorts([22], []))[22]);
+  const flags = ["--detach", "--rm", "--stop-signal=SIGKILL", `--publish=${loopback}:${String(port)}:22`];
+  const id = await runEngine(engine, purpose, ["run", ...flags, image, "perl", "-e", greeter], options);
+  try {
+    const attempt = async (): Promise<true | undefined> => (await hasSshBanner(loopback, port)) || undefined;
+    return (await retryUntil(greetingMs, attempt, options.signal)) ?? false;
+  } finally {
+    await runEngine(engine, purpose, ["rm", "--force", id.trim()]);
+  }
+}
+
 function isRemote(host: string | undefined): boolean {
-  const { protocol = "", hostname = "" } = URL.parse(host ?? "") ?? {};
-  return /^(tcp|ssh):$/.test(protocol) && !/^(localhost|127\..*|\[::1\])$/.test(hostname);
+  const { protocol = "", hostname: name = "" } = URL.parse(host ?? "") ?? {};
+  return /^(tcp|ssh):$/.test(protocol) && !/^(localhost|127\..*|\[::1\])$/.test(name);
 }

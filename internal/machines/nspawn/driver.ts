@@ -12,6 +12,7 @@ import type {
   RecordedMachine,
 } from "../driver.ts";
 import { ipv6Of, machineNumbers, nthAddress } from "../free-subnet.ts";
+import { lockOptions } from "../lock-options.ts";
 import { machineError, requireLabels, requireSameFleet } from "../machine-errors.ts";
 import { memoryProblems } from "../memory.ts";
 import { guestInit } from "./cgroups.ts";
@@ -23,7 +24,7 @@ import { mirrorPort } from "./mirror.ts";
 import { ensurePackageArchive } from "./package-archive.ts";
 import { sendSignal } from "./processes.ts";
 import { namesIn, readOptional, readRecord, writeAtomically } from "../records.ts";
-import { ensureTools, missingRequirements } from "./requirements.ts";
+import { ensureTools, missingMirror, missingRequirements } from "./requirements.ts";
 import { retryUntil } from "../retry.ts";
 import { ensureRootImage } from "./root-image.ts";
 import { foldersRunning } from "./running-machines.ts";
@@ -85,7 +86,9 @@ class NspawnDriver implements MachineDriver {
 
   async check(memory?: number): ReturnType<MachineDriver["check"]> {
     const fix = "Use a computer with more memory. In WSL, raise memory in .wslconfig";
-    return [...(await missingRequirements()), ...memoryProblems("this computer", totalmem(), memory, fix)];
+    const missing = await missingRequirements();
+    const problems = missing.length > 0 ? missing : await missingMirror(this.#layout.cache);
+    return [...problems, ...memoryProblems("this computer", totalmem(), memory, fix)];
   }
 
   async prepare(options: MachineOptions = {}): Promise<void> {
@@ -306,6 +309,6 @@ class NspawnDriver implements MachineDriver {
   async #locked<T>(lock: string, what: string, options: MachineOptions, work: () => Promise<T>): Promise<T> {
     const path = join(this.#layout.state, "locks", `${lock}.lock`);
     await mkdir(dirname(path), { recursive: true, mode: 0o700 });
-    return await withLock(path, what, work, options.signal === undefined ? {} : { signal: options.signal });
+    return await withLock(path, what, work, lockOptions(options));
   }
 }

@@ -10,6 +10,7 @@ import { runLocal } from "../command.ts";
 import { debianRelease, debianSources } from "../debian-sources.ts";
 import type { DebianRelease } from "../debian-sources.ts";
 import { mirroredPackages } from "../guest-system.ts";
+import { lockOptions } from "../lock-options.ts";
 import { namesIn, readOptional } from "../records.ts";
 import { rootDigest } from "./root-image.ts";
 
@@ -59,6 +60,7 @@ export async function ensurePackageArchive(
       }
       return directory;
     },
+    lockOptions(options),
   );
 }
 

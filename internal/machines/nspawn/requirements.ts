@@ -5,6 +5,8 @@ import { withApt } from "../../toolchain/source-build/debian.ts";
 import { cacheDirectory } from "../../toolchain/index.ts";
 import type { MachineOptions } from "../driver.ts";
 import { runLocal } from "../command.ts";
+import { debianRelease, debianSources } from "../debian-sources.ts";
+import { packagesDigest } from "./package-archive.ts";
 
 /** Each binary and file that the driver uses, with the Debian package that provides it. */
 const tools = {
@@ -62,6 +64,18 @@ export async function missingRequirements(): Promise<readonly Problem[]> {
     problems.push({ code: "KEELSON_HOST_MISSING_CAPABILITY", where, message });
   }
   return problems;
+}
+
+/** The problem of a computer that has neither a Debian mirror nor the machines' packages in its cache. */
+export async function missingMirror(cache: string): Promise<readonly Problem[]> {
+  const release = debianRelease();
+  try {
+    if (!(await exists(join(cache, "packages", packagesDigest(release))))) await debianSources(release);
+    return [];
+  } catch (error) {
+    if (!KeelsonError.is(error)) throw error;
+    return [{ code: error.code, where: "this computer", message: error.message, fix: error.fix }];
+  }
 }
 
 /** Installs the Debian packages of missing tools. Throws KEELSON_TOOL_MISSING if apt cannot. */

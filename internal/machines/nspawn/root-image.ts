@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { withLock } from "../../toolchain/lock.ts";
 import { timedCommand, parseTimes } from "../../toolchain/source-build/cpu-time.ts";
 import { runLocal } from "../command.ts";
+import { lockOptions } from "../lock-options.ts";
 import { aptProxy, debianRelease, debianSources } from "../debian-sources.ts";
 import type { DebianRelease } from "../debian-sources.ts";
 import { namesIn, readOptional } from "../records.ts";
@@ -37,26 +38,31 @@ export async function ensureRootImage(
   const root = join(directory, "root");
   if ((await readOptional(join(directory, "complete"))) !== undefined) return root;
   await mkdir(join(cache, "roots"), { recursive: true });
-  return await withLock(join(cache, "roots", `${digest}.lock`), "build the root image", async () => {
-    if ((await readOptional(join(directory, "complete"))) !== undefined) return root;
-    options.onProgress?.("Building the root image for local machines (first run only, about two minutes)");
-    await rm(directory, { recursive: true, force: true });
-    await removeLeftovers(cache);
-    const partial = join(cache, "roots", `${digest}.${String(process.pid)}.partial`);
-    await mkdir(partial);
-    try {
-      const began = performance.now();
-      const used = await debootstrap(join(partial, "root"), release, options.signal);
-      await finish(join(partial, "root"));
-      await writeFile(join(partial, "complete"), "");
-      await rename(partial, directory);
-      const seconds = String(Math.round((performance.now() - began) / 1000));
-      options.onProgress?.(`Built the root image in ${seconds} s (${String(used)} s of CPU time)`);
-    } finally {
-      await rm(partial, { recursive: true, force: true });
-    }
-    return root;
-  });
+  return await withLock(
+    join(cache, "roots", `${digest}.lock`),
+    "build the root image",
+    async () => {
+      if ((await readOptional(join(directory, "complete"))) !== undefined) return root;
+      options.onProgress?.("Building the root image for local machines (first run only, about two minutes)");
+      await rm(directory, { recursive: true, force: true });
+      await removeLeftovers(cache);
+      const partial = join(cache, "roots", `${digest}.${String(process.pid)}.partial`);
+      await mkdir(partial);
+      try {
+        const began = performance.now();
+        const used = await debootstrap(join(partial, "root"), release, options.signal);
+        await finish(join(partial, "root"));
+        await writeFile(join(partial, "complete"), "");
+        await rename(partial, directory);
+        const seconds = String(Math.round((performance.now() - began) / 1000));
+        options.onProgress?.(`Built the root image in ${seconds} s (${String(used)} s of CPU time)`);
+      } finally {
+        await rm(partial, { recursive: true, force: true });
+      }
+      return root;
+    },
+    lockOptions(options),
+  );
 }
 
 /** Deletes partial images of killed runs. This is safe, because only the holder of the lock builds one. */

@@ -59,6 +59,7 @@ export const localMachine: Resource<LocalMachineInputs, LocalMachineOutputs> = {
     "computer",
     "folder",
     "driver",
+    "engine",
   ],
   secretOutputs: ["privateKey"],
   refreshBeforeUpdate: true,
@@ -76,7 +77,7 @@ export const localMachine: Resource<LocalMachineInputs, LocalMachineOutputs> = {
     throw new KeelsonError(
       "KEELSON_NOT_SUPPORTED",
       `Cannot create machine "${inputs.name}" with an IPv6 address: local machines in ${kind} have only IPv4`,
-      { fix: "Remove network.ipv6, or run as root on Debian, where local machines use systemd-nspawn" },
+      { fix: "Remove network.ipv6, or run as root on Debian with KEELSON_MACHINE_DRIVER=nspawn" },
     );
   },
   async create(call, inputs) {
@@ -119,7 +120,7 @@ export const localMachine: Resource<LocalMachineInputs, LocalMachineOutputs> = {
     const { machine, status } = found;
     const pending = status === "running" ? [] : [{ host: id, what: "start the machine" }];
     const rotation = unfinishedRotation(prior.inputs, prior.outputs, pending);
-    return { ...outputsOf(machine), ...locationOf(driver), status, pending, ...rotation };
+    return { ...outputsOf(machine), ...(await locationOf(driver)), status, pending, ...rotation };
   },
   async delete(call, prior) {
     await (await driverOf(call, prior))?.destroy(prior.id, optionsOf(call.operation, prior.id));
@@ -127,13 +128,13 @@ export const localMachine: Resource<LocalMachineInputs, LocalMachineOutputs> = {
 };
 
 /** The machines of a fleet share a network, which belongs to their driver and folder. */
-async function driverOfFleet(call: Call, { fleet }: LocalMachineInputs): Promise<MachineDriver> {
+async function driverOfFleet(call: Call, spec: LocalMachineInputs): Promise<MachineDriver> {
   const sibling = call
     .recorded(localMachine)
-    .find(({ inputs, outputs }) => inputs.fleet === fleet && kindOf(outputs));
+    .find(({ inputs, outputs }) => inputs.fleet === spec.fleet && kindOf(outputs));
   return (
     (sibling && (await driverOf(call, sibling))) ??
-    (await call.backend.machines(sibling && kindOf(sibling.outputs)))
+    (await call.backend.machines(sibling && kindOf(sibling.outputs), spec))
   );
 }
 
@@ -146,7 +147,7 @@ async function createMachine(
   operation.onIntent({ host: name, what });
   if (operation.preview) return {};
   const machine = await driver.create({ name, fleet, ...(ipv6 && { ipv6 }) }, optionsOf(operation, name));
-  return { ...outputsOf(machine), ...locationOf(driver), status: "running", pending: [] };
+  return { ...outputsOf(machine), ...(await locationOf(driver)), status: "running", pending: [] };
 }
 
 type Known = Partial<LocalMachineOutputs>;

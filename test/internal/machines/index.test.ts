@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { hostname, tmpdir } from "node:os";
 import { join } from "node:path";
 import { chooseDriver } from "../../../internal/machines/index.ts";
 
@@ -8,9 +8,9 @@ const gibibyte = 2 ** 30;
 
 /** The fields come from moby's api/types/system/info.go and Podman's libpod/define/info.go. */
 const docker = (fields = {}): string =>
-  `echo '${JSON.stringify({ OSType: "linux", MemTotal: 8 * gibibyte, SecurityOptions: [], ...fields })}'`;
+  `echo '${JSON.stringify({ OSType: "linux", Architecture: "aarch64", MemTotal: 8 * gibibyte, SecurityOptions: [], ...fields })}'`;
 const podman = (rootless = false): string =>
-  `echo '${JSON.stringify({ host: { memTotal: 1.9 * gibibyte, security: { rootless } } })}'`;
+  `echo '${JSON.stringify({ store: {}, host: { arch: "arm64", hostname: hostname(), memTotal: 1.9 * gibibyte, security: { rootless } } })}'`;
 
 describe("chooseDriver on a Mac", () => {
   const platform = Object.getOwnPropertyDescriptor(process, "platform")!;
@@ -53,9 +53,21 @@ describe("chooseDriver on a Mac", () => {
     });
   }
 
+  it("reports the engine's architecture, whatever that of this process is", async () => {
+    install({ docker: docker() });
+
+    assert.equal((await (await chooseDriver()).engine?.())?.arch, "arm64");
+  });
+
   const refusals = {
     "no engine": [{}, {}, /need Linux[^]*Install Docker Desktop[^]*Install Podman/],
     "a stopped engine": [{ docker: stopped }, {}, /Is the docker daemon running\?.*\n.*Start Docker/],
+    "an installed engine first": [{ podman: podman(true) }, {}, /problems\n- driver "podman"/],
+    "an engine that cannot pull the base image": [
+      { docker: `case $1 in info) ${docker()} ;; pull) echo "no such host" >&2; exit 1 ;; esac` },
+      {},
+      /Cannot pull .*no such host.*\n.*KEELSON_MACHINE_BASE_IMAGE/,
+    ],
     "too little memory": [
       { podman: podman() },
       {},

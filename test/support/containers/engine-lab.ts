@@ -10,10 +10,12 @@ import {
   openSync,
   readFileSync,
   rmSync,
+  symlinkSync,
   writeFileSync,
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import type { Engine } from "../../../internal/machines/container/engine.ts";
 import { serverPackages } from "../../../internal/machines/container/node-image.ts";
 import { mirroredPackages } from "../../../internal/machines/guest-system.ts";
 import { localMachines } from "../../../internal/machines/index.ts";
@@ -23,44 +25,62 @@ import { cacheDirectory, settings } from "../../../internal/toolchain/settings.t
 import { requireDebianPackages } from "../../../internal/toolchain/source-build/debian.ts";
 import { waitFor } from "../../../internal/waiting/wait.ts";
 import { type CommandResult, runCommand, type RunOptions, succeed } from "../harness/command.ts";
+import { unpackDocker } from "./docker-engine.ts";
 
 const root = join(import.meta.dirname, "../../..");
 const user = 64_000;
 /** Debian, with a few packages that apt can install. */
 export const baseImage = "localhost/debian-root:test";
 const inotifyLimit = "/proc/sys/fs/inotify/max_user_instances";
-const debianPackages = [
-  "podman",
-  "netavark",
-  "aardvark-dns",
-  "runc",
-  "iptables",
-  "dnsmasq-base",
-  "docker-registry",
-];
+const debianPackages = ["runc", "iptables", "dnsmasq-base", "docker-registry"];
+const podmanPackages = ["podman", "netavark", "aardvark-dns"];
 
 /**
- * A laptop with Podman. Its user has a clone of the repository and the service's socket, but neither root nor a route to
+ * A laptop with Docker Engine or Podman. Its user has a clone of the repository and the engine's socket, but neither root nor a route to
  * the containers. Nothing in it has a route out, so the root image of nspawn machines stands in for Debian's official image.
  */
-export class PodmanLab {
-  readonly folder = mkdtempSync(join(tmpdir(), "keelson-podman-"));
+export class EngineLab {
+  readonly folder = mkdtempSync(join(tmpdir(), "keelson-engine-"));
   readonly home = join(this.folder, "home");
   readonly clone = join(this.home, "keelson");
   readonly #limit = readFileSync(inotifyLimit, "utf8");
   readonly #servers: ChildProcess[] = [];
+  readonly #engine: Engine;
+  readonly #docker = join(this.folder, "docker/usr");
+  /** The variable that names the engine's socket. */
+  readonly hostVariable: string;
+
+  constructor(engine: Engine) {
+    this.#engine = engine;
+    this.hostVariable = engine === "docker" ? "DOCKER_HOST" : "CONTAINER_HOST";
+  }
 
   async start(): Promise<void> {
-    await requireDebianPackages(debianPackages, settings({}));
+    const isDocker = this.#engine === "docker";
+    await requireDebianPackages([...debianPackages, ...(isDocker ? [] : podmanPackages)], settings({}));
     chmodSync(this.folder, 0o755);
-    const script = join(import.meta.dirname, "podman-lab.sh");
-    this.#spawn("unshare", ["--net", "--mount", "sh", script, this.folder, String(user)]);
-    const socket = join(this.folder, "podman.sock");
-    const probe = (): Promise<true | undefined> => Promise.resolve(existsSync(socket) || undefined);
-    await waitFor({ what: "Podman's socket", deadlineMs: 30_000, probe });
-    chownSync(socket, user, user);
+    if (isDocker) await this.#installDocker();
+    await this.startEngine("engine");
     await this.#createHome();
     await this.#importBase();
+  }
+
+  /** Starts an engine with its own namespaces and storage, and returns the URL of its socket. The user is in those of the first. */
+  async startEngine(name: string): Promise<string> {
+    const folder = join(this.folder, name);
+    mkdirSync(folder);
+    const path = `PATH=${this.#docker}/sbin:${this.#docker}/bin:/usr/sbin:/usr/bin`;
+    const script = ["sh", join(import.meta.dirname, "engine-lab.sh"), folder, String(user), this.#engine];
+    this.#spawn("env", ["--ignore-environment", path, "unshare", "--net", "--mount", ...script]);
+    const socket = join(folder, "engine.sock");
+    await waitFor({
+      what: "the engine's socket",
+      deadlineMs: 60_000,
+      probe: () => Promise.resolve(existsSync(socket) || undefined),
+      diagnose: () => Promise.resolve(readFileSync(join(this.folder, "servers.log"), "utf8")),
+    });
+    chownSync(socket, user, user);
+    return `unix://${socket}`;
   }
 
   /** The words before a command that runs in the lab, as root. */
@@ -68,21 +88,24 @@ export class PodmanLab {
     return ["nsenter", `--target=${String(this.#servers[0]?.pid)}`, "--net", "--mount"];
   }
 
+  /** The variables that lead to the engine, as `NAME=value`. */
+  get variables(): readonly string[] {
+    return [
+      `PATH=${this.#docker}/bin:/usr/bin:/bin:/usr/local/bin`,
+      `${this.hostVariable}=unix://${this.folder}/engine/engine.sock`,
+      // The other engine may be installed too.
+      `${this.#engine === "docker" ? "CONTAINER_HOST" : "DOCKER_HOST"}=unix:///none`,
+      `KEELSON_MACHINE_BASE_IMAGE=${baseImage}`,
+    ];
+  }
+
   /** The words before a command that the user runs in the clone. */
   get login(): readonly string[] {
-    const environment = {
-      HOME: this.home,
-      USER: "dev",
-      PATH: "/usr/bin:/bin:/usr/local/bin",
-      CONTAINER_HOST: `unix://${this.folder}/podman.sock`,
-      KEELSON_MACHINE_BASE_IMAGE: baseImage,
-      KEELSON_SOURCES: "path,cache,build",
-    };
     return [
       ...this.enter,
       ...["setpriv", `--reuid=${String(user)}`, `--regid=${String(user)}`, "--clear-groups"],
       ...["env", "--ignore-environment", `--chdir=${this.clone}`],
-      ...Object.entries(environment).map((entry) => entry.join("=")),
+      ...[`HOME=${this.home}`, "USER=dev", "KEELSON_SOURCES=path,cache,build", ...this.variables],
     ];
   }
 
@@ -116,9 +139,14 @@ export class PodmanLab {
   }
 
   async close(): Promise<void> {
-    if (existsSync(this.clone)) await this.run("podman rm --all --force --time=0 --volumes");
+    const engine = this.#engine;
+    if (existsSync(this.clone)) await this.run(`${engine} ps --quiet | xargs -r ${engine} stop -t 0`);
+    // Docker must have the time to stop its containerd.
+    const signal = engine === "docker" ? "SIGTERM" : "SIGKILL";
     for (const server of this.#servers.toReversed())
-      if (server.exitCode === null && server.kill("SIGKILL")) await once(server, "close");
+      if (server.exitCode === null && server.kill(signal)) await once(server, "close");
+    const cgroups = ["/sys/fs/cgroup", "-type", "d", "-name", "keelson-lab", "-delete"];
+    if (engine === "docker") await runCommand("find", cgroups);
     writeFileSync(inotifyLimit, this.#limit);
     rmSync(this.folder, { recursive: true, force: true });
   }
@@ -127,6 +155,13 @@ export class PodmanLab {
     const log = openSync(join(this.folder, "servers.log"), "a");
     this.#servers.push(spawn(program, args, { stdio: ["ignore", log, log] }));
     closeSync(log);
+  }
+
+  /** The user cannot read root's cache. */
+  async #installDocker(): Promise<void> {
+    succeed(await runCommand("cp", ["-a", await unpackDocker(), join(this.folder, "docker")]));
+    mkdirSync(join(this.home, ".docker"), { recursive: true });
+    symlinkSync(join(this.#docker, "libexec/docker/cli-plugins"), join(this.home, ".docker/cli-plugins"));
   }
 
   /** Large files are shared as hard links, which stay root's. */
@@ -175,7 +210,7 @@ export class PodmanLab {
     writeFileSync(join(extra, list), "deb [trusted=yes] copy:/debian ./\n");
     succeed(await runCommand("cp", ["-r", packages, join(extra, "debian")]));
     succeed(await runCommand("tar", ["-cf", archive, "-C", system, ".", "-C", extra, "debian", list]));
-    await this.read(`podman import ${archive} ${baseImage}`);
+    await this.read(`${this.#engine} import ${archive} ${baseImage}`);
     rmSync(archive);
   }
 }

@@ -1,10 +1,10 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { succeed } from "../harness/command.ts";
-import type { PodmanLab } from "./podman-lab.ts";
+import type { EngineLab } from "./engine-lab.ts";
 
 /** Starts Debian's registry as https://registry.test in the lab, with a DNS server for its name. Returns its CA. */
-export async function startRegistry(lab: PodmanLab): Promise<string> {
+export async function startRegistry(lab: EngineLab): Promise<string> {
   const [certificate, key, config] = ["registry.crt", "registry.key", "registry.json"].map((name) =>
     join(lab.folder, name),
   ) as [string, string, string];
