@@ -41,4 +41,4 @@ jobs:
         run: >-
           sudo --preserve-env=CI,KEELSON_DEBIAN_MIRROR,KEELSON_SOURCES,KEELSON_CACHE env "PATH=$PATH"
           npm run test:long -- --shard ${{ matrix.shard }}/${{ strategy.job-total }}
-          --except bundle,mesh,own-image,patroni,spark-operator,sshd,vm-arm64,volume-backup-scripts,volume-recovery
+          --except bundle,docker,mesh,own-image,patroni,spark-operator,sshd,vm-arm64,volume-backup-scripts,volume-recovery

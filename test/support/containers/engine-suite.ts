@@ -3,8 +3,11 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Engine } from "../../../internal/machines/container/engine.ts";
 import { hasTool } from "../../../internal/machines/nspawn/requirements.ts";
+import { localTarget } from "../../../internal/toolchain/artifact.ts";
+import { defaultKubernetes, prepare } from "../../../internal/toolchain/index.ts";
 import { waitFor } from "../../../internal/waiting/wait.ts";
-import { runCommand, succeed } from "../harness/command.ts";
+import { extraImages } from "../../../scripts/local/images.ts";
+import { succeed } from "../harness/command.ts";
 import { skipWithoutLocalMachines } from "../harness/skip.ts";
 import { baseImage, EngineLab } from "./engine-lab.ts";
 import { startRegistry } from "./registry.ts";
@@ -38,7 +41,15 @@ export function engineSuite(engine: Engine): void {
 
   before(async function () {
     skipWithoutLocalMachines(this);
-    succeed(await runCommand("npm", ["run", "toolchain"]));
+    // The user has no route out, and gets a copy of the cache.
+    const tools = ["pulumi", "pulumi-language-nodejs", "kubectl"] as const;
+    await prepare({
+      kubernetes: defaultKubernetes,
+      arch: localTarget().arch,
+      origin: "build",
+      extraImages,
+      tools,
+    });
     lab = new EngineLab(engine);
     await lab.start();
     ca = await startRegistry(lab);
