@@ -62,7 +62,7 @@ export async function execute(
   child.stdin?.on("error", () => undefined).end(input);
   const sent: Buffer[] = [];
   child.stdio[3]?.on("data", (chunk: Buffer) => sent.push(chunk));
-  const output = collect(child, log, outputFile === undefined ? ["stdout", "stderr"] : ["stderr"]);
+  const output = collect(child, options);
   const end = (): void => {
     stopProcessGroup(child);
   };
@@ -85,16 +85,13 @@ export async function execute(
 }
 
 /** Collects the command's output. A multi-byte character may be split across chunks. */
-function collect(
-  child: Child,
-  path: string | undefined,
-  streams: readonly ("stdout" | "stderr")[],
-): { stdout: string; both: string } {
+function collect(child: Child, { log: path, outputFile }: ExecuteOptions): { stdout: string; both: string } {
   const kept = { stdout: "", both: "" };
   const log = path ? createWriteStream(path, { flags: "a" }) : undefined;
   // A full disk must not fail the command. The last lines are also kept in memory.
   log?.on("error", () => undefined);
   child.once("close", () => log?.end());
+  const streams = outputFile === undefined ? (["stdout", "stderr"] as const) : (["stderr"] as const);
   for (const stream of streams) {
     const decoder = new StringDecoder("utf8");
     child[stream].on("data", (chunk: Buffer) => {

@@ -35,8 +35,8 @@ export interface LockOptions {
   readonly deadlineMs?: number;
 }
 
-const defaultSilenceMs = 5 * 60_000;
-const defaultDeadlineMs = 6 * 3_600_000;
+type WaitOptions = LockOptions & Required<Pick<LockOptions, "silenceMs" | "deadlineMs">>;
+
 const renewalsPerSilence = 30;
 
 /** A long wait is reported again at this interval, because callers treat a lack of progress as a stall. */
@@ -59,10 +59,11 @@ export async function withLock<T>(
 ): Promise<T> {
   const mine = await newOwner(what);
   await mkdir(dirname(path), { recursive: true });
-  await acquire(path, mine, options);
+  const waitOptions = { silenceMs: 5 * 60_000, deadlineMs: 6 * 3_600_000, ...options };
+  await acquire(path, mine, waitOptions);
   // A failed renewal must not fail the work. Those who wait report it.
   const renew = (): void => void utimes(path, new Date(), new Date()).catch(() => undefined);
-  const renewal = setInterval(renew, (options.silenceMs ?? defaultSilenceMs) / renewalsPerSilence).unref();
+  const renewal = setInterval(renew, waitOptions.silenceMs / renewalsPerSilence).unref();
   try {
     await removeDeadDrafts(path);
     return await work();
@@ -126,7 +127,7 @@ async function newOwner(what: string): Promise<LockOwner> {
   };
 }
 
-async function acquire(path: string, mine: LockOwner, options: LockOptions): Promise<void> {
+async function acquire(path: string, mine: LockOwner, options: WaitOptions): Promise<void> {
   while (!(await create(path, mine))) {
     throwIfAborted(options.signal, `lock "${path}"`);
     const owner = await readOwner(path);
@@ -139,7 +140,7 @@ async function waitForOwner(
   path: string,
   owner: LockOwner,
   mine: LockOwner,
-  { signal, onWait, silenceMs = defaultSilenceMs, deadlineMs = defaultDeadlineMs }: LockOptions,
+  { signal, onWait, silenceMs, deadlineMs }: WaitOptions,
 ): Promise<void> {
   const who = `process ${owner.pid} on ${owner.host}: ${owner.what}, since ${owner.since}`;
   const giveUp = (state: string): KeelsonError =>

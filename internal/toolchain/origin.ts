@@ -21,14 +21,17 @@ export interface ChosenOrigin {
  * @throws KeelsonError KEELSON_DOWNLOAD_FAILED if upstream answers with an error, which never leads to a build
  */
 export async function chooseOrigin(kubernetes: string, toolchain: Toolchain): Promise<ChosenOrigin> {
-  const { sources, places } = toolchain;
+  const { sources } = toolchain;
   const [mayDownload, mayBuild] = [sources.includes("download"), sources.includes("build")];
   if (mayDownload !== mayBuild) return { origin: mayDownload ? "upstream" : "build" };
   // A laptop that is offline goes on using the official binaries.
   if (await isCached(kubernetes, "upstream", toolchain)) return { origin: "upstream" };
-  if (!mayDownload) return { origin: "build" };
+  return mayDownload ? await tryUpstream(kubernetes, toolchain) : { origin: "build" };
+}
+
+async function tryUpstream(kubernetes: string, toolchain: Toolchain): Promise<ChosenOrigin> {
   const { download, target } = kubernetesNode(kubernetes);
-  const [file] = download ? filesToFetch(download(places, target)) : [];
+  const [file] = download ? filesToFetch(download(toolchain.places, target)) : [];
   if (file && (await isCached(kubernetes, "build", toolchain))) {
     // This computer has done without upstream before, so one failed connection is enough.
     const once = { ...toolchain, downloader: new Downloader({ env: toolchain.env, retries: 0 }) };

@@ -125,22 +125,29 @@ export class Bundles {
     };
     const toolchain = settings({ ...this.#options, ...given, ...overrides });
     const known = cluster.artifacts?.origin ?? this.#options.origin ?? recorded?.origin;
-    const { origin, unreachable, warning } = await this.#chooseOnce(() =>
-      choose(known, release.kubernetes, host, toolchain),
-    );
+    const chosen = await this.#chooseOnce(() => choose(known, release.kubernetes, host, toolchain));
+    const { origin } = chosen;
     const pins = new Map([...toolchain.pins, ...Object.entries(recorded?.digests ?? {})]);
     const wanted = { release, arch: host.arch, role: host.role, extraImages, makers: this.#makers };
     const directory = join(toolchain.cache, "bundles", await bundleFolder(release, host.arch, origin));
     const assemble = (): ReturnType<typeof assembleBundle> =>
       assembleBundle(wanted, directory, { ...toolchain, origin, pins });
-    const fallback = { sources: toolchain.sources, progress: this.#options.onFallback ?? toolchain.progress };
-    if (warning !== undefined) fallback.progress(warning);
-    const what = `the binaries and images of Kubernetes ${release.kubernetes}`;
-    const { bundle, digests } = await (unreachable
-      ? fallBackToBuild(unreachable, what, fallback, assemble)
-      : assemble());
+    const { bundle, digests } = await this.#announced(chosen, release.kubernetes, toolchain, assemble);
     this.#record(origin, digests);
     return bundle;
+  }
+
+  /** Runs the work, after a warning if the origin is a fallback. */
+  #announced<T>(
+    { unreachable, warning }: ChosenOrigin,
+    kubernetes: string,
+    toolchain: Toolchain,
+    work: () => Promise<T>,
+  ): Promise<T> {
+    const fallback = { sources: toolchain.sources, progress: this.#options.onFallback ?? toolchain.progress };
+    if (warning !== undefined) fallback.progress(warning);
+    const what = `the binaries and images of Kubernetes ${kubernetes}`;
+    return unreachable ? fallBackToBuild(unreachable, what, fallback, work) : work();
   }
 
   #record(origin: Origin, digests: Iterable<readonly [string, string]>): void {
