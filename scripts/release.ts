@@ -1,5 +1,7 @@
 // Checks, packs and tags a release in this clone. With --check, it only checks. See docs/development/releasing.md.
 import { join } from "node:path";
+import { defaultKubernetes } from "../clusters/kubernetes-versions.ts";
+import { findSupportObstacles } from "./kubernetes/support-left.ts";
 import { findObstacles, prepareRelease } from "./release/prepare-release.ts";
 import { earlyReleases } from "./release/tags.ts";
 
@@ -13,7 +15,7 @@ if ((option !== undefined && option !== "--check") || rest.length > 0) {
 const root = process.cwd();
 const output = ".keelson/release";
 
-const obstacles = findObstacles(root);
+const obstacles = [...findObstacles(root), ...findSupportObstacles(defaultKubernetes, new Date())];
 for (const obstacle of obstacles) process.stderr.write(`${obstacle}\n`);
 if (obstacles.length > 0) {
   process.exitCode = 1;
