@@ -107,7 +107,12 @@ function warningsOf(
   omitted: readonly string[],
 ): readonly string[] {
   const unused = clusters.filter(({ artifacts }) => artifacts?.bundle === undefined);
+  const unversioned = clusters.filter(({ isUnversioned = false }) => isUnversioned);
   return [
+    ...unversioned.map(
+      ({ name, kubernetes }) =>
+        `cluster "${name}" does not set kubernetes, so the bundle has ${kubernetes} for it. If it already runs another version, set kubernetes to that version, and create the bundle again`,
+    ),
     ...unused.map(
       ({ name }) =>
         `cluster "${name}" does not set artifacts.bundle, so it will not be installed from the bundle`,

@@ -144,7 +144,7 @@ function requireValidSettings(name: string, args: SshClusterArgs): void {
 function reportCluster(needs: ProgramNeeds, name: string, args: SshClusterArgs): void {
   const { kubernetes = defaultKubernetes, extraImages = [], registries = {} } = args;
   const cluster = { name, kubernetes, extraImages, registries: {}, ...pickDefined(args, ["artifacts"]) };
-  needs.clusters.push(cluster);
+  needs.clusters.push({ ...cluster, ...(args.kubernetes === undefined && { isUnversioned: true }) });
   needs.images.push(...ownImages(name, args));
   for (const [host, registry] of Object.entries(registries))
     pulumi

@@ -62,6 +62,7 @@ describe("An air-gap bundle on a computer with nothing installed and no network"
 
     const summary = JSON.parse(stdout.split("\n")[0]!) as BundleSummary;
     assert.ok(created.stdout.includes(summary.digest));
+    assert.match(created.output, /warning: cluster "edge" does not set kubernetes/);
     assert.deepEqual(summary.kubernetes, [{ version: defaultKubernetes, arch: "amd64", origin: "build" }]);
     assert.deepEqual(summary.appImages, ["registry.example.org/shop/web:1"]);
     assert.deepEqual(Object.keys(summary.tools), [

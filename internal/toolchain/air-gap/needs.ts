@@ -14,6 +14,8 @@ export interface ProgramNeeds {
 
 export interface ClusterNeeds extends Pick<Cluster, "name" | "kubernetes" | "artifacts" | "registries"> {
   readonly extraImages: readonly ExtraImage[];
+  /** Whether the program names no version, so that `kubernetes` is that of a new cluster. @default false */
+  readonly isUnversioned?: boolean;
 }
 
 export interface ImageUse {
