@@ -106,7 +106,7 @@ export interface DefinedCluster {
  * @example
  * const { cluster, hosts } = defineCluster({
  *   name: "edge",
- *   kubernetes: "1.35.12",
+ *   kubernetes: "1.36.8",
  *   hosts: { cp1: { role: "controlPlane", address: "10.0.0.11" } },
  * });
  */

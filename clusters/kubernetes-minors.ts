@@ -65,7 +65,7 @@ export const kubernetesMinors: readonly KubernetesMinor[] = [
     minor: "1.36",
     newestPatch: 8,
     buildablePatches: [3, 8],
-    schemaPatch: 3,
+    schemaPatch: 8,
     endOfLife: "2027-06-28",
     coredns: "1.14.2",
     pause: "3.10.2",

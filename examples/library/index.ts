@@ -8,7 +8,7 @@ import type { Identity } from "keelson/bootstrap";
 const { CONTROL_PLANE = "", WORKER = "", SSH_KEY_FILE = "", PREVIEW } = process.env;
 const { cluster, hosts } = defineCluster({
   name: "edge",
-  kubernetes: "1.35.12",
+  kubernetes: "1.36.8",
   hosts: {
     cp1: { role: "controlPlane", address: CONTROL_PLANE },
     w1: { role: "worker", address: WORKER, labels: { tier: "general" } },

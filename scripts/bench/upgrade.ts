@@ -16,7 +16,7 @@ import { upgradeWithKubeadm } from "./support/kubeadm-upgrade.ts";
  */
 const { values } = parseArgs({ options: { single: { type: "boolean" }, alone: { type: "boolean" } } });
 const planes = values.single ? ["cp1"] : ["cp1", "cp2", "cp3"];
-const [former, wanted] = ["1.35.12", "1.36.3"] as const;
+const [former, wanted] = ["1.35.12", "1.36.8"] as const;
 const directory = await mkdtemp(join(tmpdir(), "keelson-bench-"));
 // Every part reads its folder from here.
 process.env["KEELSON_STATE"] = join(directory, "state");

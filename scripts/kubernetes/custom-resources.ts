@@ -8,7 +8,7 @@ import {
   type TypeNames,
   typeOf,
 } from "../../cli/import/schema-types.ts";
-import { defaultKubernetes, minorOf } from "../../clusters/kubernetes-versions.ts";
+import { assumedMinor } from "../../clusters/kubernetes-versions.ts";
 import { gatewayApi } from "../../platform/gateway/upstream.ts";
 import { goModule } from "./spec.ts";
 
@@ -142,7 +142,7 @@ export function renderCustomTypes(definitions: readonly Crd[]): string {
 }
 `;
   });
-  return `${header}\nimport type { IntOrString, ObjectMeta } from "./types-${minorOf(defaultKubernetes)}.ts";\n\n${types.join("\n")}`;
+  return `${header}\nimport type { IntOrString, ObjectMeta } from "./types-${assumedMinor}.ts";\n\n${types.join("\n")}`;
 }
 
 const typeNames: TypeNames = {

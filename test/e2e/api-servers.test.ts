@@ -20,6 +20,7 @@ describe("A real API server", function () {
 
   it("is available for each minor version that types and schemas are generated from", () => {
     assert.deepEqual(apiServerVersions, releases);
+    assert.ok(apiServerVersions.includes(defaultKubernetes), "only long runs would test the objects");
   });
 
   it("is tested with every custom resource kind that the constructs render", () => {

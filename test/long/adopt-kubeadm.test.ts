@@ -12,7 +12,7 @@ import type { Settings } from "../e2e/programs/ha/index.ts";
 import { runCommand, succeed } from "../support/harness/command.ts";
 import { createKubeadmCluster } from "../support/clusters/kubeadm-cluster.ts";
 import { MetalStack } from "../support/clusters/metal-stack.ts";
-import { nextKubernetes } from "../support/clusters/next-kubernetes.ts";
+import { previousKubernetes } from "../support/clusters/previous-kubernetes.ts";
 import { skipWithoutLocalMachines } from "../support/harness/skip.ts";
 import { askReady, dialFromHere, watch } from "../support/apps/watch.ts";
 
@@ -80,13 +80,15 @@ describe("a cluster created with kubeadm", function () {
   it("is upgraded like any other", async () => {
     const api = watch((signal) => askReady(() => dialFromHere(stack.machine("cp1").address, 6443), signal));
 
-    const { log } = await stack.up({ ...settings, kubernetes: nextKubernetes }).finally(() => void api.end());
+    const { log } = await stack
+      .up({ ...settings, kubernetes: defaultKubernetes })
+      .finally(() => void api.end());
 
     console.table(phaseTimes(log));
     console.log(`the API was silent for ${(await api.end()).gapSeconds.toFixed(1)} s at the longest`);
     assert.match(
       await ask("get nodes --no-headers"),
-      new RegExp(`^(\\w+ +Ready .*v${nextKubernetes}\\n){2}$`),
+      new RegExp(`^(\\w+ +Ready .*v${defaultKubernetes}\\n){2}$`),
     );
     assert.equal(atob(await ask("get secret precious -o jsonpath={.data.data}")), "kept");
   });
@@ -118,7 +120,7 @@ describe("a cluster created with kubeadm", function () {
       join(snapshots, name),
     ]);
 
-    assert.ok(name.endsWith(`-${defaultKubernetes}.backup`), name);
+    assert.ok(name.endsWith(`-${previousKubernetes}.backup`), name);
     assert.match(stdout, /^pki\/encryption\.yaml$/m);
   });
 
@@ -133,7 +135,7 @@ describe("a cluster created with kubeadm", function () {
     };
     await stack.runner("cp1").write("/root/ceph.json", JSON.stringify(ceph));
     await ask("create -f /root/ceph.json");
-    settings = { ...settings, kubernetes: nextKubernetes, apiAccess: "ssh", platform: { storage: true } };
+    settings = { ...settings, kubernetes: defaultKubernetes, apiAccess: "ssh", platform: { storage: true } };
 
     await stack.up(settings);
 

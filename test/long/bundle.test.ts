@@ -18,7 +18,7 @@ import {
   unpackCommands,
 } from "../support/air-gap/project.ts";
 import { ask } from "../support/apps/app-answers.ts";
-import { nextKubernetes } from "../support/clusters/next-kubernetes.ts";
+import { previousKubernetes } from "../support/clusters/previous-kubernetes.ts";
 import { skipBecause, skipWithoutLocalMachines } from "../support/harness/skip.ts";
 import { hasCommit } from "../support/package/commit-sources.ts";
 import { earlierRelease } from "../support/package/earlier-release.ts";
@@ -46,8 +46,8 @@ describe("A cluster and its app behind an air gap", () => {
 
   before(async function () {
     skipWithoutLocalMachines(this);
-    // The project has a temporary cache, in which every run would build this version again.
-    await resolveBundle(nextKubernetes);
+    // The project has a temporary cache, in which every run would build these versions again.
+    for (const version of [previousKubernetes, defaultKubernetes]) await resolveBundle(version);
     const all = await Promise.all(
       names.map((name) => localMachines().create({ name: `${fleet}-${name}`, fleet })),
     );
@@ -58,7 +58,7 @@ describe("A cluster and its app behind an air gap", () => {
     const [tagged = ""] = (await project.publish("1")).split("@");
     await carry("public.pem", "public.pem");
     await deliver("first", {
-      kubernetes: defaultKubernetes,
+      kubernetes: previousKubernetes,
       controlPlane: { hosts: { cp1: host(machines.cp1) } },
       pools: { general: { hosts: { w1: host(machines.w1) } } },
       image: tagged,
@@ -184,12 +184,12 @@ describe("A cluster and its app behind an air gap", () => {
   });
 
   it("is upgraded to a newer Kubernetes from the next bundle", async () => {
-    await deliver("third", { kubernetes: nextKubernetes });
+    await deliver("third", { kubernetes: defaultKubernetes });
 
     await typed(up);
 
     const versions = await kubectl("get nodes -o jsonpath='{.items[*].status.nodeInfo.kubeletVersion}'");
-    assert.equal(versions, `v${nextKubernetes} v${nextKubernetes}`);
+    assert.equal(versions, `v${defaultKubernetes} v${defaultKubernetes}`);
     await kubectl("-n shop rollout status deployment --timeout=120s");
     assert.equal(await appVersion(), "2");
   });

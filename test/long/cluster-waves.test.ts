@@ -9,14 +9,14 @@ import { onMachine } from "../support/clusters/on-machine.ts";
 import { pulumiStack } from "../support/engine/pulumi-cli.ts";
 import { type CommandResult, runCommand, type RunOptions, succeed } from "../support/harness/command.ts";
 import { describeLong } from "../support/harness/long.ts";
-import { nextKubernetes } from "../support/clusters/next-kubernetes.ts";
+import { previousKubernetes } from "../support/clusters/previous-kubernetes.ts";
 import { skipWithoutLocalMachines } from "../support/harness/skip.ts";
 
 const project = "cluster-waves";
 const folder = join(import.meta.dirname, "../e2e/programs", project);
 const fleet = fleetName(project, "test");
 const names = ["one", "two"];
-const [older, newer] = [defaultKubernetes, nextKubernetes];
+const [older, newer] = [previousKubernetes, defaultKubernetes];
 const kubectl = "kubectl --kubeconfig /etc/kubernetes/admin.conf";
 const pulumi = pulumiStack(project, "test");
 

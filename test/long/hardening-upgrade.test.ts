@@ -2,7 +2,8 @@ import assert from "node:assert/strict";
 import { paths } from "../../bootstrap/host/paths.ts";
 import { assertHardenedCluster } from "../support/hardening/cis.ts";
 import { HardenedStack } from "../support/hardening/hardened-stack.ts";
-import { nextKubernetes } from "../support/clusters/next-kubernetes.ts";
+import { defaultKubernetes } from "../../clusters/kubernetes-versions.ts";
+import { previousKubernetes } from "../support/clusters/previous-kubernetes.ts";
 import { skipWithoutLocalMachines } from "../support/harness/skip.ts";
 
 describe("a running cluster of one control plane host and two workers that is hardened", function () {
@@ -13,7 +14,7 @@ describe("a running cluster of one control plane host and two workers that is ha
   before(async function () {
     skipWithoutLocalMachines(this);
     cluster = await HardenedStack.open("hardened-up");
-    await cluster.create({ planes: ["cp1"], workers: ["w1", "w2"] }, {});
+    await cluster.create({ planes: ["cp1"], workers: ["w1", "w2"] }, { kubernetes: previousKubernetes });
     unencrypted = await cluster.snapshot();
   });
 
@@ -37,7 +38,7 @@ describe("a running cluster of one control plane host and two workers that is ha
   });
 
   it("is upgraded, and stays hardened", async () => {
-    await cluster.change({ kubernetes: nextKubernetes });
+    await cluster.change({ kubernetes: defaultKubernetes });
 
     await cluster.assertStored([]);
     await assertHardenedCluster(cluster.cis);

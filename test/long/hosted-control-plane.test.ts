@@ -31,7 +31,7 @@ import { PersistentVolumeClaim, Pod, Secret } from "../../internal/kube/model/ki
 import { nthAddress } from "../../internal/machines/free-subnet.ts";
 import { waitFor } from "../../internal/waiting/wait.ts";
 import { cacheDirectory } from "../../internal/toolchain/settings.ts";
-import { defaultKubernetes } from "../../internal/toolchain/versions.ts";
+import { previousKubernetes } from "../support/clusters/previous-kubernetes.ts";
 import { expireSecrets } from "../support/hosted/expire-secrets.ts";
 import { ProcessHost } from "../support/hosted/process-host.ts";
 import { Tenant } from "../support/hosted/tenant.ts";
@@ -271,7 +271,7 @@ describeLong("A hosted control plane, whose pods run as plain processes", () => 
     it("takes a snapshot, and upgrades the API servers before the controllers", async () => {
       rewind = await team().saveObjects();
       await team().write("before");
-      team().set({ kubernetes: defaultKubernetes });
+      team().set({ kubernetes: previousKubernetes });
       const previewed = await team().pending();
 
       await team().apply();
@@ -280,9 +280,9 @@ describeLong("A hosted control plane, whose pods run as plain processes", () => 
       assert.match(team().intents[0]!, /^take an etcd snapshot of Kubernetes 1\.34\.3/);
       assert.deepEqual(
         team().intents.slice(1, 3),
-        ["etcd", "kube-apiserver"].map((name) => `update ${name}: Kubernetes ${defaultKubernetes}`),
+        ["etcd", "kube-apiserver"].map((name) => `update ${name}: Kubernetes ${previousKubernetes}`),
       );
-      assert.equal(await versionOf(team()), `v${defaultKubernetes}`);
+      assert.equal(await versionOf(team()), `v${previousKubernetes}`);
       assert.deepEqual(
         [await team().written(), await team().pending(), team().warnings],
         [["before"], [], []],
@@ -301,7 +301,7 @@ describeLong("A hosted control plane, whose pods run as plain processes", () => 
         team().intents.filter((what) => what.includes("Kubernetes")),
         [],
       );
-      assert.equal(await versionOf(team()), `v${defaultKubernetes}`);
+      assert.equal(await versionOf(team()), `v${previousKubernetes}`);
       assert.deepEqual([await team().written(), await team().pending()], [["before"], []]);
     });
 

@@ -10,7 +10,7 @@ import { succeed } from "../support/harness/command.ts";
 import { HostedLab } from "../support/hosted/hosted-lab.ts";
 import { checkedRequest, denial, startWebhook } from "../support/hosted/webhook.ts";
 import { describeLong } from "../support/harness/long.ts";
-import { nextKubernetes } from "../support/clusters/next-kubernetes.ts";
+import { previousKubernetes } from "../support/clusters/previous-kubernetes.ts";
 import { skipWithoutLocalMachines } from "../support/harness/skip.ts";
 import { waitForText } from "../support/harness/wait-for-text.ts";
 
@@ -21,7 +21,7 @@ describeLong("Two hosted clusters on a LocalCluster, with one worker each", func
   this.timeout(2_400_000);
   // Each test needs only the clusters, so one run shows every failure.
   this.bail(false);
-  const tenants = { red: {}, blue: {} };
+  const tenants = { red: {}, blue: { kubernetes: previousKubernetes } };
   const lab = new HostedLab("test");
   const kubectl = async (cluster: string, ...args: readonly string[]): Promise<string> =>
     succeed(await lab.kubectl(cluster, ...args)).stdout.trim();
@@ -32,7 +32,7 @@ describeLong("Two hosted clusters on a LocalCluster, with one worker each", func
 
   before(async function () {
     skipWithoutLocalMachines(this);
-    await lab.open(defaultKubernetes, nextKubernetes);
+    await lab.open(previousKubernetes, defaultKubernetes);
   });
 
   afterEach(async function () {
@@ -328,15 +328,15 @@ describeLong("Two hosted clusters on a LocalCluster, with one worker each", func
     await kubectl("blue", "create", "configmap", "kept");
     const others = await podsOf("edge", "hosted-red");
 
-    await lab.up({ tenants: { ...tenants, blue: { kubernetes: nextKubernetes } } }, "--skip-preview");
+    await lab.up({ tenants: { ...tenants, blue: { kubernetes: defaultKubernetes } } }, "--skip-preview");
 
     assert.match(
       await kubectl("blue", "get", "--raw=/version"),
-      new RegExp(`"gitVersion": "v${nextKubernetes}"`),
+      new RegExp(`"gitVersion": "v${defaultKubernetes}"`),
     );
     assert.equal(
       await kubectl("blue", "get", "node/w1", "--output=jsonpath={.status.nodeInfo.kubeletVersion}"),
-      `v${nextKubernetes}`,
+      `v${defaultKubernetes}`,
     );
     await kubectl("blue", "get", "configmap", "kept");
     assert.equal(await podsOf("edge", "hosted-red"), others);

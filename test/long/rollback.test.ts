@@ -5,11 +5,11 @@ import { resolveBundle } from "../../internal/toolchain/index.ts";
 import type { Settings } from "../e2e/programs/ha/index.ts";
 import { succeed } from "../support/harness/command.ts";
 import { MetalStack } from "../support/clusters/metal-stack.ts";
-import { nextKubernetes } from "../support/clusters/next-kubernetes.ts";
+import { previousKubernetes } from "../support/clusters/previous-kubernetes.ts";
 import { skipWithoutLocalMachines } from "../support/harness/skip.ts";
 
 const kubectl = "/usr/local/bin/kubectl --kubeconfig /etc/kubernetes/admin.conf";
-const [former, later] = [defaultKubernetes, nextKubernetes];
+const [former, later] = [previousKubernetes, defaultKubernetes];
 const client = "/etc/kubernetes/pki/apiserver-kubelet-client";
 
 /** The kubeadm of this version puts an administrator group into the API server's client certificate. Later ones do not. */

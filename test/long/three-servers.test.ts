@@ -14,7 +14,8 @@ import { enableFirewall } from "../support/clusters/firewalls.ts";
 import { MetalStack } from "../support/clusters/metal-stack.ts";
 import { packageVersion, publishPackage } from "../support/clusters/package-updates.ts";
 import { succeed } from "../support/harness/command.ts";
-import { nextKubernetes } from "../support/clusters/next-kubernetes.ts";
+import { defaultKubernetes } from "../../clusters/kubernetes-versions.ts";
+import { previousKubernetes } from "../support/clusters/previous-kubernetes.ts";
 import { skipWithoutLocalMachines } from "../support/harness/skip.ts";
 import { during, eventually, send } from "../support/platform/gateway-requests.ts";
 
@@ -38,6 +39,7 @@ for (const firewall of ["firewalld", "ufw"] as const) {
       await Promise.all(servers.map((name) => enableFirewall(runOn(name), firewall)));
       gateway = stack.machine("s1").address.replace(/\d+$/, "210");
       settings = {
+        kubernetes: previousKubernetes,
         controlPlane: { hosts: stack.hosts(...servers), schedulable: true },
         platform: { loadBalancer: { addresses: [gateway] }, gateway: true, storage: true },
         release: "1",
@@ -157,13 +159,13 @@ for (const firewall of ["firewalld", "ufw"] as const) {
     });
 
     it("are upgraded to the next minor version without a failed request", async () => {
-      settings = { ...settings, kubernetes: nextKubernetes };
+      settings = { ...settings, kubernetes: defaultKubernetes };
 
       await assertNoRequestFails(() => stack.up(settings));
 
       assert.equal(
         await ask("get nodes -o jsonpath={..kubeletVersion}"),
-        servers.map(() => `v${nextKubernetes}`).join(" "),
+        servers.map(() => `v${defaultKubernetes}`).join(" "),
       );
       await eventually(assertServes, 30);
     });

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { waitForApp } from "../../scripts/local/clusters.ts";
-import { defaultKubernetes, kubernetesVersions } from "../../internal/toolchain/versions.ts";
+import { kubernetesVersions } from "../../internal/toolchain/versions.ts";
 import { succeed } from "../support/harness/command.ts";
+import { previousKubernetes } from "../support/clusters/previous-kubernetes.ts";
 import { RemoteHosts } from "../support/clusters/remote-hosts.ts";
 import { skipWithoutLocalMachines } from "../support/harness/skip.ts";
 import { builtBinaries } from "../support/upstream/built-binaries.ts";
@@ -14,8 +15,8 @@ describe(`Kubernetes ${unlisted}, a patch that keelson does not list`, function 
   before(async function () {
     skipWithoutLocalMachines(this);
     assert.ok(!kubernetesVersions.includes(unlisted));
-    await hosts.open(["cp1", "w1"], { binaries: builtBinaries([unlisted, defaultKubernetes]) });
-    for (const version of [unlisted, defaultKubernetes]) await hosts.upstream.prepare(version);
+    await hosts.open(["cp1", "w1"], { binaries: builtBinaries([unlisted, previousKubernetes]) });
+    for (const version of [unlisted, previousKubernetes]) await hosts.upstream.prepare(version);
   });
 
   after(() => hosts.close());
@@ -54,10 +55,10 @@ describe(`Kubernetes ${unlisted}, a patch that keelson does not list`, function 
     await assertRuns(unlisted);
   });
 
-  it("is upgraded to the default version", async () => {
-    await up(defaultKubernetes);
+  it("is upgraded to the next minor version", async () => {
+    await up(previousKubernetes);
 
-    await assertRuns(defaultKubernetes);
-    await up(defaultKubernetes, "--expect-no-changes");
+    await assertRuns(previousKubernetes);
+    await up(previousKubernetes, "--expect-no-changes");
   });
 });

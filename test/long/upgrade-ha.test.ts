@@ -6,7 +6,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import { KillableRun } from "../support/clusters/killable-run.ts";
 import { HaScenario } from "../support/clusters/ha-scenario.ts";
 import type { TimedRun } from "../support/clusters/metal-stack.ts";
-import { nextKubernetes } from "../support/clusters/next-kubernetes.ts";
+import { defaultKubernetes } from "../../clusters/kubernetes-versions.ts";
 import { skipWithoutLocalMachines } from "../support/harness/skip.ts";
 import { type Disruptions, watchUpgrade } from "../support/clusters/upgrade-watch.ts";
 
@@ -36,7 +36,7 @@ describe("the upgrade of three control plane hosts and two workers with an app, 
     story = await HaScenario.open("upgrade-ha");
     story.kubernetes = "1.34.4";
     await story.release("1", "make the cluster, with the app");
-    story.kubernetes = nextKubernetes;
+    story.kubernetes = defaultKubernetes;
     // These versions have the same etcd, so it takes another quota for the upgrade to restart the members.
     story.etcd = { quotaBackendBytes: 3 * 1024 ** 3 };
     // A feature gate that 1.36 removed, set where the program cannot see it.
@@ -99,7 +99,7 @@ describe("the upgrade of three control plane hosts and two workers with an app, 
 
     assert.match(
       await ask("get nodes --no-headers"),
-      new RegExp(`^(\\w+ +Ready .*v${nextKubernetes}\\n){5}$`),
+      new RegExp(`^(\\w+ +Ready .*v${defaultKubernetes}\\n){5}$`),
     );
     await story.settle();
     const { app, violations, looks } = (await endWatch?.()) ?? assert.fail();

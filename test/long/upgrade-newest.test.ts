@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { defaultKubernetes, etcdImageTag } from "../../clusters/kubernetes-versions.ts";
 import { HaFleet } from "../support/clusters/ha-fleet.ts";
+import { previousKubernetes } from "../support/clusters/previous-kubernetes.ts";
 import { skipWithoutLocalMachines } from "../support/harness/skip.ts";
 
 const kubectl = "kubectl --kubeconfig /etc/kubernetes/admin.conf";
@@ -15,6 +16,7 @@ describe("the upgrade of a control plane and a worker to Kubernetes 1.37, across
   before(async function () {
     skipWithoutLocalMachines(this);
     fleet = await HaFleet.open("upgrade");
+    fleet.spec = { kubernetes: previousKubernetes };
     await fleet.boot("cp1", "w1");
     await fleet.apply(["cp1"]);
   });

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { defaultKubernetes } from "../../../clusters/kubernetes-versions.ts";
+import { assumedMinor } from "../../../clusters/kubernetes-versions.ts";
 import { valueAt } from "../../../internal/kube/model/fields.ts";
 import { waitFor } from "../../../internal/waiting/wait.ts";
 import { aws } from "../../../stacks/clouds/aws/index.ts";
@@ -241,7 +241,7 @@ describe('add-ons that are set to "cloud" [needs helm]', () => {
     await deploy(clouds.azure);
 
     const values = JSON.stringify(named("ConfigMap", "edge-load-balancer/")?.inputs);
-    assert.ok(values.includes(`v${defaultKubernetes.replace(/\d+$/, "")}`), values);
+    assert.ok(values.includes(`v${assumedMinor}.`), values);
   });
 
   const own = (): Hosts => ({ cp1: { address: "10.0.0.11" } });

@@ -1,6 +1,7 @@
 import { join } from "node:path";
 import { etcdImageTag } from "../../../clusters/kubernetes-versions.ts";
-import { defaultKubernetes, resolveBundle } from "../../../internal/toolchain/index.ts";
+import { resolveBundle } from "../../../internal/toolchain/index.ts";
+import { previousKubernetes } from "./previous-kubernetes.ts";
 import { filesFor } from "../../../internal/toolchain/bundle/bundle.ts";
 import type { MetalStack } from "./metal-stack.ts";
 
@@ -20,7 +21,7 @@ export async function createKubeadmCluster(stack: MetalStack): Promise<void> {
 
 async function install(stack: MetalStack, name: "cp1" | "w1"): Promise<void> {
   const runner = stack.runner(name);
-  const bundle = await resolveBundle(defaultKubernetes, { extraImages: ["demo"] });
+  const bundle = await resolveBundle(previousKubernetes, { extraImages: ["demo"] });
   const folders = {
     binary: "/usr/bin",
     cniPlugin: "/opt/cni/bin",
@@ -91,7 +92,7 @@ apiVersion: kubeadm.k8s.io/v1beta4
 kind: ClusterConfiguration
 clusterName: ha
 certificateValidityPeriod: ${70 * 24}h
-kubernetesVersion: v${defaultKubernetes}
+kubernetesVersion: v${previousKubernetes}
 etcd: { local: { imageTag: ${etcdImageTag} } }
 networking: { podSubnet: 10.200.0.0/16 }
 apiServer:

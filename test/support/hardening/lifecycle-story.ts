@@ -2,7 +2,8 @@ import assert from "node:assert/strict";
 import { waitForApp } from "../../../scripts/local/clusters.ts";
 import { waitFor } from "../../../internal/waiting/wait.ts";
 import { killAt } from "../clusters/killable-run.ts";
-import { nextKubernetes } from "../clusters/next-kubernetes.ts";
+import { defaultKubernetes } from "../../../clusters/kubernetes-versions.ts";
+import { previousKubernetes } from "../clusters/previous-kubernetes.ts";
 import { succeed } from "../harness/command.ts";
 import type { HardenedStack } from "./hardened-stack.ts";
 
@@ -36,13 +37,13 @@ export class LifecycleStory {
 
   async create(): Promise<void> {
     this.#cluster.isSchedulable = true;
-    await this.#cluster.create(this.#hosts(), { hardening: "cis" });
+    await this.#cluster.create(this.#hosts(), { hardening: "cis", kubernetes: previousKubernetes });
   }
 
   take(step: Step): Promise<unknown> {
     const cluster = this.#cluster;
     const actions: Record<Step, () => Promise<unknown>> = {
-      upgrade: () => this.#up({ kubernetes: nextKubernetes }),
+      upgrade: () => this.#up({ kubernetes: defaultKubernetes }),
       "rotate the CAs": async () => {
         await this.#up({ keyGeneration: (cluster.options.keyGeneration ?? 1) + 1 });
         await this.#up();

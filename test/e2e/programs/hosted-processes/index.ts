@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
 import * as pulumi from "@pulumi/pulumi";
 import { defaultNetwork } from "../../../../clusters/define-cluster.ts";
+import { defaultKubernetes } from "../../../../clusters/kubernetes-versions.ts";
 import { recordTraits } from "../../../../stacks/cluster/traits.ts";
 import { ExistingCluster, HostedCluster, type HostedClusterArgs } from "../../../../stacks/index.ts";
 import type { HostArgs } from "../../../../stacks/sdk/resources.ts";
@@ -24,7 +25,7 @@ const edge = new ExistingCluster("edge", {
 });
 if (managed) {
   const endpoint = { mode: "address", host: managed.host.nodeAddress, port: managed.apiPort } as const;
-  const cluster = { name: "edge", kubernetes: "1.35.12", endpoint, network: defaultNetwork };
+  const cluster = { name: "edge", kubernetes: defaultKubernetes, endpoint, network: defaultNetwork };
   const origin = (): Promise<undefined> => Promise.resolve(undefined);
   recordTraits(edge, {
     managed: { component: edge, cluster, controlPlane: { cp1: managed.host }, hosts: {}, origin },

@@ -219,6 +219,16 @@ describe("ClusterHosts", () => {
         assert.equal(versionIn(await harness.create("ClusterHosts", without(), { preview })), "1.36.8");
     });
 
+    it("also in a new stack that takes over its hosts", async () => {
+      const cp1 = { owner: { kubernetes: "1.35.12" } } as never;
+      harness.world.bootstrap.inspectHosts = () => Promise.resolve({ cp1 });
+
+      const created = await harness.create("ClusterHosts", without());
+      const updated = await harness.update("ClusterHosts", { ...created, inputs: without() }, without());
+
+      assert.deepEqual([created, updated].map(versionIn), ["1.35.12", "1.35.12"]);
+    });
+
     it("also if an older keelson wrote the state, and after a failed update", async () => {
       const created = await harness.create("ClusterHosts", named("1.36.3"));
       const { kubernetes: _, ...older } = created.outputs as ValueRecord;
