@@ -5,13 +5,13 @@ import { staleImages } from "../internal/machines/nspawn/stale-images.ts";
 import { testArtifacts } from "../test/tools/artifacts.ts";
 import { localTarget } from "../internal/toolchain/artifact.ts";
 import { cacheDirectory, defaultKubernetes, prepare, resolve } from "../internal/toolchain/index.ts";
-import { collectPins } from "../internal/toolchain/collect-pins.ts";
 import { writePins } from "../internal/toolchain/pins.ts";
 import { pruneCache } from "../internal/toolchain/prune.ts";
 import { settings } from "../internal/toolchain/settings.ts";
 import { staleArtifacts } from "../internal/toolchain/stale.ts";
 import { tools } from "../internal/toolchain/tools.ts";
 import { extraImages } from "./local/images.ts";
+import { collectPins } from "./pins/collect-pins.ts";
 
 /**
  * Prepares everything that `npm start` and the tests need, and lists it. `prune` removes what earlier versions left in

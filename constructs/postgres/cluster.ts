@@ -24,6 +24,11 @@ export const releases: Readonly<Record<PostgresVersion, string>> = {
   18: "18.6",
 };
 
+/** CloudNativePG's image of a release, such as `16.15`. */
+export function standardImage(release: string): string {
+  return `ghcr.io/cloudnative-pg/postgresql:${release}-standard-trixie`;
+}
+
 export const defaultInstances = 3;
 export const defaultDatabase = "app";
 
@@ -46,11 +51,10 @@ export function clusterOf(
     defaultResources,
     "enough for a small database",
   );
-  const standardImage = `ghcr.io/cloudnative-pg/postgresql:${releases[props.version]}-standard-trixie`;
   const image = draft.withDefault<string | Late<string>>(
     "image",
     props.image,
-    standardImage,
+    standardImage(releases[props.version]),
     "the release that keelson pins",
   );
   const imageName = checkedImage(draft, "image", image, (late, known) => {

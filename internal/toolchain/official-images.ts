@@ -49,6 +49,14 @@ export const officialImages: Readonly<Record<string, OfficialImage>> = {
     hasLauncher: true,
     tools: ["iptables", "ipset", "conntrack"],
   },
+  "docker.io/restic/restic": {
+    releases: ["0.19.1"],
+    source: "restic/restic docker/Dockerfile.release",
+    binaries: { restic: "usr/bin/restic" },
+    entrypoint: ["/entrypoint.sh"],
+    hasLauncher: true,
+    tools: ["sh", "busybox", "flock", "jq"],
+  },
   ...Object.fromEntries(
     Object.values(platformImages).map(({ repository, dockerfile }) => [repository, dockerfile]),
   ),

@@ -1,10 +1,11 @@
-import { defaultKubernetes } from "../../clusters/kubernetes-versions.ts";
 import { kubernetesBuild } from "../../internal/toolchain/kubernetes.ts";
 import { startsAt } from "../../internal/toolchain/pinned-image.ts";
 import { type Upstream, victoriaDockerfile } from "../upstream.ts";
 
 const tag = "v1.153.0";
 const releases = ["1.153.0"];
+/** It does not follow the default Kubernetes: another tag restarts a pod, and is missing from stored air-gap bundles. */
+const kubectl = "1.35.12";
 const apps = "github.com/VictoriaMetrics/VictoriaMetrics/app";
 const build = {
   module: "victoria-metrics",
@@ -35,13 +36,13 @@ export const upstream: Upstream = {
     // It only runs `kubectl proxy`, which works with any version of the API server.
     kubectl: {
       repository: "registry.k8s.io/kubectl",
-      tag: `v${defaultKubernetes}`,
+      tag: `v${kubectl}`,
       dockerfile: {
-        releases: ["1.36"],
+        releases: ["1.35"],
         source: "kubernetes/kubernetes build/server-image/kubectl/Dockerfile",
         ...startsAt("bin/kubectl"),
       },
-      build: { version: defaultKubernetes, ...kubernetesBuild(defaultKubernetes, ["kubectl"], 0.3) },
+      build: { version: kubectl, ...kubernetesBuild(kubectl, ["kubectl"], 0.3) },
     },
     alertmanager: {
       repository: "quay.io/prometheus/alertmanager",
@@ -71,9 +72,9 @@ export const upstream: Upstream = {
       },
       build: {
         module: "node-exporter",
-        version: "1.10.2",
+        version: "1.13.1",
         packages: { node_exporter: "github.com/prometheus/node_exporter" },
-        go: "1.25.0",
+        go: "1.26.0",
         minutes: 0.3,
       },
     },

@@ -15,12 +15,12 @@ import { type CommandResult, type Intervention, runCommand, succeed } from "../s
 import { skipBecause } from "../support/harness/skip.ts";
 import { type S3Server, startS3Server } from "../support/s3/s3-server.ts";
 import { unpackPackages } from "../tools/image-files.ts";
-import { resticPackages } from "../tools/restic-image.ts";
+import { resticArtifact, resticPackages } from "../tools/restic-image.ts";
 
 type Restore = NonNullable<VolumeProps["restore"]>;
 
-/** Closer to the pinned version than Debian's, with its exit codes, retries and flags. */
-const newerRestic: Artifact = {
+/** The oldest minor that the guide allows in a user's own image. */
+const oldestRestic: Artifact = {
   name: "restic",
   version: "0.18.1",
   target: localTarget(),
@@ -29,11 +29,11 @@ const newerRestic: Artifact = {
     build: "ha8f183a_0",
     sha256: { restic: "47daa03e0cca13bfe1e2fc215c394c8cb1f068a0059d90fd7098a3b7bea28e30" },
   },
-  build: { module: "restic", packages: {}, go: "1.26.0", minutes: 0 },
+  build: { module: "none", packages: {}, go: "1.26.0", minutes: 0 },
 };
 
-for (const source of ["Debian", "conda-forge"])
-  describe(`the containers that back up and restore a volume, with BusyBox, an S3 server and ${source}'s restic`, function () {
+for (const restic of [resticArtifact(), oldestRestic])
+  describe(`the containers that back up and restore a volume, with BusyBox, an S3 server and restic ${restic.version}`, function () {
     this.timeout(600_000);
     let root = "";
     let server: S3Server | undefined;
@@ -55,9 +55,9 @@ for (const source of ["Debian", "conda-forge"])
         .split("\n");
       for (const name of applets) await symlink(join(from, "busybox"), join(root, "bin", name));
       for (const name of ["jq", "flock"]) await symlink(join(from, name), join(root, "bin", name));
-      const folder = source === "Debian" ? from : (await resolveArtifact(newerRestic, settings())).directory;
+      const { directory } = await resolveArtifact(restic, settings());
       // The app's user may be unable to reach the toolchain's cache.
-      await copyFile(join(folder, "restic"), join(root, "bin/restic"));
+      await copyFile(join(directory, "restic"), join(root, "bin/restic"));
       await sh(root, "chmod 755 .");
       server = await startS3Server();
       const { endpoint, region } = server;
@@ -338,21 +338,20 @@ for (const source of ["Debian", "conda-forge"])
       assertRefused(result, /cannot open the repository/);
     });
 
-    if (source !== "Debian")
-      it("restores several owners as root, without the attributes that it may not set", async () => {
-        const [volume, target] = [await volumeWith("echo a >file"), await volumeWith()];
-        const capability =
-          "os.setxattr('theirs', 'security.capability', struct.pack('<5I', 2 << 24, 1024, 0, 0, 0))";
-        await sh(
-          volume,
-          `install -o 1001 -g 1002 -m 2750 file theirs; python3 -c "import os, struct; ${capability}"`,
-        );
-        succeed(await backUp(volume, { user: "root" }));
+    it("restores several owners as root, without the attributes that it may not set", async () => {
+      const [volume, target] = [await volumeWith("echo a >file"), await volumeWith()];
+      const capability =
+        "os.setxattr('theirs', 'security.capability', struct.pack('<5I', 2 << 24, 1024, 0, 0, 0))";
+      await sh(
+        volume,
+        `install -o 1001 -g 1002 -m 2750 file theirs; python3 -c "import os, struct; ${capability}"`,
+      );
+      succeed(await backUp(volume, { user: "root" }));
 
-        succeed(await restore(target, {}, { user: "root" }));
+      succeed(await restore(target, {}, { user: "root" }));
 
-        assert.equal(await listing(target), await listing(volume));
-      });
+      assert.equal(await listing(target), await listing(volume));
+    });
 
     it("fails for files that it cannot read, or whose owner it cannot restore", async () => {
       const volume = await volumeWith("echo a >file");

@@ -9,7 +9,8 @@ import { MetalStack } from "../support/clusters/metal-stack.ts";
 import { succeed } from "../support/harness/command.ts";
 import { skipWithoutLocalMachines } from "../support/harness/skip.ts";
 import { type S3Server, startS3Server } from "../support/s3/s3-server.ts";
-import { resolveResticImage, resticImage } from "../tools/restic-image.ts";
+import { resticImage } from "../../constructs/workloads/volume-backup/restic.ts";
+import { resolveResticImage } from "../tools/restic-image.ts";
 
 const namespaces = ["shop", "ledger", "legacy"];
 const up = ["up", "--yes", "--skip-preview"];

@@ -3,6 +3,7 @@ import { apiServerArtifact, apiServerVersions, checkerArtifact, checkers } from 
 import { githubArtifacts } from "./ci-tools.ts";
 import { fluxArtifact, fluxControllers } from "./flux.ts";
 import { istioArtifact } from "./istio.ts";
+import { resticArtifact } from "./restic-image.ts";
 import { slothArtifact } from "./sloth.ts";
 import { sparkOperatorArtifact } from "./spark-operator.ts";
 
@@ -39,6 +40,7 @@ export function testArtifacts(): readonly Artifact[] {
     sparkOperatorArtifact(),
     kubeloginArtifact(),
     slothArtifact(),
+    resticArtifact(),
     ...fluxControllers.map(fluxArtifact),
     istioArtifact(),
     ...githubArtifacts(),

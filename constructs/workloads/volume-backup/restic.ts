@@ -5,7 +5,8 @@ import { credentialKeys } from "../../storage/bucket.ts";
 import type { ContainerProps, Env } from "../pod/props.ts";
 import type { ResticOptions, VolumeArchive, VolumeBackup } from "./props.ts";
 
-const resticImage = "docker.io/restic/restic:0.19.1";
+/** The default image. A restore runs in the app's pod, so another tag restarts those apps. */
+export const resticImage = "docker.io/restic/restic:0.19.1";
 
 /** The CPU request is low, because an app's pod reserves that of its restore for as long as it runs. */
 const defaultResources = { cpu: "100m", memory: "512Mi" } as const;

@@ -11,11 +11,13 @@ import {
 import { officialImage, officialImages } from "../../../internal/toolchain/official-images.ts";
 import { releaseOfTag } from "../../../internal/toolchain/pinned-image.ts";
 import { kubernetesVersions, releaseOf } from "../../../internal/toolchain/versions.ts";
+import { shipped } from "../../../scripts/pins/shipped.ts";
 
 const recipes = [
   ...kubernetesVersions.flatMap((version) => imageRecipes(releaseOf(version))),
   ...extraImageNames.map(extraImageRecipe).filter(({ isPublic }) => isPublic),
 ];
+const images = shipped().flatMap(({ image, isUnpinned = false }) => (isUnpinned ? [] : (image ?? [])));
 const split = (name: string): readonly [repository: string, tag: string] => [
   name.slice(0, name.lastIndexOf(":")),
   name.slice(name.lastIndexOf(":") + 1),
@@ -23,16 +25,16 @@ const split = (name: string): readonly [repository: string, tag: string] => [
 
 describe("The records of official images", () => {
   it("cover every pinned release: read the new Dockerfile before you add a release to its record", () => {
-    const unread = recipes.filter(({ name }) => {
+    const unread = images.filter((name) => {
       const release = `${releaseOfTag(split(name)[1])}.`;
       return !officialImage(name)?.releases.some((read) => release.startsWith(`${read}.`));
     });
 
-    assert.deepEqual([...new Set(unread.map(({ name }) => name))], []);
+    assert.deepEqual([...new Set(unread)], []);
   });
 
   it("are all in use", () => {
-    const used = new Set(recipes.map(({ name }) => split(name)[0]));
+    const used = new Set(images.map((name) => split(name)[0]));
 
     assert.deepEqual([...used].toSorted(), Object.keys(officialImages).toSorted());
   });

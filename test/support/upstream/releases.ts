@@ -34,6 +34,7 @@ const folders: Readonly<Record<string, (version: string, tools: Tools) => Assets
   "github.com/pulumi/pulumi/releases/download/vVERSION": pulumi,
   "get.pulumi.com/releases/sdk": pulumi,
   "get.helm.sh": helm,
+  "github.com/getsops/sops/releases/download/vVERSION": sops,
 };
 
 /** What upstream publishes at `<host>/<path>`, to be prepared by a call; undefined if it has nothing there. */
@@ -157,6 +158,15 @@ function helm(version: string, tools: Tools): Assets {
     assets[name] = archive(tools, target, { folder: `${system}/`, binaries: ["helm"], others: ["LICENSE"] });
     assets[`${name}.sha256sum`] = sha256sum(assets, [name]);
   }
+  return assets;
+}
+
+/** getsops/sops .goreleaser.yaml publishes bare binaries, and one list of their checksums. */
+function sops(version: string, { binaries }: Tools): Assets {
+  const assets: Assets = {};
+  for (const target of clients)
+    assets[`sops-v${version}.${target.os}.${target.arch}`] = () => binaries.find({ name: "sops", target });
+  assets[`sops-v${version}.checksums.txt`] = sha256sum(assets, Object.keys(assets));
   return assets;
 }
 

@@ -1,5 +1,6 @@
 import { extraImageNames, extraImageRecipe } from "../../../internal/toolchain/image-recipes.ts";
 import type { ImageConfig } from "../../../internal/toolchain/oci.ts";
+import { shipped } from "../../../scripts/pins/shipped.ts";
 
 /** The images of one repository of a registry. */
 export interface Repository {
@@ -66,9 +67,17 @@ const cluster: Readonly<Record<string, Repository>> = {
   },
 };
 
+/** The other images that keelson names only have to exist. */
+const withoutContent = shipped()
+  .flatMap(({ image }) => image ?? [])
+  .map((image): readonly [string, Repository] => [
+    image.replace(/:.*/, ""),
+    { tags: /^[\w.-]+$/, files: {} },
+  ]);
+
 /** The repository of a path below `/v2/`, in one registry or in any; undefined if there is none. */
 export function findRepository(path: string, registry: string | undefined): Repository | undefined {
-  const found = [...Object.entries(cluster), ...addOns()].find(([name]) =>
+  const found = [...Object.entries(cluster), ...addOns(), ...withoutContent].find(([name]) =>
     registry === undefined ? name.slice(name.indexOf("/") + 1) === path : name === `${registry}/${path}`,
   );
   return found?.[1];

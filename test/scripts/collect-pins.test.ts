@@ -2,13 +2,13 @@ import assert from "node:assert/strict";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { ProblemsError } from "../../../internal/errors.ts";
-import { collectPins } from "../../../internal/toolchain/collect-pins.ts";
-import { type Pins, readPins, writePins } from "../../../internal/toolchain/pins.ts";
-import { settings } from "../../../internal/toolchain/settings.ts";
-import { defaultKubernetes, kubernetesVersions } from "../../../internal/toolchain/versions.ts";
-import { placeholder, placeholders } from "../../support/upstream/content.ts";
-import { Upstream } from "../../support/upstream/upstream.ts";
+import { ProblemsError } from "../../internal/errors.ts";
+import { collectPins } from "../../scripts/pins/collect-pins.ts";
+import { type Pins, readPins, writePins } from "../../internal/toolchain/pins.ts";
+import { settings } from "../../internal/toolchain/settings.ts";
+import { defaultKubernetes, kubernetesVersions } from "../../internal/toolchain/versions.ts";
+import { placeholder, placeholders } from "../support/upstream/content.ts";
+import { Upstream } from "../support/upstream/upstream.ts";
 
 describe("Pinning the digests of official artifacts", () => {
   const unpublished = new Set<string>();
@@ -44,8 +44,15 @@ describe("Pinning the digests of official artifacts", () => {
       assert.ok(pins.has(`registry.k8s.io/kube-proxy:v${kubernetes}`));
     }
     const text = writePins(pins);
-    for (const name of [/pulumi-v.*-darwin-arm64/, /calico\/cni:/, /metallb\/speaker:/])
+    for (const name of [
+      /pulumi-v.*-darwin-arm64/,
+      /calico\/cni:/,
+      /metallb\/speaker:/,
+      /restic:/,
+      /sops-v.*darwin/,
+    ])
       assert.match(text, name);
+    assert.doesNotMatch(text, /postgresql/);
     assert.ok(!text.includes(upstream.url));
     assert.deepEqual(readPins(text), new Map([...pins].sort()));
     assert.ok(upstream.requests.every(({ kind }) => kind !== "file" && kind !== "blob"));
