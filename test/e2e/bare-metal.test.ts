@@ -8,6 +8,7 @@ import { gatherFacts } from "../../bootstrap/facts/gather.ts";
 import { localMachines } from "../../internal/machines/index.ts";
 import { waitFor } from "../../internal/waiting/wait.ts";
 import { stateDirectory } from "../../stacks/state/state-folder.ts";
+import { defaultKubernetes, releaseOf } from "../../internal/toolchain/versions.ts";
 import { type BareHosts, bareHosts } from "../support/clusters/bare-hosts.ts";
 import { Evidence } from "../support/secrets/evidence.ts";
 import { fingerprint } from "../support/clusters/host-fingerprint.ts";
@@ -182,7 +183,7 @@ describe("a bare-metal cluster on hosts that the stack does not own", function (
     itLong("deletes the Node of a powered-off worker, and warns that the host was not reset", async () => {
       await sh(
         "cp1",
-        `${kubectl} run stays --image=registry.k8s.io/pause:3.10.1 --overrides='${onNode("w2")}'`,
+        `${kubectl} run stays --image=registry.k8s.io/pause:${releaseOf(defaultKubernetes).pause} --overrides='${onNode("w2")}'`,
       );
       await localMachines().powerOff(all.hosts.w2.machine.name);
       const { output } = succeed(await up(cluster("w1", "spare")));

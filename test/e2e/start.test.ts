@@ -21,6 +21,7 @@ import { itLong } from "../support/harness/long.ts";
 import { runScript } from "../support/engine/pulumi-cli.ts";
 import { killTree } from "../support/harness/process-tree.ts";
 import { skipBecause, skipWithoutLocalMachines } from "../support/harness/skip.ts";
+import { assertMetalLbMetrics } from "../support/platform/metallb-metrics.ts";
 
 const fleet = fleetName(project, stack);
 const state = stateDirectory();
@@ -99,6 +100,10 @@ describe("npm start and npm run stop", function () {
     assert.deepEqual(await readyNodes(), ["east cp1", "east w1", "west cp1", "west w1"]);
     assert.ok(output.split("\n").length < 50, output);
     assert.match(await readFile(log, "utf8"), /west\/w1: join the cluster with kubeadm/);
+  });
+
+  it("serves the load balancer's metrics to an authorized service account", async () => {
+    await assertMetalLbMetrics(kubeconfig("east"));
   });
 
   it("writes kubeconfigs that only their owner may read", async () => {

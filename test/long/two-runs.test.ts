@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { stateDirectory } from "../../stacks/state/state-folder.ts";
 import type { Settings } from "../e2e/programs/ha/index.ts";
+import { defaultKubernetes, releaseOf } from "../../internal/toolchain/versions.ts";
 import { succeed } from "../support/harness/command.ts";
 import { KillableRun } from "../support/clusters/killable-run.ts";
 import { MetalStack, type TimedRun } from "../support/clusters/metal-stack.ts";
@@ -128,7 +129,7 @@ const slowToLeave = JSON.stringify({
         containers: [
           {
             name: "slow",
-            image: "registry.k8s.io/pause:3.10.1",
+            image: `registry.k8s.io/pause:${releaseOf(defaultKubernetes).pause}`,
             lifecycle: { preStop: { sleep: { seconds: 850 } } },
           },
         ],
