@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { findForbidden, forbiddenHere } from "./gates/forbidden.ts";
 import { findDeadLinks, findDeadPaths, findOrphans } from "./gates/links.ts";
 import { repositoryFiles } from "./gates/repository-files.ts";
-import { checkSnippets, findSnippets } from "./gates/snippets.ts";
+import { checkSnippets, findSnippets, runSnippets } from "./gates/snippets.ts";
 import { findStrayStatus } from "./gates/test-status.ts";
 import { findMissingTests } from "./gates/named-tests.ts";
 import { findVersionMismatches } from "./gates/versions.ts";
@@ -27,6 +27,7 @@ const problems = [
   ...findStrayStatus(pages),
   ...findOrphans(pages, "docs/README.md"),
   ...checkSnippets(root, snippets, current),
+  ...runSnippets(current),
   ...findStale(root, pages),
   ...findMissingTests("docs/reference/reliability.md", files),
   ...findVersionMismatches(files),
