@@ -1,0 +1,21 @@
+/** The release whose own rendering is in `<version>/rendered.json.br`. */
+export const lastRelease = "0.4.0";
+
+/**
+ * How today's objects differ from that release's. `at` matches "PROGRAM OWNER KIND NAMESPACE/NAME.PATH added", or
+ * "removed" or "changed". A change of a pod template restarts pods, so it must be a correction and needs an upgrade note.
+ */
+export const renderedChanges: readonly { readonly at: RegExp; readonly reason: string }[] = [
+  {
+    at: / ClusterRole \/keelson-load-balancer-(controller|speaker)\.rules changed$/,
+    reason: "MetalLB needs TokenReviews and SubjectAccessReviews to serve its metrics. No pod restarts",
+  },
+  {
+    at: / Deployment video\/(patched|unknown-keys)\.spec\.template\.spec\.containers\.0\.env removed$/,
+    reason: "keelson's TMPDIR hid the one that the user's envFrom may have",
+  },
+  {
+    at: / video\/unknown-keys(-tmp-env added|\.spec\.template\.spec\.containers\.0\.envFrom changed)$/,
+    reason: "Beside a Secret with unknown keys, TMPDIR is a default from a ConfigMap",
+  },
+];
