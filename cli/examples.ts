@@ -2,7 +2,7 @@ import type { Command } from "commander";
 
 /** The examples in `--help`. Each is shown for the command that it starts with. */
 export const examples: readonly string[] = [
-  "keelson init platform --template metal --control-plane 10.0.0.11 --workers 10.0.0.21,10.0.0.22",
+  "keelson init platform --control-plane 10.0.0.11 --workers 10.0.0.21 --key ~/.ssh/id_ed25519",
   "keelson init shop --template fleet --ci github --yes",
   "keelson import config/crd/bases --output imports",
   "keelson import --chart cert-manager --repo https://charts.jetstack.io --set crds.enabled=true",

@@ -42,7 +42,8 @@ function portOf(text: string): number {
   );
 }
 
-function readKey(file: string): string {
+/** @throws KeelsonError KEELSON_INVALID_INPUT if the file of `--key` cannot be read */
+export function readKey(file: string): string {
   try {
     return readInput(file, sizeLimits.credential, "the --key file").toString();
   } catch (error) {

@@ -35,7 +35,7 @@ export function keelson(signal: AbortSignal, onExit: (code: number) => void): Ke
 
   program.commandsGroup("Set up a project:");
   addInit(program, async (args) => {
-    await (await import("./init/command.ts")).runInit(args, print);
+    await (await import("./init/command.ts")).runInit(args, print, signal);
   });
   addImport(program, async (args) => {
     await (await import("./import/command.ts")).runImport(args, print, signal);

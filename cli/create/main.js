@@ -4,7 +4,17 @@ import { readFileSync } from "node:fs";
 
 // npm consumes options before "--" as its own settings but passes their values on, so "ha" would become the directory
 // name.
-const kept = ["template", "t", "control-plane", "workers", "ci", "policy"].find((name) => {
+const kept = [
+  "template",
+  "t",
+  "control-plane",
+  "workers",
+  "stack",
+  "install",
+  "package-manager",
+  "ci",
+  "policy",
+].find((name) => {
   const setting = name === "ci" ? "cidr" : name.replace("-", "_");
   return process.env[`npm_config_${setting}`];
 });

@@ -1,40 +1,130 @@
-import { mkdir, writeFile } from "node:fs/promises";
+import { existsSync } from "node:fs";
+import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
-import type { InitArguments, templates } from "./options.ts";
+import { KeelsonError } from "../../internal/errors.ts";
+import manifest from "../../package.json" with { type: "json" };
+import { hasTerminal, printToStderr } from "../stdio.ts";
+import { nextSteps } from "./next-steps.ts";
+import type { InitArguments, PackageManager } from "./options.ts";
+import { detectPackageManager } from "./package-manager.ts";
 import { projectFiles } from "./project.ts";
 import { collectAnswers } from "./questions.ts";
-import { packageSource } from "./source.ts";
-import { isInWorkspace } from "./workspace.ts";
-import { hasTerminal } from "../stdio.ts";
+import { readTool, runTool } from "./run-tool.ts";
+import { vendorPackage } from "./source.ts";
+import { type NewStack, setUpStack } from "./stack.ts";
+import { workspaceRoot } from "./workspace.ts";
 
-/** `keelson init`: writes a project without overwriting any file, and prints the next steps. */
-export async function runInit(args: InitArguments, print: (text: string) => void): Promise<void> {
+/** `keelson init`: writes a project without overwriting any file, sets it up, and prints the next steps. */
+export async function runInit(
+  args: InitArguments,
+  print: (text: string) => void,
+  signal: AbortSignal,
+  vendor = vendorPackage,
+): Promise<void> {
   const folder = resolve(args.folder);
-  const isInteractive = !args.yes && hasTerminal();
-  const chosen = await collectAnswers(args, isInteractive);
-  const source = await packageSource();
+  const packageManager = args.packageManager ?? detectPackageManager(folder);
+  if (args.packageOnly) {
+    const peers = await missingPeers(folder);
+    const source = await vendor(folder, signal);
+    await runTool([packageManager, "add", `keelson@${source}`, ...peers], folder, signal);
+    print(`Installed keelson from ${source}. Commit that file, and delete any earlier one`);
+    return;
+  }
+  const answers = await collectAnswers(args, !args.yes && hasTerminal());
   const files = projectFiles({
-    ...chosen,
+    ...answers,
     name: projectName(folder),
     ci: args.ci,
     policy: args.policy,
-    source,
-    isInWorkspace: isInWorkspace(folder),
+    packageManager,
+    packageManagerVersion: await versionToPin(packageManager, folder, signal),
+    source: existsSync(join(folder, "package.json")) ? undefined : await vendor(folder, signal),
+    isInWorkspace: workspaceRoot(folder) !== undefined,
   });
+  await writeFiles(folder, files, print);
+  if (answers.key) await requireHosts(folder, [...answers.controlPlane, ...answers.workers]);
+  if (!(await dependenciesOf(folder)).includes("keelson"))
+    printToStderr("package.json does not list keelson. To add it, run `keelson init --package-only`");
+  if (answers.install) {
+    printToStderr(`Installing the dependencies with ${packageManager}`);
+    await runTool([packageManager, "install"], folder, signal);
+  }
+  const stack =
+    answers.stack === undefined ? undefined : await setUpStack(folder, answers.stack, answers.key, signal);
+  if (stack) print(describeStack(stack));
+  const steps = nextSteps(answers, args.folder, packageManager, stack?.passphraseFile);
+  print(["\nNext steps:", ...steps].join("\n  "));
+}
+
+async function dependenciesOf(folder: string): Promise<readonly string[]> {
+  const path = join(folder, "package.json");
+  try {
+    const project = JSON.parse(await readFile(path, "utf8")) as Partial<Record<string, object>>;
+    return Object.keys({ ...project["dependencies"], ...project["devDependencies"] });
+  } catch (cause) {
+    throw new KeelsonError(
+      "KEELSON_INVALID_INPUT",
+      `Cannot read "${path}": it is missing or not valid JSON`,
+      {
+        fix: "Correct the file. To create a new project, leave out --package-only",
+        cause,
+      },
+    );
+  }
+}
+
+async function missingPeers(folder: string): Promise<readonly string[]> {
+  const present = await dependenciesOf(folder);
+  return (["cdk8s", "constructs"] as const)
+    .filter((name) => !present.includes(name))
+    .map((name) => `${name}@${manifest.peerDependencies[name]}`);
+}
+
+/** Corepack gives a pipeline the version of pnpm or Yarn that package.json names. npm comes with Node. */
+async function versionToPin(
+  name: PackageManager,
+  folder: string,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  if (name === "npm") return undefined;
+  await mkdir(folder, { recursive: true });
+  return readTool([name, "--version"], folder, signal);
+}
+
+/** A program from an earlier run may list other hosts, on which the key would let keelson install Kubernetes. */
+async function requireHosts(folder: string, addresses: readonly string[]): Promise<void> {
+  const program = await readFile(join(folder, "index.ts"), "utf8");
+  const missing = addresses.find((address) => !program.includes(`"${address}"`));
+  if (missing === undefined) return;
+  throw new KeelsonError(
+    "KEELSON_INVALID_INPUT",
+    `Cannot set up the stack: index.ts already exists, and does not list the host "${missing}"`,
+    { fix: "Correct the hosts in index.ts or delete that file, then run the same command again" },
+  );
+}
+
+function describeStack({ backend, passphraseFile }: NewStack): string {
+  const state = `\nThe stack is ready. Its state is in the Pulumi backend ${backend}`;
+  if (passphraseFile === undefined) return state;
+  return `${state}
+Its secrets are encrypted with the passphrase in ${passphraseFile}
+Back up that file. keelson finds it there; for pulumi, set PULUMI_CONFIG_PASSPHRASE_FILE to its path`;
+}
+
+async function writeFiles(
+  folder: string,
+  files: ReadonlyMap<string, string>,
+  print: (text: string) => void,
+): Promise<void> {
   const kept: string[] = [];
   for (const [path, text] of files) {
     await mkdir(dirname(join(folder, path)), { recursive: true });
     if (!(await create(join(folder, path), text))) kept.push(path);
   }
   const written = [...files.keys()].filter((path) => !kept.includes(path));
-  const lines = [
-    written.length === 0 ? "No files were written" : `Created: ${written.join(", ")}`,
-    ...(kept.length === 0 ? [] : [`Skipped because they already exist: ${kept.join(", ")}`]),
-    "",
-    "Next steps:",
-    ...nextSteps(chosen.template, args.folder).map((step) => `  ${step}`),
-  ];
-  print(lines.join("\n"));
+  print(written.length === 0 ? "No files were written" : `Created: ${written.join(", ")}`);
+  if (kept.length > 0) print(`Skipped because they already exist: ${kept.join(", ")}`);
+  if (written.includes("package.json")) print("keelson itself is in vendor/. Commit it with the project");
 }
 
 /** Writes a file. Returns false if it already exists. */
@@ -56,48 +146,3 @@ function projectName(folder: string): string {
     .replace(/^-+|-+$/g, "");
   return name === "" ? "clusters" : name;
 }
-
-function nextSteps(template: keyof typeof templates, folder: string): readonly string[] {
-  const first = [...(folder === "." ? [] : [`cd ${folder}`]), "npm install", "npm test"];
-  if (template === "constructs")
-    return [
-      ...first,
-      "npm run render",
-      "kubectl create namespace shop",
-      "kubectl apply --server-side -f dist/",
-    ];
-  return [
-    ...first,
-    "pulumi login --local",
-    'export PULUMI_CONFIG_PASSPHRASE="$(openssl rand -hex 32)"    # save it: it encrypts the secrets in the stack state',
-    'echo "$PULUMI_CONFIG_PASSPHRASE"',
-    "pulumi stack init dev",
-    ...lastSteps[template],
-  ];
-}
-
-const find = "pulumi stack output addresses    # the app is served there once its pods are ready";
-const onHosts = [
-  "# make sure that index.ts lists your own hosts, not the 10.0.0.x examples: keelson installs Kubernetes on them",
-  "pulumi config set --secret sshKey <~/.ssh/id_ed25519",
-  "npx keelson up",
-  find,
-];
-const lastSteps = {
-  local: ["npx keelson up", find],
-  metal: onHosts,
-  servers: [
-    ...onHosts.slice(0, 2),
-    "pulumi config set gatewayAddress    # an unused IP address in the servers' subnet",
-    "npx keelson up",
-    'curl -H "Host: shop.example.com" "http://$(pulumi stack output gatewayAddress)"',
-  ],
-  ha: onHosts,
-  cloud: ["pulumi config set --secret hcloud:token", "pulumi up", find],
-  fleet: [
-    "pulumi config set --secret --path kubeconfigs.staging <staging.kubeconfig",
-    "pulumi config set --secret --path kubeconfigs.production <production.kubeconfig",
-    "npx keelson fleet up",
-    "npx keelson fleet up --approve",
-  ],
-} as const;

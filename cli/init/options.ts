@@ -14,6 +14,10 @@ export const templates = {
 
 export const pipelines = ["github", "gitlab", "none"] as const;
 
+export const packageManagers = ["npm", "pnpm", "yarn"] as const;
+
+export type PackageManager = (typeof packageManagers)[number];
+
 export interface InitArguments {
   /** The project folder. It is created if it does not exist. */
   readonly folder: string;
@@ -22,6 +26,18 @@ export interface InitArguments {
   /** Host addresses, for the "metal", "servers" and "ha" templates. @default - the user is prompted */
   readonly controlPlane?: readonly string[];
   readonly workers?: readonly string[];
+  /** The SSH user of the hosts. @default "root" */
+  readonly user?: string;
+  /** The path of the SSH private key to store in the stack. @default - the user is prompted */
+  readonly key?: string;
+  /** The stack to create, or false for none. @default - "dev" with a key; otherwise the user is prompted */
+  readonly stack?: string | false;
+  /** Whether to install the dependencies. @default - true with a stack; otherwise the user is prompted */
+  readonly install?: boolean;
+  /** @default - detected */
+  readonly packageManager?: PackageManager;
+  /** Whether to only install this keelson in an existing project. */
+  readonly packageOnly: boolean;
   readonly ci: (typeof pipelines)[number];
   /** Whether to add a Pulumi policy pack. */
   readonly policy: boolean;
@@ -42,6 +58,28 @@ export function addInit(parent: Command, run: (args: InitArguments) => Promise<v
       addresses,
     )
     .option("--workers <addresses>", "Comma-separated addresses of the worker hosts", addresses)
+    .option("--user <name>", "SSH user of the hosts (default: root)")
+    .option("--key <file>", "SSH private key file, which is stored as a secret of the stack")
+    .option("-s, --stack <name>", "Create this Pulumi stack (default with --key: dev)")
+    .option("--no-stack", "Do not create a stack")
+    .option("--install", "Install the dependencies (default with a stack)")
+    .option("--no-install", "Do not install the dependencies")
+    .addOption(
+      new Option("--package-manager <name>", "Package manager of the project").choices(packageManagers),
+    )
+    .addOption(
+      flag("--package-only", "Only add this keelson to an existing project, or update it there").conflicts([
+        "template",
+        "controlPlane",
+        "workers",
+        "user",
+        "key",
+        "stack",
+        "install",
+        "ci",
+        "policy",
+      ]),
+    )
     .addOption(new Option("--ci <name>", "Add a CI pipeline").choices(pipelines).default("none"))
     .addOption(flag("--policy", "Add a Pulumi policy pack that checks objects not created by constructs"))
     .addOption(yesOption("Use defaults instead of prompting"))

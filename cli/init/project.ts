@@ -1,21 +1,23 @@
+import { defaultKubernetes } from "../../clusters/kubernetes-versions.ts";
 import { emptyLock, serializeLock } from "../../fleet/lock/lock.ts";
-import manifest from "../../package.json" with { type: "json" };
 import { yamlText } from "../../internal/validation/yaml-text.ts";
-import { hasBackups, type pipelines, type templates } from "./options.ts";
+import manifest from "../../package.json" with { type: "json" };
+import { hasBackups, type PackageManager, type pipelines } from "./options.ts";
+import { packageManagerSettings } from "./package-manager.ts";
 import { pipelineFiles } from "./pipeline.ts";
+import type { Answers } from "./questions.ts";
 import { type ProjectFile, readTemplate } from "./template.ts";
 
-export interface Choices {
+export interface Choices extends Answers {
   readonly name: string;
-  readonly template: keyof typeof templates;
-  readonly controlPlane: readonly string[];
-  readonly workers: readonly string[];
   readonly ci: (typeof pipelines)[number];
   readonly policy: boolean;
-  /** The npm specifier of keelson for the project's package.json. */
-  readonly source: string;
-  /** Whether keelson may be installed in a parent folder. @default false */
-  readonly isInWorkspace?: boolean;
+  readonly packageManager: PackageManager;
+  readonly packageManagerVersion: string | undefined;
+  /** The npm specifier of keelson for a new package.json. Undefined if the project has that file. */
+  readonly source: string | undefined;
+  /** Whether keelson may be installed in a parent folder. */
+  readonly isInWorkspace: boolean;
 }
 
 /** The contents of a project's files, by relative path. */
@@ -23,18 +25,19 @@ export function projectFiles(choices: Choices): ReadonlyMap<string, string> {
   const { template, controlPlane, workers, ci } = choices;
   const isPulumi = template !== "constructs";
   const program = readTemplate(`${template}.ts`)
+    .replace("KUBERNETES_VERSION", defaultKubernetes)
     .replace(/(?:( +)cp\d: .*\n)+/, hosts("cp", controlPlane))
     .replace(/(?:( +)w\d: .*\n)+/, hosts("w", workers));
   return new Map([
     ["package.json", packageFile(choices, isPulumi)],
-    // npm 12 refuses git dependencies by default.
-    ...(choices.source.startsWith("git") ? [[".npmrc", "allow-git=all\n"] as const] : []),
+    // An existing project or workspace has its own settings.
+    ...(choices.source === undefined || choices.isInWorkspace ? [] : packageManagerSettings),
     ["tsconfig.json", readTemplate("tsconfig.project.json")],
-    [".gitignore", "node_modules/\ndist/\n*kubeconfig\n"],
+    [".gitignore", "node_modules/\n.yarn/install-state.gz\ndist/\n*kubeconfig\n"],
     [isPulumi ? "index.ts" : "main.ts", program],
     ...appFiles(template),
     ...(isPulumi ? stackFiles(choices) : []),
-    ...(ci === "none" ? [] : pipelineFiles(ci, template)),
+    ...(ci === "none" ? [] : pipelineFiles(ci, template, choices.packageManager)),
   ]);
 }
 
@@ -47,12 +50,13 @@ function appFiles(template: Choices["template"]): readonly ProjectFile[] {
   ];
 }
 
-function stackFiles({ name, template, policy, isInWorkspace = false }: Choices): readonly ProjectFile[] {
-  const own = Object.entries(settings[template] ?? {}).map(
+function stackFiles(choices: Choices): readonly ProjectFile[] {
+  const { name, template, policy, isInWorkspace, user, stack = "dev" } = choices;
+  const own = Object.entries(settings[template] ?? { sshUser: user }).map(
     ([key, value]) => [`${name}:${key}`, value] as const,
   );
   const note =
-    '# Configuration of the "dev" stack. Add values with `pulumi config set`, and secrets with --secret.\n';
+    "# Configuration of this stack. Add values with `pulumi config set`, and secrets with --secret.\n";
   return [
     [
       "Pulumi.yaml",
@@ -61,9 +65,7 @@ function stackFiles({ name, template, policy, isInWorkspace = false }: Choices):
     ...(isInWorkspace
       ? [["plugin/pulumi-resource-keelson", readTemplate("pulumi-resource-keelson")] as const]
       : []),
-    ...(own.length > 0
-      ? [["Pulumi.dev.yaml", note + yamlText({ config: Object.fromEntries(own) })] as const]
-      : []),
+    [`Pulumi.${stack}.yaml`, note + yamlText({ config: Object.fromEntries(own) })],
     ...(template === "fleet" ? [["fleet.lock.json", serializeLock(emptyLock)] as const] : []),
     ...(policy ? policyFiles : []),
   ];
@@ -71,9 +73,6 @@ function stackFiles({ name, template, policy, isInWorkspace = false }: Choices):
 
 const settings: Partial<Record<Choices["template"], object>> = {
   local: { workers: 1 },
-  metal: { sshUser: "root" },
-  servers: { sshUser: "root" },
-  ha: { sshUser: "root" },
   cloud: { size: "cx23", workers: 2 },
   fleet: { soakSeconds: 30 },
 };
@@ -119,17 +118,17 @@ function hosts(prefix: string, addresses: readonly string[]) {
 }
 
 function packageFile(choices: Choices, isPulumi: boolean): string {
-  const { name, source, template, policy } = choices;
-  const { "@pulumi/pulumi": pulumi, "@pulumi/kubernetes": kubernetes } = manifest.peerDependencies;
-  const { cdk8s, constructs } = manifest.peerDependencies;
+  const { name, source, template, policy, packageManager, packageManagerVersion: version } = choices;
+  const { "@pulumi/pulumi": pulumi, cdk8s, constructs } = manifest.peerDependencies;
   const { typescript, "@types/node": node } = manifest.devDependencies;
   const content = {
     name,
     private: true,
     type: "module",
+    ...(version !== undefined && { packageManager: `${packageManager}@${version}` }),
     scripts: { test: "node --test", types: "tsc", ...scriptsOf(choices) },
     dependencies: {
-      ...(isPulumi && { "@pulumi/kubernetes": kubernetes, "@pulumi/pulumi": pulumi }),
+      ...(isPulumi && { "@pulumi/pulumi": pulumi }),
       ...(template === "cloud" && { "@pulumi/hcloud": manifest.peerDependencies["@pulumi/hcloud"] }),
       ...(policy && { "@pulumi/policy": manifest.peerDependencies["@pulumi/policy"] }),
       cdk8s,

@@ -1,9 +1,21 @@
+import { existsSync } from "node:fs";
 import { isIP } from "node:net";
-import { cancel, isCancel, select, text } from "@clack/prompts";
+import { homedir } from "node:os";
+import { join } from "node:path";
+import { cancel, confirm, isCancel, select, text } from "@clack/prompts";
 import { KeelsonError } from "../../internal/errors.ts";
 import { type InitArguments, templates } from "./options.ts";
+import { loadKey, type SshKey } from "./ssh-key.ts";
 
-type Answers = Required<Pick<InitArguments, "template" | "controlPlane" | "workers">>;
+type Layout = Required<Pick<InitArguments, "template" | "controlPlane" | "workers">>;
+
+export interface Answers extends Layout {
+  readonly user: string;
+  readonly key: SshKey | undefined;
+  /** The stack to create. */
+  readonly stack: string | undefined;
+  readonly install: boolean;
+}
 
 type Role = "controlPlane" | "workers";
 
@@ -15,12 +27,82 @@ const examples = {
 
 /** Fills in what the options leave open: by prompting if `isInteractive`, and otherwise with the documented defaults. */
 export async function collectAnswers(args: InitArguments, isInteractive: boolean): Promise<Answers> {
-  const hasHosts = (args.controlPlane ?? args.workers) !== undefined;
-  const template = args.template ?? (hasHosts ? "metal" : isInteractive ? await askTemplate() : "local");
-  if (args.policy && template === "constructs")
+  const layout = await askLayout(args, isInteractive);
+  if (args.policy && layout.template === "constructs")
     throw invalidProject('--policy requires Pulumi, which the "constructs" template does not use');
+  const stack = await askStack(args, layout, isInteractive);
+  const login = await askLogin(args, isInteractive && layout.controlPlane.length > 0, stack !== undefined);
+  const install =
+    args.install ?? (stack !== undefined || (isInteractive && (await agrees("Install the dependencies?"))));
+  return { ...layout, ...login, stack, install };
+}
+
+async function askLogin(
+  args: InitArguments,
+  mayAsk: boolean,
+  hasStack: boolean,
+): Promise<Pick<Answers, "user" | "key">> {
+  const asks = mayAsk && args.key === undefined;
+  const user = args.user ?? (asks ? await askUser() : "root");
+  const path = asks && hasStack ? await askKeyFile() : args.key;
+  return { user, key: path === undefined ? undefined : loadKey(path) };
+}
+
+async function askStack(
+  { stack, key }: InitArguments,
+  { template }: Layout,
+  isInteractive: boolean,
+): Promise<string | undefined> {
+  if (typeof stack === "string") {
+    if (template === "constructs")
+      throw invalidProject('--stack requires Pulumi, which the "constructs" template does not use');
+    if (/^\w[\w.-]{0,99}$/.test(stack)) return stack;
+    throw invalidProject(
+      `the stack name "${stack}" must consist of letters, digits, hyphens, underscores and periods`,
+    );
+  }
+  if (key !== undefined) {
+    if (stack === false)
+      throw invalidProject("--key is stored in the stack, so it cannot be used with --no-stack");
+    return "dev";
+  }
+  if (stack === false || template === "constructs" || !isInteractive) return undefined;
+  return (await agrees('Set up the Pulumi stack "dev" now?')) ? "dev" : undefined;
+}
+
+async function agrees(message: string): Promise<boolean> {
+  return unlessCancelled(await confirm({ message }));
+}
+
+async function askUser(): Promise<string> {
+  const message = "SSH user (root, or a user with sudo)";
+  return unlessCancelled(await text({ message, placeholder: "root", defaultValue: "root" }));
+}
+
+async function askKeyFile(): Promise<string> {
+  const usual = ["id_ed25519", "id_ecdsa", "id_rsa"].find((name) =>
+    existsSync(join(homedir(), ".ssh", name)),
+  );
+  const validate = (path = ""): string | undefined => {
+    try {
+      loadKey(path);
+      return undefined;
+    } catch (error) {
+      if (KeelsonError.is(error)) return error.message;
+      throw error;
+    }
+  };
+  const message = "SSH private key file, to store as a secret of the stack";
+  return unlessCancelled(await text({ message, initialValue: `~/.ssh/${usual ?? ""}`, validate }));
+}
+
+async function askLayout(args: InitArguments, isInteractive: boolean): Promise<Layout> {
+  const hasHosts = (args.controlPlane ?? args.workers ?? args.key) !== undefined;
+  const template = args.template ?? (hasHosts ? "metal" : isInteractive ? await askTemplate() : "local");
   if (template === "metal" || template === "servers" || template === "ha")
     return askHosts(template, args, isInteractive);
+  if ((args.key ?? args.user) !== undefined)
+    throw invalidProject(`the "${template}" template has no hosts for --key or --user`);
   return { template, controlPlane: [], workers: [] };
 }
 
@@ -28,7 +110,7 @@ async function askHosts(
   template: keyof typeof examples,
   args: InitArguments,
   isInteractive: boolean,
-): Promise<Answers> {
+): Promise<Layout> {
   if (template === "servers" && args.workers !== undefined)
     throw invalidProject('the "servers" template has no workers. List its servers with --control-plane');
   const ask = async (role: Role, message: string, taken: readonly string[]): Promise<readonly string[]> => {
@@ -36,6 +118,9 @@ async function askHosts(
       template === "ha" && addresses.length === 1
         ? "a highly available cluster needs at least 3 control-plane hosts and 2 workers"
         : problemOf(addresses, role, taken);
+    // With a key, nothing would keep the first update from the example addresses.
+    if (args.key !== undefined && args[role] === undefined && !isInteractive)
+      throw invalidProject(`--key requires ${role === "workers" ? "--workers" : "--control-plane"}`);
     const example = examples[template][role];
     const given = args[role] ?? (isInteractive ? await askAddresses(message, example, check) : example);
     const problem = check(given);

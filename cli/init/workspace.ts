@@ -1,10 +1,11 @@
 import { existsSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 
-/** Whether a folder is below the root of an npm, Yarn or pnpm workspace, which may hoist its packages. */
-export function isInWorkspace(folder: string): boolean {
+/** The root of the npm, Yarn or pnpm workspace above a folder, which may hoist its packages. */
+export function workspaceRoot(folder: string): string | undefined {
   const parent = dirname(folder);
-  return parent !== folder && (isWorkspaceRoot(parent) || isInWorkspace(parent));
+  if (parent === folder) return undefined;
+  return isWorkspaceRoot(parent) ? parent : workspaceRoot(parent);
 }
 
 function isWorkspaceRoot(folder: string): boolean {

@@ -25,6 +25,7 @@ const s3 = bucket && {
 };
 
 const edge = new CloudCluster("edge", {
+  kubernetes: "KUBERNETES_VERSION",
   // Encrypts Secrets and writes an audit log. To check the result, run: npx keelson doctor --cis
   hardening: "cis",
   controlPlane: { hosts: hetzner(servers), backup: { every: "6h", keep: 28, ...(s3 && { to: { s3 } }) } },

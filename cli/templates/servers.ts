@@ -15,8 +15,16 @@ const s3 = bucket && {
   ...(endpoint && { endpoint }),
 };
 
+// Only an encrypted SSH key needs this.
+const passphrase = config.getSecret("sshKeyPassphrase");
+
 const edge = new BareMetalCluster("edge", {
-  ssh: { user: config.get("sshUser") ?? "root", privateKey: config.requireSecret("sshKey") },
+  kubernetes: "KUBERNETES_VERSION",
+  ssh: {
+    user: config.get("sshUser") ?? "root",
+    privateKey: config.requireSecret("sshKey"),
+    ...(passphrase && { passphrase }),
+  },
   // Encrypts Secrets and writes an audit log. To check the result, run: npx keelson doctor --cis
   hardening: "cis",
   controlPlane: {

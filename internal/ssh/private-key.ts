@@ -53,7 +53,10 @@ export function explainKey({ message }: Error): KeyProblem {
 }
 
 const tooLarge = new KeyProblem("it is larger than 1 MiB", "Check that it is the right file");
-const noPassphrase = new KeyProblem("it is encrypted, and no passphrase is given", "Set its passphrase");
+export const noPassphrase = new KeyProblem(
+  "it is encrypted, and no passphrase is given",
+  "Set its passphrase",
+);
 const wrongPassphrase = new KeyProblem(
   "its passphrase is wrong, or it is damaged",
   "Set the right passphrase",

@@ -272,7 +272,8 @@ function offer(attempt: SshAttempt, key: LoginKey): ParsedKey {
 /** Decrypting a key is slow by design, and a hundred hosts may share it. */
 const opened = new Map<string, ParsedKey | KeyProblem>();
 
-function parseKey({ privateKey, passphrase }: LoginKey): ParsedKey | KeyProblem {
+/** Opens a private key, or says why it cannot be used. */
+export function parseKey({ privateKey, passphrase }: LoginKey): ParsedKey | KeyProblem {
   const name = JSON.stringify([privateKey, passphrase]);
   const parsed = opened.get(name) ?? openKey(privateKey, passphrase);
   opened.set(name, parsed);

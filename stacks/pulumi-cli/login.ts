@@ -10,12 +10,13 @@ import type { StateFolder } from "../state/state-folder.ts";
 /**
  * The environment variables that point Pulumi to the backend that the user's own `pulumi` uses for a project, from
  * `pulumi login` or Pulumi.yaml. No backend is set if the user has set one, or if keelson's state folder has stacks of
- * the project.
+ * the project. `fallback` is the backend for a user who has none.
  */
 export async function backendEnvironment(
   directory: string,
   state: Pick<StateFolder, "backend">,
   env: NodeJS.ProcessEnv = process.env,
+  fallback?: string,
 ): Promise<Readonly<Record<string, string>>> {
   const home = env["PULUMI_HOME"] ?? join(env["HOME"] ?? homedir(), ".pulumi");
   // Pulumi records the selected stack in its home folder.
@@ -27,8 +28,19 @@ export async function backendEnvironment(
   if (own.some((file) => file.endsWith(".json"))) return {};
   const { current } = await readRecord(join(home, "credentials.json"));
   const declared = isRecord(project["backend"]) ? project["backend"]["url"] : undefined;
-  const backend = declared ?? current ?? pulumiCloud(env);
+  const backend = declared ?? current ?? pulumiCloud(env) ?? fallback;
   return typeof backend === "string" ? { PULUMI_BACKEND_URL: backend, PULUMI_HOME: home } : {};
+}
+
+/** Where `keelson init` keeps the passphrase that it generates for a project's stacks. */
+export async function passphraseFile(directory: string, state: Pick<StateFolder, "path">): Promise<string> {
+  const { name } = await readRecord(join(directory, "Pulumi.yaml"));
+  return join(state.path, "passphrases", encodeURIComponent(String(name)));
+}
+
+/** Whether Pulumi gets a passphrase from the environment. An empty one counts. */
+export function hasPassphrase(env: NodeJS.ProcessEnv = process.env): boolean {
+  return (env["PULUMI_CONFIG_PASSPHRASE"] ?? env["PULUMI_CONFIG_PASSPHRASE_FILE"]) !== undefined;
 }
 
 /** A CI job has a token for Pulumi Cloud, and has never logged in. */

@@ -54,12 +54,15 @@ export class PulumiRunner {
 
   /**
    * Runs a command and returns its output. With `explain`, an error also includes the end of stdout, where an update
-   * reports its failures.
+   * reports its failures. `input` goes to its stdin.
    *
    * @throws KeelsonError KEELSON_COMMAND_FAILED with what the command wrote to stderr
    */
-  async read(args: readonly string[], { explain = false } = {}): Promise<string> {
-    const { exitCode, stdout, stderr } = await this.#spawn(args, "pipe");
+  async read(
+    args: readonly string[],
+    { explain = false, input }: { readonly explain?: boolean; readonly input?: string } = {},
+  ): Promise<string> {
+    const { exitCode, stdout, stderr } = await this.#spawn(args, "pipe", input);
     if (exitCode === 0) return stdout;
     const command = `pulumi ${args.slice(0, 2).join(" ")}`;
     const shown = explain ? stdout.trim().split("\n").slice(-shownLines) : [];
@@ -71,12 +74,12 @@ export class PulumiRunner {
    * Pulumi runs in its own session, so that Ctrl-C reaches it exactly once, through this process, and does not reach
    * its plugins. A second interrupt makes it exit without saving, and npm sends one in addition to the terminal's.
    */
-  async #spawn(args: readonly string[], output: Output): Promise<CommandResult> {
+  async #spawn(args: readonly string[], output: Output, input?: string): Promise<CommandResult> {
     // Reading a stack needs no plugins.
     if (this.#home !== undefined && args[0] !== "stack") await linkPlugins(this.#home, this.#pulumi);
     const temporary = await temporaryFolder();
     try {
-      return await this.#spawnIn(temporary, args, output);
+      return await this.#spawnIn(temporary, args, output, input);
     } finally {
       await temporary.remove();
     }
@@ -86,13 +89,16 @@ export class PulumiRunner {
     temporary: TemporaryFolder,
     args: readonly string[],
     output: Output,
+    input: string | undefined,
   ): Promise<CommandResult> {
     const child = spawn(this.#pulumi.program, args, {
       cwd: this.#directory,
       env: { ...this.#env, TMPDIR: temporary.path },
-      stdio: output === "inherit" ? output : ["inherit", "pipe", "pipe"],
+      stdio: output === "inherit" ? output : [input === undefined ? "inherit" : "pipe", "pipe", "pipe"],
       detached: true,
     });
+    // If Pulumi exits before it has read the input, its own error says why.
+    child.stdin?.on("error", () => undefined).end(input);
     const texts = { stdout: "", stderr: "" };
     if (typeof output === "function" && child.stdout) createInterface(child.stdout).on("line", output);
     else child.stdout?.setEncoding("utf8").on("data", (chunk: string) => (texts.stdout += chunk));

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { generateKeyPairSync } from "node:crypto";
+import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse } from "yaml";
@@ -8,6 +9,11 @@ import { runInit } from "../../cli/init/command.ts";
 import { addInit } from "../../cli/init/options.ts";
 import { KeelsonCommand } from "../../cli/keelson-command.ts";
 import { cacheDirectory } from "../../internal/toolchain/settings.ts";
+import { stubBinaries } from "../support/harness/stub-binaries.ts";
+
+const { signal } = new AbortController();
+/** Building the package takes a minute. */
+const vendor = (): Promise<string> => Promise.resolve("file:vendor/keelson.tgz");
 
 describe("keelson init", () => {
   let folder: string;
@@ -21,7 +27,7 @@ describe("keelson init", () => {
   const init = async (...words: readonly string[]): Promise<string> => {
     const said: string[] = [];
     const program = new KeelsonCommand("keelson");
-    addInit(program, (args) => runInit(args, (text) => void said.push(text)));
+    addInit(program, (args) => runInit(args, (text) => void said.push(text), signal, vendor));
     await program.parseAsync(["init", folder, "--yes", ...words], { from: "user" });
     return said.join("\n");
   };
@@ -38,6 +44,7 @@ describe("keelson init", () => {
     );
 
     const program = await read("index.ts");
+    assert.match(program, /kubernetes: "1\.\d+\.\d+"/);
     assert.match(program, /cp3: \{ address: "cp.example.com" \},\n/);
     assert.match(program, /hosts: \{\n +w1: \{ address: "10.0.0.9" \},\n +\}/);
     assert.match((parse(await read("Pulumi.yaml")) as { name: string }).name, /^keelson-init-/);
@@ -61,7 +68,7 @@ describe("keelson init", () => {
     );
     await writeFile(join(folder, "package.json"), JSON.stringify({ workspaces: ["packages/*"] }));
     const program = new KeelsonCommand("keelson");
-    addInit(program, (args) => runInit(args, () => {}));
+    addInit(program, (args) => runInit(args, () => {}, signal, vendor));
 
     await program.parseAsync(["init", member, "--yes", "-t", "metal"], { from: "user" });
 
@@ -141,10 +148,10 @@ describe("keelson init", () => {
     });
   });
 
-  it("lets a project take any later 4.x of @pulumi/kubernetes", async () => {
+  it("leaves out @pulumi/kubernetes, which the recommended defaults do not need", async () => {
     await init("-t", "metal");
 
-    assert.match(await read("package.json"), /"@pulumi\/kubernetes": "\^4\.25\./);
+    assert.doesNotMatch(await read("package.json"), /@pulumi\/kubernetes/);
   });
 
   for (const words of [
@@ -155,6 +162,53 @@ describe("keelson init", () => {
     it(`refuses ${words}`, () =>
       assert.rejects(init(...words.split(" ")), { code: "KEELSON_INVALID_INPUT" }));
   }
+
+  for (const [words, message] of [
+    ["--control-plane a --key id", /--key requires --workers/],
+    ["--control-plane a --workers b --key /dev/null/id", /Cannot read the --key file/],
+    ["--control-plane a --workers b --key LICENSE", /not a private key/],
+    ["--control-plane a --workers b --key id --no-stack", /--no-stack/],
+    ["-t local --key id", /has no hosts/],
+    ["-t constructs --stack dev", /requires Pulumi/],
+    ["--stack ../dev", /stack name/],
+    ["--package-only", /package\.json": it is missing/],
+  ] as const) {
+    it(`refuses ${words}, and writes nothing`, async () => {
+      await assert.rejects(init(...words.split(" ")), { code: "KEELSON_INVALID_INPUT", message });
+      assert.deepEqual(await readdir(folder), []);
+    });
+  }
+
+  it("does not give the key to an earlier program with other hosts", async () => {
+    const key = join(folder, "id");
+    await writeFile(key, generateKeyPairSync("ed25519").privateKey.export({ type: "pkcs8", format: "pem" }));
+    await init("-t", "metal");
+
+    await assert.rejects(
+      init("--control-plane", "a", "--workers", "b", "--key", key),
+      /not list the host "a"/,
+    );
+  });
+
+  it("writes the pipeline for the chosen package manager, and resumes after a failed installation", async () => {
+    const stubs = await stubBinaries({
+      pnpm: '[ "$1" = --version ] && echo 10.1.0 && exit; [ -e tried ] || { : >tried; exit 7; }',
+    });
+    const path = process.env["PATH"];
+    process.env["PATH"] = stubs.path;
+    try {
+      const words = ["--package-manager", "pnpm", "--install", "--ci", "github"];
+      await assert.rejects(init(...words), /"pnpm install".*exited with 7/);
+      assert.match(await init(...words), /Next steps/);
+      await assert.rejects(init("--package-manager", "yarn"), { code: "KEELSON_TOOL_MISSING" });
+    } finally {
+      process.env["PATH"] = path;
+      await stubs.remove();
+    }
+
+    assert.match(await read("package.json"), /"packageManager": "pnpm@10.1.0"/);
+    assert.doesNotMatch(await read(".github/workflows/clusters.yml"), /npm ci|cache: npm|package-lock/);
+  });
 
   it("gives projects a test that their app passes", () => {
     execFileSync(process.execPath, ["--conditions=keelson-source", "cli/templates/shop.test.ts"]);

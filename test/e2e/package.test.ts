@@ -104,7 +104,7 @@ describe("The npm package", function () {
     before(async () => {
       home = await project("platform", { type: "module" }, ["@pulumi/pulumi", "@pulumi/kubernetes"]);
       const workloads = await readFile(join(root, "docs/concepts/workloads.md"), "utf8");
-      const guide = await readFile(join(root, "docs/getting-started/first-cluster.md"), "utf8");
+      const guide = await readFile(join(root, "docs/getting-started/installation.md"), "utf8");
       const withObjectsEngine = `new Workload("blog", {
         clusters: [lab],
         engine: "objects",

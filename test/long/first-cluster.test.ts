@@ -23,7 +23,7 @@ const arm64Claim = `Object.defineProperty(process, "arch", { value: "arm64" });
 require("node:fs").appendFileSync(__dirname + "/processes", process.argv[1] + "\\n");
 `;
 
-describe(`The guide to a first cluster, from the packed library, with ${artifacts} artifacts`, function () {
+describe(`The guide to a first cluster, with ${artifacts} artifacts`, function () {
   this.timeout(1_200_000);
   const guide = new FirstCluster();
 
@@ -51,7 +51,8 @@ describe(`The guide to a first cluster, from the packed library, with ${artifact
   });
 
   it("leads to an app that answers, and the client downloads no bundle", async () => {
-    const said = await guide.follow();
+    await guide.follow();
+    const said = (await guide.page.follow(guide.user, "Use kubectl and pulumi")).join("");
 
     assert.equal(said.match(/ Ready /g)?.length, 2, said);
     const url = `http://${guide.machines[1]!.address}:30080`;

@@ -1,214 +1,177 @@
 import assert from "node:assert/strict";
-import { execFile } from "node:child_process";
-import { chmod, cp, mkdir, mkdtemp, readdir, readFile, realpath, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { delimiter, dirname, join } from "node:path";
-import { promisify } from "node:util";
-import { localMachines } from "../../internal/machines/index.ts";
-import { quote } from "../../internal/shell/quote.ts";
-import { waitFor } from "../../internal/waiting/wait.ts";
-import manifest from "../../package.json" with { type: "json" };
-import { fleetName } from "../../stacks/components/fleet-name.ts";
-import { stateDirectory } from "../../stacks/state/state-folder.ts";
-import { ask } from "../support/apps/app-answers.ts";
+import { readFile } from "node:fs/promises";
+import { FirstCluster } from "../support/clusters/first-cluster.ts";
 import { NewUser } from "../support/harness/new-user.ts";
-import { NpmRegistry } from "../support/package/npm-registry.ts";
-import { PackedLibrary } from "../support/package/packed-library.ts";
 import { skipWithoutLocalMachines } from "../support/harness/skip.ts";
+import { NpmRegistry } from "../support/package/npm-registry.ts";
+import { publishRepository } from "../support/package/plain-repository.ts";
+import { Tutorial } from "../support/package/tutorial.ts";
 
-const root = join(import.meta.dirname, "../..");
-const tag = `v${manifest.version}`;
-const run = promisify(execFile);
+const installation = new Tutorial("installation");
 
-describe("The package in an empty folder", function () {
+describe("The tutorials, from a repository without tags", function () {
   this.timeout(1_800_000);
-  let library: PackedLibrary;
-  let folder: string;
-  let repository: string;
+  const guide = new FirstCluster();
+  const app = new Tutorial("first-app");
+
+  before(async function () {
+    skipWithoutLocalMachines(this);
+    await guide.open("stand-in");
+  });
+
+  after(() => guide.close());
+
+  it("lead from two hosts to an app that answers, in at most six commands", async () => {
+    assert.ok(guide.page.commandsUpTo(/^curl/).length <= 6);
+
+    // The stand-in for nginx answers with the name of its pod.
+    assert.match(await guide.follow(), /web-\w+-\w+/);
+  });
+
+  it("leave a stack that kubectl and pulumi can use", async () => {
+    const said = (await guide.page.follow(guide.user, "Use kubectl and pulumi")).join("");
+
+    assert.equal(said.match(/ Ready /g)?.length, 2, said);
+    assert.ok(said.includes(`http://${guide.machines[1]!.address}:30080`), said);
+  });
+
+  it("lead to the first manifests in three commands", async () => {
+    assert.ok(app.commandsUpTo(/render/).length <= 3);
+    await guide.user.type("cd; unset PULUMI_CONFIG_PASSPHRASE_FILE");
+
+    await app.follow(guide.user, "Render the first manifests");
+
+    assert.match(await guide.user.type("cat dist/shop.k8s.yaml"), /kind: Deployment/);
+    await assertCommit(guide.user);
+  });
+
+  it("deploy those manifests, and add a database and tests to them", async () => {
+    // Both tutorials use this namespace.
+    await guide.user.type("kubectl config use-context edge; kubectl delete namespace shop");
+
+    assert.match((await app.follow(guide.user, "Apply them")).join(""), /successfully rolled out/);
+    await app.follow(guide.user, "Add a database");
+    assert.match(await guide.user.type("cat dist/shop.k8s.yaml"), /kind: StatefulSet/);
+    assert.match((await app.follow(guide.user, "Test the app")).join(""), /pass 2/);
+  });
+
+  it("add keelson to an existing project, with only cdk8s and constructs", async () => {
+    await guide.user.type("mkdir ~/existing; cd ~/existing; npm init --yes");
+
+    await installation.follow(guide.user, "In an existing project");
+
+    await assertRenders(guide.user, "existing");
+  });
+});
+
+describe("The installation, from a clone without tags", function () {
+  this.timeout(1_800_000);
+  const init = "npx --yes --package ~/keelson.tgz keelson init";
+  let user: NewUser;
 
   before(async () => {
-    library = await PackedLibrary.make();
-    folder = await realpath(await mkdtemp(join(tmpdir(), "keelson-install-")));
-    repository = await newRepository(join(folder, "keelson.git"));
+    user = await NewUser.arrive();
+    // npx installs into npm's cache, so only the downloads in that cache are shared. Yarn and pnpm do not read npm's variables.
+    await user.type(`mkdir ~/.npm; ln -s "$npm_config_cache/_cacache" ~/.npm/
+      export npm_config_cache=~/.npm npm_config_audit=false YARN_ENABLE_TELEMETRY=0
+      export YARN_NPM_REGISTRY_SERVER="$(npm config get registry)"
+      echo "registry=$YARN_NPM_REGISTRY_SERVER" >~/.npmrc
+      printf 'registry "%s"\\ndisable-self-update-check true\\n' "$YARN_NPM_REGISTRY_SERVER" >~/.yarnrc`);
+    await publishRepository(user);
+    await installation.follow(user, "From a clone");
+    await user.type("cd; rm -rf keelson; cp platform/vendor/*.tgz keelson.tgz");
   });
 
-  after(async () => {
-    await rm(folder, { recursive: true, force: true });
-    await library.remove();
+  after(() => user.leave());
+
+  /** Commits the current project, and continues in a clone of it. The original is deleted. */
+  const handOver = (): Promise<string> =>
+    user.type(`git init --quiet; git add --all; git commit --quiet --message Start
+      git clone --quiet . "$PWD-colleague"; cd "$PWD-colleague"; rm -rf "$OLDPWD"`);
+
+  it("gives a colleague the same commit, without the clone", async () => {
+    await user.type("cd ~/platform; npm install --package-lock-only");
+    await handOver();
+
+    await user.type("npm ci; npm test");
+
+    await assertCommit(user);
   });
 
-  it("installs from a tarball, with only cdk8s and constructs as other packages", async () => {
-    const home = await newProject("tarball");
-    await npm(home, "install", library.tarball, "cdk8s", "constructs");
-    assert.deepEqual(await installed(home), ["cdk8s", "constructs", "keelson"]);
-    await renders(home);
+  it("pins the same code from a tarball", async () => {
+    await user.type("mkdir ~/other; cd ~/other; cp ~/keelson.tgz .");
+
+    await installation.follow(user, "From a tarball");
+
+    await user.type("cmp platform/vendor/*.tgz keelson.tgz");
   });
 
-  it("installs from a registry", async () => {
-    const usual = (await npm(root, "config", "get", "registry")).trim();
-    const registry = await NpmRegistry.start(usual);
+  for (const [name, release, project] of [
+    ["pnpm", "pnpm@12.31.0", "with-pnpm"],
+    ["yarn", "yarn@1.22.22", "with-yarn-1"],
+    ["yarn", "@yarnpkg/cli-dist@4.19.0", "with-yarn-4"],
+  ] as const) {
+    it(`creates a project that a colleague installs and previews with ${release}`, async () => {
+      await user.type(`cd; npm install --no-save --prefix tools/${project} ${release}
+        export PATH="$HOME/tools/${project}/node_modules/.bin:$PATH"
+        ${init} ${project} --template local --stack dev --package-manager ${name}; cd ${project}
+        ${init} --package-only; test ! -e package-lock.json`);
+      await handOver();
+
+      const preview = await user.type(`${name} install --frozen-lockfile; ${name} test; npx keelson --version
+        PULUMI_CONFIG_PASSPHRASE_FILE=~/state/passphrases/${project} ${name} run preview --stack dev`);
+
+      assert.match(preview, /cp1: initialize the control plane/);
+    });
+  }
+
+  it("stores an encrypted key, resumes, and leaves the stack of another project alone", async () => {
+    const options = "--control-plane 127.0.0.2 --workers 127.0.0.3 --user ops --key ~/id --no-install";
+    await user.type(`cd; ssh-keygen -q -t ed25519 -N for-tests -f id; ${init} a/edge ${options}`);
+
+    const again = await user.type(`${init} a/edge ${options}`);
+    const other = await user.try(`${init} b/edge ${options}`);
+
+    assert.match(again, /pulumi config set --secret sshKeyPassphrase/);
+    assert.match(other.output, /already has that stack/);
+    assert.match(await user.type("cat a/edge/Pulumi.dev.yaml"), /sshUser: ops.*sshKey:\s+secure:/s);
+    assert.equal(await user.type("stat -c %a state/passphrases/edge"), "600\n");
+    await user.type(
+      `${/export .*/.exec(again)![0]}; test "$(pulumi -C a/edge config get sshKey)" = "$(cat id)"`,
+    );
+  });
+
+  it("works through a registry", async () => {
+    const registry = await NpmRegistry.start((await user.type("npm config get registry")).trim());
     try {
-      const home = await newProject("registry");
       const settings = [`registry=${registry.url}`, `${registry.url.replace("http:", "")}:_authToken=test`];
-      await writeFile(join(home, ".npmrc"), settings.join("\n"));
-      await npm(home, "publish", library.tarball);
-      await npm(home, "install", "keelson", "cdk8s", "constructs");
-      assert.deepEqual(await installed(home), ["cdk8s", "constructs", "keelson"]);
-      await renders(home);
+      await user.write("published/.npmrc", settings.join("\n"));
+
+      await user.type(`cd ~/published; npm init --yes
+        npm publish --registry ${registry.url} ~/keelson.tgz
+        npm install --registry ${registry.url} keelson cdk8s constructs`);
+
+      await assertRenders(user, "published");
     } finally {
       await registry.stop();
     }
   });
-
-  it("installs from a git URL, as in the first-app guide", async () => {
-    const page = await readFile(join(root, "docs/getting-started/first-app.md"), "utf8");
-    const home = join(folder, "guide");
-    await mkdir(home);
-    const bin = await standInKubectl();
-
-    // Follows the page from top to bottom: runs each command, and writes each file under the name that precedes it.
-    const blocks = [
-      ...page.matchAll(/(?:^`([\w.]+)`[^\n]*\n(?:[^\n`]+\n)*\n)?^```(sh|json|mts)\n([\s\S]*?)^```/gm),
-    ];
-    assert.ok(blocks.length > 7);
-    let commands = 0;
-    for (const [, file, language, text = ""] of blocks) {
-      if (language !== "sh") {
-        assert.ok(file, `a file of the guide must have a name:\n${text}`);
-        await writeFile(join(home, "shop", file), text);
-        continue;
-      }
-      const cwd = commands === 0 ? home : join(home, "shop");
-      const env = {
-        ...quiet,
-        KEELSON: `file://${repository}`,
-        PATH: `${bin}${delimiter}${process.env["PATH"] ?? ""}`,
-      };
-      await run("sh", ["-eux", "-c", text], { cwd, env, maxBuffer: 64 * 1024 * 1024 });
-      commands += 1;
-    }
-
-    const manifest = await readFile(join(home, "shop/dist/shop.k8s.yaml"), "utf8");
-    assert.match(manifest, /kind: StatefulSet/);
-    assert.match(await readFile(join(bin, "calls"), "utf8"), /^apply --server-side -f dist\/$/m);
-  });
-
-  describe("with keelson init", () => {
-    const fleet = fleetName("platform", "dev");
-    let user: NewUser;
-
-    before(function () {
-      skipWithoutLocalMachines(this);
-    });
-
-    beforeEach(async () => {
-      user = await NewUser.arrive();
-      // The machines belong in this run's state folder, which is checked for leftovers. npx installs into npm's cache,
-      // so only the downloads in that cache are shared.
-      await user.type(`export KEELSON_STATE=${quote(stateDirectory())}
-        mkdir ~/.npm; ln -s "$npm_config_cache/_cacache" ~/.npm/
-        export npm_config_cache=~/.npm npm_config_audit=false`);
-    });
-
-    afterEach(async () => {
-      for (const machine of await localMachines().list(fleet)) await localMachines().destroy(machine);
-      await user.leave();
-    });
-
-    const sources = [
-      { name: "a tarball", specifier: () => `file:${library.tarball}` },
-      { name: "a git URL", specifier: () => `git+file://${repository}#${tag}` },
-    ];
-    for (const { name, specifier } of sources) {
-      it(`leads from ${name} to an app that answers, by the steps that it prints`, async () => {
-        const printed = await user.type(
-          `npx --yes --allow-git=all --package ${quote(specifier())} keelson init platform`,
-        );
-        await user.type(unattended(printed));
-
-        const source = await user.type("npm pkg get dependencies.keelson");
-        assert.ok(source.includes(specifier()), source);
-        const addresses = await user.type("pulumi stack output addresses");
-        const hosts = addresses.match(/(?<=http:\/\/)[\d.]+(?=:30080)/g) ?? [];
-        assert.equal(hosts.length, 2, addresses);
-        for (const address of hosts) assert.match(await firstAnswer(address), /greetings from podinfo/);
-        await user.type("pulumi destroy --yes --skip-preview");
-        assert.deepEqual(await localMachines().list(fleet), []);
-      });
-    }
-  });
-
-  async function newProject(name: string): Promise<string> {
-    const home = join(folder, name);
-    await mkdir(home);
-    await writeFile(join(home, "package.json"), '{ "name": "shop", "version": "1.0.0", "private": true }');
-    return home;
-  }
-
-  /** A stub kubectl that records its arguments, because this test needs no cluster. */
-  async function standInKubectl(): Promise<string> {
-    const bin = join(folder, "bin");
-    await mkdir(bin);
-    await writeFile(join(bin, "kubectl"), `#!/bin/sh\necho "$@" >>${bin}/calls\n`);
-    await chmod(join(bin, "kubectl"), 0o755);
-    return bin;
-  }
 });
 
-const quiet = { ...process.env, npm_config_fund: "false", npm_config_audit: "false" };
-
-/** The next steps that `keelson init` has printed, for a shell without a terminal. */
-function unattended(printed: string): string {
-  const [, steps] = printed.split("Next steps:\n");
-  assert.ok(steps, printed);
-  // Pulumi would take the home folder for --local from /etc/passwd.
-  return steps.replace("login --local", 'login "file://$HOME"').replace("keelson up", "keelson up --yes");
+async function assertCommit(user: NewUser): Promise<void> {
+  assert.equal(
+    await user.type(`node -p 'require("keelson/package.json").gitHead'`),
+    await user.type("git -C ~/origin rev-parse main"),
+  );
 }
 
-/** kube-proxy opens a node port a moment after the pods are ready. */
-function firstAnswer(address: string): Promise<string> {
-  return waitFor({
-    what: `the app to answer on ${address}`,
-    deadlineMs: 60_000,
-    probe: () => ask({ address, port: 30_080 }).catch(() => undefined),
-  });
-}
-
-/** Everything that npm has put into a project. */
-async function installed(home: string): Promise<readonly string[]> {
-  return (await readdir(join(home, "node_modules"))).filter((name) => !name.startsWith("."));
-}
-
-/** Renders the example of a cdk8s project, by `require` and by `import`. */
-async function renders(home: string): Promise<void> {
-  await cp(join(root, "examples/cdk8s-app/main.cjs"), join(home, "main.cjs"));
-  await run(process.execPath, ["main.cjs"], { cwd: home });
-  assert.match(await readFile(join(home, "dist/shop.k8s.yaml"), "utf8"), /kind: Deployment/);
-  const program = 'import { defineCluster } from "keelson/clusters"; console.log(typeof defineCluster);';
-  const { stdout } = await run(process.execPath, ["--input-type=module", "-e", program], { cwd: home });
-  assert.equal(stdout, "function\n");
-}
-
-/** Creates a repository from the current working tree, including uncommitted files. */
-async function newRepository(path: string): Promise<string> {
-  const list = await run("git", ["ls-files", "-co", "--exclude-standard"], {
-    cwd: root,
-    maxBuffer: 64 * 1024 * 1024,
-  });
-  await mkdir(path);
-  for (const file of list.stdout.trim().split("\n")) {
-    await mkdir(dirname(join(path, file)), { recursive: true });
-    await cp(join(root, file), join(path, file)).catch(() => undefined);
-  }
-  const git = async (...args: readonly string[]): Promise<unknown> =>
-    run("git", ["-c", "user.name=test", "-c", "user.email=test@localhost", ...args], { cwd: path });
-  await git("init", "--quiet");
-  await git("add", "--all");
-  await git("commit", "--quiet", "--message", "All files");
-  await git("tag", tag);
-  return path;
-}
-
-async function npm(cwd: string, ...args: readonly string[]): Promise<string> {
-  return (await run("npm", args, { cwd, env: quiet, maxBuffer: 64 * 1024 * 1024 })).stdout;
+/** The project has no needless package, and loads keelson by `require` and by `import`. */
+async function assertRenders(user: NewUser, project: string): Promise<void> {
+  assert.equal(await user.type("ls node_modules"), "cdk8s\nconstructs\nkeelson\n");
+  await user.write(
+    `${project}/main.cjs`,
+    await readFile(new URL("../../examples/cdk8s-app/main.cjs", import.meta.url)),
+  );
+  assert.match(await user.type("node main.cjs; cat dist/shop.k8s.yaml"), /kind: Deployment/);
+  await user.type(`node --input-type=module -e 'import { defineCluster } from "keelson/clusters"'`);
 }

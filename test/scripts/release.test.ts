@@ -40,7 +40,7 @@ describe("A repository at version 0.5.0", () => {
       "package-lock.json": '{ "version": "0.5.0"\n}',
       "cli/create/package.json": '{ "version": "0.5.0",\n"dependencies": {\n"keelson": "0.5.0"\n} }',
       "CHANGELOG.md": changelog,
-      [guide]: 'npm install "git+$KEELSON#v0.5.0"',
+      [guide]: 'npm install "git+$KEELSON"',
     });
   });
 
@@ -70,8 +70,7 @@ describe("A repository at version 0.5.0", () => {
       /version 0\.4\.0: package.json has 0\.5\.0/,
     ],
     ["unreleased changes", "CHANGELOG.md", `## Unreleased\n${changelog}`, /"Unreleased"/],
-    ["a guide that pins nothing", guide, 'npm install "git+$KEELSON"', /no version/],
-    ["another page that pins an old version", "README.md", '"git+$KEELSON#v0.4.0"', /version 0\.4\.0/],
+    ["a page that installs a tag", guide, '"git+$KEELSON#v0.5.0"', /by a tag/],
     ["an old create-keelson", "cli/create/package.json", '"version": "0.5.0"\n"keelson": "0.4.0"', /0\.4\.0/],
   ];
   for (const [what, path, text, obstacle] of refused) {

@@ -1,28 +1,22 @@
-import { readFileSync } from "node:fs";
 import { readFile } from "node:fs/promises";
+import { join } from "node:path";
 import { localMachines, type Machine } from "../../../internal/machines/index.ts";
 import type { BareMetalClusterArgs } from "../../../stacks/index.ts";
 import { InternetProxy } from "../network/internet-proxy.ts";
 import { NewUser } from "../harness/new-user.ts";
-import { PackedLibrary } from "../package/packed-library.ts";
+import { Tutorial } from "../package/tutorial.ts";
+import { publishRepository } from "../package/plain-repository.ts";
 import { gatewayOf, Upstream } from "../upstream/upstream.ts";
 
-const guide = readFileSync(
-  new URL("../../../docs/getting-started/first-cluster.md", import.meta.url),
-  "utf8",
-);
-const blocks = [...guide.matchAll(/^```(\w+)\n([\s\S]*?)^```/gm)].map(([, kind = "", text = ""]) => ({
-  kind,
-  text,
-}));
 const fleet = "guide";
 
-/** Follows the first-cluster guide as a reader would, with the packed library and with local machines as hosts. */
+/** Follows the first-cluster guide as a reader would, from a repository without tags and with local machines as hosts. */
 export class FirstCluster {
   readonly machines: Machine[] = [];
   user!: NewUser;
   /** Undefined with official artifacts. */
   upstream: Upstream | undefined;
+  #program = "";
   #proxy: InternetProxy | undefined;
   /** Settings that the guide's cluster needs in the test environment, besides its hosts. */
   #settings: Partial<BareMetalClusterArgs> = {};
@@ -36,9 +30,7 @@ export class FirstCluster {
     this.user = await NewUser.arriveWithLaptop({
       isOnline: artifacts === "official" && mirror === undefined,
     });
-    const library = await PackedLibrary.make();
-    await this.user.write("keelson.tgz", await readFile(library.tarball));
-    await library.remove();
+    await publishRepository(this.user);
     await this.boot(2);
     await this.user.write(".ssh/id_ed25519", this.machines[0]!.privateKey);
     const gateway = gatewayOf(this.machines[0]!);
@@ -58,24 +50,27 @@ export class FirstCluster {
     this.machines.push(...(await Promise.all(names.map((name) => localMachines().create({ name, fleet })))));
   }
 
-  /** The guide's program with the reader's addresses. */
+  /** The program that `keelson init` has written, with the test's download sites. */
   program(): string {
-    return blocks
-      .find(({ kind }) => kind === "ts")!
-      .text.replace("10.0.0.11", this.machines[0]!.address)
-      .replace("10.0.0.21", this.machines[1]!.address)
-      .replace("  pools:", `  ...${JSON.stringify(this.#settings)},\n  pools:`);
+    return this.#program;
   }
 
-  /** Writes every file and types every command of the guide. Returns the output of its last block. */
+  /** The guide, with the reader's addresses. */
+  get page(): Tutorial {
+    const [controlPlane, worker] = this.machines;
+    return new Tutorial("first-cluster", {
+      "10.0.0.11": controlPlane!.address,
+      "10.0.0.21": worker!.address,
+    });
+  }
+
+  /** Types the guide's commands up to the request to the app, and returns the app's answer. */
   async follow(): Promise<string> {
-    let said = "";
-    for (const { kind, text } of blocks) {
-      if (kind === "sh") said = await this.user.type(text.replace(/"git\+\$KEELSON[^"]*"/, "~/keelson.tgz"));
-      else if (kind === "yaml") await this.user.write("platform/Pulumi.yaml", text);
-      else await this.user.write("platform/index.ts", this.program());
-    }
-    return said;
+    await this.page.follow(this.user, "Create a project");
+    const written = await readFile(join(this.user.home, "platform/index.ts"), "utf8");
+    this.#program = written.replace("  pools:", `  ...${JSON.stringify(this.#settings)},\n  pools:`);
+    await this.user.write("platform/index.ts", this.#program);
+    return (await this.page.follow(this.user, "Create the cluster")).at(-1)!;
   }
 
   async #useStandIn(gateway: string): Promise<void> {

@@ -4,7 +4,7 @@ import { dirname, join } from "node:path";
 import { quote } from "../../../internal/shell/quote.ts";
 import { linkPlugins, pulumiEnvironment, resolvePulumi } from "../../../internal/toolchain/index.ts";
 import { settings } from "../../../internal/toolchain/settings.ts";
-import { type CommandResult, runCommand, succeed } from "./command.ts";
+import { type CommandResult, runCommand, type RunOptions, succeed } from "./command.ts";
 import { installLaptop, type LaptopOptions } from "../package/laptop.ts";
 
 /** The user and group ID of "nobody". */
@@ -70,13 +70,13 @@ export class NewUser {
   }
 
   /** Runs commands, and stops at the first failure. */
-  try(commands: string): Promise<CommandResult> {
+  try(commands: string, options: Omit<RunOptions, "env"> = {}): Promise<CommandResult> {
     const script = `set -e\n. ~/.session\n${commands}\n{ export -p; printf 'cd %q\\n' "$PWD"; } >~/.session`;
-    if (this.#id === undefined) return runCommand("bash", ["-c", script], { env: this.#env });
+    if (this.#id === undefined) return runCommand("bash", ["-c", script], { ...options, env: this.#env });
     const account = [`--reuid=${this.#id}`, `--regid=${this.#id}`, "--clear-groups", "--no-new-privs"];
     // The variables are passed in a file instead of argv, because a proxy URL may contain a password.
     const shell = ["env", "-i", "-C", this.home, `HOME=${this.home}`, "bash", "-c", script];
-    return runCommand("setpriv", [...account, ...shell]);
+    return runCommand("setpriv", [...account, ...shell], options);
   }
 
   /** Runs commands that must succeed, and returns their standard output. */
