@@ -26,7 +26,7 @@ import { kubeletProblems } from "./settings/kubelet.ts";
 import type { KubeletSettings } from "./settings/kubelet.ts";
 import { labelProblems, taintProblems } from "./settings/labels-and-taints.ts";
 import { oidcProblems } from "./settings/oidc.ts";
-import { podTransportProblems } from "./settings/pod-network.ts";
+import { podTransportProblems, proxyModeProblems } from "./settings/pod-network.ts";
 import { registryProblems } from "./settings/registries.ts";
 import type { Registries } from "./settings/registries.ts";
 import { timeoutScaleProblems } from "./settings/timeout-scale.ts";
@@ -166,6 +166,7 @@ export function networkProblems(network: Network): Problem[] {
     ...cidrListProblems(network),
     ...checkProblems(network),
     ...podTransportProblems(network),
+    ...proxyModeProblems(network),
     ...dualStackProblems(network),
     ...(pods ? [] : [invalid("network.podCidr", `"${podCidr}" is not a CIDR such as 10.244.0.0/16`)]),
     ...(services

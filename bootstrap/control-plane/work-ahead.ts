@@ -36,7 +36,7 @@ export class WorkAhead {
   beginServices(): void {
     this.#served.resolve(undefined);
     const { client, request } = this.#context;
-    if (request.ahead) this.#begin(startClusterServices(this.#operation, client, request.cluster));
+    if (request.ahead) this.#begin(startClusterServices(this.#operation, client, request));
   }
 
   /** Resolves when all started work has finished. */

@@ -5,6 +5,7 @@ import { initConfig } from "../kubeadm/kubeadm-config.ts";
 import { paths } from "../host/paths.ts";
 import { runUnit } from "../host/unit.ts";
 import type { ControlPlaneView, Phase } from "../host/view.ts";
+import { checkProxyBeforeKubeadm } from "../proxy-mode/cluster-mode.ts";
 import { restoreEncryptionConfig } from "../static-pods/component-files.ts";
 import { kubeadmVariables, markerVariables } from "./kubeadm-files.ts";
 
@@ -26,6 +27,7 @@ export const initialize: Phase<ControlPlaneView> = {
         intent: `${verb} the control plane of Kubernetes ${view.bundle.kubernetes} with kubeadm${source}`,
         work: async (context) => {
           const { runner, signal } = context;
+          await checkProxyBeforeKubeadm(view, context);
           if (view.snapshot === undefined)
             await runner.write(seedPath, emptySnapshot(), { mode: 0o600, signal });
           else await restoreEncryptionConfig(view, context);

@@ -7,6 +7,7 @@ import { ownerAnnotation } from "../api/node-settings.ts";
 import { runUnit } from "../host/unit.ts";
 import type { ChangeContext, Phase } from "../host/view.ts";
 import { checkPortsBeforeJoin } from "../network-check/before-join.ts";
+import { checkProxyBeforeKubeadm } from "../proxy-mode/cluster-mode.ts";
 import { apiOf, waitForNode } from "./node.ts";
 import type { NodeView } from "./node.ts";
 import { kubeadmVariables } from "./kubeadm-files.ts";
@@ -69,6 +70,7 @@ export async function runKubeadmJoin(
   { unit, config, script }: JoinOptions,
 ): Promise<void> {
   const { runner, signal } = context;
+  await checkProxyBeforeKubeadm(view, context, view.client);
   await checkPortsBeforeJoin(view, context);
   await removeStaleNode(view);
   const { token, revoke } = await apiOf(view).mintJoinToken(view.host.nodeName);

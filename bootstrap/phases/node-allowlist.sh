@@ -62,6 +62,8 @@ discover_nodes() {
   )
   api_servers=$(nft list chains ip 2>/dev/null |
     sed -n 's#.*-default/kubernetes/tcp/https__\([0-9.]*\)/.*#\1#p')
+  [ -n "$api_servers" ] || api_servers=$(iptables-save -t nat 2>/dev/null |
+    sed -n 's#.*"default/kubernetes:https -> \([0-9.]*\):.*#\1#p')
   wanted=$({
     for address in $CONTROL_PLANES $api_servers; do
       for port in $CONTROL_PLANE_PORTS $NODE_PORTS; do echo "$port $address"; done

@@ -17,6 +17,8 @@ import { checkPodRange } from "./check-pod-range.ts";
 import { checkProcessor } from "./check-processor.ts";
 import type { InspectHosts, Operation, ReachableHost } from "../host/operation.ts";
 import { waitForCloudInit } from "../phases/first-boot.ts";
+import { modulePackage } from "../packages/module-package.ts";
+import { proxyProblems, readRefusals } from "../proxy-mode/kernel-support.ts";
 import { asAdopted } from "../facts/adoption.ts";
 
 /**
@@ -61,6 +63,10 @@ export const inspectHosts: InspectHosts = async (operation, request) => {
     problems.push(...(await checkAirGap(operation, { cluster, host, facts })));
     problems.push(...(await checkProcessor(operation, { cluster, host, facts, controlPlane })));
   }
+  const kernels = await Promise.all(
+    hosts.map((host) => checkProxy(operation, cluster, host, read[host.name])),
+  );
+  problems.push(...kernels.flat());
   const all = { ...known, ...existing(hosts, read) };
   problems.push(...checkAcrossHosts(all), ...checkHostGateway(declared, all, cluster.network));
   if (problems.length > 0) throw new ProblemsError(`use the hosts of cluster "${cluster.name}"`, problems);
@@ -75,6 +81,21 @@ export const inspectHosts: InspectHosts = async (operation, request) => {
   for (const warning of warnings) operation.onWarning?.(warning);
   return read;
 };
+
+/** A node already runs kube-proxy, unless the program changes the mode. Missing modules may yet come with a package. */
+async function checkProxy(
+  { pool, signal, preview }: Operation,
+  { network }: Cluster,
+  { name, connection }: ReachableHost,
+  facts: HostFacts | undefined,
+): Promise<readonly Problem[]> {
+  if (preview || !connection || !facts || modulePackage(facts) !== undefined) return [];
+  if (facts.kubernetes.kubeletConf && network.proxyMode === undefined) return [];
+  return readRefusals({ runner: pool.get(name, connection), signal }, network).then(
+    (refusals) => proxyProblems(name, refusals, network.proxyMode),
+    (error: unknown) => [problemOf(name, error)],
+  );
+}
 
 function countNodes({ hosts, declared = hosts, joining = [] }: Parameters<InspectHosts>[1]): number {
   return declared.length + joining.length;

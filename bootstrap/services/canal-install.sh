@@ -27,7 +27,7 @@ END
   {"type": "calico", "log_level": "info", "datastore_type": "kubernetes", "nodename": "$NODE_NAME", "mtu": __MTU__,
    "ipam": {"type": "host-local", __SUBNETS__}, "policy": {"type": "k8s"},
    "kubernetes": {"kubeconfig": "/etc/cni/net.d/calico-kubeconfig"}},
-  {"type": "portmap", "snat": true, "backend": "nftables", "capabilities": {"portMappings": true}}
+  {"type": "portmap", "snat": true, "backend": "__PORTMAP_BACKEND__", "capabilities": {"portMappings": true}}
 ]}
 END
   # A service mesh adds its own plugin to the installed file, so the comparison is with what was last written.

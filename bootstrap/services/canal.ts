@@ -56,7 +56,9 @@ function installScript({ cluster, endpoint }: ServiceInputs): string {
   // With hardening, a token expires twelve minutes after the kubelet is due to replace it.
   const refreshSeconds = cluster.hardening === undefined ? 600 : 120;
   const server = quote(JSON.stringify(endpoint.url));
-  return `${fillPlaceholders(install, { SERVER: server, MTU: podMtu(cluster.network), SUBNETS: subnets, REFRESH_SECONDS: refreshSeconds })}\n`;
+  // In nftables, hostPorts need the same kernel features as kube-proxy.
+  const { proxyMode = "nftables" } = cluster.network;
+  return `${fillPlaceholders(install, { SERVER: server, MTU: podMtu(cluster.network), SUBNETS: subnets, REFRESH_SECONDS: refreshSeconds, PORTMAP_BACKEND: proxyMode })}\n`;
 }
 
 /** A shell expression. flannel subtracts the overhead of VXLAN over IPv4, also if it uses IPv6. */

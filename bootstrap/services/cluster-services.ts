@@ -6,8 +6,9 @@ import { nameOf } from "../../internal/kube/model/object.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
 import { waitFor } from "../../internal/waiting/wait.ts";
 import { openClient } from "../api/cluster-api.ts";
-import type { ApplyClusterServices, Operation, PendingWork } from "../host/operation.ts";
+import type { ApplyClusterServices, Operation, PendingWork, ReachableHost } from "../host/operation.ts";
 import { listPending } from "../plan/pending.ts";
+import { withProxyMode } from "../proxy-mode/cluster-mode.ts";
 import { withManagedMetadata } from "./drift.ts";
 import { hasReachableNode, unreadyWorkloads, diagnoseWorkloads, restartCrashed } from "./readiness.ts";
 import { checkImageOverrides } from "./image-check.ts";
@@ -35,7 +36,7 @@ export const applyClusterServices: ApplyClusterServices = async (operation, { cl
     // First, so that unhealthy system pods cannot keep a group's access from being revoked.
     await reconcileOidcBindings(operation, client, cluster);
     const active = await withActiveEndpoint(client, cluster, operation.signal);
-    await reconcileClusterServices(operation, client, active);
+    await reconcileClusterServices(operation, client, active, access.controlPlane);
   } finally {
     client.close();
   }
@@ -46,8 +47,9 @@ export async function reconcileClusterServices(
   operation: Operation,
   client: KubeClient,
   cluster: Cluster,
+  hosts: readonly ReachableHost[] = [],
 ): Promise<void> {
-  const services = await servicesOf(operation, cluster);
+  const services = await servicesOf(operation, await withProxyMode(operation, client, { cluster, hosts }));
   // The workers of a hosted cluster join, or are repaired, only after this.
   const hasNoNode = cluster.hosted !== undefined && !(await hasReachableNode(client, operation.signal));
   const awaited = hasNoNode ? services.map((service) => ({ ...service, gates: [] })) : services;
@@ -62,8 +64,9 @@ export async function reconcileClusterServices(
 export async function startClusterServices(
   operation: Operation,
   client: KubeClient,
-  cluster: Cluster,
+  request: Parameters<typeof withProxyMode>[2],
 ): Promise<void> {
+  const cluster = await withProxyMode(operation, client, request);
   const all = await plan(client, await servicesOf(operation, cluster), operation.signal);
   const plans = all.filter(({ changed }) => changed.length > 0);
   for (const { intent } of plans) operation.onIntent({ host: cluster.name, what: intent });

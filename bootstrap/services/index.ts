@@ -1,6 +1,7 @@
 import type { Cluster } from "../../clusters/cluster.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
 import type { Bundle } from "../../internal/toolchain/bundle/bundle.ts";
+import { modeOf } from "../proxy-mode/cluster-mode.ts";
 import { canalObjects } from "./canal.ts";
 import { transportChange } from "./canal-transport.ts";
 import { coreDnsObjects, earlierCoreDnsDeployment } from "./coredns.ts";
@@ -18,7 +19,7 @@ export function clusterServicesOf(cluster: Cluster, bundle: Bundle): readonly Cl
   const waitsForDns = hasNetwork && cluster.hosted === undefined;
   return [
     ...(hasNetwork ? [canal(inputs)] : []),
-    service("kube-proxy", kubeProxyObjects(inputs)),
+    kubeProxy(inputs),
     {
       ...service("CoreDNS", coreDnsObjects(inputs), waitsForDns),
       earlierForms: [earlierCoreDnsDeployment(inputs)],
@@ -34,6 +35,17 @@ function canal(inputs: ServiceInputs): ClusterService {
     ...service("the Canal CNI", canalObjects(inputs)),
     interruption: (live) =>
       live.kind === "DaemonSet" ? transportChange(inputs.cluster.network, live) : undefined,
+  };
+}
+
+function kubeProxy(inputs: ServiceInputs): ClusterService {
+  const { proxyMode = "nftables" } = inputs.cluster.network;
+  return {
+    ...service("kube-proxy", kubeProxyObjects(inputs)),
+    interruption: (live) =>
+      live.kind === "DaemonSet" && modeOf(live) !== proxyMode
+        ? `switch to ${proxyMode} mode, which briefly interrupts Services. Afterwards, reboot the nodes whose pods have a hostPort`
+        : undefined,
   };
 }
 

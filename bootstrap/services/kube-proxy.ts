@@ -2,6 +2,7 @@ import { rangesOf } from "../../clusters/settings/dual-stack.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
 import { yamlText } from "../../internal/validation/yaml-text.ts";
 import { sha256 } from "../host/view.ts";
+import { modeAnnotation } from "../proxy-mode/cluster-mode.ts";
 import { inKubeSystem, labelled, probeTimeoutSeconds, startupProbe } from "./object.ts";
 import type { ServiceInputs } from "./object.ts";
 import { nodeByNode } from "./rollout-budget.ts";
@@ -23,7 +24,7 @@ export function kubeProxyObjects(inputs: ServiceInputs): readonly KubeObject[] {
     },
     ...joinRbac,
     { apiVersion: "v1", kind: "ConfigMap", metadata: inKubeSystem(name, { app: name }), data: config },
-    daemonSet(inputs.bundle.images.kubeProxy, sha256(JSON.stringify(config)).slice(0, 16)),
+    daemonSet(inputs, sha256(JSON.stringify(config)).slice(0, 16)),
   ];
 }
 
@@ -50,6 +51,13 @@ const joinRbac: readonly KubeObject[] = [
   },
 ];
 
+/** By default, this mode would serve node ports on more addresses than nftables mode does, including loopback. */
+const iptablesConfig = {
+  mode: "iptables",
+  nodePortAddresses: ["primary"],
+  iptables: { localhostNodePorts: false },
+};
+
 /** The kernel phase sizes the conntrack table, because only some hosts allow it. */
 function proxyConfig({ cluster }: ServiceInputs): string {
   const { nodePortAddresses } = cluster.network;
@@ -60,6 +68,7 @@ function proxyConfig({ cluster }: ServiceInputs): string {
     clusterCIDR: rangesOf(cluster.network, "podCidr").join(),
     clientConnection: { kubeconfig: "/var/lib/kube-proxy/kubeconfig.conf" },
     conntrack: { maxPerCore: 0, min: 0 },
+    ...(cluster.network.proxyMode === "iptables" && iptablesConfig),
     ...(nodePortAddresses && { nodePortAddresses }),
   });
 }
@@ -78,11 +87,15 @@ function kubeconfig({ endpoint }: ServiceInputs): string {
   });
 }
 
-function daemonSet(image: string, configDigest: string): KubeObject {
+function daemonSet({ bundle, cluster }: ServiceInputs, configDigest: string): KubeObject {
+  const usesIptables = cluster.network.proxyMode === "iptables";
   return {
     apiVersion: "apps/v1",
     kind: "DaemonSet",
-    metadata: inKubeSystem(name, { "k8s-app": name }),
+    metadata: {
+      ...inKubeSystem(name, { "k8s-app": name }),
+      ...(usesIptables && { annotations: { [modeAnnotation]: "iptables" } }),
+    },
     spec: {
       selector: { matchLabels: { "k8s-app": name } },
       updateStrategy: nodeByNode,
@@ -94,7 +107,7 @@ function daemonSet(image: string, configDigest: string): KubeObject {
           hostNetwork: true,
           nodeSelector: { "kubernetes.io/os": "linux" },
           tolerations: [{ operator: "Exists" }],
-          containers: [container(image)],
+          containers: [container(bundle.images.kubeProxy, usesIptables ? {} : tableProbes)],
           volumes: [
             { name: "kube-proxy", configMap: { name } },
             { name: "xtables-lock", hostPath: { path: "/run/xtables.lock", type: "FileOrCreate" } },
@@ -113,7 +126,19 @@ function daemonSet(image: string, configDigest: string): KubeObject {
  */
 const findTable = ["nft", "--terse", "list", "set", "ip", "kube-proxy", "cluster-ips"];
 
-function container(image: string): object {
+/** In iptables mode, kube-proxy notices the loss of its rules by itself. */
+const tableProbes = {
+  startupProbe: startupProbe(findTable),
+  // A restart writes the table again, and leaves existing rules in place.
+  livenessProbe: {
+    exec: { command: findTable },
+    periodSeconds: 10,
+    failureThreshold: 1,
+    timeoutSeconds: probeTimeoutSeconds,
+  },
+};
+
+function container(image: string, probes: object): object {
   return {
     name,
     image,
@@ -126,14 +151,7 @@ function container(image: string): object {
     env: [{ name: "NODE_NAME", valueFrom: { fieldRef: { fieldPath: "spec.nodeName" } } }],
     // Without a request it gets the smallest CPU share of all pods, and starves on a busy node.
     resources: { requests: { cpu: "100m" } },
-    startupProbe: startupProbe(findTable),
-    // A restart writes the table again, and leaves existing rules in place.
-    livenessProbe: {
-      exec: { command: findTable },
-      periodSeconds: 10,
-      failureThreshold: 1,
-      timeoutSeconds: probeTimeoutSeconds,
-    },
+    ...probes,
     readinessProbe: { httpGet: { path: "/healthz", port: 10256 }, periodSeconds: 2, failureThreshold: 5 },
     securityContext: { privileged: true },
     volumeMounts: [

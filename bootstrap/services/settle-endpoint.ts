@@ -25,7 +25,8 @@ export const completeEndpointChange: CompleteEndpointChange = async (operation, 
     // The ConfigMaps come first, because the services follow them, even in a later run.
     for (const record of await endpointConfigUpdates(client, cluster, operation.signal))
       await updateConfigMap(operation, client, { cluster, record });
-    if (isNodeLocalEndpoint(cluster.endpoint)) await reconcileClusterServices(operation, client, cluster);
+    if (isNodeLocalEndpoint(cluster.endpoint))
+      await reconcileClusterServices(operation, client, cluster, access.controlPlane);
   } finally {
     client.close();
   }

@@ -63,6 +63,16 @@ export function podTransportProblems(network: PodTransport & Pick<Network, "ipv6
   return given.flatMap((key) => problemsOf(schemas[key], network[key], `network.${key}`));
 }
 
+export const proxyModes = ["nftables", "iptables"] as const;
+
+/** How kube-proxy implements Services. */
+export type ProxyMode = (typeof proxyModes)[number];
+
+/** Validates `network.proxyMode`. */
+export function proxyModeProblems({ proxyMode = "nftables" }: Network): readonly Problem[] {
+  return problemsOf(oneOf(...proxyModes), proxyMode, "network.proxyMode");
+}
+
 function encryptionProblems(network: PodTransport & Pick<Network, "ipv6">): readonly Problem[] {
   // This is how flannel and k3s spell it.
   if ((network.backend as string | undefined) === "wireguard")

@@ -18,7 +18,7 @@ export const officialImages: Readonly<Record<string, OfficialImage>> = {
   "registry.k8s.io/kube-controller-manager": kubernetesServer("kube-controller-manager"),
   "registry.k8s.io/kube-scheduler": kubernetesServer("kube-scheduler"),
   // Its base is images/build/distroless-iptables of kubernetes/release.
-  "registry.k8s.io/kube-proxy": { ...kubernetesServer("kube-proxy"), tools: ["nft"] },
+  "registry.k8s.io/kube-proxy": { ...kubernetesServer("kube-proxy"), tools: ["nft", "iptables"] },
   "registry.k8s.io/etcd": {
     releases: ["3.6"],
     source: "etcd-io/etcd Dockerfile; kubernetes/kubernetes cluster/images/etcd",

@@ -118,6 +118,7 @@ export const sshClusterProperties: PropertiesOf<SshClusterArgs> = {
     backend: true,
     encryption: true,
     port: true,
+    proxyMode: true,
     mtu: true,
     interface: true,
     nodeAddresses: properties<AddressPolicy>({ cidr: true, interface: true }),

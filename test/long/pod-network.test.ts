@@ -114,19 +114,53 @@ describe("the pod network", function () {
     assert.equal(canal, "0 0 0 0 0 0");
   });
 
+  it("switches kube-proxy to iptables", async () => {
+    const changes = await upAsPreviewed(stack, cluster({ backend: "host-gw", proxyMode: "iptables" }));
+
+    assert.match(changes.join("\n"), /switch to iptables mode/);
+    await assertServesWithIptables();
+  });
+
   it("removes the tunnel for host-gw, and its routes when the cluster is destroyed", async () => {
     const settings = cluster({ backend: "host-gw" });
 
     await stack.up(settings);
 
     assert.deepEqual(await transport(), { port: undefined, directRoutes: 1, mtu: 1500 });
-    await untilAllWork();
+    await assertServesWithIptables();
 
     succeed(await stack.pulumi(["destroy", "--yes", "--skip-preview"], settings));
 
     assert.equal(await stack.run("cp1", "ip route show root 10.244.0.0/16"), "");
     assert.doesNotMatch(await stack.run("w1", "ip route; nft list tables"), /10\.244\.|cni_hostport/);
   });
+
+  it("creates a cluster with iptables on a kernel that refuses one of the nftables rules", async () => {
+    // The machines share this computer's kernel, so the rule is replaced with one that every kernel refuses in its chain.
+    const nft = `#!/bin/sh
+[ "$*" = "-f -" ] || exec /usr/sbin/nft "$@"
+sed 's/numgen .*/masquerade/' | /usr/sbin/nft -f -`;
+    await stack.runner("cp1").write("/usr/local/bin/nft", nft, { mode: 0o755 });
+
+    const refused = await stack.pulumi(["up", "--yes", "--skip-preview"], cluster({ proxyMode: "nftables" }));
+
+    assert.match(refused.stdout, /nftables mode needs nft_numgen/);
+    await stack.run("cp1", "test ! -e /etc/keelson");
+
+    await stack.up(cluster({}));
+    await startPods();
+
+    await assertServesWithIptables();
+    assert.doesNotMatch(await stack.run("w1", "nft list tables"), /cni_hostport/);
+    succeed(await stack.pulumi(["preview", "--expect-no-changes"], cluster({})));
+  });
+
+  async function assertServesWithIptables(): Promise<void> {
+    await untilAllWork();
+    // The node allowlist finds the API servers by this comment.
+    assert.match(await stack.run("w1", "iptables-save -t nat"), /"default\/kubernetes:https -> [\d.]+:/);
+    assert.doesNotMatch(await stack.run("w1", "nft list tables"), /kube-proxy/);
+  }
 
   function cluster(network: NonNullable<Settings["network"]>): Settings {
     return {

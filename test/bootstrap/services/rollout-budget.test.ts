@@ -123,7 +123,7 @@ describe("the rollout of the system DaemonSets on three nodes", () => {
 
   it("gets room if an earlier run has applied the objects and left it stuck", async () => {
     const client = await kubeClient({ kubeconfig: server.kubeconfig });
-    await startClusterServices(operationOn([]).operation, client, cluster);
+    await startClusterServices(operationOn([]).operation, client, { cluster, hosts: [] });
     client.close();
     loseNode();
 

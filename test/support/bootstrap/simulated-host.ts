@@ -81,6 +81,7 @@ export class SimulatedHost extends FakeRunner {
       [/^mv -f \S+kubelet\.key\.new /, () => this.#serve()],
       [/: cloud_init_status$/m, () => ((this.#facts.firstBoot = false), "status: done\n")],
       [/: (lock_holders|node_problems|lasting_problems)$/m, ""],
+      [/^# sample-rules\.sh/, ""],
       ["true", ""],
       [/^\{ # \S+: flush/, ""],
       [/journalctl /, ""],
