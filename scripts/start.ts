@@ -12,7 +12,7 @@ import { fleetName } from "../stacks/components/fleet-name.ts";
 import { progressVariable } from "../stacks/provider/host-events.ts";
 import { describeError, printLine } from "./local/output.ts";
 import { Progress } from "./local/progress.ts";
-import { recordedDriver, recordedOrigin } from "./local/recorded.ts";
+import { recordedDriver, recordedKubernetes, recordedOrigin } from "./local/recorded.ts";
 import {
   findLocalStack,
   openLocalStack,
@@ -49,7 +49,7 @@ async function start(): Promise<number> {
   const progress = new Progress(log, values.verbose);
   process.stdout.write(`Starting two clusters with ${machines.kind}. The details are in ${log}\n`);
   await prepare({
-    kubernetes: defaultKubernetes,
+    kubernetes: (await recordedKubernetes(state)) ?? defaultKubernetes,
     extraImages,
     origin: await recordedOrigin(state),
     arch: ((await machines.engine?.()) ?? localTarget()).arch,

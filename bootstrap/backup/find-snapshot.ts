@@ -2,7 +2,7 @@ import { stat } from "node:fs/promises";
 import { basename } from "node:path";
 import type { Cluster } from "../../clusters/cluster.ts";
 import type { Identity } from "../../clusters/identity.ts";
-import { minorOf } from "../../clusters/kubernetes-versions.ts";
+import { minorOf, unrecordedKubernetes } from "../../clusters/kubernetes-versions.ts";
 import { completeBackup } from "../../clusters/settings/backup.ts";
 import { CommandError, KeelsonError } from "../../internal/errors.ts";
 import type { Operation, ReachableHost, Restore } from "../host/operation.ts";
@@ -43,11 +43,11 @@ export async function findSnapshot(operation: Operation, request: FindRequest): 
   // The identity of a recovered cluster is not known either before its machines exist.
   if (operation.preview && hosts.every(({ connection }) => connection === undefined))
     return { name: basename(wanted ?? "latest"), path: "", key: "" };
-  const { found, failures } = isPath(wanted)
-    ? { found: [await localSnapshot(wanted)], failures: [] }
-    : await locate(operation, { cluster, clusterId: identity.clusterId, hosts });
-  const chosen = found.find(({ name }) => wanted === undefined || isPath(wanted) || name === wanted);
-  if (chosen === undefined) throw notFound(cluster, wanted, failures);
+  const { chosen, found } = await choose(
+    operation,
+    { cluster, clusterId: identity.clusterId, hosts },
+    wanted,
+  );
   const header = await headerOf(operation, cluster, chosen);
   const key = await keyFor(header, identity, restore.recoveryKey);
   if (key === undefined) {
@@ -66,6 +66,26 @@ export async function findSnapshot(operation: Operation, request: FindRequest): 
       await latestCompatible(operation, cluster, found),
     );
   return { ...chosen, key };
+}
+
+/**
+ * The Kubernetes version of the snapshot that `findSnapshot` chooses. Changes nothing.
+ *
+ * @throws KeelsonError KEELSON_SNAPSHOT_UNUSABLE if there is no such snapshot, or if it has no header
+ */
+export async function snapshotVersion(
+  operation: Operation,
+  request: SnapshotsRequest,
+  wanted: string | undefined,
+): Promise<string> {
+  const { chosen } = await choose(operation, request, wanted);
+  const header = await headerOf(operation, request.cluster, chosen);
+  if (header !== undefined) return header.kubernetes;
+  throw unusable(
+    `restore snapshot "${chosen.name}"`,
+    "its Kubernetes version cannot be read because it is damaged or has the oldest format, and the program sets none",
+    `Set kubernetes to the version that the cluster ran. The default of the earliest keelson releases was "${unrecordedKubernetes}"`,
+  );
 }
 
 /** Where to look for the identity of a cluster whose state is lost. */
@@ -158,6 +178,19 @@ async function latestCompatible(
     if (header && canRun(cluster, header.kubernetes)) return each.name;
   }
   return undefined;
+}
+
+async function choose(
+  operation: Operation,
+  request: SnapshotsRequest,
+  wanted: string | undefined,
+): Promise<{ readonly chosen: Located; readonly found: readonly Located[] }> {
+  const { found, failures } = isPath(wanted)
+    ? { found: [await localSnapshot(wanted)], failures: [] }
+    : await locate(operation, request);
+  const chosen = found.find(({ name }) => wanted === undefined || isPath(wanted) || name === wanted);
+  if (chosen === undefined) throw notFound(request.cluster, wanted, failures);
+  return { chosen, found };
 }
 
 async function locate(

@@ -1,4 +1,5 @@
 // What the local stack's state records. It is read from its file, because Pulumi may not be installed yet.
+import { unrecordedKubernetes } from "../../clusters/kubernetes-versions.ts";
 import { localMachines, type MachineDriver } from "../../internal/machines/index.ts";
 import { readOptional } from "../../internal/machines/records.ts";
 import type { ArtifactRecord } from "../../internal/toolchain/bundle/bundle.ts";
@@ -10,7 +11,11 @@ import { project, stack } from "./stack.ts";
 interface Resource {
   readonly type: string;
   readonly id: string;
-  readonly outputs?: Partial<MachineLocation> & { readonly artifacts?: ArtifactRecord };
+  readonly inputs?: { readonly cluster?: { readonly kubernetes?: string } };
+  readonly outputs?: Partial<MachineLocation> & {
+    readonly artifacts?: ArtifactRecord;
+    readonly kubernetes?: string;
+  };
 }
 
 /**
@@ -32,6 +37,13 @@ export async function recordedDriver(state: StateFolder): Promise<MachineDriver 
 export async function recordedOrigin(state: StateFolder): Promise<Origin | undefined> {
   const controlPlanes = await resourcesOf(state, "ControlPlane");
   return controlPlanes.flatMap(({ outputs }) => outputs?.artifacts?.origin ?? [])[0];
+}
+
+/** The Kubernetes version that the clusters keep. Undefined if there is no cluster yet. */
+export async function recordedKubernetes(state: StateFolder): Promise<string | undefined> {
+  const [first] = await resourcesOf(state, "ClusterHosts");
+  // The state of older keelson versions has it only among the inputs, or not at all.
+  return first && (first.outputs?.kubernetes ?? first.inputs?.cluster?.kubernetes ?? unrecordedKubernetes);
 }
 
 async function resourcesOf(state: StateFolder, kind: string): Promise<readonly Resource[]> {

@@ -154,13 +154,14 @@ function reportCluster(needs: ProgramNeeds, name: string, args: SshClusterArgs):
 
 async function verify(name: string, cluster: BundledCluster, args: SshClusterArgs): Promise<string> {
   const { openTrusted, verifyOnce } = await import("../../internal/toolchain/air-gap/trust.ts");
-  const { hostContents, nodeImages } = await import("../../internal/toolchain/air-gap/host-bundle.ts");
+  const { defaultVersionIn, hostContents, nodeImages } =
+    await import("../../internal/toolchain/air-gap/host-bundle.ts");
   const onProgress = (line: string): void => void pulumi.log.info(line, undefined, undefined, true);
   const bundle = await openTrusted(cluster.source);
   await verifyOnce(bundle, settings({ onProgress }));
   const { hosts, appImages } = bundle.contents;
   // The preflight checks know the hosts' architectures, and the version of a cluster that names none.
-  const { kubernetes = hosts[0]?.kubernetes ?? defaultKubernetes, extraImages = [] } = args;
+  const { kubernetes = defaultVersionIn(bundle.contents), extraImages = [] } = args;
   const { files } = await hostContents(bundle, {
     release: releaseOf(kubernetes),
     arch: hosts[0]?.arch ?? "amd64",

@@ -20,7 +20,7 @@ export interface SshClusterArgs extends Pick<
 > {
   /**
    * The Kubernetes version, without a leading `v`. Change it to upgrade the cluster.
-   * @default - a running cluster keeps its version, and a new one gets "1.36.8". Apps are rendered for 1.35
+   * @default - a running cluster keeps its version, and a new one gets "1.36.8" or its bundle's. Apps are rendered for 1.35
    * @see https://kubernetes.io/releases/version-skew-policy/
    */
   readonly kubernetes?: string;

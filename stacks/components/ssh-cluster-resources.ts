@@ -63,6 +63,9 @@ export function declareResources(
       caCertificate,
       identity: identity.identity,
       ...restored,
+      ...(restore?.recoversIdentity === true && {
+        restore: { ...pickDefined(restore, ["snapshot"]), hosts: spec.identityHosts },
+      }),
       ...hostsToCheck(spec),
       ...(spec.unplacedAddOns && { unplacedAddOns: spec.unplacedAddOns }),
     },

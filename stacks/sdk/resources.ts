@@ -228,6 +228,8 @@ export interface ClusterHostsArgs {
   readonly unplacedAddOns?: readonly AddOnPlacement[];
   /** The workers that are missing from `hosts`, because their machines are created after others have joined. */
   readonly joining?: readonly string[];
+  /** The snapshot of a cluster that is recovered without its state, and the hosts on which to look for it. */
+  readonly restore?: { readonly snapshot?: string; readonly hosts: HostRecordArgs };
   /** The run in which the cluster is restored. */
   readonly restored?: string;
 }
@@ -243,7 +245,12 @@ export class ClusterHosts extends KeelsonResource {
   declare readonly kubernetes: pulumi.Output<string | undefined>;
 
   constructor(name: string, args: ClusterHostsArgs, options?: pulumi.CustomResourceOptions) {
-    const inputs = { ...args, hosts: hostsWithSecrets(args.hosts), identity: pulumi.secret(args.identity) };
+    const inputs = {
+      ...args,
+      hosts: hostsWithSecrets(args.hosts),
+      identity: pulumi.secret(args.identity),
+      ...(args.restore && { restore: { ...args.restore, hosts: hostsWithSecrets(args.restore.hosts) } }),
+    };
     super("keelson:index:ClusterHosts", name, withOutputs(inputs, ["pins", "kubernetes"]), options);
   }
 }

@@ -14,6 +14,7 @@ import { type Blob, descriptor } from "../oci.ts";
 import { settings, type Toolchain, type ToolchainOptions } from "../settings.ts";
 import { tar, type TarEntry } from "../tar.ts";
 import { describeFile } from "../verify.ts";
+import { defaultKubernetes } from "../versions.ts";
 import { collectHosts, type WantedHosts } from "./collect-hosts.ts";
 import { ImageCollection } from "./collect-images.ts";
 import { collectPackages } from "./collect-packages.ts";
@@ -71,6 +72,7 @@ export async function createAirGapBundle(
     ];
     const contents: Contents = {
       keelson: manifest.version,
+      defaultKubernetes,
       stack: order.stack,
       hosts,
       appImages: [...new Set(order.images.map(({ image }) => fullImageName(image)))].sort(),

@@ -38,6 +38,8 @@ export const bundleTypes = {
 export interface Contents {
   /** The version of keelson that created it. */
   readonly keelson: string;
+  /** The default Kubernetes version of that release. Missing in older bundles. */
+  readonly defaultKubernetes?: string;
   /** The Pulumi project and stack that it was created from. */
   readonly stack: string;
   readonly hosts: readonly HostContents[];

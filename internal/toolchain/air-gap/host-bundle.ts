@@ -30,6 +30,9 @@ export interface WantedHost {
   readonly preloadImages: boolean;
 }
 
+/** The default Kubernetes version of the releases whose bundles do not record theirs. */
+const unrecordedDefault = "1.35.12";
+
 type Stored = Omit<StoredFile, "isExtra">;
 
 /**
@@ -119,6 +122,15 @@ export async function hostContents(
   const isWanted = ({ isExtra, name }: StoredFile): boolean =>
     !isExtra || extraImages.some((each) => each === name);
   return { ...found, files: found.files.filter(isWanted) };
+}
+
+/** The version of a new cluster that names none: the default when the bundle was created, or else its first version. */
+export function defaultVersionIn({
+  hosts,
+  defaultKubernetes = unrecordedDefault,
+}: AirGapBundle["contents"]): string {
+  const found = hosts.find(({ kubernetes }) => kubernetes === defaultKubernetes) ?? hosts[0];
+  return found?.kubernetes ?? defaultKubernetes;
 }
 
 function hasVersionsOf(release: KubernetesRelease, { arch, files }: HostContents): boolean {

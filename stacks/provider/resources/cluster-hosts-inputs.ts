@@ -22,6 +22,8 @@ export interface ClusterHostsInputs extends RestoreMarker {
   readonly unplacedAddOns?: readonly AddOnPlacement[];
   /** The workers that are missing from `hosts`, because their machines are created after others have joined. */
   readonly joining?: readonly string[];
+  /** The snapshot of a cluster that is recovered without its state, and the hosts on which to look for it. */
+  readonly restore?: { readonly snapshot?: string; readonly hosts: HostRecord };
 }
 
 interface WorkerRemoval {

@@ -3,11 +3,7 @@ import { destinationName } from "../../../bootstrap/backup/destinations.ts";
 import { resetCommand } from "../../../bootstrap/reset/reset-command.ts";
 import type { Cluster } from "../../../clusters/cluster.ts";
 import type { HostFacts } from "../../../clusters/facts.ts";
-import {
-  compareVersions,
-  defaultKubernetes,
-  unrecordedKubernetes,
-} from "../../../clusters/kubernetes-versions.ts";
+import { unrecordedKubernetes } from "../../../clusters/kubernetes-versions.ts";
 import { completeBackup } from "../../../clusters/settings/backup.ts";
 import { type Problem, ProblemsError } from "../../../internal/errors.ts";
 import { hostField, isConnection, isControlPlaneSetting, isRestoreFinished } from "../diff-rules.ts";
@@ -29,13 +25,14 @@ import type { Change } from "../changes.ts";
 import { refuseUnplacedAddOns } from "../unplaced-add-ons.ts";
 import { reveal, type Value } from "../values.ts";
 import type { ClusterHostsInputs } from "./cluster-hosts-inputs.ts";
+import { existingVersion, newClusterVersion } from "./cluster-hosts-version.ts";
 
 export interface ClusterHostsOutputs {
   /** The facts of each host when this resource last read them. */
   readonly facts: Readonly<Record<string, HostFacts>>;
   /** The pinned SSH host keys. They are in the state, so that they apply on every computer that runs the program. */
   readonly pins: Pins;
-  /** The desired Kubernetes version: the program's, or else the running one. */
+  /** The desired Kubernetes version: from the program, the state, the hosts, the snapshot, the bundle or the default. */
   readonly kubernetes: string;
 }
 
@@ -80,21 +77,27 @@ export const clusterHosts: Resource<ClusterHostsInputs, ClusterHostsOutputs> = {
   },
   inputs: resourceInputs(
     { cluster: unversionedClusterSchema, hosts: hostsSchema, clusterId: nonEmptyText },
-    { identity: anyObject, leaving: anyObject, generations: anyObject },
+    { identity: anyObject, leaving: anyObject, generations: anyObject, restore: anyObject },
   ),
   id: ({ clusterId = "" }) => clusterId,
   admit: (call, { cluster }) => assertNotRenamedCluster(call, cluster.name),
   async create(call, given) {
-    const inputs = withVersion(given);
-    const facts = await inspect(call, inputs, Object.keys(inputs.hosts), {});
+    const names = Object.keys(given.hosts);
+    const assumed = given.cluster.kubernetes ?? (await newClusterVersion(given));
+    const found = await inspect(call, withVersion(given, assumed), names, {});
+    const inputs = withVersion(given, (await existingVersion(call, given, found)) ?? assumed);
+    const { kubernetes } = inputs.cluster;
+    // Some checks depend on the version, such as whether the air-gap bundle has it.
+    const facts = kubernetes === assumed ? found : await inspect(call, inputs, names, {});
     await refuseUnplacedAddOns(call, inputs, Object.values(facts));
-    const kubernetes = given.cluster.kubernetes ?? versionOnHosts(facts) ?? defaultKubernetes;
     return { outputs: { facts, kubernetes, ...(await newPins(call, inputs)) } };
   },
   async update(call, given, prior) {
     assertNoRenamedHosts(given, prior.inputs);
     const recorded = prior.outputs.facts ?? {};
-    const inputs = withVersion(await withKnownPins(call, given, prior), prior);
+    // After a failed recovery, the state may have the version of another snapshot.
+    const recovered = given.restore && (await existingVersion(call, given, recorded));
+    const inputs = withVersion(await withKnownPins(call, given, prior), recovered ?? runningVersion(prior));
     await checkNetworkChange(call, inputs, prior.lastCompleted.cluster.network);
     const facts = await inspect(call, inputs, hostsToRead(call, inputs, prior), recorded);
     await refuseUnplacedAddOns(call, inputs);
@@ -147,26 +150,14 @@ function warnOfSnapshots({ warn }: Call, { cluster }: ClusterHostsInputs): void 
 
 type Versioned = ClusterHostsInputs & { readonly cluster: Pick<Cluster, "kubernetes"> };
 
-/** Fills in the desired Kubernetes version. If the program sets none, the running version stays. */
-function withVersion(
-  inputs: ClusterHostsInputs,
-  prior?: Prior<ClusterHostsInputs, ClusterHostsOutputs>,
-): Versioned {
-  const kubernetes = inputs.cluster.kubernetes ?? runningVersion(prior) ?? defaultKubernetes;
-  return { ...inputs, cluster: { ...inputs.cluster, kubernetes } };
+/** Fills in the Kubernetes version, unless the program sets one. */
+function withVersion(inputs: ClusterHostsInputs, version: string): Versioned {
+  return { ...inputs, cluster: { ...inputs.cluster, kubernetes: inputs.cluster.kubernetes ?? version } };
 }
 
-function runningVersion(prior?: Prior<ClusterHostsInputs, ClusterHostsOutputs>): string | undefined {
-  if (prior === undefined) return undefined;
-  const { outputs, lastCompleted } = prior;
+function runningVersion({ outputs, lastCompleted }: Prior<ClusterHostsInputs, ClusterHostsOutputs>): string {
   // The state of older keelson versions has it only among the inputs.
   return outputs.kubernetes ?? lastCompleted.cluster.kubernetes ?? unrecordedKubernetes;
-}
-
-/** A stack that takes over an existing cluster reads the version from its hosts. */
-function versionOnHosts(facts: ClusterHostsOutputs["facts"]): string | undefined {
-  const noted = Object.values(facts).flatMap(({ owner }) => owner?.kubernetes ?? []);
-  return noted.sort(compareVersions).at(-1);
 }
 
 /** The current pins, as an output. A preview leaves them unchanged. */
@@ -230,7 +221,7 @@ function hostsToRead(
   const { inputs, outputs } = prior;
   const { cluster, hosts } = wanted;
   const started = operation.preview ? startedHosts(hosts, inputs.hosts) : [];
-  if (!isDeepStrictEqual(cluster, withVersion(inputs, prior).cluster)) {
+  if (!isDeepStrictEqual(cluster, withVersion(inputs, runningVersion(prior)).cluster)) {
     return Object.keys(hosts).filter((name) => !started.includes(name));
   }
   const reinstalled = reinstalledHosts(wanted, inputs);

@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import { copyFile, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { AirGapSettings } from "../../../../clusters/settings/artifacts.ts";
-import { hostContents } from "../../../../internal/toolchain/air-gap/host-bundle.ts";
+import { defaultVersionIn, hostContents } from "../../../../internal/toolchain/air-gap/host-bundle.ts";
 import { Layout, type Manifest } from "../../../../internal/toolchain/air-gap/layout.ts";
 import { openTrusted } from "../../../../internal/toolchain/air-gap/trust.ts";
 import type { Arch } from "../../../../internal/toolchain/artifact.ts";
@@ -185,4 +185,18 @@ describe("the files of a host in an air-gap bundle", () => {
       /2 problems\n- Job\/arm: .*not published for linux\/amd64.*- Job\/typo: .*404/s,
     );
   });
+});
+
+describe("the default version of an air-gap bundle with several", () => {
+  const hosts = ["1.34.7", "1.36.8", "1.35.12"].map((kubernetes) => ({ kubernetes }));
+
+  for (const [title, recorded, expected] of [
+    ["is the one that it records", { defaultKubernetes: "1.36.8" }, "1.36.8"],
+    ["is that of 0.4.0 if it records none", {}, "1.35.12"],
+    ["is its first if it lacks the recorded one", { defaultKubernetes: "1.37.0" }, "1.34.7"],
+  ] as const) {
+    it(title, () => {
+      assert.equal(defaultVersionIn({ hosts, ...recorded } as never), expected);
+    });
+  }
 });

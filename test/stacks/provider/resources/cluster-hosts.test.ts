@@ -1,6 +1,12 @@
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { gunzipSync } from "node:zlib";
+import { format, magic } from "../../../../bootstrap/backup/encryption.ts";
 import { inspectHosts } from "../../../../bootstrap/preflight/inspect-hosts.ts";
 import { Secret, type ValueRecord } from "../../../../stacks/provider/values.ts";
+import recordedBundle from "../../../promises/0.4.0/bundle.json" with { type: "json" };
+import { useFileTrees } from "../../../support/harness/file-tree.ts";
 import { Harness } from "../support/harness.ts";
 import { clusterHosts } from "../support/inputs.ts";
 
@@ -212,6 +218,74 @@ describe("ClusterHosts", () => {
     };
     const versionIn = ({ outputs }: { readonly outputs: unknown }): unknown =>
       (outputs as { kubernetes?: unknown }).kubernetes;
+
+    const tree = useFileTrees();
+    const recovering = (version: string): ValueRecord => {
+      const folder = tree({ "east.backup": `${magic} ${String(format)} ${version} key -\n` });
+      const restore = { snapshot: join(folder, "east.backup"), hosts: clusterHosts().hosts };
+      return { ...without(), restored: version, restore };
+    };
+    const bundled = (): ValueRecord => {
+      const packed = readFileSync(join(import.meta.dirname, "../../../promises/0.4.0/bundle.tar.gz"));
+      const file = join(tree({ "edge.tar": gunzipSync(packed) }), "edge.tar");
+      const artifacts = { bundle: { file, publicKey: recordedBundle.publicKey } };
+      return { ...without(), cluster: { ...(without()["cluster"] as ValueRecord), artifacts } };
+    };
+
+    const sources: readonly (readonly [
+      title: string,
+      inputs: () => ValueRecord,
+      checked: string[],
+      onHosts?: string,
+    ])[] = [
+      ["the snapshot on fresh hosts", () => recovering("1.35.12"), ["1.36.8", "1.35.12"]],
+      ["a bundle of 0.4.0 on fresh hosts", bundled, ["1.35.12"]],
+      ["hosts that run a bundle of 0.4.0", bundled, ["1.35.12"], "1.35.12"],
+      ["the hosts before the bundle", bundled, ["1.35.12", "1.35.4"], "1.35.4"],
+      ["the hosts before the snapshot", () => recovering("1.35.12"), ["1.36.8"], "1.36.8"],
+      [
+        "the program before the snapshot",
+        () => ({ ...recovering("1.35.12"), ...named("1.36.3") }),
+        ["1.36.3"],
+      ],
+    ];
+    for (const [title, inputs, expected, onHosts] of sources) {
+      it(`and runs the preflight checks with the version of ${title}`, async () => {
+        const checked: string[] = [];
+        harness.world.bootstrap.inspectHosts = (_, { cluster }) => {
+          checked.push(cluster.kubernetes);
+          const cp1 = onHosts === undefined ? {} : { owner: { kubernetes: onHosts } };
+          return Promise.resolve({ cp1: cp1 as never });
+        };
+
+        const created = await harness.create("ClusterHosts", inputs());
+
+        assert.deepEqual(checked, expected);
+        assert.equal(versionIn(created), expected.at(-1));
+      });
+    }
+
+    it("also if a recovery is repeated with another snapshot, and in the run after it", async () => {
+      const [first, second] = [recovering("1.36.3"), recovering("1.35.12")];
+      const created = await harness.create("ClusterHosts", first);
+
+      const updated = await harness.update("ClusterHosts", { ...created, inputs: first }, second);
+      const next = await harness.diff(
+        "ClusterHosts",
+        { ...created, outputs: updated.outputs, inputs: second },
+        without(),
+      );
+
+      assert.equal(versionIn(updated), "1.35.12");
+      assert.deepEqual(next.properties, []);
+    });
+
+    it("and asks for it if the snapshot does not name one", async () => {
+      await assert.rejects(
+        harness.create("ClusterHosts", recovering("damaged")),
+        /Set kubernetes to .*"1\.35\.4"/,
+      );
+    });
 
     it("and gives a new one the default", async () => {
       assert.deepEqual(await harness.check("ClusterHosts", without()), []);
