@@ -20,7 +20,7 @@ describe("The Go modules", () => {
       ...alignedModules(),
     ]) {
       const pins = readGoMod(module).matchAll(/=> k8s\.io\/\S+ (\S+)/g);
-      assert.deepEqual([...new Set(pins.map(([, version]) => version))], [expected], module);
+      assert.deepEqual([...new Set([...pins].map(([, version]) => version))], [expected], module);
     }
   });
 
