@@ -1,5 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
-import { kubernetesSdk } from "../objects/kubernetes-sdk.ts";
+import { kubernetesSdk } from "../sdk/kubernetes-sdk.ts";
 import type { Cluster } from "./cluster.ts";
 
 /** Keeps a hanging connection or pod network from blocking the run. */

@@ -10,7 +10,7 @@ import { comparableDigest } from "../objects/interrupted-run.ts";
 import type { Plan } from "../objects/plan.ts";
 import { markKept } from "../objects/keep.ts";
 import { KubernetesObject, type ObjectInputs } from "../objects/kubernetes-object.ts";
-import { kubernetesSdk } from "../objects/kubernetes-sdk.ts";
+import { kubernetesSdk } from "../sdk/kubernetes-sdk.ts";
 import type { GuardedObject } from "../provider/resources/guarded-objects.ts";
 import { inventoryFor } from "../guard/check-owner.ts";
 import { type Cluster, crdDependencies } from "../cluster/cluster.ts";

@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
 import { fieldManagerOutput, inputsOutput } from "../pulumi-internals/kubernetes-state.ts";
-import { kubernetesSdk } from "./kubernetes-sdk.ts";
+import { kubernetesSdk } from "../sdk/kubernetes-sdk.ts";
 
 /** An object as `@pulumi/kubernetes` takes it; any value in it may be an Output. */
 export type ObjectInputs = KubeObject;
