@@ -14,7 +14,7 @@ const cloud = new AksCluster("cloud", {
 new Workload("shop", {
   clusters: [cloud],
   app: (chart) => {
-    new WebService(chart, "web", { image: config.require("image"), port: 8080 });
+    new WebService(chart, "web", { image: config.require<`${string}:${string}`>("image"), port: 8080 });
   },
 });
 export const kubeconfig = cloud.kubeconfig;

@@ -131,10 +131,12 @@ describe("The programs of a page", () => {
   it("must run under mocks, without the network", () => {
     const imports = `import { App, Chart } from "cdk8s";
       import { WebService } from "keelson/constructs";
-      import { LocalCluster } from "keelson/stacks";`;
+      import { hetzner } from "keelson/clouds/hetzner";
+      import { CloudCluster, LocalCluster } from "keelson/stacks";`;
     const programs = {
       output: 'new LocalCluster("lab").clusterId.apply(() => { throw new Error("too late"); });',
-      good: 'new LocalCluster("lab");',
+      // Without sshFrom, a real run looks up this computer's public address.
+      good: 'new CloudCluster("edge", { controlPlane: { hosts: hetzner({ size: "cx23" }) } });',
       construct:
         'const chart = new Chart(new App(), "a");\nnew WebService(chart, "b", { image: "b:1", port: 99999 });',
       network: '(await import("node:net")).connect("./no.socket");',
