@@ -1,14 +1,21 @@
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
-import { readFile, writeFile } from "node:fs/promises";
+import { existsSync } from "node:fs";
+import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
+import type { Deployment, Secret } from "../../constructs/kubernetes/types.ts";
+import { repositoryFiles } from "../../scripts/gates/repository-files.ts";
+import { findSnippets } from "../../scripts/gates/snippets.ts";
 import { PulumiRunner } from "../../stacks/pulumi-cli/runner.ts";
 import { openState } from "../../stacks/state/state-folder.ts";
 import { resolvePulumi } from "../../internal/toolchain/index.ts";
+import { ServedCluster } from "../support/kube/served-cluster.ts";
 import { PackedLibrary } from "../support/package/packed-library.ts";
 import { cdk8sProject, pulumiProject } from "../support/package/stock-projects.ts";
+import { findSecret } from "../support/secrets/secret-search.ts";
 
+const root = join(import.meta.dirname, "../..");
 const run = promisify(execFile);
 
 describe("The npm package in stock cdk8s and Pulumi projects", function () {
@@ -52,25 +59,51 @@ describe("The npm package in stock cdk8s and Pulumi projects", function () {
 
   describe("a Pulumi project: CommonJS, compiled by Pulumi itself", () => {
     let home: string;
+    let cluster: ServedCluster;
 
     before(async () => {
-      const files = pulumiProject(pulumiProgram);
-      home = await library.project("pulumi", files, [
+      cluster = await ServedCluster.start();
+      home = await library.project("pulumi", pulumiProject(pulumiProgram), [
         "cdk8s",
         "constructs",
         "@pulumi/pulumi",
-        "@pulumi/kubernetes",
       ]);
+      await writeFile(join(home, "kubeconfig"), cluster.kubeconfig);
     });
 
-    it("previews clusters and the app on them", async () => {
-      const pulumi = new PulumiRunner(await resolvePulumi(), await openState(), home);
-      await pulumi.read(["stack", "init", "test"]);
-      const output = await pulumi.read(["preview", "--stack", "test", "--non-interactive"]);
-      await pulumi.read(["stack", "rm", "test", "--yes"]);
+    after(() => cluster.stop());
 
-      assert.match(output, /cp1: claim the host for cluster "lab"/);
-      assert.match(output, /kubernetes:apps\/v1:Deployment lab\/shop\/Deployment\/shop\/web create/);
+    it("passes a Pulumi secret to an app, without @pulumi/kubernetes and its plugin", async () => {
+      const state = await openState();
+      const engine = { ...(await resolvePulumi({ providerOnDemand: true })), plugins: [] };
+      const runner = new PulumiRunner(engine, state, home);
+      const pulumi = (words: string) =>
+        runner.read([...words.split(" "), "--non-interactive"], { explain: true });
+      const password = "correct-horse-battery";
+      await pulumi("stack init test");
+      await pulumi(`config set --secret password ${password}`);
+
+      const output = await pulumi("up --yes");
+
+      assert.equal(secretVariable(cluster, "DB_PASSWORD"), password);
+      assert.ok(!output.includes(password));
+      assert.deepEqual(await findSecret(password, [state.path]), []);
+      assert.ok(!existsSync(join(home, "node_modules/@pulumi/kubernetes")));
+      await pulumi("destroy --yes --skip-preview --remove");
+    });
+
+    it("compiles the manual's programs against the shipped declarations", async () => {
+      const programs = [...repositoryFiles(root, /^(docs\/.*|README)\.md$/)]
+        .flatMap(([page, text]) => findSnippets(page, text))
+        .filter(({ text }) => !/from "@(?!pulumi\/pulumi)/.test(text));
+      const manual = join(home, "manual");
+      await mkdir(manual);
+      await writeFile(join(manual, "tsconfig.json"), '{ "extends": "../tsconfig.json", "include": ["*"] }');
+      for (const { page, line, text } of programs)
+        await writeFile(join(manual, `${page.replaceAll("/", "-")}-${line}.ts`), text);
+
+      assert.ok(programs.length > 100);
+      await inProject(home, "npx", ["tsc", "-p", manual, "--noEmit", "--skipLibCheck", "--pretty", "false"]);
     });
 
     it("loads nothing of Pulumi with the constructs, by import or by require", async () => {
@@ -107,14 +140,16 @@ const traced = [
 ].join("\n");
 
 const pulumiProgram = `
+import * as pulumi from "@pulumi/pulumi";
 import { WebService } from "keelson/constructs";
-import { LocalCluster, Workload } from "keelson/stacks";
+import { ExistingCluster, lateSecret, Workload } from "keelson/stacks";
 
-const lab = new LocalCluster("lab");
+const password = new pulumi.Config().requireSecret("password");
+const lab = new ExistingCluster("lab", { kubeconfig: "./kubeconfig", profile: { kubernetes: "1.35" } });
 const shop = new Workload("shop", {
   clusters: [lab],
   app: (chart) => {
-    new WebService(chart, "web", { image: "ghcr.io/acme/web:1.4.2", port: 8080, health: { ready: "/readyz" } });
+    new WebService(chart, "web", { image: "ghcr.io/acme/web:1.4.2", port: 8080, env: { DB_PASSWORD: lateSecret(password) } });
   },
 });
 export const addresses = shop.addresses;
@@ -127,4 +162,13 @@ async function inProject(cwd: string, program: string, args: readonly string[]):
     const { stdout, stderr } = error as { stdout: string; stderr: string };
     throw new Error(`${program} ${args.join(" ")} failed:\n${stdout}\n${stderr}`);
   }
+}
+
+/** The value that the app's container gets from a Secret. */
+function secretVariable({ objects }: ServedCluster, variable: string): string {
+  const web = objects.get("/apis/apps/v1/namespaces/shop/deployments/web") as Deployment;
+  const { env = [] } = web.spec!.template.spec!.containers[0]!;
+  const { name = "", key = "" } = env.find((each) => each.name === variable)?.valueFrom?.secretKeyRef ?? {};
+  const { data = {}, stringData = {} } = objects.get(`/api/v1/namespaces/shop/secrets/${name}`) as Secret;
+  return stringData[key] ?? atob(data[key] ?? "");
 }

@@ -64,7 +64,10 @@ export function cdk8sProject(): Readonly<Record<string, string>> {
   };
 }
 
-/** The project that `pulumi new typescript` creates: CommonJS that Pulumi's own ts-node compiles. */
+/**
+ * The project that `pulumi new typescript` creates: CommonJS that Pulumi's own ts-node compiles. Only keelson's two
+ * settings are added to Pulumi.yaml.
+ */
 export function pulumiProject(program: string): Readonly<Record<string, string>> {
   return {
     "package.json": json({
@@ -81,6 +84,9 @@ export function pulumiProject(program: string): Readonly<Record<string, string>>
       "  providers:",
       "    - name: keelson",
       "      path: node_modules/keelson/dist/stacks/provider/bin",
+      "config:",
+      "  keelson:defaults:",
+      "    value: recommended",
       "",
     ].join("\n"),
     "tsconfig.json": json({
