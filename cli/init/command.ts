@@ -2,14 +2,14 @@ import { existsSync } from "node:fs";
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
 import { KeelsonError } from "../../internal/errors.ts";
-import manifest from "../../package.json" with { type: "json" };
 import { hasTerminal, printToStderr } from "../stdio.ts";
+import { addKeelson, install, listsKeelson } from "./dependencies.ts";
 import { nextSteps } from "./next-steps.ts";
 import type { InitArguments, PackageManager } from "./options.ts";
 import { detectPackageManager } from "./package-manager.ts";
 import { projectFiles } from "./project.ts";
 import { collectAnswers } from "./questions.ts";
-import { readTool, runTool } from "./run-tool.ts";
+import { readTool } from "./run-tool.ts";
 import { vendorPackage } from "./source.ts";
 import { type NewStack, setUpStack } from "./stack.ts";
 import { workspaceRoot } from "./workspace.ts";
@@ -24,10 +24,11 @@ export async function runInit(
   const folder = resolve(args.folder);
   const packageManager = args.packageManager ?? detectPackageManager(folder);
   if (args.packageOnly) {
-    const peers = await missingPeers(folder);
-    const source = await vendor(folder, signal);
-    await runTool([packageManager, "add", `keelson@${source}`, ...peers], folder, signal);
-    print(`Installed keelson from ${source}. Commit that file, and delete any earlier one`);
+    await addKeelson(folder, () => vendor(folder, signal));
+    await install(folder, packageManager, signal);
+    print(
+      "Installed keelson from vendor/. Commit the tarball that package.json names, and delete any earlier one",
+    );
     return;
   }
   const answers = await collectAnswers(args, !args.yes && hasTerminal());
@@ -43,41 +44,14 @@ export async function runInit(
   });
   await writeFiles(folder, files, print);
   if (answers.key) await requireHosts(folder, [...answers.controlPlane, ...answers.workers]);
-  if (!(await dependenciesOf(folder)).includes("keelson"))
+  if (!(await listsKeelson(folder)))
     printToStderr("package.json does not list keelson. To add it, run `keelson init --package-only`");
-  if (answers.install) {
-    printToStderr(`Installing the dependencies with ${packageManager}`);
-    await runTool([packageManager, "install"], folder, signal);
-  }
+  if (answers.install) await install(folder, packageManager, signal);
   const stack =
     answers.stack === undefined ? undefined : await setUpStack(folder, answers.stack, answers.key, signal);
   if (stack) print(describeStack(stack));
   const steps = nextSteps(answers, args.folder, packageManager, stack?.passphraseFile);
   print(["\nNext steps:", ...steps].join("\n  "));
-}
-
-async function dependenciesOf(folder: string): Promise<readonly string[]> {
-  const path = join(folder, "package.json");
-  try {
-    const project = JSON.parse(await readFile(path, "utf8")) as Partial<Record<string, object>>;
-    return Object.keys({ ...project["dependencies"], ...project["devDependencies"] });
-  } catch (cause) {
-    throw new KeelsonError(
-      "KEELSON_INVALID_INPUT",
-      `Cannot read "${path}": it is missing or not valid JSON`,
-      {
-        fix: "Correct the file. To create a new project, leave out --package-only",
-        cause,
-      },
-    );
-  }
-}
-
-async function missingPeers(folder: string): Promise<readonly string[]> {
-  const present = await dependenciesOf(folder);
-  return (["cdk8s", "constructs"] as const)
-    .filter((name) => !present.includes(name))
-    .map((name) => `${name}@${manifest.peerDependencies[name]}`);
 }
 
 /** Corepack gives a pipeline the version of pnpm or Yarn that package.json names. npm comes with Node. */

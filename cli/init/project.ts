@@ -123,6 +123,8 @@ function packageFile(choices: Choices, isPulumi: boolean): string {
   const { typescript, "@types/node": node } = manifest.devDependencies;
   const content = {
     name,
+    // Yarn 1 ignores a member of a workspace that has no version.
+    version: "0.0.0",
     private: true,
     type: "module",
     ...(version !== undefined && { packageManager: `${packageManager}@${version}` }),

@@ -1,20 +1,17 @@
-import { randomBytes } from "node:crypto";
-import { existsSync } from "node:fs";
-import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { homedir } from "node:os";
-import { dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { KeelsonError } from "../../internal/errors.ts";
-import { backendEnvironment, hasPassphrase, passphraseFile } from "../../stacks/pulumi-cli/login.ts";
+import { backendEnvironment } from "../../stacks/pulumi-cli/login.ts";
 import type { PulumiRunner } from "../../stacks/pulumi-cli/runner.ts";
 import { openState } from "../../stacks/state/state-folder.ts";
+import { hasPassphrase, withGeneratedPassphrase } from "../stack/passphrase.ts";
 import { preparePulumi } from "../stack/prepare-pulumi.ts";
 import type { SshKey } from "./ssh-key.ts";
 
 export interface NewStack {
   /** Without credentials or other parameters. */
   readonly backend: string;
-  /** Undefined if the user or Pulumi Cloud has the key to the stack's secrets. */
+  /** The file of a generated passphrase. */
   readonly passphraseFile: string | undefined;
 }
 
@@ -33,37 +30,24 @@ export async function setUpStack(
   const local = pathToFileURL(homedir()).href;
   const backendEnv = await backendEnvironment(folder, state, process.env, local);
   Object.assign(process.env, backendEnv);
-  const env = process.env["PULUMI_BACKEND_URL"] === undefined ? state.env : process.env;
-  const backend = env["PULUMI_BACKEND_URL"] ?? local;
-  const needsPassphrase = !hasPassphrase(env) && !/^https?:/.test(backend);
-  if (needsPassphrase) await generatePassphrase(await passphraseFile(folder, state), folder, name);
-
-  const pulumi = (await preparePulumi(folder, signal))();
-  if (backendEnv["PULUMI_BACKEND_URL"] === local) await pulumi.read(["login", local]);
-  await createStack(pulumi, name);
-  if (key) await pulumi.read(["config", "set", "--secret", "sshKey", "--stack", name], { input: key.text });
-  return {
-    backend: backend.replace(/(?<=\/\/)[^/]*@|\?.*/g, ""),
-    passphraseFile: hasOwnPassphrase ? undefined : env["PULUMI_CONFIG_PASSPHRASE_FILE"],
+  const openPulumi = await preparePulumi(folder, signal);
+  if (backendEnv["PULUMI_BACKEND_URL"] === local) await openPulumi().read(["login", local]);
+  const exists = await isResumed(openPulumi(), name);
+  const create = async (): Promise<void> => {
+    const pulumi = openPulumi();
+    if (!exists) await pulumi.read(["stack", "init", name, "--non-interactive"]);
+    if (key) await pulumi.read(["config", "set", "--secret", "sshKey", "--stack", name], { input: key.text });
   };
-}
-
-async function generatePassphrase(path: string, folder: string, stack: string): Promise<void> {
-  if (existsSync(path)) return;
-  const config = join(folder, `Pulumi.${stack}.yaml`);
-  if (existsSync(config) && /^encryptionsalt:/m.test(await readFile(config, "utf8"))) {
-    throw new KeelsonError(
-      "KEELSON_INVALID_INPUT",
-      `Cannot create the stack "${stack}": "${config}" is encrypted with a passphrase that is not set`,
-      { fix: "Set PULUMI_CONFIG_PASSPHRASE, or choose another name with --stack" },
-    );
-  }
-  await mkdir(dirname(path), { recursive: true, mode: 0o700 });
-  await writeFile(path, randomBytes(32).toString("hex"), { mode: 0o600, flag: "wx", flush: true });
+  // Undefined for keelson's own backend, which has a passphrase.
+  const backend = process.env["PULUMI_BACKEND_URL"]?.replace(/(?<=\/\/)[^/]*@|\?.*/g, "");
+  if (backend !== undefined && !hasOwnPassphrase && !/^https?:/.test(backend))
+    return { backend, passphraseFile: await withGeneratedPassphrase(folder, state, name, create) };
+  await create();
+  return { backend: backend ?? state.backend, passphraseFile: undefined };
 }
 
 /** Only an interrupted setup is resumed. Any other stack may belong to another project of the same name, whose clusters the new program would delete. */
-async function createStack(pulumi: PulumiRunner, name: string): Promise<void> {
+async function isResumed(pulumi: PulumiRunner, name: string): Promise<boolean> {
   const stacks = JSON.parse(await pulumi.read(["stack", "ls", "--json"])) as readonly {
     readonly name: string;
     readonly current: boolean;
@@ -77,5 +61,5 @@ async function createStack(pulumi: PulumiRunner, name: string): Promise<void> {
       { fix: "Choose another name with --stack, or change the project's name in Pulumi.yaml" },
     );
   }
-  if (!existing) await pulumi.read(["stack", "init", name, "--non-interactive"]);
+  return existing !== undefined;
 }

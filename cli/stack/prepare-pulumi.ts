@@ -1,6 +1,5 @@
-import { existsSync } from "node:fs";
 import { recoverKilledRuns } from "../../stacks/pulumi-cli/killed-runs.ts";
-import { backendEnvironment, hasPassphrase, passphraseFile } from "../../stacks/pulumi-cli/login.ts";
+import { backendEnvironment } from "../../stacks/pulumi-cli/login.ts";
 import { PulumiRunner } from "../../stacks/pulumi-cli/runner.ts";
 import { openState } from "../../stacks/state/state-folder.ts";
 import { installedPulumi, resolvePulumi } from "../../internal/toolchain/pulumi.ts";
@@ -8,6 +7,7 @@ import type { Pulumi } from "../../internal/toolchain/pulumi.ts";
 import { settings } from "../../internal/toolchain/settings.ts";
 import { debug } from "../debug.ts";
 import { printToStderr } from "../stdio.ts";
+import { useGeneratedPassphrase } from "./passphrase.ts";
 
 /**
  * Finds the Pulumi CLI and the backend of the project in `folder`. The returned function creates a runner, which
@@ -16,8 +16,7 @@ import { printToStderr } from "../stdio.ts";
 export async function preparePulumi(folder: string, signal: AbortSignal): Promise<() => PulumiRunner> {
   const state = await openState();
   Object.assign(process.env, await backendEnvironment(folder, state));
-  const generated = await passphraseFile(folder, state);
-  if (!hasPassphrase() && existsSync(generated)) process.env["PULUMI_CONFIG_PASSPHRASE_FILE"] = generated;
+  await useGeneratedPassphrase(folder, state);
   const isUsersBackend = process.env["PULUMI_BACKEND_URL"] !== undefined;
   const pulumi = await findPulumi(isUsersBackend, signal);
   debug(

@@ -32,24 +32,13 @@ export async function backendEnvironment(
   return typeof backend === "string" ? { PULUMI_BACKEND_URL: backend, PULUMI_HOME: home } : {};
 }
 
-/** Where `keelson init` keeps the passphrase that it generates for a project's stacks. */
-export async function passphraseFile(directory: string, state: Pick<StateFolder, "path">): Promise<string> {
-  const { name } = await readRecord(join(directory, "Pulumi.yaml"));
-  return join(state.path, "passphrases", encodeURIComponent(String(name)));
-}
-
-/** Whether Pulumi gets a passphrase from the environment. An empty one counts. */
-export function hasPassphrase(env: NodeJS.ProcessEnv = process.env): boolean {
-  return (env["PULUMI_CONFIG_PASSPHRASE"] ?? env["PULUMI_CONFIG_PASSPHRASE_FILE"]) !== undefined;
-}
-
 /** A CI job has a token for Pulumi Cloud, and has never logged in. */
 function pulumiCloud(env: NodeJS.ProcessEnv): string | undefined {
   return env["PULUMI_ACCESS_TOKEN"] ? (env["PULUMI_API"] ?? "https://api.pulumi.com") : undefined;
 }
 
 /** Reads a YAML or JSON object; empty if the file does not exist. */
-async function readRecord(path: string): Promise<Readonly<Record<string, unknown>>> {
+export async function readRecord(path: string): Promise<Readonly<Record<string, unknown>>> {
   const text = await readFile(path, "utf8").catch(() => "{}");
   try {
     const content: unknown = parse(text, { logLevel: "error" });

@@ -198,7 +198,7 @@ describe("keelson init", () => {
     process.env["PATH"] = stubs.path;
     try {
       const words = ["--package-manager", "pnpm", "--install", "--ci", "github"];
-      await assert.rejects(init(...words), /"pnpm install".*exited with 7/);
+      await assert.rejects(init(...words), /"pnpm install.*exited with 7/);
       assert.match(await init(...words), /Next steps/);
       await assert.rejects(init("--package-manager", "yarn"), { code: "KEELSON_TOOL_MISSING" });
     } finally {

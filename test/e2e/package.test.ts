@@ -247,10 +247,7 @@ describe("The npm package", function () {
     }
 
     assert.match(await readFile(join(cwd, "made/index.ts"), "utf8"), /cp3: /);
-    assert.match(
-      await readFile(join(cwd, "made/package.json"), "utf8"),
-      new RegExp(`"keelson": "${registry.url}`),
-    );
+    assert.match(await readFile(join(cwd, "made/package.json"), "utf8"), /"keelson": "file:vendor\/keelson-/);
   });
 
   /** Type-checks a project in strict mode. */

@@ -66,11 +66,12 @@ describe("The tutorials, from a repository without tags", function () {
 
 describe("The installation, from a clone without tags", function () {
   this.timeout(1_800_000);
-  const init = "npx --yes --package ~/keelson.tgz keelson init";
+  const keelson = "npx --yes --package ~/keelson.tgz keelson";
+  const init = `${keelson} init`;
   let user: NewUser;
 
   before(async () => {
-    user = await NewUser.arrive();
+    user = await NewUser.arrive({ providerOnDemand: true });
     // npx installs into npm's cache, so only the downloads in that cache are shared. Yarn and pnpm do not read npm's variables.
     await user.type(`mkdir ~/.npm; ln -s "$npm_config_cache/_cacache" ~/.npm/
       export npm_config_cache=~/.npm npm_config_audit=false YARN_ENABLE_TELEMETRY=0
@@ -123,6 +124,16 @@ describe("The installation, from a clone without tags", function () {
 
       assert.match(preview, /cp1: initialize the control plane/);
     });
+
+    it(`installs a member of a workspace with ${release}`, async () => {
+      await user.write(`${project}-all/package.json`, '{ "private": true, "workspaces": ["shop"] }');
+      await user.write(`${project}-all/pnpm-workspace.yaml`, "packages: [shop]\n");
+      await user.write(`${project}-all/.yarnrc.yml`, "nodeLinker: node-modules\n");
+
+      await user.type(`cd ~/${project}-all; ${init} shop -t constructs --install --package-manager ${name}`);
+
+      assert.match(await user.type(`cd shop; ${name} run render; cat dist/*`), /kind: Deployment/);
+    });
   }
 
   it("stores an encrypted key, resumes, and leaves the stack of another project alone", async () => {
@@ -139,6 +150,14 @@ describe("The installation, from a clone without tags", function () {
     await user.type(
       `${/export .*/.exec(again)![0]}; test "$(pulumi -C a/edge config get sshKey)" = "$(cat id)"`,
     );
+  });
+
+  it("keeps a generated passphrase from another project of the same name", async () => {
+    await user.type(`PULUMI_CONFIG_PASSPHRASE=own ${init} b/edge --stack prod --no-install`);
+
+    const { output } = await user.try(`unset PULUMI_CONFIG_PASSPHRASE_FILE; ${keelson} up --yes -C b/edge`);
+
+    assert.match(output, /passphrase must be set/);
   });
 
   it("works through a registry", async () => {

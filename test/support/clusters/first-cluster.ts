@@ -27,9 +27,7 @@ export class FirstCluster {
    */
   async open(artifacts: "stand-in" | "official"): Promise<void> {
     const mirror = process.env["KEELSON_MIRROR"] || undefined;
-    this.user = await NewUser.arriveWithLaptop({
-      isOnline: artifacts === "official" && mirror === undefined,
-    });
+    this.user = await NewUser.arriveWithLaptop();
     await publishRepository(this.user);
     await this.boot(2);
     await this.user.write(".ssh/id_ed25519", this.machines[0]!.privateKey);

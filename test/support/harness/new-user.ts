@@ -5,7 +5,7 @@ import { quote } from "../../../internal/shell/quote.ts";
 import { linkPlugins, pulumiEnvironment, resolvePulumi } from "../../../internal/toolchain/index.ts";
 import { settings } from "../../../internal/toolchain/settings.ts";
 import { type CommandResult, runCommand, type RunOptions, succeed } from "./command.ts";
-import { installLaptop, type LaptopOptions } from "../package/laptop.ts";
+import { installLaptop } from "../package/laptop.ts";
 
 /** The user and group ID of "nobody". */
 const nobody = 65_534;
@@ -25,9 +25,9 @@ export class NewUser {
   }
 
   /** A user who shares this process' account, Node and caches. */
-  static async arrive(): Promise<NewUser> {
+  static async arrive({ providerOnDemand = false } = {}): Promise<NewUser> {
     const home = await newHome();
-    const pulumi = await resolvePulumi();
+    const pulumi = await resolvePulumi({ providerOnDemand });
     await linkPlugins(join(home, ".pulumi"), pulumi);
     return new NewUser(home, {
       // Registry settings and caches are inherited.
@@ -48,9 +48,9 @@ export class NewUser {
   }
 
   /** A user who is not root, has no Go and no cache, runs the oldest supported Node, and inherits no variable. Needs root. */
-  static async arriveWithLaptop(options: LaptopOptions): Promise<NewUser> {
+  static async arriveWithLaptop(): Promise<NewUser> {
     const home = await newHome();
-    const env = await installLaptop(home, options);
+    const env = await installLaptop(home);
     const exports = Object.entries(env).map(([name, value]) => `export ${name}=${quote(value)}\n`);
     await writeFile(join(home, ".session"), exports.join(""));
     succeed(await runCommand("chown", ["-R", `${nobody}:${nobody}`, home]));

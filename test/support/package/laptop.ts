@@ -4,11 +4,6 @@ import { join } from "node:path";
 import { cacheDirectory, resolve, resolvePulumi } from "../../../internal/toolchain/index.ts";
 import { runCommand, succeed } from "../harness/command.ts";
 
-export interface LaptopOptions {
-  /** Whether Pulumi may download its Kubernetes provider. Otherwise the one of keelson's cache is installed. */
-  readonly isOnline: boolean;
-}
-
 const manifest = await readFile(join(import.meta.dirname, "../../../package.json"), "utf8");
 
 /** The first release that `engines` allows. */
@@ -23,13 +18,10 @@ const network = /^(https?_proxy|no_proxy|NODE_EXTRA_CA_CERTS|SSL_CERT_(FILE|DIR)
 /**
  * Installs the first-cluster guide's prerequisites into a home folder, and returns the environment for a shell there.
  */
-export async function installLaptop(
-  home: string,
-  { isOnline }: LaptopOptions,
-): Promise<Record<string, string>> {
+export async function installLaptop(home: string): Promise<Record<string, string>> {
   const [bin, opt] = [join(home, "bin"), join(home, "opt")];
-  const pulumi = await resolvePulumi({ providerOnDemand: isOnline });
-  const tools = [...pulumi.tools, ...(isOnline ? [] : pulumi.plugins), await resolve("kubectl")];
+  const pulumi = await resolvePulumi({ providerOnDemand: true });
+  const tools = [...pulumi.tools, await resolve("kubectl")];
   // Copies, since the user cannot read root's cache.
   for (const { directory } of tools) await cp(directory, bin, { recursive: true, dereference: true });
   await cp(await installedNode(), opt, { recursive: true, verbatimSymlinks: true });
@@ -43,7 +35,8 @@ export async function installLaptop(
     // Pulumi takes the home folder from /etc/passwd.
     PULUMI_HOME: join(home, ".pulumi"),
     PULUMI_SKIP_UPDATE_CHECK: "true",
-    ...(!isOnline && { PULUMI_DISABLE_AUTOMATIC_PLUGIN_ACQUISITION: "true" }),
+    // The guide needs no plugin.
+    PULUMI_DISABLE_AUTOMATIC_PLUGIN_ACQUISITION: "true",
   };
 }
 
