@@ -1,4 +1,4 @@
-import { existsSync } from "node:fs";
+import { existsSync, statSync } from "node:fs";
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
 import { KeelsonError } from "../../internal/errors.ts";
@@ -22,6 +22,7 @@ export async function runInit(
   vendor = vendorPackage,
 ): Promise<void> {
   const folder = resolve(args.folder);
+  requireFolder(folder);
   const packageManager = args.packageManager ?? detectPackageManager(folder);
   if (args.packageOnly) {
     await addKeelson(folder, () => vendor(folder, signal));
@@ -52,6 +53,16 @@ export async function runInit(
   if (stack) print(describeStack(stack));
   const steps = nextSteps(answers, args.folder, packageManager, stack?.passphraseFile);
   print(["\nNext steps:", ...steps].join("\n  "));
+}
+
+/** The folder may be missing, but no file may stand in its place or in that of a parent. */
+function requireFolder(path: string): void {
+  if (!existsSync(path)) requireFolder(dirname(path));
+  else if (!statSync(path).isDirectory()) {
+    throw new KeelsonError("KEELSON_INVALID_INPUT", `Cannot create the project: "${path}" is not a folder`, {
+      fix: "Pass another folder",
+    });
+  }
 }
 
 /** Corepack gives a pipeline the version of pnpm or Yarn that package.json names. npm comes with Node. */

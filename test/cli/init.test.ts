@@ -179,6 +179,13 @@ describe("keelson init", () => {
     });
   }
 
+  it("refuses a file as its folder", async () => {
+    await rm(folder, { recursive: true });
+    await writeFile(folder, "");
+
+    await assert.rejects(init("-t", "local"), /is not a folder/);
+  });
+
   it("does not give the key to an earlier program with other hosts", async () => {
     const key = join(folder, "id");
     await writeFile(key, generateKeyPairSync("ed25519").privateKey.export({ type: "pkcs8", format: "pem" }));
