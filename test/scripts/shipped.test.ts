@@ -7,8 +7,10 @@ const root = join(import.meta.dirname, "../..");
 const read = (path: string): string => readFileSync(join(root, path), "utf8");
 
 describe("The images and binaries that users get", () => {
-  it("are the tested releases, unless docs/reference/versions.md gives the reason", () => {
-    const rows = read("docs/reference/versions.md").matchAll(/^\| `(.+?)` \| (.+?) \| (.+?) \| \S.+ \|$/gm);
+  it("are the tested releases, unless docs/reference/support-matrix.md gives the reason", () => {
+    const rows = read("docs/reference/support-matrix.md").matchAll(
+      /^\| `(.+?)` \| (.+?) \| (.+?) \| \S.+ \|$/gm,
+    );
     const explained = [...rows].flatMap(([, name, versions = "", tested]) =>
       versions.split(", ").map((version) => [name, version, tested].join(" ")),
     );
