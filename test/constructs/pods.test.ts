@@ -127,6 +127,18 @@ describe("The temporary directories of a pod", () => {
     });
   }
 
+  it("keep the variables of the containers that the patch does not reach", () => {
+    const patch = { pod: strategicPatch({ initContainers: [{ name: "patched", envFrom }] }) };
+
+    const { spec, main } = podOf({ patch, sidecars: { patched: { image }, other: { image } } });
+
+    assert.deepEqual(main.env, tmpEnv);
+    assert.deepEqual(
+      spec.initContainers?.map(({ env }) => env),
+      [undefined, tmpEnv],
+    );
+  });
+
   it("keep the list of variables to which a JSON patch appends", () => {
     const value = { name: "MODE", value: "fast" };
     const patch = { container: jsonPatch({ op: "add", path: "/env/-", value }) };

@@ -9,7 +9,7 @@ import { tmpOwnersOf } from "./scratch.ts";
 export const tmpVariables = { TMPDIR: "/tmp", TEMP: "/dev/shm" } as const;
 
 type Field = "env" | "envFrom" | undefined;
-type PatchedPod = PodProps & { readonly patch?: object };
+type PatchedPod = PodProps & { readonly patch?: { readonly container?: unknown } };
 
 /**
  * The field through which a container gets the variables, or undefined if it does not get them. `env` wins over every
@@ -18,8 +18,7 @@ type PatchedPod = PodProps & { readonly patch?: object };
 export function tmpVariablesField(pod: PatchedPod, container: ContainerProps): Field {
   const setEnv = container.tmp?.setEnv ?? pod.tmp?.setEnv;
   if (setEnv === false || hasUsableTmp(container)) return undefined;
-  const patches = JSON.stringify({ ...pod.patch, ...(container !== pod && { container: undefined }) });
-  return setEnv === true ? "env" : defaultField(container, patches);
+  return setEnv === true ? "env" : defaultField(container, patchesFor(pod, container));
 }
 
 /** That first source. */
@@ -48,7 +47,17 @@ function hasUsableTmp({ tmp = {}, env = {}, envFrom = [] }: ContainerProps): boo
   return names.some((name) => /^(TMPDIR|TMP|TEMP)$/.test(name));
 }
 
-/** `patches` is the JSON of the patches that can reach the container. */
+/** The JSON of the patches that can reach a container. Those of the whole pod reach it by its name or its index. */
+function patchesFor(pod: PatchedPod, container: ContainerProps): string {
+  const { container: ofMain = {}, ...others } = pod.patch ?? {};
+  const text = JSON.stringify(others);
+  if (container === pod)
+    return JSON.stringify(ofMain) + (/"name":"app"|\/containers\/0/.test(text) ? text : "");
+  const sides = Object.entries({ ...pod.sidecars, ...pod.init, ...pod.containers });
+  const isNamed = sides.some(([name, side]) => side === container && text.includes(`"name":"${name}"`));
+  return isNamed || /\/(initContainers\/|containers\/[1-9])/.test(text) ? text : "";
+}
+
 function defaultField({ env = {}, envFrom = [] }: ContainerProps, patches: string): Field {
   // Such a JSON patch could fail without these entries of the list.
   const pointerToEntries = Object.keys(env).length === 0 ? /\/env\b/ : /\/env\/\d/;
