@@ -1,6 +1,6 @@
 import { WebService } from "../constructs/index.ts";
-import { LocalCluster } from "./components/local-cluster.ts";
-import { Workload } from "./components/workload.ts";
+import { LocalCluster } from "./components/clusters/local-cluster.ts";
+import { Workload } from "./components/workloads/workload.ts";
 
 const east = new LocalCluster("east", {
   labels: { region: "east" },

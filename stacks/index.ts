@@ -3,8 +3,8 @@ export {
   type BareMetalClusterArgs,
   type BareMetalHost,
   type Pool,
-} from "./components/bare-metal-cluster.ts";
-export { CloudCluster, type CloudClusterArgs } from "./components/cloud-cluster.ts";
+} from "./components/clusters/bare-metal-cluster.ts";
+export { CloudCluster, type CloudClusterArgs } from "./components/clusters/cloud-cluster.ts";
 export type { DeclareMachine, Machine, MachineRequest } from "./clouds/machine.ts";
 export {
   machineProvider,
@@ -12,23 +12,28 @@ export {
   type MachineProviderOptions,
 } from "./clouds/machine-provider.ts";
 export type { Cluster } from "./cluster/cluster.ts";
-export { ClusterRollout, type ClusterRolloutArgs } from "./components/cluster-rollout.ts";
-export { ClusterSet, type ClusterSetArgs } from "./components/cluster-set.ts";
-export { ExistingCluster, type ExistingClusterArgs } from "./components/existing-cluster.ts";
+export { ClusterRollout, type ClusterRolloutArgs } from "./components/rollout/cluster-rollout.ts";
+export { ClusterSet, type ClusterSetArgs } from "./components/workloads/cluster-set.ts";
+export { ExistingCluster, type ExistingClusterArgs } from "./components/clusters/existing-cluster.ts";
 export {
   type GitOpsCluster,
   GitOpsWorkload,
   type GitOpsWorkloadArgs,
   type SopsOptions,
-} from "./components/gitops-workload.ts";
-export { HostedCluster, type HostedClusterArgs } from "./components/hosted-cluster.ts";
-export type { LoadImageArgs, NodeImage } from "./components/load-image.ts";
-export { LocalCluster, type LocalClusterArgs } from "./components/local-cluster.ts";
+} from "./components/workloads/gitops-workload.ts";
+export { HostedCluster, type HostedClusterArgs } from "./components/clusters/hosted-cluster.ts";
+export type { LoadImageArgs, NodeImage } from "./components/clusters/load-image.ts";
+export { LocalCluster, type LocalClusterArgs } from "./components/clusters/local-cluster.ts";
 export { oidcKubeconfig, type OidcKubeconfigOptions } from "./cluster/oidc-kubeconfig.ts";
-export { Platform, type PlatformArgs } from "./components/platform.ts";
+export { Platform, type PlatformArgs } from "./components/add-ons/platform.ts";
 export type { PlatformImages } from "../platform/images.ts";
-export { type Addresses, type AppContext, Workload, type WorkloadArgs } from "./components/workload.ts";
-export type { SetOptions } from "./components/set-engine.ts";
+export {
+  type Addresses,
+  type AppContext,
+  Workload,
+  type WorkloadArgs,
+} from "./components/workloads/workload.ts";
+export type { SetOptions } from "./components/workloads/set-engine.ts";
 export { late, lateSecret } from "./sdk/late.ts";
 export type { ServiceAddress } from "./objects/addresses.ts";
 export type { ConnectionArgs } from "./sdk/resources.ts";

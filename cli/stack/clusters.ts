@@ -4,9 +4,13 @@ import { compareStrings } from "../../internal/validation/stable-json.ts";
 import type { Cluster } from "../../clusters/cluster.ts";
 import type { Identity } from "../../clusters/identity.ts";
 import { KeelsonError } from "../../internal/errors.ts";
-import { hostClusterOf } from "../../stacks/provider/host-cluster.ts";
-import { clusterOrPlaceholder, toReachableHosts, toReachableHost } from "../../stacks/provider/hosts.ts";
-import type { CertificateExpiry } from "../../stacks/provider/certificate-expiry.ts";
+import { hostClusterOf } from "../../stacks/provider/clusters/host-cluster.ts";
+import {
+  clusterOrPlaceholder,
+  toReachableHosts,
+  toReachableHost,
+} from "../../stacks/provider/hosts/hosts.ts";
+import type { CertificateExpiry } from "../../stacks/provider/clusters/certificate-expiry.ts";
 import type {
   ControlPlaneInputs,
   ControlPlaneOutputs,

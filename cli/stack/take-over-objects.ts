@@ -1,8 +1,8 @@
 import { openClient, openOperation } from "../../bootstrap/index.ts";
 import { accessTo } from "./access.ts";
-import { dropManagers } from "../../delivery/field-managers.ts";
-import { openSession, type Session } from "../../delivery/session.ts";
-import { findSameObject } from "../../delivery/wait-for-deletion.ts";
+import { dropManagers } from "../../delivery/api/field-managers.ts";
+import { openSession, type Session } from "../../delivery/api/session.ts";
+import { findSameObject } from "../../delivery/health/wait-for-deletion.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
 import { formerManagers } from "../../internal/kube/pulumi-managers.ts";
 import { chooseCluster, clustersIn, resourcesIn } from "./clusters.ts";

@@ -1,7 +1,7 @@
 import { resolve } from "node:path";
 import { confirm } from "@clack/prompts";
 import { KeelsonError, throwIfAborted } from "../../internal/errors.ts";
-import { progressVariable } from "../../stacks/provider/host-events.ts";
+import { progressVariable } from "../../stacks/provider/core/host-events.ts";
 import { isLive } from "../terminal-text.ts";
 import { preparePulumi } from "../stack/prepare-pulumi.ts";
 import { hasTerminal, print } from "../stdio.ts";

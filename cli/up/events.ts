@@ -1,4 +1,4 @@
-import { decodeHostProgress, type HostProgress } from "../../stacks/provider/host-events.ts";
+import { decodeHostProgress, type HostProgress } from "../../stacks/provider/core/host-events.ts";
 import { parseUrn } from "../../stacks/pulumi-internals/urn.ts";
 
 /** An event of `keelson up`. `docs/up-events.schema.json` is its JSON Schema. */

@@ -1,4 +1,4 @@
-import { appNameOf, listApps, readAppHealth } from "../../delivery/cluster-apps.ts";
+import { appNameOf, listApps, readAppHealth } from "../../delivery/health/cluster-apps.ts";
 import type { TargetCluster } from "../../delivery/index.ts";
 import type { HealthResult } from "../driver/backend.ts";
 import type { RolloutRules } from "../waves/waves.ts";

@@ -4,7 +4,7 @@ import { localMachines, type MachineDriver } from "../../internal/machines/index
 import { readOptional } from "../../internal/machines/records.ts";
 import type { ArtifactRecord } from "../../internal/toolchain/bundle/bundle.ts";
 import type { Origin } from "../../internal/toolchain/settings.ts";
-import { driverOf, kindOf, type MachineLocation } from "../../stacks/provider/machine-location.ts";
+import { driverOf, kindOf, type MachineLocation } from "../../stacks/provider/hosts/machine-location.ts";
 import { stackFile, type StateFolder } from "../../stacks/state/state-folder.ts";
 import { project, stack } from "./stack.ts";
 

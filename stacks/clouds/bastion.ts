@@ -1,4 +1,4 @@
-import type { HostGroup } from "../components/machines.ts";
+import type { HostGroup } from "../components/hosts/machines.ts";
 import type { ConnectionArgs } from "../sdk/resources.ts";
 import type { Cloud, CloudGroup } from "./cloud.ts";
 import { type GroupAccess, ownBastion } from "./cluster-access.ts";

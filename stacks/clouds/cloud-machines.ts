@@ -1,5 +1,5 @@
 import { ProblemsError } from "../../internal/errors.ts";
-import { type HostGroup, type Hosts, machinePlaceholder } from "../components/machines.ts";
+import { type HostGroup, type Hosts, machinePlaceholder } from "../components/hosts/machines.ts";
 import { bastionOf } from "./bastion.ts";
 import type { Cloud, CloudGroup } from "./cloud.ts";
 import { accessOf } from "./cluster-access.ts";

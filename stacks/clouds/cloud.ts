@@ -1,7 +1,7 @@
 // The interface between a cloud and the code that all clouds share.
 import type * as pulumi from "@pulumi/pulumi";
 import type { Problem } from "../../internal/errors.ts";
-import type { HostGroup } from "../components/machines.ts";
+import type { HostGroup } from "../components/hosts/machines.ts";
 import type { CloudMachine } from "./first-boot.ts";
 import type { IngressRule } from "./ingress-rules.ts";
 import type { CloudLoadBalancer, LoadBalancerPlan } from "./load-balancer.ts";

@@ -3,7 +3,7 @@ import { overlaps, parseCidr } from "../../clusters/cidr.ts";
 import { type Problem, ProblemsError } from "../../internal/errors.ts";
 import { pickDefined } from "../../internal/validation/pick-defined.ts";
 import { invalid } from "../../internal/validation/validate.ts";
-import type { HostGroup } from "../components/machines.ts";
+import type { HostGroup } from "../components/hosts/machines.ts";
 import type { ConnectionArgs } from "../sdk/resources.ts";
 import { networkRange } from "./common.ts";
 import type { CommonArgs } from "./machine-args.ts";

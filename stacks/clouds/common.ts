@@ -3,8 +3,8 @@ import * as pulumi from "@pulumi/pulumi";
 import { stableJson } from "../../internal/validation/stable-json.ts";
 import { cloudLabel, priceLabel, spotLabel } from "../../fleet/clusters/node-labels.ts";
 import { KeelsonError } from "../../internal/errors.ts";
-import { fleetName } from "../components/fleet-name.ts";
-import type { HostGroup } from "../components/machines.ts";
+import { fleetName } from "../components/clusters/fleet-name.ts";
+import type { HostGroup } from "../components/hosts/machines.ts";
 
 /** The cluster that cloud resources belong to. */
 export type Owner = Pick<HostGroup, "cluster" | "parent">;

@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { yamlSafeJson } from "../../internal/validation/yaml-safe-json.ts";
-import type { BareMetalHost } from "../components/bare-metal-args.ts";
-import type { EtcdMachines } from "../provider/etcd-machines.ts";
+import type { BareMetalHost } from "../components/clusters/bare-metal-args.ts";
+import type { EtcdMachines } from "../provider/hosts/etcd-machines.ts";
 import { promiseOf } from "../pulumi-internals/promise-of.ts";
 import { FirstBoot, type FirstBootArgs } from "../sdk/first-boot.ts";
 import type { ConnectionArgs } from "../sdk/resources.ts";

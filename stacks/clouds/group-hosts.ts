@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { instanceTypeLabel } from "../../fleet/clusters/node-labels.ts";
-import type { CloudHost, HostGroup, Hosts } from "../components/machines.ts";
-import { refuseReplacedMembers } from "../components/replaced-members.ts";
+import type { CloudHost, HostGroup, Hosts } from "../components/hosts/machines.ts";
+import { refuseReplacedMembers } from "../components/hosts/replaced-members.ts";
 import type { MachineType } from "./architecture.ts";
 import type { Bastion } from "./bastion.ts";
 import type { MachineGroup, MachineFactory } from "./cloud.ts";

@@ -1,6 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import { defaultApiPort } from "../../clusters/endpoint.ts";
-import type { HostGroup } from "../components/machines.ts";
+import type { HostGroup } from "../components/hosts/machines.ts";
 import { createsBastion, type GroupAccess } from "./cluster-access.ts";
 import { networkRange, oncePerCluster } from "./common.ts";
 import { isMocked } from "../pulumi-internals/current-run.ts";

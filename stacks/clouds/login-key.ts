@@ -1,5 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
-import type { HostGroup } from "../components/machines.ts";
+import type { HostGroup } from "../components/hosts/machines.ts";
 import { promiseOf } from "../pulumi-internals/promise-of.ts";
 import type { GroupAccess } from "./cluster-access.ts";
 import { networkRange, oncePerCluster } from "./common.ts";

@@ -1,6 +1,6 @@
 // What `count`, `size` and `next` mean, for every provider of machines.
 import { instanceTypeLabel } from "../../fleet/clusters/node-labels.ts";
-import type { HostGroup, Hosts } from "../components/machines.ts";
+import type { HostGroup, Hosts } from "../components/hosts/machines.ts";
 import type { PoolRecord } from "../state/pool-counts.ts";
 import type { Cloud, MachineFactory, MachineGroup } from "./cloud.ts";
 import { placementLabels } from "./common.ts";

@@ -4,7 +4,7 @@ import { KeelsonError, ProblemsError } from "../../internal/errors.ts";
 import { isRecord } from "../../internal/validation/is-record.ts";
 import { list, object, refine, satisfying, text } from "../../internal/validation/schema.ts";
 import { parse } from "../../internal/validation/validate.ts";
-import { type HostGroup, type Hosts, machinePlaceholder } from "../components/machines.ts";
+import { type HostGroup, type Hosts, machinePlaceholder } from "../components/hosts/machines.ts";
 import { hasEngine } from "../pulumi-internals/current-run.ts";
 import { readStackStateSync } from "../pulumi-internals/stack-state-sync.ts";
 import { machineNumber } from "../state/pool-counts.ts";

@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { poolLabel } from "../../bootstrap/api/node-settings.ts";
-import type { GroupBalancer, JoinedCluster } from "../components/cloud-balancers.ts";
-import type { HostGroup } from "../components/machines.ts";
+import type { GroupBalancer, JoinedCluster } from "../components/hosts/cloud-balancers.ts";
+import type { HostGroup } from "../components/hosts/machines.ts";
 import { promiseOf } from "../pulumi-internals/promise-of.ts";
 import { KeelsonResource } from "../sdk/keelson-resource.ts";
 import type { ClusterServicesArgs } from "../sdk/resources.ts";

@@ -4,7 +4,7 @@ import { connectionProperties } from "../../clusters/settings/connection.ts";
 import { KeelsonError } from "../../internal/errors.ts";
 import { isRecord } from "../../internal/validation/is-record.ts";
 import { dependingOn, flag, object, record, refine, satisfying } from "../../internal/validation/schema.ts";
-import type { HostGroup } from "../components/machines.ts";
+import type { HostGroup } from "../components/hosts/machines.ts";
 import type { ConnectionArgs } from "../sdk/resources.ts";
 import { networkRange } from "./common.ts";
 import { anyInput, type ArgumentSchemas, nonEmptyName } from "./schemas.ts";

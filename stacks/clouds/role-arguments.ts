@@ -1,6 +1,6 @@
 import { type Problem, ProblemsError } from "../../internal/errors.ts";
 import { invalid } from "../../internal/validation/validate.ts";
-import type { HostGroup } from "../components/machines.ts";
+import type { HostGroup } from "../components/hosts/machines.ts";
 import { loadBalancerProblems } from "./load-balancer-problems.ts";
 import { servesApi } from "./load-balancer.ts";
 import type { MachineArgs } from "./machine-args.ts";

@@ -3,9 +3,9 @@
 // deletes what would be replaced with the old machine, in reverse order: its load balancer members, then its node.
 import { randomBytes } from "node:crypto";
 import * as pulumi from "@pulumi/pulumi";
-import type { HostGroup } from "../components/machines.ts";
+import type { HostGroup } from "../components/hosts/machines.ts";
 import { readStackStateSync } from "../pulumi-internals/stack-state-sync.ts";
-import { unfinishedKey } from "../provider/state.ts";
+import { unfinishedKey } from "../provider/core/state.ts";
 import { promiseOf } from "../pulumi-internals/promise-of.ts";
 import { machineNumber } from "../state/pool-counts.ts";
 import type { SshKey } from "./resources.ts";

@@ -4,7 +4,7 @@ import type { OidcSettings } from "../../clusters/settings/oidc.ts";
 import type { SshRoute } from "../../fleet/store/stack-records.ts";
 import type { KnownMachine } from "../../internal/machines/absence.ts";
 import type { CrdLookup } from "../../platform/crds.ts";
-import { isLoadBalancerService } from "../../delivery/load-balancer.ts";
+import { isLoadBalancerService } from "../../delivery/health/load-balancer.ts";
 import type { Origin } from "../../internal/toolchain/settings.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
 import type { ClusterArgs, HostRecordArgs, PublishedPortArgs } from "../sdk/resources.ts";

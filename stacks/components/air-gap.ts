@@ -13,8 +13,8 @@ import { problemsOf } from "../../internal/validation/validate.ts";
 import { currentRun, isMocked } from "../pulumi-internals/current-run.ts";
 import { imagesOf } from "../objects/images.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
-import { clusterSettingsSchema } from "../provider/schemas.ts";
-import type { SshClusterArgs } from "./ssh-cluster-args.ts";
+import { clusterSettingsSchema } from "../provider/core/schemas.ts";
+import type { SshClusterArgs } from "./clusters/ssh-cluster-args.ts";
 import type { LateValues } from "../objects/late-values.ts";
 
 /** A cluster that is installed from an air-gap bundle. */

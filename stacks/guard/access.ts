@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
-import { openSession, type Session } from "../../delivery/session.ts";
-import type { Inventory } from "../../delivery/apply-set.ts";
-import { isGone, isUnreachable } from "../../delivery/unreachable.ts";
+import { openSession, type Session } from "../../delivery/api/session.ts";
+import type { Inventory } from "../../delivery/inventory/apply-set.ts";
+import { isGone, isUnreachable } from "../../delivery/api/unreachable.ts";
 import { providerKubeconfig } from "../cluster/kubernetes-provider.ts";
 import { traitsOf } from "../cluster/traits.ts";
 import { currentStackId } from "../sdk/current-stack.ts";
@@ -12,7 +12,7 @@ import { promiseOf } from "../pulumi-internals/promise-of.ts";
 import { type DeclaredApp, ProgramRun } from "./program-run.ts";
 import type { StoredApp } from "./stored-apps.ts";
 import type { Cluster } from "../cluster/cluster.ts";
-import { withRemovalAdvice } from "../provider/consent.ts";
+import { withRemovalAdvice } from "../provider/core/consent.ts";
 import { packAccess, unpackAccess } from "../state/app-location.ts";
 
 /** How a declared app reaches its cluster; undefined if a preview does not know it. */

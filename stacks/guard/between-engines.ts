@@ -1,5 +1,5 @@
-import { type Inventory, partOfLabel, setId } from "../../delivery/apply-set.ts";
-import { findAllLive } from "../../delivery/live-state.ts";
+import { type Inventory, partOfLabel, setId } from "../../delivery/inventory/apply-set.ts";
+import { findAllLive } from "../../delivery/inventory/live-state.ts";
 import { keyOf } from "../../internal/kube/model/object-id.ts";
 import { isKept } from "../../internal/kube/model/retention.ts";
 import type { Problem } from "../../internal/errors.ts";

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import type { Inventory } from "../../delivery/apply-set.ts";
+import type { Inventory } from "../../delivery/inventory/apply-set.ts";
 import type { Problem } from "../../internal/errors.ts";
 import { promiseOf } from "../pulumi-internals/promise-of.ts";
 import { declaredAccess, storedAccess } from "./access.ts";
@@ -14,7 +14,7 @@ import { type AppDeclaration, type DeclaredApp, ProgramRun } from "./program-run
 import { findOnSameCluster } from "./same-cluster.ts";
 import { scopeBelow } from "../pulumi-internals/urn.ts";
 import type { StoredApp, StoredObject } from "./stored-apps.ts";
-import { pinGroups, pinOf } from "../provider/pinned-objects.ts";
+import { pinGroups, pinOf } from "../provider/apps/pinned-objects.ts";
 import { holdPins } from "./deletion-guard.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
 import { checkForbiddenChanges } from "./forbidden-changes.ts";

@@ -1,6 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
-import { findAllLive } from "../../delivery/live-state.ts";
-import { type Session, targetOf } from "../../delivery/session.ts";
+import { findAllLive } from "../../delivery/inventory/live-state.ts";
+import { type Session, targetOf } from "../../delivery/api/session.ts";
 import { KeelsonError } from "../../internal/errors.ts";
 import type { RecordedAccess } from "../../fleet/store/stack-records.ts";
 import { hasSameServices } from "../provider/resources/own-cluster.ts";

@@ -1,11 +1,11 @@
 import { createHash } from "node:crypto";
 import * as pulumi from "@pulumi/pulumi";
-import { type Inventory, partOfLabel, setId } from "../../delivery/apply-set.ts";
-import { listsObject } from "../../delivery/listed-objects.ts";
-import { findAllLive } from "../../delivery/live-state.ts";
-import type { Session } from "../../delivery/session.ts";
-import { assertOwner, otherOwner } from "../../delivery/stack-owner.ts";
-import { isUnreachable } from "../../delivery/unreachable.ts";
+import { type Inventory, partOfLabel, setId } from "../../delivery/inventory/apply-set.ts";
+import { listsObject } from "../../delivery/inventory/listed-objects.ts";
+import { findAllLive } from "../../delivery/inventory/live-state.ts";
+import type { Session } from "../../delivery/api/session.ts";
+import { assertOwner, otherOwner } from "../../delivery/inventory/stack-owner.ts";
+import { isUnreachable } from "../../delivery/api/unreachable.ts";
 import { KeelsonError } from "../../internal/errors.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
 import { findOwnerRecord, listInventories } from "../provider/resources/owner-record.ts";

@@ -2,7 +2,7 @@ import * as pulumi from "@pulumi/pulumi";
 import type { Problem } from "../../internal/errors.ts";
 import { parallel } from "../../internal/waiting/parallel.ts";
 import { promiseOf } from "../pulumi-internals/promise-of.ts";
-import { redeclareToAllowRemoval } from "../provider/consent.ts";
+import { redeclareToAllowRemoval } from "../provider/core/consent.ts";
 import { storedAccess } from "./access.ts";
 import { throwIfProblems } from "./problems.ts";
 import { checkClusterData, checkObjects, checkSet } from "./removals.ts";

@@ -7,7 +7,7 @@ import { currentStackId } from "../sdk/current-stack.ts";
 import { accessInput } from "./access.ts";
 import { version } from "../provider/version.ts";
 import { isMocked } from "../pulumi-internals/current-run.ts";
-import type { PinGroup } from "../provider/pinned-objects.ts";
+import type { PinGroup } from "../provider/apps/pinned-objects.ts";
 
 /** The app that a guard protects. */
 export interface GuardArgs extends Pick<DeletionGuardInputs, "allowRemoval" | "objects" | "inventory"> {

@@ -1,7 +1,7 @@
 import { setTimeout } from "node:timers/promises";
 import type * as pulumi from "@pulumi/pulumi";
-import { findLive } from "../../delivery/live-state.ts";
-import type { Session } from "../../delivery/session.ts";
+import { findLive } from "../../delivery/inventory/live-state.ts";
+import type { Session } from "../../delivery/api/session.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { traitsOf } from "../cluster/traits.ts";

@@ -1,4 +1,4 @@
-import { readSet } from "../../delivery/live-state.ts";
+import { readSet } from "../../delivery/inventory/live-state.ts";
 import type { Problem } from "../../internal/errors.ts";
 import { nodePortsOf, takenNodePorts } from "../../internal/kube/model/immutable-fields.ts";
 import { keyOf } from "../../internal/kube/model/object-id.ts";

@@ -1,4 +1,4 @@
-import type { Inventory } from "../../delivery/apply-set.ts";
+import type { Inventory } from "../../delivery/inventory/apply-set.ts";
 import { type Problem, ProblemsError } from "../../internal/errors.ts";
 import { quote } from "../../internal/shell/quote.ts";
 import type { DeclaredApp } from "./program-run.ts";

@@ -1,6 +1,6 @@
 import type * as pulumi from "@pulumi/pulumi";
 import type { Hosting } from "../../clusters/cluster.ts";
-import type { Inventory } from "../../delivery/apply-set.ts";
+import type { Inventory } from "../../delivery/inventory/apply-set.ts";
 import { idOf, idText } from "../../internal/kube/model/object-id.ts";
 import type { RecordedAccess } from "../../fleet/store/stack-records.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";

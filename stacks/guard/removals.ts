@@ -1,16 +1,21 @@
 import * as pulumi from "@pulumi/pulumi";
-import { partOfLabel, setId } from "../../delivery/apply-set.ts";
-import { findLossesOf, type IsLeaving, type Loss } from "../../delivery/data-loss.ts";
-import { annotateFix, describeDeleted, describeKept, lossProblems } from "../../delivery/describe-losses.ts";
+import { partOfLabel, setId } from "../../delivery/inventory/apply-set.ts";
+import { findLossesOf, type IsLeaving, type Loss } from "../../delivery/deletion/data-loss.ts";
+import {
+  annotateFix,
+  describeDeleted,
+  describeKept,
+  lossProblems,
+} from "../../delivery/deletion/describe-losses.ts";
 import { keyOf } from "../../internal/kube/model/object-id.ts";
-import { planRemoval } from "../../delivery/remove.ts";
+import { planRemoval } from "../../delivery/deletion/remove.ts";
 import { allowsDeletion, isKept } from "../../internal/kube/model/retention.ts";
-import type { UninstallPlan } from "../../delivery/uninstall-plan.ts";
+import type { UninstallPlan } from "../../delivery/plan/uninstall-plan.ts";
 import type { Problem } from "../../internal/errors.ts";
 import type { RecordedAccess } from "../../fleet/store/stack-records.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
-import { deletesUnreachable, withRemovalAdvice } from "../provider/consent.ts";
-import { skippedDeleteHooks } from "../provider/skipped-hooks.ts";
+import { deletesUnreachable, withRemovalAdvice } from "../provider/core/consent.ts";
+import { skippedDeleteHooks } from "../provider/core/skipped-hooks.ts";
 import { currentStackId } from "../sdk/current-stack.ts";
 import { openReleases } from "../state/releases.ts";
 import { movedReleases } from "./moved-charts.ts";

@@ -1,5 +1,5 @@
-import { findLive, readParentOf } from "../../delivery/live-state.ts";
-import type { Session } from "../../delivery/session.ts";
+import { findLive, readParentOf } from "../../delivery/inventory/live-state.ts";
+import type { Session } from "../../delivery/api/session.ts";
 import {
   declaredAccess,
   ignoreUnreachable,

@@ -1,4 +1,4 @@
-import type { Inventory } from "../../delivery/apply-set.ts";
+import type { Inventory } from "../../delivery/inventory/apply-set.ts";
 import { text } from "../../internal/kube/model/fields.ts";
 import { keyOf } from "../../internal/kube/model/object-id.ts";
 import { helmKeepAnnotation, isKept, retainsClaims } from "../../internal/kube/model/retention.ts";

@@ -1,5 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
-import { isLoadBalancerService, loadBalancerAddressOf } from "../../delivery/load-balancer.ts";
+import { isLoadBalancerService, loadBalancerAddressOf } from "../../delivery/health/load-balancer.ts";
 import type { Service } from "../../internal/kube/model/kinds.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
 import type { Cluster } from "../cluster/cluster.ts";

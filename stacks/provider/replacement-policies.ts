@@ -1,9 +1,9 @@
-import type { AnyResource, Call, Stored } from "./resource.ts";
+import type { AnyResource, Call, Stored } from "./core/resource.ts";
 import type { AdminAccessInputs } from "./resources/admin-access.ts";
 import type { CloudCleanupInputs } from "./resources/cloud-cleanup.ts";
 import type { DeletionGuardInputs } from "./resources/deletion-guard.ts";
 import type { WorkerNodeInputs } from "./resources/worker-node.ts";
-import { startedControlPlane } from "./stack-view.ts";
+import { startedControlPlane } from "./core/stack-view.ts";
 
 /** The old or the new copy of a resource. */
 export interface Copy {

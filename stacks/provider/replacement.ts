@@ -4,9 +4,9 @@
 // going to create it. An error in Check ends the run, even with --continue-on-error. The exception is a resource that
 // a program ties, with deletedWith or replaceWith, to another one that is deleted first: it goes before its own Check.
 import { KeelsonError } from "../../internal/errors.ts";
-import type { DeclaredSubjects } from "./declared-subjects.ts";
+import type { DeclaredSubjects } from "./core/declared-subjects.ts";
 import { type Copy, replacementPolicies, subjectWithId } from "./replacement-policies.ts";
-import type { Call } from "./resource.ts";
+import type { Call } from "./core/resource.ts";
 
 /** Applies the replacement policies in one run. */
 export class Replacements {

@@ -1,9 +1,9 @@
-import { SharedSubjects } from "./declared-subjects.ts";
-import { EngineConnection } from "./engine-client.ts";
+import { SharedSubjects } from "./core/declared-subjects.ts";
+import { EngineConnection } from "./protocol/engine-client.ts";
 import { Provider } from "./provider.ts";
-import { realBackend } from "./real-backend.ts";
-import type { AnyResource } from "./resource.ts";
-import { serve } from "./server.ts";
+import { realBackend } from "./backend/real-backend.ts";
+import type { AnyResource } from "./core/resource.ts";
+import { serve } from "./protocol/server.ts";
 
 const orphanCheckMs = 2000;
 

@@ -1,5 +1,5 @@
 import type * as pulumi from "@pulumi/pulumi";
-import type { EtcdMachines } from "../provider/etcd-machines.ts";
+import type { EtcdMachines } from "../provider/hosts/etcd-machines.ts";
 import type { FirstBootInputs } from "../provider/resources/first-boot.ts";
 import { KeelsonResource, withOutputs } from "./keelson-resource.ts";
 import { connectionWithSecrets, type Generation, type HostArgs } from "./resources.ts";

@@ -18,7 +18,7 @@ import type { AddOnPlacement } from "../../platform/placement.ts";
 import type { DrainPolicy } from "../../internal/kube/drain-blockers.ts";
 import type { ArtifactRecord } from "../../internal/toolchain/bundle/bundle.ts";
 import type { ExtraImage } from "../../internal/toolchain/image-recipes.ts";
-import type { CertificateExpiry } from "../provider/certificate-expiry.ts";
+import type { CertificateExpiry } from "../provider/clusters/certificate-expiry.ts";
 import { usesRecommendedDefaults } from "./project-settings.ts";
 import { KeelsonResource, withOutputs, withProviderVersion } from "./keelson-resource.ts";
 

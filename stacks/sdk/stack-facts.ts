@@ -9,7 +9,7 @@ import {
   managedTypes,
   type StackFacts,
   type StoredFacts,
-} from "../provider/stack-facts.ts";
+} from "../provider/core/stack-facts.ts";
 import { hasAliases } from "../pulumi-internals/aliases.ts";
 import { currentRun, hasEngine } from "../pulumi-internals/current-run.ts";
 import { promiseOf } from "../pulumi-internals/promise-of.ts";

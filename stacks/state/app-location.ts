@@ -1,7 +1,7 @@
-import type { Inventory } from "../../delivery/apply-set.ts";
-import { readClusterUid, readParentOf } from "../../delivery/live-state.ts";
-import type { Session } from "../../delivery/session.ts";
-import { recordedOwner } from "../../delivery/stack-owner.ts";
+import type { Inventory } from "../../delivery/inventory/apply-set.ts";
+import { readClusterUid, readParentOf } from "../../delivery/inventory/live-state.ts";
+import type { Session } from "../../delivery/api/session.ts";
+import { recordedOwner } from "../../delivery/inventory/stack-owner.ts";
 import type { RecordedAccess } from "../../fleet/store/stack-records.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
 import { stableJson } from "../../internal/validation/stable-json.ts";

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { openClient } from "../../bootstrap/api/cluster-api.ts";
-import { connectCluster } from "../../delivery/connect.ts";
+import { connectCluster } from "../../delivery/api/connect.ts";
 import type { RecordedAccess, SshRoute } from "../../fleet/store/stack-records.ts";
 import { KubeApi } from "../../internal/kube/api.ts";
 import type { KubeClient } from "../../internal/kube/client.ts";

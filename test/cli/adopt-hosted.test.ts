@@ -4,7 +4,7 @@ import { createIdentity } from "../../bootstrap/identity/identity.ts";
 import { withRecoveryKey } from "../../bootstrap/identity/recovery.ts";
 import { hostedInCluster } from "../../cli/adopt/hosted.ts";
 import { withSecretFile } from "../../cli/stack/with-secret-file.ts";
-import { adoptedHostedIdentity } from "../../stacks/components/adopt.ts";
+import { adoptedHostedIdentity } from "../../stacks/components/clusters/adopt.ts";
 import { cluster } from "../support/bootstrap/bootstrap.ts";
 import { startApiServer } from "../support/kube/api-server.ts";
 

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { setType } from "../../cli/fleet/pulumi/stack-state.ts";
 import { StackUpdates } from "../../cli/fleet/pulumi/stack-updates.ts";
 import { reservedOutputs } from "../../stacks/provider/resources/reserved-set.ts";
-import { watchedVariable } from "../../stacks/provider/watched-clusters.ts";
+import { watchedVariable } from "../../stacks/provider/backend/watched-clusters.ts";
 
 const [machine, component] = ["aws:ec2/instance:Instance", "keelson:index:ExistingCluster"];
 const [bulk, ordinary, after] = ['bulk ["us1"]', 'ordinary ["eu1","us1"]', "ordinary []"];

@@ -6,7 +6,7 @@ import { pathToFileURL } from "node:url";
 import { type Chart, ApiObject } from "cdk8s";
 import { openReleases } from "../../stacks/state/releases.ts";
 import { accessRecord, recordPath } from "../../fleet/store/stack-records.ts";
-import type { ValueRecord } from "../../stacks/provider/values.ts";
+import type { ValueRecord } from "../../stacks/provider/core/values.ts";
 import { MemoryCluster } from "../support/kube/memory-cluster.ts";
 import { MemoryStack } from "../support/engine/memory-stack.ts";
 import { pickDefined } from "../../internal/validation/pick-defined.ts";

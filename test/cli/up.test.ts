@@ -3,7 +3,7 @@ import { Board } from "../../cli/up/board.ts";
 import { jsonDisplay, lineDisplay } from "../../cli/up/displays.ts";
 import { readEvent, type UpEvent } from "../../cli/up/events.ts";
 import { update } from "../../cli/up/update.ts";
-import { encodeHostProgress, type HostProgress } from "../../stacks/provider/host-events.ts";
+import { encodeHostProgress, type HostProgress } from "../../stacks/provider/core/host-events.ts";
 import { problemOf, upEventSchema } from "../support/fleet/event-schema.ts";
 
 const type = "keelson:index:ControlPlane";

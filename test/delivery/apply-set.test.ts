@@ -8,7 +8,7 @@ import {
   type SetRecord,
   setId,
   mergeRecords,
-} from "../../delivery/apply-set.ts";
+} from "../../delivery/inventory/apply-set.ts";
 import { groupKindText, parseGroupKind } from "../../internal/kube/model/object-id.ts";
 
 const inventory = { name: "shop", namespace: "apps" };

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { canaryVerdict } from "../../delivery/canary-verdict.ts";
+import { canaryVerdict } from "../../delivery/health/canary-verdict.ts";
 import { canaryIntervalMs } from "../../internal/kube/model/readiness-rules.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
 

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { findLossesOf } from "../../delivery/data-loss.ts";
-import { formatPreviews } from "../../delivery/format-previews.ts";
+import { findLossesOf } from "../../delivery/deletion/data-loss.ts";
+import { formatPreviews } from "../../delivery/preview/format-previews.ts";
 import { apply, type KubeObject, preview, remove, type TargetCluster } from "../../delivery/index.ts";
-import { openSession } from "../../delivery/session.ts";
+import { openSession } from "../../delivery/api/session.ts";
 import { KubeError } from "../../internal/kube/errors.ts";
 import { ResourcePaths } from "../../internal/kube/resource-paths.ts";
 import { createData, dataIn, installDatabases } from "../support/data/controllers.ts";

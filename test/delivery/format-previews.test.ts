@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { formatPreviews } from "../../delivery/format-previews.ts";
+import { formatPreviews } from "../../delivery/preview/format-previews.ts";
 import type { Preview } from "../../delivery/index.ts";
 
 describe("formatPreviews", () => {

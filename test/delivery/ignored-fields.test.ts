@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { valueAt } from "../../internal/kube/model/fields.ts";
-import { scaledIn, preserveIgnoredFields } from "../../delivery/ignored-fields.ts";
+import { scaledIn, preserveIgnoredFields } from "../../delivery/plan/ignored-fields.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
 import { deployment, scaler } from "../support/delivery/objects.ts";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { digestAnnotation, objectDigest, releaseDigest } from "../../delivery/digest.ts";
-import { evaluateSetHealth } from "../../delivery/set-health.ts";
+import { digestAnnotation, objectDigest, releaseDigest } from "../../delivery/inventory/digest.ts";
+import { evaluateSetHealth } from "../../delivery/health/set-health.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
 import { annotated, configMap, deployment, rolledOut } from "../support/delivery/objects.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { apply } from "../../delivery/index.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
-import { isObjectUpToDate, isSameQuantity } from "../../delivery/up-to-date.ts";
+import { isObjectUpToDate, isSameQuantity } from "../../delivery/plan/up-to-date.ts";
 import { MemoryCluster } from "../support/kube/memory-cluster.ts";
 import { configMap, secret } from "../support/delivery/objects.ts";
 import { checkSettled, counting } from "../support/delivery/settled-contract.ts";

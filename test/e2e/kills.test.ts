@@ -10,7 +10,7 @@ import { processesIn } from "../../internal/machines/nspawn/cgroups.ts";
 import { defaultLayout } from "../../internal/machines/folders.ts";
 import { machinePaths } from "../../internal/machines/nspawn/layout.ts";
 import { readCgroups } from "../../internal/machines/nspawn/supervisor.ts";
-import { fleetName } from "../../stacks/components/fleet-name.ts";
+import { fleetName } from "../../stacks/components/clusters/fleet-name.ts";
 import { bundle, cluster } from "../support/bootstrap/bootstrap.ts";
 import { KillableRun, killAt, killProcess, type Start } from "../support/clusters/killable-run.ts";
 import { itLong } from "../support/harness/long.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { drivenVariable } from "../../stacks/provider/watched-clusters.ts";
+import { drivenVariable } from "../../stacks/provider/backend/watched-clusters.ts";
 import type { EngineResult } from "../support/engine/project.ts";
 import { describeLong } from "../support/harness/long.ts";
 import { fragile, newVersion, oldVersion, SimulatedFleet } from "../support/rollout/simulated-fleet.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { type ApplyOptions, type DeliveryEvent, remove } from "../../delivery/index.ts";
-import { missingPrerequisites } from "../../delivery/prerequisites.ts";
-import { openSession } from "../../delivery/session.ts";
+import { missingPrerequisites } from "../../delivery/plan/prerequisites.ts";
+import { openSession } from "../../delivery/api/session.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
 import { KubeApi } from "../../internal/kube/api.ts";
 import { clusterKind, Deployment, namespacedKind } from "../../internal/kube/model/kinds.ts";

@@ -9,8 +9,8 @@ import { openEnvelope, snapshotKeyOf } from "../../bootstrap/identity/recovery.t
 import { hasStatus } from "../../internal/kube/errors.ts";
 import { localMachines } from "../../internal/machines/index.ts";
 import { waitFor } from "../../internal/waiting/wait.ts";
-import { buildKubeconfig } from "../../stacks/provider/managed-kubeconfig.ts";
-import { reveal } from "../../stacks/provider/values.ts";
+import { buildKubeconfig } from "../../stacks/provider/clusters/managed-kubeconfig.ts";
+import { reveal } from "../../stacks/provider/core/values.ts";
 import { type Answer, Harness } from "../stacks/provider/support/harness.ts";
 import { askApi } from "../support/clouds/cloud-cluster.ts";
 import { CloudStack } from "../support/clouds/cloud-stack.ts";

@@ -6,7 +6,7 @@ import { kubeClient } from "../../internal/kube/client.ts";
 import { localMachines } from "../../internal/machines/index.ts";
 import { waitFor } from "../../internal/waiting/wait.ts";
 import { revisionOf } from "../../scripts/release/tags.ts";
-import { fleetName } from "../../stacks/components/fleet-name.ts";
+import { fleetName } from "../../stacks/components/clusters/fleet-name.ts";
 import { resolveBundle } from "../../internal/toolchain/index.ts";
 import { ask } from "../support/apps/app-answers.ts";
 import { type CommandResult, runCommand, succeed } from "../support/harness/command.ts";

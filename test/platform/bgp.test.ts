@@ -3,7 +3,7 @@ import { render } from "../../constructs/testing/index.ts";
 import { namespaceOf } from "../../platform/add-on.ts";
 import { planAddOns, type PlatformSpec } from "../../platform/plan.ts";
 import { validateAddOns } from "../../platform/validate.ts";
-import { interruptions } from "../../stacks/components/bgp-sessions.ts";
+import { interruptions } from "../../stacks/components/add-ons/bgp-sessions.ts";
 import { smallCluster } from "./cluster.ts";
 
 const peer = { address: "10.0.0.1", asn: 64_513 };

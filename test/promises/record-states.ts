@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseFacts } from "../../bootstrap/facts/parse.ts";
 import { newKeyPair } from "../../internal/ssh/new-key.ts";
-import { reveal, Secret, type Value, toWire } from "../../stacks/provider/values.ts";
+import { reveal, Secret, type Value, toWire } from "../../stacks/provider/core/values.ts";
 import { Harness } from "../stacks/provider/support/harness.ts";
 import { kubeconfigFor } from "../support/kube/api-server.ts";
 import { bootMachines, startClouds } from "./made-up-clouds.ts";

@@ -1,7 +1,7 @@
 import { readdirSync } from "node:fs";
 import * as pulumi from "@pulumi/pulumi";
-import { isValueRecord, reveal, Secret, type Value } from "../../stacks/provider/values.ts";
-import { fromStruct } from "../../stacks/provider/wire.ts";
+import { isValueRecord, reveal, Secret, type Value } from "../../stacks/provider/core/values.ts";
+import { fromStruct } from "../../stacks/provider/protocol/wire.ts";
 import type { MadeUpClouds } from "./made-up-clouds.ts";
 
 /** The versions whose promises are kept, each in a folder of its name. */

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { deleteHooksIn } from "../../delivery/delete-hook-records.ts";
+import { deleteHooksIn } from "../../delivery/inventory/delete-hook-records.ts";
 import { type KubeObject, openReleaseStore } from "../../delivery/index.ts";
 import { readAccess } from "../../fleet/store/stack-records.ts";
 import { mapValues } from "../../stacks/sdk/map-values.ts";

@@ -10,7 +10,7 @@ import {
   type Value,
   type ValueRecord,
   type Wire,
-} from "../../stacks/provider/values.ts";
+} from "../../stacks/provider/core/values.ts";
 import { inspectHosts } from "../../bootstrap/index.ts";
 import { fakePool } from "../support/ssh/fake-runner.ts";
 import { SimulatedHost } from "../support/bootstrap/simulated-host.ts";

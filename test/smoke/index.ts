@@ -1,5 +1,5 @@
 import { WebService } from "../../constructs/index.ts";
-import type { Hosts } from "../../stacks/components/machines.ts";
+import type { Hosts } from "../../stacks/components/hosts/machines.ts";
 import { BareMetalCluster, Workload } from "../../stacks/index.ts";
 import type { SmokeSettings } from "./clouds.ts";
 

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { BareMetalCluster } from "../../stacks/components/bare-metal-cluster.ts";
-import { ClusterSet } from "../../stacks/components/cluster-set.ts";
-import { ExistingCluster } from "../../stacks/components/existing-cluster.ts";
-import { LocalCluster } from "../../stacks/components/local-cluster.ts";
-import { Workload } from "../../stacks/components/workload.ts";
+import { BareMetalCluster } from "../../stacks/components/clusters/bare-metal-cluster.ts";
+import { ClusterSet } from "../../stacks/components/workloads/cluster-set.ts";
+import { ExistingCluster } from "../../stacks/components/clusters/existing-cluster.ts";
+import { LocalCluster } from "../../stacks/components/clusters/local-cluster.ts";
+import { Workload } from "../../stacks/components/workloads/workload.ts";
 import { type MockedEngine, mockEngine } from "../support/engine/mocked-engine.ts";
 
 const components = { BareMetalCluster, ClusterSet, ExistingCluster, LocalCluster, Workload };

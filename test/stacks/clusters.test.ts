@@ -1,10 +1,13 @@
 import assert from "node:assert/strict";
 import * as pulumi from "@pulumi/pulumi";
 import type { Hook } from "../../clusters/settings/hooks.ts";
-import { BareMetalCluster, type BareMetalClusterArgs } from "../../stacks/components/bare-metal-cluster.ts";
-import { ExistingCluster } from "../../stacks/components/existing-cluster.ts";
-import { fleetName } from "../../stacks/components/fleet-name.ts";
-import { LocalCluster } from "../../stacks/components/local-cluster.ts";
+import {
+  BareMetalCluster,
+  type BareMetalClusterArgs,
+} from "../../stacks/components/clusters/bare-metal-cluster.ts";
+import { ExistingCluster } from "../../stacks/components/clusters/existing-cluster.ts";
+import { fleetName } from "../../stacks/components/clusters/fleet-name.ts";
+import { LocalCluster } from "../../stacks/components/clusters/local-cluster.ts";
 import { traitsOf } from "../../stacks/cluster/traits.ts";
 import { promiseOf } from "../../stacks/pulumi-internals/promise-of.ts";
 import { type MockedEngine, mockEngine } from "../support/engine/mocked-engine.ts";

@@ -3,7 +3,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import type { WorkloadArgs } from "../../stacks/components/workload.ts";
+import type { WorkloadArgs } from "../../stacks/components/workloads/workload.ts";
 import { type MockedEngine, mockEngine } from "../support/engine/mocked-engine.ts";
 import { addWeb, deployMocked, mockedCluster } from "../support/engine/mocked-workload.ts";
 

@@ -11,7 +11,7 @@ import {
   Worker,
 } from "../../constructs/index.ts";
 import { at, listAt } from "../../constructs/values/manifest-fields.ts";
-import type { WorkloadArgs } from "../../stacks/components/workload.ts";
+import type { WorkloadArgs } from "../../stacks/components/workloads/workload.ts";
 import { late, lateSecret } from "../../stacks/sdk/late.ts";
 import { type MockedEngine, mockEngine } from "../support/engine/mocked-engine.ts";
 import { deployMocked, mockedCluster, web } from "../support/engine/mocked-workload.ts";

@@ -4,10 +4,13 @@ import * as pulumi from "@pulumi/pulumi";
 import { Route, WebService } from "../../constructs/index.ts";
 import { listAt } from "../../constructs/values/manifest-fields.ts";
 import { text, valueAt } from "../../internal/kube/model/fields.ts";
-import { BareMetalCluster, type BareMetalClusterArgs } from "../../stacks/components/bare-metal-cluster.ts";
-import { LocalCluster } from "../../stacks/components/local-cluster.ts";
-import { Platform, type PlatformArgs } from "../../stacks/components/platform.ts";
-import { Workload } from "../../stacks/components/workload.ts";
+import {
+  BareMetalCluster,
+  type BareMetalClusterArgs,
+} from "../../stacks/components/clusters/bare-metal-cluster.ts";
+import { LocalCluster } from "../../stacks/components/clusters/local-cluster.ts";
+import { Platform, type PlatformArgs } from "../../stacks/components/add-ons/platform.ts";
+import { Workload } from "../../stacks/components/workloads/workload.ts";
 import { type MockedEngine, mockEngine } from "../support/engine/mocked-engine.ts";
 import { mockedCluster, web } from "../support/engine/mocked-workload.ts";
 

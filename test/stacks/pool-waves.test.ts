@@ -1,6 +1,9 @@
 import assert from "node:assert/strict";
 import * as pulumi from "@pulumi/pulumi";
-import { BareMetalCluster, type BareMetalClusterArgs } from "../../stacks/components/bare-metal-cluster.ts";
+import {
+  BareMetalCluster,
+  type BareMetalClusterArgs,
+} from "../../stacks/components/clusters/bare-metal-cluster.ts";
 import { type MockedEngine, mockEngine } from "../support/engine/mocked-engine.ts";
 
 const hosts = (...names: readonly string[]) =>

@@ -14,8 +14,8 @@ import {
   type ReleaseStore,
 } from "../../delivery/index.ts";
 import type { Cluster } from "../../stacks/cluster/cluster.ts";
-import type { SetOptions } from "../../stacks/components/set-engine.ts";
-import { Workload, type WorkloadArgs } from "../../stacks/components/workload.ts";
+import type { SetOptions } from "../../stacks/components/workloads/set-engine.ts";
+import { Workload, type WorkloadArgs } from "../../stacks/components/workloads/workload.ts";
 import { recordPath } from "../../fleet/store/stack-records.ts";
 import { lateSecret } from "../../stacks/sdk/late.ts";
 import { type MockedEngine, mockEngine } from "../support/engine/mocked-engine.ts";

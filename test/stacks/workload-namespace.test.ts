@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { ApiObject, type ApiObjectProps } from "cdk8s";
-import type { WorkloadArgs } from "../../stacks/components/workload.ts";
+import type { WorkloadArgs } from "../../stacks/components/workloads/workload.ts";
 import { type MockedEngine, mockEngine } from "../support/engine/mocked-engine.ts";
 import { addWeb, deployMocked, mockedCluster } from "../support/engine/mocked-workload.ts";
 import { podsByLevel } from "../support/constructs/pod-security-samples.ts";

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import * as pulumi from "@pulumi/pulumi";
 import { canaryWave, percent, rest, waves } from "../../../fleet/index.ts";
-import { SetEngine } from "../../../stacks/components/set-workload.ts";
+import { SetEngine } from "../../../stacks/components/workloads/set-workload.ts";
 import { ExistingCluster } from "../../../stacks/index.ts";
 import { KubernetesObject, type ObjectInputs } from "../../../stacks/objects/kubernetes-object.ts";
 import { LateValues } from "../../../stacks/objects/late-values.ts";

@@ -4,7 +4,7 @@ import { PlacementGroup } from "@pulumi/aws/ec2/placementGroup.js";
 import { SecurityGroup } from "@pulumi/aws/ec2/securityGroup.js";
 import * as pulumi from "@pulumi/pulumi";
 import type { Problem } from "../../../internal/errors.ts";
-import type { Hosts } from "../../components/machines.ts";
+import type { Hosts } from "../../components/hosts/machines.ts";
 import { perMachineType } from "../architecture.ts";
 import { awsPrice, awsZones, regionOf, securityGroupName, tcpPort } from "./common.ts";
 import { amiFor, isGraviton } from "./image.ts";

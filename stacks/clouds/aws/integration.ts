@@ -3,7 +3,7 @@ import { InstanceProfile } from "@pulumi/aws/iam/instanceProfile.js";
 import { Role } from "@pulumi/aws/iam/role.js";
 import { RolePolicy } from "@pulumi/aws/iam/rolePolicy.js";
 import * as pulumi from "@pulumi/pulumi";
-import type { CloudIntegration } from "../../components/cloud-integration.ts";
+import type { CloudIntegration } from "../../components/hosts/cloud-integration.ts";
 import type { CloudGroup } from "../cloud-machines.ts";
 import { oncePerCluster, shortened, tagsOf } from "../common.ts";
 import { clusterTag, controllerPolicy, volumesPolicy, volumesTag } from "./integration-policies.ts";

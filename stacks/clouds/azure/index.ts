@@ -3,7 +3,7 @@ import {
   type LinuxVirtualMachineArgs,
 } from "@pulumi/azure/compute/linuxVirtualMachine.js";
 import * as pulumi from "@pulumi/pulumi";
-import type { Hosts } from "../../components/machines.ts";
+import type { Hosts } from "../../components/hosts/machines.ts";
 import { archNamedIn, type MachineType, requireMatchingImage } from "../architecture.ts";
 import { type AzureLocation, explicitName, locationSchemas } from "./common.ts";
 import { checkedName } from "../machine-names.ts";

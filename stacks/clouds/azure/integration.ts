@@ -7,7 +7,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { KeelsonError } from "../../../internal/errors.ts";
 import { yamlText } from "../../../internal/validation/yaml-text.ts";
 import type { CloudAddOnKey } from "../../../platform/cloud/options.ts";
-import type { CloudIntegration } from "../../components/cloud-integration.ts";
+import type { CloudIntegration } from "../../components/hosts/cloud-integration.ts";
 import type { CloudGroup } from "../cloud-machines.ts";
 import type { ResourceGroupScope } from "./common.ts";
 

@@ -5,7 +5,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { HelmChart, type Late } from "../../../constructs/index.ts";
 import { applyPatch } from "../../../constructs/core/patch/merge-patch.ts";
 import type { Cluster } from "../../cluster/cluster.ts";
-import { Workload } from "../../components/workload.ts";
+import { Workload } from "../../components/workloads/workload.ts";
 import { late } from "../../sdk/late.ts";
 import { partitionOf, regionOf } from "../aws/common.ts";
 import { type Owner, tagsOf } from "../common.ts";

@@ -1,7 +1,7 @@
 import { Address } from "@pulumi/gcp/compute/address.js";
 import { Instance } from "@pulumi/gcp/compute/instance.js";
 import * as pulumi from "@pulumi/pulumi";
-import type { Hosts } from "../../components/machines.ts";
+import type { Hosts } from "../../components/hosts/machines.ts";
 import { perMachineType } from "../architecture.ts";
 import { type CloudGroup, cloudMachines, type CommonArgs, type MachineFactory } from "../cloud-machines.ts";
 import { tagsOf } from "../common.ts";

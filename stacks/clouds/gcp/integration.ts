@@ -4,7 +4,7 @@ import { Account } from "@pulumi/gcp/serviceaccount/account.js";
 import { IAMMember as AccountMember } from "@pulumi/gcp/serviceaccount/iammember.js";
 import * as pulumi from "@pulumi/pulumi";
 import type { CloudAddOnKey } from "../../../platform/cloud/options.ts";
-import type { CloudIntegration } from "../../components/cloud-integration.ts";
+import type { CloudIntegration } from "../../components/hosts/cloud-integration.ts";
 import type { CloudGroup } from "../cloud-machines.ts";
 import { shortened } from "../common.ts";
 

@@ -7,7 +7,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { flag, list, oneOf } from "../../../internal/validation/schema.ts";
 import { invalid } from "../../../internal/validation/validate.ts";
 import type { Problem } from "../../../internal/errors.ts";
-import type { HostGroup, Hosts } from "../../components/machines.ts";
+import type { HostGroup, Hosts } from "../../components/hosts/machines.ts";
 import { type BalancerArgs, loadBalancerSchema, servesApi, poolListeners } from "../load-balancer.ts";
 import { type CloudGroup, cloudMachines, type CommonArgs } from "../cloud-machines.ts";
 import type { IngressRule, MachineFactory } from "../cloud-machines.ts";

@@ -5,7 +5,7 @@ import { FloatingIp } from "@pulumi/openstack/networking/floatingIp.js";
 import { Port } from "@pulumi/openstack/networking/port.js";
 import { getVersion } from "@pulumi/openstack/utilities.js";
 import * as pulumi from "@pulumi/pulumi";
-import type { Hosts } from "../../components/machines.ts";
+import type { Hosts } from "../../components/hosts/machines.ts";
 import { perMachineType } from "../architecture.ts";
 import { type BalancerArgs, loadBalancerSchema } from "../load-balancer.ts";
 import { type CloudGroup, cloudMachines, type CommonArgs, type MachineFactory } from "../cloud-machines.ts";

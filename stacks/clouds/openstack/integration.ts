@@ -5,7 +5,7 @@ import { SecGroupRule } from "@pulumi/openstack/networking/secGroupRule.js";
 import * as pulumi from "@pulumi/pulumi";
 import { KeelsonError } from "../../../internal/errors.ts";
 import type { CloudAddOnKey } from "../../../platform/cloud/options.ts";
-import type { CloudIntegration } from "../../components/cloud-integration.ts";
+import type { CloudIntegration } from "../../components/hosts/cloud-integration.ts";
 import type { CloudGroup } from "../cloud-machines.ts";
 import { oncePerCluster, tagsOf } from "../common.ts";
 import type { OpenstackNetwork } from "./network.ts";

@@ -4,12 +4,12 @@ import { kubeClient, type KubeClient } from "../../../internal/kube/client.ts";
 import { hasStatus } from "../../../internal/kube/errors.ts";
 import { Namespace, Secret, ServiceAccount } from "../../../internal/kube/model/kinds.ts";
 import { waitFor } from "../../../internal/waiting/wait.ts";
-import { isGenerationRemoved, isNewGeneration } from "../diff-rules.ts";
-import { deleteUnlessGone } from "../gone-cluster.ts";
-import { buildKubeconfig, type ManagedApi } from "../managed-kubeconfig.ts";
-import { isOutage, type Reachability } from "../outages.ts";
-import type { Call, Resource } from "../resource.ts";
-import { counter, nonEmptyText, resourceInputs } from "../schemas.ts";
+import { isGenerationRemoved, isNewGeneration } from "../hosts/diff-rules.ts";
+import { deleteUnlessGone } from "../apps/gone-cluster.ts";
+import { buildKubeconfig, type ManagedApi } from "../clusters/managed-kubeconfig.ts";
+import { isOutage, type Reachability } from "../clusters/outages.ts";
+import type { Call, Resource } from "../core/resource.ts";
+import { counter, nonEmptyText, resourceInputs } from "../core/schemas.ts";
 
 export interface AdminAccessInputs extends ManagedApi, Reachability {
   /** The cloud's short-lived token, which differs in every run. */

@@ -2,8 +2,8 @@ import { parse } from "yaml";
 import { apiServerName } from "../../../bootstrap/api/api-names.ts";
 import { KeelsonError } from "../../../internal/errors.ts";
 import { yamlText } from "../../../internal/validation/yaml-text.ts";
-import type { Resource } from "../resource.ts";
-import { nonEmptyText, resourceInputs } from "../schemas.ts";
+import type { Resource } from "../core/resource.ts";
+import { nonEmptyText, resourceInputs } from "../core/schemas.ts";
 
 export interface ApiProxyInputs {
   /** Unknown in the preview of a new cluster. */

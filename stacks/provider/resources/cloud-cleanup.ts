@@ -7,10 +7,10 @@ import { KeelsonError } from "../../../internal/errors.ts";
 import type { SshRoute } from "../../../fleet/store/stack-records.ts";
 import type { KubeClient } from "../../../internal/kube/client.ts";
 import type { KubeObject } from "../../../internal/kube/model/object.ts";
-import { deleteUnlessGone } from "../gone-cluster.ts";
-import { isOutage } from "../outages.ts";
-import type { Call, Resource } from "../resource.ts";
-import { anyObject, nonEmptyText, resourceInputs } from "../schemas.ts";
+import { deleteUnlessGone } from "../apps/gone-cluster.ts";
+import { isOutage } from "../clusters/outages.ts";
+import type { Call, Resource } from "../core/resource.ts";
+import { anyObject, nonEmptyText, resourceInputs } from "../core/schemas.ts";
 
 export interface CloudCleanupInputs {
   readonly cluster: { readonly name: string; readonly timeoutScale?: number };

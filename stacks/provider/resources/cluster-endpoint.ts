@@ -1,13 +1,13 @@
-import { withClusterLease } from "../cluster-lease.ts";
+import { withClusterLease } from "../clusters/cluster-lease.ts";
 import {
   clusterAccessOf,
   type HostRecord,
   clusterOrPlaceholder,
   previewsRestore,
   toReachableHosts,
-} from "../hosts.ts";
-import type { Call, Resource } from "../resource.ts";
-import { clusterSchema, hostsSchema, nonEmptyText, resourceInputs } from "../schemas.ts";
+} from "../hosts/hosts.ts";
+import type { Call, Resource } from "../core/resource.ts";
+import { clusterSchema, hostsSchema, nonEmptyText, resourceInputs } from "../core/schemas.ts";
 import type { ClusterServicesInputs } from "./cluster-services.ts";
 
 export interface ClusterEndpointInputs extends ClusterServicesInputs {

@@ -2,8 +2,8 @@
 import { snapshotVersion } from "../../../bootstrap/backup/find-snapshot.ts";
 import type { HostFacts } from "../../../clusters/facts.ts";
 import { compareVersions, defaultKubernetes } from "../../../clusters/kubernetes-versions.ts";
-import { clusterOrPlaceholder, toReachableHosts } from "../hosts.ts";
-import type { Call } from "../resource.ts";
+import { clusterOrPlaceholder, toReachableHosts } from "../hosts/hosts.ts";
+import type { Call } from "../core/resource.ts";
 import type { ClusterHostsInputs } from "./cluster-hosts-inputs.ts";
 
 /** The version in the program, or else on the hosts, or else in the snapshot. Undefined if none of them has one. */

@@ -6,24 +6,28 @@ import type { HostFacts } from "../../../clusters/facts.ts";
 import { unrecordedKubernetes } from "../../../clusters/kubernetes-versions.ts";
 import { completeBackup } from "../../../clusters/settings/backup.ts";
 import { type Problem, ProblemsError } from "../../../internal/errors.ts";
-import { hostField, isConnection, isControlPlaneSetting, isRestoreFinished } from "../diff-rules.ts";
-import { checkNetworkChange } from "../fixed-ranges.ts";
-import { type HostRecord, clusterOrPlaceholder, toReachableHosts, startedHosts } from "../hosts.ts";
-import { withLeaseForDeletion, previewWorkerRemovals, checkUpgradeDrains } from "../worker-removal.ts";
-import { type Pins, pinsOf, withPins } from "../host-key-pins.ts";
-import { assertNotRenamedCluster } from "../renamed-cluster.ts";
-import type { Call, Prior, Resource } from "../resource.ts";
+import { hostField, isConnection, isControlPlaneSetting, isRestoreFinished } from "../hosts/diff-rules.ts";
+import { checkNetworkChange } from "../clusters/fixed-ranges.ts";
+import { type HostRecord, clusterOrPlaceholder, toReachableHosts, startedHosts } from "../hosts/hosts.ts";
+import {
+  withLeaseForDeletion,
+  previewWorkerRemovals,
+  checkUpgradeDrains,
+} from "../clusters/worker-removal.ts";
+import { type Pins, pinsOf, withPins } from "../hosts/host-key-pins.ts";
+import { assertNotRenamedCluster } from "../clusters/renamed-cluster.ts";
+import type { Call, Prior, Resource } from "../core/resource.ts";
 import {
   anyObject,
   hostsSchema,
   nonEmptyText,
   resourceInputs,
   unversionedClusterSchema,
-} from "../schemas.ts";
+} from "../core/schemas.ts";
 import { hostStateSettings } from "../../../clusters/settings/host-state.ts";
-import type { Change } from "../changes.ts";
-import { refuseUnplacedAddOns } from "../unplaced-add-ons.ts";
-import { reveal, type Value } from "../values.ts";
+import type { Change } from "../core/changes.ts";
+import { refuseUnplacedAddOns } from "../clusters/unplaced-add-ons.ts";
+import { reveal, type Value } from "../core/values.ts";
 import type { ClusterHostsInputs } from "./cluster-hosts-inputs.ts";
 import { existingVersion, newClusterVersion } from "./cluster-hosts-version.ts";
 

@@ -9,10 +9,10 @@ import {
   clusterOrPlaceholder,
   toReachableHosts,
   type UnversionedCluster,
-} from "../hosts.ts";
-import type { Call, Resource } from "../resource.ts";
-import { isNewGeneration } from "../diff-rules.ts";
-import { anyObject, counter, dnsLabel, resourceInputs } from "../schemas.ts";
+} from "../hosts/hosts.ts";
+import type { Call, Resource } from "../core/resource.ts";
+import { isNewGeneration } from "../hosts/diff-rules.ts";
+import { anyObject, counter, dnsLabel, resourceInputs } from "../core/schemas.ts";
 
 export interface ClusterIdentityInputs {
   readonly name: string;

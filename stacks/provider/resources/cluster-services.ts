@@ -1,17 +1,17 @@
 import type { ApplyClusterServices } from "../../../bootstrap/host/operation.ts";
 import type { Cluster } from "../../../clusters/cluster.ts";
-import { withClusterLease } from "../cluster-lease.ts";
+import { withClusterLease } from "../clusters/cluster-lease.ts";
 import {
   type HostRecord,
   type RestoreMarker,
   clusterAccessOf,
   clusterOrPlaceholder,
   previewsRestore,
-} from "../hosts.ts";
-import type { Reachability } from "../outages.ts";
-import type { Call, Drifting, Resource } from "../resource.ts";
-import { clusterSchema, hostsSchema, nonEmptyText, resourceInputs } from "../schemas.ts";
-import { isControlPlaneSetting, isRestoreFinished } from "../diff-rules.ts";
+} from "../hosts/hosts.ts";
+import type { Reachability } from "../clusters/outages.ts";
+import type { Call, Drifting, Resource } from "../core/resource.ts";
+import { clusterSchema, hostsSchema, nonEmptyText, resourceInputs } from "../core/schemas.ts";
+import { isControlPlaneSetting, isRestoreFinished } from "../hosts/diff-rules.ts";
 
 export interface ClusterServicesInputs extends RestoreMarker, Reachability {
   readonly cluster: Cluster;

@@ -22,17 +22,17 @@ import type { Identity } from "../../../clusters/identity.ts";
 import type { HostedPods } from "../../../clusters/settings/hosted.ts";
 import type { ArtifactRecord } from "../../../internal/toolchain/bundle/bundle.ts";
 import { anyText, record } from "../../../internal/validation/schema.ts";
-import { withArtifacts } from "../artifacts.ts";
-import type { Bootstrap } from "../backend.ts";
-import type { Change } from "../changes.ts";
-import { type CertificateExpiry, ExpiryWatch, warnOfExpiry } from "../certificate-expiry.ts";
-import { withClusterLease } from "../cluster-lease.ts";
+import { withArtifacts } from "../core/artifacts.ts";
+import type { Bootstrap } from "../core/backend.ts";
+import type { Change } from "../core/changes.ts";
+import { type CertificateExpiry, ExpiryWatch, warnOfExpiry } from "../clusters/certificate-expiry.ts";
+import { withClusterLease } from "../clusters/cluster-lease.ts";
 import {
   type HostClusterInputs,
   hostClusterOf,
   hostClusterSchema,
   isHostClusterAccess,
-} from "../host-cluster.ts";
+} from "../clusters/host-cluster.ts";
 import {
   type HostRecord,
   clusterAccessOf,
@@ -42,9 +42,9 @@ import {
   toReachableHosts,
   withFormerHooks,
   startedHosts,
-} from "../hosts.ts";
-import { type Joining, recordingJoins } from "../joins.ts";
-import type { Call, Drifting, Prior, Resource } from "../resource.ts";
+} from "../hosts/hosts.ts";
+import { type Joining, recordingJoins } from "../clusters/joins.ts";
+import type { Call, Drifting, Prior, Resource } from "../core/resource.ts";
 import {
   anyObject,
   clusterSchema,
@@ -54,8 +54,8 @@ import {
   hostsSchema,
   nonEmptyText,
   resourceInputs,
-} from "../schemas.ts";
-import { isGenerationRemoved, isConnection, isRestoreFinished } from "../diff-rules.ts";
+} from "../core/schemas.ts";
+import { isGenerationRemoved, isConnection, isRestoreFinished } from "../hosts/diff-rules.ts";
 
 export interface ControlPlaneInputs {
   readonly cluster: Cluster;

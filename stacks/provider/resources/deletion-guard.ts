@@ -1,17 +1,17 @@
 import { isDeepStrictEqual } from "node:util";
-import type { Inventory } from "../../../delivery/apply-set.ts";
-import { findAllLive } from "../../../delivery/live-state.ts";
-import type { Session } from "../../../delivery/session.ts";
-import { otherOwner, recordedOwner } from "../../../delivery/stack-owner.ts";
-import { isUnreachable } from "../../../delivery/unreachable.ts";
+import type { Inventory } from "../../../delivery/inventory/apply-set.ts";
+import { findAllLive } from "../../../delivery/inventory/live-state.ts";
+import type { Session } from "../../../delivery/api/session.ts";
+import { otherOwner, recordedOwner } from "../../../delivery/inventory/stack-owner.ts";
+import { isUnreachable } from "../../../delivery/api/unreachable.ts";
 import { KeelsonError } from "../../../internal/errors.ts";
 import type { KnownMachine } from "../../../internal/machines/absence.ts";
 import { pickDefined } from "../../../internal/validation/pick-defined.ts";
 import { flag, list } from "../../../internal/validation/schema.ts";
 import { type AppLocation, packAccess } from "../../state/app-location.ts";
-import { removeUnlessGone, locateApp, type LocatedApp, onCluster, ownerOf } from "../app-cluster.ts";
-import type { Call, Drifting, Prior, Resource } from "../resource.ts";
-import { nonEmptyText, resourceInputs } from "../schemas.ts";
+import { removeUnlessGone, locateApp, type LocatedApp, onCluster, ownerOf } from "../apps/app-cluster.ts";
+import type { Call, Drifting, Prior, Resource } from "../core/resource.ts";
+import { nonEmptyText, resourceInputs } from "../core/schemas.ts";
 import { assertNoDataLoss, type GuardedObjects, objectOf } from "./guarded-objects.ts";
 import { deleteOwnerRecord, findOwnerRecord, writeOwnerRecord } from "./owner-record.ts";
 

@@ -2,17 +2,17 @@ import { waitForAddress } from "../../../bootstrap/host/wait-for-address.ts";
 import { KeelsonError } from "../../../internal/errors.ts";
 import type { Connection, RunnerPool } from "../../../internal/ssh/runner.ts";
 import { waitFor } from "../../../internal/waiting/wait.ts";
-import { type EtcdMachines, releaseMachine } from "../etcd-machines.ts";
-import type { Call, Prior, Resource } from "../resource.ts";
-import { refuseRunningPredecessor } from "../running-predecessor.ts";
-import { connectionSchema, nonEmptyText, resourceInputs } from "../schemas.ts";
+import { type EtcdMachines, releaseMachine } from "../hosts/etcd-machines.ts";
+import type { Call, Prior, Resource } from "../core/resource.ts";
+import { refuseRunningPredecessor } from "../hosts/running-predecessor.ts";
+import { connectionSchema, nonEmptyText, resourceInputs } from "../core/schemas.ts";
 import {
   addKeys,
   type KeyRotation,
   type MachineKeys,
   revokeOldKeys,
   type RotatingMachine,
-} from "../ssh-key-rotation.ts";
+} from "../hosts/ssh-key-rotation.ts";
 
 export interface FirstBootInputs {
   /** The cloud's ID of the machine. Like its address, it is unknown in the preview of a new machine. */

@@ -1,15 +1,15 @@
 import { setTimeout } from "node:timers/promises";
-import { partOfLabel, setId } from "../../../delivery/apply-set.ts";
-import { findLosses, type IsLeaving } from "../../../delivery/data-loss.ts";
-import { annotateFix, lossProblems } from "../../../delivery/describe-losses.ts";
-import { findAllLive } from "../../../delivery/live-state.ts";
+import { partOfLabel, setId } from "../../../delivery/inventory/apply-set.ts";
+import { findLosses, type IsLeaving } from "../../../delivery/deletion/data-loss.ts";
+import { annotateFix, lossProblems } from "../../../delivery/deletion/describe-losses.ts";
+import { findAllLive } from "../../../delivery/inventory/live-state.ts";
 import { groupOf } from "../../../internal/kube/model/object-id.ts";
 import { isKept } from "../../../internal/kube/model/retention.ts";
-import { type Session, signalOf } from "../../../delivery/session.ts";
+import { type Session, signalOf } from "../../../delivery/api/session.ts";
 import { type Problem, ProblemsError } from "../../../internal/errors.ts";
 import type { KubeObject } from "../../../internal/kube/model/object.ts";
-import { redeclareToAllowRemoval } from "../consent.ts";
-import type { Call } from "../resource.ts";
+import { redeclareToAllowRemoval } from "../core/consent.ts";
+import type { Call } from "../core/resource.ts";
 import { appliedSet } from "./applied-set.ts";
 
 /** The inputs of a DeletionGuard that decide what an app of the "objects" engine may delete. */

@@ -6,17 +6,17 @@ import type { Cluster, Hosting } from "../../../clusters/cluster.ts";
 import { hostedAddressProblems, type HostedService } from "../../../clusters/settings/hosted.ts";
 import { KeelsonError, ProblemsError } from "../../../internal/errors.ts";
 import type { KubeClient } from "../../../internal/kube/client.ts";
-import { isRestoreFinished } from "../diff-rules.ts";
-import { deleteUnlessGone } from "../gone-cluster.ts";
+import { isRestoreFinished } from "../hosts/diff-rules.ts";
+import { deleteUnlessGone } from "../apps/gone-cluster.ts";
 import {
   type HostClusterInputs,
   hostClusterOf,
   hostClusterSchema,
   isHostClusterAccess,
-} from "../host-cluster.ts";
-import type { RestoreMarker } from "../hosts.ts";
-import type { Call, Drifting, Prior, Resource } from "../resource.ts";
-import { anyObject, dnsLabel, nonEmptyText, resourceInputs } from "../schemas.ts";
+} from "../clusters/host-cluster.ts";
+import type { RestoreMarker } from "../hosts/hosts.ts";
+import type { Call, Drifting, Prior, Resource } from "../core/resource.ts";
+import { anyObject, dnsLabel, nonEmptyText, resourceInputs } from "../core/schemas.ts";
 import { declaredCluster } from "./cluster-services.ts";
 
 export interface HostedEndpointInputs extends RestoreMarker {

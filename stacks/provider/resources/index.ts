@@ -1,6 +1,6 @@
-import { savingPins } from "../host-key-pins.ts";
-import { withOutageRules } from "../outages.ts";
-import { type AnyResource, anyResource, type Resource } from "../resource.ts";
+import { savingPins } from "../hosts/host-key-pins.ts";
+import { withOutageRules } from "../clusters/outages.ts";
+import { type AnyResource, anyResource, type Resource } from "../core/resource.ts";
 import { adminAccess } from "./admin-access.ts";
 import { apiProxy } from "./api-proxy.ts";
 import { appliedSet } from "./applied-set.ts";

@@ -2,11 +2,11 @@ import type { ImageNames } from "../../../bootstrap/artifacts/load-image.ts";
 import { type Engine, engines } from "../../../internal/machines/container/engine.ts";
 import { oneOf } from "../../../internal/validation/schema.ts";
 import { pickDefined } from "../../../internal/validation/pick-defined.ts";
-import { type HostRecord, toReachableHosts } from "../hosts.ts";
-import { isOutage } from "../outages.ts";
-import type { Call, Drifting, Resource } from "../resource.ts";
-import { hostsSchema, nonEmptyText, resourceInputs } from "../schemas.ts";
-import { unknown } from "../values.ts";
+import { type HostRecord, toReachableHosts } from "../hosts/hosts.ts";
+import { isOutage } from "../clusters/outages.ts";
+import type { Call, Drifting, Resource } from "../core/resource.ts";
+import { hostsSchema, nonEmptyText, resourceInputs } from "../core/schemas.ts";
+import { unknown } from "../core/values.ts";
 
 export interface LoadedImageInputs {
   readonly hosts: HostRecord;

@@ -8,17 +8,17 @@ import {
 import { newKeyPair } from "../../../internal/ssh/new-key.ts";
 import { pickDefined } from "../../../internal/validation/pick-defined.ts";
 import { flag } from "../../../internal/validation/schema.ts";
-import { isGenerationRemoved, isNewGeneration } from "../diff-rules.ts";
-import { driverOf, kindOf, locationOf, type MachineLocation } from "../machine-location.ts";
-import type { Call, Resource } from "../resource.ts";
-import { counter, dnsLabel, resourceInputs } from "../schemas.ts";
+import { isGenerationRemoved, isNewGeneration } from "../hosts/diff-rules.ts";
+import { driverOf, kindOf, locationOf, type MachineLocation } from "../hosts/machine-location.ts";
+import type { Call, Resource } from "../core/resource.ts";
+import { counter, dnsLabel, resourceInputs } from "../core/schemas.ts";
 import {
   addKeys,
   type KeyRotation,
   revocation,
   revokeOldKeys,
   type RotatingMachine,
-} from "../ssh-key-rotation.ts";
+} from "../hosts/ssh-key-rotation.ts";
 
 export interface LocalMachineInputs {
   readonly name: string;

@@ -5,9 +5,9 @@ import { throwIfAborted } from "../../../internal/errors.ts";
 import { pause } from "../../../internal/waiting/pause.ts";
 import { withTimeoutScale } from "../../../internal/waiting/timeout-scale.ts";
 import { number } from "../../../internal/validation/schema.ts";
-import { clusterAccessOf, clusterOrPlaceholder, type HostRecord } from "../hosts.ts";
-import type { Call, Resource } from "../resource.ts";
-import { clusterSchema, hostsSchema, nonEmptyText, resourceInputs } from "../schemas.ts";
+import { clusterAccessOf, clusterOrPlaceholder, type HostRecord } from "../hosts/hosts.ts";
+import type { Call, Resource } from "../core/resource.ts";
+import { clusterSchema, hostsSchema, nonEmptyText, resourceInputs } from "../core/schemas.ts";
 
 export interface MemberWaitInputs {
   /** The IDs of what is waited for. The wait is repeated when they change. Unknown in the preview of a new machine. */

@@ -1,12 +1,12 @@
 import { anyText, record } from "../../../internal/validation/schema.ts";
-import { type Change, changesBetween } from "../changes.ts";
-import { isRestoreFinished } from "../diff-rules.ts";
-import { clusterAccessOf, clusterOrPlaceholder, type HostRecord, toReachableHosts } from "../hosts.ts";
-import { isOutage } from "../outages.ts";
-import type { Call, Drifting, Resource } from "../resource.ts";
-import { clusterSchema, hostsSchema, nonEmptyText, resourceInputs } from "../schemas.ts";
-import { unfinishedKey } from "../state.ts";
-import { toValue } from "../values.ts";
+import { type Change, changesBetween } from "../core/changes.ts";
+import { isRestoreFinished } from "../hosts/diff-rules.ts";
+import { clusterAccessOf, clusterOrPlaceholder, type HostRecord, toReachableHosts } from "../hosts/hosts.ts";
+import { isOutage } from "../clusters/outages.ts";
+import type { Call, Drifting, Resource } from "../core/resource.ts";
+import { clusterSchema, hostsSchema, nonEmptyText, resourceInputs } from "../core/schemas.ts";
+import { unfinishedKey } from "../core/state.ts";
+import { toValue } from "../core/values.ts";
 import type { ClusterServicesInputs } from "./cluster-services.ts";
 
 export interface NetworkCheckInputs extends ClusterServicesInputs {

@@ -1,11 +1,20 @@
 /** An app of the "objects" engine has an inventory without members, which records its objects and the stack that owns them. */
-import { defaultManager, idLabel, type Inventory, readParent } from "../../../delivery/apply-set.ts";
-import { readClusterUid } from "../../../delivery/live-state.ts";
+import {
+  defaultManager,
+  idLabel,
+  type Inventory,
+  readParent,
+} from "../../../delivery/inventory/apply-set.ts";
+import { readClusterUid } from "../../../delivery/inventory/live-state.ts";
 import { Secret } from "../../../internal/kube/model/kinds.ts";
-import { type ListedObject, objectListOf, objectsAnnotation } from "../../../delivery/listed-objects.ts";
-import { removeParent, writeParent } from "../../../delivery/parent.ts";
-import { type Session } from "../../../delivery/session.ts";
-import { recordedOwner, type StackOwner } from "../../../delivery/stack-owner.ts";
+import {
+  type ListedObject,
+  objectListOf,
+  objectsAnnotation,
+} from "../../../delivery/inventory/listed-objects.ts";
+import { removeParent, writeParent } from "../../../delivery/inventory/parent.ts";
+import { type Session } from "../../../delivery/api/session.ts";
+import { recordedOwner, type StackOwner } from "../../../delivery/inventory/stack-owner.ts";
 import { KeelsonError } from "../../../internal/errors.ts";
 import { hasStatus } from "../../../internal/kube/errors.ts";
 import type { KubeObject } from "../../../internal/kube/model/object.ts";

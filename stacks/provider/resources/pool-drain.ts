@@ -6,8 +6,8 @@ import { KeelsonError, ProblemsError } from "../../../internal/errors.ts";
 import { type KubeClient, kubeClient } from "../../../internal/kube/client.ts";
 import { cordon, drain } from "../../../internal/kube/drain.ts";
 import { waitFor } from "../../../internal/waiting/wait.ts";
-import type { Call, Resource } from "../resource.ts";
-import { nonEmptyText, resourceInputs } from "../schemas.ts";
+import type { Call, Resource } from "../core/resource.ts";
+import { nonEmptyText, resourceInputs } from "../core/schemas.ts";
 
 export interface PoolDrainInputs {
   /** Unknown in the preview of a new cluster. */

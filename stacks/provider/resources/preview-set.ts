@@ -1,9 +1,9 @@
-import { formatPreviews } from "../../../delivery/format-previews.ts";
+import { formatPreviews } from "../../../delivery/preview/format-previews.ts";
 import type { ApplyOptions, KubeObject, TargetCluster } from "../../../delivery/index.ts";
-import { missingPrerequisites } from "../../../delivery/prerequisites.ts";
-import { openSession } from "../../../delivery/session.ts";
-import { isUnreachable } from "../../../delivery/unreachable.ts";
-import type { Call } from "../resource.ts";
+import { missingPrerequisites } from "../../../delivery/plan/prerequisites.ts";
+import { openSession } from "../../../delivery/api/session.ts";
+import { isUnreachable } from "../../../delivery/api/unreachable.ts";
+import type { Call } from "../core/resource.ts";
 
 /**
  * Reports what a release would change. Returns false after a warning if the cluster lacks a CRD or a namespace, because

@@ -1,10 +1,10 @@
 import { type DriverKind, driverKinds, type PortPublisher } from "../../../internal/machines/driver.ts";
 import { KeelsonError } from "../../../internal/errors.ts";
 import { oneOf } from "../../../internal/validation/schema.ts";
-import { driverOf } from "../machine-location.ts";
-import type { Call, Drifting, Resource } from "../resource.ts";
-import { dnsLabel, nonEmptyText, port, resourceInputs } from "../schemas.ts";
-import { unknown } from "../values.ts";
+import { driverOf } from "../hosts/machine-location.ts";
+import type { Call, Drifting, Resource } from "../core/resource.ts";
+import { dnsLabel, nonEmptyText, port, resourceInputs } from "../core/schemas.ts";
+import { unknown } from "../core/values.ts";
 
 export interface PublishedPortInputs {
   readonly name: string;

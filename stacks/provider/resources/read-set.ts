@@ -1,13 +1,13 @@
 import { KubeApi } from "../../../internal/kube/api.ts";
 import { keyOf } from "../../../internal/kube/model/object-id.ts";
-import { type Session, targetOf } from "../../../delivery/session.ts";
-import { recordedOwner } from "../../../delivery/stack-owner.ts";
-import { isExemptFromWait } from "../../../delivery/wait-until-ready.ts";
+import { type Session, targetOf } from "../../../delivery/api/session.ts";
+import { recordedOwner } from "../../../delivery/inventory/stack-owner.ts";
+import { isExemptFromWait } from "../../../delivery/health/wait-until-ready.ts";
 import { pickDefined } from "../../../internal/validation/pick-defined.ts";
 import { findApp, packAccess } from "../../state/app-location.ts";
 import { accessOfSet, objectsOfSet } from "../../state/set-inputs.ts";
-import { locateApp, type LocatedApp, onCluster } from "../app-cluster.ts";
-import type { Call, Drifting } from "../resource.ts";
+import { locateApp, type LocatedApp, onCluster } from "../apps/app-cluster.ts";
+import type { Call, Drifting } from "../core/resource.ts";
 import type { PriorSet } from "./set-properties.ts";
 import { hasNewAddress } from "./set-services.ts";
 

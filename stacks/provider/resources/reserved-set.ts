@@ -1,4 +1,4 @@
-import type { Drifting } from "../resource.ts";
+import type { Drifting } from "../core/resource.ts";
 
 /** Set to "true" for a bulk update, which saves its state only at the end. */
 export const bulkVariable = "KEELSON_FLEET_BULK";

@@ -4,11 +4,11 @@ import { waitForPeers } from "../../../bootstrap/control-plane/wait-for-peers.ts
 import { instanceTypeLabel } from "../../../fleet/clusters/node-labels.ts";
 import { withTimeoutScale } from "../../../internal/waiting/timeout-scale.ts";
 import type { DrainPolicy } from "../../../internal/kube/drain-blockers.ts";
-import { withClusterLease } from "../cluster-lease.ts";
-import { clusterAccessOf, toReachableHosts } from "../hosts.ts";
-import type { Call, Resource } from "../resource.ts";
-import { nonEmptyText, resourceInputs } from "../schemas.ts";
-import { requireInputs, type SharedControlPlane, startedControlPlane } from "../stack-view.ts";
+import { withClusterLease } from "../clusters/cluster-lease.ts";
+import { clusterAccessOf, toReachableHosts } from "../hosts/hosts.ts";
+import type { Call, Resource } from "../core/resource.ts";
+import { nonEmptyText, resourceInputs } from "../core/schemas.ts";
+import { requireInputs, type SharedControlPlane, startedControlPlane } from "../core/stack-view.ts";
 
 export interface ResizeGateInputs {
   readonly cluster: string;

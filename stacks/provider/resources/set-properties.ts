@@ -1,7 +1,7 @@
 import type { Adoption, DriftRule, IgnoredField, Inventory } from "../../../delivery/index.ts";
 import type { AppLocation } from "../../state/app-location.ts";
 import type { SetSources } from "../../state/set-inputs.ts";
-import type { Drifting, Prior } from "../resource.ts";
+import type { Drifting, Prior } from "../core/resource.ts";
 
 export interface AppliedSetInputs extends SetSources {
   readonly inventory: Inventory;

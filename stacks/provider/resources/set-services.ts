@@ -1,4 +1,4 @@
-import { loadBalancerAddressOf, isLoadBalancerService } from "../../../delivery/load-balancer.ts";
+import { loadBalancerAddressOf, isLoadBalancerService } from "../../../delivery/health/load-balancer.ts";
 import type { KubeObject } from "../../../delivery/index.ts";
 import { KeelsonError } from "../../../internal/errors.ts";
 import { KubeApi } from "../../../internal/kube/api.ts";
@@ -6,7 +6,7 @@ import type { BorrowedClient } from "../../../internal/kube/client.ts";
 import { Event, Service } from "../../../internal/kube/model/kinds.ts";
 import { oldestFirst } from "../../../internal/kube/unready-pods.ts";
 import { waitFor } from "../../../internal/waiting/wait.ts";
-import type { Call } from "../resource.ts";
+import type { Call } from "../core/resource.ts";
 import type { AppliedSetInputs, SetServices } from "./set-properties.ts";
 
 /** Reads the addresses that the cluster has assigned to the Services among these objects. */

@@ -1,11 +1,11 @@
 import { KeelsonError } from "../../../internal/errors.ts";
 import { newKeyPair, type KeyPair } from "../../../internal/ssh/new-key.ts";
 import { oneOf } from "../../../internal/validation/schema.ts";
-import { isNewGeneration } from "../diff-rules.ts";
-import { assertSameNetwork, type FixedNetwork } from "../fixed-network.ts";
-import { assertNotRenamedManagedCluster } from "../renamed-cluster.ts";
-import type { Resource } from "../resource.ts";
-import { counter, nonEmptyText, resourceInputs } from "../schemas.ts";
+import { isNewGeneration } from "../hosts/diff-rules.ts";
+import { assertSameNetwork, type FixedNetwork } from "../hosts/fixed-network.ts";
+import { assertNotRenamedManagedCluster } from "../clusters/renamed-cluster.ts";
+import type { Resource } from "../core/resource.ts";
+import { counter, nonEmptyText, resourceInputs } from "../core/schemas.ts";
 
 export interface SshKeyInputs {
   /** What the key is for. */

@@ -7,9 +7,9 @@ import type { DrainPolicy } from "../../../internal/kube/drain-blockers.ts";
 import type { ArtifactRecord } from "../../../internal/toolchain/bundle/bundle.ts";
 import type { Origin } from "../../../internal/toolchain/settings.ts";
 import { anyText, dependingOn, number } from "../../../internal/validation/schema.ts";
-import { withoutArtifacts } from "../artifacts.ts";
-import { withClusterLease } from "../cluster-lease.ts";
-import { deleteUnlessGone } from "../gone-cluster.ts";
+import { withoutArtifacts } from "../core/artifacts.ts";
+import { withClusterLease } from "../clusters/cluster-lease.ts";
+import { deleteUnlessGone } from "../apps/gone-cluster.ts";
 import {
   type HostInputs,
   type HostRecord,
@@ -22,12 +22,24 @@ import {
   startedHosts,
   toReachableHost,
   withFormerHooks,
-} from "../hosts.ts";
-import { checkedItself, type Joining, recordingJoins } from "../joins.ts";
-import { ownsMachine } from "../machine-owner.ts";
-import type { Call, Drifting, Resource } from "../resource.ts";
-import { clusterSchema, counter, hostSchema, hostsSchema, nonEmptyText, resourceInputs } from "../schemas.ts";
-import { isConnection, isControlPlaneSetting, isOidcSetting, isRestoreFinished } from "../diff-rules.ts";
+} from "../hosts/hosts.ts";
+import { checkedItself, type Joining, recordingJoins } from "../clusters/joins.ts";
+import { ownsMachine } from "../hosts/machine-owner.ts";
+import type { Call, Drifting, Resource } from "../core/resource.ts";
+import {
+  clusterSchema,
+  counter,
+  hostSchema,
+  hostsSchema,
+  nonEmptyText,
+  resourceInputs,
+} from "../core/schemas.ts";
+import {
+  isConnection,
+  isControlPlaneSetting,
+  isOidcSetting,
+  isRestoreFinished,
+} from "../hosts/diff-rules.ts";
 import { declaredCluster } from "./cluster-services.ts";
 
 export interface WorkerNodeInputs extends RestoreMarker {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { idLabel } from "../../../delivery/apply-set.ts";
+import { idLabel } from "../../../delivery/inventory/apply-set.ts";
 import { apply, type KubeObject, type TargetCluster } from "../../../delivery/index.ts";
-import { openSession } from "../../../delivery/session.ts";
+import { openSession } from "../../../delivery/api/session.ts";
 import { type ClusterChecks, waitUntilClusterHealthy } from "../../../fleet/health/cluster-gate.ts";
 import { KubeError } from "../../../internal/kube/errors.ts";
 import { writeOwnerRecord } from "../../../stacks/provider/resources/owner-record.ts";

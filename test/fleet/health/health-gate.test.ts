@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { waitUntilHealthy } from "../../../fleet/health/health-gate.ts";
 import type { HealthGateRequest, HealthResult } from "../../../fleet/driver/backend.ts";
-import { parentObject, partOfLabel, setId } from "../../../delivery/apply-set.ts";
-import { digestAnnotation, releaseDigest } from "../../../delivery/digest.ts";
+import { parentObject, partOfLabel, setId } from "../../../delivery/inventory/apply-set.ts";
+import { digestAnnotation, releaseDigest } from "../../../delivery/inventory/digest.ts";
 import type { KubeObject } from "../../../delivery/index.ts";
 import { KeelsonError } from "../../../internal/errors.ts";
 import { KubeError } from "../../../internal/kube/errors.ts";

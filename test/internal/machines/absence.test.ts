@@ -4,7 +4,7 @@ import { type AddressInfo, createServer } from "node:net";
 import { absenceOf } from "../../../internal/machines/absence.ts";
 import type { Machine, MachineStatus } from "../../../internal/machines/driver.ts";
 import { assertApiMachineRunning } from "../../../stacks/state/absent-machines.ts";
-import { realBackend } from "../../../stacks/provider/real-backend.ts";
+import { realBackend } from "../../../stacks/provider/backend/real-backend.ts";
 import { Masker } from "../../../internal/ssh/mask.ts";
 
 describe("a local machine that a state knows", () => {

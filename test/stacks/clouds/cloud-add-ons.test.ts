@@ -9,7 +9,7 @@ import { azure } from "../../../stacks/clouds/azure/index.ts";
 import { gcp } from "../../../stacks/clouds/gcp/index.ts";
 import { hetzner } from "../../../stacks/clouds/hetzner/index.ts";
 import { openstack } from "../../../stacks/clouds/openstack/index.ts";
-import type { Hosts } from "../../../stacks/components/machines.ts";
+import type { Hosts } from "../../../stacks/components/hosts/machines.ts";
 import { BareMetalCluster, ExistingCluster, Platform, type PlatformArgs } from "../../../stacks/index.ts";
 import { dataTemplate, useHelm, writeChart } from "../../support/charts/charts.ts";
 import { mockedClouds } from "../../support/clouds/mocked-clouds.ts";

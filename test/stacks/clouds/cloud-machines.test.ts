@@ -8,8 +8,8 @@ import { openstack } from "../../../stacks/clouds/openstack/index.ts";
 import {
   BareMetalCluster,
   type BareMetalClusterArgs,
-} from "../../../stacks/components/bare-metal-cluster.ts";
-import type { Hosts } from "../../../stacks/components/machines.ts";
+} from "../../../stacks/components/clusters/bare-metal-cluster.ts";
+import type { Hosts } from "../../../stacks/components/hosts/machines.ts";
 import { mockedClouds, privateIp, publicIp } from "../../support/clouds/mocked-clouds.ts";
 
 // Never without sshFrom here: the default asks a server of the internet.

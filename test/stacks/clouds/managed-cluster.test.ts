@@ -5,7 +5,7 @@ import { AksCluster } from "../../../stacks/clouds/aks/index.ts";
 import { EksCluster } from "../../../stacks/clouds/eks/index.ts";
 import { GkeCluster } from "../../../stacks/clouds/gke/index.ts";
 import type { ManagedArgs } from "../../../stacks/clouds/managed-args.ts";
-import { Platform } from "../../../stacks/components/platform.ts";
+import { Platform } from "../../../stacks/components/add-ons/platform.ts";
 import { mockedClouds } from "../../support/clouds/mocked-clouds.ts";
 
 const batch = {

@@ -6,7 +6,7 @@ import { EksCluster } from "../../../stacks/clouds/eks/index.ts";
 import { gcp } from "../../../stacks/clouds/gcp/index.ts";
 import { GkeCluster } from "../../../stacks/clouds/gke/index.ts";
 import { hetzner } from "../../../stacks/clouds/hetzner/index.ts";
-import type { Hosts } from "../../../stacks/components/machines.ts";
+import type { Hosts } from "../../../stacks/components/hosts/machines.ts";
 import { CloudCluster } from "../../../stacks/index.ts";
 import type { MockedEngine } from "../../support/engine/mocked-engine.ts";
 import { mockedRun } from "../../support/clouds/mocked-runs.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import * as pulumi from "@pulumi/pulumi";
 import { azure } from "../../../stacks/clouds/azure/index.ts";
 import { openstack } from "../../../stacks/clouds/openstack/index.ts";
-import type { Hosts } from "../../../stacks/components/machines.ts";
+import type { Hosts } from "../../../stacks/components/hosts/machines.ts";
 import { BareMetalCluster } from "../../../stacks/index.ts";
 import { poolCountType } from "../../../stacks/state/pool-counts.ts";
 import { mockedClouds } from "../../support/clouds/mocked-clouds.ts";

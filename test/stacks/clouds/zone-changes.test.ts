@@ -4,7 +4,7 @@ import { azure } from "../../../stacks/clouds/azure/index.ts";
 import { gcp } from "../../../stacks/clouds/gcp/index.ts";
 import { hetzner } from "../../../stacks/clouds/hetzner/index.ts";
 import { openstack } from "../../../stacks/clouds/openstack/index.ts";
-import type { Hosts } from "../../../stacks/components/machines.ts";
+import type { Hosts } from "../../../stacks/components/hosts/machines.ts";
 import { CloudCluster } from "../../../stacks/index.ts";
 import { type MockedRun, mockedRun, stateAfter } from "../../support/clouds/mocked-runs.ts";
 

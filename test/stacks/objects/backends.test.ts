@@ -3,7 +3,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { WebService } from "../../../constructs/index.ts";
 import type { Chart } from "cdk8s";
 import { stillAwaited } from "../../../stacks/objects/still-awaited.ts";
-import { Workload } from "../../../stacks/components/workload.ts";
+import { Workload } from "../../../stacks/components/workloads/workload.ts";
 import { backendsOf } from "../../../stacks/objects/backends.ts";
 import { type MockedEngine, mockEngine } from "../../support/engine/mocked-engine.ts";
 import { deployMocked, mockedCluster, web } from "../../support/engine/mocked-workload.ts";

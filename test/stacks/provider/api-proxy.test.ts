@@ -5,7 +5,11 @@ import { PassThrough } from "node:stream";
 import { ByteReader } from "../../../internal/ssh/byte-reader.ts";
 import type { Connection, RunnerPool } from "../../../internal/ssh/runner.ts";
 import { listenForSocks } from "../../../internal/ssh/socks.ts";
-import { type ApiProxy, type ApiProxySettings, openApiProxy } from "../../../stacks/provider/api-proxy.ts";
+import {
+  type ApiProxy,
+  type ApiProxySettings,
+  openApiProxy,
+} from "../../../stacks/provider/backend/api-proxy.ts";
 
 const field = (text: string): Buffer => Buffer.concat([Buffer.from([text.length]), Buffer.from(text)]);
 

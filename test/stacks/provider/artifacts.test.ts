@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { WorkerRequest } from "../../../bootstrap/index.ts";
-import { reveal, type Value } from "../../../stacks/provider/values.ts";
+import { reveal, type Value } from "../../../stacks/provider/core/values.ts";
 import { Harness, type State } from "./support/harness.ts";
 import { controlPlane, worker } from "./support/inputs.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { checkInputs } from "../../../stacks/provider/check-inputs.ts";
-import { hostSchema, hostsSchema } from "../../../stacks/provider/schemas.ts";
-import { Secret, unknown, type ValueRecord } from "../../../stacks/provider/values.ts";
+import { checkInputs } from "../../../stacks/provider/core/check-inputs.ts";
+import { hostSchema, hostsSchema } from "../../../stacks/provider/core/schemas.ts";
+import { Secret, unknown, type ValueRecord } from "../../../stacks/provider/core/values.ts";
 
 const host = {
   role: "worker",

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { mock } from "node:test";
 import type { KubeClient } from "../../../delivery/index.ts";
-import { cacheClients } from "../../../stacks/provider/client-cache.ts";
+import { cacheClients } from "../../../stacks/provider/backend/client-cache.ts";
 
 describe("Cached clients", () => {
   let opened: string[];

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { setTimeout as pause } from "node:timers/promises";
-import { Deadline } from "../../../stacks/provider/deadline.ts";
+import { Deadline } from "../../../stacks/provider/core/deadline.ts";
 import { untilAborted } from "./support/fake-backend.ts";
 import { failureOf, Harness } from "./support/harness.ts";
 import { worker } from "./support/inputs.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { ValueRecord } from "../../../stacks/provider/values.ts";
+import type { ValueRecord } from "../../../stacks/provider/core/values.ts";
 import { Harness, storedFacts } from "./support/harness.ts";
 
 describe("the network of a control plane on cloud machines", () => {

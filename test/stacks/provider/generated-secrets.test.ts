@@ -5,10 +5,10 @@ import { secretsKeyOf } from "../../../bootstrap/encryption/keys.ts";
 import { createIdentity, rotateIdentity } from "../../../bootstrap/identity/identity.ts";
 import { openEnvelope } from "../../../bootstrap/identity/recovery.ts";
 import type { Identity } from "../../../clusters/identity.ts";
-import { digestKeyOf } from "../../../stacks/components/digest-key.ts";
-import { derivedSecrets, generatedSecrets } from "../../../stacks/provider/generated-secrets.ts";
+import { digestKeyOf } from "../../../stacks/components/clusters/digest-key.ts";
+import { derivedSecrets, generatedSecrets } from "../../../stacks/provider/clusters/generated-secrets.ts";
 import { resources } from "../../../stacks/provider/resources/index.ts";
-import { reveal, type ValueRecord } from "../../../stacks/provider/values.ts";
+import { reveal, type ValueRecord } from "../../../stacks/provider/core/values.ts";
 import { textsIn } from "../../support/secrets/leaked-state.ts";
 import { type Answer, Harness } from "./support/harness.ts";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { KeelsonError } from "../../../internal/errors.ts";
-import type { Value } from "../../../stacks/provider/values.ts";
+import type { Value } from "../../../stacks/provider/core/values.ts";
 import { untilAborted } from "./support/fake-backend.ts";
 import { failureOf, Harness, type State } from "./support/harness.ts";
 import { controlPlane, services, worker } from "./support/inputs.ts";

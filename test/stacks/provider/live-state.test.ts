@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { ValueRecord } from "../../../stacks/provider/values.ts";
+import type { ValueRecord } from "../../../stacks/provider/core/values.ts";
 import { kubeconfig } from "./support/fake-backend.ts";
 import { Harness, openText, type State } from "./support/harness.ts";
 import { worker } from "./support/inputs.ts";

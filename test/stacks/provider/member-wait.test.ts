@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { Provider } from "../../../stacks/provider/provider.ts";
 import { resources } from "../../../stacks/provider/resources/index.ts";
-import type { ValueRecord } from "../../../stacks/provider/values.ts";
+import type { ValueRecord } from "../../../stacks/provider/core/values.ts";
 import { FakeCluster } from "../../support/kube/fake-cluster.ts";
 import { FakeRunner, fakePool } from "../../support/ssh/fake-runner.ts";
 import { FakeWorld } from "./support/fake-backend.ts";

@@ -4,8 +4,8 @@ import type { RemovalRequest } from "../../../bootstrap/workers/remove-worker.ts
 import { KeelsonError } from "../../../internal/errors.ts";
 import { Provider } from "../../../stacks/provider/provider.ts";
 import { resources } from "../../../stacks/provider/resources/index.ts";
-import type { StoredFacts } from "../../../stacks/provider/stack-facts.ts";
-import { reveal, type ValueRecord } from "../../../stacks/provider/values.ts";
+import type { StoredFacts } from "../../../stacks/provider/core/stack-facts.ts";
+import { reveal, type ValueRecord } from "../../../stacks/provider/core/values.ts";
 import { clusterHost, operationOn } from "../../support/bootstrap/bootstrap.ts";
 import { FakeCluster, fakeNode, fakePod, fakeVolume } from "../../support/kube/fake-cluster.ts";
 import { FakeRunner, fakePool } from "../../support/ssh/fake-runner.ts";

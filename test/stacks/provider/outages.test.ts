@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { KeelsonError } from "../../../internal/errors.ts";
-import { buildKubeconfig } from "../../../stacks/provider/managed-kubeconfig.ts";
-import type { ValueRecord } from "../../../stacks/provider/values.ts";
+import { buildKubeconfig } from "../../../stacks/provider/clusters/managed-kubeconfig.ts";
+import type { ValueRecord } from "../../../stacks/provider/core/values.ts";
 import { Harness, type State } from "./support/harness.ts";
 import { clusterHosts, services, worker } from "./support/inputs.ts";
 

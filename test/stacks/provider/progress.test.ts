@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { Masker } from "../../../internal/ssh/mask.ts";
-import { decodeHostProgress, progressVariable } from "../../../stacks/provider/host-events.ts";
-import { listIntents, ResourceRow } from "../../../stacks/provider/progress.ts";
+import { decodeHostProgress, progressVariable } from "../../../stacks/provider/core/host-events.ts";
+import { listIntents, ResourceRow } from "../../../stacks/provider/core/progress.ts";
 
 describe("The row of a resource", () => {
   const open = (masker = new Masker()): readonly [ResourceRow, string[]] => {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { Secret, unknown, type Value, type ValueRecord } from "../../../stacks/provider/values.ts";
+import { Secret, unknown, type Value, type ValueRecord } from "../../../stacks/provider/core/values.ts";
 import { kubeconfig, privateKey, untilAborted } from "./support/fake-backend.ts";
 import { failureOf, Harness, InitFailed, openText, type State } from "./support/harness.ts";
 import { clusterHosts, controlPlane, identity, services, worker } from "./support/inputs.ts";

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
-import { SharedSubjects } from "../../../stacks/provider/declared-subjects.ts";
+import { SharedSubjects } from "../../../stacks/provider/core/declared-subjects.ts";
 import { type Copy, replacementPolicies } from "../../../stacks/provider/replacement-policies.ts";
 import { Replacements } from "../../../stacks/provider/replacement.ts";
 import { resources } from "../../../stacks/provider/resources/index.ts";
-import { consultedTypes } from "../../../stacks/provider/stack-facts.ts";
-import { unknown, type Value } from "../../../stacks/provider/values.ts";
+import { consultedTypes } from "../../../stacks/provider/core/stack-facts.ts";
+import { unknown, type Value } from "../../../stacks/provider/core/values.ts";
 import { Harness, type State, storedFacts, urnOf } from "./support/harness.ts";
 import { clusterHosts, controlPlane, identity, worker } from "./support/inputs.ts";
 

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { Secret, type ValueRecord } from "../../../stacks/provider/values.ts";
+import { Secret, type ValueRecord } from "../../../stacks/provider/core/values.ts";
 import { scaled } from "../../../internal/waiting/timeout-scale.ts";
 import { Harness, InitFailed, type Answer } from "./support/harness.ts";
 import { controlPlane, worker } from "./support/inputs.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { recordPath } from "../../../fleet/store/stack-records.ts";
-import { skippedDeleteHooks } from "../../../stacks/provider/skipped-hooks.ts";
+import { skippedDeleteHooks } from "../../../stacks/provider/core/skipped-hooks.ts";
 
 describe("skippedDeleteHooks", () => {
   const app = { stack: "shop/prod", cluster: "edge", inventory: { name: "keelson-db", namespace: "db" } };

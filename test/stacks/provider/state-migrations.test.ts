@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { Provider } from "../../../stacks/provider/provider.ts";
-import { type AnyResource, anyResource, type Resource } from "../../../stacks/provider/resource.ts";
+import { type AnyResource, anyResource, type Resource } from "../../../stacks/provider/core/resource.ts";
 import { anything } from "../../../internal/validation/schema.ts";
 import { FakeWorld } from "./support/fake-backend.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { defaultNetwork } from "../../../clusters/define-cluster.ts";
 import { clientServers, completeEndpoint } from "../../../clusters/endpoint.ts";
-import { clusterOrPlaceholder } from "../../../stacks/provider/hosts.ts";
+import { clusterOrPlaceholder } from "../../../stacks/provider/hosts/hosts.ts";
 
 describe("the preview of several control planes whose addresses are not known yet", () => {
   it("has a server for its kubeconfig", () => {

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { type AddressInfo, createServer, type Server } from "node:net";
 import { KeelsonError } from "../../../internal/errors.ts";
 import type { Connection, Runner } from "../../../internal/ssh/runner.ts";
-import { failFastPool } from "../../../stacks/provider/unreachable-hosts.ts";
+import { failFastPool } from "../../../stacks/provider/backend/unreachable-hosts.ts";
 import { FakeRunner, fakePool } from "../../support/ssh/fake-runner.ts";
 
 describe("an unreachable host", () => {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { changesBetween } from "../../../stacks/provider/changes.ts";
+import { changesBetween } from "../../../stacks/provider/core/changes.ts";
 import {
   hasUnknown,
   plainTexts,
@@ -12,8 +12,8 @@ import {
   fromWire,
   type Value,
   toWire,
-} from "../../../stacks/provider/values.ts";
-import { fromStruct, toStruct } from "../../../stacks/provider/wire.ts";
+} from "../../../stacks/provider/core/values.ts";
+import { fromStruct, toStruct } from "../../../stacks/provider/protocol/wire.ts";
 
 const key = fc.string({ minLength: 1, maxLength: 8 }).filter((text) => text !== "__proto__");
 const leaf = fc.oneof(

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { watchedClusters, watchedValue } from "../../../stacks/provider/watched-clusters.ts";
+import { watchedClusters, watchedValue } from "../../../stacks/provider/backend/watched-clusters.ts";
 
 describe("The clusters that a run is about", () => {
   for (const [title, value, wanted] of [

@@ -12,14 +12,14 @@ import { treatMocksAsEngine } from "../../../stacks/pulumi-internals/current-run
 import { parseUrn, scopeBelow } from "../../../stacks/pulumi-internals/urn.ts";
 import { Provider } from "../../../stacks/provider/provider.ts";
 import { resources } from "../../../stacks/provider/resources/index.ts";
-import { reveal, type Value } from "../../../stacks/provider/values.ts";
-import { fromStruct } from "../../../stacks/provider/wire.ts";
+import { reveal, type Value } from "../../../stacks/provider/core/values.ts";
+import { fromStruct } from "../../../stacks/provider/protocol/wire.ts";
 import { FakeWorld } from "../../stacks/provider/support/fake-backend.ts";
 import type { MemoryCluster } from "../kube/memory-cluster.ts";
 import { createData } from "./controllers.ts";
 import { declareProgram, type Program } from "./program.ts";
 import type { DataStack, Outcome } from "./scenarios.ts";
-import { deliveryMemory } from "../../../stacks/provider/backend.ts";
+import { deliveryMemory } from "../../../stacks/provider/core/backend.ts";
 
 interface Entry {
   readonly urn: string;

@@ -1,13 +1,13 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { OpenPulumi } from "../../../cli/fleet/pulumi/stack-updates.ts";
 import { KeelsonError } from "../../../internal/errors.ts";
-import { ExistingCluster } from "../../../stacks/components/existing-cluster.ts";
-import { Workload, type WorkloadArgs } from "../../../stacks/components/workload.ts";
+import { ExistingCluster } from "../../../stacks/components/clusters/existing-cluster.ts";
+import { Workload, type WorkloadArgs } from "../../../stacks/components/workloads/workload.ts";
 import { Provider } from "../../../stacks/provider/provider.ts";
-import { realBackend } from "../../../stacks/provider/real-backend.ts";
+import { realBackend } from "../../../stacks/provider/backend/real-backend.ts";
 import { resources } from "../../../stacks/provider/resources/index.ts";
-import type { ResourceState } from "../../../stacks/provider/state.ts";
-import { fromWire, reveal, type Wire } from "../../../stacks/provider/values.ts";
+import type { ResourceState } from "../../../stacks/provider/core/state.ts";
+import { fromWire, reveal, type Wire } from "../../../stacks/provider/core/values.ts";
 import { treatMocksAsEngine } from "../../../stacks/pulumi-internals/current-run.ts";
 
 const setType = "keelson:index:AppliedSet";

@@ -2,7 +2,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { Provider } from "@pulumi/kubernetes/provider.js";
 import { WebService } from "../../../constructs/index.ts";
 import type { Cluster } from "../../../stacks/cluster/cluster.ts";
-import { Workload, type WorkloadArgs } from "../../../stacks/components/workload.ts";
+import { Workload, type WorkloadArgs } from "../../../stacks/components/workloads/workload.ts";
 
 /** WebService properties that produce no findings. */
 export const web = {

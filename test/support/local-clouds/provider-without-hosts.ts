@@ -4,7 +4,7 @@
  */
 import { defaultKubernetes } from "../../../clusters/kubernetes-versions.ts";
 import { text } from "../../../internal/kube/model/fields.ts";
-import type { AnyResource, Call } from "../../../stacks/provider/resource.ts";
+import type { AnyResource, Call } from "../../../stacks/provider/core/resource.ts";
 import { resources } from "../../../stacks/provider/resources/index.ts";
 import { runProvider } from "../../../stacks/provider/run.ts";
 

@@ -1,4 +1,4 @@
-import type { AnyResource, Call } from "../../../stacks/provider/resource.ts";
+import type { AnyResource, Call } from "../../../stacks/provider/core/resource.ts";
 import { recordIntent } from "./record-intent.ts";
 import { stopAt } from "./stop-at.ts";
 

@@ -1,8 +1,8 @@
-import type { ProviderBackend } from "../../../stacks/provider/backend.ts";
-import { realBackend as productionBackend } from "../../../stacks/provider/real-backend.ts";
+import type { ProviderBackend } from "../../../stacks/provider/core/backend.ts";
+import { realBackend as productionBackend } from "../../../stacks/provider/backend/real-backend.ts";
 import { simulatedBootstrap } from "./bootstrap.ts";
 
-/** Takes the place of stacks/provider/real-backend.ts in the bundle. */
+/** Takes the place of stacks/provider/backend/real-backend.ts in the bundle. */
 export function realBackend(): ProviderBackend {
   return {
     ...productionBackend(),

@@ -7,7 +7,7 @@ import type { Cluster } from "../../../clusters/cluster.ts";
 import type { HostFacts } from "../../../clusters/facts.ts";
 import { compareVersions } from "../../../clusters/kubernetes-versions.ts";
 import { errorCodes, KeelsonError, ProblemsError } from "../../../internal/errors.ts";
-import type { Bootstrap } from "../../../stacks/provider/backend.ts";
+import type { Bootstrap } from "../../../stacks/provider/core/backend.ts";
 import { changeHost, readHost, readIfReachable } from "./agent-client.ts";
 import { type HostState, nodeSoftware } from "./protocol.ts";
 

@@ -10,7 +10,7 @@ const root = join(here, "../../..");
 
 /** The modules of keelson that files of this folder replace. */
 const substitutes: Readonly<Record<string, string>> = {
-  "stacks/provider/real-backend.ts": "backend.ts",
+  "stacks/provider/backend/real-backend.ts": "backend.ts",
   "internal/ssh/pool.ts": "pool.ts",
   "internal/machines/index.ts": "machines.ts",
   "bootstrap/hosted/control-plane.ts": "hosted.ts",

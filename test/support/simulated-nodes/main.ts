@@ -3,7 +3,7 @@
  * the test at SIMULATED_NODES_URL, which may refuse it.
  */
 import type { Operation, WorkerRequest } from "../../../bootstrap/host/operation.ts";
-import type { AnyResource, Call } from "../../../stacks/provider/resource.ts";
+import type { AnyResource, Call } from "../../../stacks/provider/core/resource.ts";
 import { resources } from "../../../stacks/provider/resources/index.ts";
 import { runProvider } from "../../../stacks/provider/run.ts";
 import { FakeWorld } from "../../stacks/provider/support/fake-backend.ts";

@@ -5,8 +5,8 @@ import * as pulumi from "@pulumi/pulumi";
 import { defaultNetwork } from "../../../../clusters/define-cluster.ts";
 import { completeEndpoint } from "../../../../clusters/endpoint.ts";
 import { Volume } from "../../../../constructs/index.ts";
-import { addOnProfile, deployAddOns, planPlatform } from "../../../../stacks/components/add-ons.ts";
-import { cloudIntegration } from "../../../../stacks/components/cloud-integration.ts";
+import { addOnProfile, deployAddOns, planPlatform } from "../../../../stacks/components/add-ons/add-ons.ts";
+import { cloudIntegration } from "../../../../stacks/components/hosts/cloud-integration.ts";
 import { type Cluster, ExistingCluster, Workload } from "../../../../stacks/index.ts";
 import type { ConnectionArgs } from "../../../../stacks/sdk/resources.ts";
 

@@ -2,7 +2,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { defaultNetwork } from "../../../../clusters/define-cluster.ts";
 import { hetzner } from "../../../../stacks/clouds/hetzner/index.ts";
 import { openstack } from "../../../../stacks/clouds/openstack/index.ts";
-import { declareMachines } from "../../../../stacks/components/machines.ts";
+import { declareMachines } from "../../../../stacks/components/hosts/machines.ts";
 
 const config = new pulumi.Config();
 const range = "127.0.0.0/8";

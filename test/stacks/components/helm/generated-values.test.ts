@@ -1,6 +1,9 @@
 import assert from "node:assert/strict";
-import { type Candidate, keepGenerated } from "../../../../stacks/components/helm/generated-values.ts";
-import { doubtAbout } from "../../../../stacks/components/helm/kept-warnings.ts";
+import {
+  type Candidate,
+  keepGenerated,
+} from "../../../../stacks/components/workloads/helm/generated-values.ts";
+import { doubtAbout } from "../../../../stacks/components/workloads/helm/kept-warnings.ts";
 
 function field(id: string, form: (word: string) => string, more: Partial<Candidate> = {}): Candidate {
   const samples = [form("Fresh1"), form("Other2")] as const;

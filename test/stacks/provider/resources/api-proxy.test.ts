@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { parse } from "yaml";
 import { readAccess } from "../../../../internal/kube/access.ts";
 import { apiProxy } from "../../../../stacks/provider/resources/api-proxy.ts";
-import type { Call } from "../../../../stacks/provider/resource.ts";
+import type { Call } from "../../../../stacks/provider/core/resource.ts";
 
 const kubeconfig = JSON.stringify({
   clusters: [{ name: "edge", cluster: { server: "https://10.0.0.11:6443" } }],

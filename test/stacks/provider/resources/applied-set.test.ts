@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { KubeObject } from "../../../../delivery/index.ts";
 import { KeelsonError } from "../../../../internal/errors.ts";
-import { Secret, type ValueRecord } from "../../../../stacks/provider/values.ts";
+import { Secret, type ValueRecord } from "../../../../stacks/provider/core/values.ts";
 import { configMap } from "../../../support/delivery/objects.ts";
 import { failureOf, Harness, openText, type State } from "../support/harness.ts";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { KeelsonError } from "../../../../internal/errors.ts";
-import type { Call } from "../../../../stacks/provider/resource.ts";
+import type { Call } from "../../../../stacks/provider/core/resource.ts";
 import { cloudCleanup, cloudCleanupGuard } from "../../../../stacks/provider/resources/cloud-cleanup.ts";
 
 describe("the cleanup of a managed cluster's load balancers", () => {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { ValueRecord } from "../../../../stacks/provider/values.ts";
+import type { ValueRecord } from "../../../../stacks/provider/core/values.ts";
 import { Harness } from "../support/harness.ts";
 import { clusterHosts, services } from "../support/inputs.ts";
 

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { format, magic } from "../../../../bootstrap/backup/encryption.ts";
 import { inspectHosts } from "../../../../bootstrap/preflight/inspect-hosts.ts";
-import { Secret, type ValueRecord } from "../../../../stacks/provider/values.ts";
+import { Secret, type ValueRecord } from "../../../../stacks/provider/core/values.ts";
 import recordedBundle from "../../../promises/0.4.0/bundle.json" with { type: "json" };
 import { useFileTrees } from "../../../support/harness/file-tree.ts";
 import { Harness } from "../support/harness.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { createIdentity, openOperation } from "../../../../bootstrap/index.ts";
-import type { Call } from "../../../../stacks/provider/resource.ts";
+import type { Call } from "../../../../stacks/provider/core/resource.ts";
 import { controlPlane } from "../../../../stacks/provider/resources/control-plane.ts";
 import { cluster, clusterHost } from "../../../support/bootstrap/bootstrap.ts";
 import { fakePool } from "../../../support/ssh/fake-runner.ts";

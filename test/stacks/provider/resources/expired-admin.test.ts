@@ -8,7 +8,7 @@ import {
 } from "../../../../bootstrap/index.ts";
 import { runLeases } from "../../../../bootstrap/lease/run-leases.ts";
 import type { Identity } from "../../../../clusters/identity.ts";
-import type { Call } from "../../../../stacks/provider/resource.ts";
+import type { Call } from "../../../../stacks/provider/core/resource.ts";
 import { controlPlane } from "../../../../stacks/provider/resources/control-plane.ts";
 import { cluster, clusterHost } from "../../../support/bootstrap/bootstrap.ts";
 import { startEmptyApi } from "../../../support/bootstrap/empty-api.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { waitForAddress } from "../../../../bootstrap/host/wait-for-address.ts";
 import { KeelsonError } from "../../../../internal/errors.ts";
 import { SshPool } from "../../../../internal/ssh/pool.ts";
-import { Secret, type ValueRecord } from "../../../../stacks/provider/values.ts";
+import { Secret, type ValueRecord } from "../../../../stacks/provider/core/values.ts";
 import { FakeRunner } from "../../../support/ssh/fake-runner.ts";
 import { type KeyPair, makeKey, type SshServer, startSshServer } from "../../../support/ssh/ssh-server.ts";
 import { Harness, openText } from "../support/harness.ts";

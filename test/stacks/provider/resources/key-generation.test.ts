@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { withRecoveryKey } from "../../../../bootstrap/index.ts";
 import type { Identity } from "../../../../clusters/identity.ts";
-import { reveal, type ValueRecord } from "../../../../stacks/provider/values.ts";
+import { reveal, type ValueRecord } from "../../../../stacks/provider/core/values.ts";
 import { Harness, type State } from "../support/harness.ts";
 import { controlPlane } from "../support/inputs.ts";
 

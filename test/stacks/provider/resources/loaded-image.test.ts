@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { unknown, type ValueRecord } from "../../../../stacks/provider/values.ts";
+import { unknown, type ValueRecord } from "../../../../stacks/provider/core/values.ts";
 import { Harness, type State } from "../support/harness.ts";
 import { clusterHosts } from "../support/inputs.ts";
 

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { reveal, type ValueRecord } from "../../../../stacks/provider/values.ts";
+import { reveal, type ValueRecord } from "../../../../stacks/provider/core/values.ts";
 import { Harness, type State } from "../support/harness.ts";
 
 const type = "LocalMachine";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { workerJoinIntent } from "../../../../bootstrap/phases/join.ts";
 import { KeelsonError } from "../../../../internal/errors.ts";
-import type { Value, ValueRecord } from "../../../../stacks/provider/values.ts";
+import type { Value, ValueRecord } from "../../../../stacks/provider/core/values.ts";
 import { Harness, InitFailed, type State } from "../support/harness.ts";
 import { clusterHosts, services, worker } from "../support/inputs.ts";
 

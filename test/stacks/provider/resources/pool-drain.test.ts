@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import type { Call } from "../../../../stacks/provider/resource.ts";
+import type { Call } from "../../../../stacks/provider/core/resource.ts";
 import { poolDrain } from "../../../../stacks/provider/resources/pool-drain.ts";
-import { reveal, type ValueRecord } from "../../../../stacks/provider/values.ts";
+import { reveal, type ValueRecord } from "../../../../stacks/provider/core/values.ts";
 import { startApiServer } from "../../../support/kube/api-server.ts";
 import { FakeCluster, fakeNode, fakeVolume } from "../../../support/kube/fake-cluster.ts";
 import { Harness, type State, storedFacts } from "../support/harness.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { reveal, type ValueRecord } from "../../../../stacks/provider/values.ts";
+import { reveal, type ValueRecord } from "../../../../stacks/provider/core/values.ts";
 import { Harness, InitFailed, type State } from "../support/harness.ts";
 import { controlPlane } from "../support/inputs.ts";
 

@@ -9,7 +9,7 @@ import type {
   MachineDriver,
   MachineStatus,
 } from "../../../../internal/machines/driver.ts";
-import type { Bootstrap, ProviderBackend } from "../../../../stacks/provider/backend.ts";
+import type { Bootstrap, ProviderBackend } from "../../../../stacks/provider/core/backend.ts";
 import { KeelsonError, throwIfAborted } from "../../../../internal/errors.ts";
 import { FakeDelivery } from "./fake-delivery.ts";
 

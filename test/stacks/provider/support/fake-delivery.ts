@@ -8,7 +8,7 @@ import type {
 } from "../../../../delivery/index.ts";
 import { KeelsonError } from "../../../../internal/errors.ts";
 import { accessRecord } from "../../../../fleet/store/stack-records.ts";
-import type { Delivery } from "../../../../stacks/provider/backend.ts";
+import type { Delivery } from "../../../../stacks/provider/core/backend.ts";
 
 /** A release store and clusters in memory. */
 export class FakeDelivery implements Delivery {

@@ -7,15 +7,15 @@ import type { LogRequest } from "@pulumi/pulumi/proto/engine_pb.js";
 import services from "@pulumi/pulumi/proto/provider_grpc_pb.js";
 import messages from "@pulumi/pulumi/proto/provider_pb.js";
 import statusMessages from "@pulumi/pulumi/proto/status_pb.js";
-import { EngineConnection } from "../../../../stacks/provider/engine-client.ts";
+import { EngineConnection } from "../../../../stacks/provider/protocol/engine-client.ts";
 import { Provider } from "../../../../stacks/provider/provider.ts";
 import { resources } from "../../../../stacks/provider/resources/index.ts";
-import { serve } from "../../../../stacks/provider/server.ts";
+import { serve } from "../../../../stacks/provider/protocol/server.ts";
 import { packageVersion, packageVersionKey } from "../../../../stacks/provider/version.ts";
-import { factsKey, type StackFacts, type StoredFacts } from "../../../../stacks/provider/stack-facts.ts";
+import { factsKey, type StackFacts, type StoredFacts } from "../../../../stacks/provider/core/stack-facts.ts";
 import { parseUrn } from "../../../../stacks/pulumi-internals/urn.ts";
-import { Secret, type Value, type ValueRecord, toWire } from "../../../../stacks/provider/values.ts";
-import { fromStruct, toStruct } from "../../../../stacks/provider/wire.ts";
+import { Secret, type Value, type ValueRecord, toWire } from "../../../../stacks/provider/core/values.ts";
+import { fromStruct, toStruct } from "../../../../stacks/provider/protocol/wire.ts";
 import { FakeWorld } from "./fake-backend.ts";
 
 export interface LogLine {

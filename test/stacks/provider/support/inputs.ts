@@ -1,4 +1,4 @@
-import { Secret, type Value, type ValueRecord } from "../../../../stacks/provider/values.ts";
+import { Secret, type Value, type ValueRecord } from "../../../../stacks/provider/core/values.ts";
 import { kubeconfig, privateKey, testCertificate } from "./fake-backend.ts";
 
 const clusterId = "east-0123456789abcdef";

@@ -1,0 +1,20 @@
+import { kubeClient, type KubeClient, type KubeClientOptions } from "../../internal/kube/client.ts";
+
+/**
+ * The connection timeout, which is all that an unreachable cluster costs. It allows for one lost SYN, which TCP
+ * retransmits after a second (RFC 6298), and three round trips of half a second for TCP and TLS.
+ */
+const connectingMs = 3000;
+
+/**
+ * Creates a client for delivering objects. It is tuned for runs with hundreds of clusters: the few requests of a small
+ * app share one connection.
+ *
+ * @throws the errors of `kubeClient`
+ */
+export function connectCluster(
+  kubeconfig: string,
+  options: Pick<KubeClientOptions, "env"> = {},
+): Promise<KubeClient> {
+  return kubeClient({ ...options, kubeconfig, maxWaiting: 2, connectingMs });
+}

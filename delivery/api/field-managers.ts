@@ -1,0 +1,42 @@
+import type { KubeObject, ManagedFields } from "../../internal/kube/model/object.ts";
+import { nameOf } from "../../internal/kube/model/object.ts";
+import { retryCall } from "../../internal/kube/retry-call.ts";
+import type { Session } from "./session.ts";
+import { findSameObject } from "../health/wait-for-deletion.ts";
+
+/** The field managers of the tools that install objects, as opposed to controllers and manual edits. */
+export const installers: readonly string[] = [
+  "helm",
+  "kubectl",
+  "kubectl-client-side-apply",
+  "kubectl-create",
+];
+
+/**
+ * Removes field managers from an object without changing any value. The fields that they shared with the set then belong
+ * to the set alone, so that it can change and remove them. Their other fields stay, without an owner.
+ */
+export async function dropManagers(
+  session: Session,
+  object: KubeObject,
+  names: readonly string[],
+  ofSubresource = "",
+): Promise<void> {
+  const isDropped = ({ manager, subresource = "" }: ManagedFields): boolean =>
+    subresource === ofSubresource && names.includes(manager);
+  if (!(object.metadata.managedFields ?? []).some(isDropped)) return;
+  await retryCall({
+    what: `take over the fields of ${nameOf(object)} on cluster "${session.cluster}"`,
+    signal: session.signal,
+    // Just after a restore, controllers update the status of objects often.
+    maxRaces: 9,
+    send: async () => {
+      const live = await findSameObject(session, object);
+      if (live === undefined) return;
+      const { resourceVersion, managedFields = [] } = live.metadata;
+      await session.api.patch(await session.paths.resourceOf(live, session.signal), live.metadata, {
+        metadata: { resourceVersion, managedFields: managedFields.filter((each) => !isDropped(each)) },
+      });
+    },
+  });
+}

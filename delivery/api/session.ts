@@ -1,0 +1,102 @@
+import { randomUUID } from "node:crypto";
+import { KubeApi } from "../../internal/kube/api.ts";
+import type { KubeClient } from "../../internal/kube/client.ts";
+import type { KubeObject } from "../../internal/kube/model/object.ts";
+import { ResourcePaths } from "../../internal/kube/resource-paths.ts";
+import { Masker } from "../../internal/ssh/mask.ts";
+import { type FieldChange, secretsIn } from "../preview/diff.ts";
+import type { HookPhase } from "../hooks.ts";
+import { scaled } from "../../internal/waiting/timeout-scale.ts";
+
+/** The API server's own limit. A large CRD or a slow webhook can take most of it. */
+const writeTimeoutMs = 60_000;
+
+/** The cluster that objects are delivered to. */
+export interface TargetCluster {
+  /** The cluster's name, which is used in messages. */
+  readonly name: string;
+  readonly client: Pick<KubeClient, "request" | "find">;
+}
+
+/** What an operation did with an object. */
+export type Action =
+  | "created"
+  | "changed"
+  | "unchanged"
+  | "corrected"
+  | "drifted"
+  | "pruned"
+  | "kept"
+  | "terminating";
+
+/** A progress event of an operation. */
+export type DeliveryEvent =
+  | {
+      readonly type: "object";
+      /** The object's group, kind, namespace and name, such as `apps/Deployment shop/web`. */
+      readonly object: string;
+      readonly action: Action;
+      /** The fields that differ from before; values of Secrets are masked. */
+      readonly changes: readonly FieldChange[];
+    }
+  /** Validation has passed, and the operation starts to change the cluster. */
+  | { readonly type: "begins" }
+  /** A Helm hook starts. */
+  | { readonly type: "hook"; readonly object: string; readonly phase: HookPhase }
+  /** The API server accepted an object with a warning, such as a Pod Security violation or a deprecated API. */
+  | { readonly type: "warning"; readonly object: string; readonly message: string }
+  | { readonly type: "waiting"; readonly why: string };
+
+/** The options that all delivery operations accept. */
+export interface DeliveryOptions {
+  /** The maximum number of objects that are processed in parallel. @default 8 */
+  readonly limit?: number;
+  readonly onEvent?: (event: DeliveryEvent) => void;
+  readonly signal?: AbortSignal;
+}
+
+/** One operation on one cluster. */
+export interface Session {
+  /** A unique ID of this operation. */
+  readonly run: string;
+  readonly cluster: string;
+  readonly client: TargetCluster["client"];
+  readonly api: KubeApi;
+  readonly paths: ResourcePaths;
+  readonly limit: number;
+  readonly emit: (event: DeliveryEvent) => void;
+  /** Masks Secret values in the API server's messages. */
+  readonly mask: (text: string) => string;
+  readonly signal: AbortSignal | undefined;
+}
+
+/** Starts an operation. The Secret values among these objects are masked in its errors. */
+export function openSession(
+  { name, client }: TargetCluster,
+  objects: readonly KubeObject[],
+  { limit = 8, onEvent = () => undefined, signal }: DeliveryOptions,
+): Session {
+  const masker = new Masker();
+  for (const secret of objects.flatMap(secretsIn)) masker.add(secret);
+  return {
+    run: randomUUID(),
+    cluster: name,
+    client,
+    api: new KubeApi(client, signal, undefined, scaled(writeTimeoutMs)),
+    paths: new ResourcePaths(client),
+    limit,
+    emit: onEvent,
+    mask: (text) => masker.mask(text),
+    signal,
+  };
+}
+
+/** The session's cluster, for another operation. */
+export function targetOf({ cluster, client }: Session): TargetCluster {
+  return { name: cluster, client };
+}
+
+/** The session's abort signal as a request option. */
+export function signalOf({ signal }: Session): { readonly signal?: AbortSignal } {
+  return signal === undefined ? {} : { signal };
+}

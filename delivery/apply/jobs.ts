@@ -1,0 +1,106 @@
+// Waiting for a Job or a hook's Pod, and deleting one before it runs again.
+import { KeelsonError } from "../../internal/errors.ts";
+import { integer, valueAt } from "../../internal/kube/model/fields.ts";
+import {
+  hasRevision,
+  declaredRevision,
+  immutableJobFields,
+  resultOf,
+} from "../../internal/kube/model/job.ts";
+import { describeCommand } from "../../internal/kube/model/object-id.ts";
+import { type KubeObject, nameOf } from "../../internal/kube/model/object.ts";
+import { retryCall } from "../../internal/kube/retry-call.ts";
+import { objectDigest } from "../inventory/digest.ts";
+import { podsOf } from "../health/pods.ts";
+import { poll } from "../health/poll.ts";
+import { deleteObject } from "../deletion/prune.ts";
+import type { Session } from "../api/session.ts";
+import { findSameObject } from "../health/wait-for-deletion.ts";
+
+/** What identifies one run of a Job, together with its name. */
+export function revisionOf(job: KubeObject): string {
+  const spec = immutableJobFields.map((path) => valueAt(job, path) ?? null);
+  return declaredRevision(job) ?? objectDigest({ apiVersion: "", kind: "", metadata: { name: "" }, spec });
+}
+
+/** Whether an earlier manifest of the same name describes the same run. */
+export function isSameRun(earlier: KubeObject, wanted: KubeObject): boolean {
+  const revision = declaredRevision(wanted);
+  return revision === undefined ? revisionOf(earlier) === revisionOf(wanted) : hasRevision(earlier, revision);
+}
+
+/** Waits until a live Job or Pod has finished. Returns why it failed, or undefined if it succeeded. */
+export async function waitForResult(
+  session: Session,
+  job: KubeObject,
+  { what, timeoutMs }: { readonly what: string; readonly timeoutMs: number },
+): Promise<string | undefined> {
+  let problem: string | undefined;
+  await poll(session, {
+    what,
+    deadlineMs: timeoutMs,
+    objects: [job],
+    check: async () => {
+      const live = await findSameObject(session, job);
+      const result = live === undefined ? { problem: "it was deleted before it finished" } : resultOf(live);
+      problem = result?.problem;
+      return result === undefined
+        ? [`${nameOf(job)}: it has not finished, see \`${describeCommand(job)}\``]
+        : [];
+    },
+  });
+  return problem;
+}
+
+/** Waits until no pod of a live Job is running. One that cannot start does not count. */
+export async function waitUntilIdle(session: Session, job: KubeObject, timeoutMs: number): Promise<void> {
+  await poll(session, {
+    what: `the earlier ${nameOf(job)} to finish`,
+    deadlineMs: timeoutMs,
+    check: async () => {
+      const running = integer(await findSameObject(session, job), "status.ready") ?? 0;
+      return running === 0
+        ? []
+        : [
+            `it is running; to stop it, run \`kubectl delete job ${job.metadata.name} -n ${job.metadata.namespace ?? ""}\``,
+          ];
+    },
+  });
+}
+
+/** Deletes an object and waits until it is gone. A Job's pods must have stopped too, so that two runs never overlap. */
+export async function deleteAndWait(session: Session, live: KubeObject, timeoutMs: number): Promise<void> {
+  await retryCall({
+    what: `delete ${nameOf(live)} on cluster "${session.cluster}"`,
+    signal: session.signal,
+    send: async () => {
+      const current = await findSameObject(session, live);
+      if (current !== undefined) await deleteObject(session, current);
+    },
+  });
+  const mayRun = live.kind === "Job" && resultOf(live) === undefined;
+  await poll(session, {
+    what: `${nameOf(live)} to be deleted`,
+    deadlineMs: timeoutMs,
+    check: async () => {
+      const pods = mayRun ? await podsOf(session, live) : [];
+      const left = [
+        await findSameObject(session, live),
+        ...pods.filter((pod) => resultOf(pod) === undefined),
+      ];
+      return left.flatMap((each) => (each === undefined ? [] : [`${nameOf(each)} is still terminating`]));
+    },
+  });
+}
+
+/** The error for a failed Job that a release waits for. */
+export function jobFailedError({ cluster, mask }: Session, job: KubeObject, problem: string): KeelsonError {
+  const { name, namespace = "" } = job.metadata;
+  return new KeelsonError(
+    "KEELSON_RELEASE_FAILED",
+    `Cannot complete the release on cluster "${cluster}": ${nameOf(job)} has failed: ${mask(problem)}`,
+    {
+      fix: `Run \`kubectl logs job/${name} -n ${namespace}\` to find the cause, then run the same command again, which reruns the Job`,
+    },
+  );
+}

@@ -1,0 +1,58 @@
+import type { KubeObject } from "../../internal/kube/model/object.ts";
+import type { Inventory } from "../inventory/apply-set.ts";
+import type { Loss } from "./data-loss.ts";
+import { text } from "../../internal/kube/model/fields.ts";
+import { hasController } from "../inventory/membership.ts";
+import { groupOf, keyOf } from "../../internal/kube/model/object-id.ts";
+import { isKept } from "../../internal/kube/model/retention.ts";
+
+/** A member of a set that is no longer in the release. */
+export interface Leftover {
+  readonly object: KubeObject;
+  /** Whether it is only removed from the set, and stays in the cluster. */
+  readonly stays: boolean;
+  /** The data that is deleted with it, or because of which it stays. @default - none */
+  readonly losses?: readonly Loss[];
+}
+
+/**
+ * Finds the members that are no longer in the release, and decides which stay in the cluster: those with a keep
+ * annotation, those that a controller now owns, and the Namespaces and CRDs that the set still needs.
+ */
+export function leftoversOf(
+  members: readonly KubeObject[],
+  wanted: readonly KubeObject[],
+  inventory?: Inventory,
+): readonly Leftover[] {
+  const keys = new Set(wanted.map(keyOf));
+  const needed = new Set([
+    ...(inventory === undefined ? [] : [namespaceText(inventory.namespace)]),
+    ...wanted.flatMap(({ metadata: { namespace } }) =>
+      namespace === undefined ? [] : [namespaceText(namespace)],
+    ),
+    ...wanted.map(({ apiVersion, kind }) => kindText(groupOf(apiVersion), kind)),
+  ]);
+  return members
+    .filter((member) => !keys.has(keyOf(member)))
+    .map((object) => ({
+      object,
+      stays: isKept(object) || hasController(object) || needed.has(providedBy(object)),
+    }));
+}
+
+/** The namespace or custom kind that an object provides to others; empty if it provides neither. */
+function providedBy(object: KubeObject): string {
+  const key = keyOf(object);
+  if (key === namespaceText(object.metadata.name)) return key;
+  return key.startsWith("apiextensions.k8s.io/CustomResourceDefinition ")
+    ? kindText(text(object, "spec.group"), text(object, "spec.names.kind"))
+    : "";
+}
+
+function namespaceText(name: string): string {
+  return `Namespace ${name}`;
+}
+
+function kindText(group: string, kind: string): string {
+  return `kind ${group}/${kind}`;
+}

@@ -1,0 +1,42 @@
+import { hasStatus } from "../../internal/kube/errors.ts";
+import { text, valueAt } from "../../internal/kube/model/fields.ts";
+import { resultOf } from "../../internal/kube/model/job.ts";
+import { Pod } from "../../internal/kube/model/kinds.ts";
+import { selectorText } from "../../internal/kube/model/label-selector.ts";
+import { type KubeObject, nameOf } from "../../internal/kube/model/object.ts";
+import { poll } from "./poll.ts";
+import type { Session } from "../api/session.ts";
+
+/** The pods that a workload or a live Job selects. Empty without the RBAC permission to list them. */
+export async function podsOf(session: Session, workload: KubeObject): Promise<readonly KubeObject[]> {
+  const labels = selectorText(valueAt(workload, "spec.selector"));
+  if (labels === "") return [];
+  return session.api.list(Pod, { namespace: workload.metadata.namespace, labels }).catch((error: unknown) => {
+    if (hasStatus(error, 403)) return [];
+    throw error;
+  });
+}
+
+/**
+ * Waits until the pods that a rollout has replaced have stopped, because they still make and serve requests. A pod that
+ * has outlived its grace period is on an unreachable node.
+ */
+export async function waitForOldPods(
+  session: Session,
+  workloads: readonly KubeObject[],
+  timeoutMs: number,
+): Promise<void> {
+  const isStopping = (pod: KubeObject): boolean =>
+    Date.parse(text(pod, "metadata.deletionTimestamp")) > Date.now() && resultOf(pod) === undefined;
+  await poll(session, {
+    what: "the pods of the previous version to stop",
+    deadlineMs: timeoutMs,
+    check: async () => {
+      const pods = await Promise.all(workloads.map((workload) => podsOf(session, workload)));
+      return pods
+        .flat()
+        .filter(isStopping)
+        .map((pod) => `${nameOf(pod)} is still terminating`);
+    },
+  });
+}

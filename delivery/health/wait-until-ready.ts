@@ -1,0 +1,148 @@
+import { KeelsonError } from "../../internal/errors.ts";
+import { type KubeObject, nameOf } from "../../internal/kube/model/object.ts";
+import type { Inventory } from "../inventory/apply-set.ts";
+import { canaryVerdict } from "./canary-verdict.ts";
+import { text, valueAt } from "../../internal/kube/model/fields.ts";
+import { findAllLive, readSet } from "../inventory/live-state.ts";
+import { kindOf, describeCommand, keyOf } from "../../internal/kube/model/object-id.ts";
+import { poll } from "./poll.ts";
+import type { Session } from "../api/session.ts";
+import type { ObjectStatus } from "../../internal/kube/model/readiness-rules.ts";
+import { statusOf } from "../../internal/kube/model/readiness.ts";
+import { isJob, resultOf } from "../../internal/kube/model/job.ts";
+import { jobFailedError } from "../apply/jobs.ts";
+
+/**
+ * Waits until these members of a set are ready, their Jobs have completed and their canaries are promoted.
+ *
+ * @throws KeelsonError KEELSON_RELEASE_FAILED as soon as one has failed, KEELSON_TIMEOUT, KEELSON_API_UNAVAILABLE
+ */
+export async function waitUntilReady(
+  session: Session,
+  objects: readonly KubeObject[],
+  { inventory, timeoutMs }: { readonly inventory: Inventory; readonly timeoutMs: number },
+): Promise<void> {
+  const began = performance.now();
+  const awaited = objects.filter((object) => !isExemptFromWait(object));
+  await poll(session, {
+    what: `app "${inventory.namespace}/${inventory.name}" to become ready`,
+    deadlineMs: timeoutMs,
+    objects: awaited,
+    check: async () => {
+      const { members } = await readSet(session, inventory);
+      return awaited.flatMap((object) => {
+        const { status, message } = readinessOf(object, members, performance.now() - began);
+        if (status === "Failed") throw releaseFailedError(session, object, message);
+        return status === "Current" ? [] : [`${nameOf(object)}: ${message}`];
+      });
+    },
+  });
+}
+
+/**
+ * Waits until Flagger has promoted the latest version of the Canaries among these objects, which need not be in a set.
+ *
+ * @throws the errors of `waitUntilReady`
+ */
+export async function waitForPromotions(
+  session: Session,
+  objects: readonly KubeObject[],
+  timeoutMs: number,
+): Promise<void> {
+  const began = performance.now();
+  for (const canary of objects.filter((object) => kindOf(object) === "flagger.app/Canary")) {
+    const [apiVersion = "", kind = "", name = ""] = ["apiVersion", "kind", "name"].map((field) =>
+      text(canary, `spec.targetRef.${field}`),
+    );
+    await poll(session, {
+      what: `${nameOf(canary)} to be promoted`,
+      deadlineMs: timeoutMs,
+      check: async () => {
+        const live = await findAllLive(session, [
+          canary,
+          { apiVersion, kind, metadata: { ...canary.metadata, name } },
+        ]);
+        const { status, message } = readinessOf(
+          canary,
+          new Map(live.map((each) => [keyOf(each), each])),
+          performance.now() - began,
+        );
+        if (status === "Failed") throw releaseFailedError(session, canary, message);
+        return status === "Current" ? [] : [`${nameOf(canary)}: ${message}`];
+      },
+    });
+  }
+}
+
+/**
+ * Waits until these live workloads, which need not be in a set, have replaced their pods.
+ *
+ * @throws the errors of `waitUntilReady`
+ */
+export async function waitForRollouts(
+  session: Session,
+  workloads: readonly KubeObject[],
+  timeoutMs: number,
+): Promise<void> {
+  const awaited = workloads.filter((each) => !isExemptFromWait(each));
+  await poll(session, {
+    what: "the rollout to finish",
+    deadlineMs: timeoutMs,
+    check: async () =>
+      (await findAllLive(session, awaited)).flatMap((live) => {
+        const { status, message } = statusOf(live);
+        if (status === "Failed") throw releaseFailedError(session, live, message);
+        return status === "Current" ? [] : [`${nameOf(live)}: ${message}`];
+      }),
+  });
+}
+
+/** The error for an object that has failed while a release waits for it. */
+export function releaseFailedError(session: Session, object: KubeObject, why: string): KeelsonError {
+  if (isJob(object)) return jobFailedError(session, object, why);
+  return new KeelsonError(
+    "KEELSON_RELEASE_FAILED",
+    `Cannot complete the release on cluster "${session.cluster}": ${nameOf(object)} has failed: ${session.mask(why)}`,
+    {
+      fix: `Run \`${describeCommand(object)}\` to find the cause, then deploy a corrected or the previous version`,
+    },
+  );
+}
+
+function readinessOf(
+  object: KubeObject,
+  members: ReadonlyMap<string, KubeObject>,
+  waitedMs: number,
+): ObjectStatus {
+  const key = keyOf(object);
+  const live = members.get(key);
+  if (live === undefined) return { status: "InProgress", message: "it does not exist" };
+  if (key.startsWith("flagger.app/Canary ")) return canaryVerdict(live, [...members.values()], waitedMs);
+  const judgement = statusOf(live);
+  // kstatus is content with a Job that runs and a Pod that has failed.
+  if (key.startsWith("Pod ") && text(live, "status.phase") === "Failed")
+    return { ...judgement, status: "Failed" };
+  const isRunning = isJob(live) ? resultOf(live) === undefined : isRunningSparkJob(live);
+  return isRunning && judgement.status === "Current" ? { ...judgement, status: "InProgress" } : judgement;
+}
+
+/**
+ * A Spark job runs before it fails, so only its completion counts. A streaming application never completes: it restarts
+ * always, or has a health rule of its own.
+ */
+function isRunningSparkJob(live: KubeObject): boolean {
+  return (
+    keyOf(live).startsWith("sparkoperator.k8s.io/SparkApplication ") &&
+    text(live, "status.applicationState.state") === "RUNNING" &&
+    text(live, "spec.restartPolicy.type") !== "Always" &&
+    live.metadata.annotations?.["keelson.dev/ready-when"] === undefined
+  );
+}
+
+/** What the app itself pauses does not become ready. The annotation is the one that the "objects" engine honours. */
+export function isExemptFromWait(object: KubeObject): boolean {
+  return (
+    object.metadata.annotations?.["pulumi.com/skipAwait"] === "true" ||
+    ["spec.paused", "spec.suspend"].some((path) => valueAt(object, path) === true)
+  );
+}

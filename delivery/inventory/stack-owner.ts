@@ -1,0 +1,53 @@
+import { KeelsonError } from "../../internal/errors.ts";
+import type { KubeObject } from "../../internal/kube/model/object.ts";
+
+const stackAnnotation = "keelson.dev/owner";
+const idAnnotation = "keelson.dev/owner-id";
+
+/** The stack that an app belongs to. Both its inventory and the stack's state record it. */
+export interface StackOwner {
+  /** The project and stack, such as `shop/prod`. A stack that has lost its state is recognized by this. */
+  readonly stack: string;
+  /** A random ID. A stack that was renamed, or to which the state was moved, is recognized by this. */
+  readonly id: string;
+}
+
+/** The owner that an inventory records, if any. */
+export function recordedOwner(parent: KubeObject | undefined): StackOwner | undefined {
+  const { [stackAnnotation]: stack, [idAnnotation]: id = "" } = parent?.metadata.annotations ?? {};
+  return stack ? { stack, id } : undefined;
+}
+
+/** The annotations that record an inventory's owner. */
+export function ownerAnnotations(owner: StackOwner | undefined): Readonly<Record<string, string>> {
+  return owner === undefined ? {} : { [stackAnnotation]: owner.stack, [idAnnotation]: owner.id };
+}
+
+/** The name of the stack that owns an inventory, if that is not `own`. */
+export function otherOwner(parent: KubeObject | undefined, own: StackOwner): string | undefined {
+  const found = recordedOwner(parent);
+  const isOwn = found?.stack === own.stack || (own.id !== "" && found?.id === own.id);
+  return isOwn ? undefined : found?.stack;
+}
+
+/**
+ * Rejects an inventory that belongs to another stack. A caller that names no owner is not checked.
+ *
+ * @throws KeelsonError KEELSON_APP_OWNED
+ */
+export function assertOwner(
+  cluster: string,
+  parent: KubeObject | undefined,
+  own: StackOwner | undefined,
+): void {
+  const other = own && otherOwner(parent, own);
+  if (parent === undefined || other === undefined) return;
+  const { name, namespace = "" } = parent.metadata;
+  throw new KeelsonError(
+    "KEELSON_APP_OWNED",
+    `Cannot change app "${namespace}/${name}" on cluster "${cluster}": it belongs to stack "${other}"`,
+    {
+      fix: `Check that the kubeconfig is that of this stack's cluster, or use another namespace. To take the app over, run \`kubectl annotate secret ${name} --namespace ${namespace} ${stackAnnotation}-\`, then \`pulumi up\``,
+    },
+  );
+}

@@ -1,0 +1,102 @@
+// Whether a Job of a set runs, and what the inventory remembers of it.
+import { valueAt } from "../../internal/kube/model/fields.ts";
+import {
+  declaredRevision,
+  hasFailed,
+  hasRevision,
+  hasSucceeded,
+  immutableJobFields,
+  isJob,
+  isSupersededBy,
+  ttlField,
+} from "../../internal/kube/model/job.ts";
+import type { KubeObject } from "../../internal/kube/model/object.ts";
+import type { DesiredObject, Release } from "./desired.ts";
+import { appliedDigest } from "../inventory/digest.ts";
+import { isSameRun, revisionOf } from "../apply/jobs.ts";
+import type { LiveState } from "../inventory/live-state.ts";
+import { RefusedError, sendObject } from "../api/send.ts";
+import type { Session } from "../api/session.ts";
+import type { Step } from "./step.ts";
+
+/** Newer API servers name the pod spec of a suspended Job, and know one more field. */
+const refusedFields = [...immutableJobFields, "spec.template.spec", "spec.scheduling"];
+
+export interface JobFacts {
+  readonly seen: LiveState;
+  readonly release: Release;
+  /** The last release that was fully applied, if it is known. */
+  readonly previous: Release | undefined;
+  readonly manager: string;
+  /** The members that the release deletes. */
+  readonly dropped: readonly KubeObject[];
+}
+
+/** Adjusts the step of a Job that is missing or belongs to the set. It runs once, and again if it fails or changes. */
+export async function planJob(session: Session, step: Step, facts: JobFacts): Promise<Step> {
+  const { wanted, live } = step;
+  const superseded = facts.dropped.filter((each) => isSupersededBy(each, wanted.object));
+  const again = {
+    ...step,
+    live: undefined,
+    isUpToDate: false,
+    deleteFirst: [...superseded, ...(live ? [live] : [])],
+  };
+  const done = { ...again, isUpToDate: true };
+  if (live === undefined || (await isChanged(session, wanted, live, facts.manager)))
+    return isRemembered(wanted, facts) ? done : again;
+  if (hasFailed(live)) return again;
+  if (live.metadata.deletionTimestamp !== undefined)
+    return hasSucceeded(live) ? { ...done, deleteFirst: [] } : again;
+  // A newer keelson may render the same revision with another pod template.
+  const isHeld = declaredRevision(wanted.object) !== undefined && !step.isUpToDate;
+  return isHeld ? { ...step, ignoredPaths: [...step.ignoredPaths, "spec.template"] } : step;
+}
+
+/** Whether a step stands for a Job that has completed, and that may no longer exist. */
+export function isFinished({ wanted, live, isUpToDate }: Step): boolean {
+  return isJob(wanted.object) && (live === undefined ? isUpToDate : hasSucceeded(live));
+}
+
+/** Whether a live Job is still without its TTL. */
+export function lacksExpiry({ wanted, live }: Step): boolean {
+  return expires(wanted.object) && valueAt(live, ttlField) === undefined;
+}
+
+/** Older versions of keelson recorded no Jobs, but a release that they applied in full has started its own. */
+function isRemembered({ key, object }: DesiredObject, { seen, release, previous }: JobFacts): boolean {
+  const { jobs, release: applied } = seen.record;
+  if (jobs?.has(key) === true) return jobs.get(key)?.revision === revisionOf(object);
+  const last = [release, previous].find((each) => each?.digest === applied);
+  const earlier = last?.objects.find((each) => each.key === key)?.object;
+  return earlier !== undefined && expires(earlier) && isSameRun(earlier, object);
+}
+
+/** Whether Kubernetes deletes a Job by itself after it has run. */
+export function expires(object: KubeObject): boolean {
+  return isJob(object) && valueAt(object, ttlField) !== undefined && valueAt(object, "spec.suspend") !== true;
+}
+
+/** Only the API server can tell whether a Job without a revision has changed, because it fills in defaults. */
+async function isChanged(
+  session: Session,
+  wanted: DesiredObject,
+  live: KubeObject,
+  manager: string,
+): Promise<boolean> {
+  const revision = declaredRevision(wanted.object);
+  if (revision !== undefined) return !hasRevision(live, revision);
+  if (appliedDigest(live) === wanted.digest) return false;
+  try {
+    await sendObject(session, wanted.object, { manager, force: true, dryRun: true });
+    return false;
+  } catch (error) {
+    if (
+      error instanceof RefusedError &&
+      error.causes.every(({ field }) => refusedFields.includes(field)) &&
+      error.causes.length > 0
+    )
+      return true;
+    throw error;
+  }
+}

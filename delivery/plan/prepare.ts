@@ -1,0 +1,116 @@
+import { ProblemsError } from "../../internal/errors.ts";
+import type { KubeObject } from "../../internal/kube/model/object.ts";
+import { defaultManager, type Inventory } from "../inventory/apply-set.ts";
+import { type HookPlan, planHooks } from "./hook-plan.ts";
+import type { IgnoredField } from "./ignored-fields.ts";
+import { type Adoption, type DriftRule, planApply, type Plan, type Rules } from "./plan.ts";
+import { readLiveState, readParentOf, type LiveState } from "../inventory/live-state.ts";
+import type { Session } from "../api/session.ts";
+import { planUninstalls, type UninstallOptions, type UninstallPlan } from "./uninstall-plan.ts";
+import { type Release, resolveRelease } from "./desired.ts";
+import { assertOwner, type StackOwner } from "../inventory/stack-owner.ts";
+import { isJob } from "../../internal/kube/model/job.ts";
+
+/** Controls how an app's objects are applied. */
+export interface DeliveryRules extends Pick<UninstallOptions, "deployed"> {
+  readonly inventory: Inventory;
+  /** Is recorded in the inventory. An inventory with another owner is refused. @default - the owner is not checked */
+  readonly owner?: StackOwner;
+  /** The namespace of objects that do not set one. @default - the inventory's namespace */
+  readonly namespace?: string;
+  /** The field manager for server-side apply. @default "keelson/<namespace>/<name>" of the inventory */
+  readonly fieldManager?: string;
+  /**
+   * When to adopt objects that already exist but were not applied by this app.
+   * @default "ifNoDiff"
+   */
+  readonly adopt?: Adoption;
+  /** What to do with objects that were changed outside keelson since they were applied. @default "correct" */
+  readonly drift?: DriftRule;
+  /** Takes over conflicting fields from other field managers, like `kubectl apply --force-conflicts`. @default false */
+  readonly force?: boolean;
+  /** Fields that keep their live values. The replicas of a HorizontalPodAutoscaler's target always do. @default [] */
+  readonly ignore?: readonly IgnoredField[];
+  /** Allows pruning Namespaces, CRDs and objects that hold data. @default false */
+  readonly allowRemoval?: boolean;
+  /** Prunes all Helm releases, or those with these names, without running their delete hooks. @default false */
+  readonly skipDeleteHooks?: boolean | readonly string[];
+  /**
+   * The objects of the last release. Older versions of keelson did not record which Jobs have run, so without them, a Job
+   * that has expired runs again in the first release that changes.
+   * @default - they are not known
+   */
+  readonly previous?: () => Promise<readonly KubeObject[] | undefined>;
+}
+
+/** Everything that is known before the first change. */
+export interface PreparedApply extends Plan {
+  readonly release: Release;
+  readonly seen: LiveState;
+  readonly hooks: HookPlan;
+  readonly uninstalls: UninstallPlan;
+}
+
+/** The rules of an operation, with their defaults. */
+export function rulesOf(options: DeliveryRules): Rules {
+  const { inventory, adopt = "ifNoDiff", drift = "correct", force = false, ignore = [] } = options;
+  const { fieldManager, namespace = inventory.namespace, allowRemoval = false } = options;
+  const manager = fieldManager ?? defaultManager(inventory);
+  const { skipDeleteHooks = false, owner } = options;
+  const revertsEdits = options.drift === "correct";
+  return {
+    inventory,
+    revertsEdits,
+    owner,
+    namespace,
+    manager,
+    adopt,
+    drift,
+    force,
+    ignore,
+    allowRemoval,
+    skipDeleteHooks,
+  };
+}
+
+/** Reads the live state and plans the apply, without changing anything. Throws the validation errors of `apply`. */
+export async function prepareApply(
+  session: Session,
+  objects: readonly KubeObject[],
+  rules: Rules,
+  { previous: readPrevious, deployed }: Pick<DeliveryRules, "previous" | "deployed"> = {},
+): Promise<PreparedApply> {
+  // This request comes first and has a short timeout, so that an unreachable cluster fails fast.
+  const parent = await readParentOf(session, rules.inventory);
+  assertOwner(session.cluster, parent, rules.owner);
+  const release = await resolveRelease(session, objects, rules);
+  const seen = await readLiveState(session, { inventory: rules.inventory, parent, wanted: release.objects });
+  const lacksJob = release.objects.some(({ key, object }) => isJob(object) && !seen.members.has(key));
+  const earlier = lacksJob && seen.record.release !== "" ? await readPrevious?.() : undefined;
+  const previous = earlier && (await placeRelease(session, earlier, rules));
+  const plan = await planApply(session, { release, previous, seen, rules });
+  const hooks = await planHooks(session, { release, seen, inventory: rules.inventory });
+  const wanted = [...release.objects, ...release.hooks].map(({ object }) => object);
+  const uninstalls = await planUninstalls(session, {
+    ...rules,
+    deployed,
+    seen,
+    leftovers: plan.leftovers,
+    wanted,
+  });
+  if (uninstalls.problems.length > 0)
+    throw new ProblemsError(`apply objects to cluster "${session.cluster}"`, uninstalls.problems);
+  return { ...plan, release, seen, hooks, uninstalls };
+}
+
+/** An earlier release may no longer be valid, as when the cluster has stopped serving one of its API versions. */
+function placeRelease(
+  session: Session,
+  objects: readonly KubeObject[],
+  rules: Rules,
+): Promise<Release | undefined> {
+  return resolveRelease(session, objects, rules).catch((error: unknown) => {
+    if (error instanceof ProblemsError) return undefined;
+    throw error;
+  });
+}

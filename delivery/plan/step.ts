@@ -1,0 +1,21 @@
+import type { KubeObject } from "../../internal/kube/model/object.ts";
+import type { DesiredObject } from "./desired.ts";
+import type { FieldChange } from "../preview/diff.ts";
+
+/** The plan for one object. */
+export interface Step {
+  readonly wanted: DesiredObject;
+  readonly live: KubeObject | undefined;
+  /** Whether to force conflicts with other field managers. */
+  readonly force: boolean;
+  /** Whether the object exists, but is not in the set yet. */
+  readonly isAdopted: boolean;
+  /** The fields that keep their live values. */
+  readonly ignoredPaths: readonly string[];
+  /** Whether the live object shows that applying it would change nothing, so that no request is needed. */
+  readonly isUpToDate: boolean;
+  /** Live objects that must be gone first: an earlier run of a Job, or an autoscaler that would undo the change. */
+  readonly deleteFirst: readonly KubeObject[];
+  /** Drift that is reported but not corrected; undefined if the object is applied. */
+  readonly drift: readonly FieldChange[] | undefined;
+}

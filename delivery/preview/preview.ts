@@ -1,0 +1,139 @@
+import type { KubeObject } from "../../internal/kube/model/object.ts";
+import { parallel } from "../../internal/waiting/parallel.ts";
+import type { ApplyOptions } from "../apply/apply.ts";
+import type { Loss } from "../deletion/data-loss.ts";
+import { prepareApply, rulesOf } from "../plan/prepare.ts";
+import { diffObjects, type FieldChange } from "./diff.ts";
+import { preserveIgnoredFields } from "../plan/ignored-fields.ts";
+import { ownMetadataPaths, type Rules } from "../plan/plan.ts";
+import type { Leftover } from "../deletion/leftovers.ts";
+import { keyOf } from "../../internal/kube/model/object-id.ts";
+import { ConflictError, type FieldConflict, RefusedError } from "../api/send.ts";
+import type { HookBatch } from "../plan/hook-plan.ts";
+import type { HookPhase } from "../hooks.ts";
+import { sendOver } from "../api/send-over.ts";
+import { warnOfSkippedHooks } from "../deletion/uninstall.ts";
+import { type Action, openSession, type Session, signalOf, type TargetCluster } from "../api/session.ts";
+import type { Step } from "../plan/step.ts";
+
+/** What applying would do with an object. */
+export interface Preview {
+  /** The object's group, kind, namespace and name, such as `apps/Deployment shop/web`. */
+  readonly object: string;
+  readonly action: Action;
+  /** The fields that would change, according to a server-side dry run. Values of Secrets are masked. */
+  readonly changes: readonly FieldChange[];
+  /** Conflicts with other field managers that would make the apply fail. */
+  readonly conflicts: readonly FieldConflict[];
+  /** False if no dry run was possible, because the same set first has to create the object's CRD or namespace. */
+  readonly isVerified: boolean;
+  /** The data that is deleted with a pruned object, or because of which an object is kept. @default - none */
+  readonly losses?: readonly Loss[];
+  /** The phase in which the object runs as a Helm hook. Hooks get no dry run. @default - it is not a hook */
+  readonly hook?: HookPhase;
+  /** Whether a Job that has failed or changed is deleted and created again. It gets no dry run. @default false */
+  readonly runsAgain?: boolean;
+}
+
+/**
+ * Reports for each object what `apply` would do with the same arguments, without changing anything. It uses a
+ * server-side dry run, so the result includes the API server's defaults, validation and admission control.
+ *
+ * @throws the validation errors of `apply`, and RefusedError if the API server rejects an object
+ * @see https://kubernetes.io/docs/reference/using-api/api-concepts/#dry-run
+ */
+export async function preview(
+  cluster: TargetCluster,
+  objects: readonly KubeObject[],
+  options: ApplyOptions,
+): Promise<readonly Preview[]> {
+  const session = openSession(cluster, objects, options);
+  const rules = rulesOf(options);
+  const { steps, leftovers, hooks, uninstalls } = await prepareApply(session, objects, rules, options);
+  warnOfSkippedHooks(session, uninstalls);
+  const previews = await parallel(
+    steps,
+    {
+      what: `preview the changes to cluster "${cluster.name}"`,
+      where: ({ wanted }) => wanted.key,
+      limit: session.limit,
+      ...signalOf(session),
+    },
+    async (step) => previewStep(session, step, rules),
+  );
+  return [
+    ...hooks.runs.flatMap(({ pre }) => previewHooks(pre)),
+    ...previews,
+    ...hooks.runs.flatMap(({ post }) => previewHooks(post)),
+    ...uninstalls.due.flatMap(({ pre }) => previewHooks(pre)),
+    ...leftovers.map(previewLeftover),
+    ...uninstalls.due.flatMap(({ post }) => previewHooks(post)),
+  ];
+}
+
+function previewHooks({ phase, hooks }: HookBatch): readonly Preview[] {
+  return hooks.map(({ key }) => ({
+    object: key,
+    action: "created",
+    changes: [],
+    conflicts: [],
+    isVerified: false,
+    hook: phase,
+  }));
+}
+
+async function previewStep(session: Session, step: Step, rules: Rules): Promise<Preview> {
+  const { wanted, live } = step;
+  const outcome = { object: wanted.key, conflicts: [], isVerified: true };
+  if (step.drift !== undefined) return { ...outcome, action: "drifted", changes: step.drift };
+  if (step.isUpToDate) return { ...outcome, action: "unchanged", changes: [] };
+  if (step.deleteFirst.some((each) => keyOf(each) === wanted.key))
+    return { ...outcome, action: "created", changes: [], isVerified: false, runsAgain: true };
+  const { after, conflicts, isVerified } = await dryRunStep(session, step, rules);
+  const changes = diffObjects(live, after, { ignore: ownMetadataPaths });
+  if (live === undefined) return { ...outcome, action: "created", changes, conflicts, isVerified };
+  const action = changes.length === 0 ? "unchanged" : "changed";
+  return { ...outcome, action, changes, conflicts, isVerified };
+}
+
+interface DryRunResult {
+  readonly after: KubeObject;
+  readonly conflicts: readonly FieldConflict[];
+  readonly isVerified: boolean;
+}
+
+async function dryRunStep(
+  session: Session,
+  step: Step,
+  { manager, revertsEdits }: Rules,
+): Promise<DryRunResult> {
+  const { wanted, live, ignoredPaths, force } = step;
+  const object = preserveIgnoredFields(wanted.object, live, { paths: ignoredPaths, manager });
+  const ask = async (forced: boolean): Promise<KubeObject> =>
+    sendOver(session, { object, live }, { manager, revertsEdits, force: forced, dryRun: true });
+  try {
+    return { after: await ask(force), conflicts: [], isVerified: true };
+  } catch (error) {
+    if (error instanceof ConflictError) {
+      return { after: await ask(true), conflicts: error.conflicts, isVerified: true };
+    }
+    if (wanted.isExpected && live === undefined && isMissing(error))
+      return { after: object, conflicts: [], isVerified: false };
+    throw error;
+  }
+}
+
+function isMissing(error: unknown): boolean {
+  return error instanceof RefusedError && (error.status === 404 || error.status === undefined);
+}
+
+function previewLeftover({ object, stays, losses = [] }: Leftover): Preview {
+  return {
+    object: keyOf(object),
+    action: stays ? "kept" : "pruned",
+    changes: stays ? [] : diffObjects(object, undefined, { ignore: ownMetadataPaths }),
+    conflicts: [],
+    isVerified: true,
+    ...(losses.length > 0 && { losses }),
+  };
+}

@@ -1,0 +1,249 @@
+import * as pulumi from "@pulumi/pulumi";
+import { loopback } from "../../../internal/machines/driver.ts";
+import type { ServiceAddress } from "../../objects/addresses.ts";
+import type { Profile } from "../../../clusters/profile.ts";
+import { completeBackup } from "../../../clusters/settings/backup.ts";
+import { defaultEtcdQuota } from "../../../clusters/settings/control-plane.ts";
+import type { Late } from "../../../constructs/index.ts";
+import { type Problem, ProblemsError } from "../../../internal/errors.ts";
+import { type AddOnPlan, namespaceOf, type PlatformCluster } from "../../../platform/add-on.ts";
+import type { PoolEntrance } from "../../../platform/gateway/entrance.ts";
+import { validatePassword } from "../../../platform/load-balancer/bgp.ts";
+import { validateAddresses } from "../../../platform/load-balancer/validate-addresses.ts";
+import { planAddOns } from "../../../platform/plan.ts";
+import { validateAddOns } from "../../../platform/validate.ts";
+import { flag } from "../../../internal/validation/schema.ts";
+import { invalid, problemsOf } from "../../../internal/validation/validate.ts";
+import type { Cluster } from "../../cluster/cluster.ts";
+import { recordTraits } from "../../cluster/traits.ts";
+import { late, lateSecret } from "../../sdk/late.ts";
+import { trackBgpSessions } from "./bgp-sessions.ts";
+import type { PlatformArgs } from "./platform-args.ts";
+import { Workload, type WorkloadArgs } from "../workloads/workload.ts";
+import { defaultEngine, prefersSetEngine } from "../workloads/workload-defaults.ts";
+
+/** Addresses and CIDR blocks that the load balancer must not use, by a description of their user. */
+export type AddressesInUse = Readonly<Record<string, pulumi.Input<string>>>;
+
+/** What the program knows about the cluster that gets the add-ons. */
+export interface ClusterEnvironment extends Pick<
+  PlatformCluster,
+  "lookUpCrd" | "canBeDefaultClass" | "managedBy" | "cloud" | "isDualStack"
+> {
+  /** The load balancer of a pool that leads to the gateway. @default - none */
+  readonly entrance?: PoolEntrance<pulumi.Input<string>> | undefined;
+  readonly addressesInUse: AddressesInUse;
+  /** Ranges of unused addresses in the nodes' subnets. @default - unknown */
+  readonly freeAddresses?: (() => readonly pulumi.Output<string>[]) | undefined;
+  /** Set for the `platform` of a cluster that keelson bootstraps, which has nothing but these add-ons. */
+  readonly selfManaged?: {
+    readonly workerCount: number;
+    readonly backup: { readonly every?: string } | undefined;
+    /** In bytes. @default - etcd's */
+    readonly etcdQuota?: number | undefined;
+  };
+}
+
+/**
+ * Validates and plans the add-ons that a program enables.
+ *
+ * @throws ProblemsError if options are invalid, an add-on lacks another one, or the load balancer's addresses are in use
+ */
+export function planPlatform(
+  cluster: string,
+  args: PlatformArgs,
+  environment: ClusterEnvironment,
+): readonly AddOnPlan[] {
+  const { selfManaged, lookUpCrd, canBeDefaultClass, managedBy, cloud, isDualStack } = environment;
+  const source = {
+    managedBy,
+    isDualStack,
+    entrance: environment.entrance && lateEntrance(environment.entrance),
+  };
+  const isSelfManaged = selfManaged !== undefined;
+  const problems = [
+    ...requireAddresses(args, environment),
+    ...validateWait(args),
+    ...validateAddOns(args, isSelfManaged, source),
+  ];
+  if (problems.length > 0) throw invalidPlatform(cluster, problems);
+
+  const plans = planAddOns(withCheckedPasswords(cluster, args), {
+    ...source,
+    cloud,
+    isSelfManaged,
+    hasFewWorkers: isSelfManaged && selfManaged.workerCount < 2,
+    backupSeconds: selfManaged?.backup && completeBackup(selfManaged.backup).everySeconds,
+    etcdQuota: selfManaged && (selfManaged.etcdQuota ?? defaultEtcdQuota),
+    loadBalancerAddresses: loadBalancerAddresses(cluster, args, environment),
+    secret: (value) => lateSecret(value as pulumi.Input<string>),
+    lookUpCrd,
+    canBeDefaultClass,
+  });
+  if (!isSelfManaged) return plans;
+  // `lacks` is part of the plans, so a cluster without any add-on has none: its owner equips it by other means.
+  const lacks = (["loadBalancer", "metrics", "storage"] as const).filter(
+    (key) => (args[key] ?? false) === false,
+  );
+  return plans.map((plan) => ({ ...plan, profile: { ...plan.profile, lacks } }));
+}
+
+/** What the add-ons add to the cluster's profile. */
+export function addOnProfile(plans: readonly AddOnPlan[]): Omit<Partial<Profile>, "kubernetes"> {
+  return Object.assign({}, ...plans.map(({ profile }) => profile)) as Omit<Partial<Profile>, "kubernetes">;
+}
+
+/** What apps need to know about the deployed add-ons. */
+export interface DeployedAddOns {
+  /** The resource that installs the CRDs of each API group. */
+  readonly definitions: ReadonlyMap<string, pulumi.Resource>;
+  /** The add-ons by name. */
+  readonly workloads: ReadonlyMap<string, pulumi.Resource>;
+  /** The gateway's external address, or undefined if there is no gateway. */
+  readonly gatewayAddress: pulumi.Output<string | undefined>;
+}
+
+/** Registers each add-on as a Workload on the cluster. `nodes` are the resources that make the nodes ready. */
+export function deployAddOns(
+  parent: pulumi.Resource,
+  cluster: Cluster,
+  plans: readonly AddOnPlan[],
+  { engine: given, wait, loadBalancer }: Pick<PlatformArgs, "engine" | "wait" | "loadBalancer">,
+  nodes: readonly pulumi.Resource[] = [],
+): DeployedAddOns {
+  const definitions = new Map<string, pulumi.Resource>();
+  const workloads = new Map<string, pulumi.Resource>();
+  let gatewayAddress = pulumi.output<string | undefined>(undefined);
+  const metalLb = plans.find(({ apiGroups }) => apiGroups.includes("metallb.io"));
+  if (metalLb) recordTraits(cluster, { hasMetalLb: true });
+  for (const plan of plans) {
+    const { name, podSecurity, apiGroups, gatewayService, render } = plan;
+    const engine = given ?? defaultEngine((stored) => stored === `${cluster.name}-${name}`);
+    const args: WorkloadArgs = {
+      clusters: [cluster],
+      namespace: { name: namespaceOf(plan), podSecurity },
+      app: render,
+      engine,
+      ...(engine === "set" && { set: { adopt: "always" }, ...(wait !== undefined && { wait }) }),
+    };
+    // The "objects" engine waits for the nodes through its provider. A set would not, and both gateway proxies would be
+    // scheduled on the first node that is ready.
+    const dependsOn = [
+      ...(engine === "set" ? nodes : []),
+      ...(plan.dependsOn ?? []).flatMap((other) => workloads.get(other) ?? []),
+    ];
+    const workload = new Workload(`${cluster.name}-${name}`, args, { parent, dependsOn });
+    workloads.set(name, workload);
+    if (plan === metalLb) trackBgpSessions(`${cluster.name}-${name}`, workload, loadBalancer, parent);
+    for (const group of apiGroups) definitions.set(group, workload);
+    if (gatewayService !== undefined)
+      gatewayAddress = workload.addresses.apply((all) => reachableAt(all[cluster.name]?.[gatewayService]));
+  }
+  return { definitions, workloads, gatewayAddress };
+}
+
+/** The address of a Service's load balancer, or the address and port at which a LocalCluster has published it. */
+function reachableAt({ loadBalancer, urls: [url = ""] = [] }: Partial<ServiceAddress> = {}):
+  | string
+  | undefined {
+  const { hostname, host } = URL.parse(url) ?? {};
+  return hostname === loopback ? host : loadBalancer;
+}
+
+function lateEntrance(entrance: PoolEntrance<pulumi.Input<string>>): PlatformCluster["entrance"] {
+  const { address, clientAddress } = entrance;
+  const text = (value: pulumi.Input<string>): string | Late<string> =>
+    typeof value === "string" ? value : late(value);
+  return {
+    ...entrance,
+    address: text(address),
+    clientAddress:
+      clientAddress.by === "proxyProtocol"
+        ? { ...clientAddress, from: clientAddress.from.map(text) }
+        : clientAddress,
+  };
+}
+
+function validateWait({ engine, wait }: PlatformArgs): readonly Problem[] {
+  if (wait !== false || prefersSetEngine(engine)) return problemsOf(flag, wait ?? false, "platform.wait");
+  const problem = invalid(
+    "platform.wait",
+    'false does not apply to the "objects" engine, which always waits',
+  );
+  return [{ ...problem, fix: 'Add engine: "set" to the platform, or remove wait' }];
+}
+
+function requireAddresses(
+  { loadBalancer }: PlatformArgs,
+  { freeAddresses }: ClusterEnvironment,
+): readonly Problem[] {
+  if (loadBalancer !== true || freeAddresses !== undefined) return [];
+  const problem = invalid(
+    "platform.loadBalancer",
+    "the value `true` works only on a LocalCluster: keelson does not know which addresses of the nodes' subnet are free",
+  );
+  return [
+    {
+      ...problem,
+      fix: 'List the addresses, for example loadBalancer: { addresses: ["10.0.0.240-10.0.0.250"] }',
+    },
+  ];
+}
+
+function loadBalancerAddresses(
+  cluster: string,
+  { loadBalancer = false }: PlatformArgs,
+  { addressesInUse, freeAddresses }: ClusterEnvironment,
+): PlatformCluster["loadBalancerAddresses"] {
+  if (typeof loadBalancer === "object")
+    return validatedAddresses(cluster, loadBalancer.addresses, addressesInUse);
+  return loadBalancer === true && freeAddresses ? freeAddresses().map((range) => late(range)) : [];
+}
+
+/** Checks the pool at once against the addresses that are plain strings, and against Outputs when they resolve. */
+function validatedAddresses(
+  cluster: string,
+  addresses: readonly string[],
+  inUse: AddressesInUse,
+): PlatformCluster["loadBalancerAddresses"] {
+  const validate = (known: Readonly<Record<string, string>>): void => {
+    const problems = validateAddresses(addresses, known);
+    if (problems.length > 0) throw invalidPlatform(cluster, problems);
+  };
+  const known = Object.entries(inUse).filter(([, address]) => typeof address === "string");
+  validate(Object.fromEntries(known) as Record<string, string>);
+  // MetalLB ignores a pool with a bare address, and says so only in its log.
+  const ranges = addresses.map((each) =>
+    /[-/]/.test(each) ? each : `${each.trim()}/${each.includes(":") ? "128" : "32"}`,
+  );
+  if (known.length === Object.keys(inUse).length) return ranges;
+  const all = pulumi.output(inUse as Record<string, pulumi.Input<string>>);
+  return ranges.map((range) =>
+    late(
+      all.apply((resolved) => {
+        validate(resolved);
+        return range;
+      }),
+    ),
+  );
+}
+
+/** Checks BGP passwords when they resolve. A bad one would show only in the logs of MetalLB. */
+function withCheckedPasswords(cluster: string, args: PlatformArgs): PlatformArgs {
+  const { loadBalancer } = args;
+  if (typeof loadBalancer !== "object" || loadBalancer.bgp === undefined) return args;
+  const peers = loadBalancer.bgp.peers.map((peer, index) => {
+    if (typeof peer.password !== "object") return peer;
+    const password = pulumi.output(peer.password).apply((value) => {
+      const problems = validatePassword(value, index);
+      if (problems.length > 0) throw invalidPlatform(cluster, problems);
+      return value;
+    });
+    return { ...peer, password };
+  });
+  return { ...args, loadBalancer: { ...loadBalancer, bgp: { ...loadBalancer.bgp, peers } } };
+}
+
+function invalidPlatform(cluster: string, problems: readonly Problem[]): ProblemsError {
+  return new ProblemsError(`install the add-ons of cluster "${cluster}"`, problems);
+}

@@ -1,0 +1,34 @@
+import type * as pulumi from "@pulumi/pulumi";
+import type { CloudOptions } from "../../../platform/cloud/options.ts";
+import type { PlatformSpec } from "../../../platform/plan.ts";
+import { type AddOnKey, addOns } from "../../../platform/registry.ts";
+import { properties } from "../../../internal/validation/property-names.ts";
+
+/**
+ * The add-ons to install on a cluster. `true` enables an add-on with its defaults.
+ *
+ * @example
+ * platform: { loadBalancer: { addresses: ["10.0.0.240/28"] }, gateway: true, storage: true, monitoring: true }
+ */
+export interface PlatformArgs extends PlatformSpec<pulumi.Input<string>> {
+  /** Credentials and charts of the add-ons that are set to "cloud". @default {} */
+  readonly cloud?: CloudOptions<pulumi.Input<string>>;
+  /** How the add-ons' objects are applied. @default - as for a `Workload` */
+  readonly engine?: "objects" | "set";
+  /**
+   * Whether `pulumi up` waits until the add-ons are ready, as for a `Workload`. The "objects" engine always waits.
+   * @default - with the "set" engine: true with the recommended defaults, otherwise false
+   */
+  readonly wait?: boolean;
+}
+
+// Each add-on validates its own options later.
+const addOnKeys = Object.fromEntries(Object.keys(addOns).map((key) => [key, true])) as Record<AddOnKey, true>;
+
+export const platformSchema = properties<PlatformArgs>({
+  ...addOnKeys,
+  images: true,
+  cloud: true,
+  engine: true,
+  wait: true,
+});

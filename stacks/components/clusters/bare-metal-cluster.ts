@@ -1,0 +1,125 @@
+import * as pulumi from "@pulumi/pulumi";
+import type { Profile } from "../../../clusters/profile.ts";
+import { type BareMetalClusterArgs, bareMetalClusterSchema } from "./bare-metal-args.ts";
+import { rejectUnknownArguments } from "../arguments.ts";
+import {
+  byPurpose,
+  declarePoolMembers,
+  gatewayEntrance,
+  type GroupBalancer,
+  warnOfLostAddresses,
+} from "../hosts/cloud-balancers.ts";
+import { cloudIntegration } from "../hosts/cloud-integration.ts";
+import { publicKubeconfig, rejectAnnouncedAddresses } from "../hosts/cloud-network.ts";
+import type { Cluster } from "../../cluster/cluster.ts";
+import {
+  allWorkers,
+  cloudPoolTaints,
+  controlPlaneDraining,
+  deferred,
+  hostsOf,
+  mapHosts,
+  publicAddresses,
+  rejectDuplicateHostNames,
+  splitControlPlane,
+  toHostArgs,
+  withMachines,
+} from "../hosts/host-groups.ts";
+import { type HostGroup, areCloudMachines, integrationsOf, machinesIn } from "../hosts/machines.ts";
+import { declareCluster, type SshCluster } from "./ssh-cluster.ts";
+
+export type { BareMetalClusterArgs, BareMetalHost, Pool } from "./bare-metal-args.ts";
+
+/**
+ * A Kubernetes cluster that keelson bootstraps with kubeadm over SSH, on your own hosts or on cloud machines.
+ *
+ * @example
+ * const edge = new BareMetalCluster("edge", {
+ *   ssh: { user: "ops", privateKey: new pulumi.Config().requireSecret("sshKey") },
+ *   controlPlane: { hosts: { cp1: { address: "10.0.0.11" } } },
+ *   pools: { general: { hosts: { w1: { address: "10.0.0.21" } } } },
+ * });
+ * export const kubeconfig = edge.kubeconfig;
+ */
+export class BareMetalCluster extends pulumi.ComponentResource implements SshCluster {
+  readonly name: string;
+  readonly labels: Readonly<Record<string, string>>;
+  readonly cloud: string | undefined;
+  readonly kubeconfig: pulumi.Output<string>;
+  readonly certificates: SshCluster["certificates"];
+  readonly profile: Profile;
+  readonly clusterId: pulumi.Output<string>;
+  readonly nodeAddresses: Readonly<Record<string, pulumi.Output<string>>>;
+  readonly deletedWith: pulumi.Resource | undefined;
+  readonly digestKey: pulumi.Output<string>;
+  readonly definitions: Cluster["definitions"];
+  readonly gatewayAddress: Cluster["gatewayAddress"];
+  /** The public addresses of the cloud load balancers, under `controlPlane` and under the names of pools. */
+  readonly loadBalancers: Readonly<Record<string, pulumi.Output<string>>>;
+  readonly #cluster: Cluster;
+
+  constructor(name: string, given: BareMetalClusterArgs, options?: pulumi.ComponentResourceOptions) {
+    rejectUnknownArguments("BareMetalCluster", name, given, bareMetalClusterSchema);
+    super("keelson:index:BareMetalCluster", name, {}, options);
+    const machines = machinesIn(given.controlPlane.hosts);
+    const disposable = hostsOf(given).every(areCloudMachines);
+    this.cloud = disposable ? machines?.cloud : undefined;
+    rejectAnnouncedAddresses({ name, cloud: this.cloud }, given.platform, given.controlPlane.endpoint);
+    const balancers: Record<string, GroupBalancer> = {};
+    const serving = deferred<Awaited<HostGroup["serving"]>>();
+    const integration = cloudIntegration(name, given.platform, this.cloud);
+    const integrations = integrationsOf(given.platform);
+    const args = withMachines(given, {
+      cluster: name,
+      parent: this,
+      balancers,
+      integration,
+      integrations,
+      serving: serving.promise,
+    });
+    const { apiBalancer, appBalancers } = byPurpose(balancers);
+    const apiAddress = apiBalancer?.declareMembers().address;
+    rejectDuplicateHostNames(name, hostsOf(args));
+    const { endpoint, hosts } = args.controlPlane;
+    const { ofHosts, settings } = splitControlPlane(args.controlPlane);
+    const cluster = declareCluster(this, name, args, {
+      controlPlane: mapHosts(hosts, (key, host) => toHostArgs(args, key, host, ofHosts)),
+      workers: allWorkers(name, args),
+      poolTaints: cloudPoolTaints(given),
+      settings,
+      draining: controlPlaneDraining(name, args),
+      disposable,
+      entrance: gatewayEntrance(name, appBalancers, given.platform),
+      integration,
+      ...(machines?.opensApi && { publish: (kubeconfig) => publicKubeconfig(kubeconfig, hosts, apiAddress) }),
+      ...(endpoint === undefined ? {} : { endpoint }),
+    });
+    const members = declarePoolMembers(appBalancers, cluster);
+    serving.resolve(members.serving);
+    this.name = name;
+    this.labels = cluster.labels;
+    this.kubeconfig = cluster.kubeconfig;
+    this.loadBalancers = { ...(apiAddress && { controlPlane: apiAddress }), ...members.addresses };
+    this.certificates = cluster.certificates;
+    this.#cluster = cluster;
+    this.profile = cluster.profile;
+    this.clusterId = cluster.clusterId;
+    this.nodeAddresses = { ...cluster.nodeAddresses, ...publicAddresses(args) };
+    this.deletedWith = cluster.deletedWith;
+    this.digestKey = cluster.digestKey;
+    this.definitions = cluster.definitions;
+    this.gatewayAddress = members.gatewayAddress ?? cluster.gatewayAddress;
+    this.#storeOutputs(hostsOf(given).some((group) => machinesIn(group) !== undefined));
+  }
+
+  /** The next run compares the load balancers with its own. */
+  #storeOutputs(hasMachines: boolean): void {
+    const { kubeconfig, clusterId, loadBalancers } = this;
+    if (hasMachines) warnOfLostAddresses(this, Object.keys(loadBalancers));
+    this.registerOutputs({ kubeconfig, clusterId, ...(hasMachines && { loadBalancers }) });
+  }
+
+  get provider(): pulumi.ProviderResource {
+    return this.#cluster.provider;
+  }
+}

@@ -1,0 +1,212 @@
+import type { Ipv6Network, Network } from "../../../clusters/cluster.ts";
+import { pickDefined } from "../../../internal/validation/pick-defined.ts";
+import { completeEndpoint } from "../../../clusters/endpoint.ts";
+import { defaultNetwork } from "../../../clusters/define-cluster.ts";
+import { oidcProfile } from "../../../clusters/settings/oidc.ts";
+import type { SshClusterArgs } from "./ssh-cluster-args.ts";
+import type { Profile } from "../../../clusters/profile.ts";
+import type { AddOnPlan } from "../../../platform/add-on.ts";
+import { mapValues } from "../../sdk/map-values.ts";
+import type { ClusterHostsArgs, ControlPlaneArgs, HostRecordArgs } from "../../sdk/resources.ts";
+import { assumedMinor } from "../../../clusters/kubernetes-versions.ts";
+import type { AddOnPlacement } from "../../../platform/placement.ts";
+import { appHostCount, unplacedAddOns } from "./add-on-nodes.ts";
+import { withAirGapBundle } from "../air-gap.ts";
+import type { adoptedClusterLookups } from "../add-ons/cluster-lookups.ts";
+import {
+  addOnProfile,
+  type ClusterEnvironment,
+  planPlatform,
+  type AddressesInUse,
+} from "../add-ons/add-ons.ts";
+import { requestedRestore } from "../restore.ts";
+import { secretProxy, secretRegistry, withSecretBackupCredentials } from "./secret-settings.ts";
+import {
+  allHosts,
+  type HostsByRole,
+  mapClusterHosts,
+  type SshClusterHosts,
+  withoutLateWorkers,
+} from "./ssh-cluster-hosts.ts";
+
+/** What a program asks of a cluster, with defaults applied, add-ons planned and credentials marked as secrets. */
+export interface SshClusterSpec {
+  /** Without a Kubernetes version if the program names none. */
+  readonly cluster: ClusterHostsArgs["cluster"];
+  /** With the cluster's hooks. */
+  readonly hosts: HostsByRole;
+  /** The hosts on which an existing identity or a snapshot is looked for. */
+  readonly identityHosts: HostRecordArgs;
+  readonly disposable: boolean;
+  /** The inputs of the ControlPlane resource that no other resource decides. */
+  readonly controlPlane: Pick<
+    ControlPlaneArgs,
+    | "on"
+    | "pods"
+    | "allowNewCluster"
+    | "keyGeneration"
+    | "secretGeneration"
+    | "restore"
+    | "drain"
+    | "hostDrains"
+    | "windows"
+  >;
+  /** The images of the nodes, and those that a hosted control plane needs on its host cluster. */
+  readonly controlPlaneImages: Images;
+  readonly addOns: readonly AddOnPlan[];
+  readonly unplacedAddOns: readonly AddOnPlacement[] | undefined;
+  readonly profile: Profile;
+}
+
+type Images = Pick<SshClusterArgs, "extraImages">;
+
+/**
+ * Resolves a cluster's arguments. It declares no resources.
+ *
+ * @param lookups what add-ons may ask the running cluster when they are rendered
+ */
+export function resolveCluster(
+  name: string,
+  args: SshClusterArgs,
+  given: SshClusterHosts,
+  lookups: ReturnType<typeof adoptedClusterLookups>,
+): SshClusterSpec {
+  const { hosted } = given;
+  const network = { ...defaultNetwork, ...args.network };
+  const addOns = planPlatform(name, args.platform ?? {}, {
+    ...lookups,
+    addressesInUse: addressesInUse(network, given),
+    isDualStack: network.ipv6 !== undefined,
+    freeAddresses: given.freeAddresses,
+    cloud: given.integration?.target(),
+    entrance: given.entrance,
+    selfManaged: selfManagedOf(given),
+  });
+  const { nodeImages, controlPlaneImages } = imagesOf(args, given, addOns);
+  const bundled = withAirGapBundle(name, { ...args, ...controlPlaneImages });
+  const cluster = {
+    ...describeCluster(name, args, given),
+    network,
+    ...nodeImages,
+    ...pickDefined(bundled, ["artifacts"]),
+  };
+  const hosts = withHooks(args.hooks, given);
+  const restore = requestedRestore(name);
+  return {
+    cluster,
+    hosts,
+    identityHosts: hosted?.snapshotHosts ?? hosts.controlPlane,
+    disposable: given.disposable ?? false,
+    controlPlane: {
+      ...(hosted && pickDefined(hosted, ["on", "pods"])),
+      ...pickDefined(args, ["allowNewCluster", "keyGeneration", "secretGeneration"]),
+      ...(restore && { restore }),
+      ...given.draining,
+    },
+    controlPlaneImages,
+    addOns,
+    unplacedAddOns: unplacedAddOns(name, args.platform ?? {}, addOns, given),
+    profile: clusterProfile(args, network, addOns),
+  };
+}
+
+function selfManagedOf(given: SshClusterHosts): NonNullable<ClusterEnvironment["selfManaged"]> {
+  const { backup, etcd } = given.settings ?? {};
+  return {
+    workerCount: appHostCount(given),
+    // The record of a hosted cluster's snapshots is on its host cluster, whose alerts cover it.
+    backup: given.hosted ? undefined : backup,
+    etcdQuota: etcd?.quotaBackendBytes,
+  };
+}
+
+function describeCluster(
+  name: string,
+  args: SshClusterArgs,
+  hosts: SshClusterHosts,
+): Omit<SshClusterSpec["cluster"], "network"> {
+  const { proxy, registries } = args;
+  const { storage } = args.platform ?? {};
+  const addresses = mapValues(hosts.controlPlane, ({ nodeAddress }) => nodeAddress);
+  const settings = withSecretBackupCredentials(withoutUndefined(hosts.settings ?? {}));
+  return {
+    name,
+    endpoint: { ...completeEndpoint(hosts.endpoint, addresses), ...pickDefined(hosts, ["published"]) },
+    ...(Object.keys(settings).length > 0 && { controlPlane: settings }),
+    ...pickDefined(args, ["kubernetes", "hardening", "oidc", "images", "timeoutScale", "gracefulShutdown"]),
+    ...(typeof storage === "object" && storage.path !== undefined && { volumeFolder: storage.path }),
+    ...(hosts.hosted && { hosted: hosts.hosted.hosting }),
+    ...(hosts.integration?.loadBalancer && { cloudProvider: "external" }),
+    ...(proxy && { proxy: secretProxy(proxy) }),
+    ...(registries && { registries: mapValues(registries, secretRegistry) }),
+  };
+}
+
+/** Nodes preload the add-ons' images, from whichever origin they get their other images. */
+function imagesOf(
+  { extraImages }: SshClusterArgs,
+  { hosted }: SshClusterHosts,
+  addOns: readonly AddOnPlan[],
+): Record<"nodeImages" | "controlPlaneImages", Images> {
+  const images = new Set([...(extraImages ?? []), ...addOns.flatMap((addOn) => addOn.images)]);
+  if (hosted === undefined) {
+    const all = images.size === 0 && extraImages === undefined ? {} : { extraImages: [...images] };
+    return { nodeImages: all, controlPlaneImages: all };
+  }
+  const nodeImages = { extraImages: [...images.add("konnectivity-agent")] };
+  images.add("konnectivity-server").add("busybox");
+  return { nodeImages, controlPlaneImages: { extraImages: [...images] } };
+}
+
+/** Adds the cluster's hooks to every host. A host's own hook replaces one of the same name. */
+function withHooks(hooks: SshClusterArgs["hooks"], hosts: HostsByRole): HostsByRole {
+  return mapClusterHosts(hosts, (host) => (hooks ? { ...host, hooks: { ...hooks, ...host.hooks } } : host));
+}
+
+function addressesInUse({ podCidr, serviceCidr, ipv6 }: Network, hosts: SshClusterHosts): AddressesInUse {
+  const vip = typeof hosts.endpoint === "object" ? hosts.endpoint.vip : undefined;
+  const nodes = Object.entries(allHosts(withoutLateWorkers(hosts))).map(([key, { nodeAddress }]) => [
+    `host "${key}"`,
+    nodeAddress,
+  ]);
+  return {
+    ...(Object.fromEntries(nodes) as AddressesInUse),
+    ...(vip !== undefined && { "the API's virtual IP": vip }),
+    "the pod network": podCidr,
+    "the Service network": serviceCidr,
+    ...(ipv6 && ipv6InUse(ipv6)),
+  };
+}
+
+/** The program does not know its hosts' IPv6 addresses. The first address of their range is a host, or belongs to its routers. */
+function ipv6InUse({ podCidr, serviceCidr, nodeCidrs = [] }: Ipv6Network): AddressesInUse {
+  const firsts = [nodeCidrs].flat().map((range) => [`the hosts' range ${range}`, range.split("/")[0]]);
+  return {
+    "the IPv6 pod network": podCidr,
+    "the IPv6 Service network": serviceCidr,
+    "the link-local addresses": "fe80::/10",
+    "the multicast addresses": "ff00::/8",
+    ...(Object.fromEntries(firsts) as AddressesInUse),
+  };
+}
+
+/** Apps are rendered before the preflight checks find the version of a cluster whose program names none. */
+function clusterProfile(
+  { kubernetes = assumedMinor, profile, oidc }: SshClusterArgs,
+  { dnsDomain, ipv6 }: Network,
+  addOns: readonly AddOnPlan[],
+): Profile {
+  const [major = "1", minor = "0"] = kubernetes.split(".");
+  return {
+    ...(dnsDomain !== defaultNetwork.dnsDomain && { dnsDomain }),
+    ...(ipv6 && { dualStack: true }),
+    ...addOnProfile(addOns),
+    ...oidcProfile(oidc),
+    ...profile,
+    kubernetes: `${Number(major)}.${Number(minor)}`,
+  };
+}
+
+function withoutUndefined<Value extends object>(value: Value): Value {
+  return Object.fromEntries(Object.entries(value).filter(([, each]) => each !== undefined)) as Value;
+}

@@ -1,0 +1,122 @@
+import type * as pulumi from "@pulumi/pulumi";
+import type { Network, Taint } from "../../../clusters/cluster.ts";
+import { KeelsonError } from "../../../internal/errors.ts";
+import type { DrainPolicy } from "../../../internal/kube/drain-blockers.ts";
+import type { BareMetalClusterArgs, BareMetalHost } from "../clusters/bare-metal-args.ts";
+import type { GroupBalancer } from "./cloud-balancers.ts";
+import type { CloudIntegration } from "./cloud-integration.ts";
+import type { HostArgs } from "../../sdk/resources.ts";
+
+/** Hosts by their logical names. */
+export type Hosts = Readonly<Record<string, BareMetalHost>>;
+
+/** A host whose machine the program creates. */
+export interface CloudHost extends BareMetalHost, Pick<HostArgs, "machineId"> {
+  readonly cloud?: Required<Pick<HostArgs, "providerId" | "blockMetadata">> & {
+    /** Whether this run creates the machine only after other workers have joined. */
+    readonly isLate: boolean;
+  };
+}
+
+/** Which add-ons of a cluster call the cloud's API. A cloud adds the IAM roles and tags that they need. */
+export interface CloudIntegrations {
+  /** Whether `platform.loadBalancer` is "cloud". */
+  readonly controller: boolean;
+  /** Whether `platform.storage` is "cloud". */
+  readonly volumes: boolean;
+}
+
+/** The integrations that a cluster's `platform` turns on. */
+export function integrationsOf({
+  loadBalancer,
+  storage,
+}: { readonly loadBalancer?: unknown; readonly storage?: unknown } = {}): CloudIntegrations {
+  return { controller: loadBalancer === "cloud", volumes: storage === "cloud" };
+}
+
+/** The control plane of a cluster, or one of its pools. */
+export interface HostGroup {
+  readonly cluster: string;
+  /** `controlPlane`, or the pool's name. */
+  readonly name: string;
+  /** The logical name of the machine with this number, counted from 1. */
+  readonly hostName: (number: number) => string;
+  /** The labels that the program sets on all nodes of the group. */
+  readonly labels?: Readonly<Record<string, string>> | undefined;
+  /** The taints that the program sets on them. */
+  readonly taints?: readonly Taint[] | undefined;
+  /** How its nodes are drained. */
+  readonly drain?: DrainPolicy | undefined;
+  /** Whether it is a control plane that runs apps. */
+  readonly schedulable?: boolean | undefined;
+  /** The cluster's `secretGeneration`. */
+  readonly secretGeneration?: number | undefined;
+  /** The cluster's `ssh`. */
+  readonly ssh?: BareMetalClusterArgs["ssh"] | undefined;
+  /** The cluster's `timeoutScale`. */
+  readonly timeoutScale?: number | undefined;
+  readonly integrations: CloudIntegrations;
+  /** Set if an add-on is "cloud". The control plane's cloud provides its credentials. */
+  readonly integration?: CloudIntegration | undefined;
+  /** The cluster's pod and Service ranges. */
+  readonly ranges: Pick<Network, "podCidr" | "serviceCidr">;
+  /** By worker: the resources after which it runs pods and receives its load balancer's traffic. */
+  readonly serving: Promise<Readonly<Record<string, readonly pulumi.Resource[]>>>;
+  /** The Pulumi parent of the machines. */
+  readonly parent: pulumi.ComponentResource;
+  /** A group that has a load balancer adds it here, under the group's name. */
+  readonly balancers: Record<string, GroupBalancer>;
+}
+
+/** Cloud machines that are not declared yet. */
+export interface Machines {
+  /** The name of the function that returned them. */
+  readonly name: string;
+  /** The built-in cloud. Undefined for a program's own provider, whose network keelson does not know. */
+  readonly cloud: string | undefined;
+  /** Whether external clients reach the API at the machines' public addresses. */
+  readonly opensApi: boolean;
+  readonly declare: (group: HostGroup) => Hosts;
+}
+
+const machines = new WeakMap<BareMetalHost, Machines>();
+let placeholders = 0;
+
+/** A placeholder that a program uses as `hosts`. The cluster replaces it when it declares the machines. */
+export function machinePlaceholder(given: Machines): Hosts {
+  const place: BareMetalHost = { address: `machines of ${given.name}()` };
+  machines.set(place, given);
+  // With one key, spreading two results into `hosts` would silently drop the first.
+  const suffix = given.cloud === undefined ? ` ${++placeholders}` : "";
+  return { [`${given.name}()${suffix}`]: place };
+}
+
+/** The cloud machines behind a placeholder among these hosts, if there is one. */
+export function machinesIn(hosts: Hosts): Machines | undefined {
+  return Object.values(hosts).flatMap((host) => machines.get(host) ?? [])[0];
+}
+
+/** Whether all of these hosts are cloud machines, which are created and destroyed with their cluster. */
+export function areCloudMachines(hosts: Hosts): boolean {
+  return Object.values(hosts).every((host) => machines.has(host));
+}
+
+/**
+ * Declares a group's cloud machines and returns all of its hosts. Machines are named `cp1`, `cp2` … or `<pool>-1`,
+ * `<pool>-2` …
+ */
+export function declareMachines(hosts: Hosts, group: Omit<HostGroup, "hostName">): Hosts {
+  const names = Object.values(hosts).flatMap((host) => machines.get(host)?.name ?? []);
+  if (names.length > 1)
+    throw new KeelsonError(
+      "KEELSON_INVALID_INPUT",
+      `Cannot declare "${group.name}" of cluster "${group.cluster}": its hosts have the machines of ${names.join("() and ")}(), whose names would clash`,
+      { fix: "Use one pool for each size and provider" },
+    );
+  const prefix = group.name === "controlPlane" ? "cp" : `${group.name}-`;
+  const hostName = (number: number): string => `${prefix}${number}`;
+  const declared = Object.entries(hosts).map(
+    ([name, host]) => machines.get(host)?.declare({ ...group, hostName }) ?? { [name]: host },
+  );
+  return Object.assign({}, ...declared) as Hosts;
+}

@@ -1,0 +1,23 @@
+import type * as pulumi from "@pulumi/pulumi";
+import type { AppliedSetInputs, SetServices } from "../../provider/resources/set-properties.ts";
+import { KeelsonResource, withOutputs } from "../../sdk/keelson-resource.ts";
+
+export type AppliedSetArgs = {
+  readonly [Name in keyof AppliedSetInputs]: pulumi.Input<AppliedSetInputs[Name]>;
+};
+
+/** One app on one cluster. */
+export class AppliedSet extends KeelsonResource {
+  /** The digest of the last release that was applied completely, or undefined if there is none yet. */
+  declare readonly applied: pulumi.Output<string | undefined>;
+  /**
+   * The addresses and ports that the cluster assigned to the app's Services, by name. Undefined until something is
+   * applied.
+   */
+  declare readonly services: pulumi.Output<SetServices | undefined>;
+
+  constructor(name: string, args: AppliedSetArgs, options?: pulumi.CustomResourceOptions) {
+    const inputs = withOutputs(args, ["applied", "version", "objects", "services", "pending"]);
+    super("keelson:index:AppliedSet", name, inputs, options);
+  }
+}

@@ -1,0 +1,208 @@
+import * as pulumi from "@pulumi/pulumi";
+import { App, Chart } from "cdk8s";
+import { useWorkloadNamespace } from "../../../constructs/core/workload-namespace.ts";
+import { useProfile } from "../../../constructs/index.ts";
+import { useChartEngine } from "../../../constructs/manifests/helm/engine.ts";
+import { currentExport, type SopsKeys } from "../../../delivery/gitops/exported-app.ts";
+import { defaultReplicas } from "../../../fleet/placement/placement.ts";
+import { KeelsonError } from "../../../internal/errors.ts";
+import { properties } from "../../../internal/validation/property-names.ts";
+import { anyText, dependingOn, list, record, satisfying, text } from "../../../internal/validation/schema.ts";
+import { parse } from "../../../internal/validation/validate.ts";
+import type { Cluster } from "../../cluster/cluster.ts";
+import { LateValues } from "../../objects/late-values.ts";
+import {
+  describeDistinctFindings,
+  describeWarnings,
+  type Rendered,
+  renderApp,
+} from "../../objects/render.ts";
+import { declareImages } from "../air-gap.ts";
+import { rejectUnknownArguments } from "../arguments.ts";
+import { exportChartEngine } from "./gitops/chart-engine.ts";
+import { refuseDeployed } from "./gitops/handover.ts";
+import { reportApp } from "./gitops/report.ts";
+import { profileSchema } from "../profile-schema.ts";
+import { assertComplete, namespaceObject, requireProfile, type WorkloadArgs } from "./workload.ts";
+
+/** A cluster of the program, or the description of one that Pulumi has no access to. */
+export type GitOpsCluster = Pick<Cluster, "name" | "profile"> & Partial<Pick<Cluster, "labels">>;
+
+export interface GitOpsWorkloadArgs extends Pick<WorkloadArgs, "app" | "namespace"> {
+  /** The clusters to export the app for. Each gets a folder with its name. */
+  readonly clusters: readonly GitOpsCluster[];
+  /** Encrypts the app's Secrets for Flux. @default - `keelson export` refuses an app that has Secrets */
+  readonly sops?: SopsOptions;
+  /**
+   * Lets the controller prune claims, Namespaces and CRDs that are not retained. It must have applied this change before
+   * you remove them.
+   * @default false
+   */
+  readonly allowRemoval?: boolean;
+}
+
+/** How Secrets are encrypted with SOPS. */
+export interface SopsOptions {
+  /** The public age keys whose owners can decrypt the Secrets, for all clusters or by cluster name. */
+  readonly age: readonly string[] | Readonly<Record<string, readonly string[]>>;
+  /**
+   * A random secret of at least 32 characters. It keys the digests that show whether a Secret has changed, so that nobody
+   * can guess values from them. Changing it restarts the pods, and reruns the Jobs, that use a `lateSecret`.
+   */
+  readonly digestKey: pulumi.Input<string>;
+}
+
+const label = (longest: number) =>
+  text(
+    new RegExp(`^[a-z0-9]([-a-z0-9]{0,${longest - 2}}[a-z0-9])?$`, "u"),
+    `a DNS label of at most ${longest} characters`,
+  );
+const ageKeys = list(
+  text(/^age1[0-9a-z]{58,}$/u, 'a public age key, which starts with "age1"', { secret: true }),
+  { min: 1 },
+);
+
+const argsSchema = properties<GitOpsWorkloadArgs>({
+  clusters: true,
+  app: true,
+  allowRemoval: true,
+  namespace: properties<WorkloadArgs["namespace"]>({ name: true, create: true, podSecurity: true }),
+  sops: properties<SopsOptions>({ age: true, digestKey: true }),
+});
+
+/**
+ * An app that Flux or Argo CD deploys from the files that `keelson export` writes. `pulumi up` validates it, and applies
+ * nothing. The resource option `dependsOn` orders it after other GitOpsWorkloads.
+ *
+ * @example
+ * new GitOpsWorkload("shop", {
+ *   clusters: [{ name: "edge", profile: { kubernetes: "1.35" } }],
+ *   app: (chart) => {
+ *     new WebService(chart, "web", { image: "ghcr.io/acme/web:1.4.2", port: 8080, health: { ready: "/readyz" } });
+ *   },
+ * });
+ * @throws KeelsonError KEELSON_INVALID_CONSTRUCT with the findings of all clusters, or KEELSON_INVALID_INPUT
+ */
+export class GitOpsWorkload extends pulumi.ComponentResource {
+  readonly #name: string;
+  readonly #args: GitOpsWorkloadArgs;
+  readonly #renders = new Map<string, unknown>();
+
+  constructor(name: string, args: GitOpsWorkloadArgs, options?: pulumi.ComponentResourceOptions) {
+    rejectUnknownArguments("GitOpsWorkload", name, args, argsSchema);
+    validate(name, args);
+    super("keelson:index:GitOpsWorkload", name, {}, options);
+    this.#name = name;
+    this.#args = args;
+    const rendered = args.clusters.map((cluster) => this.#render(cluster));
+    this.#report(rendered);
+    const dependsOn = pulumi
+      .output(options?.dependsOn ?? [])
+      .apply((given) => [given].flat().flatMap((other) => (#name in other ? [other.#name] : [])));
+    const { namespace = { name }, allowRemoval = false } = args;
+    for (const { cluster, plan, late, sops } of rendered) {
+      declareImages({ name, resource: this }, cluster, plan.objects, late);
+      reportApp(
+        { workload: name, cluster, namespace: namespace.name, allowRemoval },
+        { plan, late, sops, dependsOn },
+      );
+    }
+    const checks = [...rendered.map(({ complete }) => complete), refuseDeployed(name, args.clusters)];
+    this.registerOutputs(Promise.all(checks).then(() => ({})));
+  }
+
+  #render(cluster: GitOpsCluster): ClusterRender {
+    const { namespace = { name: this.#name } }: Pick<WorkloadArgs, "namespace"> = this.#args;
+    const [{ name, labels = {} }, { podSecurity }] = [cluster, namespace];
+    const sops = keysFor(this.#name, name, this.#args.sops);
+    // Without SOPS the export has no secret values, so their digests need no secret key.
+    const late = new LateValues(sops?.digestKey ?? pulumi.output(""));
+    const app = new App({ resolvers: [late] });
+    const chart = new Chart(app, this.#name, { namespace: namespace.name, disableResourceNameHashes: true });
+    const profile = podSecurity === undefined ? cluster.profile : { ...cluster.profile, podSecurity };
+    useProfile(app, profile);
+    useChartEngine(app, exportChartEngine(late, this.#renders));
+    const define: (...args: Parameters<WorkloadArgs["app"]>) => unknown = this.#args.app;
+    const returned = define(chart, { name, labels, profile, replicas: defaultReplicas });
+    const own = namespaceObject(namespace.name, profile);
+    const extra = namespace.create === false ? [] : useWorkloadNamespace(app, own, podSecurity !== undefined);
+    return {
+      ...renderApp(app, late, extra),
+      cluster: name,
+      late,
+      sops,
+      complete: assertComplete(this.#name, app, returned),
+    };
+  }
+
+  #report(rendered: readonly Rendered[]): void {
+    const findings = rendered.flatMap((each) => each.findings);
+    const { error: errors, warning: warnings } = Object.groupBy(findings, ({ severity }) => severity);
+    if (errors !== undefined) {
+      throw new KeelsonError(
+        "KEELSON_INVALID_CONSTRUCT",
+        `Cannot export workload "${this.#name}": its app is not valid\n${describeDistinctFindings(errors)}`,
+      );
+    }
+    if (warnings === undefined) return;
+    currentExport()?.warnings.push(describeWarnings(warnings));
+    void pulumi.log.warn(describeWarnings(warnings), this);
+  }
+}
+
+interface ClusterRender extends Rendered {
+  readonly cluster: string;
+  readonly late: LateValues;
+  readonly sops: pulumi.Output<SopsKeys> | undefined;
+  readonly complete: Promise<void>;
+}
+
+/** The names become folders. */
+function validate(name: string, { clusters }: GitOpsWorkloadArgs): void {
+  const action = `declare GitOpsWorkload "${name}"`;
+  parse(label(49), name, action);
+  const names = list(label(63), { unique: true });
+  parse(
+    names,
+    clusters.map((cluster) => cluster.name),
+    `read the cluster names of GitOpsWorkload "${name}"`,
+  );
+  for (const cluster of clusters) {
+    requireProfile(cluster);
+    parse(profileSchema, cluster.profile, `read the profile of cluster "${cluster.name}"`);
+  }
+}
+
+function keysFor(
+  workload: string,
+  cluster: string,
+  sops: SopsOptions | undefined,
+): pulumi.Output<SopsKeys> | undefined {
+  if (sops === undefined) return undefined;
+  const age = parse(
+    dependingOn<SopsOptions["age"]>((given) => (Array.isArray(given) ? ageKeys : record(anyText, ageKeys))),
+    sops.age,
+    `read sops.age of workload "${workload}"`,
+  );
+  const recipients = new Map(Array.isArray(age) ? [[cluster, age]] : Object.entries(age)).get(cluster) as
+    | readonly string[]
+    | undefined;
+  if (recipients === undefined) {
+    throw new KeelsonError(
+      "KEELSON_INVALID_INPUT",
+      `Cannot export workload "${workload}": sops.age has no key for cluster "${cluster}"`,
+      {
+        fix: "Add the public age key of that cluster's Flux",
+      },
+    );
+  }
+  const isLong = satisfying<string>(
+    "a random secret of at least 32 characters",
+    (key) => typeof key === "string" && key.length >= 32,
+    { secret: true },
+  );
+  return pulumi.secret(sops.digestKey).apply((key) => ({
+    recipients,
+    digestKey: parse(isLong, key, `read sops.digestKey of workload "${workload}"`),
+  }));
+}

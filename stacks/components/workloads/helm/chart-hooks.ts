@@ -1,0 +1,106 @@
+import type * as pulumi from "@pulumi/pulumi";
+import { hasDeletePolicy, helmReleaseOf, hookPhasesOf, isReleaseHook } from "../../../../delivery/hooks.ts";
+import type { Cluster } from "../../../cluster/cluster.ts";
+import { promiseOf } from "../../../pulumi-internals/promise-of.ts";
+import { deleteHooks, readLive } from "./live-objects.ts";
+import { ignoreUnreachable } from "../../../guard/access.ts";
+import { readStackState } from "../../../pulumi-internals/stack-state.ts";
+import type { ObjectInputs } from "../../../objects/kubernetes-object.ts";
+import type { KubeObject } from "../../../../internal/kube/model/object.ts";
+import type { Plan } from "../../../objects/plan.ts";
+import { isChartHook, orderWithHooks } from "./hook-order.ts";
+import { type HookedRelease, type HookRun, HookRuns } from "./hook-runs.ts";
+import { annotated, type Registration } from "../release/registration.ts";
+
+/** The Helm hooks of one app on one cluster, in the "objects" engine. */
+export class ChartHooks {
+  /** The indexes of the objects that each object waits for. */
+  readonly before: Promise<readonly (readonly number[])[]>;
+  readonly #runs: Promise<ReadonlyMap<string, HookRun>>;
+  readonly #cluster: Cluster;
+  /** The hooks of this run that their delete policy removes afterwards. */
+  readonly #disposable: KubeObject[] = [];
+  readonly #stored: Promise<ReadonlySet<string>>;
+
+  constructor(name: string, plan: Plan, app: Omit<HookedRelease, "objects">, parent: pulumi.Resource) {
+    this.#cluster = app.cluster;
+    const releases = new Set(plan.objects.filter(isChartHook).filter(isReleaseHook).map(helmReleaseOf));
+    const runs = [...releases].map(async (release) => {
+      const objects = plan.objects.filter((object) => helmReleaseOf(object) === release);
+      return [
+        release,
+        await new HookRuns(`${name}/${release}`, { ...app, objects }, parent).current,
+      ] as const;
+    });
+    this.#runs = Promise.all(runs).then((entries) => new Map(entries));
+    this.#stored = readStackState().then((resources) => new Set(resources.map((each) => each.name)));
+    this.before = this.#runs.then((all) =>
+      orderWithHooks(plan, new Map([...all].map(([release, { operation }]) => [release, operation]))),
+    );
+  }
+
+  /** The resource of a hook, or undefined if this run must not create it. `name` is its logical name. */
+  async resourceOf(name: string, hook: KubeObject, inputs: ObjectInputs): Promise<Registration | undefined> {
+    const run = (await this.#runs).get(helmReleaseOf(hook));
+    const isStored = (await this.#stored).has(name);
+    // An older keelson has created test, delete and rollback hooks. A new spec would run such a hook again.
+    if (run === undefined || !isReleaseHook(hook))
+      return isStored ? { inputs, options: { ignoreChanges: ["metadata.namespace", "spec"] } } : undefined;
+    const isDue = hookPhasesOf(hook).some((phase) => phase.endsWith(`-${run.operation}`));
+    // The app may still need a Secret or ServiceAccount that an install hook has created.
+    if (!isShortLived(hook)) return isDue || isStored ? { inputs, options: {} } : undefined;
+    return isDue ? this.#attemptOf(hook, inputs, run, isStored) : undefined;
+  }
+
+  /** The resource of a hook that is created again for each install or upgrade. */
+  async #attemptOf(
+    hook: KubeObject,
+    inputs: ObjectInputs,
+    run: HookRun,
+    isStored: boolean,
+  ): Promise<Registration | undefined> {
+    if (run.isDone && (!isStored || (await this.#isGone(hook)))) return undefined;
+    // Helm leaves its hooks in the cluster, and a Job that has finished would not run again.
+    if (!isStored) await deleteHooks(this.#cluster, [hook]);
+    if (!run.isDone && isDisposable(hook)) this.#disposable.push(hook);
+    return {
+      inputs: annotated(inputs, { [attemptAnnotation]: run.attempt }),
+      options: {
+        replaceOnChanges: [`metadata.annotations["${attemptAnnotation}"]`],
+        deleteBeforeReplace: true,
+        // Applying a finished hook again after an interrupted run would recreate it if it is gone.
+        ignoreChanges: ["metadata.namespace", "metadata.selfLink"],
+      },
+    };
+  }
+
+  /**
+   * A finished hook that has expired or was deleted must not run a second time. The stored state cannot tell, because
+   * `pulumi up --refresh` drops such a hook without the program seeing that.
+   */
+  async #isGone(hook: KubeObject): Promise<boolean> {
+    const found = await readLive(this.#cluster, [hook]).catch(ignoreUnreachable);
+    return found?.length === 1 && found[0] === undefined;
+  }
+
+  /** Follows the delete policy `hook-succeeded` once all resources of the app have succeeded. */
+  async cleanUp(resources: Promise<readonly pulumi.Resource[]>): Promise<void> {
+    const [registered] = await Promise.allSettled([resources]);
+    if (registered.status === "rejected") return;
+    const ended = await Promise.allSettled(registered.value.map(({ urn }) => promiseOf(urn)));
+    if (ended.every(({ status }) => status === "fulfilled"))
+      await deleteHooks(this.#cluster, this.#disposable);
+  }
+}
+
+function isShortLived(hook: KubeObject): boolean {
+  return hook.kind === "Job" || hook.kind === "Pod" || isDisposable(hook);
+}
+
+/** A delete policy never deletes a kind that holds data. */
+function isDisposable(hook: KubeObject): boolean {
+  const holdsData = /^(Namespace|CustomResourceDefinition|PersistentVolume(Claim)?)$/u.test(hook.kind);
+  return hasDeletePolicy(hook, "hook-succeeded") && !holdsData;
+}
+
+const attemptAnnotation = "keelson.dev/hook-attempt";

@@ -1,0 +1,150 @@
+import { createHash } from "node:crypto";
+import * as pulumi from "@pulumi/pulumi";
+import type { OpenChart, OpenField } from "../../../../constructs/manifests/helm/engine.ts";
+import { isUnreachable } from "../../../../delivery/api/unreachable.ts";
+import { KeelsonError } from "../../../../internal/errors.ts";
+import { stableJson } from "../../../../internal/validation/stable-json.ts";
+import type { Cluster } from "../../../cluster/cluster.ts";
+import { lastOutputs } from "../../../pulumi-internals/last-outputs.ts";
+import { type Candidate, keepGenerated, type KeptValue } from "./generated-values.ts";
+import { doubtAbout } from "./kept-warnings.ts";
+import { readLive } from "./live-objects.ts";
+
+/** The final value of each open field of a chart, by its ID. */
+export type FieldValues = Readonly<Record<string, unknown>>;
+
+/** Keeps the values that a chart generates for one cluster, as a secret in the stack's state. */
+export class GeneratedSecrets extends pulumi.ComponentResource {
+  readonly values: pulumi.Output<FieldValues>;
+  readonly #chart: OpenChart;
+  readonly #cluster: Cluster;
+
+  constructor(
+    chart: OpenChart,
+    resolved: pulumi.Output<readonly unknown[]>,
+    cluster: Cluster,
+    parent: pulumi.Resource,
+  ) {
+    super("keelson:index:GeneratedSecrets", `${cluster.name}/${chart.path}`, {}, { parent });
+    this.#chart = chart;
+    this.#cluster = cluster;
+    const last = lastOutputs(this).then(({ kept }) => readRecord(kept));
+    const result = resolved.apply(async (values) => await this.#complete(values, await last));
+    this.values = result.apply(({ values }) => values);
+    this.registerOutputs({ kept: pulumi.secret(result.apply(({ record }) => JSON.stringify(record))) });
+  }
+
+  async #complete(
+    resolved: readonly unknown[],
+    last: StoredRecord,
+  ): Promise<{ values: FieldValues; record: StoredRecord }> {
+    const chart = this.#chart;
+    const generated = chart.fields.filter(({ isGenerated }) => isGenerated);
+    const live = await this.#liveValues(generated, last);
+    const [one, other] = [chart.render(resolved), chart.render(resolved)];
+    const candidates = generated.map((field): Candidate => ({
+      id: field.id,
+      samples: [decode(field, one.get(field.id)), decode(field, other.get(field.id))],
+      generation: field.generation,
+      isOpaque: field.path.includes("metadata"),
+      kept: last.fields[field.id],
+      live: decode(field, live.get(field.id)),
+    }));
+    const kept = new Map(keepGenerated(chart.path, candidates));
+    const valueOf = (field: OpenField): unknown =>
+      field.isGenerated ? encode(field, kept.get(field.id)?.value) : one.get(field.id);
+    const config = chart.fields.filter(({ object }) => /^(Secret|ConfigMap)$/u.test(object.kind));
+    const basis = digestOf([chart.configDigest, config.filter(({ isChecksum }) => !isChecksum).map(valueOf)]);
+    // A checksum restarts pods when their configuration changes. The chart has computed it from the random values of one
+    // render, so it is replaced by one that follows the kept values.
+    for (const { id, generation, isChecksum } of generated) {
+      const isNew = last.fields[id] === undefined && !live.has(id);
+      if (isChecksum && (isNew || (last.basis ?? basis) !== basis))
+        kept.set(id, { value: basis, generation });
+    }
+    const inputs = digestOf([chart.valuesDigest, resolved]);
+    this.#warn(candidates, kept, (last.inputs ?? inputs) !== inputs);
+    return {
+      values: Object.fromEntries(chart.fields.map((field) => [field.id, valueOf(field)])),
+      // A field that the chart no longer has may come back, and its data may have stayed.
+      record: { version: 1, basis, inputs, fields: { ...last.fields, ...Object.fromEntries(kept) } },
+    };
+  }
+
+  /** As with Helm's `lookup`, a Secret in the cluster decides. Other objects are read only to adopt their values. */
+  async #liveValues(fields: readonly OpenField[], last: StoredRecord): Promise<ReadonlyMap<string, unknown>> {
+    const unknown = fields.filter(({ id }) => last.fields[id] === undefined);
+    const wanted = fields.filter((field) => field.object.kind === "Secret" || unknown.includes(field));
+    try {
+      const objects = await readLive(
+        this.#cluster,
+        wanted.map(({ object }) => object),
+      );
+      const found = wanted.map(
+        ({ id, valueIn }, index) => [id, objects[index] && valueIn(objects[index])] as const,
+      );
+      return new Map(found.filter(([, value]) => value !== undefined));
+    } catch (cause) {
+      if (!isUnreachable(cause)) throw cause;
+      if (unknown[0] === undefined) return new Map();
+      throw new KeelsonError(
+        "KEELSON_API_UNAVAILABLE",
+        `Cannot generate "${unknown[0].id}" of chart "${this.#chart.path}": cluster "${this.#cluster.name}" is unreachable, and may already have a value`,
+        {
+          fix: "Run the command again when the cluster is reachable, or set the value in the chart's values",
+          cause,
+        },
+      );
+    }
+  }
+
+  #warn(
+    candidates: readonly Candidate[],
+    kept: ReadonlyMap<string, KeptValue>,
+    haveValuesChanged: boolean,
+  ): void {
+    for (const candidate of candidates) {
+      const value = kept.get(candidate.id);
+      const isKept = value !== undefined && value.value !== candidate.samples[0];
+      const doubt = isKept ? doubtAbout(candidate, value, haveValuesChanged) : undefined;
+      if (doubt === undefined) continue;
+      const fix = `To replace it, list it in the "regenerate" property of chart "${this.#chart.path}"`;
+      void pulumi.log.warn(`The generated value "${candidate.id}" ${doubt}. ${fix}`, this);
+    }
+  }
+}
+
+interface StoredRecord {
+  readonly version: 1;
+  /** The digest that the checksums follow. */
+  readonly basis?: string;
+  /** The digest of the chart's values. */
+  readonly inputs?: string;
+  readonly fields: Readonly<Record<string, KeptValue>>;
+}
+
+function readRecord(output: unknown): StoredRecord {
+  const text: unknown = pulumi.runtime.unwrapRpcSecret(output);
+  return typeof text === "string" ? (JSON.parse(text) as StoredRecord) : { version: 1, fields: {} };
+}
+
+/** Latin-1 carries any bytes as text. */
+function decode(field: OpenField, value: unknown): unknown {
+  return isBase64(field) && typeof value === "string"
+    ? Buffer.from(value, "base64").toString("latin1")
+    : value;
+}
+
+function encode(field: OpenField, value: unknown): unknown {
+  return isBase64(field) && typeof value === "string"
+    ? Buffer.from(value, "latin1").toString("base64")
+    : value;
+}
+
+function isBase64({ object, path }: OpenField): boolean {
+  return (object.kind === "Secret" && path[0] === "data") || path.at(-1) === "caBundle";
+}
+
+function digestOf(value: unknown): string {
+  return createHash("sha256").update(stableJson(value)).digest("hex");
+}

@@ -1,0 +1,33 @@
+import * as pulumi from "@pulumi/pulumi";
+import type { ApiAnswer, LiveCluster } from "../../../../constructs/manifests/helm/engine.ts";
+import type { KubeObject } from "../../../../internal/kube/model/object.ts";
+import { relayGet } from "../../../../internal/kube/relay.ts";
+import type { Cluster } from "../../../cluster/cluster.ts";
+import { withLiveCluster } from "../../../guard/for-each-live.ts";
+import type { LateValues } from "../../../objects/late-values.ts";
+import { isDrivenByFleet } from "../../../provider/backend/watched-clusters.ts";
+import { promiseOf } from "../../../pulumi-internals/promise-of.ts";
+import { showsInstallation } from "./hook-runs.ts";
+import { readLive } from "./live-objects.ts";
+
+/** What the charts of an app may read from its cluster, with the credentials that deploy them. */
+export function liveCluster(cluster: Cluster, late: LateValues): LiveCluster {
+  return {
+    name: cluster.name,
+    // `keelson fleet` rolls out what its previews have rendered.
+    isPreview: pulumi.runtime.isDryRun() && !isDrivenByFleet(),
+    exists: async () => (await promiseOf(cluster.kubeconfig)) !== undefined,
+    get: async (paths) => {
+      const answers = new Map<string, ApiAnswer>();
+      await withLiveCluster(cluster, async ({ client }) => {
+        for (const path of paths) answers.set(path, await relayGet(client, path));
+      });
+      return answers;
+    },
+    findRemovable: async (objects) =>
+      (await readLive(cluster, objects))
+        .flatMap((live) => (live ? [live as KubeObject] : []))
+        .filter(showsInstallation),
+    resolve: (values) => promiseOf(pulumi.all(values.map((value) => late.outputOf(value)))),
+  };
+}

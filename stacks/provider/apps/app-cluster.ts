@@ -1,0 +1,94 @@
+import { randomUUID } from "node:crypto";
+import { openSession, type Session } from "../../../delivery/api/session.ts";
+import type { StackOwner } from "../../../delivery/inventory/stack-owner.ts";
+import { isUnreachable } from "../../../delivery/api/unreachable.ts";
+import { KeelsonError } from "../../../internal/errors.ts";
+import { assertApiMachineRunning } from "../../state/absent-machines.ts";
+import {
+  type AppLocation,
+  type FoundApp,
+  isRecordedCluster,
+  unpackAccess,
+} from "../../state/app-location.ts";
+import { withRemovalAdvice } from "../core/consent.ts";
+import { deleteUnlessGone } from "./gone-cluster.ts";
+import type { Call } from "../core/resource.ts";
+
+/** The stack of this run as an app's owner. An app that the state does not know gets a new ID. */
+export function ownerOf({ operation }: Call, { ownerId }: Partial<AppLocation>): StackOwner {
+  const { project = "", stack = "" } = operation.owner ?? {};
+  return { stack: `${project}/${stack}`, id: ownerId || randomUUID() };
+}
+
+/** Connects to a cluster for the duration of `work`. */
+export async function onCluster<Result>(
+  { backend: { delivery }, operation: { signal }, mode }: Call,
+  packed: string,
+  work: (session: Session) => Promise<Result>,
+): Promise<Result> {
+  // A failed read says nothing about the update, which may follow a change of the firewall.
+  const key = `${mode === "work" ? mode : "read"} ${packed}`;
+  const earlierError = delivery.unreachableClusters.get(key);
+  if (earlierError !== undefined) throw earlierError;
+  const access = unpackAccess(packed);
+  await assertApiMachineRunning(access);
+  const client = await delivery.connect(access.kubeconfig, access.ssh);
+  try {
+    return await work(openSession({ name: access.name, client }, [], { signal }));
+  } catch (error) {
+    if (isUnreachable(error)) delivery.unreachableClusters.set(key, error);
+    throw error;
+  } finally {
+    client.close();
+  }
+}
+
+/** An app in the state. */
+export interface RecordedApp {
+  readonly clusterId: string | undefined;
+  /** The credentials that the last run was given. That run may not have reached the cluster. */
+  readonly access: string;
+  readonly location: Partial<AppLocation>;
+  readonly find: (session: Session) => Promise<FoundApp>;
+}
+
+/** A cluster that an app's credentials lead to. */
+export interface LocatedApp extends FoundApp {
+  readonly access: string;
+  /** True if another cluster has taken the place of the recorded one. */
+  readonly isReplaced: boolean;
+}
+
+/**
+ * Finds the cluster to which an app was applied. Newer credentials are used only if they provably lead to that cluster.
+ *
+ * @throws the error of the recorded credentials, if no others do
+ */
+export async function locateApp(call: Call, app: RecordedApp): Promise<LocatedApp> {
+  const { clusterId = "", location, find } = app;
+  const { access: recorded = app.access } = location;
+  for (const access of new Set([call.currentAccess(clusterId), app.access])) {
+    if (access === undefined || access === recorded) continue;
+    const found = await onCluster(call, access, find).catch((error: unknown) => {
+      if (!KeelsonError.is(error) || error.code === "KEELSON_ABORTED") throw error;
+      call.operation.log(unpackAccess(access).name, `using the recorded credentials: ${error.message}`);
+    });
+    if (found && isRecordedCluster(location, found) === true) return { ...found, access, isReplaced: false };
+  }
+  const found = await onCluster(call, recorded, find);
+  return { ...found, access: recorded, isReplaced: isRecordedCluster(location, found) === false };
+}
+
+/** Removes an app. If its cluster is gone and the user has said so, the app is only dropped from the state. */
+export function removeUnlessGone(call: Call, cluster: string, work: () => Promise<void>): Promise<void> {
+  const deletion = {
+    cluster,
+    what: "the app",
+    byHand: "If the cluster comes back, the app still runs there",
+  };
+  return deleteUnlessGone(call, deletion, () =>
+    work().catch((error: unknown) => {
+      throw withRemovalAdvice(error);
+    }),
+  );
+}

@@ -1,0 +1,58 @@
+import { join } from "node:path";
+import * as bootstrap from "../../../bootstrap/index.ts";
+import { hostsWithoutImage, loadImage, releaseImage } from "../../../bootstrap/artifacts/load-image.ts";
+import { runLeases } from "../../../bootstrap/lease/run-leases.ts";
+import * as delivery from "../../../delivery/index.ts";
+import { withExportedImage } from "../../../internal/machines/container/engine-images.ts";
+import { chooseDriver, localMachines, type MachineDriver } from "../../../internal/machines/index.ts";
+import { SshPool } from "../../../internal/ssh/pool.ts";
+import { bundleRevision, Bundles } from "../../../internal/toolchain/bundle/bundles.ts";
+import { assertHostMachineRunning } from "../../state/absent-machines.ts";
+import { connectRecorded } from "../../state/connect-recorded.ts";
+import { openReleases } from "../../state/releases.ts";
+import { stateDirectory } from "../../state/state-folder.ts";
+import { cacheClients } from "./client-cache.ts";
+import { failFastPool } from "./unreachable-hosts.ts";
+import { watchedClusters } from "./watched-clusters.ts";
+import { deliveryMemory, type ProviderBackend } from "../core/backend.ts";
+
+/** The production backend. */
+export function realBackend(): ProviderBackend {
+  const driversByFleet = new Map<string | undefined, Promise<MachineDriver>>();
+  return {
+    bootstrap: { ...bootstrap, hostsWithoutImage, loadImage, releaseImage },
+    createIdentity: bootstrap.createIdentity,
+    rotateIdentity: bootstrap.rotateIdentity,
+    mintKubeconfig: bootstrap.mintKubeconfig,
+    machines(kind, spec) {
+      if (kind !== undefined) return localMachines(kind);
+      const chosen = driversByFleet.get(spec?.fleet) ?? chooseDriver(undefined, spec);
+      driversByFleet.set(spec?.fleet, chosen);
+      return chosen;
+    },
+    withExportedImage,
+    snapshotFolder: join(stateDirectory(), "snapshots"),
+    // After an upgrade of keelson, a run has two providers, which share its Leases: the state's, which deletes, and the
+    // program's.
+    leases: runLeases({}, process.ppid),
+    openBundles: (options) => new Bundles(options),
+    bundleRevision,
+    delivery: {
+      ...delivery,
+      openStore: openReleases,
+      connect: cacheClients((kubeconfig, ssh) => connectRecorded({ kubeconfig, ...(ssh && { ssh }) })),
+      isWatched: watchedClusters(),
+      ...deliveryMemory(),
+    },
+    openPool: (masker, onFirstContact) =>
+      failFastPool(
+        new SshPool({
+          masker,
+          defersPins: true,
+          onFirstContact,
+          knownHosts: join(stateDirectory(), "known_hosts"),
+          beforeDial: assertHostMachineRunning,
+        }),
+      ),
+  };
+}

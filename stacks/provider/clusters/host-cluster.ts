@@ -1,0 +1,53 @@
+import { accessThrough } from "../../../bootstrap/api/cluster-api.ts";
+import type { HostCluster } from "../../../bootstrap/hosted/context.ts";
+import type { Change } from "../core/changes.ts";
+import { isRestoreFinished } from "../hosts/diff-rules.ts";
+import {
+  clusterOrPlaceholder,
+  type HostRecord,
+  toReachableHosts,
+  type UnversionedCluster,
+} from "../hosts/hosts.ts";
+import { hostsSchema, nonEmptyText, resourceInputs } from "../core/schemas.ts";
+
+/** The cluster on which a hosted control plane runs, in a resource's inputs. */
+export interface HostClusterInputs {
+  /** Unknown, like the kubeconfig, in a preview that creates it. */
+  readonly clusterId?: string;
+  readonly kubeconfig?: string;
+  /** The run in which it is restored. That makes its hosted clusters reconcile afterwards. */
+  readonly restored?: string;
+  /** Set if keelson bootstraps it. */
+  readonly managed?: {
+    readonly cluster: UnversionedCluster;
+    readonly controlPlane: HostRecord;
+    /** The nodes that cannot pull images. */
+    readonly preloaded?: HostRecord;
+  };
+}
+
+export const hostClusterSchema = resourceInputs(
+  { clusterId: nonEmptyText, kubeconfig: nonEmptyText },
+  { managed: resourceInputs({ controlPlane: hostsSchema }) },
+);
+
+/** Converts the inputs for bootstrap. */
+export function hostClusterOf({ kubeconfig = "", managed, restored }: HostClusterInputs): HostCluster {
+  if (managed === undefined) return { access: { kubeconfig, controlPlane: [], isDirect: true } };
+  const cluster = clusterOrPlaceholder(managed.cluster);
+  return {
+    access: accessThrough(cluster, kubeconfig, toReachableHosts(managed.controlPlane)),
+    preload: { cluster, nodes: toReachableHosts(managed.preloaded ?? {}) },
+    ...(restored !== undefined && { isRestored: true }),
+  };
+}
+
+/** Whether a change below the input `on` only affects how the host cluster is reached, or ends its restore. */
+export function isHostClusterAccess(
+  [head, next, part, , field]: Change["parts"],
+  kind: Change["kind"],
+): boolean {
+  const isOfCluster =
+    next === "managed" && (part === "cluster" || field === "connection" || field === "mirror");
+  return head === "on" && (next === "kubeconfig" || isOfCluster || isRestoreFinished([next ?? ""], kind));
+}

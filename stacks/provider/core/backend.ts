@@ -1,0 +1,105 @@
+import type {
+  ApplyClusterServices,
+  ApplyControlPlane,
+  ApplyWorker,
+  InspectHosts,
+  Operation,
+  PendingWork,
+  RemoveWorker,
+  ResetHosts,
+  CompleteEndpointChange,
+} from "../../../bootstrap/host/operation.ts";
+import type * as images from "../../../bootstrap/artifacts/load-image.ts";
+import type { RunLeases } from "../../../bootstrap/lease/run-leases.ts";
+import type { checkNetwork } from "../../../bootstrap/network-check/check-network.ts";
+import type { Cluster } from "../../../clusters/cluster.ts";
+import type * as delivery from "../../../delivery/index.ts";
+import type { KeelsonError } from "../../../internal/errors.ts";
+import type { SshRoute } from "../../../fleet/store/stack-records.ts";
+import type { Identity } from "../../../clusters/identity.ts";
+import type { withExportedImage } from "../../../internal/machines/container/engine-images.ts";
+import type { DriverKind, MachineDriver, MachineSpec } from "../../../internal/machines/driver.ts";
+import type { Masker } from "../../../internal/ssh/mask.ts";
+import type { KnownRollouts } from "./skipped-hooks.ts";
+import type { RunnerPool } from "../../../internal/ssh/runner.ts";
+import type { bundleRevision, Bundles, BundlesOptions } from "../../../internal/toolchain/bundle/bundles.ts";
+import type { checkDrains } from "../../../bootstrap/upgrade/check-drains.ts";
+
+/** Everything outside Pulumi that the resources use. Tests substitute a fake. */
+export interface ProviderBackend {
+  readonly bootstrap: Bootstrap;
+  readonly createIdentity: (clusterName: string) => Promise<Identity>;
+  /** Creates new CAs and keys for a cluster. */
+  readonly rotateIdentity: (identity: Identity) => Promise<Identity>;
+  /** Creates an admin kubeconfig, which is a secret. */
+  readonly mintKubeconfig: (
+    identity: Identity,
+    cluster: Pick<Cluster, "name" | "endpoint">,
+  ) => Promise<{ readonly kubeconfig: string }>;
+  /** The driver of local machines of this kind, or else the one that keelson chooses for the fleet of a new machine. */
+  readonly machines: (kind?: DriverKind, spec?: MachineSpec) => MachineDriver | Promise<MachineDriver>;
+  readonly withExportedImage: typeof withExportedImage;
+  readonly openBundles: (options: BundlesOptions) => Pick<Bundles, "get" | "used">;
+  readonly bundleRevision: typeof bundleRevision;
+  /** The local folder for pre-upgrade etcd snapshots. @default - no local copy is kept */
+  readonly snapshotFolder?: string;
+  /** The Leases that keep two runs from changing a cluster at the same time. */
+  readonly leases: RunLeases;
+  /** `onFirstContact` is called with a message for each host whose key is pinned for the first time. */
+  readonly openPool: (masker: Masker, onFirstContact: (line: string) => void) => RunnerPool;
+  readonly delivery: Delivery;
+}
+
+/** The operations of delivery/index.ts, with access to release stores and clusters. */
+export interface Delivery
+  extends Pick<typeof delivery, "apply" | "preview" | "remove" | "readHealth">, DeliveryMemory {
+  readonly openStore: (
+    reference: string,
+    options: { readonly signal: AbortSignal },
+  ) => Promise<Pick<delivery.ReleaseStore, "get" | "readRecord" | "listRecords">>;
+  readonly connect: (kubeconfig: string, ssh?: SshRoute) => Promise<delivery.KubeClient>;
+  /** Whether this run checks a cluster for drift even if its release is unchanged. */
+  readonly isWatched: (cluster: string) => boolean;
+}
+
+/** What the sets of one run share. */
+export interface DeliveryMemory {
+  /** The errors of the clusters that were unreachable, so that each costs one timeout to read and one to change. */
+  readonly unreachableClusters: Map<string, KeelsonError>;
+  /** The clusters that did not get their release, by app. */
+  readonly skippedClusters: Map<string, Set<string>>;
+  /** The IDs of the sets whose DeletionGuard was deleted. */
+  readonly unguardedSets: Set<string>;
+  readonly rollouts: KnownRollouts;
+}
+
+/** The memory of a new run. */
+export function deliveryMemory(): DeliveryMemory {
+  return {
+    unreachableClusters: new Map(),
+    skippedClusters: new Map(),
+    unguardedSets: new Set(),
+    rollouts: new Map(),
+  };
+}
+
+/** The operations of bootstrap/index.ts. */
+export interface Bootstrap extends Pick<typeof images, "loadImage" | "hostsWithoutImage" | "releaseImage"> {
+  readonly inspectHosts: InspectHosts;
+  readonly checkDrains: typeof checkDrains;
+  readonly applyControlPlane: ApplyControlPlane;
+  readonly applyClusterServices: ApplyClusterServices;
+  readonly applyWorker: ApplyWorker;
+  readonly checkNetwork: typeof checkNetwork;
+  readonly removeWorker: RemoveWorker;
+  readonly resetHosts: ResetHosts;
+  readonly completeEndpointChange: CompleteEndpointChange;
+  readonly pendingControlPlane: Pending<ApplyControlPlane>;
+  readonly pendingClusterServices: Pending<ApplyClusterServices>;
+  readonly pendingWorker: Pending<ApplyWorker>;
+}
+
+type Pending<Apply extends (operation: Operation, request: never) => unknown> = (
+  operation: Operation,
+  request: Parameters<Apply>[1],
+) => Promise<PendingWork>;

@@ -1,0 +1,59 @@
+import type { Inventory, ReleaseStore } from "../../../delivery/index.ts";
+import { parseRolloutRecord } from "../../../fleet/store/rollout-records.ts";
+import { recordPath } from "../../../fleet/store/stack-records.ts";
+import type { RolloutState } from "../../../fleet/waves/rollout.ts";
+
+/** A change to an app on one cluster. */
+export interface SetChange {
+  readonly stack?: string | undefined;
+  /** The URL of its release store. @default - it has none, and so no rollouts */
+  readonly store?: string | undefined;
+  readonly workload?: string;
+  readonly cluster: string;
+  readonly inventory: Inventory;
+  /** The release that the cluster gets, or null if the app is removed from it. */
+  readonly release: string | null;
+}
+
+/**
+ * The rollouts that a run has read, by store and record. Every set consults its app's rollout, which lists all clusters,
+ * and `keelson fleet` changes it only between runs of Pulumi.
+ */
+export type KnownRollouts = Map<string, Rollout>;
+
+type Rollout = Promise<RolloutState | undefined>;
+type OpenStore = (reference: string) => Promise<Pick<ReleaseStore, "readRecord">>;
+
+/** The Helm releases whose delete hooks must not run: those that the user names, or all of them in a fleet's rollback. */
+export async function skippedDeleteHooks(
+  open: OpenStore,
+  change: SetChange,
+  known: KnownRollouts = new Map(),
+): Promise<true | readonly string[]> {
+  const names = (process.env["KEELSON_SKIP_DELETE_HOOKS"] ?? "").split(",").map((name) => name.trim());
+  // The stored rollout tells, because any later run may be the one that completes a rollback.
+  const target = (await rolloutOf(open, change, known))?.targets[change.cluster];
+  const isRollback =
+    target?.from === change.release && ["reverting", "reverted", "stranded"].includes(target.state);
+  return isRollback || names.filter((name) => name !== "");
+}
+
+async function rolloutOf(open: OpenStore, change: SetChange, known: KnownRollouts): Rollout {
+  const { store, stack, workload, inventory } = change;
+  if (store === undefined) return undefined;
+  const path = recordPath(stack, "rollouts", workload ?? inventory.name.replace(/^keelson-/u, ""));
+  const key = JSON.stringify([store, path]);
+  const rollout = known.get(key) ?? readRollout(open, store, path);
+  known.set(key, rollout);
+  try {
+    return await rollout;
+  } catch (error) {
+    known.delete(key);
+    throw error;
+  }
+}
+
+async function readRollout(open: OpenStore, store: string, path: string): Rollout {
+  const record = await (await open(store)).readRecord(path);
+  return record === undefined ? undefined : parseRolloutRecord(record);
+}
