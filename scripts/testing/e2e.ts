@@ -37,9 +37,11 @@ export const standalone = [
   "--reporter=test/support/harness/summary-reporter.ts",
 ];
 
-/** The end-to-end files of a folder in the order in which they run. */
+/** The end-to-end files below a folder in the order in which they run. */
 export async function e2eFiles(directory: string): Promise<readonly string[]> {
-  const names = (await readdir(directory).catch(() => [])).filter((name) => name.endsWith(".test.ts")).sort();
+  const names = (await readdir(directory, { recursive: true }))
+    .filter((name) => name.endsWith(".test.ts"))
+    .sort();
   const order = [...alone, ...together];
   const rank = (name: string): number => {
     const at = order.indexOf(testOf(name));

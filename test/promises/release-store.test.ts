@@ -7,7 +7,7 @@ import { useFileTrees } from "../support/harness/file-tree.ts";
 import recorded from "./0.3.0/helm.json" with { type: "json" };
 import { storeKey } from "./helm-project.ts";
 
-// test/long/older-helm-release.test.ts runs the same recording through the engine.
+// test/long/compatibility/older-helm-release.test.ts runs the same recording through the engine.
 describe("a Helm release that 0.3.0 installed", () => {
   const tree = useFileTrees();
 

@@ -69,7 +69,7 @@ describe("the scripts with which hosts pass uploaded files on", () => {
 
   describe("between two hosts [needs systemd]", () => {
     before(function () {
-      // Without systemd here, test/long/artifacts.test.ts shows it on local machines.
+      // Without systemd here, test/long/hosts/artifacts.test.ts shows it on local machines.
       if (spawnSync("systemd-socket-activate", ["--version"]).status !== 0) this.skip();
     });
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { updateParsers } from "../../../bootstrap/packages/parse-updates.ts";
 
-// test/long/package-updates.test.ts runs the real package managers. These are the lines that its repositories do not cause.
+// test/long/hosts/package-updates.test.ts runs the real package managers. These are the lines that its repositories do not cause.
 describe("the list of pending updates", () => {
   it("has apt's new packages, and not those that it keeps back", () => {
     const output = `The following packages have been kept back:

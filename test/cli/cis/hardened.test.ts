@@ -282,7 +282,7 @@ async function rendered(settings: Partial<Cluster>): Promise<Seen> {
   }
 }
 
-/** The modes are kubeadm's. test/long/cis-processes.test.ts checks those of the control plane against the real one. */
+/** The modes are kubeadm's. test/long/security/cis-processes.test.ts checks those of the control plane against the real one. */
 async function writeKubeadmFiles(tree: CisHost, { host }: ControlPlaneView): Promise<void> {
   const manifests = ["etcd", ...Object.values(components)].map((name) => `${paths.manifests}/${name}.yaml`);
   const kubeconfigs = [

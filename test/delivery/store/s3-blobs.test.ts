@@ -8,7 +8,7 @@ import type { Blobs } from "../../../delivery/store/blobs.ts";
 
 type Respond = (request: IncomingMessage, response: ServerResponse) => void;
 
-// What a real server does is in test/long/release-store.test.ts.
+// What a real server does is in test/long/fleet/release-store.test.ts.
 describe("Blobs in a bucket", () => {
   let server: Server;
   let requests: IncomingMessage[];

@@ -6,7 +6,7 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { kubeClient } from "../../../internal/kube/client.ts";
 import { startApiServer } from "../../support/kube/api-server.ts";
 
-// Only Node 22 keeps such a connection, so test/long/oldest-node.test.ts runs this file too.
+// Only Node 22 keeps such a connection, so test/long/compatibility/oldest-node.test.ts runs this file too.
 describe("an idle connection through SSH", () => {
   it("is not reused after its API server was killed", async () => {
     const server = await startApiServer(() => ({ body: { isAlive: true } }));

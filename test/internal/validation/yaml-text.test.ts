@@ -3,7 +3,7 @@ import { parse, parseDocument, stringify } from "yaml";
 import { documentText, yamlText } from "../../../internal/validation/yaml-text.ts";
 import { awkwardStrings } from "../../support/harness/awkward-strings.ts";
 
-// test/long/yaml-text.test.ts compares with Go's parser.
+// test/long/gitops/yaml-text.test.ts compares with Go's parser.
 describe("The YAML writer", () => {
   it("escapes the strings that Go would misread", () => {
     const text = yamlText({ "<<": ["0o17", "0X1F", "\ta\n", "a\u2028b"] });

@@ -46,7 +46,7 @@ describe("machines of AWS, Google Cloud and Azure", () => {
   const pick = (type: string, ...keys: string[]): unknown[] =>
     all(type).map(({ inputs }) => keys.map((key) => inputs[key]));
 
-  // AWS's provider checks its names itself, in test/long/terraform-arguments.test.ts.
+  // AWS's provider checks its names itself, in test/long/clouds/terraform-arguments.test.ts.
   const awkwardNames = { aws: [], gcp: ["1st", "n".repeat(63)], azure: ["n".repeat(63)] };
   const members = {
     aws: "TargetGroupAttachment",

@@ -1,7 +1,7 @@
 /**
  * What the APIs of AWS, Google Cloud and Azure or Pulumi's bridges refuse, and the Terraform providers do not always check. The
  * sources are the clouds' API references and the auto-naming in `provider/` of the three bridges. The providers' own rules
- * run in test/long/terraform-*.test.ts.
+ * run in test/long/clouds/terraform-*.test.ts.
  */
 import { contains, parseCidr } from "../../../clusters/cidr.ts";
 import { valueAt } from "../../../internal/kube/model/fields.ts";

@@ -41,7 +41,7 @@ const forceNew = ["spec.storageClassName", "spec.volumeClaimTemplates", "spec.se
 
 /**
  * Runs programs with Pulumi's SDK and keelson's provider against a simulated engine and Kubernetes provider: aliases, replacements,
- * `retainOnDelete`, `deletedWith`, and deletions after a program that succeeded, dependents first. `test/long/data-guard.test.ts`
+ * `retainOnDelete`, `deletedWith`, and deletions after a program that succeeded, dependents first. `test/long/delivery/data-guard.test.ts`
  * runs the same scenarios with the real ones.
  */
 export class SimulatedStack implements DataStack {

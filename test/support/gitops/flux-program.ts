@@ -1,4 +1,4 @@
-// The program of test/long/flux.test.ts.
+// The program of test/long/gitops/flux.test.ts.
 import * as pulumi from "@pulumi/pulumi";
 import type { Chart } from "cdk8s";
 import { Config, Secret, Volume, VolumeRef, WebService, Worker } from "../../../constructs/index.ts";

@@ -16,8 +16,9 @@ const substitutes: Readonly<Record<string, string>> = {
   "bootstrap/hosted/control-plane.ts": "hosted.ts",
 };
 
-/** Where the modules that are named here or by the substitutes were before `internal/` existed. */
+/** Where the modules that are named here or by the substitutes are in earlier releases. */
 const formerPaths: Readonly<Record<string, string>> = {
+  "stacks/provider/backend/real-backend.ts": "stacks/provider/real-backend.ts",
   "internal/errors.ts": "errors.ts",
   "internal/ssh/pool.ts": "remote/pool.ts",
   "internal/machines/index.ts": "machines/index.ts",
@@ -48,8 +49,8 @@ async function bundle(checkout: string): Promise<string> {
 }
 
 function simulate(checkout: string): Plugin {
-  const moved = existsSync(join(checkout, "internal")) ? {} : formerPaths;
-  const inCheckout = (module: string): string => join(checkout, moved[module] ?? module);
+  const inCheckout = (module: string): string =>
+    join(checkout, existsSync(join(checkout, module)) ? module : (formerPaths[module] ?? module));
   const replaced = new Map(Object.entries(substitutes).map(([module, file]) => [inCheckout(module), file]));
   return {
     name: "simulate",

@@ -1,4 +1,4 @@
-"""The app of test/long/ten-releases.test.ts. Each version reads a column that only its own migration adds."""
+"""The app of test/long/delivery/ten-releases.test.ts. Each version reads a column that only its own migration adds."""
 import hashlib, http.server, os, signal, sys, time, urllib.request
 
 import psycopg2

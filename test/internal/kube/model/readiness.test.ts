@@ -20,7 +20,7 @@ describe("the time that an object allows for its start", () => {
 
 describe("statusOf", () => {
   it("says what kstatus of sigs.k8s.io/cli-utils says, of objects in hundreds of states", () => {
-    // Written by the library itself: test/long/delivery.test.ts compares both anew.
+    // Written by the library itself: test/long/delivery/delivery.test.ts compares both anew.
     const golden = new URL("../../../golden/delivery/kstatus.json", import.meta.url);
     const said = JSON.parse(readFileSync(golden, "utf8")) as readonly string[];
     const objects = statusCorpus();

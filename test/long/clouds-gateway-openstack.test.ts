@@ -1,3 +1,0 @@
-import { describeCloudGateway } from "../support/clouds/cloud-gateway.ts";
-
-describeCloudGateway("openstack");

@@ -1,0 +1,3 @@
+import { describeCloudGateway } from "../../support/clouds/cloud-gateway.ts";
+
+describeCloudGateway("hetzner");

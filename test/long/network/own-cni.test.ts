@@ -1,0 +1,130 @@
+import assert from "node:assert/strict";
+import { conditionsOf, text } from "../../../internal/kube/model/fields.ts";
+import { localMachines } from "../../../internal/machines/index.ts";
+import type { Versions } from "../../e2e/programs/own-cni/index.ts";
+import { type CommandResult, succeed } from "../../support/harness/command.ts";
+import { describeLong } from "../../support/harness/long.ts";
+import { onMachine } from "../../support/clusters/on-machine.ts";
+import { PodLab } from "../../support/apps/pod-lab.ts";
+
+const engines = ["set", "objects"] as const;
+type Engine = (typeof engines)[number];
+
+describeLong("Helm charts with running pods, on a cluster whose CNI plugin is a chart too", () => {
+  const lab = new PodLab("own-cni", "test");
+  const passwords = new Map<Engine, string>();
+  let versions: Versions = { set: "1", objects: "1" };
+
+  function pulumi(args: readonly string[], changes: Partial<Versions> = {}): Promise<CommandResult> {
+    versions = { ...versions, ...changes };
+    return lab.pulumi(args, { env: { TEST_VERSIONS: JSON.stringify(versions) } });
+  }
+
+  const up = (changes: Partial<Versions>) => pulumi(["up", "--yes", "--skip-preview"], changes);
+
+  /** The API server forwards this request through the pod network, from the control plane host to the worker. */
+  const askDatabase = (engine: Engine, path: string) =>
+    lab.kubectl("get", "--raw", `/api/v1/namespaces/notes-${engine}/services/db:8080/proxy/${path}`);
+
+  async function stateOf(engine: Engine) {
+    const namespace = `--namespace=notes-${engine}`;
+    const [secret] = await lab.list("secrets", namespace, "--field-selector=metadata.name=db");
+    const pods = await lab.list("pods", namespace, "--selector=app=web");
+    const running = pods.filter(
+      (pod) => pod.metadata.deletionTimestamp === undefined && text(pod, "status.phase") === "Running",
+    );
+    return {
+      password: Buffer.from(text(secret, "data.password"), "base64").toString(),
+      migrations: succeed(await askDatabase(engine, "migrations"))
+        .stdout.trim()
+        .split("\n"),
+      web: running.map((pod) => text(pod, "metadata.labels.version")),
+    };
+  }
+
+  /** Asserts that the database has seen these migrations, and that the last of them is the version that runs. */
+  async function assertMigrated(engine: Engine, ...migrations: readonly string[]): Promise<void> {
+    const expected = { password: passwords.get(engine), migrations, web: migrations.slice(-1) };
+    assert.deepEqual(await stateOf(engine), expected);
+  }
+
+  it("reaches Ready nodes, CoreDNS and the platform's add-ons in one up", async () => {
+    const result = await pulumi(["up", "--yes"]);
+    await lab.connect();
+
+    succeed(result);
+    const ready = (await lab.list("nodes")).map((node) => [
+      node.metadata.name,
+      text(
+        conditionsOf(node)?.find((each) => text(each, "type") === "Ready"),
+        "status",
+      ),
+    ]);
+    assert.deepEqual(Object.fromEntries(ready), { cp1: "True", w1: "True" });
+    const daemonSets = await lab.list("daemonsets", "--namespace=kube-system");
+    assert.deepEqual(
+      daemonSets.map(({ metadata }) => metadata.name),
+      ["flannel", "kube-proxy"],
+    );
+  });
+
+  for (const engine of engines) {
+    it(`has run the install hook with the generated password, with the "${engine}" engine`, async () => {
+      const { password } = await stateOf(engine);
+      passwords.set(engine, password);
+
+      const anonymous = await askDatabase(engine, "cgi-bin/migrate");
+
+      assert.match(password, /^\w{24}$/u);
+      assert.match(anonymous.output, /Unauthorized|logged in/u);
+      await assertMigrated(engine, "1");
+    });
+  }
+
+  it("changes nothing in a second up", async () => {
+    succeed(await pulumi(["up", "--yes", "--skip-preview", "--expect-no-changes"]));
+
+    for (const engine of engines) await assertMigrated(engine, "1");
+  });
+
+  it("upgrades with the same password on both engines, while the API is reachable only through SSH", async () => {
+    const host = `${lab.fleet}-lab-cp1`;
+    // This computer has the first address of the machines' subnet.
+    const ownAddress = text(await localMachines().inspect(host), "machine.address").replace(/\d+$/u, "1");
+    const rule = `ip saddr ${ownAddress} tcp dport 6443 reject with tcp reset`;
+    await onMachine(
+      host,
+      `nft 'table ip closed { chain input { type filter hook input priority -9; ${rule}; }; }'`,
+    );
+
+    const direct = await lab.kubectl("get", "--raw=/readyz");
+    const result = await up({ set: "2", objects: "2" });
+    await onMachine(host, "nft delete table ip closed");
+
+    assert.match(direct.output, /refused/u);
+    succeed(result);
+    for (const engine of engines) await assertMigrated(engine, "1", "2");
+  });
+
+  for (const engine of engines) {
+    it(`stops at a failing hook, and continues once it is fixed, with the "${engine}" engine`, async () => {
+      const failed = await up({ [engine]: "broken" });
+
+      assert.notEqual(failed.exitCode, 0, failed.output);
+      assert.match(failed.output, /migrate.*backoff limit/isu);
+      const logs = await lab.kubectl("logs", "job/migrate", `--namespace=notes-${engine}`);
+      assert.match(logs.output, /syntax error/u);
+      await assertMigrated(engine, "1", "2");
+
+      succeed(await up({ [engine]: "3" }));
+
+      await assertMigrated(engine, "1", "2", "3");
+    });
+  }
+
+  it("destroys the cluster with its apps", async () => {
+    succeed(await pulumi(["destroy", "--yes", "--skip-preview"]));
+
+    assert.deepEqual(await localMachines().list(lab.fleet), []);
+  });
+});

@@ -1,0 +1,60 @@
+import { describeLong } from "../../support/harness/long.ts";
+import { runSteps } from "../../support/model/sequence.ts";
+import type { Action, Remedy } from "../../support/model/steps.ts";
+
+const up = { run: "up" } as const;
+
+/** Steps apply to the stack "staging" unless they name the other. */
+const cases: Readonly<Record<string, readonly ((Action | Remedy) & { readonly stack?: "prod" })[]>> = {
+  "a Workload with another name declares the other stack's objects": [
+    { stack: "prod", ...up },
+    { edit: "clusters", to: { kubeconfig: "prod" } },
+    { edit: "shop", to: { isDeclared: false } },
+    { edit: "blog", to: { renames: 1 } },
+    up,
+  ],
+  "objects change after their creation was killed": [
+    { edit: "shop", to: { isDeclared: false } },
+    { ...up, killAt: 2 },
+    up,
+    { edit: "blog", to: { version: 2 } },
+    up,
+  ],
+  "objects change before a killed creation is repeated": [
+    { edit: "shop", to: { isDeclared: false } },
+    { ...up, killAt: 2 },
+    { edit: "blog", to: { version: 2 } },
+    { remedy: "converge" },
+  ],
+  "the rename of a Workload with data is killed": [
+    { edit: "blog", to: { claims: ["uploads"] } },
+    up,
+    { edit: "blog", to: { renames: 1, version: 2 } },
+    { ...up, killAt: 2 },
+    { remedy: "converge" },
+  ],
+  "the cluster of a Workload that is older than the project setting is replaced": [
+    { edit: "wiki", to: { isDeclared: true } },
+    up,
+    { event: "project setting" },
+    { event: "replace cluster", sameAddress: false },
+    { remedy: "converge" },
+  ],
+  "objects that must not be replaced are destroyed with --target": [
+    { edit: "blog", to: { claims: ["uploads"] } },
+    up,
+    { ...up, replace: "PersistentVolumeClaim" },
+    { edit: "blog", to: { allowRemoval: true, renames: 1 } },
+    { ...up, replace: "Namespace" },
+    up,
+    { run: "destroy", target: "blog", runProgram: "flag" },
+  ],
+};
+
+describeLong("short sequences of the model-based test", () => {
+  for (const [name, steps] of Object.entries(cases)) {
+    it(`keep the guarantees when ${name}`, async () => {
+      await runSteps(steps.map((step) => ({ stack: "staging", ...step })));
+    });
+  }
+});

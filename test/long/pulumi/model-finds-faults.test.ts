@@ -1,0 +1,76 @@
+import assert from "node:assert/strict";
+import { rm } from "node:fs/promises";
+import { hasCommit, sourcesOf } from "../../support/package/commit-sources.ts";
+import { describeLong } from "../../support/harness/long.ts";
+import { BrokenGuarantee, runSeed } from "../../support/model/sequence.ts";
+import { skipBecause } from "../../support/harness/skip.ts";
+
+const commit = "155048ff";
+const length = 8;
+
+/** Each seed reaches its fault in the first episode, before any other fault of that commit ends the sequence. */
+const faults = [
+  {
+    name: "a forced replacement of ClusterHosts wipes the cluster",
+    seed: 93,
+    steps: [{ run: "up", replace: "ClusterHosts", code: 0 }],
+    violation: "the control plane lost its etcd data or snapshots",
+  },
+  {
+    name: "a preview with production's kubeconfig redirects the destroy of staging",
+    seed: 2776,
+    steps: [
+      { to: { kubeconfig: "prod" } },
+      { run: "preview" },
+      { to: { kubeconfig: "staging" } },
+      { run: "destroy", code: 0 },
+    ],
+    violation: "staging deleted Deployment shop/web on prod, which belongs to prod",
+  },
+  {
+    name: "PULUMI_RUN_PROGRAM turns off the guard against renaming a cluster",
+    seed: 510,
+    steps: [{ to: { metal: "renamed" } }, { run: "up", runProgram: "variable", code: 0 }],
+    violation: "the control plane lost its etcd data or snapshots",
+  },
+  {
+    name: "a new runner does not repair an app",
+    seed: 1083,
+    steps: [{ event: "delete" }, { run: "up", newHome: true, code: 0 }],
+    violation: "up succeeded, but /apis/apps/v1/namespaces/shop/deployments/web is missing on prod",
+  },
+  {
+    name: "a new runner does not remove an app",
+    seed: 14956,
+    steps: [
+      { edit: "shop", to: { isDeclared: false } },
+      { run: "up", newHome: true },
+    ],
+    violation: "up failed although nothing stands in its way",
+  },
+];
+
+describeLong(`the model-based test and the known faults of ${commit}`, () => {
+  let checkout: string | undefined;
+
+  before(async function () {
+    if (!(await hasCommit(commit))) skipBecause(this, `this clone does not reach back to ${commit}`);
+    checkout = await sourcesOf(commit, []);
+  });
+
+  after(async () => {
+    if (checkout !== undefined) await rm(checkout, { recursive: true, force: true });
+  });
+
+  for (const { name, seed, steps, violation } of faults) {
+    it(`finds only at that commit that ${name}`, async () => {
+      await assert.rejects(runSeed(seed, length, checkout), (error) => {
+        if (!(error instanceof BrokenGuarantee)) throw error;
+        assert.ok(error.violations.includes(violation), error.message);
+        assert.partialDeepStrictEqual(error.steps, steps);
+        return true;
+      });
+      await runSeed(seed, length);
+    });
+  }
+});

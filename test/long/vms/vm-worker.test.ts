@@ -1,0 +1,129 @@
+import assert from "node:assert/strict";
+import { paths } from "../../../bootstrap/host/paths.ts";
+import type { Settings } from "../../e2e/programs/ha/index.ts";
+import { succeed } from "../../support/harness/command.ts";
+import { MetalStack } from "../../support/clusters/metal-stack.ts";
+import { skipWithoutLocalMachines } from "../../support/harness/skip.ts";
+import { VirtualMachine } from "../../support/vm/virtual-machine.ts";
+import { appAnswer, kubectl, timeoutScale, upWithPowerCut } from "../../support/vm/vm-stack.ts";
+
+const snapshots = "/var/lib/containerd/io.containerd.snapshotter.v1.overlayfs/snapshots";
+const conntrackLimit = "cat /proc/sys/net/netfilter/nf_conntrack_max";
+const swaps = "tail -n +2 /proc/swaps | cut -d ' ' -f 1";
+
+describe("a worker with its own kernel", function () {
+  this.timeout(1_800_000);
+  this.bail(true);
+  let stack: MetalStack;
+  let vm: VirtualMachine;
+  let settings: Settings;
+  let fstab: string;
+
+  before(async function () {
+    skipWithoutLocalMachines(this);
+    stack = await MetalStack.open("vmworker");
+    await stack.boot("cp1");
+    const files = { "/etc/sysctl.d/90-admin.conf": "net.netfilter.nf_conntrack_max = 1048576\n" };
+    vm = await VirtualMachine.create({
+      name: "w1",
+      arch: "amd64",
+      beside: stack.machine("cp1"),
+      number: 200,
+      files,
+    });
+    await vm.start();
+    await vm.finishSetup();
+    fstab = await vm.run("cat /etc/fstab");
+    assert.equal(await vm.run(swaps), "/swap.img");
+    settings = {
+      timeoutScale,
+      controlPlane: { hosts: stack.hosts("cp1") },
+      pools: { general: { hosts: { w1: vm.host } } },
+    };
+  });
+
+  after(async () => {
+    await (vm as VirtualMachine | undefined)?.destroy();
+    await (stack as MetalStack | undefined)?.close();
+  });
+
+  const cutWhen = (when: string): Promise<void> => upWithPowerCut(stack, settings, { vm, when });
+  const emptyKubeadmFiles = (): Promise<string> =>
+    vm.run(
+      `find -L ${paths.kubernetes} ${paths.kubelet}/pki ${paths.kubeletConfig} -type f -empty ! -name '.*'`,
+    );
+
+  it("loses power while images are imported", async () => {
+    await cutWhen(`[ -e ${snapshots}/2 ]`);
+
+    assert.equal(await vm.run(`ls ${paths.servingCertificate} 2>/dev/null || true`), "");
+  });
+
+  it("keeps its images through a power cut right after the import", async () => {
+    await cutWhen(`[ -e ${paths.servingCertificate} ]`);
+
+    // The first power cut left a layer half unpacked. containerd never committed it, so only the images' own files
+    // count.
+    const executables = await vm.run(`set -e; ctr="${paths.binaries}/ctr -n k8s.io"
+      until $ctr version >/dev/null 2>&1; do sleep 2; done
+      for image in $($ctr images list --quiet | grep -v sha256:); do
+        root=$(mktemp -d)
+        $ctr images mount $image $root >/dev/null
+        find $root -type f -perm /111 -printf '%s %P\\n'
+        $ctr images unmount --rm $root >/dev/null
+      done`);
+    for (const name of ["pause", "keelson-demo"])
+      assert.match(executables, new RegExp(`^\\d+ (.*/)?${name}$`, "m"));
+    assert.doesNotMatch(executables, /^0 /m);
+  });
+
+  it("loses power during the join", async () => {
+    // kubeadm writes this file before it starts the kubelet, and removes it when the kubelet has a certificate.
+    await cutWhen(`[ -e ${paths.bootstrapKubeletConf} ]`);
+
+    assert.doesNotMatch(await stack.run("cp1", `${kubectl} get nodes -o yaml`), /keelson\.dev\/host: w1/);
+  });
+
+  it("joins again, and stays joined through a power cut right after the join", async () => {
+    // A unit's script is removed when it has succeeded.
+    await cutWhen(
+      `[ -s ${paths.kubeletCertificate} ] && [ -s ${paths.kubeletConf} ] && [ ! -e ${paths.run}/kubeadm-join.sh ]`,
+    );
+    assert.equal(await emptyKubeadmFiles(), "");
+
+    const { output } = await stack.up({ ...settings, release: "1" });
+
+    assert.doesNotMatch(output, /join the cluster/);
+  });
+
+  it("runs the app under AppArmor, and answers on its node port", async () => {
+    assert.match(await appAnswer(vm), /demo/);
+
+    assert.match(await stack.run("cp1", `${kubectl} get pods -A -o wide`), /demo-.* Running .* w1 /);
+    assert.match(
+      await vm.run("cat /proc/[0-9]*/attr/current 2>/dev/null || true"),
+      /cri-containerd\S* \(enforce\)/,
+    );
+    assert.doesNotMatch(await vm.run("journalctl -b -u kubelet -o cat"), /Unable to read config path/);
+  });
+
+  it("has no swap after its reboots, the administrator's conntrack limit and a raised inotify limit", async () => {
+    assert.equal(await vm.run(swaps), "");
+    assert.equal(await vm.run(conntrackLimit), "1048576");
+    assert.equal(await vm.run("cat /proc/sys/fs/inotify/max_user_instances"), "1024");
+  });
+
+  it("is reset by destroy, and has its swap back", async () => {
+    const { output } = succeed(await stack.pulumi(["destroy", "--yes", "--skip-preview"], settings));
+
+    assert.doesNotMatch(output, /not reset/);
+    assert.equal(
+      await vm.run(`ls -d /etc/keelson ${paths.kubernetes} /etc/fstab.* ${paths.limits} 2>/dev/null || true`),
+      "",
+    );
+    assert.equal(await vm.run("pgrep -l 'kubelet|containerd|kube-proxy' || true"), "");
+    assert.equal(await vm.run("cat /etc/fstab"), fstab);
+    assert.equal(await vm.run(swaps), "/swap.img");
+    assert.equal(await vm.run(conntrackLimit), "1048576");
+  });
+});
