@@ -11,7 +11,7 @@ import { projectFiles } from "./project.ts";
 import { collectAnswers } from "./questions.ts";
 import { readTool } from "./run-tool.ts";
 import { vendorPackage } from "./source.ts";
-import { type NewStack, setUpStack } from "./stack.ts";
+import { existingStack, type NewStack, setUpStack } from "./stack.ts";
 import { workspaceRoot } from "./workspace.ts";
 
 /** `keelson init`: writes a project without overwriting any file, sets it up, and prints the next steps. */
@@ -33,8 +33,10 @@ export async function runInit(
     return;
   }
   const answers = await collectAnswers(args, !args.yes && hasTerminal());
+  const stackName = answers.stack ?? existingStack(folder);
   const files = projectFiles({
     ...answers,
+    stack: stackName,
     name: projectName(folder),
     ci: args.ci,
     policy: args.policy,
@@ -51,7 +53,12 @@ export async function runInit(
   const stack =
     answers.stack === undefined ? undefined : await setUpStack(folder, answers.stack, answers.key, signal);
   if (stack) print(describeStack(stack));
-  const steps = nextSteps(answers, args.folder, packageManager, stack?.passphraseFile);
+  const steps = nextSteps(
+    { ...answers, stack: stackName },
+    args.folder,
+    packageManager,
+    stack?.passphraseFile,
+  );
   print(["\nNext steps:", ...steps].join("\n  "));
 }
 

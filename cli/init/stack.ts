@@ -1,4 +1,6 @@
+import { globSync, readFileSync } from "node:fs";
 import { homedir } from "node:os";
+import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { KeelsonError } from "../../internal/errors.ts";
 import { backendEnvironment } from "../../stacks/pulumi-cli/login.ts";
@@ -44,6 +46,13 @@ export async function setUpStack(
     return { backend, passphraseFile: await withGeneratedPassphrase(folder, state, name, create) };
   await create();
   return { backend: backend ?? state.backend, passphraseFile: undefined };
+}
+
+/** A stack that the project already has. `pulumi stack init` writes how its secrets are encrypted into its settings. */
+export function existingStack(folder: string): string | undefined {
+  return globSync("Pulumi.*.yaml", { cwd: folder })
+    .find((file) => /^(encryptionsalt|secretsprovider):/m.test(readFileSync(join(folder, file), "utf8")))
+    ?.slice("Pulumi.".length, -".yaml".length);
 }
 
 /** Only an interrupted setup is resumed. Any other stack may belong to another project of the same name, whose clusters the new program would delete. */

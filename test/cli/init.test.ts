@@ -221,6 +221,14 @@ describe("keelson init", () => {
     execFileSync(process.execPath, ["--conditions=keelson-source", "cli/templates/shop.test.ts"]);
   });
 
+  it("advises no new stack or passphrase to a project that has them", async () => {
+    await writeFile(join(folder, "Pulumi.prod.yaml"), "encryptionsalt: v1:abc\n");
+
+    const said = await init("-t", "local", "--no-stack");
+
+    assert.doesNotMatch(said, /PASSPHRASE|pulumi login|Pulumi\.dev/);
+  });
+
   it("overwrites nothing, and says so", async () => {
     await writeFile(join(folder, "package.json"), "{}");
 
