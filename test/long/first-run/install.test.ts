@@ -55,6 +55,23 @@ describe("The tutorials, from a repository without tags", function () {
     assert.match((await app.follow(guide.user, "Test the app")).join(""), /pass 2/);
   });
 
+  it("deploy to an existing cluster, for which the first one stands in, and clean up", async () => {
+    const page = new Tutorial("existing-cluster", {
+      "kind create cluster": "kubectl delete namespace shop",
+      "kind get kubeconfig": "kubectl config view --raw --minify",
+      "kubectl --namespace shop port-forward service/web 8080:80":
+        "kubectl --namespace shop get deployment web",
+      "pulumi destroy": "pulumi destroy --yes",
+      "kind delete cluster": "kubectl get namespaces",
+    });
+    await guide.user.type("cd");
+
+    await page.follow(guide.user, "Create a project");
+
+    assert.match((await page.follow(guide.user, "Deploy the app")).at(-1)!, /^web +([1-9])\/\1 /m);
+    assert.doesNotMatch((await page.follow(guide.user, "Clean up")).at(-1)!, /shop/);
+  });
+
   it("add keelson to an existing project, with only cdk8s and constructs", async () => {
     await guide.user.type("mkdir ~/existing; cd ~/existing; npm init --yes");
 
