@@ -33,9 +33,9 @@ export {
   Workload,
   type WorkloadArgs,
 } from "./components/workloads/workload.ts";
-export type { SetOptions } from "./components/workloads/set-engine.ts";
+export type { SetOptions } from "./components/workloads/set-engine/register-set.ts";
 export { late, lateSecret } from "./sdk/late.ts";
-export type { ServiceAddress } from "./objects/addresses.ts";
+export type { ServiceAddress } from "./rendering/addresses.ts";
 export type { ConnectionArgs } from "./sdk/resources.ts";
 export { Provider } from "./sdk/provider.ts";
 export { withKeelson } from "./components/automation.ts";

@@ -9,7 +9,7 @@ import { formatPreviews } from "../../delivery/preview/format-previews.ts";
 import { preview } from "../../delivery/index.ts";
 import { KeelsonError } from "../../internal/errors.ts";
 import { parallel } from "../../internal/waiting/parallel.ts";
-import { lockVariable, runVariable } from "../../stacks/components/workloads/set-workload.ts";
+import { lockVariable, runVariable } from "../../stacks/components/workloads/set-engine/set-engine.ts";
 import { openReleases, storeReference } from "../../stacks/state/releases.ts";
 import type { AppliedSetInputs } from "../../stacks/provider/resources/set-properties.ts";
 import { bulkVariable } from "../../stacks/provider/resources/reserved-set.ts";

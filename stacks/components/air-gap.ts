@@ -11,11 +11,11 @@ import { releaseOf } from "../../internal/toolchain/versions.ts";
 import { pickDefined } from "../../internal/validation/pick-defined.ts";
 import { problemsOf } from "../../internal/validation/validate.ts";
 import { currentRun, isMocked } from "../pulumi-internals/current-run.ts";
-import { imagesOf } from "../objects/images.ts";
+import { imagesOf } from "../rendering/images.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
 import { clusterSettingsSchema } from "../provider/core/schemas.ts";
 import type { SshClusterArgs } from "./clusters/ssh-cluster-args.ts";
-import type { LateValues } from "../objects/late-values.ts";
+import type { LateValues } from "../rendering/late-values.ts";
 
 /** A cluster that is installed from an air-gap bundle. */
 interface BundledCluster {

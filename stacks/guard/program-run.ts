@@ -5,7 +5,7 @@ import { idOf, idText } from "../../internal/kube/model/object-id.ts";
 import type { RecordedAccess } from "../../fleet/store/stack-records.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
 import type { Cluster } from "../cluster/cluster.ts";
-import type { LateValues } from "../objects/late-values.ts";
+import type { LateValues } from "../rendering/late-values.ts";
 import { stateBeforeRun } from "../sdk/stack-facts.ts";
 import type { ChartRelease } from "./match-moves.ts";
 import { type StoredApp, storedApps } from "./stored-apps.ts";

@@ -4,7 +4,7 @@ import kubernetes from "@pulumi/kubernetes/package.json" with { type: "json" };
 import * as pulumi from "@pulumi/pulumi";
 import { compareVersions } from "../../clusters/kubernetes-versions.ts";
 import { createKubernetesProvider } from "../../stacks/cluster/kubernetes-provider.ts";
-import { KubernetesObject } from "../../stacks/objects/kubernetes-object.ts";
+import { KubernetesObject } from "../../stacks/rendering/kubernetes-object.ts";
 import { mockEngine, type MockedEngine } from "../support/engine/mocked-engine.ts";
 
 describe(`With @pulumi/kubernetes ${kubernetes.version}`, () => {

@@ -5,7 +5,7 @@ import { Volume, WebService } from "../../constructs/index.ts";
 import { KeelsonError } from "../../internal/errors.ts";
 import type { WorkloadArgs } from "../../stacks/components/workloads/workload.ts";
 import { late, lateSecret } from "../../stacks/sdk/late.ts";
-import type { ServiceAddress } from "../../stacks/objects/addresses.ts";
+import type { ServiceAddress } from "../../stacks/rendering/addresses.ts";
 import { type MockedEngine, mockEngine } from "../support/engine/mocked-engine.ts";
 import {
   addWeb,

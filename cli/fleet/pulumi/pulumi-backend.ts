@@ -4,7 +4,7 @@ import type { ReleaseStore, TargetCluster } from "../../../delivery/index.ts";
 import { KeelsonError } from "../../../internal/errors.ts";
 import { type AppOffer, readOffer } from "../../../fleet/store/app-offer.ts";
 import { KubeApi } from "../../../internal/kube/api.ts";
-import { lockVariable, runVariable } from "../../../stacks/components/workloads/set-workload.ts";
+import { lockVariable, runVariable } from "../../../stacks/components/workloads/set-engine/set-engine.ts";
 import { assertApiMachineRunning } from "../../../stacks/state/absent-machines.ts";
 import { connectRecorded } from "../../../stacks/state/connect-recorded.ts";
 import { recordPath } from "../../../fleet/store/stack-records.ts";

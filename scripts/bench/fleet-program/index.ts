@@ -1,10 +1,10 @@
 import { readFileSync } from "node:fs";
 import * as pulumi from "@pulumi/pulumi";
 import { canaryWave, percent, rest, waves } from "../../../fleet/index.ts";
-import { SetEngine } from "../../../stacks/components/workloads/set-workload.ts";
+import { SetEngine } from "../../../stacks/components/workloads/set-engine/set-engine.ts";
 import { ExistingCluster } from "../../../stacks/index.ts";
-import { KubernetesObject, type ObjectInputs } from "../../../stacks/objects/kubernetes-object.ts";
-import { LateValues } from "../../../stacks/objects/late-values.ts";
+import { KubernetesObject, type ObjectInputs } from "../../../stacks/rendering/kubernetes-object.ts";
+import { LateValues } from "../../../stacks/rendering/late-values.ts";
 
 export interface BenchMember {
   readonly name: string;

@@ -1,6 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import { loopback } from "../../../internal/machines/driver.ts";
-import type { ServiceAddress } from "../../objects/addresses.ts";
+import type { ServiceAddress } from "../../rendering/addresses.ts";
 import type { Profile } from "../../../clusters/profile.ts";
 import { completeBackup } from "../../../clusters/settings/backup.ts";
 import { defaultEtcdQuota } from "../../../clusters/settings/control-plane.ts";

@@ -3,14 +3,14 @@ import { type ClusterSetService, derivedName } from "../../../constructs/network
 import type { ClusterSetContext } from "../../../constructs/index.ts";
 import { KeelsonError } from "../../../internal/errors.ts";
 import { late } from "../../sdk/late.ts";
-import type { ServiceSpec } from "../../objects/addresses.ts";
+import type { ServiceSpec } from "../../rendering/addresses.ts";
 import {
   endpointSlice,
   importedService,
   memberObjects,
   ownService,
-} from "../../objects/cluster-set-objects.ts";
-import { KubernetesObject, type ObjectInputs } from "../../objects/kubernetes-object.ts";
+} from "../../rendering/cluster-set-objects.ts";
+import { KubernetesObject, type ObjectInputs } from "../../rendering/kubernetes-object.ts";
 import { properties } from "../../../internal/validation/property-names.ts";
 import { rejectUnknownArguments } from "../arguments.ts";
 import type { Cluster } from "../../cluster/cluster.ts";

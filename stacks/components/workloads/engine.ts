@@ -1,9 +1,9 @@
 import type * as pulumi from "@pulumi/pulumi";
 import type { FleetLock } from "../../../fleet/lock/lock.ts";
 import type { Cluster } from "../../cluster/cluster.ts";
-import type { Services } from "../../objects/addresses.ts";
-import type { LateValues } from "../../objects/late-values.ts";
-import type { Plan } from "../../objects/plan.ts";
+import type { Services } from "../../rendering/addresses.ts";
+import type { LateValues } from "../../rendering/late-values.ts";
+import type { Plan } from "../../rendering/plan.ts";
 
 /** Applies the objects of one Workload to its clusters. */
 export interface Engine {

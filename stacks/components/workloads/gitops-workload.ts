@@ -10,13 +10,13 @@ import { properties } from "../../../internal/validation/property-names.ts";
 import { anyText, dependingOn, list, record, satisfying, text } from "../../../internal/validation/schema.ts";
 import { parse } from "../../../internal/validation/validate.ts";
 import type { Cluster } from "../../cluster/cluster.ts";
-import { LateValues } from "../../objects/late-values.ts";
+import { LateValues } from "../../rendering/late-values.ts";
 import {
   describeDistinctFindings,
   describeWarnings,
   type Rendered,
   renderApp,
-} from "../../objects/render.ts";
+} from "../../rendering/render.ts";
 import { declareImages } from "../air-gap.ts";
 import { rejectUnknownArguments } from "../arguments.ts";
 import { exportChartEngine } from "./gitops/chart-engine.ts";

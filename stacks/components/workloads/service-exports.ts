@@ -2,7 +2,7 @@ import {
   type ClusterSetService,
   exportedAnnotation,
 } from "../../../constructs/networking/cluster-set/names.ts";
-import type { ExportedPort } from "../../objects/cluster-set-objects.ts";
+import type { ExportedPort } from "../../rendering/cluster-set-objects.ts";
 import type { KubeObject } from "../../../internal/kube/model/object.ts";
 import type { Cluster } from "../../cluster/cluster.ts";
 

@@ -2,7 +2,7 @@ import type * as pulumi from "@pulumi/pulumi";
 import { readStackStateSync } from "../../pulumi-internals/stack-state-sync.ts";
 import { parseUrn } from "../../pulumi-internals/urn.ts";
 import { usesRecommendedDefaults } from "../../sdk/project-settings.ts";
-import type { SetOptions } from "./set-engine.ts";
+import type { SetOptions } from "./set-engine/register-set.ts";
 
 /**
  * The engine of Workloads that name none. With the recommended defaults it is "set", unless the state has one of these

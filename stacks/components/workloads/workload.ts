@@ -15,10 +15,10 @@ import { collectedNeeds } from "../../../internal/toolchain/air-gap/needs.ts";
 import { inventoryFor } from "../../guard/check-owner.ts";
 import { checkAtExit } from "../../guard/check-removed.ts";
 import { mapValues } from "../../sdk/map-values.ts";
-import type { ServiceAddress, Services } from "../../objects/addresses.ts";
-import { LateValues } from "../../objects/late-values.ts";
+import type { ServiceAddress, Services } from "../../rendering/addresses.ts";
+import { LateValues } from "../../rendering/late-values.ts";
 import type { KubeObject } from "../../../internal/kube/model/object.ts";
-import { describeDistinctFindings, describeWarnings, renderApp } from "../../objects/render.ts";
+import { describeDistinctFindings, describeWarnings, renderApp } from "../../rendering/render.ts";
 import { renamed } from "../../../internal/validation/renamed.ts";
 import { properties } from "../../../internal/validation/property-names.ts";
 import { declareImages } from "../air-gap.ts";
@@ -29,10 +29,10 @@ import { type ServiceExport, serviceExportsIn } from "./service-exports.ts";
 import { chartEngine } from "./helm/chart-engine.ts";
 import { declareProvisionally, finishCharts, type WaitingApp } from "./helm/waiting-app.ts";
 import type { Engine, RenderedApp } from "./engine.ts";
-import { ObjectsEngine } from "./objects-engine.ts";
+import { ObjectsEngine } from "./objects-engine/objects-engine.ts";
 import { type PlacedCluster, placeOn } from "./placed-clusters.ts";
-import type { SetOptions } from "./set-engine.ts";
-import { SetEngine } from "./set-workload.ts";
+import type { SetOptions } from "./set-engine/register-set.ts";
+import { SetEngine } from "./set-engine/set-engine.ts";
 import { defaultEngine, formerNames, withSetDefaults } from "./workload-defaults.ts";
 
 // This runs on import, so that a program that has removed its last Workload is checked too.

@@ -5,7 +5,7 @@ import { type Late, lateDigest, lateValue } from "../../../../constructs/values/
 import { KeelsonError } from "../../../../internal/errors.ts";
 import { prepareToolNow } from "../../../../internal/toolchain/on-demand.ts";
 import { cacheDirectory } from "../../../../internal/toolchain/settings.ts";
-import type { LateValues } from "../../../objects/late-values.ts";
+import type { LateValues } from "../../../rendering/late-values.ts";
 
 /** Completes the charts of an exported app. No cluster answers `lookup`, and no state keeps generated values. */
 export function exportChartEngine(late: LateValues, renders: Map<string, unknown>): ChartEngine {

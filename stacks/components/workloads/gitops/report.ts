@@ -9,8 +9,8 @@ import { KeelsonError } from "../../../../internal/errors.ts";
 import { kindOf } from "../../../../internal/kube/model/object-id.ts";
 import { type KubeObject, nameOf, withAnnotations } from "../../../../internal/kube/model/object.ts";
 import { dependsOnAnnotation, referenceOf } from "../../../../internal/kube/model/order.ts";
-import type { LateValues } from "../../../objects/late-values.ts";
-import type { Plan } from "../../../objects/plan.ts";
+import type { LateValues } from "../../../rendering/late-values.ts";
+import type { Plan } from "../../../rendering/plan.ts";
 
 /** The parts of an app that resolve after it has been rendered. */
 export interface PendingParts {

@@ -6,7 +6,7 @@ import { collectedNeeds } from "../../../../internal/toolchain/air-gap/needs.ts"
 import { prepareToolNow } from "../../../../internal/toolchain/on-demand.ts";
 import { cacheDirectory } from "../../../../internal/toolchain/settings.ts";
 import type { Cluster } from "../../../cluster/cluster.ts";
-import type { LateValues } from "../../../objects/late-values.ts";
+import type { LateValues } from "../../../rendering/late-values.ts";
 import { isMocked } from "../../../pulumi-internals/current-run.ts";
 import { type FieldValues, GeneratedSecrets } from "./generated-secrets.ts";
 

@@ -4,10 +4,10 @@ import type { KubeObject } from "../../../../internal/kube/model/object.ts";
 import { relayGet } from "../../../../internal/kube/relay.ts";
 import type { Cluster } from "../../../cluster/cluster.ts";
 import { withLiveCluster } from "../../../guard/for-each-live.ts";
-import type { LateValues } from "../../../objects/late-values.ts";
+import type { LateValues } from "../../../rendering/late-values.ts";
 import { isDrivenByFleet } from "../../../provider/backend/watched-clusters.ts";
 import { promiseOf } from "../../../pulumi-internals/promise-of.ts";
-import { showsInstallation } from "./hook-runs.ts";
+import { showsInstallation } from "../objects-engine/hook-runs.ts";
 import { readLive } from "./live-objects.ts";
 
 /** What the charts of an app may read from its cluster, with the credentials that deploy them. */

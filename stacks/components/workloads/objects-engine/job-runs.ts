@@ -20,12 +20,12 @@ import { ignoreUnreachable } from "../../../guard/access.ts";
 import type { StoredObjects } from "../../../guard/check-app.ts";
 import { withLiveCluster } from "../../../guard/for-each-live.ts";
 import type { StoredObject } from "../../../guard/stored-apps.ts";
-import { comparableDigest } from "../../../objects/interrupted-run.ts";
-import type { KubernetesObject, ObjectInputs } from "../../../objects/kubernetes-object.ts";
+import { comparableDigest } from "./interrupted-run.ts";
+import type { KubernetesObject, ObjectInputs } from "../../../rendering/kubernetes-object.ts";
 import { lastOutputs } from "../../../pulumi-internals/last-outputs.ts";
 import { promiseOf } from "../../../pulumi-internals/promise-of.ts";
 import type { RenderedApp } from "../engine.ts";
-import type { StartedRun } from "../started-run.ts";
+import type { StartedRun } from "./started-run.ts";
 import { annotated, type Registration, resolved } from "./registration.ts";
 
 /** A Job that has run. It does not count in a namespace that is newer, as on a cluster that was replaced. */

@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { KubeObject } from "../../../../internal/kube/model/object.ts";
-import type { LateValues } from "../../../objects/late-values.ts";
-import type { ObjectInputs } from "../../../objects/kubernetes-object.ts";
+import type { LateValues } from "../../../rendering/late-values.ts";
+import type { ObjectInputs } from "../../../rendering/kubernetes-object.ts";
 import { promiseOf } from "../../../pulumi-internals/promise-of.ts";
 
 /** How an object's resource differs from the usual one. */

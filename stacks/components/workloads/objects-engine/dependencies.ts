@@ -1,11 +1,15 @@
 // Turns the model's order into the dependencies between the resources of the "objects" engine.
-import { isHook } from "../../delivery/hooks.ts";
-import { keyOf } from "../../internal/kube/model/object-id.ts";
-import { OrderGraph } from "../../internal/kube/model/order-graph.ts";
-import { operatorsOf } from "../../internal/kube/model/order-operators.ts";
-import { impliedDependencies, rankOf } from "../../internal/kube/model/order-rules.ts";
-import { mayAwaitRegistration, mayInjectInto, serversOf } from "../../internal/kube/model/order-webhooks.ts";
-import { isListedEarly, type Plan, planOf } from "./plan.ts";
+import { isHook } from "../../../../delivery/hooks.ts";
+import { keyOf } from "../../../../internal/kube/model/object-id.ts";
+import { OrderGraph } from "../../../../internal/kube/model/order-graph.ts";
+import { operatorsOf } from "../../../../internal/kube/model/order-operators.ts";
+import { impliedDependencies, rankOf } from "../../../../internal/kube/model/order-rules.ts";
+import {
+  mayAwaitRegistration,
+  mayInjectInto,
+  serversOf,
+} from "../../../../internal/kube/model/order-webhooks.ts";
+import { isListedEarly, type Plan, planOf } from "../../../rendering/plan.ts";
 
 /**
  * Makes custom resources depend on their operator and its webhooks, so that Pulumi creates them afterwards and deletes

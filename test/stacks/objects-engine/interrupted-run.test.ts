@@ -1,9 +1,12 @@
 import assert from "node:assert/strict";
-import { Secret, WebService } from "../../constructs/index.ts";
-import type { WorkloadArgs } from "../../stacks/components/workloads/workload.ts";
-import { comparableDigest, possiblyStaleObjects } from "../../stacks/objects/interrupted-run.ts";
-import { type MockedEngine, mockEngine } from "../support/engine/mocked-engine.ts";
-import { deployMocked, mockedCluster, web } from "../support/engine/mocked-workload.ts";
+import { Secret, WebService } from "../../../constructs/index.ts";
+import type { WorkloadArgs } from "../../../stacks/components/workloads/workload.ts";
+import {
+  comparableDigest,
+  possiblyStaleObjects,
+} from "../../../stacks/components/workloads/objects-engine/interrupted-run.ts";
+import { type MockedEngine, mockEngine } from "../../support/engine/mocked-engine.ts";
+import { deployMocked, mockedCluster, web } from "../../support/engine/mocked-workload.ts";
 
 describe("An interrupted run", () => {
   const good = { web: "a", config: "b" };

@@ -1,14 +1,14 @@
 import * as pulumi from "@pulumi/pulumi";
-import { dropManagers } from "../../../delivery/api/field-managers.ts";
-import { helmReleaseOf } from "../../../delivery/hooks.ts";
-import type { KubeObject } from "../../../internal/kube/model/object.ts";
-import { formerManagers } from "../../../internal/kube/pulumi-managers.ts";
-import type { Cluster } from "../../cluster/cluster.ts";
-import { ignoreUnreachable } from "../../guard/access.ts";
-import { forEachLive } from "../../guard/for-each-live.ts";
-import type { KubernetesObject } from "../../objects/kubernetes-object.ts";
-import { promiseOf } from "../../pulumi-internals/promise-of.ts";
-import { fieldManagerOutput } from "../../pulumi-internals/kubernetes-state.ts";
+import { dropManagers } from "../../../../delivery/api/field-managers.ts";
+import { helmReleaseOf } from "../../../../delivery/hooks.ts";
+import type { KubeObject } from "../../../../internal/kube/model/object.ts";
+import { formerManagers } from "../../../../internal/kube/pulumi-managers.ts";
+import type { Cluster } from "../../../cluster/cluster.ts";
+import { ignoreUnreachable } from "../../../guard/access.ts";
+import { forEachLive } from "../../../guard/for-each-live.ts";
+import type { KubernetesObject } from "../../../rendering/kubernetes-object.ts";
+import { promiseOf } from "../../../pulumi-internals/promise-of.ts";
+import { fieldManagerOutput } from "../../../pulumi-internals/kubernetes-state.ts";
 
 /**
  * Removes the field manager of Helm, of an earlier resource that retained the object, or of a killed run that created it,

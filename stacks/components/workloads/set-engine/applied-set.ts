@@ -1,6 +1,6 @@
 import type * as pulumi from "@pulumi/pulumi";
-import type { AppliedSetInputs, SetServices } from "../../provider/resources/set-properties.ts";
-import { KeelsonResource, withOutputs } from "../../sdk/keelson-resource.ts";
+import type { AppliedSetInputs, SetServices } from "../../../provider/resources/set-properties.ts";
+import { KeelsonResource, withOutputs } from "../../../sdk/keelson-resource.ts";
 
 export type AppliedSetArgs = {
   readonly [Name in keyof AppliedSetInputs]: pulumi.Input<AppliedSetInputs[Name]>;

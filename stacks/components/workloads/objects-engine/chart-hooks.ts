@@ -2,15 +2,15 @@ import type * as pulumi from "@pulumi/pulumi";
 import { hasDeletePolicy, helmReleaseOf, hookPhasesOf, isReleaseHook } from "../../../../delivery/hooks.ts";
 import type { Cluster } from "../../../cluster/cluster.ts";
 import { promiseOf } from "../../../pulumi-internals/promise-of.ts";
-import { deleteHooks, readLive } from "./live-objects.ts";
+import { deleteHooks, readLive } from "../helm/live-objects.ts";
 import { ignoreUnreachable } from "../../../guard/access.ts";
 import { readStackState } from "../../../pulumi-internals/stack-state.ts";
-import type { ObjectInputs } from "../../../objects/kubernetes-object.ts";
+import type { ObjectInputs } from "../../../rendering/kubernetes-object.ts";
 import type { KubeObject } from "../../../../internal/kube/model/object.ts";
-import type { Plan } from "../../../objects/plan.ts";
+import type { Plan } from "../../../rendering/plan.ts";
 import { isChartHook, orderWithHooks } from "./hook-order.ts";
 import { type HookedRelease, type HookRun, HookRuns } from "./hook-runs.ts";
-import { annotated, type Registration } from "../release/registration.ts";
+import { annotated, type Registration } from "./registration.ts";
 
 /** The Helm hooks of one app on one cluster, in the "objects" engine. */
 export class ChartHooks {

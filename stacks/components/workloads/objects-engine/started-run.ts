@@ -1,10 +1,10 @@
 import { randomBytes } from "node:crypto";
 import * as pulumi from "@pulumi/pulumi";
-import { withoutWaiting } from "../../objects/backends.ts";
-import { possiblyStaleObjects, type RunRecord } from "../../objects/interrupted-run.ts";
-import { lastOutputs } from "../../pulumi-internals/last-outputs.ts";
-import { stillAwaited } from "../../objects/still-awaited.ts";
-import { promiseOf } from "../../pulumi-internals/promise-of.ts";
+import { withoutWaiting } from "./backends.ts";
+import { possiblyStaleObjects, type RunRecord } from "./interrupted-run.ts";
+import { lastOutputs } from "../../../pulumi-internals/last-outputs.ts";
+import { stillAwaited } from "./still-awaited.ts";
+import { promiseOf } from "../../../pulumi-internals/promise-of.ts";
 
 /** The preview shows this for an object that is applied although the program has not changed it. */
 const reason = "reapplied because the last run was interrupted";

@@ -2,8 +2,8 @@
 import { helmReleaseOf, hooksOf, isHook, isReleaseHook } from "../../../../delivery/hooks.ts";
 import type { KubeObject } from "../../../../internal/kube/model/object.ts";
 import { isFoundation } from "../../../../internal/kube/model/order-rules.ts";
-import { dependenciesIn } from "../../../objects/dependencies.ts";
-import { acyclicGraph, type Plan } from "../../../objects/plan.ts";
+import { dependenciesIn } from "./dependencies.ts";
+import { acyclicGraph, type Plan } from "../../../rendering/plan.ts";
 
 /** What a run does with a chart. */
 export type Operation = "install" | "upgrade";

@@ -4,7 +4,7 @@ import { statusOf } from "../../../../internal/kube/model/readiness.ts";
 import { isServing } from "../../../../internal/kube/model/transition.ts";
 import { isSameData } from "../../../../internal/validation/stable-json.ts";
 import type { StoredObjects } from "../../../guard/check-app.ts";
-import { KubernetesObject } from "../../../objects/kubernetes-object.ts";
+import { KubernetesObject } from "../../../rendering/kubernetes-object.ts";
 import { promiseOf } from "../../../pulumi-internals/promise-of.ts";
 
 /**

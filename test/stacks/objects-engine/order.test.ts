@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import { KeelsonError } from "../../../internal/errors.ts";
 import type { KubeObject } from "../../../internal/kube/model/object.ts";
-import { dependenciesIn } from "../../../stacks/objects/dependencies.ts";
-import { acyclicGraph, planOf } from "../../../stacks/objects/plan.ts";
+import { dependenciesIn } from "../../../stacks/components/workloads/objects-engine/dependencies.ts";
+import { acyclicGraph, planOf } from "../../../stacks/rendering/plan.ts";
 import { deployment } from "../../support/delivery/objects.ts";
 import { widgetWebhook } from "../../support/delivery/operator-objects.ts";
 

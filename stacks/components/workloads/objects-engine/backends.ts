@@ -1,7 +1,7 @@
-import { text, valueAt } from "../../internal/kube/model/fields.ts";
-import type { KubeObject } from "../../internal/kube/model/object.ts";
-import { selectedWorkloads } from "../../internal/kube/model/order-webhooks.ts";
-import type { Plan } from "./plan.ts";
+import { text, valueAt } from "../../../../internal/kube/model/fields.ts";
+import type { KubeObject } from "../../../../internal/kube/model/object.ts";
+import { selectedWorkloads } from "../../../../internal/kube/model/order-webhooks.ts";
+import type { Plan } from "../../../rendering/plan.ts";
 
 const skipAwait = "pulumi.com/skipAwait";
 

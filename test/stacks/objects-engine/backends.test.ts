@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import * as pulumi from "@pulumi/pulumi";
 import { WebService } from "../../../constructs/index.ts";
 import type { Chart } from "cdk8s";
-import { stillAwaited } from "../../../stacks/objects/still-awaited.ts";
+import { stillAwaited } from "../../../stacks/components/workloads/objects-engine/still-awaited.ts";
 import { Workload } from "../../../stacks/components/workloads/workload.ts";
-import { backendsOf } from "../../../stacks/objects/backends.ts";
+import { backendsOf } from "../../../stacks/components/workloads/objects-engine/backends.ts";
 import { type MockedEngine, mockEngine } from "../../support/engine/mocked-engine.ts";
 import { deployMocked, mockedCluster, web } from "../../support/engine/mocked-workload.ts";
 

@@ -1,36 +1,36 @@
 import * as pulumi from "@pulumi/pulumi";
-import type { FleetLock } from "../../../fleet/lock/lock.ts";
-import type { Waves } from "../../../fleet/waves/waves.ts";
+import type { FleetLock } from "../../../../fleet/lock/lock.ts";
+import type { Waves } from "../../../../fleet/waves/waves.ts";
 import {
   type HealthRule,
   healthAnnotations,
   healthRuleSchema,
-} from "../../../internal/kube/model/readiness-health.ts";
-import { pickDefined } from "../../../internal/validation/pick-defined.ts";
-import { list } from "../../../internal/validation/schema.ts";
-import { parse } from "../../../internal/validation/validate.ts";
-import { dependsOnAnnotation, referenceOf } from "../../../internal/kube/model/order.ts";
-import type { Adoption, DriftRule, IgnoredField, KubeObject } from "../../../delivery/index.ts";
-import type { ClusterOffer } from "../../../fleet/store/app-offer.ts";
-import { openReleases } from "../../state/releases.ts";
-import { digestOfManifests, packManifests } from "../../state/manifests.ts";
-import type { AppliedSetInputs } from "../../provider/resources/set-properties.ts";
-import { accessInput } from "../../guard/access.ts";
-import { inventoryFor } from "../../guard/check-owner.ts";
-import { checkApp } from "../../guard/check-app.ts";
-import { aliasOf, registerGuard } from "../../guard/deletion-guard.ts";
-import { serviceAddress, type Services, type ServiceSpec } from "../../objects/addresses.ts";
-import { isLoadBalancerService } from "../../../delivery/health/load-balancer.ts";
-import { markKept } from "../../objects/keep.ts";
-import type { Plan } from "../../objects/plan.ts";
-import { imageDependencies } from "../air-gap.ts";
+} from "../../../../internal/kube/model/readiness-health.ts";
+import { pickDefined } from "../../../../internal/validation/pick-defined.ts";
+import { list } from "../../../../internal/validation/schema.ts";
+import { parse } from "../../../../internal/validation/validate.ts";
+import { dependsOnAnnotation, referenceOf } from "../../../../internal/kube/model/order.ts";
+import type { Adoption, DriftRule, IgnoredField, KubeObject } from "../../../../delivery/index.ts";
+import type { ClusterOffer } from "../../../../fleet/store/app-offer.ts";
+import { openReleases } from "../../../state/releases.ts";
+import { digestOfManifests, packManifests } from "../../../state/manifests.ts";
+import type { AppliedSetInputs } from "../../../provider/resources/set-properties.ts";
+import { accessInput } from "../../../guard/access.ts";
+import { inventoryFor } from "../../../guard/check-owner.ts";
+import { checkApp } from "../../../guard/check-app.ts";
+import { aliasOf, registerGuard } from "../../../guard/deletion-guard.ts";
+import { serviceAddress, type Services, type ServiceSpec } from "../../../rendering/addresses.ts";
+import { isLoadBalancerService } from "../../../../delivery/health/load-balancer.ts";
+import { markKept } from "../../../rendering/keep.ts";
+import type { Plan } from "../../../rendering/plan.ts";
+import { imageDependencies } from "../../air-gap.ts";
 import { AppliedSet, type AppliedSetArgs } from "./applied-set.ts";
-import type { RenderedApp } from "./engine.ts";
-import { Members } from "../rollout/members.ts";
-import { registerDeleteHooks } from "./helm/delete-hooks.ts";
-import { crdDependencies } from "../../cluster/cluster.ts";
-import { outlivesCluster } from "../../cluster/traits.ts";
-import { currentStackId } from "../../sdk/current-stack.ts";
+import type { RenderedApp } from "../engine.ts";
+import { Members } from "../../rollout/members.ts";
+import { registerDeleteHooks } from "./delete-hooks.ts";
+import { crdDependencies } from "../../../cluster/cluster.ts";
+import { outlivesCluster } from "../../../cluster/traits.ts";
+import { currentStackId } from "../../../sdk/current-stack.ts";
 
 /** The options of a Workload with `engine: "set"`. */
 export interface SetOptions {

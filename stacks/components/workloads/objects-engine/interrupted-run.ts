@@ -1,8 +1,8 @@
 import { createHash } from "node:crypto";
-import { isRecord } from "../../internal/validation/is-record.ts";
-import { stableJson } from "../../internal/validation/stable-json.ts";
-import { lateTokenStart } from "../../constructs/values/late.ts";
-import type { KubeObject } from "../../internal/kube/model/object.ts";
+import { isRecord } from "../../../../internal/validation/is-record.ts";
+import { stableJson } from "../../../../internal/validation/stable-json.ts";
+import { lateTokenStart } from "../../../../constructs/values/late.ts";
+import type { KubeObject } from "../../../../internal/kube/model/object.ts";
 
 /** The objects of a workload that a run was about to apply. */
 export interface RunRecord {

@@ -5,12 +5,12 @@ import { isKept } from "../../../../internal/kube/model/retention.ts";
 import { stableJson } from "../../../../internal/validation/stable-json.ts";
 import type { Cluster } from "../../../cluster/cluster.ts";
 import { lastOutputs } from "../../../pulumi-internals/last-outputs.ts";
-import type { LateValues } from "../../../objects/late-values.ts";
+import type { LateValues } from "../../../rendering/late-values.ts";
 import type { KubeObject } from "../../../../internal/kube/model/object.ts";
 import { promiseOf } from "../../../pulumi-internals/promise-of.ts";
-import type { StartedRun } from "../started-run.ts";
+import type { StartedRun } from "./started-run.ts";
 import type { Operation } from "./hook-order.ts";
-import { readLive } from "./live-objects.ts";
+import { readLive } from "../helm/live-objects.ts";
 
 /** The latest install or upgrade of a chart. */
 export interface HookRun {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { imagesOf } from "../../../stacks/objects/images.ts";
+import { imagesOf } from "../../../stacks/rendering/images.ts";
 
 describe("the images of an object", () => {
   const pod = {

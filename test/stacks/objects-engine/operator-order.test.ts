@@ -1,7 +1,10 @@
 import assert from "node:assert/strict";
 import type { KubeObject } from "../../../internal/kube/model/object.ts";
-import { afterOperators, dependenciesIn } from "../../../stacks/objects/dependencies.ts";
-import { planOf } from "../../../stacks/objects/plan.ts";
+import {
+  afterOperators,
+  dependenciesIn,
+} from "../../../stacks/components/workloads/objects-engine/dependencies.ts";
+import { planOf } from "../../../stacks/rendering/plan.ts";
 import { annotated, widget } from "../../support/delivery/objects.ts";
 import { widgetController, widgetWebhook } from "../../support/delivery/operator-objects.ts";
 
