@@ -1,6 +1,6 @@
 import { openClient, openOperation } from "../../bootstrap/index.ts";
 import { accessTo } from "./access.ts";
-import { dropManagers } from "../../delivery/api/field-managers.ts";
+import { dropManagers } from "../../delivery/field-ownership/field-managers.ts";
 import { openSession, type Session } from "../../delivery/api/session.ts";
 import { findSameObject } from "../../delivery/health/wait-for-deletion.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";

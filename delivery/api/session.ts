@@ -4,7 +4,7 @@ import type { KubeClient } from "../../internal/kube/client.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
 import { ResourcePaths } from "../../internal/kube/resource-paths.ts";
 import { Masker } from "../../internal/ssh/mask.ts";
-import { type FieldChange, secretsIn } from "../preview/diff.ts";
+import { type FieldChange, secretsIn } from "../diff.ts";
 import type { HookPhase } from "../hooks.ts";
 import { scaled } from "../../internal/waiting/timeout-scale.ts";
 

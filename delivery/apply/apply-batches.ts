@@ -7,15 +7,15 @@ import { statusOf } from "../../internal/kube/model/readiness.ts";
 import { parallel } from "../../internal/waiting/parallel.ts";
 import { applyStep, type StepOptions } from "./apply-step.ts";
 import { isFinished } from "../plan/job-plan.ts";
-import { jobFailedError, waitForResult } from "./jobs.ts";
+import { waitForResult } from "../jobs.ts";
 import { findLive } from "../inventory/live-state.ts";
 import { poll } from "../health/poll.ts";
 import { runHooks } from "./run-hooks.ts";
 import type { Batch } from "./schedule.ts";
 import { type Action, type Session, signalOf } from "../api/session.ts";
 import type { Step } from "../plan/step.ts";
-import type { OperatorGate } from "../health/wait-for-operators.ts";
-import { isExemptFromWait, releaseFailedError } from "../health/wait-until-ready.ts";
+import type { OperatorGate } from "./wait-for-operators.ts";
+import { isExemptFromWait, jobFailedError, releaseFailedError } from "../health/wait-until-ready.ts";
 
 /** What an operation did with one object. */
 export interface Applied {

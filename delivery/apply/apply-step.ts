@@ -1,6 +1,6 @@
 import { KeelsonError } from "../../internal/errors.ts";
 import { type KubeObject, nameOf } from "../../internal/kube/model/object.ts";
-import { diffObjects } from "../preview/diff.ts";
+import { diffObjects } from "../diff.ts";
 import { appliedDigest } from "../inventory/digest.ts";
 import { valueAt } from "../../internal/kube/model/fields.ts";
 import { waitForDeletion } from "../health/wait-for-deletion.ts";
@@ -8,14 +8,14 @@ import { preserveIgnoredFields } from "../plan/ignored-fields.ts";
 import { ownMetadataPaths, type Rules } from "../plan/plan.ts";
 import { retry } from "../../internal/waiting/retry.ts";
 import { findLive } from "../inventory/live-state.ts";
-import { dropManagers, installers } from "../api/field-managers.ts";
-import { formerSetManagers } from "../api/former-sets.ts";
+import { dropManagers, installers } from "../field-ownership/field-managers.ts";
+import { formerSetManagers } from "../field-ownership/former-sets.ts";
 import { ConflictError } from "../api/send.ts";
-import { sendOver } from "../api/send-over.ts";
+import { sendOver } from "../field-ownership/send-over.ts";
 import type { Action, Session } from "../api/session.ts";
 import { describeCommand } from "../../internal/kube/model/object-id.ts";
 import type { Step } from "../plan/step.ts";
-import { deleteAndWait } from "./jobs.ts";
+import { deleteAndWait } from "../jobs.ts";
 
 const maxRereads = 3;
 

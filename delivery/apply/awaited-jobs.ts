@@ -5,7 +5,7 @@ import { dependenciesOf } from "../../internal/kube/model/order.ts";
 import type { FinishedJob } from "../inventory/apply-set.ts";
 import { preserveIgnoredFields } from "../plan/ignored-fields.ts";
 import { expires, isFinished } from "../plan/job-plan.ts";
-import { revisionOf } from "./jobs.ts";
+import { revisionOf } from "../jobs.ts";
 import { findLive } from "../inventory/live-state.ts";
 import { sendObject } from "../api/send.ts";
 import type { Session } from "../api/session.ts";

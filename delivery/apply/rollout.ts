@@ -2,7 +2,7 @@ import { keyOf } from "../../internal/kube/model/object-id.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
 import { planTransition, type Transition } from "../../internal/kube/model/transition.ts";
 import { type Applied, type ApplyContext, applyOne } from "./apply-batches.ts";
-import { markObject } from "../plan/desired.ts";
+import { markObject } from "../inventory/desired.ts";
 import { appliedDigest } from "../inventory/digest.ts";
 import type { Leftover } from "../deletion/leftovers.ts";
 import type { Plan } from "../plan/plan.ts";

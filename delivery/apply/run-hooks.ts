@@ -1,6 +1,6 @@
 import { KeelsonError } from "../../internal/errors.ts";
 import { type KubeObject, nameOf } from "../../internal/kube/model/object.ts";
-import type { DesiredObject } from "../plan/desired.ts";
+import type { DesiredObject } from "../inventory/desired.ts";
 import { appliedDigest } from "../inventory/digest.ts";
 import { valueAt, without } from "../../internal/kube/model/fields.ts";
 import type { HookBatch } from "../plan/hook-plan.ts";
@@ -11,7 +11,7 @@ import { sendObject } from "../api/send.ts";
 import type { Session } from "../api/session.ts";
 import { findSameObject } from "../health/wait-for-deletion.ts";
 import { resultOf, ttlField } from "../../internal/kube/model/job.ts";
-import { deleteAndWait, waitForResult } from "./jobs.ts";
+import { deleteAndWait, waitForResult } from "../jobs.ts";
 
 export interface HookOptions {
   readonly manager: string;

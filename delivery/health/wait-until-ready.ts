@@ -10,7 +10,6 @@ import type { Session } from "../api/session.ts";
 import type { ObjectStatus } from "../../internal/kube/model/readiness-rules.ts";
 import { statusOf } from "../../internal/kube/model/readiness.ts";
 import { isJob, resultOf } from "../../internal/kube/model/job.ts";
-import { jobFailedError } from "../apply/jobs.ts";
 
 /**
  * Waits until these members of a set are ready, their Jobs have completed and their canaries are promoted.
@@ -105,6 +104,18 @@ export function releaseFailedError(session: Session, object: KubeObject, why: st
     `Cannot complete the release on cluster "${session.cluster}": ${nameOf(object)} has failed: ${session.mask(why)}`,
     {
       fix: `Run \`${describeCommand(object)}\` to find the cause, then deploy a corrected or the previous version`,
+    },
+  );
+}
+
+/** The error for a failed Job that a release waits for. */
+export function jobFailedError({ cluster, mask }: Session, job: KubeObject, problem: string): KeelsonError {
+  const { name, namespace = "" } = job.metadata;
+  return new KeelsonError(
+    "KEELSON_RELEASE_FAILED",
+    `Cannot complete the release on cluster "${cluster}": ${nameOf(job)} has failed: ${mask(problem)}`,
+    {
+      fix: `Run \`kubectl logs job/${name} -n ${namespace}\` to find the cause, then run the same command again, which reruns the Job`,
     },
   );
 }

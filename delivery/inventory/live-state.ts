@@ -11,7 +11,7 @@ import { isAutoscaler } from "../../internal/kube/model/autoscaling.ts";
 import { listMembers } from "./members.ts";
 import { keyOf } from "../../internal/kube/model/object-id.ts";
 import { type Session, signalOf } from "../api/session.ts";
-import type { DesiredObject } from "../plan/desired.ts";
+import type { DesiredObject } from "./desired.ts";
 
 /** A cluster that accepts connections counts as unreachable if its first response takes longer than this. */
 const firstResponseMs = 5000;

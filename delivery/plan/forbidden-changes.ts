@@ -8,7 +8,7 @@ import {
 import { isSameData } from "../../internal/validation/stable-json.ts";
 import { appliedDigest } from "../inventory/digest.ts";
 import { preserveIgnoredFields } from "./ignored-fields.ts";
-import { sendOver } from "../api/send-over.ts";
+import { sendOver } from "../field-ownership/send-over.ts";
 import { RefusedError } from "../api/send.ts";
 import type { Session } from "../api/session.ts";
 import type { Step } from "./step.ts";

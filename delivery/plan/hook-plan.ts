@@ -2,7 +2,7 @@ import { type Problem, ProblemsError } from "../../internal/errors.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
 import { type Inventory, partOfLabel, setId } from "../inventory/apply-set.ts";
 import { recordIn } from "../inventory/delete-hook-records.ts";
-import type { DesiredObject, Release } from "./desired.ts";
+import type { DesiredObject, Release } from "../inventory/desired.ts";
 import { releaseDigest } from "../inventory/digest.ts";
 import { helmReleaseOf, type HookPhase, hooksOf, isHook } from "../hooks.ts";
 import { findAllLive, type LiveState } from "../inventory/live-state.ts";

@@ -11,9 +11,9 @@ import {
   ttlField,
 } from "../../internal/kube/model/job.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
-import type { DesiredObject, Release } from "./desired.ts";
+import type { DesiredObject, Release } from "../inventory/desired.ts";
 import { appliedDigest } from "../inventory/digest.ts";
-import { isSameRun, revisionOf } from "../apply/jobs.ts";
+import { isSameRun, revisionOf } from "../jobs.ts";
 import type { LiveState } from "../inventory/live-state.ts";
 import { RefusedError, sendObject } from "../api/send.ts";
 import type { Session } from "../api/session.ts";

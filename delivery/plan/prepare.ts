@@ -7,7 +7,7 @@ import { type Adoption, type DriftRule, planApply, type Plan, type Rules } from 
 import { readLiveState, readParentOf, type LiveState } from "../inventory/live-state.ts";
 import type { Session } from "../api/session.ts";
 import { planUninstalls, type UninstallOptions, type UninstallPlan } from "./uninstall-plan.ts";
-import { type Release, resolveRelease } from "./desired.ts";
+import { type Release, resolveRelease } from "../inventory/desired.ts";
 import { assertOwner, type StackOwner } from "../inventory/stack-owner.ts";
 import { isJob } from "../../internal/kube/model/job.ts";
 

@@ -1,6 +1,6 @@
 import type { KubeObject } from "../../internal/kube/model/object.ts";
-import type { DesiredObject } from "./desired.ts";
-import type { FieldChange } from "../preview/diff.ts";
+import type { DesiredObject } from "../inventory/desired.ts";
+import type { FieldChange } from "../diff.ts";
 
 /** The plan for one object. */
 export interface Step {

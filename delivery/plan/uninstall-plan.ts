@@ -4,7 +4,7 @@ import { type KubeObject, nameOf } from "../../internal/kube/model/object.ts";
 import { type Inventory, partOfLabel, setId } from "../inventory/apply-set.ts";
 import { findLosses, type IsLeaving, type Loss } from "../deletion/data-loss.ts";
 import { type DeleteHookRecord, holdsRecord, recordIn } from "../inventory/delete-hook-records.ts";
-import { resolveDeleteHooks } from "./desired.ts";
+import { resolveDeleteHooks } from "../inventory/desired.ts";
 import { appliedDigest } from "../inventory/digest.ts";
 import { valueAt } from "../../internal/kube/model/fields.ts";
 import { batchOf, foreignProblems, type HookBatch } from "./hook-plan.ts";

@@ -1,5 +1,5 @@
 import { describeDeleted, describeKept } from "../deletion/describe-losses.ts";
-import { formatChanges } from "./diff.ts";
+import { formatChanges } from "../diff.ts";
 import type { Preview } from "./preview.ts";
 
 const signs: Readonly<Partial<Record<Preview["action"], string>>> = {

@@ -11,10 +11,12 @@ export function findCycles(imports: Imports): readonly string[] {
 }
 
 /**
- * Cycles among the folders directly under a top-level folder, type imports included. A file beside the folders counts as
+ * Cycles among the folders directly under a folder, type imports included. A file beside the folders counts as
  * a folder of its own.
  */
 export function findFolderCycles(part: string, imports: Imports): readonly string[] {
+  const depth = part.split("/").length + 1;
+  const folderOf = (path: string): string => path.split("/", depth).join("/");
   const graph = new Map<string, Set<string>>();
   for (const path of imports.keys()) {
     if (!path.startsWith(`${part}/`)) continue;
@@ -41,11 +43,6 @@ function cyclesOf(graph: ReadonlyMap<string, Iterable<string>>): readonly string
   };
   for (const node of graph.keys()) visit(node, []);
   return cycles;
-}
-
-/** The first two segments of a path: `bootstrap/phases`, or `bootstrap/index.ts`. */
-function folderOf(path: string): string {
-  return path.split("/").slice(0, 2).join("/");
 }
 
 function targets(path: string, imports: Imports): readonly string[] {

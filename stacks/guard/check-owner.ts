@@ -8,7 +8,7 @@ import { assertOwner, otherOwner } from "../../delivery/inventory/stack-owner.ts
 import { isUnreachable } from "../../delivery/api/unreachable.ts";
 import { KeelsonError } from "../../internal/errors.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
-import { findOwnerRecord, listInventories } from "../provider/resources/owner-record.ts";
+import { findOwnerRecord, listInventories } from "../provider/apps/owner-record.ts";
 import { isMocked } from "../pulumi-internals/current-run.ts";
 import { currentStackId } from "../sdk/current-stack.ts";
 import { usesRecommendedDefaults } from "../sdk/project-settings.ts";

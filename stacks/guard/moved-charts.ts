@@ -1,6 +1,6 @@
 /** Finds the charts that move from one Workload to another, which no cluster can tell from a removal. */
 import { chartOf, helmReleaseIdOf, isDeleteHook } from "../../delivery/hooks.ts";
-import { dropDeleteHooks } from "../../delivery/deletion/remove.ts";
+import { dropDeleteHooks } from "../../delivery/apply/remove.ts";
 import * as pulumi from "@pulumi/pulumi";
 import { declaredAccess, inventoryOf, withClusterSession } from "./access.ts";
 import { type ChartRelease, matchMoves, releaseNameOf } from "./match-moves.ts";

@@ -8,7 +8,7 @@ import {
   lossProblems,
 } from "../../delivery/deletion/describe-losses.ts";
 import { keyOf } from "../../internal/kube/model/object-id.ts";
-import { planRemoval } from "../../delivery/deletion/remove.ts";
+import { planRemoval } from "../../delivery/apply/remove.ts";
 import { allowsDeletion, isKept } from "../../internal/kube/model/retention.ts";
 import type { UninstallPlan } from "../../delivery/plan/uninstall-plan.ts";
 import type { Problem } from "../../internal/errors.ts";

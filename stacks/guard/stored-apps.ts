@@ -4,7 +4,7 @@ import { keyOf } from "../../internal/kube/model/object-id.ts";
 import { helmKeepAnnotation, isKept, retainsClaims } from "../../internal/kube/model/retention.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
 import type { RecordedAccess } from "../../fleet/store/stack-records.ts";
-import type { SetTarget, SetServices } from "../provider/resources/set-properties.ts";
+import type { SetTarget, SetServices } from "../provider/apps/set-properties.ts";
 import { type AppLocation, unpackAccess } from "../state/app-location.ts";
 import type { ChartRelease } from "./match-moves.ts";
 import type { StoredResource } from "../pulumi-internals/stack-state.ts";

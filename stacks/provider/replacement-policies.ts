@@ -3,7 +3,7 @@ import type { AdminAccessInputs } from "./resources/admin-access.ts";
 import type { CloudCleanupInputs } from "./resources/cloud-cleanup.ts";
 import type { DeletionGuardInputs } from "./resources/deletion-guard.ts";
 import type { WorkerNodeInputs } from "./resources/worker-node.ts";
-import { startedControlPlane } from "./core/stack-view.ts";
+import { startedControlPlane } from "./hosts/stored-control-planes.ts";
 
 /** The old or the new copy of a resource. */
 export interface Copy {

@@ -8,7 +8,7 @@ import { emptyLock, parseLock, withReleases } from "../../fleet/index.ts";
 import { openReleaseStore, type ReleaseStore } from "../../delivery/index.ts";
 import { KeelsonError } from "../../internal/errors.ts";
 import { recordPath } from "../../fleet/store/stack-records.ts";
-import { reservedOutputs } from "../../stacks/provider/resources/reserved-set.ts";
+import { reservedOutputs } from "../../stacks/provider/apps/reserved-set.ts";
 import { digestOf, offerOf } from "../support/fleet/fake-fleet.ts";
 
 const [one, two] = [digestOf("1"), digestOf("2")];

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { diffObjects, formatChanges, secretsIn } from "../../delivery/preview/diff.ts";
+import { diffObjects, formatChanges, secretsIn } from "../../delivery/diff.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
 import { configMap, deployment, secret } from "../support/delivery/objects.ts";
 

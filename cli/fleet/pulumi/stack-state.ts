@@ -1,8 +1,5 @@
 import { type FleetLock, withReleases } from "../../../fleet/lock/lock.ts";
-import type {
-  AppliedSetInputs,
-  AppliedSetOutputs,
-} from "../../../stacks/provider/resources/set-properties.ts";
+import type { AppliedSetInputs, AppliedSetOutputs } from "../../../stacks/provider/apps/set-properties.ts";
 import type { ReleaseStore } from "../../../delivery/index.ts";
 import { parseExport } from "../../../stacks/pulumi-internals/stack-export.ts";
 import { parseUrn } from "../../../stacks/pulumi-internals/urn.ts";

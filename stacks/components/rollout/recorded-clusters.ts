@@ -3,7 +3,7 @@ import { compareVersions } from "../../../clusters/kubernetes-versions.ts";
 import type { RecordedAccess } from "../../../fleet/store/stack-records.ts";
 import { text, valueAt } from "../../../internal/kube/model/fields.ts";
 import { managedTypes, sharedKey } from "../../provider/core/stack-facts.ts";
-import type { SharedControlPlane } from "../../provider/core/stack-view.ts";
+import type { SharedControlPlane } from "../../provider/hosts/stored-control-planes.ts";
 import type { StoredResource } from "../../pulumi-internals/stack-state.ts";
 import { scopeBelow } from "../../pulumi-internals/urn.ts";
 

@@ -5,8 +5,8 @@ import { KubeApi } from "../../../internal/kube/api.ts";
 import { Node, ServiceCIDR } from "../../../internal/kube/model/kinds.ts";
 import { askCluster } from "./ask-cluster.ts";
 import type { Call } from "../core/resource.ts";
-import type { ClusterHostsInputs } from "../resources/cluster-hosts-inputs.ts";
-import { startedControlPlane } from "../core/stack-view.ts";
+import type { ClusterHostsInputs } from "./cluster-hosts-inputs.ts";
+import { startedControlPlane } from "../hosts/stored-control-planes.ts";
 import { createAdminAccess } from "./worker-removal.ts";
 
 /**

@@ -6,7 +6,8 @@ import { clusterAccessOf, clusterOrPlaceholder } from "../hosts/hosts.ts";
 import { ownsMachine } from "../hosts/machine-owner.ts";
 import type { Call, Stored } from "../core/resource.ts";
 import { managedKeySuffix, managedTypes } from "../core/stack-facts.ts";
-import { requireInputs, type SharedControlPlane, storedControlPlanes } from "../core/stack-view.ts";
+import { requireInputs } from "../core/stack-view.ts";
+import { type SharedControlPlane, storedControlPlanes } from "../hosts/stored-control-planes.ts";
 
 const maxListedClaims = 5;
 

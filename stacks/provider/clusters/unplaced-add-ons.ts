@@ -6,7 +6,7 @@ import type { HostFacts } from "../../../clusters/facts.ts";
 import { refuseUnplaced, withoutNode } from "../../../platform/placement.ts";
 import { askCluster } from "./ask-cluster.ts";
 import type { Call } from "../core/resource.ts";
-import type { ClusterHostsInputs } from "../resources/cluster-hosts-inputs.ts";
+import type { ClusterHostsInputs } from "./cluster-hosts-inputs.ts";
 import { createAdminAccess } from "./worker-removal.ts";
 import { controlPlaneLabel } from "../../../internal/names/platform-constants.ts";
 

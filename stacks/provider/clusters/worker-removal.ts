@@ -5,8 +5,13 @@ import { withClusterLease } from "./cluster-lease.ts";
 import { clusterAccessOf, type HostRecord, clusterOrPlaceholder, toReachableHost } from "../hosts/hosts.ts";
 import { ownsMachine } from "../hosts/machine-owner.ts";
 import type { Call } from "../core/resource.ts";
-import type { ClusterHostsInputs } from "../resources/cluster-hosts-inputs.ts";
-import type { WorkerNodeInputs } from "../resources/worker-node.ts";
+import type { ClusterHostsInputs, WorkerRemoval } from "./cluster-hosts-inputs.ts";
+
+/** The inputs of a WorkerNode that its removal depends on. */
+interface StoredWorker extends WorkerRemoval {
+  readonly name: string;
+  readonly host: HostRecord[string];
+}
 
 /**
  * Previews the removal of the workers that this run deletes. Pulumi does not call the provider for a deletion in a
@@ -59,7 +64,7 @@ function withJoinedWorkers(
     .filter((name) => !declared.includes(name))
     .flatMap((name) => {
       const worker = call.stored
-        .ofType<WorkerNodeInputs>("keelson:index:WorkerNode")
+        .ofType<StoredWorker>("keelson:index:WorkerNode")
         .find((each) => each.name === `${cluster.name}-${name}`);
       // Deleting the WorkerNode runs the same checks before it changes anything.
       if (worker && worker.inputs === undefined)

@@ -2,7 +2,6 @@ import { KeelsonError } from "../../../internal/errors.ts";
 import { pickDefined } from "../../../internal/validation/pick-defined.ts";
 import { parseUrn } from "../../pulumi-internals/urn.ts";
 import type { AnyResource, Call, Prior, Stored } from "./resource.ts";
-import type { ControlPlaneInputs } from "../resources/control-plane.ts";
 import { factsKey, sharedInputs, sharedKey, type StackFacts, type StoredFacts } from "./stack-facts.ts";
 import { isValueRecord, reveal, Secret, unwrapSecret, type Value, type ValueRecord } from "./values.ts";
 
@@ -70,21 +69,6 @@ export function sharedOutput({ type }: AnyResource, inputs: Value): ValueRecord 
   return {
     [sharedKey]: new Secret(JSON.stringify(pickDefined(reveal(inputs) as Record<string, unknown>, names))),
   };
-}
-
-/** What a control plane shares of its inputs. */
-export type SharedControlPlane = Pick<ControlPlaneInputs, "cluster" | "hosts">;
-
-/** The control planes in the state. Each has the name of its cluster. */
-export function storedControlPlanes({ stored }: Call): readonly Stored<SharedControlPlane>[] {
-  return stored.ofType("keelson:index:ControlPlane");
-}
-
-/** A cluster's control plane in the state; undefined if the cluster has never been up. */
-export function startedControlPlane(call: Call, cluster: string): Stored<SharedControlPlane> | undefined {
-  return storedControlPlanes(call).find(
-    ({ name, outputs }) => name === cluster && outputs.kubeconfig !== undefined,
-  );
 }
 
 /**

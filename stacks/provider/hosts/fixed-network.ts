@@ -1,6 +1,6 @@
 import { KeelsonError } from "../../../internal/errors.ts";
 import type { Call } from "../core/resource.ts";
-import { startedControlPlane } from "../core/stack-view.ts";
+import { startedControlPlane } from "./stored-control-planes.ts";
 
 /** The network of a control plane on cloud machines, unless it is the default one. */
 export interface FixedNetwork {

@@ -9,11 +9,11 @@ import { removeUnlessGone, onCluster, ownerOf } from "../apps/app-cluster.ts";
 import type { Call, Resource } from "../core/resource.ts";
 import { dnsLabel, nonEmptyText, resourceInputs } from "../core/schemas.ts";
 import { skippedDeleteHooks } from "../core/skipped-hooks.ts";
-import { deliver, deployedReleases, isOnlyPending, progressReporter } from "./deliver-set.ts";
-import { requireOwnCluster } from "./own-cluster.ts";
-import { locateSet, readPending, storesOf } from "./read-set.ts";
-import { bulkVariable } from "./reserved-set.ts";
-import type { AppliedSetInputs, AppliedSetOutputs, PriorSet, SetTarget } from "./set-properties.ts";
+import { deliver, deployedReleases, isOnlyPending, progressReporter } from "../apps/deliver-set.ts";
+import { requireOwnCluster } from "../apps/own-cluster.ts";
+import { locateSet, readPending, storesOf } from "../apps/read-set.ts";
+import { bulkVariable } from "../apps/reserved-set.ts";
+import type { AppliedSetInputs, AppliedSetOutputs, PriorSet, SetTarget } from "../apps/set-properties.ts";
 
 /** These only affect how the set is applied, so changing them needs no update. `release` stands for `manifests`. */
 const ignoredInputs = new Set([

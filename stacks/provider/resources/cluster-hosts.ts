@@ -28,8 +28,8 @@ import { hostStateSettings } from "../../../clusters/settings/host-state.ts";
 import type { Change } from "../core/changes.ts";
 import { refuseUnplacedAddOns } from "../clusters/unplaced-add-ons.ts";
 import { reveal, type Value } from "../core/values.ts";
-import type { ClusterHostsInputs } from "./cluster-hosts-inputs.ts";
-import { existingVersion, newClusterVersion } from "./cluster-hosts-version.ts";
+import type { ClusterHostsInputs } from "../clusters/cluster-hosts-inputs.ts";
+import { existingVersion, newClusterVersion } from "../clusters/cluster-hosts-version.ts";
 
 export interface ClusterHostsOutputs {
   /** The facts of each host when this resource last read them. */

@@ -12,8 +12,8 @@ import { type AppLocation, packAccess } from "../../state/app-location.ts";
 import { removeUnlessGone, locateApp, type LocatedApp, onCluster, ownerOf } from "../apps/app-cluster.ts";
 import type { Call, Drifting, Prior, Resource } from "../core/resource.ts";
 import { nonEmptyText, resourceInputs } from "../core/schemas.ts";
-import { assertNoDataLoss, type GuardedObjects, objectOf } from "./guarded-objects.ts";
-import { deleteOwnerRecord, findOwnerRecord, writeOwnerRecord } from "./owner-record.ts";
+import { assertNoDataLoss, type GuardedObjects, objectOf } from "../apps/guarded-objects.ts";
+import { deleteOwnerRecord, findOwnerRecord, writeOwnerRecord } from "../apps/owner-record.ts";
 
 export interface DeletionGuardInputs extends GuardedObjects {
   /** The cluster's name, for messages. */

@@ -8,7 +8,8 @@ import { withClusterLease } from "../clusters/cluster-lease.ts";
 import { clusterAccessOf, toReachableHosts } from "../hosts/hosts.ts";
 import type { Call, Resource } from "../core/resource.ts";
 import { nonEmptyText, resourceInputs } from "../core/schemas.ts";
-import { requireInputs, type SharedControlPlane, startedControlPlane } from "../core/stack-view.ts";
+import { requireInputs } from "../core/stack-view.ts";
+import { type SharedControlPlane, startedControlPlane } from "../hosts/stored-control-planes.ts";
 
 export interface ResizeGateInputs {
   readonly cluster: string;

@@ -4,7 +4,7 @@ import { apply, type KubeObject, type TargetCluster } from "../../../delivery/in
 import { openSession } from "../../../delivery/api/session.ts";
 import { type ClusterChecks, waitUntilClusterHealthy } from "../../../fleet/health/cluster-gate.ts";
 import { KubeError } from "../../../internal/kube/errors.ts";
-import { writeOwnerRecord } from "../../../stacks/provider/resources/owner-record.ts";
+import { writeOwnerRecord } from "../../../stacks/provider/apps/owner-record.ts";
 import { rolledOut } from "../../support/delivery/objects.ts";
 import { MemoryCluster } from "../../support/kube/memory-cluster.ts";
 import { moreKinds } from "../../support/kube/served-cluster.ts";

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { parse } from "yaml";
 import { partOfLabel } from "../../../delivery/inventory/apply-set.ts";
-import { diffObjects } from "../../../delivery/preview/diff.ts";
+import { diffObjects } from "../../../delivery/diff.ts";
 import { digestAnnotation } from "../../../delivery/inventory/digest.ts";
 import { apply, preview, type Preview } from "../../../delivery/index.ts";
 import { ownMetadataPaths } from "../../../delivery/plan/plan.ts";

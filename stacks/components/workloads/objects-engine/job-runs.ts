@@ -1,6 +1,6 @@
 // The life cycle of Jobs in the "objects" engine. Pulumi alone would keep a failed Job, and recreate one that has expired.
 import * as pulumi from "@pulumi/pulumi";
-import { waitUntilIdle, isSameRun, deleteAndWait, revisionOf } from "../../../../delivery/apply/jobs.ts";
+import { waitUntilIdle, isSameRun, deleteAndWait, revisionOf } from "../../../../delivery/jobs.ts";
 import { findLive } from "../../../../delivery/inventory/live-state.ts";
 import { hasStatus } from "../../../../internal/kube/errors.ts";
 import { valueAt } from "../../../../internal/kube/model/fields.ts";

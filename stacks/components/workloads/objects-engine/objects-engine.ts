@@ -11,7 +11,7 @@ import type { Plan } from "../../../rendering/plan.ts";
 import { markKept } from "../../../rendering/keep.ts";
 import { KubernetesObject, type ObjectInputs } from "../../../rendering/kubernetes-object.ts";
 import { kubernetesSdk } from "../../../sdk/kubernetes-sdk.ts";
-import type { GuardedObject } from "../../../provider/resources/guarded-objects.ts";
+import type { GuardedObject } from "../../../provider/apps/guarded-objects.ts";
 import { inventoryFor } from "../../../guard/check-owner.ts";
 import { type Cluster, crdDependencies } from "../../../cluster/cluster.ts";
 import { outlivesCluster } from "../../../cluster/traits.ts";

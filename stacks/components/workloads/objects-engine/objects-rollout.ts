@@ -1,7 +1,7 @@
 // The steps around a rollout in the "objects" engine. Pulumi applies each object once, and deletes at the very end.
 import * as pulumi from "@pulumi/pulumi";
-import { dropManagers } from "../../../../delivery/api/field-managers.ts";
-import { deleteAndWait } from "../../../../delivery/apply/jobs.ts";
+import { dropManagers } from "../../../../delivery/field-ownership/field-managers.ts";
+import { deleteAndWait } from "../../../../delivery/jobs.ts";
 import { findAllLive, findLive } from "../../../../delivery/inventory/live-state.ts";
 import { waitForOldPods } from "../../../../delivery/health/pods.ts";
 import { sendObject } from "../../../../delivery/api/send.ts";

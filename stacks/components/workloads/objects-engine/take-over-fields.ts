@@ -1,5 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
-import { dropManagers } from "../../../../delivery/api/field-managers.ts";
+import { dropManagers } from "../../../../delivery/field-ownership/field-managers.ts";
 import { helmReleaseOf } from "../../../../delivery/hooks.ts";
 import type { KubeObject } from "../../../../internal/kube/model/object.ts";
 import { formerManagers } from "../../../../internal/kube/pulumi-managers.ts";

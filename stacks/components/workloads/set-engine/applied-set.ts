@@ -1,5 +1,5 @@
 import type * as pulumi from "@pulumi/pulumi";
-import type { AppliedSetInputs, SetServices } from "../../../provider/resources/set-properties.ts";
+import type { AppliedSetInputs, SetServices } from "../../../provider/apps/set-properties.ts";
 import { KeelsonResource, withOutputs } from "../../../sdk/keelson-resource.ts";
 
 export type AppliedSetArgs = {

@@ -14,7 +14,7 @@ import type { Adoption, DriftRule, IgnoredField, KubeObject } from "../../../../
 import type { ClusterOffer } from "../../../../fleet/store/app-offer.ts";
 import { openReleases } from "../../../state/releases.ts";
 import { digestOfManifests, packManifests } from "../../../state/manifests.ts";
-import type { AppliedSetInputs } from "../../../provider/resources/set-properties.ts";
+import type { AppliedSetInputs } from "../../../provider/apps/set-properties.ts";
 import { accessInput } from "../../../guard/access.ts";
 import { inventoryFor } from "../../../guard/check-owner.ts";
 import { checkApp } from "../../../guard/check-app.ts";

@@ -26,6 +26,7 @@ export interface ClusterHostsInputs extends RestoreMarker {
   readonly restore?: { readonly snapshot?: string; readonly hosts: HostRecord };
 }
 
-interface WorkerRemoval {
+/** What the removal of a worker needs besides its host. */
+export interface WorkerRemoval {
   readonly drain?: DrainPolicy;
 }

@@ -6,7 +6,7 @@ import { KeelsonError } from "../../../internal/errors.ts";
 import { pickDefined } from "../../../internal/validation/pick-defined.ts";
 import { findApp, type FoundApp, isRecordedCluster } from "../../state/app-location.ts";
 import { objectsOfSet } from "../../state/set-inputs.ts";
-import { onCluster, ownerOf } from "../apps/app-cluster.ts";
+import { onCluster, ownerOf } from "./app-cluster.ts";
 import type { Call, Drifting } from "../core/resource.ts";
 import { skippedDeleteHooks } from "../core/skipped-hooks.ts";
 import { unfinishedKey } from "../core/state.ts";

@@ -1,21 +1,15 @@
 // Waiting for a Job or a hook's Pod, and deleting one before it runs again.
-import { KeelsonError } from "../../internal/errors.ts";
-import { integer, valueAt } from "../../internal/kube/model/fields.ts";
-import {
-  hasRevision,
-  declaredRevision,
-  immutableJobFields,
-  resultOf,
-} from "../../internal/kube/model/job.ts";
-import { describeCommand } from "../../internal/kube/model/object-id.ts";
-import { type KubeObject, nameOf } from "../../internal/kube/model/object.ts";
-import { retryCall } from "../../internal/kube/retry-call.ts";
-import { objectDigest } from "../inventory/digest.ts";
-import { podsOf } from "../health/pods.ts";
-import { poll } from "../health/poll.ts";
-import { deleteObject } from "../deletion/prune.ts";
-import type { Session } from "../api/session.ts";
-import { findSameObject } from "../health/wait-for-deletion.ts";
+import { integer, valueAt } from "../internal/kube/model/fields.ts";
+import { hasRevision, declaredRevision, immutableJobFields, resultOf } from "../internal/kube/model/job.ts";
+import { describeCommand } from "../internal/kube/model/object-id.ts";
+import { type KubeObject, nameOf } from "../internal/kube/model/object.ts";
+import { retryCall } from "../internal/kube/retry-call.ts";
+import { objectDigest } from "./inventory/digest.ts";
+import { podsOf } from "./health/pods.ts";
+import { poll } from "./health/poll.ts";
+import { deleteObject } from "./deletion/prune.ts";
+import type { Session } from "./api/session.ts";
+import { findSameObject } from "./health/wait-for-deletion.ts";
 
 /** What identifies one run of a Job, together with its name. */
 export function revisionOf(job: KubeObject): string {
@@ -91,16 +85,4 @@ export async function deleteAndWait(session: Session, live: KubeObject, timeoutM
       return left.flatMap((each) => (each === undefined ? [] : [`${nameOf(each)} is still terminating`]));
     },
   });
-}
-
-/** The error for a failed Job that a release waits for. */
-export function jobFailedError({ cluster, mask }: Session, job: KubeObject, problem: string): KeelsonError {
-  const { name, namespace = "" } = job.metadata;
-  return new KeelsonError(
-    "KEELSON_RELEASE_FAILED",
-    `Cannot complete the release on cluster "${cluster}": ${nameOf(job)} has failed: ${mask(problem)}`,
-    {
-      fix: `Run \`kubectl logs job/${name} -n ${namespace}\` to find the cause, then run the same command again, which reruns the Job`,
-    },
-  );
 }

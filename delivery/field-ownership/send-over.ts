@@ -5,8 +5,14 @@ import { dropManagers } from "./field-managers.ts";
 import { text, valueAt, without } from "../../internal/kube/model/fields.ts";
 import { formerSetManagers } from "./former-sets.ts";
 import { retryCall } from "../../internal/kube/retry-call.ts";
-import { ConflictError, type FieldConflict, RefusedError, sendObject, type SendOptions } from "./send.ts";
-import type { Session } from "./session.ts";
+import {
+  ConflictError,
+  type FieldConflict,
+  RefusedError,
+  sendObject,
+  type SendOptions,
+} from "../api/send.ts";
+import type { Session } from "../api/session.ts";
 import { findSameObject } from "../health/wait-for-deletion.ts";
 
 const updateManager = "keelson-update";

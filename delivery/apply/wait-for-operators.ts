@@ -10,10 +10,10 @@ import {
 } from "../../internal/kube/model/order-operators.ts";
 import type { Dependencies } from "../../internal/kube/model/order.ts";
 import type { Step } from "../plan/step.ts";
-import { poll } from "./poll.ts";
+import { poll } from "../health/poll.ts";
 import type { Session } from "../api/session.ts";
 import { statusOf } from "../../internal/kube/model/readiness.ts";
-import { releaseFailedError } from "./wait-until-ready.ts";
+import { releaseFailedError } from "../health/wait-until-ready.ts";
 
 export interface OperatorOptions {
   /** The app's order, which lacks an operator that the app declares to come after the resource. */

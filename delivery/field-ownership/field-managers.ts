@@ -1,7 +1,7 @@
 import type { KubeObject, ManagedFields } from "../../internal/kube/model/object.ts";
 import { nameOf } from "../../internal/kube/model/object.ts";
 import { retryCall } from "../../internal/kube/retry-call.ts";
-import type { Session } from "./session.ts";
+import type { Session } from "../api/session.ts";
 import { findSameObject } from "../health/wait-for-deletion.ts";
 
 /** The field managers of the tools that install objects, as opposed to controllers and manual edits. */

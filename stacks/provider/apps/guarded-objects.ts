@@ -10,7 +10,7 @@ import { type Problem, ProblemsError } from "../../../internal/errors.ts";
 import type { KubeObject } from "../../../internal/kube/model/object.ts";
 import { redeclareToAllowRemoval } from "../core/consent.ts";
 import type { Call } from "../core/resource.ts";
-import { appliedSet } from "./applied-set.ts";
+import type { AppliedSetInputs } from "./set-properties.ts";
 
 /** The inputs of a DeletionGuard that decide what an app of the "objects" engine may delete. */
 export interface GuardedObjects {
@@ -48,7 +48,9 @@ function neighboursOf(recorded: Call["recorded"], { clusterId }: GuardedObjects)
   const guards = recorded<GuardedObjects, object>({ type: "keelson:index:DeletionGuard" }).filter(
     ({ inputs }) => inputs.clusterId === clusterId,
   );
-  const sets = recorded(appliedSet).filter(({ inputs }) => inputs.clusterId === clusterId);
+  const sets = recorded<AppliedSetInputs, object>({ type: "keelson:index:AppliedSet" }).filter(
+    ({ inputs }) => inputs.clusterId === clusterId,
+  );
   const staying = new Set(
     sets.filter((set) => set.isDeclared()).map(({ inputs }) => setId(inputs.inventory)),
   );

@@ -1,8 +1,8 @@
-import { compareStrings, isSameData } from "../../internal/validation/stable-json.ts";
-import { holdsSecretsAnnotation } from "../../internal/names/annotations.ts";
-import type { KubeObject } from "../../internal/kube/model/object.ts";
-import { isRecord } from "../../internal/validation/is-record.ts";
-import { type Field, omit, without } from "../../internal/kube/model/fields.ts";
+import { compareStrings, isSameData } from "../internal/validation/stable-json.ts";
+import { holdsSecretsAnnotation } from "../internal/names/annotations.ts";
+import type { KubeObject } from "../internal/kube/model/object.ts";
+import { isRecord } from "../internal/validation/is-record.ts";
+import { type Field, omit, without } from "../internal/kube/model/fields.ts";
 
 /** One field that differs. Values of Secrets are masked. */
 export interface FieldChange {

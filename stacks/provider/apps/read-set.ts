@@ -6,7 +6,7 @@ import { isExemptFromWait } from "../../../delivery/health/wait-until-ready.ts";
 import { pickDefined } from "../../../internal/validation/pick-defined.ts";
 import { findApp, packAccess } from "../../state/app-location.ts";
 import { accessOfSet, objectsOfSet } from "../../state/set-inputs.ts";
-import { locateApp, type LocatedApp, onCluster } from "../apps/app-cluster.ts";
+import { locateApp, type LocatedApp, onCluster } from "./app-cluster.ts";
 import type { Call, Drifting } from "../core/resource.ts";
 import type { PriorSet } from "./set-properties.ts";
 import { hasNewAddress } from "./set-services.ts";
