@@ -1,14 +1,14 @@
 import { writeFile } from "node:fs/promises";
 import { parseArgs } from "node:util";
 import { KeelsonError } from "../internal/errors.ts";
-import { staleImages } from "../internal/machines/nspawn/stale-images.ts";
+import { staleImages } from "./cache/stale-images.ts";
 import { testArtifacts } from "../test/tools/artifacts.ts";
 import { localTarget } from "../internal/toolchain/artifact.ts";
 import { cacheDirectory, defaultKubernetes, prepare, resolve } from "../internal/toolchain/index.ts";
 import { writePins } from "../internal/toolchain/pins.ts";
-import { pruneCache } from "../internal/toolchain/prune.ts";
+import { pruneCache } from "./cache/prune.ts";
 import { settings } from "../internal/toolchain/settings.ts";
-import { staleArtifacts } from "../internal/toolchain/stale.ts";
+import { staleArtifacts } from "./cache/stale-artifacts.ts";
 import { tools } from "../internal/toolchain/tools.ts";
 import { extraImages } from "./local/images.ts";
 import { collectPins } from "./pins/collect-pins.ts";

@@ -1,7 +1,7 @@
 import { glob, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { isRecord } from "../../internal/validation/is-record.ts";
-import { currentArtifacts } from "../../internal/toolchain/stale.ts";
+import { currentArtifacts } from "../../internal/toolchain/current-artifacts.ts";
 import type { StackCluster } from "../stack/clusters.ts";
 
 const notOfficial =

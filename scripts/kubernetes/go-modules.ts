@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { GoBuild } from "../../internal/toolchain/artifact.ts";
 import { hasModule, moduleDirectory } from "../../internal/toolchain/go-module.ts";
-import { currentArtifacts } from "../../internal/toolchain/stale.ts";
+import { currentArtifacts } from "../../internal/toolchain/current-artifacts.ts";
 import { testArtifacts } from "../../test/tools/artifacts.ts";
 
 /** Each minor of controller-runtime is written for one minor of client-go. This one fits the default Kubernetes. */

@@ -20,7 +20,7 @@ import { renderNotices } from "../../scripts/packaging/notices.ts";
 import { readPackages } from "../../scripts/packaging/npm-packages.ts";
 import { renderSbom } from "../../scripts/packaging/sbom.ts";
 import { awsChain } from "../../stacks/provider/build.ts";
-import { currentArtifacts } from "../../internal/toolchain/stale.ts";
+import { currentArtifacts } from "../../internal/toolchain/current-artifacts.ts";
 
 const root = join(import.meta.dirname, "../..");
 const installed = (...names: readonly string[]): readonly string[] =>

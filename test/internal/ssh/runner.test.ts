@@ -2,7 +2,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { mock } from "node:test";
-import { localRunner } from "../../../internal/ssh/local-runner.ts";
+import { localRunner } from "../../support/ssh/local-runner.ts";
 import { Masker } from "../../../internal/ssh/mask.ts";
 import { SshPool } from "../../../internal/ssh/pool.ts";
 import {

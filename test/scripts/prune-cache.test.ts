@@ -5,16 +5,16 @@ import { existsSync } from "node:fs";
 import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { KeelsonError } from "../../../internal/errors.ts";
-import { withLock } from "../../../internal/toolchain/lock.ts";
-import { pruneCache } from "../../../internal/toolchain/prune.ts";
-import { bundleFolder } from "../../../internal/toolchain/bundle/contents.ts";
-import { artifactFolder } from "../../../internal/toolchain/go-module.ts";
-import { staleArtifacts } from "../../../internal/toolchain/stale.ts";
-import { toolArtifact } from "../../../internal/toolchain/tools.ts";
-import { defaultKubernetes, releaseOf } from "../../../internal/toolchain/versions.ts";
-import { testArtifacts } from "../../tools/artifacts.ts";
-import { checkerArtifact } from "../../tools/checkers.ts";
+import { KeelsonError } from "../../internal/errors.ts";
+import { withLock } from "../../internal/toolchain/lock.ts";
+import { pruneCache } from "../../scripts/cache/prune.ts";
+import { bundleFolder } from "../../internal/toolchain/bundle/contents.ts";
+import { artifactFolder } from "../../internal/toolchain/go-module.ts";
+import { staleArtifacts } from "../../scripts/cache/stale-artifacts.ts";
+import { toolArtifact } from "../../internal/toolchain/tools.ts";
+import { defaultKubernetes, releaseOf } from "../../internal/toolchain/versions.ts";
+import { testArtifacts } from "../tools/artifacts.ts";
+import { checkerArtifact } from "../tools/checkers.ts";
 
 describe("pruning the cache", () => {
   let cache: string;
@@ -122,7 +122,7 @@ describe("pruning the cache", () => {
 
   it("does not wait for a run that was killed", async () => {
     const lockFile = JSON.stringify(join(cache, "locks/bundles.lock"));
-    const module = JSON.stringify(new URL("../../../internal/toolchain/lock.ts", import.meta.url).href);
+    const module = JSON.stringify(new URL("../../internal/toolchain/lock.ts", import.meta.url).href);
     const script = `import { withLock } from ${module};
       await withLock(${lockFile}, "prepare", async () => { console.log("held"); await new Promise(() => setInterval(() => 0, 1000)); });`;
     const child = spawn(process.execPath, ["--input-type=module", "-e", script], {

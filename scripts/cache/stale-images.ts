@@ -1,9 +1,9 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { debianReleases } from "../debian-sources.ts";
-import { packagesDigest } from "./package-archive.ts";
-import { namesIn } from "../records.ts";
-import { rootDigest } from "./root-image.ts";
+import { debianReleases } from "../../internal/machines/debian-sources.ts";
+import { packagesDigest } from "../../internal/machines/nspawn/package-archive.ts";
+import { namesIn } from "../../internal/machines/records.ts";
+import { rootDigest } from "../../internal/machines/nspawn/root-image.ts";
 
 /** The names of keelson's cache entries. Those that a killed run left incomplete end with `.partial`. */
 const ours = /^[0-9a-f]{16}(\.\d+\.partial)?$/;

@@ -1,15 +1,16 @@
 import { readdir, stat } from "node:fs/promises";
 import { basename, join } from "node:path";
-import { type AnyArtifact, type Arch, architectures } from "./artifact.ts";
-import { baseLayerRecipe } from "./source-build/base-layer.ts";
-import { builtEntries } from "./bundle/built-entries.ts";
-import { bundleFolder, bundleBinaries } from "./bundle/contents.ts";
-import { certificatesLayerRecipe } from "./source-build/certificates-layer.ts";
-import { extraImageNames, extraImageRecipe, imageRecipes } from "./image-recipes.ts";
-import { imageDigest } from "./images.ts";
-import { artifactFolder, upstreamFolder } from "./go-module.ts";
-import { toolArtifact, tools } from "./tools.ts";
-import { kubernetesVersions, releaseOf } from "./versions.ts";
+import { type AnyArtifact, type Arch, architectures } from "../../internal/toolchain/artifact.ts";
+import { currentArtifacts } from "../../internal/toolchain/current-artifacts.ts";
+import { baseLayerRecipe } from "../../internal/toolchain/source-build/base-layer.ts";
+import { builtEntries } from "../../internal/toolchain/bundle/built-entries.ts";
+import { bundleFolder } from "../../internal/toolchain/bundle/contents.ts";
+import { certificatesLayerRecipe } from "../../internal/toolchain/source-build/certificates-layer.ts";
+import { extraImageNames, extraImageRecipe } from "../../internal/toolchain/image-recipes.ts";
+import { imageDigest } from "../../internal/toolchain/images.ts";
+import { artifactFolder, upstreamFolder } from "../../internal/toolchain/go-module.ts";
+import { tools } from "../../internal/toolchain/tools.ts";
+import { kubernetesVersions, releaseOf } from "../../internal/toolchain/versions.ts";
 
 /**
  * The names of keelson's own cache entries; anything else is left alone. Interrupted runs leave names that end in
@@ -54,17 +55,6 @@ export async function staleArtifacts(
     ...(await unusedEntries(join(cache, "images"), cacheNames.image, images.flatMap(withRecord))),
     ...(await staleTools(cache, folders)),
     ...(await Promise.all(ofBundles)).flat(),
-  ];
-}
-
-/** All artifacts that the bundles, images and tools of this keelson version consist of. */
-export function currentArtifacts(): readonly AnyArtifact[] {
-  const releases = kubernetesVersions.map(releaseOf);
-  return [
-    ...releases.flatMap((release) => bundleBinaries(release).map(({ artifact }) => artifact)),
-    ...releases.flatMap((release) => imageRecipes(release).map(({ artifact }) => artifact)),
-    ...extraImageNames.map((name) => extraImageRecipe(name).artifact),
-    ...tools.map(toolArtifact),
   ];
 }
 

@@ -4,11 +4,11 @@ import { once } from "node:events";
 import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { debianReleases } from "../../../../internal/machines/debian-sources.ts";
-import { packagesDigest } from "../../../../internal/machines/nspawn/package-archive.ts";
-import { rootDigest } from "../../../../internal/machines/nspawn/root-image.ts";
-import { staleImages } from "../../../../internal/machines/nspawn/stale-images.ts";
-import { skipBecause } from "../../../support/harness/skip.ts";
+import { debianReleases } from "../../internal/machines/debian-sources.ts";
+import { packagesDigest } from "../../internal/machines/nspawn/package-archive.ts";
+import { rootDigest } from "../../internal/machines/nspawn/root-image.ts";
+import { staleImages } from "../../scripts/cache/stale-images.ts";
+import { skipBecause } from "../support/harness/skip.ts";
 
 describe("staleImages", () => {
   let cache: string;

@@ -1,7 +1,7 @@
 import { lstat, readdir, rm } from "node:fs/promises";
 import { join, relative } from "node:path";
-import { KeelsonError, throwIfAborted } from "../errors.ts";
-import { liveOwner, withLock } from "./lock.ts";
+import { KeelsonError, throwIfAborted } from "../../internal/errors.ts";
+import { liveOwner, withLock } from "../../internal/toolchain/lock.ts";
 
 /** Something that was removed from the cache, or would be. */
 export interface Pruned {

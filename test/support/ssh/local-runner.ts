@@ -2,12 +2,12 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { connect } from "node:net";
 import type { Duplex } from "node:stream";
-import { KeelsonError, messageOf } from "../errors.ts";
-import { Masker } from "./mask.ts";
-import type { Runner } from "./runner.ts";
-import { ShellRunner } from "./shell-runner.ts";
-import type { HostProcess, ProcessEnd, Transport } from "./transport.ts";
-import { Uplink } from "./uplink.ts";
+import { KeelsonError, messageOf } from "../../../internal/errors.ts";
+import { Masker } from "../../../internal/ssh/mask.ts";
+import type { Runner } from "../../../internal/ssh/runner.ts";
+import { ShellRunner } from "../../../internal/ssh/shell-runner.ts";
+import type { HostProcess, ProcessEnd, Transport } from "../../../internal/ssh/transport.ts";
+import { Uplink } from "../../../internal/ssh/uplink.ts";
 
 /** A runner for this machine: commands run in a shell of their own process group. */
 export function localRunner(options: { host?: string; masker?: Masker; sudoPassword?: string } = {}): Runner {
