@@ -8,8 +8,6 @@ export interface PulumiEnvironmentOptions {
   readonly home: string | undefined;
   /** Whether Pulumi may download missing plugins. @default false */
   readonly downloadsPlugins?: boolean;
-  /** `file:///…` for a folder. @default - the user's own choice */
-  readonly backendUrl?: string;
   /** Decrypts the stack's secrets. @default - the user's own setting */
   readonly passphrase?: string;
   /** @default - the environment of this process */
@@ -27,7 +25,6 @@ export function pulumiEnvironment(options: PulumiEnvironmentOptions): Record<str
     ...(options.home === undefined ? {} : { PULUMI_HOME: options.home }),
     PULUMI_SKIP_UPDATE_CHECK: "true",
     ...(options.downloadsPlugins === true ? {} : { PULUMI_DISABLE_AUTOMATIC_PLUGIN_ACQUISITION: "true" }),
-    ...(options.backendUrl === undefined ? {} : { PULUMI_BACKEND_URL: options.backendUrl }),
     ...(options.passphrase === undefined ? {} : { PULUMI_CONFIG_PASSPHRASE: options.passphrase }),
   };
 }

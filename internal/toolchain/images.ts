@@ -7,13 +7,13 @@ import { baseLayer, baseLayerRecipe } from "./source-build/base-layer.ts";
 import { cachedFile } from "./cached-file.ts";
 import { certificatesLayer, certificatesLayerRecipe } from "./source-build/certificates-layer.ts";
 import { recipeDigest } from "./go-module.ts";
-import { type ExtraImage, extraImageRecipe, type ImageRecipe } from "./image-recipes.ts";
+import type { ImageRecipe } from "./image-recipes.ts";
 import { withLock } from "./lock.ts";
 import { composeImage, mediaTypes, writeArchive, writeLayer } from "./oci.ts";
 import type { Image, Layer } from "./oci.ts";
 import { blobsDirectory, pinnedDigest, pullImage } from "./registry/pull.ts";
 import { resolveArtifact } from "./resolve.ts";
-import { settings, type Toolchain, type ToolchainOptions } from "./settings.ts";
+import type { Toolchain } from "./settings.ts";
 import type { TarEntry } from "./tar.ts";
 import type { FileDigest } from "./verify.ts";
 
@@ -21,22 +21,6 @@ import type { FileDigest } from "./verify.ts";
 interface ArchiveTarget {
   readonly path: string;
   readonly arch: Arch;
-}
-
-/**
- * Returns an extra image as an archive in the cache. It is pulled if a registry has it and the origin and sources
- * allow downloads. Otherwise it is built.
- */
-export async function resolveImage(
-  name: ExtraImage,
-  { arch = "amd64", ...options }: ToolchainOptions & { readonly arch?: Arch } = {},
-): Promise<FileDigest> {
-  const toolchain = settings(options);
-  const recipe = extraImageRecipe(name);
-  const isPulled = recipe.isPublic && toolchain.origin !== "build" && toolchain.sources.includes("download");
-  if (isPulled) return await pulledArchive(recipe.name, arch, toolchain);
-  const path = join(toolchain.cache, "images", `${name}-${await imageDigest(recipe, arch)}.tar`);
-  return await cachedFile(path, toolchain, () => writeBuiltArchive([recipe], { path, arch }, toolchain));
 }
 
 /** An image of a registry as an archive in the cache, which bundles of all versions share. Throws as `pullImage` does. */

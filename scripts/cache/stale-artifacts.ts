@@ -1,15 +1,14 @@
-import { readdir, stat } from "node:fs/promises";
+import { stat } from "node:fs/promises";
 import { basename, join } from "node:path";
+import { namesIn } from "../../internal/machines/records.ts";
 import { type AnyArtifact, type Arch, architectures } from "../../internal/toolchain/artifact.ts";
 import { currentArtifacts } from "../../internal/toolchain/current-artifacts.ts";
 import { baseLayerRecipe } from "../../internal/toolchain/source-build/base-layer.ts";
 import { builtEntries } from "../../internal/toolchain/bundle/built-entries.ts";
 import { bundleFolder } from "../../internal/toolchain/bundle/contents.ts";
 import { certificatesLayerRecipe } from "../../internal/toolchain/source-build/certificates-layer.ts";
-import { extraImageNames, extraImageRecipe } from "../../internal/toolchain/image-recipes.ts";
-import { imageDigest } from "../../internal/toolchain/images.ts";
+import { extraImageNames } from "../../internal/toolchain/image-recipes.ts";
 import { artifactFolder, upstreamFolder } from "../../internal/toolchain/go-module.ts";
-import { tools } from "../../internal/toolchain/tools.ts";
 import { kubernetesVersions, releaseOf } from "../../internal/toolchain/versions.ts";
 
 /**
@@ -38,9 +37,6 @@ export async function staleArtifacts(
   );
   const folders = [...(await Promise.all(artifacts.map(artifactFolder))), ...artifacts.map(upstreamFolder)];
   const layers = architectures.map((arch) => baseLayerRecipe(arch));
-  const images = await Promise.all(
-    architectures.flatMap((arch) => extraImageNames.map((name) => imageFile(name, arch))),
-  );
   const bundles = await currentBundles();
   const ofBundles = [...bundles].map(([folder, archives]) =>
     staleArchives(join(cache, "bundles", folder), archives),
@@ -52,7 +48,7 @@ export async function staleArtifacts(
     ])),
     ...(await staleFolders(join(cache, "artifacts"), folders)),
     ...(await unusedEntries(join(cache, "bundles"), cacheNames.bundle, [...bundles.keys()])),
-    ...(await unusedEntries(join(cache, "images"), cacheNames.image, images.flatMap(withRecord))),
+    ...(await unusedEntries(join(cache, "images"), cacheNames.image, [])),
     ...(await staleTools(cache, folders)),
     ...(await Promise.all(ofBundles)).flat(),
   ];
@@ -60,10 +56,6 @@ export async function staleArtifacts(
 
 function withArch(artifact: AnyArtifact, arch: Arch): AnyArtifact {
   return { ...artifact, target: { ...artifact.target, arch } };
-}
-
-async function imageFile(name: (typeof extraImageNames)[number], arch: Arch): Promise<string> {
-  return `${name}-${await imageDigest(extraImageRecipe(name), arch)}.tar`;
 }
 
 function withRecord(name: string): readonly string[] {
@@ -136,13 +128,4 @@ async function unusedEntries(
   return names
     .filter((name) => pattern.test(name) && !wanted.includes(name))
     .map((name) => join(folder, name));
-}
-
-async function namesIn(folder: string): Promise<readonly string[]> {
-  try {
-    return (await readdir(folder)).sort();
-  } catch (error) {
-    if (["ENOENT", "ENOTDIR"].includes((error as NodeJS.ErrnoException).code ?? "")) return [];
-    throw error;
-  }
 }

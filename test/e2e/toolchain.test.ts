@@ -8,9 +8,11 @@ import { createInterface } from "node:readline";
 import { promisify } from "node:util";
 import { zstdDecompressSync } from "node:zlib";
 import type { Bundle } from "../../internal/toolchain/bundle/bundle.ts";
-import { resolveImage } from "../../internal/toolchain/images.ts";
+import { extraImageRecipe } from "../../internal/toolchain/image-recipes.ts";
+import { writeBuiltArchive } from "../../internal/toolchain/images.ts";
 import { defaultKubernetes, resolveBundle, resolvePulumi } from "../../internal/toolchain/index.ts";
 import { installedPulumi } from "../../internal/toolchain/pulumi.ts";
+import { settings } from "../../internal/toolchain/settings.ts";
 import { releaseOf, versions } from "../../internal/toolchain/versions.ts";
 import { skipBecause } from "../support/harness/skip.ts";
 
@@ -92,8 +94,10 @@ describe("the toolchain", function () {
 
     it("builds from its Go module with empty caches, and responds", async () => {
       const env = { ...process.env, KEELSON_BUILD_CACHE: undefined };
-      const image = await resolveImage("demo", { cache: directory, sources: ["build"], env });
-      await unpack(image.path);
+      const toolchain = settings({ cache: directory, sources: ["build"], env });
+      const path = join(directory, "demo.tar");
+      await writeBuiltArchive([extraImageRecipe("demo")], { path, arch: "amd64" }, toolchain);
+      await unpack(path);
       const server = spawn(join(directory, "keelson-demo"), {
         env: { PORT: "0", CLUSTER: "here", NODE_NAME: "n1" },
       });
