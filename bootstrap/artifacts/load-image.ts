@@ -1,7 +1,5 @@
 // Puts a user's own image on nodes without a registry.
 import { randomUUID } from "node:crypto";
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { KeelsonError, type Problem, ProblemsError } from "../../internal/errors.ts";
 import { command } from "../../internal/shell/quote.ts";
@@ -9,6 +7,7 @@ import type { Runner } from "../../internal/ssh/runner.ts";
 import { fullImageName } from "../../internal/toolchain/air-gap/image-name.ts";
 import { type Image, writeArchive } from "../../internal/toolchain/oci.ts";
 import { describeFile } from "../../internal/toolchain/verify.ts";
+import { withTemporaryFolder } from "../../internal/toolchain/with-temporary-folder.ts";
 import type { Operation, ReachableHost } from "../host/operation.ts";
 import { paths } from "../host/paths.ts";
 
@@ -116,14 +115,11 @@ async function loadParts(
   signal: AbortSignal,
 ): Promise<ImageNames> {
   const { stdout } = await runner.run(command`${containerd} content list --quiet`, { signal });
-  const folder = await mkdtemp(join(tmpdir(), "keelson-image-"));
-  try {
+  return await withTemporaryFolder("image", async (folder) => {
     const archive = join(folder, "image.tar");
     await writeArchive({ [fullImageName(image)]: parts }, archive, stdout.split("\n"));
     return await loadOn(runner, { archive, sha256: (await describeFile(archive)).sha256 }, signal);
-  } finally {
-    await rm(folder, { recursive: true, force: true });
-  }
+  });
 }
 
 async function loadOn(runner: Runner, request: ImageArchive, signal: AbortSignal): Promise<ImageNames> {

@@ -1,9 +1,9 @@
 import { createHash } from "node:crypto";
-import { mkdtemp, open, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { open } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { command } from "../../internal/shell/quote.ts";
 import type { Runner } from "../../internal/ssh/runner.ts";
+import { withTemporaryFolder } from "../../internal/toolchain/with-temporary-folder.ts";
 import { paths } from "../host/paths.ts";
 
 /** The output of a single remote command is limited in size. */
@@ -17,14 +17,11 @@ export interface HostFile {
 
 /** Copies an encrypted file between hosts through this computer, because hosts cannot log in to each other. */
 export async function copyBetweenHosts(from: HostFile, to: HostFile, signal: AbortSignal): Promise<void> {
-  const folder = await mkdtemp(join(tmpdir(), "keelson-snapshot-"));
-  try {
+  await withTemporaryFolder("snapshot", async (folder) => {
     const local = join(folder, "sealed");
     const sha256 = await fetchSnapshot(from, local, signal);
     await to.runner.upload(local, to.path, { sha256, mode: 0o600, signal });
-  } finally {
-    await rm(folder, { recursive: true, force: true });
-  }
+  });
 }
 
 /**

@@ -1,7 +1,5 @@
 import { createPublicKey } from "node:crypto";
 import { existsSync, statSync } from "node:fs";
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { installablePackages, packageManagers } from "../../bootstrap/packages/managers.ts";
 import { KeelsonError } from "../../internal/errors.ts";
@@ -16,6 +14,7 @@ import { Downloader } from "../../internal/toolchain/download/downloader.ts";
 import { resolve as resolveTool } from "../../internal/toolchain/resolve.ts";
 import { settings, type ToolchainOptions } from "../../internal/toolchain/settings.ts";
 import { releaseOf } from "../../internal/toolchain/versions.ts";
+import { withTemporaryFolder } from "../../internal/toolchain/with-temporary-folder.ts";
 import { requireWritableFolder } from "../writable-folder.ts";
 import { print, printToStderr } from "../stdio.ts";
 import type { CreateArguments } from "./options.ts";
@@ -34,8 +33,7 @@ export async function runCreate(args: CreateArguments, signal: AbortSignal): Pro
   const included = args.include.map((each) => requireExisting(resolve(project.directory, each)));
   const options = { onProgress: printToStderr, signal, downloader: new Downloader() };
   const { stack, config } = await readStack(args, signal);
-  const folder = await mkdtemp(join(tmpdir(), "keelson-bundle-"));
-  try {
+  await withTemporaryFolder("bundle", async (folder) => {
     const toolFolders = await renderingTools(options);
     printToStderr(`Running the program of stack ${stack} to find what it needs`);
     const needs = await programNeeds(project, { stack, config, folder, path: toolFolders, signal });
@@ -61,9 +59,7 @@ export async function runCreate(args: CreateArguments, signal: AbortSignal): Pro
     );
     print(`Created ${args.file}\n${describeSummary(summarize(digest, contents))}`);
     for (const line of warningsOf(needs, omitted)) printToStderr(`warning: ${line}`);
-  } finally {
-    await rm(folder, { recursive: true, force: true });
-  }
+  });
 }
 
 async function requireWritable(path: string): Promise<void> {

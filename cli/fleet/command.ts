@@ -1,6 +1,5 @@
 import { randomUUID } from "node:crypto";
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { serializeLock } from "../../fleet/lock/lock.ts";
 import type { RolloutWave } from "../../fleet/waves/rollout.ts";
@@ -8,6 +7,7 @@ import { describeWindow } from "../../clusters/maintenance-window.ts";
 import { formatPreviews } from "../../delivery/preview/format-previews.ts";
 import { preview } from "../../delivery/index.ts";
 import { KeelsonError } from "../../internal/errors.ts";
+import { withTemporaryFolder } from "../../internal/toolchain/with-temporary-folder.ts";
 import { parallel } from "../../internal/waiting/parallel.ts";
 import { lockVariable, runVariable } from "../../stacks/components/workloads/set-engine/set-engine.ts";
 import { openReleases, storeReference } from "../../stacks/state/releases.ts";
@@ -131,14 +131,11 @@ async function previewFleet({ args, fleet }: Session): Promise<number> {
     print(`${app}: ${rollout.waves.map(describeWave).join("; ")}`);
     lock = lockAfter(lock, rollout);
   }
-  const folder = await mkdtemp(join(tmpdir(), "keelson-lock-"));
-  try {
+  await withTemporaryFolder("lock", async (folder) => {
     const path = join(folder, "fleet.lock.json");
     await writeFile(path, serializeLock(lock));
     print(await fleet.previewWith(path));
-  } finally {
-    await rm(folder, { recursive: true, force: true });
-  }
+  });
   return 0;
 }
 

@@ -1,9 +1,8 @@
 // The user's own images, in the container engine on this computer.
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { KeelsonError, messageOf } from "../../errors.ts";
 import type { Image } from "../../toolchain/oci.ts";
+import { withTemporaryFolder } from "../../toolchain/with-temporary-folder.ts";
 import { shortId } from "../folders.ts";
 import { type Engine, engines, runEngine } from "./engine.ts";
 import { readSavedImage } from "./saved-image.ts";
@@ -51,15 +50,12 @@ export async function withExportedImage<T>(
   signal: AbortSignal,
   work: (image: Image) => Promise<T>,
 ): Promise<T> {
-  const folder = await mkdtemp(join(tmpdir(), "keelson-image-"));
-  try {
+  return await withTemporaryFolder("image", async (folder) => {
     const archive = join(folder, "image.tar");
     // Docker's containerd image store refuses a bare ID, and Docker from a snap cannot see the temporary folder.
     await runEngine(engine, "export the image", ["save", `sha256:${id}`], { signal, outputFile: archive });
     return await work(await readSavedImage(archive));
-  } finally {
-    await rm(folder, { recursive: true, force: true });
-  }
+  });
 }
 
 async function inFirstEngine<T>(
