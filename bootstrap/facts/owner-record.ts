@@ -1,4 +1,5 @@
 import type { OwnerToken } from "../../clusters/facts.ts";
+import { tryParseJson } from "../../internal/validation/try-parse-json.ts";
 
 /**
  * The format version of the files in `/etc/keelson`. Raise it when an older release would misread one of them, and make
@@ -16,7 +17,7 @@ export function formatOwnerRecord(token: Omit<OwnerToken, "format">): string {
 /** Parses the owner record of any release. Undefined if there is none. */
 export function parseOwnerRecord(text: string): OwnerToken | undefined {
   if (text === "") return undefined;
-  const token = parseJson(text);
+  const token = tryParseJson(text);
   if (typeof token === "object" && token !== null && "clusterId" in token) return token as OwnerToken;
   // A truncated record does not identify the owner, so the host counts as owned by another cluster.
   return { clusterId: "unreadable", clusterName: "unreadable", nodeName: "", role: "worker", kubernetes: "" };
@@ -25,12 +26,4 @@ export function parseOwnerRecord(text: string): OwnerToken | undefined {
 /** Whether a newer release wrote files on the host that this one may misread. */
 export function isNewerOwnerRecord({ format = 1 }: OwnerToken): boolean {
   return format > ownerRecordFormat;
-}
-
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }

@@ -4,6 +4,7 @@ import type { KubeClient } from "../../internal/kube/client.ts";
 import { hasStatus } from "../../internal/kube/errors.ts";
 import { Lease } from "../../internal/kube/model/kinds.ts";
 import { pickDefined } from "../../internal/validation/pick-defined.ts";
+import { tryParseJson } from "../../internal/validation/try-parse-json.ts";
 import { pause } from "../../internal/waiting/pause.ts";
 import { isDeadHere, ownerName } from "./run-owner.ts";
 import type { RunOwner } from "./run-owner.ts";
@@ -150,11 +151,7 @@ async function isFree(lease: Lease, isExpired: boolean, { run }: RunOwner): Prom
 }
 
 function ownerOf({ metadata }: Lease): RunOwner | undefined {
-  try {
-    return JSON.parse(metadata.annotations?.[ownerAnnotation] ?? "") as RunOwner;
-  } catch {
-    return undefined;
-  }
+  return tryParseJson(metadata.annotations?.[ownerAnnotation] ?? "") as RunOwner | undefined;
 }
 
 function runOf(lease: Lease): string | undefined {

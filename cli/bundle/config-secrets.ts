@@ -1,6 +1,7 @@
 import { isUtf8 } from "node:buffer";
 import querystring from "node:querystring";
 import { looksSecret } from "../../internal/validation/secret-patterns.ts";
+import { tryParseJson } from "../../internal/validation/try-parse-json.ts";
 
 /** A stack's configuration, as `pulumi config --json --show-secrets` prints it. */
 export type StackConfig = Readonly<Record<string, { readonly value?: string; readonly secret: boolean }>>;
@@ -84,10 +85,6 @@ function fieldsOf(name: string, json: unknown): readonly Part[] {
 }
 
 function jsonIn(text: string): unknown {
-  try {
-    return /^\s*[[{]/u.test(text) ? JSON.parse(text) : undefined;
-  } catch {
-    // A password may start with a bracket too.
-    return undefined;
-  }
+  // A password may start with a bracket too.
+  return /^\s*[[{]/u.test(text) ? tryParseJson(text) : undefined;
 }

@@ -5,6 +5,7 @@ import type { Resources } from "../../internal/kube/model/scheduling-pod.ts";
 import { applyObjects } from "../../internal/kube/apply.ts";
 import type { KubeClient } from "../../internal/kube/client.ts";
 import { isRecord } from "../../internal/validation/is-record.ts";
+import { tryParseJson } from "../../internal/validation/try-parse-json.ts";
 import type { Timing } from "./decide.ts";
 
 /** What one run of the autoscaler leaves for the next, in a ConfigMap. Losing it only delays decisions. */
@@ -39,10 +40,6 @@ export function writeMemory(
 }
 
 function parse<Value>(text = "{}"): Readonly<Record<string, Value>> {
-  try {
-    const parsed: unknown = JSON.parse(text);
-    return isRecord(parsed) ? (parsed as Record<string, Value>) : {};
-  } catch {
-    return {};
-  }
+  const parsed = tryParseJson(text);
+  return isRecord(parsed) ? (parsed as Record<string, Value>) : {};
 }

@@ -3,6 +3,7 @@
 import type { Taint } from "../../clusters/cluster.ts";
 import { KeelsonError } from "../../internal/errors.ts";
 import { isRecord } from "../../internal/validation/is-record.ts";
+import { tryParseJson } from "../../internal/validation/try-parse-json.ts";
 
 /** The type of the component whose outputs are a `PoolRecord`. */
 export const poolCountType = "keelson:index:PoolCount";
@@ -45,7 +46,7 @@ export function machineNumber(pool: string, host: string): number | undefined {
  * @throws KeelsonError KEELSON_INVALID_INPUT
  */
 export function parsePoolCounts(text: string | undefined): Readonly<Record<string, number>> {
-  const counts = text === undefined || text === "" ? {} : parseJson(text);
+  const counts = text === undefined || text === "" ? {} : tryParseJson(text);
   if (isRecord(counts) && Object.values(counts).every((count) => Number.isInteger(count)))
     return counts as Record<string, number>;
   throw new KeelsonError(
@@ -53,12 +54,4 @@ export function parsePoolCounts(text: string | undefined): Readonly<Record<strin
     `Cannot read ${poolCountsVariable}: it is not a JSON object of whole numbers`,
     { fix: `Unset it, or set it to a value such as {"edge/general":3}` },
   );
-}
-
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }

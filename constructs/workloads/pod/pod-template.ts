@@ -228,8 +228,7 @@ function withTmpVariables(
   container: ContainerProps,
   path: string,
 ): ContainerProps {
-  const isWanted = container.tmp?.setEnv ?? pod.tmp?.setEnv ?? plan.keepsOldDefaults !== true;
-  const field = isWanted ? tmpVariablesField(pod, container) : undefined;
+  const field = tmpVariablesField(pod, container, plan.keepsOldDefaults);
   if (field === undefined) return container;
   const why = "Ruby refuses a /tmp without the sticky bit, and falls back to TEMP";
   const variables = plan.draft.withDefault(`${path}.${field}`, undefined, tmpVariables, why);

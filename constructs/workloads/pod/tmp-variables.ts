@@ -15,10 +15,15 @@ type PatchedPod = PodProps & { readonly patch?: { readonly container?: unknown }
  * The field through which a container gets the variables, or undefined if it does not get them. `env` wins over every
  * `envFrom`, so beside a source with unknown keys they come from a first source, which the later ones override.
  */
-export function tmpVariablesField(pod: PatchedPod, container: ContainerProps): Field {
+export function tmpVariablesField(
+  pod: PatchedPod,
+  container: ContainerProps,
+  keepsOldDefaults = false,
+): Field {
   const setEnv = container.tmp?.setEnv ?? pod.tmp?.setEnv;
   if (setEnv === false || hasUsableTmp(container)) return undefined;
-  return setEnv === true ? "env" : defaultField(container, patchesFor(pod, container));
+  if (setEnv === true) return "env";
+  return keepsOldDefaults ? undefined : defaultField(container, patchesFor(pod, container));
 }
 
 /** That first source. */

@@ -1,9 +1,7 @@
-import { spawn } from "node:child_process";
-import { closeSync, openSync } from "node:fs";
 import { readdir, readFile } from "node:fs/promises";
 import { KeelsonError } from "../../errors.ts";
 import { bootId, startTime } from "../../toolchain/processes.ts";
-import { isRunning, daemonEnvironment, parseProcessId, signalProcess } from "./processes.ts";
+import { isRunning, parseProcessId, signalProcess, startDaemon } from "./processes.ts";
 import { readOptional } from "../records.ts";
 import { retryUntil } from "../retry.ts";
 import { mirrorProgram, type MirrorSettings } from "./serve-mirror.ts";
@@ -21,7 +19,9 @@ export async function ensureMirror(
   const before = await readOptional(paths.mirrorRecord);
   const port = parsePort(before);
   if (port !== 0 && (await isRunning(parseProcessId(before)))) return port;
-  const child = launch({ address, port, ...served, record: paths.mirrorRecord }, paths.mirrorLog);
+  const program = mirrorProgram({ address, port, ...served, record: paths.mirrorRecord });
+  const args = ["--max-old-space-size=64", "--eval", program];
+  const child = startDaemon(process.execPath, args, paths.mirrorLog);
   const listening = await retryUntil(10_000, async () => {
     const now = await readOptional(paths.mirrorRecord);
     if (now !== undefined && now !== before) return parsePort(now);
@@ -66,17 +66,4 @@ async function findMirrors({ mirrorRecord }: FleetPaths): Promise<readonly numbe
 
 function parsePort(record: string | undefined): number {
   return Number((record ?? "").trim().split(" ")[3] ?? 0);
-}
-
-function launch(settings: MirrorSettings, log: string): ReturnType<typeof spawn> {
-  const output = openSync(log, "w", 0o600);
-  const child = spawn(process.execPath, ["--max-old-space-size=64", "--eval", mirrorProgram(settings)], {
-    cwd: "/",
-    detached: true,
-    env: daemonEnvironment(),
-    stdio: ["ignore", output, output],
-  });
-  closeSync(output);
-  child.unref();
-  return child;
 }

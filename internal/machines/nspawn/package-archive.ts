@@ -1,9 +1,8 @@
 import { createHash } from "node:crypto";
-import { createReadStream } from "node:fs";
 import { mkdir, rename, rm, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { pipeline } from "node:stream/promises";
 import { gzipSync } from "node:zlib";
+import { sha256Of } from "../../toolchain/download/downloader.ts";
 import { withLock } from "../../toolchain/lock.ts";
 import type { MachineOptions } from "../driver.ts";
 import { runLocal } from "../command.ts";
@@ -12,7 +11,7 @@ import type { DebianRelease } from "../debian-sources.ts";
 import { mirroredPackages } from "../guest-system.ts";
 import { lockOptions } from "../lock-options.ts";
 import { namesIn, readOptional } from "../records.ts";
-import { rootDigest } from "./root-image.ts";
+import { removePartial, rootDigest } from "./root-image.ts";
 
 /** With the firewalls, for hosts that have one. */
 const defaultPackages: readonly string[] = [...mirroredPackages, "firewalld", "ufw"];
@@ -48,7 +47,7 @@ export async function ensurePackageArchive(
     async () => {
       if ((await readOptional(join(directory, "Release"))) !== undefined) return directory;
       options.onProgress?.("Downloading the Debian packages for local machines (first run only)");
-      await removeLeftovers(cache);
+      await removePartial(join(cache, "packages"));
       const partial = join(cache, "packages", `${digest}.${process.pid}.partial`);
       try {
         const archives = await download(partial, root, packages, options.signal);
@@ -62,12 +61,6 @@ export async function ensurePackageArchive(
     },
     lockOptions(options),
   );
-}
-
-async function removeLeftovers(cache: string): Promise<void> {
-  for (const name of await namesIn(join(cache, "packages"))) {
-    if (name.endsWith(".partial")) await rm(join(cache, "packages", name), { recursive: true, force: true });
-  }
 }
 
 /** Runs apt with its own state folders, resolving dependencies against the root image's installed packages. */
@@ -115,7 +108,7 @@ async function writeIndex(folder: string): Promise<void> {
     const path = join(folder, name);
     const control = await runLocal("dpkg-deb", ["--field", path]);
     const { size } = await stat(path);
-    index += `${control.trimEnd()}\nFilename: ./${name}\nSize: ${size}\nSHA256: ${await sha256(path)}\n\n`;
+    index += `${control.trimEnd()}\nFilename: ./${name}\nSize: ${size}\nSHA256: ${await sha256Of(path)}\n\n`;
   }
   const files = { Packages: Buffer.from(index), "Packages.gz": gzipSync(index) };
   let release = `Label: keelson\nDate: ${new Date().toUTCString().replace("GMT", "UTC")}\nSHA256:\n`;
@@ -125,10 +118,4 @@ async function writeIndex(folder: string): Promise<void> {
   }
   // Written last, because its presence marks the folder as complete.
   await writeFile(join(folder, "Release"), release);
-}
-
-async function sha256(path: string): Promise<string> {
-  const hash = createHash("sha256");
-  await pipeline(createReadStream(path), hash);
-  return hash.digest("hex");
 }

@@ -1,3 +1,5 @@
+import { type ChildProcess, spawn } from "node:child_process";
+import { closeSync, openSync } from "node:fs";
 import { bootId, startTime } from "../../toolchain/processes.ts";
 
 /** A process that cannot be mistaken for a later one with the same number. */
@@ -18,10 +20,20 @@ export function parseProcessId(line: string | undefined): ProcessId | undefined 
 }
 
 /**
- * The environment of processes that outlive this one: PATH to find tools, and the state folder to identify their owner.
+ * Starts a process that outlives this one, and writes its output to `log`. Its environment has only PATH, to find
+ * tools, and the state folder, to identify its owner.
  */
-export function daemonEnvironment(): NodeJS.ProcessEnv {
-  return { PATH: process.env["PATH"], KEELSON_STATE: process.env["KEELSON_STATE"] };
+export function startDaemon(binary: string, args: readonly string[], log: string): ChildProcess {
+  const output = openSync(log, "w", 0o600);
+  const child = spawn(binary, args, {
+    cwd: "/",
+    detached: true,
+    env: { PATH: process.env["PATH"], KEELSON_STATE: process.env["KEELSON_STATE"] },
+    stdio: ["ignore", output, output],
+  });
+  closeSync(output);
+  child.unref();
+  return child;
 }
 
 export async function isRunning(process: ProcessId | undefined): Promise<boolean> {

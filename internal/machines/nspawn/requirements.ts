@@ -1,3 +1,4 @@
+import { existsSync } from "node:fs";
 import { access, constants, readFile } from "node:fs/promises";
 import { delimiter, join } from "node:path";
 import { KeelsonError, type Problem } from "../../errors.ts";
@@ -70,7 +71,7 @@ export async function missingRequirements(): Promise<readonly Problem[]> {
 export async function missingMirror(cache: string): Promise<readonly Problem[]> {
   const release = debianRelease();
   try {
-    if (!(await exists(join(cache, "packages", packagesDigest(release))))) await debianSources(release);
+    if (!existsSync(join(cache, "packages", packagesDigest(release)))) await debianSources(release);
     return [];
   } catch (error) {
     if (!KeelsonError.is(error)) throw error;
@@ -119,15 +120,10 @@ export async function hasTool(name: string): Promise<boolean> {
   return false;
 }
 
-async function exists(path: string): Promise<boolean> {
-  return await access(path).then(
-    () => true,
-    () => false,
-  );
-}
-
 async function missingTools(): Promise<readonly Tool[]> {
   const names = Object.keys(tools) as Tool[];
-  const found = await Promise.all(names.map((name) => (name.startsWith("/") ? exists(name) : hasTool(name))));
+  const found = await Promise.all(
+    names.map(async (name) => (name.startsWith("/") ? existsSync(name) : await hasTool(name))),
+  );
   return names.filter((_, index) => found[index] !== true);
 }

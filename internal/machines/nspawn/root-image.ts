@@ -45,7 +45,7 @@ export async function ensureRootImage(
       if ((await readOptional(join(directory, "complete"))) !== undefined) return root;
       options.onProgress?.("Building the root image for local machines (first run only, about two minutes)");
       await rm(directory, { recursive: true, force: true });
-      await removeLeftovers(cache);
+      await removePartial(join(cache, "roots"));
       const partial = join(cache, "roots", `${digest}.${String(process.pid)}.partial`);
       await mkdir(partial);
       try {
@@ -65,10 +65,10 @@ export async function ensureRootImage(
   );
 }
 
-/** Deletes partial images of killed runs. This is safe, because only the holder of the lock builds one. */
-async function removeLeftovers(cache: string): Promise<void> {
-  for (const name of await namesIn(join(cache, "roots"))) {
-    if (name.endsWith(".partial")) await rm(join(cache, "roots", name), { recursive: true, force: true });
+/** Deletes the partial cache entries of killed runs. This is safe, because only the holder of the lock builds one. */
+export async function removePartial(folder: string): Promise<void> {
+  for (const name of await namesIn(folder)) {
+    if (name.endsWith(".partial")) await rm(join(folder, name), { recursive: true, force: true });
   }
 }
 

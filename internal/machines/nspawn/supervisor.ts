@@ -1,5 +1,3 @@
-import { spawn } from "node:child_process";
-import { closeSync, openSync } from "node:fs";
 import { mkdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { shellFile } from "../../shell/shell-file.ts";
@@ -9,7 +7,7 @@ import { realFolders } from "./guest-files.ts";
 import { shortId, type Layout } from "../folders.ts";
 import { machinePaths, type MachinePaths } from "./layout.ts";
 import { removeTraces } from "./network.ts";
-import { isRunning, daemonEnvironment, parseProcessId, sendSignal } from "./processes.ts";
+import { isRunning, parseProcessId, sendSignal, startDaemon } from "./processes.ts";
 import { readOptional, writeAtomically } from "../records.ts";
 import { retryUntil } from "../retry.ts";
 
@@ -32,7 +30,6 @@ export async function launchMachine(
   await mkdir("/run/systemd/nspawn", { recursive: true });
   await writeAtomically(paths.supervisorScript, supervisorFile.script());
   await writeAtomically(paths.wanted, "");
-  const output = openSync(paths.console, "w", 0o600);
   const contained = [
     "--mount",
     "--propagation",
@@ -42,14 +39,7 @@ export async function launchMachine(
     paths.directory,
     root,
   ];
-  const child = spawn("unshare", [...contained, ...nspawnArguments(paths, spec.name, id, bridge)], {
-    cwd: "/",
-    detached: true,
-    env: daemonEnvironment(),
-    stdio: ["ignore", output, output],
-  });
-  closeSync(output);
-  child.unref();
+  startDaemon("unshare", [...contained, ...nspawnArguments(paths, spec.name, id, bridge)], paths.console);
 }
 
 /** Cuts the machine's power and returns when nothing of it runs. */

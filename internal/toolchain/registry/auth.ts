@@ -1,3 +1,4 @@
+import { tryParseJson } from "../../validation/try-parse-json.ts";
 import { DownloadError } from "../download/download-error.ts";
 import type { Authorizer, DownloadOptions } from "../download/downloader.ts";
 import type { Endpoint } from "./endpoints.ts";
@@ -57,12 +58,8 @@ function tokenUrl(challenge: string, repository: string): URL | undefined {
 }
 
 function tokenIn(bytes: Buffer): string | undefined {
-  try {
-    const body = JSON.parse(bytes.toString()) as { token?: string; access_token?: string };
-    return body.token || body.access_token || undefined;
-  } catch {
-    return undefined;
-  }
+  const body = (tryParseJson(bytes.toString()) ?? {}) as { token?: string; access_token?: string };
+  return body.token || body.access_token || undefined;
 }
 
 function noToken(service: string, state: string, fix?: string): DownloadError {

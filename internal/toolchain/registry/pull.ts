@@ -1,6 +1,7 @@
 import { join } from "node:path";
 import { KeelsonError } from "../../errors.ts";
 import { sizeLimits } from "../../validation/input-limits.ts";
+import { tryParseJson } from "../../validation/try-parse-json.ts";
 import type { Target } from "../artifact.ts";
 import { DownloadError, redactedUrl } from "../download/download-error.ts";
 import { withProgress } from "../download/progress.ts";
@@ -236,12 +237,8 @@ function isValid({ manifests, config, layers }: Manifest): boolean {
 }
 
 function parse(bytes: Buffer): object | undefined {
-  try {
-    const value: unknown = JSON.parse(bytes.toString());
-    return typeof value === "object" && value !== null ? value : undefined;
-  } catch {
-    return undefined;
-  }
+  const value = tryParseJson(bytes.toString());
+  return typeof value === "object" && value !== null ? value : undefined;
 }
 
 function hexOf(digest: string): string {

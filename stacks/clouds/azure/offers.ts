@@ -18,5 +18,6 @@ export function azureOffers({ cluster, parent }: Owner, location: string): Order
         parent,
       );
   });
+  // Orders that differ only in size share one lookup and one warning.
   return ({ zones }) => check({ size: "", zones });
 }

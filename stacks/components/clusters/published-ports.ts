@@ -2,7 +2,7 @@
 import { createHash } from "node:crypto";
 import * as pulumi from "@pulumi/pulumi";
 import type { Endpoint } from "../../../clusters/endpoint.ts";
-import { loopback, type MachineSpec } from "../../../internal/machines/driver.ts";
+import { loopback, type MachineSpec, sshAddressOf } from "../../../internal/machines/driver.ts";
 import type { PublishPort } from "../../cluster/traits.ts";
 import { promiseOf } from "../../pulumi-internals/promise-of.ts";
 import { mapValues } from "../../sdk/map-values.ts";
@@ -12,7 +12,7 @@ import { type LocalMachine, PublishedPort } from "../../sdk/resources.ts";
 export function reachableAddress(machine: LocalMachine): pulumi.Output<string> {
   return pulumi
     .all([machine.address, apiPortOf(machine)])
-    .apply(([address, apiPort]) => (apiPort ? loopback : address));
+    .apply(([address, apiPort]) => sshAddressOf({ address, apiPort }));
 }
 
 /**

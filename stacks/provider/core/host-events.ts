@@ -1,3 +1,5 @@
+import { tryParseJson } from "../../../internal/validation/try-parse-json.ts";
+
 /** `keelson up` sets this to receive status lines as JSON. */
 export const progressVariable = "KEELSON_PROGRESS";
 
@@ -23,9 +25,5 @@ export function encodeHostProgress(event: HostProgress): string {
 /** Returns undefined for other lines, and for lines that Pulumi's own secret masking has corrupted. */
 export function decodeHostProgress(line: string): HostProgress | undefined {
   if (!line.startsWith(mark)) return undefined;
-  try {
-    return JSON.parse(line.slice(mark.length)) as HostProgress;
-  } catch {
-    return undefined;
-  }
+  return tryParseJson(line.slice(mark.length)) as HostProgress | undefined;
 }
