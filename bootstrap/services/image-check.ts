@@ -5,7 +5,7 @@ import { KubeApi } from "../../internal/kube/api.ts";
 import type { KubeClient } from "../../internal/kube/client.ts";
 import { controllerKindOf, Pod } from "../../internal/kube/model/kinds.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
-import type { PodTemplate } from "../../internal/kube/model/types/pods.ts";
+import type { PodTemplateSpec } from "../../internal/kube/model/types/pods.ts";
 import { waitFor } from "../../internal/waiting/wait.ts";
 import { uninitializedTaint } from "../api/node-settings.ts";
 import type { Operation } from "../host/operation.ts";
@@ -40,7 +40,7 @@ export async function checkImageOverrides(
 }
 
 function uses(object: KubeObject, image: string): boolean {
-  const { spec } = object as { readonly spec?: { readonly template?: PodTemplate } };
+  const { spec } = object as { readonly spec?: { readonly template?: PodTemplateSpec } };
   return (spec?.template?.spec?.containers ?? []).some((container) => container.image === image);
 }
 

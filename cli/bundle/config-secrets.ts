@@ -47,9 +47,9 @@ export function configSecrets(config: StackConfig, listing = ""): readonly Confi
 }
 
 /** The strings and numbers in a JSON value. */
-export function leavesOf(value: unknown): readonly string[] {
+export function scalarsIn(value: unknown): readonly string[] {
   if (typeof value === "string" || typeof value === "number") return [String(value)];
-  return typeof value === "object" && value !== null ? Object.values(value).flatMap(leavesOf) : [];
+  return typeof value === "object" && value !== null ? Object.values(value).flatMap(scalarsIn) : [];
 }
 
 /** Whether a field's name says that it identifies something, like `project_id` or `dbHost`, and its value is no known kind of token. */
@@ -78,7 +78,7 @@ function partsOf(text: string): readonly Part[] {
 function fieldsOf(name: string, json: unknown): readonly Part[] {
   if (typeof json === "object" && json !== null)
     return Object.entries(json).flatMap((field) => fieldsOf(...field));
-  return leavesOf(json).flatMap((value) => [
+  return scalarsIn(json).flatMap((value) => [
     { value, mayBePublic: isIdentifier(name, value) },
     ...partsOf(value),
   ]);

@@ -9,7 +9,7 @@ import type { ProgramNeeds } from "../../internal/toolchain/air-gap/needs.ts";
 import { execute } from "../../internal/toolchain/execute.ts";
 import type { StackArguments } from "../stack/options.ts";
 import { preparePulumi } from "../stack/prepare-pulumi.ts";
-import { configSecrets, leavesOf, type StackConfig } from "./config-secrets.ts";
+import { configSecrets, scalarsIn, type StackConfig } from "./config-secrets.ts";
 import { storedOutputs } from "./stored-outputs.ts";
 
 /** A Pulumi project, as its Pulumi.yaml describes it. */
@@ -101,7 +101,7 @@ export async function programNeeds(project: Project, run: ProgramRun): Promise<P
 /** The program's GitOpsWorkloads. Other resources have the outputs of the last update. */
 export async function programExport(project: Project, run: ExportRun): Promise<ProgramExport> {
   const stored = storedOutputs(run.state);
-  const secrets = stored.flatMap((each) => leavesOf(each.secrets));
+  const secrets = stored.flatMap((each) => scalarsIn(each.secrets));
   const fix = "Correct the program. It runs without providers here, so provider functions return nothing";
   const input = JSON.stringify(stored);
   return (await runMocked(project, run, { command: "export", input, secrets, fix })) as ProgramExport;

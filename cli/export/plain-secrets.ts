@@ -6,7 +6,7 @@ import { omit } from "../../internal/kube/model/fields.ts";
 import { type KubeObject, nameOf } from "../../internal/kube/model/object.ts";
 import { dependsOnAnnotation } from "../../internal/kube/model/order.ts";
 import { spellings } from "../../internal/ssh/mask.ts";
-import { type ConfigSecret, isIdentifier, leavesOf } from "../bundle/config-secrets.ts";
+import { type ConfigSecret, isIdentifier, scalarsIn } from "../bundle/config-secrets.ts";
 import type { ExportArguments } from "./options.ts";
 
 /** Shorter secrets also appear by chance, as "postgres" does. */
@@ -35,7 +35,7 @@ export function rejectPlainSecrets(
         { code, where, message: `${nameOf(object)} would be written in plain text`, fix: secretFixes[tool] },
       ];
     const plain = sops === undefined ? object : omit(omit(object, "data"), "stringData");
-    const text = searchable([...textsOf(plain), ...leavesOf(object["binaryData"]).map(fromBase64)]);
+    const text = searchable([...textsOf(plain), ...scalarsIn(object["binaryData"]).map(fromBase64)]);
     const { refused = [], warned = [] } = Object.groupBy(
       sought.filter(({ isIn }) => isIn(text)),
       ({ value, mayBePublic }) => (value.length < shortest.refused || mayBePublic ? "warned" : "refused"),
@@ -66,10 +66,10 @@ function shownValue(where: string, { key, isPart }: ConfigSecret): Problem {
 /** A value that is also a name or a label, such as that of a database, is no secret. */
 function repeatedValues(where: string, secret: KubeObject): readonly Problem[] {
   const { annotations = {}, name, namespace, labels } = secret.metadata;
-  const names = leavesOf([name, namespace, labels, annotations[dependsOnAnnotation]]).join("\n");
+  const names = scalarsIn([name, namespace, labels, annotations[dependsOnAnnotation]]).join("\n");
   const valuesIn = (field: string, read: (text: string) => string): readonly string[] =>
     Object.entries(secret[field] ?? {}).flatMap(([key, text]) =>
-      leavesOf(text)
+      scalarsIn(text)
         .map(read)
         .filter((value) => !isIdentifier(key, value)),
     );
@@ -115,7 +115,7 @@ function unwrapped(text: string): string {
 function textsOf(value: unknown): readonly string[] {
   return typeof value === "object" && value !== null
     ? Object.entries(value).flat().flatMap(textsOf)
-    : leavesOf(value);
+    : scalarsIn(value);
 }
 
 function fromBase64(text: string): string {

@@ -18,7 +18,7 @@ export interface Pod extends NamespacedObject {
   };
 }
 
-export interface PodTemplate {
+export interface PodTemplateSpec {
   readonly metadata?: { readonly labels?: Labels; readonly annotations?: Labels };
   readonly spec?: PodSpec;
 }
@@ -106,7 +106,7 @@ export interface PodController extends NamespacedObject {
   readonly spec: {
     readonly replicas?: number;
     readonly selector?: LabelSelector;
-    readonly template: PodTemplate;
+    readonly template: PodTemplateSpec;
     readonly volumeClaimTemplates?: readonly { readonly spec: ClaimSpec }[];
   };
   readonly status?: {
