@@ -110,6 +110,7 @@ export function declareHosts(
         .apply((isSet) => pulumi.output(isSet ? machine.providerId : undefined)),
       blockMetadata,
       isLate: successions.isLate(host),
+      isOwnProvider,
     };
     const booted: CloudHost = {
       ...hostDefaults(machine, isOwnProvider),

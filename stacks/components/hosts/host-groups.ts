@@ -142,11 +142,8 @@ export function toHostArgs(
 }
 
 /** The machines of a program's own provider are reached as at their first boot, not with the other hosts' port and keys. */
-function inheritedSsh(
-  { ssh }: BareMetalClusterArgs,
-  { cloud, machineId }: CloudHost,
-): BareMetalClusterArgs["ssh"] {
-  return cloud !== undefined && machineId !== undefined ? {} : ssh;
+function inheritedSsh({ ssh }: BareMetalClusterArgs, { cloud }: CloudHost): BareMetalClusterArgs["ssh"] {
+  return cloud?.isOwnProvider ? {} : ssh;
 }
 
 /** What a pool and the control plane pass on to their hosts. */

@@ -15,6 +15,8 @@ export interface CloudHost extends BareMetalHost, Pick<HostArgs, "machineId"> {
   readonly cloud?: Required<Pick<HostArgs, "providerId" | "blockMetadata">> & {
     /** Whether this run creates the machine only after other workers have joined. */
     readonly isLate: boolean;
+    /** Whether the machine comes from `machineProvider()`. */
+    readonly isOwnProvider: boolean;
   };
 }
 
