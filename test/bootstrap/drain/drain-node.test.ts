@@ -23,6 +23,15 @@ const proxy = (name: string, node: string) => ({
   status: { conditions: [{ type: "Ready", status: "True" }] },
 });
 
+function apiServer(startedMs: number) {
+  const metadata = { namespace: "kube-system", labels: { component: "kube-apiserver" } };
+  const state = { running: { startedAt: new Date(startedMs).toISOString() } };
+  return {
+    ...fakePod("kube-apiserver-cp2", "cp2", metadata),
+    status: { containerStatuses: [{ name: "kube-apiserver", state }] },
+  };
+}
+
 const database = {
   ...fakePod("db", "cp1", { labels: { app: "db" } }),
   spec: { nodeName: "cp1", volumes: [{ name: "data", persistentVolumeClaim: { claimName: "data" } }] },
@@ -64,23 +73,29 @@ describe("the drain of a node for maintenance", () => {
   });
 
   it("evicts nothing until a minute after an API server has started", async () => {
-    const due = Date.now() + 700;
-    const state = { running: { startedAt: new Date(due - 60_000).toISOString() } };
-    const server = {
-      ...fakePod("kube-apiserver-cp2", "cp2", {
-        namespace: "kube-system",
-        labels: { component: "kube-apiserver" },
-      }),
-      status: { containerStatuses: [{ name: "kube-apiserver", state }] },
+    await begin([...two, fakeNode("empty")], [apiServer(Date.now()), fakePod("web", "cp1")]);
+    const stop = new AbortController();
+    const waiting = Promise.withResolvers<string>();
+    const log = (line: string): void => {
+      if (line.includes("reconnect")) waiting.resolve(line);
     };
-    await begin(two, [server, fakePod("web", "cp1")]);
-    const early: string[] = [];
-    const log = (line: string): void => void (Date.now() < due - 5 && early.push(line));
 
-    assert.equal(await drainForMaintenance(client, "cp1", { ...run, log }), true);
+    const drain = drainForMaintenance(client, "cp1", { signal: stop.signal, log });
+    await Promise.race([waiting.promise, drain]);
+    // A node without pods does not wait, so its drain overtakes the first one.
+    await drainForMaintenance(client, "empty", run);
+    stop.abort();
 
-    assert.doesNotMatch(early.join(), /left to evict/);
-    assert.notDeepEqual(cluster.changes, []);
+    await assert.rejects(drain);
+    assert.doesNotMatch(cluster.changes.join(), /cp1|web/);
+  });
+
+  it("evicts once the API servers have run for a minute", async () => {
+    await begin(two, [apiServer(Date.now() - 60_000), fakePod("web", "cp1")]);
+
+    await drainForMaintenance(client, "cp1", run);
+
+    assert.match(cluster.changes.join(), /web/);
   });
 
   it("keeps an only replica that a local volume and a budget hold on the node, and warns", async () => {
