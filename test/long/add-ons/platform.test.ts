@@ -25,8 +25,8 @@ describeLong("The platform of a cluster with one control plane and one worker", 
     skipWithoutLocalMachines(this);
     succeed(await pulumi(["stack", "init"]));
     const { output: planned } = succeed(await pulumi(["preview"]));
-    assert.match(planned, /lab-load-balancer\/DaemonSet\/keelson-load-balancer\/speaker.*create/);
-    assert.match(planned, /lab-gateway\/Gateway\/keelson-gateway\/gateway.*create/);
+    assert.match(planned, /AppliedSet lab\/lab-load-balancer create/);
+    assert.match(planned, /AppliedSet lab\/lab-gateway create/);
     succeed(await pulumi(["up", "--yes", "--skip-preview"]));
     kubeconfig = await output<string>("kubeconfig");
   });

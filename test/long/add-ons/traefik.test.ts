@@ -23,8 +23,8 @@ const failing = [
   "HTTPRouteNoBackendRefs",
 ];
 
-describeLong('Traefik on two workers, with all add-ons deployed by the "set" engine', () => {
-  const lab = new PlatformLab("sets", { workers: 2, engine: "set", images: ["echo-basic"] });
+describeLong('Traefik on two workers, with all add-ons deployed by the "objects" engine', () => {
+  const lab = new PlatformLab("objects", { workers: 2, engine: "objects", images: ["echo-basic"] });
 
   it("has rollouts, metrics and logs", async () => {
     await lab.expectBody(api, /api-release-primary/, 180);

@@ -71,7 +71,7 @@ describe("a stack that loses its state, and then its control plane", function ()
   it("changes the app whose objects the lost state owned", async () => {
     await stack.up(cluster("cp1"));
 
-    const release = `${kubectl} get deployments -A -o 'jsonpath={..env[?(@.name=="RELEASE")].value}'`;
+    const release = `${kubectl} get deployments -A -o 'jsonpath={..env[?(@.name=="VERSION")].value}'`;
     assert.equal(await stack.run("cp1", release), "2");
   });
 
@@ -94,6 +94,7 @@ describe("a stack that loses its state, and then its control plane", function ()
 
     const objects = `${kubectl} get configmaps -o name; ${kubectl} wait --for=condition=Ready node/w1`;
     assert.match(await stack.run("cp1", objects), /configmap\/precious[^]*w1 condition met/);
+    await stack.waitForRollout("cp1");
     succeed(await stack.pulumi(["preview", "--expect-no-changes"], lost));
   });
 });

@@ -140,6 +140,7 @@ describe("a cluster that lost its control plane, a worker and its stack's state"
 
     succeed(await stack.keelson(["restore", "ha", "--yes"], current));
 
+    await stack.waitForRollout("cp2");
     succeed(await stack.pulumi(["preview", "--expect-no-changes"], current));
   });
 });

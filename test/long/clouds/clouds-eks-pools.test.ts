@@ -160,7 +160,7 @@ describeLong("an EKS cluster whose user gets another address, with a real API se
     const body = { metadata, type: "kubernetes.io/service-account-token", stringData: { token } };
     await server.client.request({ method: "POST", path: "/api/v1/namespaces/kube-system/secrets", body });
     stack = await CloudStack.open("test/e2e/programs/eks-access", await eks.start());
-    await stack.up("-c", `apiFrom=${mine}`, "-c", "version=1", "-c", "keelson:defaults=recommended");
+    await stack.up("-c", `apiFrom=${mine}`, "-c", "version=1");
     mine = "198.51.100.9/32";
   });
 

@@ -47,7 +47,9 @@ describeLong("a cluster on servers of Hetzner Cloud", function () {
 
   it("names sshFrom when it locks this computer out, and changes a label in the run that corrects it", async () => {
     await stack.up("--config", "sshFrom=203.0.113.7/32");
-    assert.match((await stack.up()).output, /warning: .*check that sshFrom includes/);
+    const { exitCode, output } = await stack.pulumi("up", "--yes", "--skip-preview");
+    assert.notEqual(exitCode, 0, output);
+    assert.match(output, /check that sshFrom includes/);
 
     succeed(await stack.pulumi("up", "--yes", "--config", "sshFrom=10.128.0.0/10", "--config", "tier=web"));
 

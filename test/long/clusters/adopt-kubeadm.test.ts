@@ -135,7 +135,9 @@ describe("a cluster created with kubeadm", function () {
     };
     await stack.runner("cp1").write("/root/ceph.json", JSON.stringify(ceph));
     await ask("create -f /root/ceph.json");
-    settings = { ...settings, kubernetes: defaultKubernetes, apiAccess: "ssh", platform: { storage: true } };
+    // Only the "objects" engine uses the SSH proxy, which the next test needs.
+    const platform = { storage: true, engine: "objects" } as const;
+    settings = { ...settings, kubernetes: defaultKubernetes, apiAccess: "ssh", platform };
 
     await stack.up(settings);
 

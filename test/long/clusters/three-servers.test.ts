@@ -45,7 +45,6 @@ for (const firewall of ["firewalld", "ufw"] as const) {
         release: "1",
         hasRoutes: true,
       };
-      succeed(await stack.pulumi(["config", "set", "keelson:defaults", "recommended"], settings));
     });
 
     after(async () => {

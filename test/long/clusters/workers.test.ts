@@ -137,6 +137,7 @@ describe("workers that are added, removed and recreated", function () {
 
     assert.deepEqual(await readyNodes(), ["cp1", "w1"]);
     assert.doesNotMatch(await ask("get nodes"), /SchedulingDisabled/);
+    await stack.waitForRollout("cp1");
     await stack.up(withW1(), "--expect-no-changes");
   });
 

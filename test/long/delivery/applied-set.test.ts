@@ -80,26 +80,27 @@ describeLong('The "set" engine, with Pulumi and real API servers', () => {
   });
 
   it("updates the other clusters while one is unreachable, warns, and catches up on the next run", async () => {
+    const tolerant = { ...image("2"), set: { maxUnreachable: 1 } };
     fleet.member("eu1").way.off();
-    const { output } = succeed(await fleet.up(image("2")));
+    const { output } = succeed(await fleet.up(tolerant));
 
     assert.match(output, /"eu1" is unreachable, so the next run will apply its release/);
     assert.deepEqual(await images(), ["ghcr.io/acme/web:1", "ghcr.io/acme/web:2"]);
-    const pending = succeed(await fleet.pulumi(["preview"], image("2")));
+    const pending = succeed(await fleet.pulumi(["preview"], tolerant));
     assert.match(pending.output, /AppliedSet.*eu1\/shop.*update|~.*eu1\/shop/);
 
     fleet.member("eu1").way.on();
-    succeed(await fleet.up(image("2")));
+    succeed(await fleet.up(tolerant));
 
     assert.deepEqual(await images(), ["ghcr.io/acme/web:2", "ghcr.io/acme/web:2"]);
-    succeed(await fleet.pulumi(["preview", "--expect-no-changes"], image("2")));
+    succeed(await fleet.pulumi(["preview", "--expect-no-changes"], tolerant));
   });
 
   it("recreates an object that was deleted outside keelson", async () => {
     const path = "/apis/apps/v1/namespaces/shop/deployments/web";
     await fleet.member("us1").server.client.request({ method: "DELETE", path });
 
-    succeed(await fleet.up(image("2")));
+    succeed(await fleet.up({ ...image("2"), set: { maxUnreachable: 1 } }));
 
     assert.equal(await fleet.image("us1"), "ghcr.io/acme/web:2");
   });

@@ -277,6 +277,7 @@ describeLong("Jobs that an earlier version of keelson has run, on both engines",
   before(async function () {
     if (!(await hasCommit(commit))) skipBecause(this, `this clone does not reach back to ${commit}`);
     cluster = await ControlledCluster.start();
+    succeed(await stack.run({ replicas: 2 }, "config", "set", "keelson:defaults", "compatible"));
     const { folder, env } = await earlierRelease(
       commit,
       ["Pulumi.yaml", "index.ts", "jobs.ts"].map((name) => join(releasesProgram, name)),

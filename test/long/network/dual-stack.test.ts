@@ -34,7 +34,6 @@ describe("a dual-stack cluster behind ufw and firewalld", function () {
     await eventually(async () => {
       assert.match(await advertisedRoute(), /expires \d{3}sec/);
     }, 10);
-    succeed(await stack.pulumi(["config", "set", "keelson:defaults", "recommended"], cluster()));
   });
 
   after(() => stack.close());
@@ -312,7 +311,6 @@ describe("a dual-stack LocalCluster", function () {
   before(async function () {
     skipWithoutLocalMachines(this);
     stack = await MetalStack.open<object>("dual-local", "dual-stack");
-    succeed(await stack.pulumi(["config", "set", "keelson:defaults", "recommended"], {}));
   });
 
   after(() => stack.close());

@@ -72,7 +72,7 @@ describeLong("The Automation API and the state's fallback", function () {
   for (const hasFunction of [true, false]) {
     it(`refuses to remove a Workload with data, ${hasFunction ? "with" : "without"} the engine's function`, async () => {
       if (!hasFunction) await removeStateFunction();
-      succeed(await up({ shop: { engine: "objects" } }));
+      succeed(await up({ shop: {}, config: { "keelson:defaults": { value: "compatible" } } }));
       const body = {
         apiVersion: "v1",
         kind: "PersistentVolumeClaim",

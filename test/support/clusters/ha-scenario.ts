@@ -91,6 +91,7 @@ export class HaScenario {
   }
 
   async settle(): Promise<void> {
+    if (this.#release !== undefined) await this.stack.waitForRollout(this.#controlPlanes[0] ?? "");
     this.times.push([
       "up without a change",
       (await this.stack.up(this.settings(), "--expect-no-changes")).seconds,

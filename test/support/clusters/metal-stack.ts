@@ -106,6 +106,12 @@ export class MetalStack<Settings extends object = HaSettings> {
     return (await this.runner(name).run(command)).stdout;
   }
 
+  /** Waits on a control plane host for all pods of the app of `ha`. Until they are ready, a preview lists that wait. */
+  async waitForRollout(name: string): Promise<void> {
+    const words = "-n demo rollout status deployment/demo --timeout=120s";
+    await this.run(name, `kubectl --kubeconfig /etc/kubernetes/admin.conf ${words}`);
+  }
+
   /** The machines as a program declares them. */
   hosts(...names: readonly string[]): Record<string, BareMetalHost> {
     return Object.fromEntries(names.map((name) => [name, this.host(name)]));

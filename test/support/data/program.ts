@@ -157,7 +157,7 @@ export function claim(name: string, storage = "1Gi", storageClassName = "standar
 }
 
 function skipAwait(object: ApiObject): void {
-  if (!["PersistentVolumeClaim", "StatefulSet", "Service"].includes(object.kind)) return;
+  if (!["PersistentVolumeClaim", "StatefulSet", "Service", "Cluster"].includes(object.kind)) return;
   const { annotations } = (object.toJson() as { metadata: { annotations?: object } }).metadata;
   object.addJsonPatch(
     JsonPatch.add("/metadata/annotations", { ...annotations, "pulumi.com/skipAwait": "true" }),

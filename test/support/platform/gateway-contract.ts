@@ -37,7 +37,7 @@ export function itRollsOut(lab: PlatformLab, gateway: GatewayImplementation): vo
   it("rolls back a broken version at its first step", async () => {
     await lab.expectBody(api, /"first"/);
     const replies = await during({ ...lab.ingress, url: `${api}healthz` }, async () => {
-      await lab.up({ version: "broken" });
+      await assert.rejects(lab.up({ version: "broken" }), /Flagger has rolled the new version back/);
       await lab.becomes(canary, "phase", "Failed");
     });
 

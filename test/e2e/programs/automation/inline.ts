@@ -14,6 +14,7 @@ import {
 export interface InlineUpdate {
   readonly envVars: Record<string, string>;
   readonly kubeconfig: string;
+  /** @default - the recommended defaults */
   readonly config?: ConfigMap;
   /** Without this, the program has no Workload. */
   readonly shop?: Pick<WorkloadArgs, "engine" | "set" | "allowRemoval">;
@@ -25,7 +26,7 @@ export interface InlineUpdate {
 const {
   envVars,
   kubeconfig,
-  config = {},
+  config = { "keelson:defaults": { value: "recommended" } },
   shop,
   hasProvider,
   fails,
@@ -53,7 +54,7 @@ try {
       { envVars },
     ),
   );
-  if (Object.keys(config).length > 0) await stack.setAllConfig(config);
+  await stack.setAllConfig(config);
   process.stdout.write((await stack.up()).stdout);
 } catch (error) {
   // While it serves an inline program, Pulumi's SDK logs uncaught errors, and the process would exit with 0.

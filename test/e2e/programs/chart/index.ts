@@ -13,6 +13,8 @@ for (const [name, { namespace = "default", hasChart = true }] of Object.entries(
   new Workload(name, {
     clusters: [edge],
     engine,
+    // The API server has no nodes, so no pod becomes ready.
+    ...(engine === "set" && { wait: false }),
     ...(workloads !== undefined && engine === "set" && { set: { adopt: "always" } }),
     namespace: { name: namespace, create: false },
     app: (chart) => {

@@ -12,3 +12,5 @@ plugins:
       path: ../../../support/provider/bin
     - name: aws
       path: ../../../support/cloud-add-ons/bin
+config:
+  keelson:defaults: recommended

@@ -58,7 +58,9 @@ const cluster: Cluster = {
   profile: { ...addOnProfile(plans), kubernetes: "1.35" },
   deletedWith: machines,
 };
-const { workloads } = deployAddOns(parent, cluster, plans, { engine }, [machines]);
+// The API server has no nodes, so nothing becomes ready.
+const delivery = { engine, ...(engine === "set" && { wait: false }) };
+const { workloads } = deployAddOns(parent, cluster, plans, delivery, [machines]);
 const endpoint = completeEndpoint({ address: "127.0.0.1", port: apiPort }, { cp1: "127.0.0.1" });
 integration?.declareReleases({
   parent,
@@ -76,7 +78,7 @@ integration?.declareReleases({
 if (!isOff) {
   new Workload("shop", {
     clusters: [cluster],
-    engine,
+    ...delivery,
     namespace: { name: "default", create: false },
     app: (scope) => {
       new Volume(scope, "uploads", { size: "1Gi" });

@@ -11,3 +11,5 @@ plugins:
   providers:
     - name: keelson
       path: ../../../../stacks/provider/bin
+config:
+  keelson:defaults: recommended

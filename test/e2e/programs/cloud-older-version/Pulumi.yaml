@@ -10,3 +10,4 @@ plugins:
   providers:
     - name: keelson
       path: ../../../../stacks/provider/bin
+# This project has no keelson:defaults, because it stands for those that earlier releases created.

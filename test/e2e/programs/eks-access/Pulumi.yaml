@@ -9,3 +9,5 @@ plugins:
   providers:
     - name: keelson
       path: ../../../support/provider/bin
+config:
+  keelson:defaults: recommended

@@ -10,3 +10,6 @@ plugins:
   providers:
     - name: keelson
       path: ../../../../stacks/provider/bin
+config:
+  # This program tests the "objects" engine.
+  keelson:defaults: compatible

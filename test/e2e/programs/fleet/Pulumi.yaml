@@ -10,3 +10,5 @@ plugins:
   providers:
     - name: keelson
       path: ../../../../stacks/provider/bin
+config:
+  keelson:defaults: recommended

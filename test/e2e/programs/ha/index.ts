@@ -34,7 +34,7 @@ if (release !== undefined) {
         ...demo,
         expose: { nodePort: 30080 },
         access: { to: [] },
-        env: { RELEASE: release },
+        env: { VERSION: release },
         ...(hasVolume && { replicas: 1, volumes }),
       });
       if (!hasRoutes) return;

@@ -10,3 +10,5 @@ plugins:
   providers:
     - name: keelson
       path: ../../../support/simulated-nodes
+config:
+  keelson:defaults: recommended

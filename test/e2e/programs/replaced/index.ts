@@ -20,7 +20,8 @@ const cluster = new BareMetalCluster("edge", {
 
 new Workload("shop", {
   clusters: [cluster],
-  engine: "set",
+  // The test creates the PersistentVolume after the first update.
+  wait: false,
   app: (chart) => {
     new WebService(chart, "web", {
       image: "keelson.dev/demo:1",

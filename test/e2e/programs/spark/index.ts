@@ -23,7 +23,7 @@ const { addJob } = (await import(program.jobs)) as { addJob: (chart: Chart, part
 const kubeconfig = readFileSync(process.env["TEST_KUBECONFIG"] ?? "", "utf8");
 
 const lab = new ExistingCluster("lab", { kubeconfig, profile: { kubernetes: "1.35" } });
-const common = { clusters: [lab], engine, ...(wait && { wait }) };
+const common = { clusters: [lab], engine, ...(engine === "set" && { wait }) };
 
 const spark = new Workload("spark", {
   ...common,

@@ -10,7 +10,7 @@ export interface Changes {
   /** The host name of the shop. */
   readonly host?: string;
   readonly workers?: 2;
-  readonly engine?: "set";
+  readonly engine?: "objects";
   readonly images?: readonly "echo-basic"[];
   /** Leaves out the resilience that only Traefik has. */
   readonly unlimited?: true;
@@ -18,7 +18,7 @@ export interface Changes {
 
 const changes = JSON.parse(process.env["TEST_CHANGES"] ?? "{}") as Changes;
 const { version = "first", rollout = "canary", host = "shop.example.com" } = changes;
-const { engine = "objects", workers = 1, images = [], unlimited = false } = changes;
+const { engine = "set", workers = 1, images = [], unlimited = false } = changes;
 
 const alerts = { Always: { when: "vector(1)", forMinutes: 0, summary: "Alerts arrive" } };
 const lab = new LocalCluster("lab", {
