@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { defaultKubernetes, etcdImageTag } from "../../../clusters/kubernetes-versions.ts";
 import { HaFleet } from "../../support/clusters/ha-fleet.ts";
+import { ageKubeletClient, assertKubeletClientRenewed } from "../../support/clusters/kubelet-client.ts";
 import { previousKubernetes } from "../../support/clusters/previous-kubernetes.ts";
 import { skipWithoutLocalMachines } from "../../support/harness/skip.ts";
 
@@ -8,6 +9,8 @@ const kubectl = "kubectl --kubeconfig /etc/kubernetes/admin.conf";
 const planes = ["cp1", "cp2", "cp3"];
 /** Its kubeadm defaults to a different etcd than keelson runs. */
 const newest = "1.37.3";
+/** The kubeadm of this version puts an administrator group into the API server's client certificate. Later ones do not. */
+const withGroup = "1.35.4";
 
 describe("the upgrade of a control plane and a worker to Kubernetes 1.37, across two minor versions", function () {
   this.timeout(1_500_000);
@@ -16,7 +19,7 @@ describe("the upgrade of a control plane and a worker to Kubernetes 1.37, across
   before(async function () {
     skipWithoutLocalMachines(this);
     fleet = await HaFleet.open("upgrade");
-    fleet.spec = { kubernetes: previousKubernetes };
+    fleet.spec = { kubernetes: withGroup };
     await fleet.boot("cp1", "w1");
     await fleet.apply(["cp1"]);
   });
@@ -30,6 +33,15 @@ describe("the upgrade of a control plane and a worker to Kubernetes 1.37, across
     const lines = (await ask(`get nodes,pods -A -o jsonpath='${fields}'`)).trim().split("\n");
     return [...new Set(lines.filter((line) => /^v1|kube-(api|proxy|sch|con)/.test(line)))].sort().join(" ");
   }
+
+  it("starts with a patch that renews the API server's client certificate, and kubectl logs still works", async () => {
+    await ageKubeletClient(fleet);
+    fleet.spec = { kubernetes: previousKubernetes };
+
+    await fleet.apply(["cp1"]);
+
+    await assertKubeletClientRenewed(fleet);
+  });
 
   it("previews exactly the changes that it then applies", async () => {
     fleet.spec = { kubernetes: newest };

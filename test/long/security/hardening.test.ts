@@ -96,6 +96,27 @@ describe("a running cluster of three control plane hosts and two workers that is
     await assertLoosenedHostFails(cluster.cis, (command) => cluster.stack.run("w2", command));
   });
 
+  it("runs the platform", async () => {
+    // Six hosts would leave the add-ons too little of two processors.
+    await cluster.declare({ planes: ["cp2"], workers: ["w1", "w2"] });
+    await cluster.change();
+    const addresses = [cluster.stack.machine("w1").address.replace(/\d+$/, "240/29")];
+    const others = { gateway: true, storage: true, metrics: true, monitoring: true, logs: true };
+
+    await cluster.change({ platform: { loadBalancer: { addresses }, ...others } });
+
+    await cluster.kubectl("wait -A --for=condition=Available deployments --all --timeout=300s");
+  });
+
+  it("decrypts its Secrets when the option is removed", async () => {
+    const { hardening: _, ...others } = cluster.options;
+    cluster.options = others;
+
+    await cluster.change();
+
+    await cluster.assertStored(["database", "snapshot"]);
+  });
+
   it("had nothing left to do after any update", () => {
     assert.equal(cluster.unfinished, "");
   });

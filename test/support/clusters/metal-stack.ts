@@ -149,8 +149,13 @@ export class MetalStack<Settings extends object = HaSettings> {
     return result;
   }
 
-  /** Runs `keelson` with the program's settings. */
-  async keelson(args: readonly string[], settings: Settings, when?: Intervention): Promise<CommandResult> {
+  /** Runs `keelson` with the program's settings and extra environment variables. */
+  async keelson(
+    args: readonly string[],
+    settings: Settings,
+    when?: Intervention,
+    more: Readonly<Record<string, string>> = {},
+  ): Promise<CommandResult> {
     const { path } = await this.#write(settings);
     const program = join(import.meta.dirname, `../../e2e/programs/${this.#project}`);
     const words = [
@@ -161,7 +166,10 @@ export class MetalStack<Settings extends object = HaSettings> {
       "-s",
       this.#fleet,
     ];
-    return runCommand(process.execPath, words, { env: { TEST_SETTINGS: path }, ...(when && { when }) });
+    return runCommand(process.execPath, words, {
+      env: { TEST_SETTINGS: path, ...more },
+      ...(when && { when }),
+    });
   }
 
   async #write(settings: Settings): Promise<{ readonly folder: string; readonly path: string }> {

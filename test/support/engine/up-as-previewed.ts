@@ -4,7 +4,8 @@ import { randomUUID } from "node:crypto";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Settings } from "../../e2e/programs/ha/index.ts";
-import { succeed } from "../harness/command.ts";
+import { type CommandResult, succeed } from "../harness/command.ts";
+import type { Start } from "../clusters/killable-run.ts";
 import type { MetalStack } from "../clusters/metal-stack.ts";
 
 /**
@@ -13,17 +14,44 @@ import type { MetalStack } from "../clusters/metal-stack.ts";
  * Returns the changes as sorted `host: what` lines.
  */
 export async function upAsPreviewed(stack: MetalStack, settings: Settings): Promise<readonly string[]> {
-  const previewed = await intentsOf("preview", (env) => stack.pulumi(["preview"], settings, env));
-  const made = await intentsOf("work", (env) =>
+  const previewed = await recordRun("preview", (env) => stack.pulumi(["preview"], settings, env));
+  succeed(previewed);
+  const made = await recordRun("work", (env) =>
     stack.pulumi(["up", "--yes", "--skip-preview"], settings, env),
   );
-  assert.deepEqual(comparable(made.intents), comparable(previewed.intents));
-  // The preview's output must show every intent.
-  for (const intent of previewed.intents) {
-    const what = intent.slice(intent.indexOf(": ") + 2);
-    assert.ok(previewed.output.includes(what), `the preview does not show "${intent}":\n${previewed.output}`);
-  }
+  succeed(made);
+  assertAsPreviewed(previewed, made);
   return made.intents.filter(isChange);
+}
+
+/**
+ * Asserts that an update made the previewed changes. It may make others only if the preview summarizes steps that it
+ * cannot plan yet: the later passes of a rotation or of encryption, and what follows a restore.
+ */
+export function assertAsPreviewed(previewed: RecordedRun, made: RecordedRun): void {
+  const planned = comparable(previewed.intents).filter((intent) => !isSummary(intent));
+  const done = comparable(made.intents);
+  const differences = [
+    ...without(planned, done).map((intent) => `only previewed: ${intent}`),
+    ...(previewed.intents.some(isSummary) ? [] : without(done, planned)).map(
+      (intent) => `not previewed: ${intent}`,
+    ),
+    ...previewed.intents
+      .filter((intent) => !previewed.output.includes(intent.slice(intent.indexOf(": ") + 2)))
+      .map((intent) => `missing from the preview's output: ${intent}`),
+  ];
+  assert.ok(differences.length === 0, [...differences, "The update's changes:", ...done].join("\n"));
+}
+
+/** Each of `others` removes only one line, so a change that is made twice remains. */
+function without(intents: readonly string[], others: readonly string[]): readonly string[] {
+  const left = [...intents];
+  for (const other of others) if (left.includes(other)) left.splice(left.indexOf(other), 1);
+  return left;
+}
+
+function isSummary(intent: string): boolean {
+  return /^[^:]+: (then |reconcile after the cluster has been restored)/.test(intent);
 }
 
 /** A drain names the pods that its Node has at that moment, and an earlier drain of the same run may add some. */
@@ -31,13 +59,16 @@ function comparable(intents: readonly string[]): readonly string[] {
   return intents.filter(isChange).map((intent) => intent.replace(/(: drain the Node): .*/, "$1"));
 }
 
+/** Whether an intent changes a host or the cluster's own objects. An app's preview is a diff, and has no intents. */
 function isChange(intent: string): boolean {
-  return !intent.includes(": wait until ");
+  return !/: (wait until|update the objects of app) /.test(intent);
 }
 
 /** The changes that a preview lists. */
 export async function previewOf(stack: MetalStack, settings: Settings): Promise<readonly string[]> {
-  return (await intentsOf("preview", (env) => stack.pulumi(["preview"], settings, env))).intents;
+  const previewed = await recordRun("preview", (env) => stack.pulumi(["preview"], settings, env));
+  succeed(previewed);
+  return previewed.intents;
 }
 
 /** The pending changes that the last refresh recorded in the stack's state. */
@@ -54,21 +85,20 @@ export async function pendingIn(stack: MetalStack, settings: Settings): Promise<
   return all.map(({ host, what }) => `${host}: ${what}`);
 }
 
-type Run = (
-  env: Readonly<Record<string, string>>,
-) => Promise<{ readonly exitCode: number; readonly output: string; readonly stdout: string }>;
+export interface RecordedRun extends CommandResult {
+  /** What the provider announced, as sorted `host: what` lines. */
+  readonly intents: readonly string[];
+}
 
-async function intentsOf(
-  mode: "preview" | "work",
-  run: Run,
-): Promise<{ readonly intents: readonly string[]; readonly output: string }> {
+/** Runs a preview or an update, and records its intents. Does not throw on failure. */
+export async function recordRun(mode: "preview" | "work", run: Start): Promise<RecordedRun> {
   const file = join(tmpdir(), `keelson-intents-${randomUUID()}`);
   try {
-    const { output } = succeed(await run({ KEELSON_TEST_INTENTS: file }));
+    const result = await run({ KEELSON_TEST_INTENTS: file });
     const lines = (await readFile(file, "utf8").catch(() => "")).split("\n").filter(Boolean);
     const all = lines.map((line) => JSON.parse(line) as { mode: string; host: string; what: string });
     const intents = all.filter((each) => each.mode === mode).map(({ host, what }) => `${host}: ${what}`);
-    return { intents: intents.sort(), output };
+    return { ...result, intents: intents.sort() };
   } finally {
     await rm(file, { force: true });
   }

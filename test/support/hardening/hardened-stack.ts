@@ -11,7 +11,7 @@ import { placesWith } from "../secrets/plaintext.ts";
 const kubectl = "kubectl --kubeconfig /etc/kubernetes/admin.conf";
 const password = "a-password-that-must-not-stay-in-etcd";
 
-interface Hosts {
+export interface Hosts {
   readonly planes: readonly string[];
   readonly workers: readonly string[];
 }
@@ -49,7 +49,15 @@ export class HardenedStack {
     this.options = options;
     await this.declare(hosts);
     await this.stack.up(this.settings());
+    await this.createSecret();
+  }
+
+  async createSecret(): Promise<void> {
     await this.kubectl(`create secret generic db --from-literal=password=${password}`);
+  }
+
+  get hosts(): Hosts {
+    return this.#hosts;
   }
 
   /** Sets the hosts for the next run, and boots the new ones. */
@@ -99,12 +107,6 @@ export class HardenedStack {
     return succeed(
       await this.stack.keelson(["snapshot", "create", "--output", this.folder], this.settings()),
     ).stdout.trim();
-  }
-
-  /** Deletes the Secret, restores the snapshot, and returns the command's output. */
-  async restore(snapshot: string): Promise<string> {
-    await this.kubectl("delete secret db");
-    return succeed(await this.stack.keelson(["restore", "ha", snapshot, "--yes"], this.settings())).output;
   }
 
   /** Every host's own API server reads the Secret, and its etcd member has it in these places. */
