@@ -3,7 +3,7 @@ import { integer, valueAt } from "../internal/kube/model/fields.ts";
 import { hasRevision, declaredRevision, immutableJobFields, resultOf } from "../internal/kube/model/job.ts";
 import { describeCommand } from "../internal/kube/model/object-id.ts";
 import { type KubeObject, nameOf } from "../internal/kube/model/object.ts";
-import { retryCall } from "../internal/kube/retry-call.ts";
+import { retryOnConflict } from "./api/retry-on-conflict.ts";
 import { objectDigest } from "./inventory/digest.ts";
 import { podsOf } from "./health/pods.ts";
 import { poll } from "./health/poll.ts";
@@ -64,13 +64,9 @@ export async function waitUntilIdle(session: Session, job: KubeObject, timeoutMs
 
 /** Deletes an object and waits until it is gone. A Job's pods must have stopped too, so that two runs never overlap. */
 export async function deleteAndWait(session: Session, live: KubeObject, timeoutMs: number): Promise<void> {
-  await retryCall({
-    what: `delete ${nameOf(live)} on cluster "${session.cluster}"`,
-    signal: session.signal,
-    send: async () => {
-      const current = await findSameObject(session, live);
-      if (current !== undefined) await deleteObject(session, current);
-    },
+  await retryOnConflict(session, `delete ${nameOf(live)}`, async () => {
+    const current = await findSameObject(session, live);
+    if (current !== undefined) await deleteObject(session, current);
   });
   const mayRun = live.kind === "Job" && resultOf(live) === undefined;
   await poll(session, {

@@ -7,6 +7,7 @@ import { kubeClient } from "../../internal/kube/client.ts";
 import type { KubeClient, KubeClientOptions } from "../../internal/kube/client.ts";
 import { Lease, Node, Secret } from "../../internal/kube/model/kinds.ts";
 import { diagnoseNode } from "../../internal/kube/node-diagnosis.ts";
+import type { RetryPolicy } from "../../internal/kube/retry-policy.ts";
 import { scaled } from "../../internal/waiting/timeout-scale.ts";
 import { renewedOnHost } from "./admin-credential.ts";
 import { apiServerName } from "./api-names.ts";
@@ -56,7 +57,7 @@ const tokenTtlMs = 15 * 60 * 1000;
 export async function openClient(
   { pool }: Pick<Operation, "pool">,
   { kubeconfig, controlPlane, apiPort = defaultApiPort, isDirect = false }: TunnelAccess,
-  options: Pick<KubeClientOptions, "maxWaiting"> = {},
+  options: Pick<KubeClientOptions, "maxWaiting" | "retries"> = {},
 ): Promise<KubeClient> {
   if (isDirect) return kubeClient({ kubeconfig, ...options });
   const dials = controlPlane.flatMap(({ name, connection, nodeAddress }) =>
@@ -66,6 +67,25 @@ export async function openClient(
     controlPlane.flatMap(({ name, connection }) => (connection ? [pool.get(name, connection)] : [])),
   );
   return kubeClient({ kubeconfig: usable, dials, serverName: apiServerName, ...options });
+}
+
+/**
+ * The retry policy of a client that changes a cluster. API servers and etcd members restart, join and leave during an
+ * update, so it waits for them. A preview does not.
+ *
+ * @param name - The host or cluster under which the wait is logged.
+ */
+export function updateRetries(
+  { preview, signal, log }: Operation,
+  name: string,
+  deadlineMs = 120_000,
+): RetryPolicy | undefined {
+  if (preview) return undefined;
+  const outages = ["unreachable", "etcd", "overloaded", "server"] as const;
+  const onWaiting = (why: string): void => {
+    log(name, `waiting for the API server: ${why}`);
+  };
+  return { deadlineMs, reads: outages, writes: outages, onWaiting, isCancelled: () => signal.aborted };
 }
 
 /** How to reach a cluster's API: through these control plane hosts, or directly if the control plane is hosted. */
@@ -131,7 +151,7 @@ async function mintJoinToken(
   const id = randomBytes(3).toString("hex");
   const secret = randomBytes(8).toString("hex");
   const metadata = { name: `bootstrap-token-${id}`, namespace: "kube-system" };
-  await new KubeApi(client, signal).create(Secret, { metadata, ...tokenSecret(id, secret, nodeName) });
+  await new KubeApi(client, signal).createOwn(Secret, { metadata, ...tokenSecret(id, secret, nodeName) });
   return {
     token: `${id}.${secret}`,
     revoke: async () => {

@@ -17,14 +17,16 @@ export async function signServing(
   signal: AbortSignal,
 ): Promise<string> {
   const api = new KubeApi(client, signal);
-  const { metadata } = await api.create(CertificateSigningRequest, {
+  const body = {
     metadata: { generateName: "keelson-serving-" },
     spec: {
       request: Buffer.from(request).toString("base64"),
       signerName: servingSigner,
       usages: ["digital signature", "server auth"],
     },
-  });
+  };
+  // A request whose response was lost is never approved, and expires.
+  const { metadata } = await api.create(CertificateSigningRequest, body, { isRepeatable: true });
   try {
     await approve(api, metadata.name);
     return await waitFor({

@@ -1,8 +1,7 @@
 import { controlPlaneCountProblem } from "../../clusters/define-cluster.ts";
 import { apiPortOf } from "../../clusters/endpoint.ts";
 import { KeelsonError } from "../../internal/errors.ts";
-import { accessThrough, clusterApi, openClient } from "../api/cluster-api.ts";
-import { retryingWrites, retryOptionsOf } from "../api/retrying-api.ts";
+import { accessThrough, clusterApi, openClient, updateRetries } from "../api/cluster-api.ts";
 import { grantKubeletAccess } from "../upgrade/kubelet-access.ts";
 import { beforeUpgrade } from "./before-upgrade.ts";
 import { defragmentAll } from "./maintain-etcd.ts";
@@ -45,16 +44,17 @@ export const applyControlPlane: ApplyControlPlane = async (operation, request) =
 
 const applyWithIdentity: ApplyControlPlane = async (operation, request) => {
   const minted = request.admin ?? (await mintKubeconfig(request.identity, request.cluster));
-  const client = await openClient(operation, {
+  const access = {
     kubeconfig: minted.kubeconfig,
     // A host that is being removed may be the only one that runs the cluster so far.
     controlPlane: [...request.hosts, ...(request.removed ?? [])],
     apiPort: apiPortOf(request.cluster.endpoint),
+  };
+  const client = await openClient(operation, access, {
+    retries: updateRetries(operation, request.cluster.name),
   });
   try {
-    // etcd fails writes for a moment when a member joins or leaves.
-    const retries = retryOptionsOf(operation, request.cluster.name);
-    const api = retryingWrites(clusterApi(client, operation.signal), retries);
+    const api = clusterApi(client, operation.signal);
     const left = await reconcileInStages(operation, request, { client, api }, async (found) => {
       await adoptControlPlane(found);
       await moveAppsAway(found);

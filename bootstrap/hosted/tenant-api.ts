@@ -5,8 +5,9 @@ import { KubeApi } from "../../internal/kube/api.ts";
 import { kubeClient, type KubeClient } from "../../internal/kube/client.ts";
 import { ConfigMap, Namespace } from "../../internal/kube/model/kinds.ts";
 import { nameOf } from "../../internal/kube/model/object.ts";
+import type { RetryPolicy } from "../../internal/kube/retry-policy.ts";
 import { waitFor } from "../../internal/waiting/wait.ts";
-import { clusterApi } from "../api/cluster-api.ts";
+import { clusterApi, updateRetries } from "../api/cluster-api.ts";
 import { deleteLeaderLeases, removeStaleNodes } from "../control-plane/after-restore.ts";
 import { releaseLostVolumes } from "../control-plane/lost-volumes.ts";
 import type { Operation } from "../host/operation.ts";
@@ -33,7 +34,7 @@ export async function prepareApi(
     operation.onIntent({ host: cluster.name, what: "let workers join with kubeadm" });
     return;
   }
-  await withApi(request, async (client) => {
+  const prepare = async (client: KubeClient): Promise<void> => {
     if (!preview) await waitForApi(operation, request, client);
     const existing = await new KubeApi(client, signal).get(ConfigMap, {
       namespace: "kube-system",
@@ -50,7 +51,8 @@ export async function prepareApi(
     await deleteLeaderLeases(context);
     await removeStaleNodes(context);
     await releaseLostVolumes(context);
-  }).catch((error: unknown) => {
+  };
+  await withApi(request, prepare, updateRetries(operation, cluster.name)).catch((error: unknown) => {
     // The previewed run may be the one that brings the load balancer back.
     if (!preview || !KeelsonError.is(error) || error.code !== "KEELSON_API_UNAVAILABLE") throw error;
     operation.onSilence?.(error.message);
@@ -78,10 +80,11 @@ export async function warnOfRemovedApis(
 export async function withApi<Result>(
   { cluster, identity }: HostedRequest,
   work: (client: KubeClient) => Promise<Result>,
+  retries?: RetryPolicy,
 ): Promise<Result> {
   const user = { user: "keelson-bootstrap", group: "system:masters", days: 1 };
   const { kubeconfig } = await mintKubeconfig(identity, cluster, user);
-  const client = await kubeClient({ kubeconfig, maxWaiting: 8, connectingMs: 5000 });
+  const client = await kubeClient({ kubeconfig, maxWaiting: 8, connectingMs: 5000, retries });
   try {
     return await work(client);
   } finally {

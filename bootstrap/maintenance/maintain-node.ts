@@ -10,7 +10,7 @@ import { type NodeRecord, writeRecord } from "./node-record.ts";
 import { type HostPlan, isDue, needsDrain, needsReboot, needsUpdate, selectionOf } from "./plan.ts";
 import { rebootHost } from "./reboot-host.ts";
 import { readBaseline, waitForNode, waitForWorkloads } from "./recovery.ts";
-import { callApi, contextOf, type MaintainedHost, type Maintenance, warn } from "./request.ts";
+import { contextOf, type MaintainedHost, type Maintenance, warn } from "./request.ts";
 
 /** What a run did to one host or, in a preview, what it would do. */
 export interface HostMaintenance {
@@ -52,7 +52,7 @@ export function maintainNode(maintenance: Maintenance, planned: HostPlan): Promi
     const reboot = needsReboot(maintenance.task, { ...plan, state: updated });
     const state = reboot ? await restart(maintenance, plan.host, updated) : updated;
     await verify(maintenance, plan.host, { ...record, bootId: state.bootId });
-    await callApi(maintenance, () => returnToService(maintenance.client, plan.host.nodeName, { signal }));
+    await returnToService(maintenance.client, plan.host.nodeName, { signal });
     // Pods with a local volume or an anti-affinity can only recover once the node is uncordoned.
     await waitForWorkloads(maintenance, plan.host, record);
     await writeRecord(maintenance, plan.host.nodeName, undefined);

@@ -2,7 +2,7 @@ import { isOpen } from "../../clusters/maintenance-window.ts";
 import { KeelsonError } from "../../internal/errors.ts";
 import { scaled, withTimeoutScale } from "../../internal/waiting/timeout-scale.ts";
 import { unlessAborted } from "../../internal/waiting/unless-aborted.ts";
-import { openClient } from "../api/cluster-api.ts";
+import { openClient, updateRetries } from "../api/cluster-api.ts";
 import { canHost, hasOtherHost } from "../drain/nodes.ts";
 import type { NodeFacts } from "../host/node-facts.ts";
 import type { Operation } from "../host/operation.ts";
@@ -12,7 +12,7 @@ import { describeWindows } from "../upgrade/window.ts";
 import { describePlan, type HostMaintenance, maintainNode } from "./maintain-node.ts";
 import { checkPlans, type HostPlan, isDue, needsDrain, readHosts } from "./plan.ts";
 import { deleteRebootRecord, readRebootRecord, writeRebootRecord } from "./reboot-record.ts";
-import { callApi, type Maintenance, type MaintenanceRequest, nodesOf, warn } from "./request.ts";
+import { type Maintenance, type MaintenanceRequest, nodesOf, warn } from "./request.ts";
 import { inTurns, stagesOf } from "./turns.ts";
 
 /** What a run did to the selected hosts of a cluster or, in a preview, what it would do. */
@@ -94,7 +94,9 @@ function withClient<Result>(
   work: (maintenance: Maintenance) => Promise<Result>,
 ): Promise<Result> {
   return withTimeoutScale(request.cluster, async () => {
-    const client = await openClient(operation, request.access);
+    // The only API server may be on the host that reboots.
+    const retries = updateRetries(operation, request.cluster.name, 300_000);
+    const client = await openClient(operation, request.access, { retries });
     try {
       return await work({ ...request, operation, client });
     } finally {
@@ -119,7 +121,7 @@ async function withLease<Result>(
     signal: operation.signal,
     onWaiting,
   };
-  const lease = await callApi(maintenance, () => takeLease(request));
+  const lease = await takeLease(request);
   const signal = AbortSignal.any([operation.signal, lease.lost]);
   try {
     return await work({ ...maintenance, operation: { ...operation, signal } });

@@ -1,10 +1,11 @@
+import { KubeApi } from "../../internal/kube/api.ts";
 import { Node } from "../../internal/kube/model/kinds.ts";
 import { parseJsonText } from "../../internal/validation/json-text.ts";
 import { anyText, list, number, object, oneOf, record } from "../../internal/validation/schema.ts";
 import { parse } from "../../internal/validation/validate.ts";
 import { maintenanceAnnotation } from "../api/node-settings.ts";
 import type { NodeFacts } from "../host/node-facts.ts";
-import { callApi, type Maintenance } from "./request.ts";
+import type { Maintenance } from "./request.ts";
 
 /** What was healthy before a node was drained, and must be so again afterwards. */
 export interface Baseline {
@@ -44,10 +45,10 @@ export function recordOf(
 
 /** Sets a Node's record, or removes it. */
 export async function writeRecord(
-  maintenance: Maintenance,
+  { client, operation }: Maintenance,
   nodeName: string,
   value: NodeRecord | undefined,
 ): Promise<void> {
   const annotations = { [maintenanceAnnotation]: value ? JSON.stringify(value) : null };
-  await callApi(maintenance, (api) => api.patch(Node, nodeName, { metadata: { annotations } }));
+  await new KubeApi(client, operation.signal).patch(Node, nodeName, { metadata: { annotations } });
 }

@@ -1,3 +1,4 @@
+import { KubeApi } from "../../internal/kube/api.ts";
 import { namespacedKind, Node, Pod, StatefulSet } from "../../internal/kube/model/kinds.ts";
 import { isConditionTrue } from "../../internal/kube/model/readiness-conditions.ts";
 import { diagnoseNode } from "../../internal/kube/node-diagnosis.ts";
@@ -5,7 +6,7 @@ import { command } from "../../internal/shell/quote.ts";
 import { waitFor } from "../../internal/waiting/wait.ts";
 import { paths } from "../host/paths.ts";
 import type { Baseline } from "./node-record.ts";
-import { callApi, contextOf, type MaintainedHost, type Maintenance } from "./request.ts";
+import { contextOf, type MaintainedHost, type Maintenance } from "./request.ts";
 import { podsOn } from "../../internal/kube/pods-to-evict.ts";
 
 const ReplicaSet = namespacedKind<StatefulSet>("apps/v1", "ReplicaSet", "replicasets");
@@ -14,7 +15,8 @@ const runningContainers = command`PATH=${paths.binaries}:"$PATH" ctr --namespace
 
 /** Reads what is healthy on a node that is about to be drained. */
 export async function readBaseline(maintenance: Maintenance, host: MaintainedHost): Promise<Baseline> {
-  const pods = (await podsOfNode(maintenance, host)).filter(isReady);
+  const { client, operation } = maintenance;
+  const pods = (await podsOn(client, host.nodeName, operation.signal)).filter(isReady);
   const keys = pods.filter((pod) => !isDaemon(pod) && ownerOf(pod).kind !== "Job").map(keyOf);
   const all = await podsOfWorkloads(maintenance, keys);
   const counts = keys.map(
@@ -36,12 +38,12 @@ export async function waitForNode(
 ): Promise<void> {
   const { runner } = contextOf(maintenance, host);
   await waitUntilNone(maintenance, host, `node "${host.nodeName}" to be Ready`, async (signal) => {
-    const node = await callApi(maintenance, (api) => api.read(Node, host.nodeName), signal);
+    const node = await new KubeApi(maintenance.client, signal).read(Node, host.nodeName);
     if (node.status?.nodeInfo?.bootID !== bootId) return ["its kubelet has not reported since the boot"];
     if (!isConditionTrue(node, "Ready"))
       return [await diagnoseNode(maintenance.client, host.nodeName, signal)];
     const running = (await runner.run(runningContainers, { signal })).stdout.split("\n");
-    const unready = unreadyDaemons(daemons, await podsOfNode(maintenance, host, signal), running);
+    const unready = unreadyDaemons(daemons, await podsOn(maintenance.client, host.nodeName, signal), running);
     return unready.map((key) => `${key} is not Ready`);
   });
 }
@@ -122,26 +124,18 @@ async function replicasOf(
   const [namespace = "", kindName = "", name = ""] = key.split("/");
   const kind = scalable.get(kindName);
   return (
-    kind && (await callApi(maintenance, (api) => api.get(kind, { namespace, name }), signal))?.spec.replicas
+    kind && (await new KubeApi(maintenance.client, signal).get(kind, { namespace, name }))?.spec.replicas
   );
-}
-
-function podsOfNode(
-  maintenance: Maintenance,
-  host: MaintainedHost,
-  signal = maintenance.operation.signal,
-): Promise<readonly Pod[]> {
-  return callApi(maintenance, () => podsOn(maintenance.client, host.nodeName, signal), signal);
 }
 
 async function podsOfWorkloads(
   maintenance: Maintenance,
   keys: readonly string[],
-  signal?: AbortSignal,
+  signal = maintenance.operation.signal,
 ): Promise<readonly Pod[]> {
   const namespaces = [...new Set(keys.map((key) => key.split("/")[0] ?? ""))];
   const lists = namespaces.map((namespace) =>
-    callApi(maintenance, (api) => api.list(Pod, { namespace }), signal),
+    new KubeApi(maintenance.client, signal).list(Pod, { namespace }),
   );
   return (await Promise.all(lists)).flat();
 }

@@ -1,11 +1,8 @@
 import type { Cluster } from "../../clusters/cluster.ts";
 import type { MaintenanceWindow } from "../../clusters/maintenance-window.ts";
-import { KubeApi } from "../../internal/kube/api.ts";
 import type { KubeClient } from "../../internal/kube/client.ts";
 import type { DrainPolicy } from "../../internal/kube/drain-blockers.ts";
-import { retryCall } from "../../internal/kube/retry-call.ts";
 import type { Connection } from "../../internal/ssh/runner.ts";
-import { scaled } from "../../internal/waiting/timeout-scale.ts";
 import { listNodes } from "../drain/nodes.ts";
 import type { NodeFacts } from "../host/node-facts.ts";
 import type { ClusterAccess, Operation, ReachableHost, Soak } from "../host/operation.ts";
@@ -76,25 +73,7 @@ export function warn({ operation }: Maintenance, { name }: MaintainedHost, messa
   operation.onWarning?.({ host: name, message });
 }
 
-/** Calls the API with something that is safe to repeat, and waits while API servers restart. */
-export function callApi<Result>(
-  { client, cluster, operation }: Maintenance,
-  send: (api: KubeApi) => Promise<Result>,
-  signal = operation.signal,
-): Promise<Result> {
-  return retryCall({
-    what: `reach the API of cluster "${cluster.name}"`,
-    send: () => send(new KubeApi(client, signal)),
-    signal,
-    waitsForServer: true,
-    deadlineMs: operation.preview ? 0 : scaled(300_000),
-    onWaiting: (why) => {
-      operation.log(cluster.name, `waiting for the API server: ${why}`);
-    },
-  });
-}
-
 /** The Nodes of the cluster, by name. */
-export function nodesOf(maintenance: Maintenance): Promise<ReadonlyMap<string, NodeFacts>> {
-  return callApi(maintenance, () => listNodes(maintenance.client, maintenance.operation.signal));
+export function nodesOf({ client, operation }: Maintenance): Promise<ReadonlyMap<string, NodeFacts>> {
+  return listNodes(client, operation.signal);
 }

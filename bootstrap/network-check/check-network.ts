@@ -4,12 +4,11 @@ import { KubeApi } from "../../internal/kube/api.ts";
 import type { KubeClient } from "../../internal/kube/client.ts";
 import { Node } from "../../internal/kube/model/kinds.ts";
 import { conditionOf } from "../../internal/kube/model/readiness-conditions.ts";
-import { openClient } from "../api/cluster-api.ts";
+import { openClient, updateRetries } from "../api/cluster-api.ts";
 import type { ClusterAccess, Operation, ReachableHost } from "../host/operation.ts";
 import { describeHosts, type ProbeHost } from "./packets.ts";
 import { linksIn, nextIn, withPeers } from "./peers.ts";
 import { findPodProblems, type PodCheck } from "./pod-traffic.ts";
-import { whileRestarting } from "./pods.ts";
 import { findBlockedPorts } from "./ports.ts";
 
 export interface NetworkCheckRequest {
@@ -39,7 +38,8 @@ export async function checkNetwork(operation: Operation, request: NetworkCheckRe
     what: `check the network${only ? ` of ${only.join(", ")}` : ""}`,
   });
   if (operation.preview) return;
-  const client = await openClient(operation, access, { maxWaiting: 8 });
+  const retries = request.waits === false ? undefined : updateRetries(operation, cluster.name);
+  const client = await openClient(operation, access, { maxWaiting: 8, retries });
   try {
     const problems = await findProblems(operation, client, request);
     if (problems.length > 0)
@@ -97,7 +97,7 @@ async function findRing(
   { cluster, hosts, waits = true }: NetworkCheckRequest,
   isChecked: (host: { readonly name: string }) => boolean,
 ): Promise<readonly Member[]> {
-  const nodes = await whileRestarting("list the Nodes", signal, () => new KubeApi(client, signal).list(Node));
+  const nodes = await new KubeApi(client, signal).list(Node);
   const readiness = new Map(
     nodes.map((node) => [node.metadata.name, conditionOf(node, "Ready")?.["status"]]),
   );

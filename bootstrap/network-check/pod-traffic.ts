@@ -12,7 +12,7 @@ import { blockedForwarding, failedPodTraffic, type PodProbe } from "./explain.ts
 import { onHosts, type Probe, type ProbeContext, type ProbeHost, sendProbes } from "./packets.ts";
 import { nextIn } from "./peers.ts";
 import { persist } from "./persist.ts";
-import { CheckPods, type PodAddresses, podPort, whileRestarting } from "./pods.ts";
+import { CheckPods, type PodAddresses, podPort } from "./pods.ts";
 
 const library = shellFile(import.meta.url, "./pod-traffic.sh");
 
@@ -141,9 +141,7 @@ function firstCause(failures: readonly PodProbe[]): string | undefined {
 const systemPods = "k8s-app in (canal,kube-proxy,kube-dns)";
 
 async function areSystemPodsStarting({ client, signal, nodes }: Scene): Promise<boolean> {
-  const all = await whileRestarting("list the system pods", signal, () =>
-    new KubeApi(client, signal).list(Pod, { namespace: "kube-system", labels: systemPods }),
-  );
+  const all = await new KubeApi(client, signal).list(Pod, { namespace: "kube-system", labels: systemPods });
   // A graceful shutdown leaves finished pods behind.
   const pods = all.filter(({ status }) => status?.phase !== "Failed" && status?.phase !== "Succeeded");
   const dns = pods.filter(({ metadata }) => metadata.labels?.["k8s-app"] === "kube-dns");

@@ -5,7 +5,6 @@ import type { KubeClient } from "../../internal/kube/client.ts";
 import { Deployment, type Kind, namespacedKind, Pod, Service } from "../../internal/kube/model/kinds.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
 import { networkCheckLabel } from "../../internal/kube/pods-to-evict.ts";
-import { retryCall } from "../../internal/kube/retry-call.ts";
 import { describePods, unreadyPods } from "../../internal/kube/unready-pods.ts";
 import { scaled } from "../../internal/waiting/timeout-scale.ts";
 import { waitFor } from "../../internal/waiting/wait.ts";
@@ -38,14 +37,10 @@ export class CheckPods {
   async create(nodes: readonly string[], isDualStack: boolean): Promise<Service> {
     const api = new KubeApi(this.#client);
     // Every node has CoreDNS's image. Without a Corefile, it listens and has no other effect.
-    const coreDns = await whileRestarting("read CoreDNS's Deployment", this.#signal, () =>
-      api.read(Deployment, { namespace, name: "coredns" }),
-    );
+    const coreDns = await api.read(Deployment, { namespace, name: "coredns" });
     // Unlike a POST, an apply can be repeated if its response was lost.
     const apply = <T extends KubeObject>(kind: Kind<T>, body: Parameters<KubeApi["apply"]>[1]): Promise<T> =>
-      whileRestarting(`create a ${kind.kind} for the network check`, this.#signal, () =>
-        api.apply(kind, body, { fieldManager: "keelson-network-check" }),
-      );
+      api.apply(kind, body, { fieldManager: "keelson-network-check" });
     const image = coreDns.spec.template.spec?.containers?.[0]?.image ?? "";
     const own = { namespace, name: this.#name, labels: this.#labels };
     const owner = await apply(Job, { metadata: own, spec: expiringJob(image, nodes.length) });
@@ -122,15 +117,6 @@ export class CheckPods {
       );
     }
   }
-}
-
-/** The check runs right after API servers and etcd members have joined or restarted, so a request may get no response. */
-export function whileRestarting<Answer>(
-  what: string,
-  signal: AbortSignal,
-  send: () => Promise<Answer>,
-): Promise<Answer> {
-  return retryCall({ what, send, signal, waitsForServer: true, deadlineMs: scaled(60_000) });
 }
 
 /** A pod's primary address, and its IPv6 address in a dual-stack cluster. */

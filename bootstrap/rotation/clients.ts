@@ -5,7 +5,7 @@ import type { KubeClient } from "../../internal/kube/client.ts";
 import { ConfigMap } from "../../internal/kube/model/kinds.ts";
 import { yamlText } from "../../internal/validation/yaml-text.ts";
 import { parallel } from "../../internal/waiting/parallel.ts";
-import { accessThrough, clusterApi, openClient } from "../api/cluster-api.ts";
+import { accessThrough, clusterApi, openClient, updateRetries } from "../api/cluster-api.ts";
 import type { ApplyControlPlane, Operation, ReachableHost } from "../host/operation.ts";
 import { mintKubeconfig } from "../identity/identity.ts";
 import { renewalKey } from "../renewal/phase.ts";
@@ -69,7 +69,8 @@ export async function finishRotation(operation: Operation, request: Request): Pr
 
 async function clientOf(operation: Operation, { cluster, identity, hosts }: Request): Promise<KubeClient> {
   const { kubeconfig } = await mintKubeconfig(identity, cluster);
-  return openClient(operation, accessThrough(cluster, kubeconfig, hosts));
+  const retries = updateRetries(operation, cluster.name);
+  return openClient(operation, accessThrough(cluster, kubeconfig, hosts), { retries });
 }
 
 async function onHosts(

@@ -5,7 +5,7 @@ import type { KubeClient } from "../../internal/kube/client.ts";
 import { nameOf } from "../../internal/kube/model/object.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
 import { waitFor } from "../../internal/waiting/wait.ts";
-import { openClient } from "../api/cluster-api.ts";
+import { openClient, updateRetries } from "../api/cluster-api.ts";
 import type { ApplyClusterServices, Operation, PendingWork, ReachableHost } from "../host/operation.ts";
 import { listPending } from "../plan/pending.ts";
 import { withProxyMode } from "../proxy-mode/cluster-mode.ts";
@@ -30,8 +30,9 @@ export const applyClusterServices: ApplyClusterServices = async (operation, { cl
     previewOidcBindings(operation, cluster);
     return;
   }
+  const retries = updateRetries(operation, cluster.name);
   // These are a dozen small requests, so opening a connection for each would dominate the time.
-  const client = await openClient(operation, access, { maxWaiting: 8 });
+  const client = await openClient(operation, access, { maxWaiting: 8, retries });
   try {
     // First, so that unhealthy system pods cannot keep a group's access from being revoked.
     await reconcileOidcBindings(operation, client, cluster);

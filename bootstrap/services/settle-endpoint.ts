@@ -1,5 +1,5 @@
 import { KeelsonError } from "../../internal/errors.ts";
-import { openClient } from "../api/cluster-api.ts";
+import { openClient, updateRetries } from "../api/cluster-api.ts";
 import { reconcileClusterServices } from "./cluster-services.ts";
 import { blankFacts } from "../facts/blank.ts";
 import { gatherFacts } from "../facts/gather.ts";
@@ -20,7 +20,7 @@ type Request = Parameters<CompleteEndpointChange>[1];
 export const completeEndpointChange: CompleteEndpointChange = async (operation, request) => {
   const { cluster, access } = request;
   if (access.kubeconfig === "") return [];
-  const client = await openClient(operation, access);
+  const client = await openClient(operation, access, { retries: updateRetries(operation, cluster.name) });
   try {
     // The ConfigMaps come first, because the services follow them, even in a later run.
     for (const record of await endpointConfigUpdates(client, cluster, operation.signal))

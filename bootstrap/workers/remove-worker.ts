@@ -1,12 +1,13 @@
 import type { HostFacts } from "../../clusters/facts.ts";
-import { KeelsonError } from "../../internal/errors.ts";
+import { KeelsonError, messageOf } from "../../internal/errors.ts";
 import { KubeApi } from "../../internal/kube/api.ts";
 import type { KubeClient } from "../../internal/kube/client.ts";
-import { hasStatus } from "../../internal/kube/errors.ts";
+import { failureOf, hasStatus } from "../../internal/kube/errors.ts";
 import { Node } from "../../internal/kube/model/kinds.ts";
 import { rejectedLoginIn } from "../../internal/ssh/rejected-login.ts";
-import { clusterApi, openClient } from "../api/cluster-api.ts";
-import { retryingApi, retryOptionsOf, waitForReadyApi } from "../api/retrying-api.ts";
+import { retry } from "../../internal/waiting/retry.ts";
+import { scaled } from "../../internal/waiting/timeout-scale.ts";
+import { clusterApi, openClient, updateRetries } from "../api/cluster-api.ts";
 import { drainForRemoval } from "../drain/drain-node.ts";
 import { waitForInitializedWorkers } from "../drain/initialized.ts";
 import { joinsOf } from "../drain/joins.ts";
@@ -145,9 +146,9 @@ async function openClientIfReady(
   { access, host }: WorkerRequest,
 ): Promise<KubeClient | undefined> {
   if (access.kubeconfig === "") return undefined;
-  const client = await openClient(operation, access);
+  const client = await openClient(operation, access, { retries: updateRetries(operation, host.name) });
   try {
-    await waitForReadyApi(client, retryOptionsOf(operation, host.name));
+    await waitForReadyApi(operation, client, host.name);
     return client;
   } catch (error) {
     client.close();
@@ -161,6 +162,25 @@ async function openClientIfReady(
     );
     return undefined;
   }
+}
+
+/** Unlike `waitFor`, it throws the last error, which tells a rejected login from an outage. */
+function waitForReadyApi(
+  { signal, preview, log }: Operation,
+  client: KubeClient,
+  name: string,
+): Promise<void> {
+  const deadline = performance.now() + scaled(60_000);
+  return retry({
+    what: "wait for the API server",
+    signal,
+    attempt: () => new KubeApi(client, signal, scaled(5000)).checkReady(),
+    pauseAfter: (error) => {
+      if (preview || failureOf(error) === "final" || performance.now() > deadline) return undefined;
+      log(name, `waiting for the API server: ${messageOf(error)}`);
+      return 500;
+    },
+  });
 }
 
 /** Drains and removes the Node while it holds one of its pool's `maxUnavailable` slots. */
@@ -220,7 +240,7 @@ async function deleteNode(
   { client, facts }: Removal,
 ): Promise<boolean> {
   const { name, nodeName } = request.host;
-  const api = retryingApi(clusterApi(client, operation.signal), retryOptionsOf(operation, name));
+  const api = clusterApi(client, operation.signal);
   const node = await api.node(nodeName);
   if (node === undefined) return true;
   if (!isOwn(request, node, facts)) return false;

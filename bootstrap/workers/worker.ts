@@ -1,8 +1,7 @@
 import { hostStateSettings } from "../../clusters/settings/host-state.ts";
 import type { KubeClient } from "../../internal/kube/client.ts";
-import { clusterApi, openClient } from "../api/cluster-api.ts";
+import { clusterApi, openClient, updateRetries } from "../api/cluster-api.ts";
 import type { ClusterApi } from "../api/cluster-api.ts";
-import { retryingApi, retryOptionsOf } from "../api/retrying-api.ts";
 import { supplyFor } from "../artifacts/supply.ts";
 import { joinsOf } from "../drain/joins.ts";
 import { afterReset as factsAfterReset } from "./after-reset.ts";
@@ -178,11 +177,9 @@ async function withApi<Result>(
   work: (access: Access | undefined) => Promise<Result>,
 ): Promise<Result> {
   if (access.kubeconfig === "") return work(undefined);
-  const client = await openClient(operation, access);
+  const client = await openClient(operation, access, { retries: updateRetries(operation, host.name) });
   try {
-    // Joining workers load the control plane themselves, and one slow response must not fail an update.
-    const api = retryingApi(clusterApi(client, operation.signal), retryOptionsOf(operation, host.name));
-    return await work({ client, api });
+    return await work({ client, api: clusterApi(client, operation.signal) });
   } finally {
     client.close();
   }

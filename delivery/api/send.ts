@@ -1,8 +1,8 @@
-import { KeelsonError } from "../../internal/errors.ts";
-import { hasStatus, KubeError } from "../../internal/kube/errors.ts";
+import { KeelsonError, messageOf } from "../../internal/errors.ts";
+import { failureOf, hasStatus, KubeError } from "../../internal/kube/errors.ts";
 import { nameOf, type KubeObject } from "../../internal/kube/model/object.ts";
 import { keyOf } from "../../internal/kube/model/object-id.ts";
-import { retryCall } from "../../internal/kube/retry-call.ts";
+import { retry } from "../../internal/waiting/retry.ts";
 import type { Session } from "./session.ts";
 
 /** A field that another field manager has set to a different value. */
@@ -78,16 +78,17 @@ export async function sendObject(
         session.emit({ type: "warning", object: keyOf(object), message: session.mask(message) });
       },
     });
+  const deadline = performance.now() + 30_000;
+  const pauseAfter = (error: unknown, attempts: number): number | undefined => {
+    const failure = failureOf(error);
+    // Admission updates the namespace's ResourceQuota, so parallel applies of different objects can conflict.
+    if (failure === "conflict") return attempts <= 5 ? 0 : undefined;
+    if (failure !== "missing" || !isExpected || performance.now() > deadline) return undefined;
+    session.emit({ type: "waiting", why: session.mask(`${nameOf(object)}: ${messageOf(error)}`) });
+    return 250 * attempts;
+  };
   try {
-    return await retryCall({
-      what,
-      send: attempt,
-      isExpected,
-      signal: session.signal,
-      onWaiting: (why) => {
-        session.emit({ type: "waiting", why: session.mask(`${nameOf(object)}: ${why}`) });
-      },
-    });
+    return await retry({ what, signal: session.signal, attempt, pauseAfter });
   } catch (error) {
     if (hasStatus(error, 409) && isFieldConflict(error)) throw conflictOf(what, error);
     throw isRefusal(error) ? new RefusedError(what, error, session.mask) : error;

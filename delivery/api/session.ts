@@ -3,6 +3,7 @@ import { KubeApi } from "../../internal/kube/api.ts";
 import type { KubeClient } from "../../internal/kube/client.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
 import { ResourcePaths } from "../../internal/kube/resource-paths.ts";
+import { type RetryPolicy, sendWithPolicy } from "../../internal/kube/retry-policy.ts";
 import { Masker } from "../../internal/ssh/mask.ts";
 import { type FieldChange, secretsIn } from "../diff.ts";
 import type { HookPhase } from "../hooks.ts";
@@ -60,6 +61,8 @@ export interface Session {
   /** A unique ID of this operation. */
   readonly run: string;
   readonly cluster: string;
+  /** The cluster as the caller passed it, whose client lacks this session's retry policy. */
+  readonly target: TargetCluster;
   readonly client: TargetCluster["client"];
   readonly api: KubeApi;
   readonly paths: ResourcePaths;
@@ -67,33 +70,61 @@ export interface Session {
   readonly emit: (event: DeliveryEvent) => void;
   /** Masks Secret values in the API server's messages. */
   readonly mask: (text: string) => string;
+  /** Masks the Secret values among these objects too. */
+  readonly addSecrets: (objects: readonly KubeObject[]) => void;
   readonly signal: AbortSignal | undefined;
 }
 
-/** Starts an operation. The Secret values among these objects are masked in its errors. */
+/**
+ * Starts an operation. The Secret values among these objects are masked in its errors.
+ *
+ * The retry policy is set here, because callers open one client for previews and releases alike. It never waits for an
+ * unreachable cluster, which would hold up the rest of a fleet.
+ *
+ * @param reads - The failures that reads wait out too.
+ */
 export function openSession(
-  { name, client }: TargetCluster,
+  target: TargetCluster,
   objects: readonly KubeObject[],
   { limit = 8, onEvent = () => undefined, signal }: DeliveryOptions,
+  reads: RetryPolicy["reads"] = [],
 ): Session {
   const masker = new Masker();
-  for (const secret of objects.flatMap(secretsIn)) masker.add(secret);
+  const addSecrets: Session["addSecrets"] = (more) => {
+    for (const secret of more.flatMap(secretsIn)) masker.add(secret);
+  };
+  addSecrets(objects);
+  const policy: RetryPolicy = {
+    deadlineMs: 30_000,
+    reads,
+    writes: ["etcd", "overloaded", "server", "terminating"],
+    onWaiting: (why) => {
+      onEvent({ type: "waiting", why: masker.mask(why) });
+    },
+  };
+  const client: Session["client"] = {
+    request: (request) => sendWithPolicy(policy, request, () => target.client.request(request)),
+    find: (path, options) =>
+      sendWithPolicy(policy, { ...options, path }, () => target.client.find(path, options)),
+  };
   return {
     run: randomUUID(),
-    cluster: name,
+    cluster: target.name,
+    target,
     client,
     api: new KubeApi(client, signal, undefined, scaled(writeTimeoutMs)),
     paths: new ResourcePaths(client),
     limit,
     emit: onEvent,
+    addSecrets,
     mask: (text) => masker.mask(text),
     signal,
   };
 }
 
 /** The session's cluster, for another operation. */
-export function targetOf({ cluster, client }: Session): TargetCluster {
-  return { name: cluster, client };
+export function targetOf({ target }: Session): TargetCluster {
+  return target;
 }
 
 /** The session's abort signal as a request option. */

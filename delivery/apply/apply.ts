@@ -59,7 +59,7 @@ export async function apply(
   objects: readonly KubeObject[],
   options: ApplyOptions,
 ): Promise<ApplyResult> {
-  const session = openSession(cluster, objects, options);
+  const session = openSession(cluster, objects, options, ["etcd"]);
   const rules = rulesOf(options);
   const decision = await prepareApply(session, objects, rules, options);
   const { release, seen, hooks } = decision;

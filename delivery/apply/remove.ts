@@ -1,5 +1,6 @@
 import { KeelsonError, ProblemsError } from "../../internal/errors.ts";
 import { hasStatus } from "../../internal/kube/errors.ts";
+import { Secret } from "../../internal/kube/model/kinds.ts";
 import { type KubeObject, nameOf } from "../../internal/kube/model/object.ts";
 import { defaultManager, type Inventory } from "../inventory/apply-set.ts";
 import type { Applied } from "./apply-batches.ts";
@@ -14,7 +15,6 @@ import { prune, type Pruned } from "../deletion/prune.ts";
 import { dropSkippedHooks, type Pruning, pruneWithHooks } from "./uninstall.ts";
 import { planUninstalls, type UninstallOptions } from "../plan/uninstall-plan.ts";
 import { type DeliveryOptions, openSession, type Session, type TargetCluster } from "../api/session.ts";
-import { removeParent } from "../inventory/parent.ts";
 import { assertOwner, type StackOwner } from "../inventory/stack-owner.ts";
 
 export interface RemoveOptions extends DeliveryOptions, UninstallOptions {
@@ -54,7 +54,7 @@ export interface RemovalPlan extends Pruning {
 export async function remove(cluster: TargetCluster, options: RemoveOptions): Promise<readonly Applied[]> {
   const { inventory, patienceMs: briefTimeoutMs = 60_000, timeoutSeconds = 600 } = options;
   const manager = options.fieldManager ?? defaultManager(inventory);
-  const session = openSession(cluster, [], options);
+  const session = openSession(cluster, [], options, ["etcd"]);
   const { parent, leftovers: all, uninstalls } = await planAllowed(session, options);
   if (parent === undefined && all.length === 0) return [];
   session.emit({ type: "begins" });
@@ -69,7 +69,7 @@ export async function remove(cluster: TargetCluster, options: RemoveOptions): Pr
   const leftovers = all.filter((each) => !home.includes(each));
   expectGone(await pruneWithHooks(session, { leftovers, uninstalls }, owner));
   expectGone(await prune(session, home, owner));
-  if (parent !== undefined) await removeParent(session, inventory, parent);
+  if (parent !== undefined) await session.api.deleteByUid(Secret, parent);
   return objects;
 }
 

@@ -15,7 +15,7 @@ import { withImplied } from "../../internal/kube/model/order.ts";
 import { prune, type Pruned, type PruneOptions } from "../deletion/prune.ts";
 import { type HookOptions, runHooks } from "./run-hooks.ts";
 import { sendObject } from "../api/send.ts";
-import { openSession, type Session } from "../api/session.ts";
+import type { Session } from "../api/session.ts";
 import { skipFix, type Uninstall, uninstalling, type UninstallPlan } from "../plan/uninstall-plan.ts";
 
 /** The members that a set loses. */
@@ -57,12 +57,8 @@ export async function pruneWithHooks(
   options: PruneOptions & HookOptions,
 ): Promise<Pruned> {
   if (uninstalls.due.length === 0) return prune(session, leftovers, options);
-  const { mask } = openSession(
-    { name: session.cluster, client: session.client },
-    uninstalls.due.flatMap(({ record }) => record.hooks),
-    {},
-  );
-  const removal = new Removal({ ...session, mask: (text) => mask(session.mask(text)) }, leftovers, options);
+  session.addSecrets(uninstalls.due.flatMap(({ record }) => record.hooks));
+  const removal = new Removal(session, leftovers, options);
   return removal.run(uninstalls.due);
 }
 

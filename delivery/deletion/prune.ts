@@ -10,7 +10,7 @@ import { describeCommand, keyOf } from "../../internal/kube/model/object-id.ts";
 import { finalizersOf } from "../../internal/kube/model/order-operators.ts";
 import { deletionOrder } from "../../internal/kube/model/order.ts";
 import type { SetOwner } from "../inventory/parent.ts";
-import { retryCall } from "../../internal/kube/retry-call.ts";
+import { retryOnConflict } from "../api/retry-on-conflict.ts";
 import { type Action, type Session, signalOf } from "../api/session.ts";
 
 export interface PruneOptions extends SetOwner {
@@ -79,21 +79,17 @@ function stillNeededError({ cluster }: Session, resource: KubeObject): KeelsonEr
 
 async function pruneOne(session: Session, member: KubeObject, options: PruneOptions): Promise<Action> {
   let target: KubeObject | undefined = member;
-  const isDeleted = await retryCall({
-    what: `delete ${nameOf(member)} on cluster "${session.cluster}"`,
-    signal: session.signal,
-    send: async () => {
-      if (target === undefined) return true;
-      if (target.metadata.labels?.[partOfLabel] !== setId(options.inventory)) return false;
-      try {
-        await deleteObject(session, target);
-      } catch (error) {
-        // The object has changed since it was read, so the next attempt checks its current version.
-        if (hasStatus(error, 409)) target = await findSameObject(session, member);
-        throw error;
-      }
-      return true;
-    },
+  const isDeleted = await retryOnConflict(session, `delete ${nameOf(member)}`, async () => {
+    if (target === undefined) return true;
+    if (target.metadata.labels?.[partOfLabel] !== setId(options.inventory)) return false;
+    try {
+      await deleteObject(session, target);
+    } catch (error) {
+      // The object has changed since it was read, so the next attempt checks its current version.
+      if (hasStatus(error, 409)) target = await findSameObject(session, member);
+      throw error;
+    }
+    return true;
   });
   // It was removed from the set in the meantime.
   if (!isDeleted) return "kept";
@@ -119,13 +115,11 @@ async function detach(session: Session, member: KubeObject, { manager }: SetOwne
     labels: { [partOfLabel]: null },
     annotations: { [digestAnnotation]: null },
   };
-  await retryCall({
-    what: `keep ${nameOf(member)} on cluster "${session.cluster}"`,
-    signal: session.signal,
-    send: () => session.api.patch(kind, member.metadata, { metadata }, { fieldManager: manager }),
-  }).catch((error: unknown) => {
+  try {
+    await session.api.patch(kind, member.metadata, { metadata }, { fieldManager: manager });
+  } catch (error) {
     // A delete hook may have deleted it.
     if (!hasStatus(error, 404)) throw error;
-  });
+  }
   return "kept";
 }

@@ -1,6 +1,6 @@
 import type { KubeObject, ManagedFields } from "../../internal/kube/model/object.ts";
 import { nameOf } from "../../internal/kube/model/object.ts";
-import { retryCall } from "../../internal/kube/retry-call.ts";
+import { retryOnConflict } from "../api/retry-on-conflict.ts";
 import type { Session } from "../api/session.ts";
 import { findSameObject } from "../health/wait-for-deletion.ts";
 
@@ -25,18 +25,12 @@ export async function dropManagers(
   const isDropped = ({ manager, subresource = "" }: ManagedFields): boolean =>
     subresource === ofSubresource && names.includes(manager);
   if (!(object.metadata.managedFields ?? []).some(isDropped)) return;
-  await retryCall({
-    what: `take over the fields of ${nameOf(object)} on cluster "${session.cluster}"`,
-    signal: session.signal,
-    // Just after a restore, controllers update the status of objects often.
-    maxRaces: 9,
-    send: async () => {
-      const live = await findSameObject(session, object);
-      if (live === undefined) return;
-      const { resourceVersion, managedFields = [] } = live.metadata;
-      await session.api.patch(await session.paths.resourceOf(live, session.signal), live.metadata, {
-        metadata: { resourceVersion, managedFields: managedFields.filter((each) => !isDropped(each)) },
-      });
-    },
+  await retryOnConflict(session, `take over the fields of ${nameOf(object)}`, async () => {
+    const live = await findSameObject(session, object);
+    if (live === undefined) return;
+    const { resourceVersion, managedFields = [] } = live.metadata;
+    await session.api.patch(await session.paths.resourceOf(live, session.signal), live.metadata, {
+      metadata: { resourceVersion, managedFields: managedFields.filter((each) => !isDropped(each)) },
+    });
   });
 }

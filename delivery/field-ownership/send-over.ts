@@ -4,7 +4,7 @@ import { isRecord } from "../../internal/validation/is-record.ts";
 import { dropManagers } from "./field-managers.ts";
 import { text, valueAt, without } from "../../internal/kube/model/fields.ts";
 import { formerSetManagers } from "./former-sets.ts";
-import { retryCall } from "../../internal/kube/retry-call.ts";
+import { retryOnConflict } from "../api/retry-on-conflict.ts";
 import {
   ConflictError,
   type FieldConflict,
@@ -93,8 +93,7 @@ async function update(
     const kind = await session.paths.resourceOf(object, session.signal);
     return session.api.replace(kind, body, { fieldManager: updateManager, dryRun });
   };
-  const what = `update ${nameOf(object)} on cluster "${session.cluster}"`;
-  return retryCall({ what, send, signal: session.signal }).catch((failure: unknown) => {
+  return retryOnConflict(session, `update ${nameOf(object)}`, send).catch((failure: unknown) => {
     if (hasStatus(failure, 422)) throw error;
     throw failure;
   });

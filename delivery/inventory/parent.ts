@@ -12,7 +12,6 @@ import {
 } from "./apply-set.ts";
 import { readParentOf } from "./live-state.ts";
 import { Secret } from "../../internal/kube/model/kinds.ts";
-import { retryCall } from "../../internal/kube/retry-call.ts";
 import { type Session } from "../api/session.ts";
 import { recordedOwner, type StackOwner } from "./stack-owner.ts";
 
@@ -45,35 +44,16 @@ export async function writeParent(
   const { inventory } = owner;
   const { before } = update;
   if (hasRecord(owner, before, update)) return before;
-  return retryCall({
-    what: `write inventory Secret "${inventory.namespace}/${inventory.name}" on cluster "${session.cluster}"`,
-    signal: session.signal,
-    send: async () => {
-      try {
-        return await sendParent(session, owner, update);
-      } catch (error) {
-        if (hasStatus(error, 404)) throw missingNamespaceError(session, inventory);
-        if (!hasStatus(error, 409)) throw error;
-        // The conflict may come from this run's own earlier attempt, whose response was lost.
-        const now = await readParentOf(session, inventory);
-        if (hasRecord(owner, now, update) && isWrittenBy(now, session.run)) return now;
-        throw lockedError(session, inventory, error);
-      }
-    },
-  });
-}
-
-/** Deletes the parent Secret, unless it is gone already. */
-export async function removeParent(
-  session: Session,
-  inventory: Inventory,
-  { metadata }: KubeObject,
-): Promise<void> {
-  await retryCall({
-    what: `delete inventory Secret "${inventory.namespace}/${inventory.name}" from cluster "${session.cluster}"`,
-    signal: session.signal,
-    send: () => session.api.delete(Secret, inventory, { preconditions: { uid: metadata.uid } }),
-  });
+  try {
+    return await sendParent(session, owner, update);
+  } catch (error) {
+    if (hasStatus(error, 404)) throw missingNamespaceError(session, inventory);
+    if (!hasStatus(error, 409)) throw error;
+    // The conflict may come from this run's own earlier attempt, whose response was lost.
+    const now = await readParentOf(session, inventory);
+    if (hasRecord(owner, now, update) && isWrittenBy(now, session.run)) return now;
+    throw lockedError(session, inventory, error);
+  }
 }
 
 function hasRecord(

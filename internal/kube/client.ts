@@ -8,6 +8,7 @@ import { hasStatus } from "./errors.ts";
 import { environmentProxy, proxyDial } from "./proxy.ts";
 import type { KubeRequest } from "./request.ts";
 import { quickMs, sendWithRetries } from "./request-retries.ts";
+import { type RetryPolicy, sendWithPolicy } from "./retry-policy.ts";
 import { sendRequest, type ReportProblem } from "./send-request.ts";
 
 export type { KubeRequest } from "./request.ts";
@@ -43,6 +44,8 @@ export interface KubeClientOptions {
    * @default - a plugin gets `process.env`, and HTTPS_PROXY is not used
    */
   readonly env?: Readonly<Record<string, string | undefined>>;
+  /** The failures to wait out. @default - a request fails within seconds, as probes and previews need */
+  readonly retries?: RetryPolicy | undefined;
 }
 
 /** A thin client: raw JSON in and out, so no field is lost that a model does not know. */
@@ -76,7 +79,7 @@ export function kubeClient(options: KubeClientOptions): Promise<KubeClient> {
 }
 
 function openClient(options: KubeClientOptions): KubeClient {
-  const { serverName: servername, dials, maxWaiting = 0, connectingMs = Infinity } = options;
+  const { serverName: servername, dials, retries, maxWaiting = 0, connectingMs = Infinity } = options;
   const read = readAccess(options.kubeconfig, options, options.env);
   const access = servername === undefined ? read : { ...read, tls: { ...read.tls, servername } };
   const { proxyUrl } = access;
@@ -100,12 +103,16 @@ function openClient(options: KubeClientOptions): KubeClient {
       return once<Answer>(wanted, report);
     }
   };
-  const request = <Answer>(wanted: KubeRequest): Promise<Answer> =>
+  const briefly = <Answer>(wanted: KubeRequest): Promise<Answer> =>
     sendWithRetries(wanted, {
       agent,
       send: (report) => withLogin<Answer>(wanted, report),
       isReady: () => isReady(once, wanted.signal),
     });
+  let isClosed = false;
+  const policy = retries && { ...retries, isCancelled: () => isClosed || retries.isCancelled?.() === true };
+  const request = <Answer>(wanted: KubeRequest): Promise<Answer> =>
+    policy ? sendWithPolicy(policy, wanted, () => briefly<Answer>(wanted)) : briefly(wanted);
   return {
     request,
     find: async (path, options) => {
@@ -117,6 +124,7 @@ function openClient(options: KubeClientOptions): KubeClient {
       }
     },
     close: () => {
+      isClosed = true;
       agent.destroy();
     },
   };

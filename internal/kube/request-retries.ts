@@ -25,8 +25,8 @@ export interface RetriedServer<Answer> {
 }
 
 /**
- * Sends one request, and repeats it for a few seconds while that is safe whatever the request is. A caller that knows
- * its call to be idempotent waits longer with `retryCall`.
+ * Sends one request, and repeats it for a few seconds while that is safe whatever the request is. A client with a
+ * `RetryPolicy` waits longer.
  *
  * Until an API server has loaded its RBAC roles, it forbids everything to all but its superuser. So a 403 is final only
  * from a server that was ready before the request.

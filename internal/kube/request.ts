@@ -18,7 +18,7 @@ export interface KubeRequest {
   /**
    * Whether the request may be resent when its response is lost, or after an etcd error. Set it if a second request
    * does no harm, or if the caller can tell its own from another client's.
-   * @default - for a lost response true, except for POST; for an etcd error, whether the request is idempotent
+   * @default - true, except for POST. Without a `RetryPolicy`, only an idempotent request is resent after an etcd error
    */
   readonly isRepeatable?: boolean;
   /** Called with each warning in the response, such as that of Pod Security admission. @default - they are ignored */

@@ -12,13 +12,12 @@ import {
   objectListOf,
   objectsAnnotation,
 } from "../../../delivery/inventory/listed-objects.ts";
-import { removeParent, writeParent } from "../../../delivery/inventory/parent.ts";
+import { writeParent } from "../../../delivery/inventory/parent.ts";
 import { type Session } from "../../../delivery/api/session.ts";
 import { recordedOwner, type StackOwner } from "../../../delivery/inventory/stack-owner.ts";
 import { KeelsonError } from "../../../internal/errors.ts";
 import { hasStatus } from "../../../internal/kube/errors.ts";
 import type { KubeObject } from "../../../internal/kube/model/object.ts";
-import { retryCall } from "../../../internal/kube/retry-call.ts";
 import { findApp, type FoundApp } from "../../state/app-location.ts";
 
 interface OwnerRecord {
@@ -57,18 +56,9 @@ export async function writeOwnerRecord(
     const writer = { inventory, manager: defaultManager(inventory), stack: owner };
     await writeParent(session, writer, { record: readParent(inventory, before), before });
     const digests = objectListOf(objects);
+    const metadata = { annotations: { [objectsAnnotation]: digests } };
     if (before?.metadata.annotations?.[objectsAnnotation] !== digests)
-      await retryCall({
-        what: `record the objects in Secret "${inventory.namespace}/${inventory.name}"`,
-        signal: session.signal,
-        send: () =>
-          session.api.patch(
-            Secret,
-            inventory,
-            { metadata: { annotations: { [objectsAnnotation]: digests } } },
-            { fieldManager: writer.manager },
-          ),
-      });
+      await session.api.patch(Secret, inventory, { metadata }, { fieldManager: writer.manager });
     return undefined;
   } catch (error) {
     const refusals = [
@@ -89,5 +79,5 @@ export async function deleteOwnerRecord(
   ownerId: string,
 ): Promise<void> {
   const { parent } = await findOwnerRecord(session, inventory);
-  if (parent && recordedOwner(parent)?.id === ownerId) await removeParent(session, inventory, parent);
+  if (parent && recordedOwner(parent)?.id === ownerId) await session.api.deleteByUid(Secret, parent);
 }

@@ -1,4 +1,4 @@
-import { openClient } from "../../../bootstrap/api/cluster-api.ts";
+import { openClient, updateRetries } from "../../../bootstrap/api/cluster-api.ts";
 import { drainForResize } from "../../../bootstrap/control-plane/drain-for-resize.ts";
 import { waitForPeers } from "../../../bootstrap/control-plane/wait-for-peers.ts";
 import { instanceTypeLabel } from "../../../fleet/clusters/node-labels.ts";
@@ -90,7 +90,7 @@ async function drainApps(
     call.stored.ofType("keelson:index:ClusterIdentity").find(({ name }) => name === inputs.cluster)
       ?.outputs ?? {};
   const { operation } = await withClusterLease(call, { name: cluster.name, clusterId, access });
-  const client = await openClient(operation, access);
+  const client = await openClient(operation, access, { retries: updateRetries(operation, cluster.name) });
   try {
     await drainForResize(operation, client, { clusterId, host, peers, policy: inputs.drain });
   } finally {

@@ -44,12 +44,13 @@ export interface ApiServer {
   readonly restart: () => Promise<unknown>;
 }
 
-/** Starts a server with a self-signed certificate. The test supplies its responses. */
+/** Starts a server with a self-signed certificate, unless one is `issued`. The test supplies its responses. */
 export async function startApiServer(
   answer: (request: RecordedRequest) => Answer | Promise<Answer>,
   { host, port: wantedPort } = { host: "127.0.0.1", port: 0 },
+  issued?: { readonly certificate: string; readonly privateKey: string },
 ): Promise<ApiServer> {
-  const { certificate, privateKey } = await selfSigned(host);
+  const { certificate, privateKey } = issued ?? (await selfSigned(host));
   const seen: RecordedRequest[] = [];
   const sockets = new Set<Socket>();
   let connections = 0;

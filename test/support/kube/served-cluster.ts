@@ -141,7 +141,7 @@ export class ServedCluster {
   }
 }
 
-function meetsPreconditions(object: KubeObject | undefined, options: unknown = {}): boolean {
+export function meetsPreconditions(object: KubeObject | undefined, options: unknown = {}): boolean {
   const { preconditions = {} } = options as { preconditions?: object };
   return (
     object === undefined ||

@@ -1,0 +1,60 @@
+import { messageOf } from "../errors.ts";
+import { retry } from "../waiting/retry.ts";
+import { scaled } from "../waiting/timeout-scale.ts";
+import { failureOf } from "./errors.ts";
+import type { KubeRequest } from "./request.ts";
+import { describeRequest } from "./send-request.ts";
+import type { Failure } from "./status.ts";
+
+/** The failures that a client waits out, beyond the few seconds for which every client retries. */
+export interface RetryPolicy {
+  /** How long each request is retried, in milliseconds, before the cluster's `timeoutScale` is applied. */
+  readonly deadlineMs: number;
+  /** The failures after which a read is retried. A read with its own `timeoutMs` is a probe, and waits only for etcd. */
+  readonly reads: readonly Failure[];
+  /** The failures after which a write is retried. A POST waits only if it has `isRepeatable`. */
+  readonly writes: readonly Failure[];
+  /** Called with the error's message before each pause. */
+  readonly onWaiting?: (why: string) => void;
+  /** Whether to stop waiting. The requests that clean up after a cancelled run have no signal. @default - never */
+  readonly isCancelled?: () => boolean;
+}
+
+/**
+ * Sends a request for as long as the policy allows.
+ *
+ * @throws the error of the last attempt; KeelsonError KEELSON_ABORTED
+ */
+export function sendWithPolicy<Answer>(
+  policy: RetryPolicy,
+  request: KubeRequest,
+  send: () => Promise<Answer>,
+): Promise<Answer> {
+  const deadline = performance.now() + scaled(policy.deadlineMs);
+  let mayOverrun = true;
+  return retry({
+    what: describeRequest(request),
+    signal: request.signal,
+    attempt: send,
+    pauseAfter: (error, attempts) => {
+      const failure = failureOf(error);
+      if (!retriedFailures(policy, request).includes(failure) || policy.isCancelled?.() === true)
+        return undefined;
+      const pauseMs = Math.min(250 * 2 ** (attempts - 1), 4000);
+      if (performance.now() + pauseMs > deadline) {
+        // The API server gives up on a write after 34 seconds, so one timeout alone can outlast the deadline.
+        if (failure !== "server" || !mayOverrun) return undefined;
+        mayOverrun = false;
+      }
+      policy.onWaiting?.(messageOf(error));
+      return pauseMs;
+    },
+  });
+}
+
+function retriedFailures({ reads, writes }: RetryPolicy, request: KubeRequest): readonly Failure[] {
+  const { method = "GET", timeoutMs, isRepeatable = method !== "POST" } = request;
+  if (!isRepeatable) return [];
+  if (method !== "GET") return writes;
+  return timeoutMs === undefined ? reads : reads.filter((failure) => failure === "etcd");
+}
