@@ -24,7 +24,10 @@ export interface Copy extends Snapshot {
 export async function listCopies(
   runner: Runner,
   { clusterId, copies }: Pick<CompleteBackup, "copies"> & { readonly clusterId: string },
-  { signal, onSilence }: { readonly signal: AbortSignal; readonly onSilence?: (why: string) => void },
+  {
+    signal,
+    onSilence,
+  }: { readonly signal: AbortSignal; readonly onSilence?: (why: string, destination: string) => void },
 ): Promise<readonly Copy[]> {
   if (copies.length === 0) return [];
   const lists = copies.map(
@@ -43,18 +46,13 @@ export async function listCopies(
         /(?<=^curl is not installed on )[^:]*/,
         () => runner.host,
       );
-      onSilence?.(`${listingFailure(host)}${why}`);
+      onSilence?.(`Cannot list the snapshots in ${host}: ${why}`, host);
     }
     return lines.flatMap((name) => {
       const taken = name.startsWith(`${clusterId}-`) ? takenAt(name) : undefined;
       return taken === undefined ? [] : [{ name, taken, host, place: index + 1 }];
     });
   });
-}
-
-/** How the reason starts that `listCopies` gives for a destination that it cannot list. Pure. */
-export function listingFailure(destination: string): string {
-  return `Cannot list the snapshots in ${destination}: `;
 }
 
 /** Downloads a snapshot from a backup destination to a host. */

@@ -47,11 +47,6 @@ function isOverdue(age: number, everySeconds: number): boolean {
   return age > everySeconds + Math.max(everySeconds / 2, graceSeconds);
 }
 
-/** Whether a warning is one of `backupWarning`. Pure. */
-export function isBackupWarning(message: string): boolean {
-  return /^(?:(?:an|no|the last) etcd snapshot|old snapshots) /.test(message);
-}
-
 /**
  * A restore brings back the record from before its snapshot. Failures to copy and to prune are written together with
  * `taken`, which dates them. A failure to take a snapshot has no date, and may be new.

@@ -26,7 +26,7 @@ export async function warnAboutBackups({
   });
   const now = Math.floor(Date.now() / 1000);
   const message = backupWarning(completeBackup(settings), record?.data, { since: lineage.generation, now });
-  if (message !== undefined) operation.onWarning?.({ host: cluster.name, message });
+  if (message !== undefined) operation.onWarning?.({ host: cluster.name, kind: "backup", message });
 }
 
 /** Checks the backup destinations after an update, which may have changed them. A restore has already listed them. */

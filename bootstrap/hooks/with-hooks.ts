@@ -78,10 +78,11 @@ function toChange(view: HostView): (hook: NamedHook) => Change {
   };
 }
 
-function markingHooksDue({ intent, work }: Change, after: readonly NamedHook[]): Change {
+function markingHooksDue({ intent, kind, work }: Change, after: readonly NamedHook[]): Change {
   const notes = after.map(([name]) => `${paths.dueHooks}/${name}`);
   return {
     intent,
+    ...(kind && { kind }),
     work: async (context: ChangeContext) => {
       const { runner, signal } = context;
       const note = command`mkdir -p ${paths.dueHooks} && touch ${notes}`;

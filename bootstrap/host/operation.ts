@@ -10,6 +10,8 @@ import type { MaintenanceWindow } from "../../clusters/maintenance-window.ts";
 export interface Intent {
   readonly host: string;
   readonly what: string;
+  /** "join" if the host joins the cluster. Decide on this, never on the text. @default - any other change */
+  readonly kind?: "join";
   /** True in a preview if the host does not exist yet and was assumed to be empty. @default false */
   readonly isAssumed?: true;
 }
@@ -17,6 +19,8 @@ export interface Intent {
 /** A preflight finding that does not block the run but may cause problems later. */
 export interface HostWarning {
   readonly host: string;
+  /** "backup" if etcd snapshots fail or are overdue. @default - any other finding */
+  readonly kind?: "backup";
   /** The finding and how to fix it. */
   readonly message: string;
 }
@@ -43,8 +47,8 @@ export interface Operation {
   readonly onDone?: (intent: Intent) => void;
   /** Called with the title of each phase that is about to change a host. */
   readonly onPhase?: (host: string, title: string) => void;
-  /** Called with the reason when a host or the API is unreachable, so that its live state is unknown. */
-  readonly onSilence?: (why: string) => void;
+  /** Called with the reason when a host, the API or a backup `destination` is unreachable, so that its state is unknown. */
+  readonly onSilence?: (why: string, destination?: string) => void;
   /** Called with the earliest certificate expiry (ISO 8601) of a control plane host whenever its facts are gathered. */
   readonly onExpiry?: (host: string, ends: string) => void;
   /** Called with each preflight warning. */

@@ -5,7 +5,7 @@ import type { Identity } from "../../clusters/identity.ts";
 import type { Runner } from "../../internal/ssh/runner.ts";
 import type { Bundle } from "../../internal/toolchain/bundle/bundle.ts";
 import type { NodeFacts } from "./node-facts.ts";
-import type { Clock, StackName } from "./operation.ts";
+import type { Clock, Intent, StackName } from "./operation.ts";
 
 /** The input to a phase: a host's current facts and its desired state. */
 export interface HostView {
@@ -67,7 +67,7 @@ export interface Phase<View extends HostView = HostView> {
 }
 
 /** One change to a host: its description and its work. Only `runPlan` runs the work. */
-export interface Change {
+export interface Change extends Pick<Intent, "kind"> {
   readonly intent: string;
   readonly work: (context: ChangeContext) => Promise<void>;
   /** Whether the host behaves as before, so that the program's hooks need not run. @default false */

@@ -46,7 +46,7 @@ export async function reconcileBackups(
   const record = await getIn(place, ConfigMap, backupConfigMapName);
   const times = { since: etcd.generation, now: Math.floor(Date.now() / 1000) };
   const message = backupWarning(completeBackup(settings), record?.data, times);
-  if (message !== undefined) operation.onWarning?.({ host: cluster.name, message });
+  if (message !== undefined) operation.onWarning?.({ host: cluster.name, kind: "backup", message });
 }
 
 /** Stops a hosted cluster's scheduled snapshots, and deletes its keys from the hosts. Existing snapshots are kept. */

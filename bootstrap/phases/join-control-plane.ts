@@ -11,8 +11,6 @@ import { kubeadmVariables, markerVariables } from "./kubeadm-files.ts";
 
 const controlPlaneJoin = shellFile(import.meta.url, "./join-control-plane.sh");
 
-export const controlPlaneJoinIntent = "join the control plane with kubeadm";
-
 /** Joins the control plane with kubeadm. The host is marked only after its etcd learner has been promoted. */
 export const joinControlPlane: Phase<ControlPlaneView & NodeView> = {
   title: "join control plane",
@@ -20,7 +18,8 @@ export const joinControlPlane: Phase<ControlPlaneView & NodeView> = {
     if (view.facts.kubernetes.initialized === view.clusterId) return [];
     return [
       {
-        intent: controlPlaneJoinIntent,
+        kind: "join",
+        intent: "join the control plane with kubeadm",
         work: (context) =>
           runKubeadmJoin({ ...view, cluster: withJoinEndpoint(view) }, context, {
             unit: controlPlaneJoinUnit,

@@ -14,8 +14,6 @@ import { kubeadmVariables } from "./kubeadm-files.ts";
 
 const workerJoin = shellFile(import.meta.url, "./join.sh");
 
-export const workerJoinIntent = "join the cluster with kubeadm";
-
 /**
  * Joins the host with kubeadm. The bootstrap token is created for this join, revoked afterwards, and stored only on the
  * host's tmpfs.
@@ -26,7 +24,8 @@ export const join: Phase<NodeView> = {
     if (view.facts.kubernetes.kubeletConf) return [];
     return [
       {
-        intent: workerJoinIntent,
+        kind: "join",
+        intent: "join the cluster with kubeadm",
         work: (context) =>
           runKubeadmJoin(view, context, {
             unit: "kubeadm-join",

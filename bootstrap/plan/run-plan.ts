@@ -92,8 +92,8 @@ async function preview<View extends HostView>(
   const view = await gather();
   validate(view);
   const assumed = runner === undefined ? ({ isAssumed: true } as const) : {};
-  for (const { intent } of plannedChanges(steps, view))
-    operation.onIntent({ host, what: intent, ...assumed });
+  for (const { intent, kind } of plannedChanges(steps, view))
+    operation.onIntent({ host, what: intent, ...(kind && { kind }), ...assumed });
   return view;
 }
 
@@ -143,9 +143,9 @@ async function runPhase<View extends HostView>(
   const changes = phase.plan(view);
   if (changes.length === 0) return false;
   operation.onPhase?.(host, phase.title);
-  for (const { intent, work } of changes) {
+  for (const { intent, kind, work } of changes) {
     throwIfAborted(operation.signal, `${intent} on ${host}`);
-    operation.onIntent({ host, what: intent }, phase.title);
+    operation.onIntent({ host, what: intent, ...(kind && { kind }) }, phase.title);
     const log = (line: string): void => {
       operation.log(host, line);
     };

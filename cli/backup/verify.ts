@@ -1,4 +1,3 @@
-import { listingFailure } from "../../bootstrap/backup/copies.ts";
 import { destinationName } from "../../bootstrap/backup/destinations.ts";
 import { staleness } from "../../bootstrap/backup/health.ts";
 import type { HeldSnapshot } from "../../bootstrap/backup/list-snapshots.ts";
@@ -39,10 +38,13 @@ export async function* verifyCluster(
   { cluster, identity, ...known }: Pick<StackCluster, "cluster" | "identity" | "hosts" | "hosting">,
 ): AsyncGenerator<VerificationResult> {
   const hosts = snapshotHosts(known);
-  const unreadable: string[] = [];
-  const listing = { ...operation, onSilence: (why: string) => void unreadable.push(why) };
+  const unreadable: { readonly problem: string; readonly destination: string | undefined }[] = [];
+  const listing: Operation = {
+    ...operation,
+    onSilence: (problem, destination) => void unreadable.push({ problem, destination }),
+  };
   const found = await listSnapshots(listing, { cluster, clusterId: identity.clusterId, hosts });
-  for (const problem of unreadable) yield { cluster: cluster.name, host: "", problem };
+  for (const { problem } of unreadable) yield { cluster: cluster.name, host: "", problem };
   const latest = [...Map.groupBy(found, ({ host }) => host).values()].flatMap((list) => list.slice(0, 1));
   for (const snapshot of latest) {
     const problem =
@@ -56,7 +58,7 @@ export async function* verifyCluster(
   const expected = found.length === 0 && destinations.length === 0 ? [""] : destinations;
   // A location that could not be read may well have snapshots.
   const isUnknown = (host: string): boolean =>
-    unreadable.some((why) => host === "" || why.startsWith(listingFailure(host)));
+    unreadable.some(({ destination }) => host === "" || destination === host);
   const empty = expected.filter((each) => !isUnknown(each) && !latest.some(({ host }) => host === each));
   for (const host of empty)
     yield {

@@ -12,7 +12,7 @@ import { parallel } from "../../internal/waiting/parallel.ts";
 import { lockVariable, runVariable } from "../../stacks/components/workloads/set-engine/set-engine.ts";
 import { openReleases, storeReference } from "../../stacks/state/releases.ts";
 import type { AppliedSetInputs } from "../../stacks/provider/apps/set-properties.ts";
-import { bulkVariable } from "../../stacks/provider/apps/reserved-set.ts";
+import { bulkVariable } from "../../stacks/provider/apps/pending-changes.ts";
 import { drivenVariable, watchedVariable } from "../../stacks/provider/backend/watched-clusters.ts";
 import { preparePulumi } from "../stack/prepare-pulumi.ts";
 import { pruneReleases } from "../../fleet/store/prune-releases.ts";

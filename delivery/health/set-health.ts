@@ -2,6 +2,8 @@ import type { KubeObject } from "../../internal/kube/model/object.ts";
 import type { SetRecord } from "../inventory/apply-set.ts";
 import { appliedDigest, releaseDigest } from "../inventory/digest.ts";
 import { valueAt } from "../../internal/kube/model/fields.ts";
+import type { Service } from "../../internal/kube/model/kinds.ts";
+import { isLoadBalancerService, loadBalancerAddressOf } from "./load-balancer.ts";
 import { isHook } from "../hooks.ts";
 import { groupOf, keyOf } from "../../internal/kube/model/object-id.ts";
 import type { Status } from "../../internal/kube/model/readiness-rules.ts";
@@ -13,6 +15,8 @@ export interface ObjectHealth {
   readonly object: string;
   readonly status: Status | "Paused";
   readonly message: string;
+  /** The IP address or host name of a LoadBalancer Service, once it has one. */
+  readonly loadBalancer?: string;
 }
 
 /** The health of a set. `progressing` may resolve by itself, while `failed` needs intervention. */
@@ -75,9 +79,10 @@ function stateOf(hasReasons: boolean, hasFailed: boolean): SetHealth["state"] {
 function healthOf(member: KubeObject, now: Date): ObjectHealth {
   const object = keyOf(member);
   const { status, message } = statusOf(member, now);
+  const address = isLoadBalancerService(member) && loadBalancerAddressOf((member as Service).status);
   return status === "Current" && isPaused(member)
     ? { object, status: "Paused", message: "applied changes will not roll out until it is resumed" }
-    : { object, status, message };
+    : { object, status, message, ...address };
 }
 
 /** A paused rollout has the same conditions as a finished one. */

@@ -90,6 +90,8 @@ export function drainBlockers(
   facts: DrainFacts,
   { force, deleteEmptyDir = true, comesBack = false }: DrainSettings = {},
 ): readonly Problem[] {
+  const beforeRemoval = comesBack ? "" : " and run `pulumi up` once before you remove the host";
+  const forceFix = `or set drain.force on the host's pool or control plane${beforeRemoval}`;
   return facts.pods.flatMap((pod): readonly Problem[] => {
     if (pod.metadata.deletionTimestamp !== undefined) return [];
     const reasons = [
@@ -102,11 +104,11 @@ export function drainBlockers(
           ]),
       ...(deleteEmptyDir ? [] : emptyDirReasons(pod)),
     ];
-    return reasons.map(([message, fix]) => ({
+    return reasons.map(([message, fix, override]) => ({
       code: "KEELSON_DRAIN_BLOCKED",
       where: `pod ${podName(pod)}`,
       message,
-      fix: comesBack ? fix.replace(beforeRemoval, "") : fix,
+      fix: override === "force" ? `${fix}, ${forceFix}` : fix,
     }));
   });
 }
@@ -146,14 +148,12 @@ export function isPermanentlyBlocked(pod: Pod, budgets: readonly PodDisruptionBu
   return budgetReasons(pod, budgets).length > 0;
 }
 
-type Reason = readonly [message: string, fix: string];
-
-const beforeRemoval = " and run `pulumi up` once before you remove the host";
-const forceFix = `or set drain.force on the host's pool or control plane${beforeRemoval}`;
+/** `override` is set if `drain.force` is a sensible alternative to the fix. */
+type Reason = readonly [message: string, fix: string, override?: "force"];
 
 function unmanagedPodReasons(pod: Pod): readonly Reason[] {
   if (controllerOf(pod) !== undefined) return [];
-  return [["has no controller, so it would not be recreated on another node", `Delete the pod, ${forceFix}`]];
+  return [["has no controller, so it would not be recreated on another node", "Delete the pod", "force"]];
 }
 
 function emptyDirReasons({ spec }: Pod): readonly Reason[] {
@@ -176,7 +176,7 @@ function localVolumeReasons(pod: Pod, volumes: readonly PersistentVolume[]): rea
     const members = etcdMembersOf(pod);
     if (members !== undefined)
       return [[message, moveMemberAdvice(members, pod.spec?.nodeName ?? "", `${namespace}/${name}`)]];
-    return [[message, `Move the data and delete PersistentVolumeClaim "${name}", ${forceFix}`]];
+    return [[message, `Move the data and delete PersistentVolumeClaim "${name}"`, "force"]];
   });
 }
 
@@ -187,7 +187,8 @@ function budgetReasons(pod: Pod, budgets: readonly PodDisruptionBudget[]): reado
     return [
       [
         `matches several PodDisruptionBudgets (${names}), and Kubernetes refuses to evict such a pod`,
-        `Delete all but one of them, ${forceFix}`,
+        "Delete all but one of them",
+        "force",
       ],
     ];
   }
@@ -197,7 +198,7 @@ function budgetReasons(pod: Pod, budgets: readonly PodDisruptionBudget[]): reado
       const required = String(status.desiredHealthy ?? 0);
       const expected = String(status.expectedPods ?? 0);
       const message = `is protected by PodDisruptionBudget ${names}, which requires ${required} of ${expected} pods to be healthy and so never allows an eviction`;
-      return [message, `Add a replica, relax the PodDisruptionBudget, ${forceFix}`];
+      return [message, "Add a replica, relax the PodDisruptionBudget", "force"];
     });
 }
 

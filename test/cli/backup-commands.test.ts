@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { backupWarning } from "../../bootstrap/backup/health.ts";
 import { requireConfirmable } from "../../cli/backup/confirmation.ts";
 import { requireClusters } from "../../cli/backup/no-cluster.ts";
 import { problemOfWarning } from "../../cli/doctor/warnings.ts";
@@ -31,13 +30,9 @@ describe("the backup commands", () => {
 
 describe("keelson doctor", () => {
   it("reports every backup warning as a failed backup, and no other warning", () => {
-    const codeOf = (message = ""): string => problemOfWarning({ host: "edge", message }).code;
-    const taken = "100000";
-    for (const record of [{}, { taken: "2" }, { taken, failure: "full" }, { taken, retentionFailure: "403" }])
-      assert.equal(
-        codeOf(backupWarning({ everySeconds: 600 }, record, { since: 1, now: 100_000 })),
-        "KEELSON_BACKUP_FAILED",
-      );
-    assert.equal(codeOf("the disk is nearly full"), "KEELSON_NODE_NOT_READY");
+    const warning = { host: "edge", message: "the disk is full" };
+
+    assert.equal(problemOfWarning({ ...warning, kind: "backup" }).code, "KEELSON_BACKUP_FAILED");
+    assert.equal(problemOfWarning(warning).code, "KEELSON_NODE_NOT_READY");
   });
 });

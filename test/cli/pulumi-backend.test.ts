@@ -8,7 +8,7 @@ import { emptyLock, parseLock, withReleases } from "../../fleet/index.ts";
 import { openReleaseStore, type ReleaseStore } from "../../delivery/index.ts";
 import { KeelsonError } from "../../internal/errors.ts";
 import { recordPath } from "../../fleet/store/stack-records.ts";
-import { reservedOutputs } from "../../stacks/provider/apps/reserved-set.ts";
+import { reservedOutputs } from "../../stacks/provider/apps/pending-changes.ts";
 import { digestOf, offerOf } from "../support/fleet/fake-fleet.ts";
 
 const [one, two] = [digestOf("1"), digestOf("2")];
@@ -134,6 +134,12 @@ describe("PulumiFleetBackend", () => {
       { applied: two, unfinished: { reason: "no" } },
       one,
       { state: "failed", reason: "no" },
+    ],
+    [
+      "refused what keelson 0.4 reserved",
+      { pending: [{ host: "eu1", what: "apply its first release" }] },
+      one,
+      { state: "failed", reason: "Pulumi said no" },
     ],
     ["refused what was reserved", reservedOutputs("eu1"), one, { state: "failed", reason: "Pulumi said no" }],
     ["has another one", { applied: two, version: "v" }, one, { state: "failed", reason: "Pulumi said no" }],

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { setType } from "../../cli/fleet/pulumi/stack-state.ts";
 import { StackUpdates } from "../../cli/fleet/pulumi/stack-updates.ts";
-import { reservedOutputs } from "../../stacks/provider/apps/reserved-set.ts";
+import { reservedOutputs } from "../../stacks/provider/apps/pending-changes.ts";
 import { watchedVariable } from "../../stacks/provider/backend/watched-clusters.ts";
 
 const [machine, component] = ["aws:ec2/instance:Instance", "keelson:index:ExistingCluster"];

@@ -8,7 +8,7 @@ import { lockVariable, runVariable } from "../../../stacks/components/workloads/
 import { assertApiMachineRunning } from "../../../stacks/state/absent-machines.ts";
 import { connectRecorded } from "../../../stacks/state/connect-recorded.ts";
 import { recordPath } from "../../../fleet/store/stack-records.ts";
-import { isReserved } from "../../../stacks/provider/apps/reserved-set.ts";
+import { isReserved } from "../../../stacks/provider/apps/pending-changes.ts";
 import { waitUntilHealthy } from "../../../fleet/health/health-gate.ts";
 import { readLockFile, writeLockFile } from "../../../fleet/lock/lock-file.ts";
 import { RolloutRecords } from "../../../fleet/store/rollout-records.ts";

@@ -1,6 +1,6 @@
 import { KeelsonError, throwIfAborted } from "../../../internal/errors.ts";
 import type { PulumiRunner } from "../../../stacks/pulumi-cli/runner.ts";
-import { bulkVariable, isReserved } from "../../../stacks/provider/apps/reserved-set.ts";
+import { bulkVariable, isReserved } from "../../../stacks/provider/apps/pending-changes.ts";
 import { watchedValue, watchedVariable } from "../../../stacks/provider/backend/watched-clusters.ts";
 import { type EngineStep, runForSteps } from "./engine-steps.ts";
 import { type SetState, setsIn, setType } from "./stack-state.ts";

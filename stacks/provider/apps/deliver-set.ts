@@ -7,14 +7,14 @@ import { pickDefined } from "../../../internal/validation/pick-defined.ts";
 import { findApp, type FoundApp, isRecordedCluster } from "../../state/app-location.ts";
 import { objectsOfSet } from "../../state/set-inputs.ts";
 import { onCluster, ownerOf } from "./app-cluster.ts";
-import type { Call, Drifting } from "../core/resource.ts";
+import type { Call } from "../core/resource.ts";
 import { skippedDeleteHooks } from "../core/skipped-hooks.ts";
 import { unfinishedKey } from "../core/state.ts";
 import { isDrivenByFleet } from "../backend/watched-clusters.ts";
 import { hasSameServices } from "./own-cluster.ts";
 import { previewSet } from "./preview-set.ts";
 import { storesOf } from "./read-set.ts";
-import { reservedOutputs } from "./reserved-set.ts";
+import { pendingChanges, reservedOutputs } from "./pending-changes.ts";
 import type { AppliedSetInputs, AppliedSetOutputs, PriorSet } from "./set-properties.ts";
 import { awaitAddresses, readServices } from "./set-services.ts";
 
@@ -157,7 +157,7 @@ async function lastObjects(
 
 /** Leaves the release of an unreachable cluster pending, if the program tolerates that many. */
 function postpone(call: Call, inputs: AppliedSetInputs, cause: KeelsonError): Outputs {
-  const { cluster, inventory, workload = inventory.name, maxUnreachable = Infinity } = inputs;
+  const { cluster, release = "", inventory, workload = inventory.name, maxUnreachable = Infinity } = inputs;
   const [why = ""] = cause.message.split("\n");
   // The update may first start a machine or open a firewall, so a preview does not fail.
   if (call.operation.preview) {
@@ -179,7 +179,7 @@ function postpone(call: Call, inputs: AppliedSetInputs, cause: KeelsonError): Ou
     );
   }
   call.warn(`Cluster "${cluster}" is unreachable, so the next run will apply its release: ${why}`);
-  return { pending: [pendingRelease(inputs)] };
+  return { pending: [{ host: cluster, what: `apply release ${release}`, kind: "postponed", release }] };
 }
 
 /** Shows delivery events as progress, and records that the cluster was changed. */
@@ -209,15 +209,13 @@ function describeWarning(cluster: string, { object, message }: { object: string;
   return `${cluster}: ${object}: ${message}${fix}`;
 }
 
-function pendingRelease({ cluster, release = "" }: AppliedSetInputs): Drifting["pending"][number] {
-  // This text is stored in the state, and `isOnlyPending` and `readPending` match on it.
-  return { host: cluster, what: `apply release ${release}` };
-}
-
 /** Whether the release is pending only because the cluster was unreachable. */
 export function isOnlyPending(inputs: AppliedSetInputs, outputs: Partial<AppliedSetOutputs>): boolean {
-  const { pending = [] } = outputs;
-  const { what } = pendingRelease(inputs);
+  const pending = pendingChanges(outputs);
   const isWhole = !Object.hasOwn(outputs, unfinishedKey);
-  return isWhole && pending.length > 0 && pending.every((each) => each.what === what);
+  return (
+    isWhole &&
+    pending.length > 0 &&
+    pending.every(({ kind, release }) => kind === "postponed" && release === inputs.release)
+  );
 }

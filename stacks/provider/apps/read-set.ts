@@ -1,4 +1,3 @@
-import { KubeApi } from "../../../internal/kube/api.ts";
 import { keyOf } from "../../../internal/kube/model/object-id.ts";
 import { type Session, targetOf } from "../../../delivery/api/session.ts";
 import { recordedOwner } from "../../../delivery/inventory/stack-owner.ts";
@@ -7,7 +6,8 @@ import { pickDefined } from "../../../internal/validation/pick-defined.ts";
 import { findApp, packAccess } from "../../state/app-location.ts";
 import { accessOfSet, objectsOfSet } from "../../state/set-inputs.ts";
 import { locateApp, type LocatedApp, onCluster } from "./app-cluster.ts";
-import type { Call, Drifting } from "../core/resource.ts";
+import type { Call } from "../core/resource.ts";
+import { type PendingChanges, pendingChanges } from "./pending-changes.ts";
 import type { PriorSet } from "./set-properties.ts";
 import { hasNewAddress } from "./set-services.ts";
 
@@ -29,15 +29,18 @@ export async function locateSet(call: Call, { inputs, outputs }: PriorSet): Prom
 }
 
 /** What the next update has to do for a set. */
-export async function readPending(call: Call, prior: PriorSet): Promise<Partial<Drifting>> {
+export async function readPending(call: Call, prior: PriorSet): Promise<Partial<PendingChanges>> {
   const { cluster, inventory } = prior.inputs;
   // A wave only checks its own clusters. The others keep their last known state.
   if (!call.backend.delivery.isWatched(cluster)) return {};
-  const { version, ownerId, pending = [] } = prior.outputs;
+  const { version, ownerId } = prior.outputs;
+  const pending = pendingChanges(prior.outputs);
   // A release that was never applied stays pending.
-  if (version === undefined || pending.some(({ what }) => what.startsWith("apply "))) return { pending };
-  const todo = (what: string): Drifting => ({
-    pending: [{ host: cluster, what: `${what} app "${inventory.namespace}/${inventory.name}"` }],
+  if (version === undefined || pending.some(({ kind }) => kind !== "repair")) return { pending };
+  const todo = (what: string): PendingChanges => ({
+    pending: [
+      { host: cluster, what: `${what} app "${inventory.namespace}/${inventory.name}"`, kind: "repair" },
+    ],
   });
   const { access, parent, isReplaced } = await locateSet(call, prior);
   if (isReplaced) return todo("the cluster was replaced: deploy");
@@ -63,9 +66,7 @@ async function findRepair(
     ({ object, status }) => status === "Failed" && object.startsWith("batch/Job "),
   );
   if (failedJob !== undefined) return `rerun ${failedJob.object} of`;
-  const members = health.objects.map(({ object }) => object);
-  if (await hasNewAddress(new KubeApi(session.client, options.signal), members, services))
-    return "record the new load balancer address of";
+  if (hasNewAddress(health, services)) return "record the new load balancer address of";
   const unready = health.objects.filter(
     ({ status }) => inputs.wait === true && status !== "Current" && status !== "Paused",
   );

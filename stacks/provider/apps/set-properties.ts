@@ -1,7 +1,8 @@
 import type { Adoption, DriftRule, IgnoredField, Inventory } from "../../../delivery/index.ts";
 import type { AppLocation } from "../../state/app-location.ts";
 import type { SetSources } from "../../state/set-inputs.ts";
-import type { Drifting, Prior } from "../core/resource.ts";
+import type { Prior } from "../core/resource.ts";
+import type { PendingChanges } from "./pending-changes.ts";
 
 export interface AppliedSetInputs extends SetSources {
   readonly inventory: Inventory;
@@ -45,7 +46,7 @@ export type SetServices = Readonly<
   >
 >;
 
-export interface AppliedSetOutputs extends Drifting, AppLocation {
+export interface AppliedSetOutputs extends PendingChanges, AppLocation {
   readonly target: SetTarget;
   /** The `release` that was last fully applied. */
   readonly applied: string;

@@ -1,5 +1,5 @@
 import { loadBalancerAddressOf, isLoadBalancerService } from "../../../delivery/health/load-balancer.ts";
-import type { KubeObject } from "../../../delivery/index.ts";
+import type { KubeObject, SetHealth } from "../../../delivery/index.ts";
 import { KeelsonError } from "../../../internal/errors.ts";
 import { KubeApi } from "../../../internal/kube/api.ts";
 import type { BorrowedClient } from "../../../internal/kube/client.ts";
@@ -28,25 +28,14 @@ export async function readServices(
 /**
  * Whether a load balancer has given one of a set's Services another address than its outputs have, as MetalLB does when
  * its pool changes.
- *
- * @param members the keys of the set's objects
  */
-export async function hasNewAddress(
-  api: KubeApi,
-  members: readonly string[],
-  recorded: SetServices,
-): Promise<boolean> {
-  const services = members.flatMap((key) => {
-    const [, namespace = "", name = ""] = /^Service ([^/]+)\/(.+)$/u.exec(key) ?? [];
-    return recorded[name]?.loadBalancer === undefined ? [] : [{ namespace, name }];
+export function hasNewAddress({ objects }: SetHealth, recorded: SetServices): boolean {
+  return Object.entries(recorded).some(([name, { loadBalancer }]) => {
+    // The outputs have only one of the Services that share a name.
+    const namesakes = objects.filter(({ object }) => object.endsWith(`/${name}`));
+    const addresses = namesakes.flatMap((each) => each.loadBalancer ?? []);
+    return loadBalancer !== undefined && addresses.length > 0 && !addresses.includes(loadBalancer);
   });
-  // The outputs have only one of the Services that share a name.
-  for (const [name, namesakes] of Map.groupBy(services, (each) => each.name)) {
-    const live = await Promise.all(namesakes.map((ref) => api.get(Service, ref)));
-    const addresses = live.flatMap((each) => addressOf(each).loadBalancer ?? []);
-    if (addresses.length > 0 && !addresses.includes(recorded[name]?.loadBalancer ?? "")) return true;
-  }
-  return false;
 }
 
 /** How long a set without `wait` waits, so that its outputs have the addresses in the usual case. */

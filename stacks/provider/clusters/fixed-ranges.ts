@@ -9,6 +9,8 @@ import type { ClusterHostsInputs } from "./cluster-hosts-inputs.ts";
 import { startedControlPlane } from "../hosts/stored-control-planes.ts";
 import { createAdminAccess } from "./worker-removal.ts";
 
+type RangeKey = "podCidr" | "serviceCidr";
+
 /**
  * Rejects address ranges that a cluster's nodes and Services cannot follow, and warns of a new DNS domain.
  *
@@ -31,10 +33,10 @@ export async function checkNetworkChange(
       before.ipv6 === undefined ? "Remove network.ipv6" : `Restore network.ipv6 to ${rangesIn(before.ipv6)}`;
     throw refusal(name, "ipv6", "its nodes, pods and Services keep the ranges that it was created with", fix);
   }
-  for (const key of changed) {
-    const conflict = await conflictOf(call, inputs, key);
-    if (conflict !== undefined)
-      throw refusal(name, key, conflict, `Restore network.${key} to "${before[key]}"`);
+  const conflict = await findConflict(call, inputs, changed);
+  if (conflict !== undefined) {
+    const { key, cause } = conflict;
+    throw refusal(name, key, cause, `Restore network.${key} to "${before[key]}"`);
   }
   if (changesDomain) {
     call.warn(
@@ -44,20 +46,28 @@ export async function checkNetworkChange(
 }
 
 /** The cluster decides, so that a program can return to the ranges in use after a run that failed with others. */
-async function conflictOf(
+async function findConflict(
   call: Call,
   inputs: ClusterHostsInputs,
-  key: "podCidr" | "serviceCidr",
-): Promise<string | undefined> {
+  changed: readonly RangeKey[],
+): Promise<{ readonly key: RangeKey; readonly cause: string } | undefined> {
+  const [first] = changed;
+  if (first === undefined) return undefined;
   const unknown = "the ranges in use are unknown";
   const access = await createAdminAccess(call, inputs);
-  if (access === undefined) return unknown;
-  const find = key === "podCidr" ? nodeOutside : otherServiceRange;
+  if (access === undefined) return { key: first, cause: unknown };
   return askCluster(
     call,
     access,
-    (client, signal) => find(new KubeApi(client, signal), inputs.cluster.network[key]),
-    ({ message }) => `${unknown}. ${message}`,
+    async (client, signal) => {
+      for (const key of changed) {
+        const find = key === "podCidr" ? nodeOutside : otherServiceRange;
+        const cause = await find(new KubeApi(client, signal), inputs.cluster.network[key]);
+        if (cause !== undefined) return { key, cause };
+      }
+      return undefined;
+    },
+    ({ message }) => ({ key: first, cause: `${unknown}. ${message}` }),
   );
 }
 

@@ -1,5 +1,3 @@
-import { controlPlaneJoinIntent } from "../../../bootstrap/phases/join-control-plane.ts";
-import { workerJoinIntent } from "../../../bootstrap/phases/join.ts";
 import type { Call } from "../core/resource.ts";
 import { unfinishedKey } from "../core/state.ts";
 
@@ -11,8 +9,6 @@ export interface Joining {
 
 /** Takes the place of `joined` for a worker that has checked its network itself. */
 export const checkedItself = "checked";
-
-const joinIntents: readonly string[] = [controlPlaneJoinIntent, workerJoinIntent];
 
 /**
  * Runs a create or an update, and adds `joined` to its outputs if a host has joined. That includes a reinstalled host,
@@ -28,7 +24,7 @@ export async function recordingJoins<Outputs extends object>(
   const { operation } = call;
   let hasJoined = before === undefined || unfinishedKey in before;
   const onIntent: typeof operation.onIntent = (intent, phase) => {
-    hasJoined ||= joinIntents.includes(intent.what);
+    hasJoined ||= intent.kind === "join";
     operation.onIntent(intent, phase);
   };
   const outputs = await work({ ...call, operation: { ...operation, onIntent } });

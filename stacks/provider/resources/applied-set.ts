@@ -12,7 +12,7 @@ import { skippedDeleteHooks } from "../core/skipped-hooks.ts";
 import { deliver, deployedReleases, isOnlyPending, progressReporter } from "../apps/deliver-set.ts";
 import { requireOwnCluster } from "../apps/own-cluster.ts";
 import { locateSet, readPending, storesOf } from "../apps/read-set.ts";
-import { bulkVariable } from "../apps/reserved-set.ts";
+import { bulkVariable } from "../apps/pending-changes.ts";
 import type { AppliedSetInputs, AppliedSetOutputs, PriorSet, SetTarget } from "../apps/set-properties.ts";
 
 /** These only affect how the set is applied, so changing them needs no update. `release` stands for `manifests`. */

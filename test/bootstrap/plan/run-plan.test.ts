@@ -201,6 +201,31 @@ describe("runPlan", function () {
     );
   });
 
+  for (const { when, preview, settings } of [
+    { when: "in an update", preview: false, settings: {} },
+    {
+      when: "in a preview with a hook after it",
+      preview: true,
+      settings: { hooks: { notify: { after: "join", script: "true" } } },
+    },
+  ] as const) {
+    it(`marks the join, and no other change, as a join ${when}`, async () => {
+      const wanted = { ...clusterHost("worker"), ...settings };
+      const simulated = new SimulatedHost(wanted.name);
+      const joins: string[] = [];
+      const { operation } = operationOn([simulated], {
+        preview,
+        onIntent: ({ kind, what }) => {
+          if (kind === "join") joins.push(what);
+        },
+      });
+
+      await runPlan(operation, targetOf(simulated, wanted), plans.worker);
+
+      assert.deepEqual(joins, ["join the cluster with kubeadm"]);
+    });
+  }
+
   it("waits for the Node of a worker that has joined and registers late", async () => {
     const wanted = clusterHost("worker");
     const simulated = new SimulatedHost(wanted.name);

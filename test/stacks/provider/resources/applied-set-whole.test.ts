@@ -156,7 +156,7 @@ describe("An applied set, from the store to the API", () => {
     const { outputs } = await harness.create(type, inputs(release));
 
     assert.deepEqual((outputs as ValueRecord)["pending"], [
-      { host: "edge", what: `apply release ${release}` },
+      { host: "edge", what: `apply release ${release}`, kind: "postponed", release },
     ]);
     assert.match(harness.notes.join("\n"), /"edge" is unreachable/);
   }).timeout(30_000);

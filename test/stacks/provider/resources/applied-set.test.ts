@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { evaluateObjects } from "../../../../delivery/health/set-health.ts";
 import type { KubeObject } from "../../../../delivery/index.ts";
 import { KeelsonError } from "../../../../internal/errors.ts";
 import { Secret, type ValueRecord } from "../../../../stacks/provider/core/values.ts";
@@ -78,12 +79,22 @@ describe("An applied set", () => {
     const { delivery } = harness.world;
     const pendingOf = async (state: State) =>
       ((await harness.read(type, state)).outputs as ValueRecord)["pending"];
-    delivery.members = [{ object: "Service shop/web", status: "Current", message: "" }];
-    delivery.serviceStatus = { loadBalancer: { ingress: [{ ip: "10.0.0.50" }] } };
+    const assign = (ip: string): void => {
+      const status = { loadBalancer: { ingress: [{ ip }] } };
+      const live = {
+        ...service,
+        metadata: { name: "web", namespace: "shop" },
+        spec: { type: "LoadBalancer" },
+        status,
+      };
+      delivery.serviceStatus = status;
+      delivery.members = evaluateObjects([live]).objects;
+    };
+    assign("10.0.0.50");
     const state = await create();
     assert.deepEqual(await pendingOf(state), []);
 
-    delivery.serviceStatus = { loadBalancer: { ingress: [{ ip: "10.0.0.60" }] } };
+    assign("10.0.0.60");
 
     assert.match(JSON.stringify(await pendingOf(state)), /record the new load balancer address/u);
     const { outputs } = await harness.update(type, state, inputs());
@@ -131,6 +142,33 @@ describe("An applied set", () => {
     assert.deepEqual(harness.world.delivery.calls, []);
   });
 
+  describe("with a pending change that keelson 0.4 stored without a kind", () => {
+    for (const { what, kinds, isDeferred } of [
+      { what: `apply release ${second}`, kinds: ["postponed"], isDeferred: true },
+      { what: `apply release ${first}`, kinds: ["postponed"], isDeferred: false },
+      { what: "apply its first release", kinds: ["reserved"], isDeferred: false },
+      { what: 'rerun batch/Job shop/migrate of app "shop/keelson-shop"', kinds: [], isDeferred: false },
+    ]) {
+      it(`${isDeferred ? "leaves" : "does not leave"} "${what}" to the cluster's own wave`, async () => {
+        const { delivery } = harness.world;
+        const created = await create();
+        const outputs = { ...(created.outputs as ValueRecord), pending: [{ host: "edge", what }] };
+        const state = { ...created, outputs };
+
+        const read = await harness.read(type, state);
+        delivery.isWatched = () => false;
+        await harness.update(type, state, inputs(second));
+
+        const pending = (read.outputs as ValueRecord)["pending"] as readonly ValueRecord[];
+        assert.deepEqual(
+          pending.map(({ kind }) => kind),
+          kinds,
+        );
+        assert.equal(delivery.live.get("edge") === "version of one,web", isDeferred);
+      });
+    }
+  });
+
   describe("on an unreachable cluster", () => {
     it("is a pending change that does not fail the run, and that the next run applies", async () => {
       harness.world.delivery.silent.add("edge");
@@ -138,7 +176,7 @@ describe("An applied set", () => {
       const state = { id, inputs: inputs(), outputs };
 
       assert.deepEqual(outputs, {
-        pending: [{ host: "edge", what: `apply release ${first}` }],
+        pending: [{ host: "edge", what: `apply release ${first}`, kind: "postponed", release: first }],
         target,
         keelsonFormat: 2,
       });
@@ -161,7 +199,10 @@ describe("An applied set", () => {
       const { outputs } = await harness.update(type, state, inputs(second));
 
       const { applied, pending } = outputs as ValueRecord;
-      assert.deepEqual([applied, pending], [first, [{ host: "edge", what: `apply release ${second}` }]]);
+      assert.deepEqual(
+        [applied, pending],
+        [first, [{ host: "edge", what: `apply release ${second}`, kind: "postponed", release: second }]],
+      );
     });
 
     it("previews with a warning, and a read leaves it pending", async () => {
@@ -282,7 +323,11 @@ describe("An applied set", () => {
     const { outputs } = await harness.read(type, state);
 
     assert.deepEqual((outputs as ValueRecord)["pending"], [
-      { host: "edge", what: 'restore the changed or deleted objects of app "shop/keelson-shop"' },
+      {
+        host: "edge",
+        what: 'restore the changed or deleted objects of app "shop/keelson-shop"',
+        kind: "repair",
+      },
     ]);
   });
 

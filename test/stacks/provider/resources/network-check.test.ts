@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { workerJoinIntent } from "../../../../bootstrap/phases/join.ts";
 import { KeelsonError } from "../../../../internal/errors.ts";
 import type { Value, ValueRecord } from "../../../../stacks/provider/core/values.ts";
 import { Harness, InitFailed, type State } from "../support/harness.ts";
@@ -90,7 +89,7 @@ describe("NetworkCheck", () => {
     const state = { id, inputs: worker(), outputs: { joined: "monday" } };
 
     const relabeled = await harness.update("WorkerNode", state, worker({ labels: { tier: "web" } }));
-    Object.assign(harness.world.steps, { applyWorker: [workerJoinIntent] });
+    Object.assign(harness.world.steps, { applyWorker: ["run kubeadm join"] });
     const rejoined = await harness.update("WorkerNode", state, worker());
 
     assert.equal(joinedIn(relabeled.outputs), "monday");

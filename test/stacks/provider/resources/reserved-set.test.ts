@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { bulkVariable, reservedOutputs } from "../../../../stacks/provider/apps/reserved-set.ts";
+import { bulkVariable, reservedOutputs } from "../../../../stacks/provider/apps/pending-changes.ts";
 import { configMap } from "../../../support/delivery/objects.ts";
 import { Harness } from "../support/harness.ts";
 

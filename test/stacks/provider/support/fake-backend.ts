@@ -190,7 +190,7 @@ export class FakeWorld implements ProviderBackend {
     this.#called(name, operation);
     for (const what of this.steps[name] ?? [name]) {
       throwIfAborted(operation.signal, what);
-      operation.onIntent({ host, what });
+      operation.onIntent({ host, what, ...(what === "run kubeadm join" && { kind: "join" }) });
       if (operation.preview) continue;
       this.changes.push(`${host}: ${what}`);
       operation.log(host, `${what} with the key ${privateKey}`);
