@@ -78,7 +78,7 @@ async function applyMemberSteps(
 export async function previewMembers(
   context: ControlPlaneContext,
   found: Membership | undefined,
-): Promise<readonly string[]> {
+): Promise<void> {
   const { operation, hosts } = context;
   const predicted = predict(found);
   const steps = predicted.map(({ step }) => step);
@@ -89,7 +89,6 @@ export async function previewMembers(
     if (step.kind === "remove" && !step.declaredHost)
       operation.onIntent({ host: subjectOf(step), what: staleIntent });
   }
-  return [];
 }
 
 async function previewHost(

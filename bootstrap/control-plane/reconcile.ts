@@ -1,6 +1,7 @@
 import { parallel } from "../../internal/waiting/parallel.ts";
 import { maintainEtcd } from "./maintain-etcd.ts";
 import { changeMembers, expectedMembership, previewMembers } from "./change-members.ts";
+import type { Membership } from "../etcd/membership.ts";
 import type { Operation } from "../host/operation.ts";
 import { needsCleanupBeforeInit } from "./choose-init-host.ts";
 import { prepareRestore } from "./restore.ts";
@@ -32,65 +33,86 @@ const maxConcurrency = 5;
  * @throws KeelsonError KEELSON_QUORUM_LOST; KEELSON_HOST_UNREACHABLE at the end if a host was unreachable
  */
 export async function reconcileControlPlane(context: ControlPlaneContext): Promise<readonly string[]> {
-  const left = await (context.operation.preview ? preview(context) : changeAll(context));
-  const unreachable = context.hosts.find(({ view }) => view === undefined);
-  if (unreachable) throw unreachable.connectionError;
-  return left;
-}
-
-async function preview(context: ControlPlaneContext): Promise<readonly string[]> {
-  // Both query etcd concurrently, but report in this order.
-  const membership = expectedMembership(context);
-  membership.catch(() => undefined);
-  await maintainEtcd(context);
-  await warnAboutBackups(context);
-  await prepareRestore(context);
-  if (context.isApiAvailable) await updateKubeadmConfig(context);
-  await copyComponentFiles(context);
-  if (context.snapshot) await removeStaleNodes(context);
-  await releaseLostVolumes(context);
-  return previewMembers(context, await membership);
-}
-
-async function changeAll(context: ControlPlaneContext): Promise<readonly string[]> {
-  const ahead = new WorkAhead(context);
+  const mode = context.operation.preview ? "preview" : "update";
+  const run = await startRun(context);
   try {
-    const left = await change(context, ahead);
-    await ahead.end();
-    if (context.snapshot) await restartNodeDaemons(context, await removeStaleNodes(context));
-    await releaseLostVolumes(context);
-    await warnAboutDestinations(context);
-    return left;
+    for (const step of controlPlaneSteps) await step[mode]?.(context, run);
   } catch (error) {
-    await ahead.giveUp();
+    await run.ahead.giveUp();
     throw error;
   }
+  const unreachable = context.hosts.find(({ view }) => view === undefined);
+  if (unreachable) throw unreachable.connectionError;
+  return run.left;
 }
 
-async function change(context: ControlPlaneContext, ahead: WorkAhead): Promise<readonly string[]> {
-  const { operation, initHost, isApiAvailable } = context;
+/** What the steps share. */
+interface Run {
+  readonly ahead: WorkAhead;
+  /** The warnings about removed hosts. */
+  readonly left: string[];
+  /** In an update: the members that differ from the program. */
+  readonly drifted: readonly ControlPlaneHost[];
+  /** In a preview: etcd's members, which are queried while the first steps run. */
+  readonly membership?: Promise<Membership | undefined>;
+}
+
+type Action = (context: ControlPlaneContext, run: Run) => Promise<unknown> | undefined;
+
+/** A host's plan is carried out over several steps. `previewMembers` lists it as a whole. */
+const listedPerHost = undefined;
+
+/** The order protects etcd's quorum. Each step must say how it is previewed. */
+const controlPlaneSteps: readonly Record<"update" | "preview", Action | undefined>[] = [
+  { update: undefined, preview: warnAboutBackups },
+  { update: repairMembers, preview: listedPerHost },
+  { update: prepareRestore, preview: prepareRestore },
+  { update: cleanUpInitHost, preview: listedPerHost },
+  { update: prepareNewHosts, preview: listedPerHost },
+  { update: copyComponentFiles, preview: copyComponentFiles },
+  { update: (context) => context.snapshot && deleteLeaderLeases(context), preview: undefined },
+  { update: maintainEtcd, preview: maintainEtcd },
+  {
+    update: async (context, { left }) => left.push(...(await changeMembers(context))),
+    preview: async (context, { membership }) => previewMembers(context, await membership),
+  },
+  // Each worker's own preview lists its new endpoint.
+  { update: redirectWorkers, preview: undefined },
+  { update: (context, { drifted }) => oneByOne(context, drifted, controlPlanePlan), preview: listedPerHost },
+  { update: storeConfig, preview: storeConfig },
+  { update: (_, { ahead }) => ahead.end(), preview: undefined },
+  { update: finishRestore, preview: finishRestore },
+  { update: warnAboutDestinations, preview: undefined },
+];
+
+async function startRun(context: ControlPlaneContext): Promise<Run> {
+  const run = { ahead: new WorkAhead(context), left: [], drifted: [] };
+  if (context.operation.preview) {
+    const membership = expectedMembership(context);
+    // The step that awaits it reports a failure.
+    membership.catch(() => undefined);
+    return { ...run, membership };
+  }
   const existing = context.hosts.filter(({ view }) => hostStateOf(context, view?.facts) === "complete");
-  const drifted = await withoutFormerMembers(context, existing.filter(hasDrifted));
-  // A serving cluster is changed one host at a time to stay available. One that is down needs all its hosts to start.
-  if (isApiAvailable) await oneByOne(context, drifted, servingPlan);
-  else
-    await onHosts(context, drifted, maxConcurrency, ({ target }) =>
-      runPlan(operation, target, preparationPlan),
-    );
-  const fresh = context.hosts.filter(
-    ({ host, view }) => host.name === initHost || hostStateOf(context, view?.facts) === "blank",
-  );
-  await prepareRestore(context);
-  await cleanUpInitHost(context);
-  await prepareAll(context, fresh, ahead);
-  await copyComponentFiles(context);
-  if (context.snapshot) await deleteLeaderLeases(context);
-  await maintainEtcd(context);
-  const left = await changeMembers(context);
-  await redirectWorkers(context);
-  await oneByOne(context, drifted, controlPlanePlan);
-  if (isApiAvailable || drifted.length > 0) await updateKubeadmConfig(context);
-  return left;
+  return { ...run, drifted: await withoutFormerMembers(context, existing.filter(hasDrifted)) };
+}
+
+/** A serving cluster is changed one host at a time to stay available. One that is down needs all its hosts to start. */
+function repairMembers(context: ControlPlaneContext, { drifted }: Run): Promise<unknown> {
+  if (context.isApiAvailable) return oneByOne(context, drifted, servingPlan);
+  return onHosts(context, drifted, ({ target }) => runPlan(context.operation, target, preparationPlan));
+}
+
+/** An API that was down is back once its hosts are repaired. */
+async function storeConfig(context: ControlPlaneContext, { drifted }: Run): Promise<void> {
+  if (context.isApiAvailable || drifted.length > 0) await updateKubeadmConfig(context);
+}
+
+async function finishRestore(context: ControlPlaneContext): Promise<void> {
+  if (context.snapshot === undefined) return;
+  const staleNodes = await removeStaleNodes(context);
+  if (!context.operation.preview) await restartNodeDaemons(context, staleNodes);
+  await releaseLostVolumes(context);
 }
 
 /**
@@ -117,12 +139,11 @@ async function cleanUpInitHost(context: ControlPlaneContext): Promise<void> {
 }
 
 /** Prepares hosts in parallel. The init host gets a head start and runs its whole plan. */
-async function prepareAll(
-  context: ControlPlaneContext,
-  hosts: readonly ControlPlaneHost[],
-  ahead: WorkAhead,
-): Promise<void> {
+async function prepareNewHosts(context: ControlPlaneContext, { ahead }: Run): Promise<void> {
   const { operation, initHost } = context;
+  const hosts = context.hosts.filter(
+    ({ host, view }) => host.name === initHost || hostStateOf(context, view?.facts) === "blank",
+  );
   const headStart = new HeadStart();
   if (initHost === undefined) headStart.end();
   // Control plane hosts download from the mirror first. Workers start when all of them have finished.
@@ -131,7 +152,7 @@ async function prepareAll(
     onTheWay -= 1;
     if (onTheWay === 0 && initHost !== undefined) ahead.beginWorkers();
   };
-  await onHosts(context, hosts, maxConcurrency, async ({ host, target }) => {
+  await onHosts(context, hosts, async ({ host, target }) => {
     if (host.name === initHost) {
       const supplied = (): void => {
         headStart.end();
@@ -178,11 +199,10 @@ async function oneByOne(
 function onHosts(
   { operation: { signal }, request }: ControlPlaneContext,
   hosts: readonly ControlPlaneHost[],
-  limit: number,
   work: (host: ControlPlaneHost) => Promise<unknown>,
 ): Promise<unknown> {
   const what = `update the control plane of cluster "${request.cluster.name}"`;
-  return parallel(hosts, { what, where: ({ host }) => host.name, limit, signal }, work);
+  return parallel(hosts, { what, where: ({ host }) => host.name, limit: maxConcurrency, signal }, work);
 }
 
 function hasDrifted({ view }: ControlPlaneHost): boolean {
