@@ -38,9 +38,7 @@ export async function reconcileInStages<Result>(
   });
   const first = await inspectStage(operation, request, access);
   await warnOfRejectedPods(first.context);
-  const { restore: _restore, removed: _removed, ...running } = request;
-  const again = { ...running, exists: true, allowNewCluster: false };
-  return runStages(operation, request.cluster.name, workOf(first, reconcileFirst), async () =>
+  return runStages(operation, request, workOf(first, reconcileFirst), async (again) =>
     workOf(await inspectStage(operation, again, access), reconcileControlPlane),
   );
 }

@@ -1,5 +1,6 @@
 import { KeelsonError } from "../../internal/errors.ts";
-import type { Operation } from "../host/operation.ts";
+import type { ApplyControlPlane, Operation } from "../host/operation.ts";
+import { type Repeatable, repeatable } from "../host/repeatable.ts";
 import type { EncryptionPlan } from "./plan.ts";
 import { plain } from "./stages.ts";
 
@@ -21,12 +22,13 @@ const maxStages = 8;
  *
  * @returns the result of the first stage
  */
-export async function runStages<Result>(
+export async function runStages<Request extends Parameters<ApplyControlPlane>[1], Result>(
   operation: Operation,
-  cluster: string,
+  request: Request,
   first: StageWork<Result>,
-  inspectAgain: () => Promise<StageWork>,
+  inspectAgain: (request: Repeatable<Request>) => Promise<StageWork>,
 ): Promise<Result> {
+  const cluster = request.cluster.name;
   let { plan } = first;
   if (plan.needsRewrite) await first.rewrite();
   const result = await first.reconcile();
@@ -36,7 +38,7 @@ export async function runStages<Result>(
   }
   for (let stages = 1; !isLast(plan); stages += 1) {
     if (stages === maxStages) throw unfinished(cluster);
-    const next = await inspectAgain();
+    const next = await inspectAgain(repeatable(request));
     plan = next.plan;
     if (plan.needsRewrite) await next.rewrite();
     await next.reconcile();

@@ -84,14 +84,12 @@ export function pendingHostedControlPlane(
 /** Applies the control plane once, or once for each pass of a CA rotation. */
 async function applyInPasses(place: HostedNamespace, request: HostedRequest): Promise<ControlPlaneState> {
   const isRotated = (request.identity.accepted ?? []).length > 0;
-  const apply: ApplyControlPlane = async (operation, { identity, fullIdentity }) => {
+  const { cluster, on, pods, recorded } = request;
+  const apply: ApplyControlPlane = async (operation, pass) => {
     // A preview that cannot read the host cluster cannot tell that the data is gone.
-    const known = {
-      ...(fullIdentity && { fullIdentity }),
-      ...(place.client === undefined && { allowNewCluster: true }),
-    };
-    await reconcile({ ...place, operation }, { ...request, ...known, identity });
-    return accessOf({ ...request, identity, ...(isRotated && { admin: undefined }) });
+    const wanted = { ...pass, cluster, on, pods, recorded, ...(!place.client && { allowNewCluster: true }) };
+    await reconcile({ ...place, operation }, wanted);
+    return accessOf({ ...wanted, ...(isRotated && { admin: undefined }) });
   };
   if (!isRotated) return apply(place.operation, request);
   return rotate(place.operation, request, apply, installedCas(await observe(place)));
@@ -143,16 +141,11 @@ async function reconcile(place: HostedNamespace, request: HostedRequest): Promis
       },
     };
   };
-  const { restore: _restore, ...restored } = request;
-  await runStages(
-    operation,
-    cluster.name,
-    await inspect(request, versions, prepared.snapshotKey),
-    async () => {
-      await waitForFormerServers(place);
-      return inspect(restored, [cluster.kubernetes]);
-    },
-  );
+  const first = await inspect(request, versions, prepared.snapshotKey);
+  await runStages(operation, request, first, async (again) => {
+    await waitForFormerServers(place);
+    return inspect(again, [cluster.kubernetes]);
+  });
   const { record, etcd, expires } = last;
   if (etcd !== undefined) await finish(place, request, { record, etcd, expires });
 }

@@ -1,6 +1,7 @@
 import type { Identity } from "../../clusters/identity.ts";
 import { type Problem, ProblemsError } from "../../internal/errors.ts";
 import type { ApplyControlPlane, ControlPlaneState, Intent, Operation } from "../host/operation.ts";
+import { repeatable } from "../host/repeatable.ts";
 import { waitForTokenReload, updateClients, finishRotation } from "./clients.ts";
 import { withKeys } from "../identity/component-keys.ts";
 import { readInstalledCas } from "./installed-cas.ts";
@@ -22,7 +23,7 @@ const laterPassIntents: Readonly<Record<Pass, string>> = {
  * with the identity of that pass, so it repairs, resumes and previews in the same way. The last pass needs a run of its
  * own, so that everybody can get the new kubeconfig before the old one stops working.
  *
- * @param apply - Applies the control plane with the identity of one pass.
+ * @param apply - Applies the control plane with the identity of one pass. Only the first has the one-time actions.
  * @param inPods - The CA of a hosted control plane, which no host has.
  * @throws ProblemsError with each unreachable host, which the rotation would lock out
  */
@@ -43,10 +44,10 @@ export async function rotate(
       operation.onIntent(intent);
     },
   };
-  const run = async (pass: Pass): Promise<ControlPlaneState> => {
+  const run = async (pass: Pass, wanted: Request): Promise<ControlPlaneState> => {
     const present = identityAt(identity, pass);
     const staged = {
-      ...request,
+      ...wanted,
       cluster: withKeys(request.cluster, present),
       identity: present,
       fullIdentity: request.identity,
@@ -60,14 +61,15 @@ export async function rotate(
     return state;
   };
   const [first = 3, ...others] = passes;
-  let state = await run(first);
+  let state = await run(first, request);
+  const { left = [] } = state;
   for (const pass of others) {
     // A preview can summarize later passes, but cannot plan them.
     if (operation.preview && intents.length > 0) {
       operation.onIntent({ host: request.cluster.name, what: laterPassIntents[pass] });
       continue;
     }
-    state = await run(pass);
+    state = { ...(await run(pass, repeatable(request))), left };
   }
   // When an earlier rotation finishes here, the latest one counts its CAs as old, although they are still in use.
   const isNewest = identity.ca.certificate === request.identity.ca.certificate;

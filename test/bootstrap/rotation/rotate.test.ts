@@ -1,0 +1,66 @@
+import assert from "node:assert/strict";
+import type { ApplyControlPlane } from "../../../bootstrap/host/operation.ts";
+import { createIdentity, openOperation, rotateIdentity } from "../../../bootstrap/index.ts";
+import { rotate } from "../../../bootstrap/rotation/rotate.ts";
+import { BackupHost } from "../../support/bootstrap/backup-host.ts";
+import { cluster, clusterHost } from "../../support/bootstrap/bootstrap.ts";
+import { startEmptyApi } from "../../support/bootstrap/empty-api.ts";
+import { fakePool } from "../../support/ssh/fake-runner.ts";
+
+type Request = Parameters<ApplyControlPlane>[1];
+
+describe("a CA rotation that meets another operation in one run", () => {
+  const cp1 = { ...clusterHost("controlPlane"), connection: { address: "127.0.0.1", port: 1, user: "root" } };
+
+  /** Rotates the CAs of a running host, and returns the request of each pass and the run's warnings. */
+  async function rotateWith(other: Partial<Request>) {
+    const former = await createIdentity(cluster.name);
+    const identity = await rotateIdentity(former);
+    const api = await startEmptyApi(former, identity);
+    const host = Object.assign(new BackupHost(), { dialer: api.dialer });
+    host.put("/etc/kubernetes/pki/ca.key", former.ca.privateKey);
+    host.put("/etc/kubernetes/pki/ca.crt", former.ca.certificate);
+    const passes: Request[] = [];
+    const apply: ApplyControlPlane = (_, request) => {
+      passes.push(request);
+      const left = (request.removed ?? []).map(({ name }) => `${name} was not reset`);
+      return Promise.resolve({ kubeconfig: "", caCertificate: "", expires: "", left });
+    };
+    try {
+      const request = { cluster, identity, hosts: [cp1], ...other };
+      const { left } = await rotate(openOperation({ pool: fakePool(host) }), request, apply);
+      return { passes, left };
+    } finally {
+      api.stop();
+      host.remove();
+    }
+  }
+
+  it("restores the snapshot once", async () => {
+    const { passes } = await rotateWith({ restore: { snapshot: "nightly" } });
+
+    assert.deepEqual(
+      passes.map(({ restore }) => restore?.snapshot),
+      ["nightly", undefined],
+    );
+  });
+
+  it("removes a host once, and keeps the warning about it", async () => {
+    const { passes, left } = await rotateWith({ removed: [{ ...cp1, name: "cp2" }] });
+
+    assert.deepEqual(
+      passes.map(({ removed = [] }) => removed.length),
+      [1, 0],
+    );
+    assert.deepEqual(left, ["cp2 was not reset"]);
+  });
+
+  it("may create an empty cluster only in the first pass", async () => {
+    const { passes } = await rotateWith({ exists: false, allowNewCluster: true });
+
+    assert.deepEqual(
+      passes.map(({ exists, allowNewCluster = false }) => allowNewCluster || !exists),
+      [true, false],
+    );
+  });
+});
