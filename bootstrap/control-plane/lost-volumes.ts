@@ -31,6 +31,27 @@ export async function releaseLostVolumes({ request, client, operation }: Restore
   }
 }
 
+/** Deletes a claim, if it exists, and the pods that mount it. Waits until it is gone, or replaced by a new one. */
+export async function discardClaim(
+  api: KubeApi,
+  ref: { readonly namespace: string; readonly name: string },
+  claim: PersistentVolumeClaim | undefined,
+): Promise<void> {
+  const { namespace, name } = ref;
+  if (claim !== undefined) await api.deleteByUid(PersistentVolumeClaim, claim);
+  // These pods hold the claim's finalizer, and their kubelet may never confirm that they have stopped.
+  for (const pod of await api.list(Pod, { namespace })) {
+    if (pod.spec?.volumes?.some((each) => each.persistentVolumeClaim?.claimName === name))
+      await api.deleteByUid(Pod, pod, { gracePeriodSeconds: 0 });
+  }
+  await api.waitFor(PersistentVolumeClaim, ref, {
+    what: `the deletion of PersistentVolumeClaim ${namespace}/${name}`,
+    deadlineMs: 180_000,
+    longestPauseMs: 500,
+    until: (found) => found === undefined || found.metadata.uid !== claim?.metadata.uid,
+  });
+}
+
 async function otherNodes(api: KubeApi, lost: string): Promise<readonly NamedNode[]> {
   const others = (await api.list(Node)).filter(({ metadata }) => metadata.name !== lost);
   return others.map(({ metadata: { name, labels = {} } }) => ({ name, labels }));
@@ -41,18 +62,8 @@ async function release(api: KubeApi, { metadata, spec }: PersistentVolume): Prom
   const ref = spec?.claimRef;
   const claim = ref && (await api.get(PersistentVolumeClaim, ref));
   if (claim?.spec.volumeName !== metadata.name) return [];
-  const { name, namespace, uid } = claim.metadata;
+  const { name, namespace } = claim.metadata;
   await api.patch(PersistentVolume, metadata.name, { spec: { persistentVolumeReclaimPolicy: "Retain" } });
-  await api.deleteByUid(PersistentVolumeClaim, claim);
-  // These pods hold the claim's finalizer, and no kubelet is left to confirm that they have stopped.
-  for (const pod of await api.list(Pod, { namespace })) {
-    if (pod.spec?.volumes?.some((each) => each.persistentVolumeClaim?.claimName === name))
-      await api.deleteByUid(Pod, pod, { gracePeriodSeconds: 0 });
-  }
-  await api.waitFor(PersistentVolumeClaim, claim.metadata, {
-    what: `the deletion of PersistentVolumeClaim ${namespace}/${name}`,
-    deadlineMs: 180_000,
-    until: (found) => found?.metadata.uid !== uid,
-  });
+  await discardClaim(api, { namespace, name }, claim);
   return [`${namespace}/${name}`];
 }

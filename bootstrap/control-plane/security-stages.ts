@@ -5,8 +5,7 @@ import { requireRewritten, rewriteSecrets } from "../encryption/rewrite-secrets.
 import { purgeReason, rewriteIntent, runStages, type StageWork } from "../encryption/run-stages.ts";
 import { plain } from "../encryption/stages.ts";
 import { expandCluster, expandHost } from "../hardening/expand.ts";
-import { isGenerated } from "../hardening/generated-files.ts";
-import { rejectedPodWarnings } from "../hardening/rejected-pods.ts";
+import { admissionFlag, warnOfRejectedPods } from "../hardening/rejected-pods.ts";
 import type { Operation } from "../host/operation.ts";
 import { encryptionFlag } from "../static-pods/component-files.ts";
 import type { ControlPlaneContext, ControlPlaneRequest } from "./context.ts";
@@ -37,7 +36,8 @@ export async function reconcileInStages<Result>(
     reconcile: () => reconcile(context),
   });
   const first = await inspectStage(operation, request, access);
-  await warnOfRejectedPods(first.context);
+  const running = admissionFiles(first.context);
+  await warnOfRejectedPods(operation, request.cluster, running, (ask) => ask(access.client));
   return runStages(operation, request, workOf(first, reconcileFirst), async (again) =>
     workOf(await inspectStage(operation, again, access), reconcileControlPlane),
   );
@@ -85,18 +85,7 @@ async function rewrite(context: ControlPlaneContext, { target }: EncryptionPlan)
   if (target !== plain) await purgeEtcdHistory(context, purgeReason);
 }
 
-/** Only the run that introduces the default Pod Security level warns. */
-async function warnOfRejectedPods({
-  operation,
-  request: { cluster },
-  hosts,
-  client,
-  isApiAvailable,
-}: ControlPlaneContext): Promise<void> {
-  const flag = "admission-control-config-file";
-  if (!isApiAvailable || !isGenerated(cluster.controlPlane?.apiServer?.extraArgs?.[flag])) return;
+function admissionFiles({ hosts, isApiAvailable }: ControlPlaneContext): readonly (string | undefined)[] {
   const servers = hosts.map(({ view }) => view?.facts.kubernetes.staticPods?.["kube-apiserver"]);
-  if (servers.some((pod) => isGenerated(pod?.args[flag]?.at(-1)))) return;
-  for (const message of await rejectedPodWarnings(client, operation.signal))
-    operation.onWarning?.({ host: cluster.name, message });
+  return isApiAvailable ? servers.map((pod) => pod?.args[admissionFlag]?.at(-1)) : [];
 }

@@ -7,6 +7,7 @@ import { openClient } from "../api/cluster-api.ts";
 import { planEncryption } from "../encryption/plan.ts";
 import { runStages, type StageWork } from "../encryption/run-stages.ts";
 import type { GeneratedFile } from "../hardening/generated-files.ts";
+import { warnOfRejectedPods } from "../hardening/rejected-pods.ts";
 import type { ApplyControlPlane, ControlPlaneState, Operation, PendingWork } from "../host/operation.ts";
 import { sha256 } from "../host/view.ts";
 import { mintKubeconfig } from "../identity/identity.ts";
@@ -34,8 +35,8 @@ import { replaceLostMember } from "./replace-member.ts";
 import { type Restored, restoreVolumes } from "./restore.ts";
 import { undoRewind } from "./rewind.ts";
 import { deleteHelperPods, diagnose, rollOut, stopComponent } from "./roll-out.ts";
-import { encryptionFacts, rewrite, waitForFormerServers, warnOfRejectedPods } from "./security.ts";
-import { prepareApi, warnOfRemovedApis } from "./tenant-api.ts";
+import { admissionFiles, encryptionFacts, rewrite, waitForFormerServers } from "./security.ts";
+import { prepareApi, warnOfRemovedApis, withApi } from "./tenant-api.ts";
 import { boundVolumes, lostVolumes } from "./volumes.ts";
 
 /**
@@ -61,13 +62,13 @@ export async function applyHostedControlPlane(
       operation.onIntent({ host: cluster.name, what });
       return await accessOf(request);
     }
-    const isRewound = await undoRewind(place, request, await observe(place));
+    const found = await observe(place);
+    const current: Observe = () => (operation.preview ? Promise.resolve(found) : observe(place));
+    const isRewound = await undoRewind(place, request, found);
     // A preview cannot plan what follows, because it would see the outdated objects.
-    if (operation.preview) return await (isRewound ? accessOf(request) : applyInPasses(place, request));
-    const state = await applyInPasses(place, request);
-    const observed = await observe(place);
-    const { record } = observed;
-    return { ...state, ...(record && { data: { record, volumes: await boundVolumes(place, observed) } }) };
+    if (operation.preview && isRewound) return await accessOf(request);
+    const state = await applyInPasses(place, request, current);
+    return operation.preview ? state : { ...state, ...(await cleanUpAndRecord(place, await current())) };
   } finally {
     client?.close();
   }
@@ -81,18 +82,25 @@ export function pendingHostedControlPlane(
   return listPending(operation, request.cluster.name, (quiet) => applyHostedControlPlane(quiet, request));
 }
 
+/** Reads the namespace as it is now. A preview changes nothing, so it reads only once. */
+type Observe = () => Promise<Observed>;
+
 /** Applies the control plane once, or once for each pass of a CA rotation. */
-async function applyInPasses(place: HostedNamespace, request: HostedRequest): Promise<ControlPlaneState> {
+async function applyInPasses(
+  place: HostedNamespace,
+  request: HostedRequest,
+  current: Observe,
+): Promise<ControlPlaneState> {
   const isRotated = (request.identity.accepted ?? []).length > 0;
   const { cluster, on, pods, recorded } = request;
   const apply: ApplyControlPlane = async (operation, pass) => {
     // A preview that cannot read the host cluster cannot tell that the data is gone.
     const wanted = { ...pass, cluster, on, pods, recorded, ...(!place.client && { allowNewCluster: true }) };
-    await reconcile({ ...place, operation }, wanted);
+    await reconcile({ ...place, operation }, wanted, current);
     return accessOf({ ...wanted, ...(isRotated && { admin: undefined }) });
   };
   if (!isRotated) return apply(place.operation, request);
-  return rotate(place.operation, request, apply, installedCas(await observe(place)));
+  return rotate(place.operation, request, apply, installedCas(await current()));
 }
 
 async function accessOf({ admin, identity, cluster }: HostedRequest): Promise<ControlPlaneState> {
@@ -106,20 +114,19 @@ function installedCas({ filesOf, record }: Observed): readonly InstalledCa[] {
   return record?.caKey ? [{ key: record.caKey, certificates: record.caBundle }] : [];
 }
 
-async function reconcile(place: HostedNamespace, request: HostedRequest): Promise<void> {
+async function reconcile(place: HostedNamespace, request: HostedRequest, current: Observe): Promise<void> {
   const { operation } = place;
   const { cluster, restore } = request;
-  const found = await observe(place);
+  const found = await current();
   const planned = planRecord(request, found, Math.floor(Date.now() / 1000));
   const versions = planVersions(request, found);
   await requireExpandable(place, request);
   const [running = cluster.kubernetes] = found.versions;
   const isUpgrade = restore === undefined && running !== cluster.kubernetes;
   if (isUpgrade) await beforeUpgrade(place, request, found);
-  await warnOfRejectedPods(place, request, found);
+  await warnOfRejectedPods(operation, cluster, admissionFiles(found), (ask) => withApi(request, ask));
   await preload(operation, request, { versions, running });
   const prepared = await prepareData(place, request, found, planned);
-  const current = (): Promise<Observed> => (operation.preview ? Promise.resolve(found) : observe(place));
   let last: Pick<Stage, "record"> & Partial<Stage> = prepared;
   const inspect = async (
     wanted: HostedRequest,
@@ -193,7 +200,6 @@ async function finish(place: HostedNamespace, request: HostedRequest, last: Stag
     generation: last.record.generation,
     client: { certificate, privateKey },
   });
-  if (!operation.preview) await deleteUnusedSecrets(place);
 }
 
 interface Stage {
@@ -288,7 +294,9 @@ async function beforeUpgrade(
   operation.onWarning?.({ host: cluster.name, message });
 }
 
-async function deleteUnusedSecrets(place: HostedNamespace): Promise<void> {
-  for (const name of (await observe(place)).unusedSecrets)
+async function cleanUpAndRecord(place: HostedNamespace, observed: Observed): Promise<{ data?: HostedData }> {
+  const { record, unusedSecrets } = observed;
+  for (const name of unusedSecrets)
     await hostApi(place)?.delete(Secret, { namespace: place.namespace, name });
+  return record ? { data: { record, volumes: await boundVolumes(place, observed) } } : {};
 }

@@ -11,8 +11,7 @@ import { purgeReason, rewriteIntent } from "../encryption/run-stages.ts";
 import { plain } from "../encryption/stages.ts";
 import { planPurge } from "../etcd/maintenance.ts";
 import { parseEtcdStatus } from "../etcd/status.ts";
-import { isGenerated } from "../hardening/generated-files.ts";
-import { rejectedPodWarnings } from "../hardening/rejected-pods.ts";
+import { admissionFlag } from "../hardening/rejected-pods.ts";
 import { encryptionFlag } from "../static-pods/component-files.ts";
 import { pathOnHost } from "./components.ts";
 import { type HostedNamespace, type HostedRequest, listIn } from "./context.ts";
@@ -75,25 +74,10 @@ export async function rewrite(
   if (!preview) await purgeHistory(place, request, members);
 }
 
-/** Only the run that introduces the default Pod Security level warns. */
-export async function warnOfRejectedPods(
-  { operation, name }: HostedNamespace,
-  request: HostedRequest,
-  { workloads }: Observed,
-): Promise<void> {
-  const flag = "admission-control-config-file";
-  const { hardening, controlPlane } = request.cluster;
+/** The admission configuration of the API servers, if any is ready. Pure. */
+export function admissionFiles({ workloads }: Observed): readonly (string | undefined)[] {
   const live = workloads.get(api);
-  if (hardening === undefined || controlPlane?.apiServer?.extraArgs?.[flag] !== undefined) return;
-  if (rolloutOf(live).ready === 0 || isGenerated(fileOf(live?.spec.template.spec, flag))) return;
-  const warnings = await withApi(request, (client) => rejectedPodWarnings(client, operation.signal)).catch(
-    (error: unknown) => {
-      // This run may be the one that brings the API back.
-      if (!KeelsonError.is(error) || error.code !== "KEELSON_API_UNAVAILABLE") throw error;
-      return [`cannot tell whether the running pods meet Pod Security: ${error.message}`];
-    },
-  );
-  for (const message of warnings) operation.onWarning?.({ host: name, message });
+  return rolloutOf(live).ready === 0 ? [] : [fileOf(live?.spec.template.spec, admissionFlag)];
 }
 
 async function purgeHistory(place: HostedNamespace, request: HostedRequest, members: number): Promise<void> {

@@ -5,11 +5,12 @@ import {
   Node,
   PersistentVolume,
   PersistentVolumeClaim,
-  Pod,
+  type Pod,
 } from "../../internal/kube/model/kinds.ts";
 import { type NodeSelectorTerm, selectsNode } from "../../internal/kube/model/label-selector.ts";
 import { isConditionTrue } from "../../internal/kube/model/readiness-conditions.ts";
 import type { ContainerState } from "../../internal/kube/model/types/pods.ts";
+import { discardClaim } from "../control-plane/lost-volumes.ts";
 import { type BoundVolume, getIn, type HostedNamespace, hostApi, listIn } from "./context.ts";
 import { claimOf, memberNames, volumeCheck } from "./etcd.ts";
 import type { Observed } from "./observe.ts";
@@ -50,20 +51,9 @@ export function refusalOf({ status }: Pod): ContainerState["terminated"] {
 
 /** Deletes a member's claim and its pod, and waits until that claim is gone. */
 export async function discardVolume(place: HostedNamespace, member: string): Promise<void> {
-  const { namespace } = place;
   const api = hostApi(place);
-  const ref = { namespace, name: claimOf(member) };
-  const claim = await getIn(place, PersistentVolumeClaim, ref.name);
-  if (claim !== undefined) await api?.deleteByUid(PersistentVolumeClaim, claim);
-  const pod = await getIn(place, Pod, member);
-  // The pod's node may never answer again. The next pod shares nothing with it.
-  if (pod !== undefined) await api?.deleteByUid(Pod, pod, { gracePeriodSeconds: 0 });
-  await api?.waitFor(PersistentVolumeClaim, ref, {
-    what: `claim ${namespace}/${ref.name} to be deleted`,
-    deadlineMs: 180_000,
-    longestPauseMs: 500,
-    until: (found) => found === undefined || found.metadata.uid !== claim?.metadata.uid,
-  });
+  const ref = { namespace: place.namespace, name: claimOf(member) };
+  if (api) await discardClaim(api, ref, await api.get(PersistentVolumeClaim, ref));
 }
 
 /** Reads the members' volumes for the stack's state. */

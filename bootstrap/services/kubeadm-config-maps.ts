@@ -104,7 +104,7 @@ export function joinConfigUpdates(
     readonly names: readonly string[];
     readonly kubernetes: string;
     readonly endpoint?: Endpoint;
-    readonly network?: Network;
+    readonly network: Network;
   },
   signal: AbortSignal,
 ): Promise<readonly ConfigMapUpdate[]> {
@@ -121,7 +121,7 @@ export function joinConfigUpdates(
       ...(endpoint && !controlPlaneEndpoint
         ? [[["controlPlaneEndpoint"], hostAndPort(endpoint)] as const]
         : []),
-      ...(network && networking ? networkingChanges(network) : []),
+      ...(networking ? networkingChanges(network) : []),
     ];
   };
   return planUpdate(

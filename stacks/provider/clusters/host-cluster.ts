@@ -1,7 +1,6 @@
 import { accessThrough } from "../../../bootstrap/api/cluster-api.ts";
 import type { HostCluster } from "../../../bootstrap/hosted/context.ts";
 import type { Change } from "../core/changes.ts";
-import { isRestoreFinished } from "../hosts/diff-rules.ts";
 import {
   clusterOrPlaceholder,
   type HostRecord,
@@ -42,12 +41,9 @@ export function hostClusterOf({ kubeconfig = "", managed, restored }: HostCluste
   };
 }
 
-/** Whether a change below the input `on` only affects how the host cluster is reached, or ends its restore. */
-export function isHostClusterAccess(
-  [head, next, part, , field]: Change["parts"],
-  kind: Change["kind"],
-): boolean {
+/** Whether a change below the input `on` only affects how the host cluster is reached. */
+export function isHostClusterAccess([head, next, part, , field]: Change["parts"]): boolean {
   const isOfCluster =
     next === "managed" && (part === "cluster" || field === "connection" || field === "mirror");
-  return head === "on" && (next === "kubeconfig" || isOfCluster || isRestoreFinished([next ?? ""], kind));
+  return head === "on" && (next === "kubeconfig" || isOfCluster);
 }

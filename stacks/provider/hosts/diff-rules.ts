@@ -16,8 +16,9 @@ export function hostField([head, next, field]: Change["parts"]): unknown {
 }
 
 /** Whether a change only removes the inputs of a restore, which happens in the run after it and needs no update. */
-export function isRestoreFinished([head]: Change["parts"], kind: Change["kind"]): boolean {
-  return (head === "restore" || head === "restored") && kind === "delete";
+export function isRestoreFinished([head, next]: Change["parts"], kind: Change["kind"]): boolean {
+  const input = head === "on" ? next : head;
+  return (input === "restore" || input === "restored") && kind === "delete";
 }
 
 /** Whether a change is in a setting that only affects the control plane. */

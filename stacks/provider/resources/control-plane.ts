@@ -117,7 +117,7 @@ export const controlPlane: Resource<ControlPlaneInputs, ControlPlaneOutputs> = {
   diff: {
     ignores: (parts, kind) =>
       isConnection(parts) ||
-      isHostClusterAccess(parts, kind) ||
+      isHostClusterAccess(parts) ||
       (ignoredInputs.has(String(parts[0])) && !getsRecoveryKey(parts, kind)) ||
       isRestoreFinished(parts, kind) ||
       isGenerationRemoved(parts, kind),

@@ -51,7 +51,7 @@ export const hostedEndpoint: Resource<HostedEndpointInputs, HostedEndpointOutput
   refreshBeforeUpdate: true,
   diff: {
     ignores: (parts, kind) =>
-      isHostClusterAccess(parts, kind) ||
+      isHostClusterAccess(parts) ||
       parts[1] === "managed" ||
       parts[0] === "needs" ||
       parts[0] === "adopted" ||

@@ -126,7 +126,11 @@ describe("the records of an endpoint", () => {
   it("carry the names for certificates, which come before the endpoint", async () => {
     const names = apiServerNames(local, controlPlane);
     const client = await apiWith({ "kubeadm-config": kubeadm("10.0.0.11:6443", ["10.0.0.11"]) });
-    const [record] = await joinConfigUpdates(client, { names, kubernetes: "1.35.12" }, signal);
+    const [record] = await joinConfigUpdates(
+      client,
+      { names, kubernetes: "1.35.12", network: cluster.network },
+      signal,
+    );
     assert.deepEqual(parse(record?.data["ClusterConfiguration"] ?? ""), {
       clusterName: "edge",
       kubernetesVersion: "v1.35.12",
@@ -135,12 +139,22 @@ describe("the records of an endpoint", () => {
       etcd,
     });
     const right = await apiWith({ "kubeadm-config": kubeadm("10.0.0.11:6443", names) });
-    assert.deepEqual(await joinConfigUpdates(right, { names, kubernetes: "1.35.4" }, signal), []);
-    assert.deepEqual(await joinConfigUpdates(await apiWith({}), { names, kubernetes: "1.36.3" }, signal), []);
+    assert.deepEqual(
+      await joinConfigUpdates(right, { names, kubernetes: "1.35.4", network: cluster.network }, signal),
+      [],
+    );
+    assert.deepEqual(
+      await joinConfigUpdates(
+        await apiWith({}),
+        { names, kubernetes: "1.36.3", network: cluster.network },
+        signal,
+      ),
+      [],
+    );
   });
 
   it("get an endpoint before a control plane joins only if kubeadm was given none", async () => {
-    const wanted = { names: [], kubernetes: "1.35.12", endpoint: local.endpoint };
+    const wanted = { names: [], kubernetes: "1.35.12", network: cluster.network, endpoint: local.endpoint };
     const endpointAfter = async (controlPlaneEndpoint: string): Promise<unknown> => {
       const client = await apiWith({ "kubeadm-config": kubeadm(controlPlaneEndpoint, []) });
       const [record] = await joinConfigUpdates(client, wanted, signal);
@@ -173,7 +187,11 @@ describe("the records of an endpoint", () => {
     const featureGates = { NodeLocalCRISocket: true, RootlessControlPlane: false };
     const client = await apiWith({ "kubeadm-config": { ClusterConfiguration: stringify({ featureGates }) } });
 
-    const [record] = await joinConfigUpdates(client, { names: [], kubernetes: "1.37.3" }, signal);
+    const [record] = await joinConfigUpdates(
+      client,
+      { names: [], kubernetes: "1.37.3", network: cluster.network },
+      signal,
+    );
 
     assert.deepEqual(parse(record?.data["ClusterConfiguration"] ?? ""), {
       apiServer: { certSANs: [] },
