@@ -15,7 +15,7 @@ import { replacementPolicies } from "./replacement-policies.ts";
 import { sharedOutput, StackView } from "./core/stack-view.ts";
 import { migrate, migrateState, withFormatVersion } from "./core/state-migrations.ts";
 import type { EngineLog } from "./core/progress.ts";
-import { priorOf } from "./core/prior.ts";
+import { attemptsAfter, priorOf } from "./core/prior.ts";
 import type { AnyResource, CallMode, Prior } from "./core/resource.ts";
 import { mergeOutputs, type ResourceState, markedValues } from "./core/state.ts";
 import { hasUnknown, isValueRecord, unwrapSecret, reveal, type Value } from "./core/values.ts";
@@ -199,7 +199,7 @@ export class Provider {
       });
       return outcome(resource, stored.id, { ...outputs, ...(!preview && sharedOutput(resource, inputs)) });
     } catch (error) {
-      const unfinished = { reason: call.explain(error), inputs: withFormatVersion(resource, inputs) };
+      const unfinished = { reason: call.explain(error), ...attemptsAfter(resource, stored, inputs) };
       throw this.#failed(resource, call, error, () => ({
         id: stored.id,
         outputs: mergeOutputs(resource, { before: stored.outputs, outputs: {}, unfinished }),

@@ -21,6 +21,7 @@ export function realBackend(): ProviderBackend {
   const driversByFleet = new Map<string | undefined, Promise<MachineDriver>>();
   return {
     bootstrap: { ...bootstrap, hostsWithoutImage, loadImage, releaseImage },
+    hosted: () => import("../../../bootstrap/hosted/index.ts"),
     createIdentity: bootstrap.createIdentity,
     rotateIdentity: bootstrap.rotateIdentity,
     mintKubeconfig: bootstrap.mintKubeconfig,

@@ -9,6 +9,7 @@ import type {
   ResetHosts,
   CompleteEndpointChange,
 } from "../../../bootstrap/host/operation.ts";
+import type * as hosted from "../../../bootstrap/hosted/control-plane.ts";
 import type * as images from "../../../bootstrap/artifacts/load-image.ts";
 import type { RunLeases } from "../../../bootstrap/lease/run-leases.ts";
 import type { checkNetwork } from "../../../bootstrap/network-check/check-network.ts";
@@ -28,6 +29,8 @@ import type { checkDrains } from "../../../bootstrap/upgrade/check-drains.ts";
 /** Everything outside Pulumi that the resources use. Tests substitute a fake. */
 export interface ProviderBackend {
   readonly bootstrap: Bootstrap;
+  /** Loads the code for hosted control planes, which most stacks do not need. */
+  readonly hosted: () => Promise<typeof hosted>;
   readonly createIdentity: (clusterName: string) => Promise<Identity>;
   /** Creates new CAs and keys for a cluster. */
   readonly rotateIdentity: (identity: Identity) => Promise<Identity>;

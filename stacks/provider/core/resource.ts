@@ -56,6 +56,8 @@ export interface Prior<Inputs, Outputs> {
   readonly inputs: Inputs;
   /** The inputs of the last run that finished, or of a creation that failed. The outputs belong to these. */
   readonly lastCompleted: Inputs;
+  /** The inputs of the updates that have failed since, oldest first. Use them through prior.ts. @default [] */
+  readonly failed?: readonly Inputs[];
   readonly outputs: Partial<Outputs>;
 }
 
@@ -108,6 +110,10 @@ export interface Resource<Inputs, Outputs> {
   /** The names of all outputs. */
   readonly outputs: readonly (keyof Outputs & string)[];
   readonly secretOutputs: readonly (keyof Outputs & string)[];
+  /** Outputs that only some resources of the type have. A preview does not show them as unknown. @default [] */
+  readonly optionalOutputs?: readonly (keyof Outputs & string)[];
+  /** Whether the state keeps the inputs of all updates that fail in a row. @default - it keeps the last ones */
+  readonly keepsAllAttempts?: boolean;
   /** Whether a plain `pulumi up` reads the live state first, so that it repairs drift. */
   readonly refreshBeforeUpdate: boolean;
   /** Overrides `refreshBeforeUpdate` for an individual resource. @default - `refreshBeforeUpdate` applies to all */

@@ -28,6 +28,8 @@ export interface Unfinished {
   readonly reason: string;
   /** The inputs of a failed update. Pulumi itself only stores its outputs. */
   readonly inputs?: Value;
+  /** Those of the updates that failed before it, oldest first. */
+  readonly earlier?: readonly Value[];
 }
 
 export interface OutputUpdate {
@@ -52,7 +54,8 @@ export function mergeOutputs(resource: AnyResource, update: OutputUpdate): Value
     if (given !== undefined) return [[name, mark(resource, name, toValue(given))]];
     const old = before[name];
     if (old !== undefined) return [[name, mark(resource, name, old)]];
-    return update.preview === true ? [[name, mark(resource, name, unknown)]] : [];
+    const isUnknown = update.preview === true && resource.optionalOutputs?.includes(name) !== true;
+    return isUnknown ? [[name, mark(resource, name, unknown)]] : [];
   });
   const kept = update.keepUnfinished === true ? before[unfinishedKey] : undefined;
   const unfinished = update.unfinished === undefined ? kept : store(update.unfinished);
@@ -65,9 +68,13 @@ export function mergeOutputs(resource: AnyResource, update: OutputUpdate): Value
 }
 
 /** The inputs are stored as one secret, because they may contain secrets and are too long to display. */
-function store({ reason, inputs }: Unfinished): Value {
+function store({ reason, inputs, earlier = [] }: Unfinished): Value {
   const [firstLine = ""] = reason.split("\n");
-  return inputs === undefined ? { reason: firstLine } : { reason: firstLine, inputs: new Secret(inputs) };
+  return {
+    reason: firstLine,
+    ...(inputs !== undefined && { inputs: new Secret(inputs) }),
+    ...(earlier.length > 0 && { earlier: new Secret(earlier) }),
+  };
 }
 
 /**
@@ -77,14 +84,16 @@ function store({ reason, inputs }: Unfinished): Value {
 export function markedValues({ inputs, outputs }: ResourceState): readonly Value[] {
   if (!isValueRecord(outputs)) return [inputs, outputs];
   const { [unfinishedKey]: _unfinished, ...others } = outputs;
-  const tried = triedInputs(outputs) ?? null;
-  return secretTexts(tried).length > 0 ? [inputs, others, tried] : [inputs, outputs];
+  const tried = triedInputs(outputs);
+  return tried.every((each) => secretTexts(each).length > 0) ? [inputs, others, ...tried] : [inputs, outputs];
 }
 
-/** The inputs of a failed update, if these outputs have them. */
-export function triedInputs(outputs: ValueRecord): Value | undefined {
-  const unfinished = unwrapSecret(outputs[unfinishedKey]);
-  return isValueRecord(unfinished) ? unwrapSecret(unfinished["inputs"]) : undefined;
+/** The inputs of the failed updates that these outputs record, oldest first. */
+export function triedInputs(outputs: Value): readonly Value[] {
+  const unfinished = isValueRecord(outputs) ? unwrapSecret(outputs[unfinishedKey]) : undefined;
+  if (!isValueRecord(unfinished)) return [];
+  const earlier = (unwrapSecret(unfinished["earlier"]) ?? []) as readonly Value[];
+  return [...earlier, unfinished["inputs"]].map(unwrapSecret).filter((each) => each !== undefined);
 }
 
 function mark(resource: AnyResource, name: string, value: Value): Value {

@@ -4,15 +4,10 @@ import {
   firstServer,
   renewedWithIdentity,
 } from "../../../bootstrap/api/admin-credential.ts";
-import type {
-  ApplyControlPlane,
-  ControlPlaneState,
-  ReachableHost,
-  Restore,
-} from "../../../bootstrap/host/operation.ts";
+import { accessThrough } from "../../../bootstrap/api/cluster-api.ts";
+import type { ApplyControlPlane, ControlPlaneState, Restore } from "../../../bootstrap/host/operation.ts";
 import type { HostedData, HostedRequest } from "../../../bootstrap/hosted/context.ts";
 import { renewBeforeMs, renewOnUpgradeMs } from "../../../bootstrap/identity/leaves.ts";
-import type { HeldCluster } from "../../../bootstrap/lease/run-leases.ts";
 import type { Cluster } from "../../../clusters/cluster.ts";
 import { clientServers } from "../../../clusters/endpoint.ts";
 import { pickDefined } from "../../../internal/validation/pick-defined.ts";
@@ -35,7 +30,6 @@ import {
 } from "../clusters/host-cluster.ts";
 import {
   type HostRecord,
-  clusterAccessOf,
   clusterOrPlaceholder,
   identityOrPlaceholder,
   previewsStart,
@@ -44,6 +38,7 @@ import {
   startedHosts,
 } from "../hosts/hosts.ts";
 import { type Joining, recordingJoins } from "../clusters/joins.ts";
+import { mayExist } from "../core/prior.ts";
 import type { Call, Drifting, Prior, Resource } from "../core/resource.ts";
 import {
   anyObject,
@@ -96,6 +91,10 @@ export interface ControlPlaneOutputs extends Drifting, Joining {
   readonly data?: HostedData;
 }
 
+type PriorControlPlane = Prior<ControlPlaneInputs, ControlPlaneOutputs>;
+
+type Request = Parameters<ApplyControlPlane>[1] & Pick<HostedRequest, "recorded">;
+
 /** These only affect how the control plane is first started or later changed, so changing them needs no update. */
 const ignoredInputs = new Set(["identity", "allowNewCluster", "ahead", "drain", "hostDrains", "windows"]);
 
@@ -113,6 +112,8 @@ export const controlPlane: Resource<ControlPlaneInputs, ControlPlaneOutputs> = {
     "data",
   ],
   secretOutputs: ["kubeconfig"],
+  optionalOutputs: ["data"],
+  keepsAllAttempts: true,
   refreshBeforeUpdate: true,
   diff: {
     ignores: (parts, kind) =>
@@ -138,32 +139,17 @@ export const controlPlane: Resource<ControlPlaneInputs, ControlPlaneOutputs> = {
   ),
   id: ({ clusterId = "" }) => clusterId,
   async create(call, inputs) {
-    const before = { exists: false, removed: [] };
-    return { outputs: await recordingJoins(call, undefined, (watched) => apply(watched, inputs, before)) };
+    const request = await requestOf(call, inputs);
+    return { outputs: await recordingJoins(call, undefined, (watched) => apply(watched, inputs, request)) };
   },
   async update(call, inputs, prior) {
     if (previewsStart(call, startedHosts(inputs.hosts, prior.inputs.hosts))) return {};
+    const request = await requestOf(call, inputs, prior);
     const kubeconfig = await usableKubeconfig(inputs, prior);
-    // A removed host may still be the only one that runs the cluster. Before a restore, it is considered lost.
-    const former = { ...prior.lastCompleted.hosts, ...prior.inputs.hosts };
-    const hosts = { ...(inputs.restore ? {} : former), ...inputs.hosts };
-    const held =
-      kubeconfig === undefined
-        ? call
-        : await withClusterLease(call, leaseTarget({ ...inputs, hosts }, kubeconfig));
-    // A restore replaces the Lease with the snapshot's, which looks like a takeover. The hosts' locks keep other runs out meanwhile.
-    if (inputs.restore && !call.operation.preview) await call.backend.leases.release(inputs.clusterId);
-    const before = {
-      exists: kubeconfig !== undefined,
-      removed: removedHosts(inputs, prior),
-      keepsFormer: trustsPreviousCas(inputs, prior),
-      recorded: prior.outputs.data,
-      ...(inputs.restore && { leavingNodes: previousWorkers(prior) }),
-    };
     const changed = await recordingJoins(
-      inputs.restore ? call : held,
+      await withLease(call, inputs, request, kubeconfig),
       inputs.allowNewCluster === true ? undefined : prior.outputs,
-      (watched) => apply(watched, withRemovedDrains(inputs, prior), before, prior.lastCompleted.hosts),
+      (watched) => apply(watched, inputs, request),
     );
     // The rest of a preview logs in with this output, and the update stores another.
     const isStandIn = call.operation.preview && kubeconfig !== prior.outputs.kubeconfig;
@@ -171,14 +157,7 @@ export const controlPlane: Resource<ControlPlaneInputs, ControlPlaneOutputs> = {
   },
   async read(call, prior) {
     const { inputs, outputs } = prior;
-    const exists = outputs.kubeconfig !== undefined;
-    const before = {
-      exists,
-      removed: removedHosts(inputs, prior),
-      keepsFormer: trustsPreviousCas(inputs, prior),
-      recorded: outputs.data,
-    };
-    const request = { ...(await requestOf(call, inputs, before.removed)), ...before, ...knownAdmin(prior) };
+    const request = { ...(await requestOf(call, inputs, prior)), ...knownAdmin(prior) };
     const watch = new ExpiryWatch(call);
     const found = await (await operationsOf(call, inputs)).pendingControlPlane(watch.operation, request);
     if (found === undefined) return "unchanged";
@@ -195,7 +174,7 @@ export const controlPlane: Resource<ControlPlaneInputs, ControlPlaneOutputs> = {
 /** Leaves out a new kubeconfig while the stored one works. */
 function changedOutputs(
   inputs: ControlPlaneInputs,
-  prior: Prior<ControlPlaneInputs, ControlPlaneOutputs>,
+  prior: PriorControlPlane,
   changed: Partial<ControlPlaneOutputs>,
 ): Partial<ControlPlaneOutputs> {
   const { caCertificate = prior.outputs.caCertificate } = changed;
@@ -208,23 +187,30 @@ function changedOutputs(
 /** The stored kubeconfig, whose certificate may have expired. */
 async function usableKubeconfig(
   { identity }: ControlPlaneInputs,
-  { outputs: { kubeconfig } }: Prior<ControlPlaneInputs, ControlPlaneOutputs>,
+  { outputs: { kubeconfig } }: PriorControlPlane,
 ): Promise<string | undefined> {
   return kubeconfig && identity ? renewedWithIdentity(kubeconfig, identity) : kubeconfig;
 }
 
-function leaseTarget(
-  { cluster, clusterId = "", hosts }: ControlPlaneInputs,
-  kubeconfig: string,
-): HeldCluster {
-  const known = clusterOrPlaceholder(cluster);
-  return { name: known.name, clusterId, access: clusterAccessOf(known, kubeconfig, hosts) };
+async function withLease(
+  call: Call,
+  { clusterId = "", restore }: ControlPlaneInputs,
+  { cluster, hosts, removed = [] }: Request,
+  kubeconfig = "",
+): Promise<Call> {
+  // A removed host may still be the only one that runs the cluster. Before a restore, it is considered lost.
+  const access = accessThrough(cluster, kubeconfig, restore ? hosts : [...hosts, ...removed]);
+  const held = await withClusterLease(call, { name: cluster.name, clusterId, access });
+  if (restore === undefined) return held;
+  // A restore replaces the Lease with the snapshot's, which looks like a takeover. The hosts' locks keep other runs out meanwhile.
+  if (!call.operation.preview) await call.backend.leases.release(clusterId);
+  return call;
 }
 
 /** Whether the previous admin kubeconfig still works, so that no dependent resource has to change. */
 function keepsAccess(
   { cluster }: ControlPlaneInputs,
-  { outputs, lastCompleted }: Prior<ControlPlaneInputs, ControlPlaneOutputs>,
+  { outputs, lastCompleted }: PriorControlPlane,
 ): boolean {
   // A failed update stores no kubeconfig, so this one is for the endpoint of the last completed run.
   const { endpoint, name } = lastCompleted.cluster;
@@ -236,9 +222,7 @@ function keepsAccess(
 }
 
 /** Reuses the stored kubeconfig while it is valid, so that Read does not have to load the X.509 library. */
-function knownAdmin(
-  prior: Prior<ControlPlaneInputs, ControlPlaneOutputs>,
-): Pick<Parameters<ApplyControlPlane>[1], "admin"> {
+function knownAdmin(prior: PriorControlPlane): Pick<Request, "admin"> {
   const { kubeconfig = "", expires = "" } = prior.outputs;
   const isGood = keepsAccess(prior.inputs, prior) && !trustsPreviousCas(prior.inputs, prior);
   return isGood ? { admin: { kubeconfig, expires } } : {};
@@ -247,7 +231,7 @@ function knownAdmin(
 /** Whether the previous CAs must remain in use, because the stored kubeconfig trusts only them. */
 function trustsPreviousCas(
   { identity }: ControlPlaneInputs,
-  { outputs: { caCertificate = "" } }: Prior<ControlPlaneInputs, ControlPlaneOutputs>,
+  { outputs: { caCertificate = "" } }: PriorControlPlane,
 ): boolean {
   return identity !== undefined && !caCertificate.startsWith(identity.ca.certificate);
 }
@@ -257,65 +241,16 @@ function getsRecoveryKey(parts: Change["parts"], kind: Change["kind"]): boolean 
   return parts.join() === (kind === "add" ? "identity,recovery" : "identity,recovery,key");
 }
 
-/** The nodes that have a WorkerNode resource, which drains them and checks their volumes before removing them. */
-function previousWorkers({
-  inputs,
-  lastCompleted,
-}: Prior<ControlPlaneInputs, ControlPlaneOutputs>): string[] {
-  return Object.values({ ...lastCompleted.ahead, ...inputs.ahead }).map(({ nodeName }) => nodeName);
-}
-
-/**
- * Hosts that an earlier run declared, even an interrupted one, and this run does not. A new address counts as a new
- * host.
- */
-function removedHosts(
-  { hosts }: ControlPlaneInputs,
-  { inputs, lastCompleted }: Prior<ControlPlaneInputs, ControlPlaneOutputs>,
-): readonly ReachableHost[] {
-  const addresses = new Set(Object.values(hosts).map(({ nodeAddress }) => nodeAddress));
-  const before = [...toReachableHosts(lastCompleted.hosts), ...toReachableHosts(inputs.hosts)];
-  const gone = before.filter(({ nodeAddress }) => !addresses.has(nodeAddress));
-  return [...new Map(gone.map((host) => [host.nodeAddress, host])).values()];
-}
-
-/** A removed host is drained with the policy that it was last declared with, or else with the control plane's current one. */
-function withRemovedDrains(
-  inputs: ControlPlaneInputs,
-  { inputs: tried, lastCompleted }: Prior<ControlPlaneInputs, ControlPlaneOutputs>,
-): ControlPlaneInputs {
-  // A failed removal was attempted without the host.
-  const earlier = Object.entries(lastCompleted.hostDrains ?? {}).filter(([name]) => !(name in tried.hosts));
-  const removed = [...earlier, ...Object.entries(tried.hostDrains ?? {})].filter(
-    ([name]) => !(name in inputs.hosts),
-  );
-  return { ...inputs, hostDrains: { ...Object.fromEntries(removed), ...inputs.hostDrains } };
-}
-
-function drainsOf(
-  { hosts, drain = {}, hostDrains = {} }: ControlPlaneInputs,
-  removed: readonly ReachableHost[] = [],
-): Record<string, DrainPolicy> {
-  const names = [...Object.keys(hosts), ...removed.map(({ name }) => name)];
-  return Object.fromEntries(names.map((name) => [name, hostDrains[name] ?? drain]));
-}
-
 async function apply(
   call: Call,
   inputs: ControlPlaneInputs,
-  before: Pick<HostedRequest, "exists" | "removed" | "keepsFormer" | "leavingNodes" | "recorded">,
-  former: ControlPlaneInputs["hosts"] = {},
+  request: Request,
 ): Promise<Partial<ControlPlaneOutputs>> {
-  const { operation } = call;
-  const { restore } = inputs;
-  const declared = await requestOf(call, inputs, before.removed);
-  const hosts = declared.hosts.map((host) => withFormerHooks(host, former[host.name]));
-  const request = { ...declared, hosts, ...before, ...(restore && { restore }) };
   const watch = new ExpiryWatch(call);
   const state: ControlPlaneState & Pick<ControlPlaneOutputs, "data"> = await (
     await operationsOf(call, inputs)
-  ).applyControlPlane(watch.operation, request);
-  if (operation.preview) return {};
+  ).applyControlPlane(watch.operation, { ...request, ...pickDefined(inputs, ["restore"]) });
+  if (call.operation.preview) return {};
   for (const line of state.left ?? []) call.warn(line);
   const { kubeconfig, caCertificate, expires } = state;
   const certificates = watch.collect(request.identity, certificateHolders(inputs));
@@ -331,15 +266,13 @@ async function apply(
   };
 }
 
-/** The code for hosted control planes is loaded on demand. */
 async function operationsOf(
   { backend }: Call,
   { cluster: { hosted }, on, pods }: ControlPlaneInputs,
 ): Promise<Pick<Bootstrap, "applyControlPlane" | "pendingControlPlane">> {
   if (hosted === undefined || on === undefined || pods === undefined) return backend.bootstrap;
-  const { applyHostedControlPlane, pendingHostedControlPlane } =
-    await import("../../../bootstrap/hosted/index.ts");
-  const complete = (request: Parameters<ApplyControlPlane>[1]): HostedRequest => ({
+  const { applyHostedControlPlane, pendingHostedControlPlane } = await backend.hosted();
+  const complete = (request: Request): HostedRequest => ({
     ...request,
     cluster: { ...request.cluster, hosted },
     on: hostClusterOf(on),
@@ -355,21 +288,43 @@ function certificateHolders({ cluster: { hosted }, hosts }: ControlPlaneInputs):
   return hosted ? [hosted.on] : Object.keys(hosts);
 }
 
+/** The request for a read, a preview or an update. It has no `restore`, which a read must not repeat. */
 async function requestOf(
   call: Call,
   inputs: ControlPlaneInputs,
-  removed: readonly ReachableHost[] | undefined,
-): Promise<Parameters<ApplyControlPlane>[1]> {
-  const { cluster, identity, hosts, allowNewCluster, ahead = {}, windows = [] } = inputs;
+  prior?: PriorControlPlane,
+): Promise<Request> {
+  const { cluster, identity, drain = {}, ahead = {}, windows = [] } = inputs;
+  const declared = membersOf(inputs);
+  // A new address counts as a new host.
+  const removed = mayExist(prior, "address", membersOf).filter(({ address }) =>
+    declared.every((member) => member.address !== address),
+  );
+  const workers = mayExist(prior, "nodeName", (each) => Object.values(each.ahead ?? {}));
   return {
     cluster: clusterOrPlaceholder(cluster),
     identity: await identityOrPlaceholder(call, identity, cluster.name),
-    hosts: toReachableHosts(hosts),
+    hosts: declared.map(({ host }) => withFormerHooks(host, prior?.lastCompleted.hosts[host.name])),
+    removed: removed.map(({ host }) => host),
+    drains: Object.fromEntries(
+      [...removed, ...declared].map(({ host, ownDrain }) => [host.name, ownDrain ?? drain]),
+    ),
     ahead: toReachableHosts(ahead),
-    drains: drainsOf(inputs, removed),
+    // Their WorkerNode resources drain them and check their volumes before removing them.
+    leavingNodes: workers.map(({ nodeName }) => nodeName),
     windows: cluster.controlPlane?.schedulable === true ? windows : [],
-    ...(allowNewCluster === undefined ? {} : { allowNewCluster }),
+    exists: prior?.outputs.kubeconfig !== undefined,
+    ...(prior && { keepsFormer: trustsPreviousCas(inputs, prior), recorded: prior.outputs.data }),
+    ...pickDefined(inputs, ["allowNewCluster"]),
   };
+}
+
+function membersOf({ hosts, hostDrains = {} }: ControlPlaneInputs) {
+  return toReachableHosts(hosts).map((host) => ({
+    host,
+    address: host.nodeAddress,
+    ownDrain: hostDrains[host.name],
+  }));
 }
 
 function renewal(

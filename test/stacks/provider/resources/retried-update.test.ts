@@ -55,7 +55,7 @@ describe("an update that is repeated after a failure", () => {
 
     await harness.update("ControlPlane", state, replaced);
 
-    assert.deepEqual(routes, ["cp1", "cp2"]);
+    assert.deepEqual(routes, ["cp2", "cp1"]);
   });
 
   it("replaces a kubeconfig that an earlier release kept for the former endpoint", async () => {

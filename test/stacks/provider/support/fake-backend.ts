@@ -98,6 +98,8 @@ export class FakeWorld implements ProviderBackend {
     pendingWorker: (operation) => this.#pending("pendingWorker", operation),
   };
 
+  hosted: ProviderBackend["hosted"] = () => import("../../../../bootstrap/hosted/index.ts");
+
   /** The driver that works on this computer. */
   chosenDriver: DriverKind = "nspawn";
 
