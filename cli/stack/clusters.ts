@@ -14,7 +14,7 @@ import type { CertificateExpiry } from "../../stacks/provider/clusters/certifica
 import type {
   ControlPlaneInputs,
   ControlPlaneOutputs,
-} from "../../stacks/provider/resources/control-plane.ts";
+} from "../../stacks/provider/clusters/control-plane-properties.ts";
 import type { WorkerNodeInputs } from "../../stacks/provider/resources/worker-node.ts";
 import type { ArtifactRecord } from "../../internal/toolchain/bundle/bundle.ts";
 import type { ExtraImage } from "../../internal/toolchain/image-recipes.ts";

@@ -1,45 +1,22 @@
-import { isDeepStrictEqual } from "node:util";
-import {
-  clientCertificate,
-  firstServer,
-  renewedWithIdentity,
-} from "../../../bootstrap/api/admin-credential.ts";
 import { accessThrough } from "../../../bootstrap/api/cluster-api.ts";
-import type { ApplyControlPlane, ControlPlaneState, Restore } from "../../../bootstrap/host/operation.ts";
-import type { HostedData, HostedRequest } from "../../../bootstrap/hosted/context.ts";
-import { renewBeforeMs, renewOnUpgradeMs } from "../../../bootstrap/identity/leaves.ts";
-import type { Cluster } from "../../../clusters/cluster.ts";
-import { clientServers } from "../../../clusters/endpoint.ts";
+import type { ControlPlaneState } from "../../../bootstrap/host/operation.ts";
 import { pickDefined } from "../../../internal/validation/pick-defined.ts";
-import type { MaintenanceWindow } from "../../../clusters/maintenance-window.ts";
-import type { DrainPolicy } from "../../../internal/kube/drain-blockers.ts";
-import type { Identity } from "../../../clusters/identity.ts";
-import type { HostedPods } from "../../../clusters/settings/hosted.ts";
-import type { ArtifactRecord } from "../../../internal/toolchain/bundle/bundle.ts";
 import { anyText, record } from "../../../internal/validation/schema.ts";
 import { withArtifacts } from "../core/artifacts.ts";
-import type { Bootstrap } from "../core/backend.ts";
 import type { Change } from "../core/changes.ts";
-import { type CertificateExpiry, ExpiryWatch, warnOfExpiry } from "../clusters/certificate-expiry.ts";
+import { keepsAccess, knownAdmin, pendingRenewal, usableKubeconfig } from "../clusters/admin-kubeconfig.ts";
+import { ExpiryWatch, warnOfExpiry } from "../clusters/certificate-expiry.ts";
 import { withClusterLease } from "../clusters/cluster-lease.ts";
-import {
-  type HostClusterInputs,
-  hostClusterOf,
-  hostClusterSchema,
-  isHostClusterAccess,
-} from "../clusters/host-cluster.ts";
-import {
-  type HostRecord,
-  clusterOrPlaceholder,
-  identityOrPlaceholder,
-  previewsStart,
-  toReachableHosts,
-  withFormerHooks,
-  startedHosts,
-} from "../hosts/hosts.ts";
-import { type Joining, recordingJoins } from "../clusters/joins.ts";
-import { mayExist } from "../core/prior.ts";
-import type { Call, Drifting, Prior, Resource } from "../core/resource.ts";
+import type {
+  ControlPlaneInputs,
+  ControlPlaneOutputs,
+  PriorControlPlane,
+} from "../clusters/control-plane-properties.ts";
+import { type ControlPlaneRequest, operationsOf, requestOf } from "../clusters/control-plane-request.ts";
+import { hostClusterSchema, isHostClusterAccess } from "../clusters/host-cluster.ts";
+import { previewsStart, startedHosts } from "../hosts/hosts.ts";
+import { recordingJoins } from "../clusters/joins.ts";
+import type { Call, Resource } from "../core/resource.ts";
 import {
   anyObject,
   clusterSchema,
@@ -51,49 +28,6 @@ import {
   resourceInputs,
 } from "../core/schemas.ts";
 import { isGenerationRemoved, isConnection, isRestoreFinished } from "../hosts/diff-rules.ts";
-
-export interface ControlPlaneInputs {
-  readonly cluster: Cluster;
-  /** Unknown in the preview of a new cluster. */
-  readonly clusterId?: string;
-  readonly identity?: Identity;
-  readonly hosts: HostRecord;
-  /** The workers. While a new control plane starts, they are prepared as far as possible without it. */
-  readonly ahead?: HostRecord;
-  readonly drain?: DrainPolicy;
-  /** What replaces `drain` for some hosts, by name. */
-  readonly hostDrains?: Readonly<Record<string, DrainPolicy>>;
-  /** The maintenance windows. They protect apps, so an upgrade waits for them only if the hosts run any. */
-  readonly windows?: readonly MaintenanceWindow[];
-  /** Allows initialising an empty cluster although one was running before. */
-  readonly allowNewCluster?: boolean;
-  /** Restores the cluster from an etcd snapshot. Without it, the cluster keeps its data. */
-  readonly restore?: Restore & { readonly run: string };
-  /** Triggers the update for a rotated `identity`, whose changes Diff ignores. */
-  readonly keyGeneration?: number;
-  /** Likewise. */
-  readonly secretGeneration?: number;
-  /** For a hosted control plane, which has no `hosts`: the host cluster. */
-  readonly on?: HostClusterInputs;
-  readonly pods?: HostedPods;
-}
-
-export interface ControlPlaneOutputs extends Drifting, Joining {
-  readonly kubeconfig: string;
-  readonly caCertificate: string;
-  /** When the admin certificate expires, in ISO 8601. */
-  readonly expires: string;
-  /** When the cluster's certificates expire. */
-  readonly certificates: CertificateExpiry;
-  /** The origin and digests of what the hosts run. */
-  readonly artifacts: ArtifactRecord;
-  /** For a hosted control plane: its data and volumes, which a restore of the host cluster forgets. */
-  readonly data?: HostedData;
-}
-
-type PriorControlPlane = Prior<ControlPlaneInputs, ControlPlaneOutputs>;
-
-type Request = Parameters<ApplyControlPlane>[1] & Pick<HostedRequest, "recorded">;
 
 /** These only affect how the control plane is first started or later changed, so changing them needs no update. */
 const ignoredInputs = new Set(["identity", "allowNewCluster", "ahead", "drain", "hostDrains", "windows"]);
@@ -164,7 +98,7 @@ export const controlPlane: Resource<ControlPlaneInputs, ControlPlaneOutputs> = {
     const certificates = watch.collect(request.identity, certificateHolders(inputs), outputs.certificates);
     warnOfExpiry(call, certificates);
     const artifacts = withArtifacts(outputs.artifacts, call.usedArtifacts());
-    const pending = [...found, ...renewal(inputs.cluster, outputs)];
+    const pending = [...found, ...pendingRenewal(inputs.cluster, outputs)];
     return { certificates, pending, ...(artifacts && { artifacts }) };
   },
   // ClusterHosts resets the hosts. It is deleted after everything that depends on it.
@@ -184,18 +118,10 @@ function changedOutputs(
     : changed;
 }
 
-/** The stored kubeconfig, whose certificate may have expired. */
-async function usableKubeconfig(
-  { identity }: ControlPlaneInputs,
-  { outputs: { kubeconfig } }: PriorControlPlane,
-): Promise<string | undefined> {
-  return kubeconfig && identity ? renewedWithIdentity(kubeconfig, identity) : kubeconfig;
-}
-
 async function withLease(
   call: Call,
   { clusterId = "", restore }: ControlPlaneInputs,
-  { cluster, hosts, removed = [] }: Request,
+  { cluster, hosts, removed = [] }: ControlPlaneRequest,
   kubeconfig = "",
 ): Promise<Call> {
   // A removed host may still be the only one that runs the cluster. Before a restore, it is considered lost.
@@ -207,35 +133,6 @@ async function withLease(
   return call;
 }
 
-/** Whether the previous admin kubeconfig still works, so that no dependent resource has to change. */
-function keepsAccess(
-  { cluster }: ControlPlaneInputs,
-  { outputs, lastCompleted }: PriorControlPlane,
-): boolean {
-  // A failed update stores no kubeconfig, so this one is for the endpoint of the last completed run.
-  const { endpoint, name } = lastCompleted.cluster;
-  if (!isDeepStrictEqual(cluster.endpoint, endpoint) || cluster.name !== name) return false;
-  // An upgrade renews the control plane's certificates, and this one should not expire before them.
-  const isUpgrade = cluster.kubernetes !== lastCompleted.cluster.kubernetes;
-  const due = renewal(cluster, outputs, isUpgrade ? renewOnUpgradeMs : renewBeforeMs);
-  return outputs.kubeconfig !== undefined && due.length === 0;
-}
-
-/** Reuses the stored kubeconfig while it is valid, so that Read does not have to load the X.509 library. */
-function knownAdmin(prior: PriorControlPlane): Pick<Request, "admin"> {
-  const { kubeconfig = "", expires = "" } = prior.outputs;
-  const isGood = keepsAccess(prior.inputs, prior) && !trustsPreviousCas(prior.inputs, prior);
-  return isGood ? { admin: { kubeconfig, expires } } : {};
-}
-
-/** Whether the previous CAs must remain in use, because the stored kubeconfig trusts only them. */
-function trustsPreviousCas(
-  { identity }: ControlPlaneInputs,
-  { outputs: { caCertificate = "" } }: PriorControlPlane,
-): boolean {
-  return identity !== undefined && !caCertificate.startsWith(identity.ca.certificate);
-}
-
 /** A new recovery key needs an update, because the hosts add its envelope to their snapshots. */
 function getsRecoveryKey(parts: Change["parts"], kind: Change["kind"]): boolean {
   return parts.join() === (kind === "add" ? "identity,recovery" : "identity,recovery,key");
@@ -244,7 +141,7 @@ function getsRecoveryKey(parts: Change["parts"], kind: Change["kind"]): boolean 
 async function apply(
   call: Call,
   inputs: ControlPlaneInputs,
-  request: Request,
+  request: ControlPlaneRequest,
 ): Promise<Partial<ControlPlaneOutputs>> {
   const watch = new ExpiryWatch(call);
   const state: ControlPlaneState & Pick<ControlPlaneOutputs, "data"> = await (
@@ -266,77 +163,6 @@ async function apply(
   };
 }
 
-async function operationsOf(
-  { backend }: Call,
-  { cluster: { hosted }, on, pods }: ControlPlaneInputs,
-): Promise<Pick<Bootstrap, "applyControlPlane" | "pendingControlPlane">> {
-  if (hosted === undefined || on === undefined || pods === undefined) return backend.bootstrap;
-  const { applyHostedControlPlane, pendingHostedControlPlane } = await backend.hosted();
-  const complete = (request: Request): HostedRequest => ({
-    ...request,
-    cluster: { ...request.cluster, hosted },
-    on: hostClusterOf(on),
-    pods,
-  });
-  return {
-    applyControlPlane: (operation, request) => applyHostedControlPlane(operation, complete(request)),
-    pendingControlPlane: (operation, request) => pendingHostedControlPlane(operation, complete(request)),
-  };
-}
-
 function certificateHolders({ cluster: { hosted }, hosts }: ControlPlaneInputs): readonly string[] {
   return hosted ? [hosted.on] : Object.keys(hosts);
-}
-
-/** The request for a read, a preview or an update. It has no `restore`, which a read must not repeat. */
-async function requestOf(
-  call: Call,
-  inputs: ControlPlaneInputs,
-  prior?: PriorControlPlane,
-): Promise<Request> {
-  const { cluster, identity, drain = {}, ahead = {}, windows = [] } = inputs;
-  const declared = membersOf(inputs);
-  // A new address counts as a new host.
-  const removed = mayExist(prior, "address", membersOf).filter(({ address }) =>
-    declared.every((member) => member.address !== address),
-  );
-  const workers = mayExist(prior, "nodeName", (each) => Object.values(each.ahead ?? {}));
-  return {
-    cluster: clusterOrPlaceholder(cluster),
-    identity: await identityOrPlaceholder(call, identity, cluster.name),
-    hosts: declared.map(({ host }) => withFormerHooks(host, prior?.lastCompleted.hosts[host.name])),
-    removed: removed.map(({ host }) => host),
-    drains: Object.fromEntries(
-      [...removed, ...declared].map(({ host, ownDrain }) => [host.name, ownDrain ?? drain]),
-    ),
-    ahead: toReachableHosts(ahead),
-    // Their WorkerNode resources drain them and check their volumes before removing them.
-    leavingNodes: workers.map(({ nodeName }) => nodeName),
-    windows: cluster.controlPlane?.schedulable === true ? windows : [],
-    exists: prior?.outputs.kubeconfig !== undefined,
-    ...(prior && { keepsFormer: trustsPreviousCas(inputs, prior), recorded: prior.outputs.data }),
-    ...pickDefined(inputs, ["allowNewCluster"]),
-  };
-}
-
-function membersOf({ hosts, hostDrains = {} }: ControlPlaneInputs) {
-  return toReachableHosts(hosts).map((host) => ({
-    host,
-    address: host.nodeAddress,
-    ownDrain: hostDrains[host.name],
-  }));
-}
-
-function renewal(
-  { name: host, endpoint }: Cluster,
-  outputs: Partial<ControlPlaneOutputs>,
-  withinMs = renewBeforeMs,
-): Drifting["pending"] {
-  // Earlier releases kept the former kubeconfig when a change of the endpoint needed a second run.
-  const server = firstServer(outputs.kubeconfig ?? "");
-  if (server !== undefined && !Object.values(clientServers(endpoint, host)).includes(server))
-    return [{ host, what: `replace the admin kubeconfig, which still names ${server}` }];
-  const expires = clientCertificate(outputs.kubeconfig ?? "")?.validToDate.toISOString() ?? outputs.expires;
-  if (expires !== undefined && Date.parse(expires) - Date.now() > withinMs) return [];
-  return [{ host, what: "renew the admin kubeconfig" }];
 }
