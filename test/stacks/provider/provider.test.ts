@@ -47,8 +47,7 @@ describe("the provider", () => {
       harness.world.artifacts = { origin: "upstream", digests: {} };
       const state = await made("ControlPlane", controlPlane());
       const { outputs } = await harness.update("ControlPlane", state, controlPlane("1.36.3"), true);
-      // Only a hosted control plane has `data`, and only the provider reads it.
-      assert.deepEqual(outputs, { ...(state.outputs as ValueRecord), data: unknown });
+      assert.deepEqual(outputs, state.outputs);
       assert.equal(harness.world.changes.length, 2);
     });
 

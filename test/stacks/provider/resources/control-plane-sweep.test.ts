@@ -159,13 +159,4 @@ describe("a control plane after a failed update", () => {
     assert.deepEqual((plane.outputs["unfinished"] as ValueRecord)["earlier"], [reveal(grown)]);
     assert.doesNotMatch(openText(plane.state?.outputs ?? null), /10\.0\.0\.13|PRIVATE KEY/);
   });
-
-  it("does not preview the output of hosted control planes as unknown", async () => {
-    const { state } = await running(base);
-    assert.ok(state);
-
-    const { outputs } = await harness.update("ControlPlane", state, base, true);
-
-    assert.equal((outputs as ValueRecord)["data"], undefined);
-  });
 });
