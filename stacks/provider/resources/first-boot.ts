@@ -19,7 +19,7 @@ export interface FirstBootInputs extends BootingMachine {
   readonly etcd?: EtcdMachines;
   /** The private half of the connection's `hostKey`, which a rotation installs. Missing in older states. */
   readonly hostPrivateKey?: string;
-  /** Changes when such a machine is reinstalled. */
+  /** Changes when a machine with `ownKeys` is reinstalled. */
   readonly generation?: number | string;
 }
 
