@@ -67,8 +67,15 @@ const ownPackages: Readonly<Record<string, readonly string[]>> = {
   "constructs/manifests/helm/": ["node:worker_threads", "node:zlib"],
 };
 
-/** Top-level folders whose subfolders must also import one way. */
-const layered: readonly string[] = ["bootstrap", "constructs", "fleet", "stacks"];
+/** Folders whose subfolders must also import one way. */
+const layered: readonly string[] = [
+  "bootstrap",
+  "constructs",
+  "delivery",
+  "fleet",
+  "stacks",
+  "stacks/provider",
+];
 
 /** All imports that break a rule, as lines `path:line: Cannot import …`. `sources` maps paths to file contents. */
 export function checkImports(sources: ReadonlyMap<string, string>): readonly string[] {
