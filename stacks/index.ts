@@ -30,10 +30,10 @@ export type { PlatformImages } from "../platform/images.ts";
 export {
   type Addresses,
   type AppContext,
+  type SetOptions,
   Workload,
   type WorkloadArgs,
 } from "./components/workloads/workload.ts";
-export type { SetOptions } from "./components/workloads/set-engine/register-set.ts";
 export { late, lateSecret } from "./sdk/late.ts";
 export type { ServiceAddress } from "./rendering/addresses.ts";
 export type { ConnectionArgs } from "./sdk/resources.ts";

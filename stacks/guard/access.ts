@@ -1,23 +1,23 @@
+import { createHash } from "node:crypto";
 import * as pulumi from "@pulumi/pulumi";
 import { openSession, type Session } from "../../delivery/api/session.ts";
-import type { Inventory } from "../../delivery/inventory/apply-set.ts";
 import { isGone, isUnreachable } from "../../delivery/api/unreachable.ts";
-import { providerKubeconfig } from "../cluster/kubernetes-provider.ts";
+import type { Inventory } from "../../delivery/inventory/apply-set.ts";
+import { readAccess, type RecordedAccess } from "../../fleet/store/stack-records.ts";
+import { KeelsonError } from "../../internal/errors.ts";
 import { traitsOf } from "../cluster/traits.ts";
+import { withRemovalAdvice } from "../provider/core/consent.ts";
+import { promiseOf } from "../pulumi-internals/promise-of.ts";
 import { currentStackId } from "../sdk/current-stack.ts";
 import { assertApiMachineRunning } from "../state/absent-machines.ts";
+import { packAccess, unpackAccess } from "../state/app-location.ts";
 import { openReleases } from "../state/releases.ts";
-import { readAccess, type RecordedAccess } from "../../fleet/store/stack-records.ts";
-import { promiseOf } from "../pulumi-internals/promise-of.ts";
 import { type DeclaredApp, ProgramRun } from "./program-run.ts";
 import type { StoredApp } from "./stored-apps.ts";
-import type { Cluster } from "../cluster/cluster.ts";
-import { withRemovalAdvice } from "../provider/core/consent.ts";
-import { packAccess, unpackAccess } from "../state/app-location.ts";
 
 /** How a declared app reaches its cluster; undefined if a preview does not know it. */
-export async function declaredAccess({ cluster, set }: DeclaredApp): Promise<RecordedAccess | undefined> {
-  const packed = await promiseOf(accessInput(cluster, set === undefined ? "objects" : "set"));
+export async function declaredAccess(app: DeclaredApp): Promise<RecordedAccess | undefined> {
+  const packed = await promiseOf(accessInput(app));
   return packed === undefined ? undefined : unpackAccess(packed);
 }
 
@@ -37,13 +37,20 @@ export async function recordedAccess({
 }
 
 /** The credentials of a cluster, as an input of an AppliedSet or a DeletionGuard. */
-export function accessInput(cluster: Cluster, engine: "objects" | "set"): pulumi.Output<string> {
-  const { machine, ssh } = traitsOf(cluster);
-  const route =
-    engine === "set" ? { kubeconfig: cluster.kubeconfig, ssh } : { kubeconfig: providerKubeconfig(cluster) };
+export function accessInput({
+  cluster,
+  engine,
+}: Pick<DeclaredApp, "cluster" | "engine">): pulumi.Output<string> {
   return pulumi
-    .secret({ name: cluster.name, machine, ...route })
+    .secret({ name: cluster.name, machine: traitsOf(cluster).machine, ...engine.routeTo(cluster) })
     .apply((access) => packAccess(access as RecordedAccess));
+}
+
+/** The inventory of a Workload. The "objects" engine accepts Workload names that a Secret cannot have. */
+export function inventoryFor(workload: string, namespace: string): Inventory {
+  const isValid = /^[a-z0-9-]{0,54}[a-z0-9]$/u.test(workload);
+  const name = isValid ? workload : createHash("sha256").update(workload).digest("hex").slice(0, 16);
+  return { name: `keelson-${name}`, namespace };
 }
 
 /** The inventory of a stored set. Older keelson versions did not record it, so it is assumed to be in `namespace`. */
@@ -77,4 +84,19 @@ export function ignoreUnreachable(error: unknown): undefined {
 export function ignoreGone(error: unknown): undefined {
   if (isGone(error)) return undefined;
   throw withRemovalAdvice(error);
+}
+
+/** For `catch`: credentials that are being replaced may fail in any way. The provider's read reports that. */
+export function noEvidence(error: unknown): undefined {
+  if (!KeelsonError.is(error)) throw error;
+  return undefined;
+}
+
+/** The error for credentials that lead to another cluster. `otherwise` is a second way to fix that. */
+export function wrongCluster({ cluster, workload }: StoredApp, otherwise: string): KeelsonError {
+  return new KeelsonError(
+    "KEELSON_WRONG_CLUSTER",
+    `Cannot use the kubeconfig of cluster "${cluster}": it leads to a different cluster than the one to which this stack has deployed workload "${workload}"`,
+    { fix: `Correct the kubeconfig, or give the cluster a new clusterId to move its apps. ${otherwise}` },
+  );
 }

@@ -1,17 +1,19 @@
 import * as pulumi from "@pulumi/pulumi";
-import { findAllLive } from "../../delivery/inventory/live-state.ts";
-import { type Session, targetOf } from "../../delivery/api/session.ts";
-import { KeelsonError } from "../../internal/errors.ts";
 import type { RecordedAccess } from "../../fleet/store/stack-records.ts";
-import { hasSameServices } from "../provider/apps/own-cluster.ts";
-import { findOwnerRecord } from "../provider/apps/owner-record.ts";
 import { version } from "../provider/version.ts";
 import { isMocked } from "../pulumi-internals/current-run.ts";
-import { findApp, type FoundApp, isRecordedCluster, packAccess } from "../state/app-location.ts";
-import { ignoreUnreachable, inventoryOf, recordedAccess, withClusterSession } from "./access.ts";
-import { stateDeleteAppCommand } from "./problems.ts";
-import type { ProgramRun } from "./program-run.ts";
+import { packAccess } from "../state/app-location.ts";
+import {
+  declaredAccess,
+  ignoreUnreachable,
+  noEvidence,
+  recordedAccess,
+  withClusterSession,
+} from "./access.ts";
+import type { DeclaredApp, ProgramRun } from "./program-run.ts";
+import type { UidOf } from "./removals.ts";
 import type { StoredApp } from "./stored-apps.ts";
+import { checksOf } from "./stored-checks.ts";
 
 /**
  * Checks credentials that differ from those in the state, before Pulumi stores them. If they lead to the cluster of these
@@ -36,27 +38,31 @@ export async function checkCredentials(
 }
 
 /**
- * Pulumi's Kubernetes provider finds objects by their names. On another cluster, it would call them unchanged, or change
- * and delete those of somebody else.
- *
- * @throws KeelsonError KEELSON_WRONG_CLUSTER
+ * Finds an app that is stored under another cluster ID but is actually on the declared app's cluster. Names and
+ * addresses are not reliable for this, so it compares object UIDs.
  */
-export async function assertClusterOfObjects(
-  session: Session,
-  app: StoredApp,
-  found: FoundApp,
-): Promise<void> {
-  if (app.objects.length === 0 || isRecordedCluster(app.location, found) === true) return;
-  const uids = new Set(app.objects.map(({ live }) => live.metadata.uid));
-  const existing = await findAllLive(
-    session,
-    app.objects.map(({ live }) => live),
-  );
-  if (existing.some(({ metadata }) => uids.has(metadata.uid))) return;
-  throw wrongCluster(
-    app,
-    "If the recorded cluster no longer exists, run `PULUMI_K8S_DELETE_UNREACHABLE=true pulumi refresh`, then `pulumi up`",
-  );
+export async function findOnSameCluster(
+  app: DeclaredApp,
+  others: readonly StoredApp[],
+): Promise<StoredApp | undefined> {
+  const access = others.length === 0 ? undefined : await declaredAccess(app);
+  if (access === undefined) return undefined;
+  return await withClusterSession(access, async (session) => {
+    // The apps of a fleet have the same objects on every cluster.
+    const uids = new Map<string, Promise<string | undefined>>();
+    const uidOf: UidOf = (key, read) => {
+      const uid = uids.get(key) ?? read(session).then((live) => live?.metadata.uid);
+      uids.set(key, uid);
+      return uid;
+    };
+    for (const other of others) if (await checksOf(other).sharesCluster(app, other, uidOf)) return other;
+    return undefined;
+  }).catch((error: unknown) => {
+    // If the unreachable cluster were the same one, the old app could not be deleted either.
+    if (!app.engine.toleratesUnreachable) throw error;
+    ignoreUnreachable(error);
+    return undefined;
+  });
 }
 
 /** Resolves with the credentials if they are new and lead to the app's cluster. */
@@ -68,59 +74,9 @@ async function checkForApp(
   const before = await recordedAccess(app).catch(noEvidence);
   if (before && packAccess(before) === packAccess(access)) return undefined;
   // The credentials of a cluster that this stack creates come from that cluster's own resources.
-  if (app.ownCluster === undefined && !(await leadsToApp(app, access, before))) return undefined;
+  if (app.ownCluster === undefined && !(await checksOf(app).leadsToApp(app, access, before)))
+    return undefined;
   const args = { clusterId: app.clusterId ?? app.cluster, access: pulumi.secret(packAccess(access)) };
   await pulumi.runtime.invoke("keelson:index:useCredentials", args, { parent, version });
   return access;
-}
-
-async function leadsToApp(
-  app: StoredApp,
-  access: RecordedAccess,
-  before: RecordedAccess | undefined,
-): Promise<boolean> {
-  if (app.set === undefined) {
-    // An unreachable cluster fails the check, because Pulumi would keep the unverified kubeconfig for a later destroy.
-    await withClusterSession(access, async (session) =>
-      assertClusterOfObjects(session, app, await findOwnerRecord(session, app.inventory)),
-    );
-    return true;
-  }
-  const here = await withClusterSession(access, (session) => findApp(session, inventoryOf(app))).catch(
-    ignoreUnreachable,
-  );
-  if (here === undefined) return false;
-  if (isRecordedCluster(app.location, here) === true) return true;
-  const there =
-    before && (await withClusterSession(before, (session) => inventoryUid(session, app)).catch(noEvidence));
-  if (there === undefined) return false;
-  if (there === here.parent?.metadata.uid) return true;
-  throw wrongCluster(
-    app,
-    `The app still runs on the recorded cluster. To leave it there, run \`${stateDeleteAppCommand(app)}\``,
-  );
-}
-
-/** The UID of a set's inventory, unless the set is missing or the state shows that this is not its cluster. */
-async function inventoryUid(session: Session, app: StoredApp): Promise<string | undefined> {
-  const inventory = inventoryOf(app);
-  const found = await findApp(session, inventory);
-  const isRecorded =
-    isRecordedCluster(app.location, found) ??
-    (await hasSameServices(targetOf(session), { inventory }, app.set?.services ?? {}));
-  return isRecorded === false ? undefined : found.parent?.metadata.uid;
-}
-
-/** For `catch`: credentials that are being replaced may fail in any way. The provider's read reports that. */
-function noEvidence(error: unknown): undefined {
-  if (!KeelsonError.is(error)) throw error;
-  return undefined;
-}
-
-function wrongCluster({ cluster, workload }: StoredApp, otherwise: string): KeelsonError {
-  return new KeelsonError(
-    "KEELSON_WRONG_CLUSTER",
-    `Cannot use the kubeconfig of cluster "${cluster}": it leads to a different cluster than the one to which this stack has deployed workload "${workload}"`,
-    { fix: `Correct the kubeconfig, or give the cluster a new clusterId to move its apps. ${otherwise}` },
-  );
 }

@@ -1,15 +1,17 @@
 import * as pulumi from "@pulumi/pulumi";
+import { findLossesOf } from "../../delivery/deletion/data-loss.ts";
+import { lossProblems } from "../../delivery/deletion/describe-losses.ts";
 import type { Problem } from "../../internal/errors.ts";
 import { parallel } from "../../internal/waiting/parallel.ts";
-import { promiseOf } from "../pulumi-internals/promise-of.ts";
 import { redeclareToAllowRemoval } from "../provider/core/consent.ts";
-import { storedAccess } from "./access.ts";
-import { throwIfProblems } from "./problems.ts";
-import { checkClusterData, checkObjects, checkSet } from "./removals.ts";
-import { type DeclaredApp, ProgramRun } from "./program-run.ts";
-import { isRegistered } from "../pulumi-internals/stack-state.ts";
-import type { StoredApp } from "./stored-apps.ts";
 import { afterProgram } from "../pulumi-internals/after-program.ts";
+import { promiseOf } from "../pulumi-internals/promise-of.ts";
+import { isRegistered } from "../pulumi-internals/stack-state.ts";
+import { ignoreUnreachable, storedAccess, withClusterSession } from "./access.ts";
+import { throwIfProblems } from "./problems.ts";
+import { type DeclaredApp, ProgramRun } from "./program-run.ts";
+import type { StoredApp } from "./stored-apps.ts";
+import { checksOf } from "./stored-checks.ts";
 
 /** Runs `checkRemovedApps` when the program has finished, before Pulumi deletes anything. */
 export function checkAtExit(): void {
@@ -57,11 +59,7 @@ async function checkRemoved(
   const access = (): ReturnType<typeof storedAccess> => storedAccess(app);
   const { allowRemoval } = app;
   const removal = { run, app, neighbours, access, allowRemoval, consent: redeclareToAllowRemoval };
-  const deleted = app.objects.filter(({ urn }) => !run.carried.has(urn)).map((object) => ({ object }));
-  return [
-    ...(await checkObjects(removal, deleted)),
-    ...(app.set === undefined ? [] : await checkSet(removal)),
-  ];
+  return checksOf(app).checkRemoved(removal);
 }
 
 /**
@@ -78,4 +76,21 @@ async function checkDestroyed(run: ProgramRun, app: StoredApp): Promise<readonly
     `Cluster "${app.cluster}" would be destroyed and "${added.cluster.name}" created empty. If you renamed it, restore its name. ` +
     "To replace it, add the new cluster in one run and remove the old one in the next";
   return checkClusterData(app, fix);
+}
+
+/** Reports the PVCs in an app's namespaces, for a run that replaces its cluster with an empty one. */
+export async function checkClusterData(app: StoredApp, fix: string): Promise<readonly Problem[]> {
+  const access = await storedAccess(app);
+  if (access === undefined) return [];
+  const names = checksOf(app).namespaces(app);
+  const namespaces = [...new Set(names)].map((name) => ({
+    apiVersion: "v1",
+    kind: "Namespace",
+    metadata: { name },
+  }));
+  // It must remain possible to replace an unreachable cluster.
+  const losses = await withClusterSession(access, (session) => findLossesOf(session, namespaces)).catch(
+    ignoreUnreachable,
+  );
+  return lossProblems(losses ?? [], { allowRemoval: false, fix: () => fix });
 }

@@ -43,7 +43,7 @@ export async function dropMovedHooks(
   app: DeclaredApp,
   stored: readonly StoredApp[],
 ): Promise<void> {
-  if (pulumi.runtime.isDryRun() || app.set === undefined) return;
+  if (pulumi.runtime.isDryRun()) return;
   for (const from of stored) {
     // An app that is declared after an `await` may be the first to gain a chart, so only real moves are remembered.
     if ((await movedReleases(run, from)).length === 0) continue;

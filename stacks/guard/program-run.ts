@@ -1,15 +1,23 @@
 import type * as pulumi from "@pulumi/pulumi";
 import type { Hosting } from "../../clusters/cluster.ts";
-import type { Inventory } from "../../delivery/inventory/apply-set.ts";
-import { idOf, idText } from "../../internal/kube/model/object-id.ts";
 import type { RecordedAccess } from "../../fleet/store/stack-records.ts";
+import { idOf, idText } from "../../internal/kube/model/object-id.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
 import type { Cluster } from "../cluster/cluster.ts";
+import { currentRun } from "../pulumi-internals/current-run.ts";
 import type { LateValues } from "../rendering/late-values.ts";
 import { stateBeforeRun } from "../sdk/stack-facts.ts";
 import type { ChartRelease } from "./match-moves.ts";
-import { type StoredApp, storedApps } from "./stored-apps.ts";
-import { currentRun } from "../pulumi-internals/current-run.ts";
+import { type EngineName, type StoredApp, storedApps } from "./stored-apps.ts";
+
+/** What the guards need to know about the engine of a declared app. */
+export interface GuardedEngine {
+  readonly name: EngineName;
+  /** Whether it reports an unreachable cluster itself, and may continue without it. */
+  readonly toleratesUnreachable: boolean;
+  /** Its kubeconfig for a cluster and, if it connects through SSH, its `ssh` route. */
+  routeTo(cluster: Cluster): pulumi.Inputs;
+}
 
 /** A Workload on one cluster, as the program declares it. */
 export interface AppDeclaration {
@@ -24,8 +32,7 @@ export interface AppDeclaration {
   /** Rejects if the app was rendered before it had all of its constructs. */
   readonly complete?: Promise<void>;
   readonly allowRemoval: boolean;
-  /** Its inventory. Undefined with the engine "objects". */
-  readonly set?: Inventory;
+  readonly engine: GuardedEngine;
   /** Set if the app is declared again once its charts have read the cluster. @default - this declaration is final */
   readonly provisional?: {
     /** The charts that cannot be rendered until then, so that `objects` lacks theirs. */

@@ -10,12 +10,15 @@ import type { ChartRelease } from "./match-moves.ts";
 import type { StoredResource } from "../pulumi-internals/stack-state.ts";
 import { inputsOf } from "../pulumi-internals/kubernetes-state.ts";
 
+export type EngineName = "objects" | "set";
+
 /** A Workload on one cluster, as recorded in the stack's state. */
 export interface StoredApp {
   /** `<cluster>/<workload>`. */
   readonly label: string;
   readonly cluster: string;
   readonly workload: string;
+  readonly engine: EngineName;
   /** The scope of its resources' URNs, which follows from the Workload's parents. */
   readonly scope: string;
   /** Undefined for a user's own `Cluster` implementation in the state of an older keelson version. */
@@ -92,6 +95,7 @@ function appOf(
     label,
     cluster,
     workload: label.slice(cluster.length + 1),
+    engine: set === undefined ? "objects" : "set",
     scope: first.scope,
     clusterId: firstText(records, ["clusterId", "clusterIdentifier"]),
     ...locationIn(cluster, [set, guard, ...provider]),

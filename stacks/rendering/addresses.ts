@@ -1,5 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
-import { isLoadBalancerService, loadBalancerAddressOf } from "../../delivery/health/load-balancer.ts";
+import { isLoadBalancerService } from "../../delivery/health/load-balancer.ts";
 import type { Service } from "../../internal/kube/model/kinds.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
 import type { Cluster } from "../cluster/cluster.ts";
@@ -36,18 +36,6 @@ export type Services = Readonly<
     }
   >
 >;
-
-/** A Service's live spec, with the address of its load balancer if it is of type LoadBalancer. */
-export function assignedServiceSpec(
-  object: KubeObject,
-  { spec, status }: { readonly spec: unknown; readonly status: unknown },
-): pulumi.Output<ServiceSpec | undefined> {
-  const actual = spec as pulumi.Output<ServiceSpec | undefined>;
-  if (!isLoadBalancerService(object)) return actual;
-  return pulumi
-    .all([actual, status as pulumi.Output<Service["status"]>])
-    .apply(([given, state]) => given && { ...given, ...loadBalancerAddressOf(state) });
-}
 
 /**
  * A Service's addresses. They are known once it exists, except for a fixed node port, which a preview already knows.

@@ -6,10 +6,10 @@ import {
   type FindingCode,
   findingsOf,
 } from "../../constructs/index.ts";
-import type { LateValues } from "./late-values.ts";
+import { KeelsonError, messageOf } from "../../internal/errors.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
+import type { LateValues } from "./late-values.ts";
 import { type Plan, planOf } from "./plan.ts";
-import { messageOf } from "../../internal/errors.ts";
 
 /** An app's objects in creation order, with tokens in place of late values, and the findings about it. */
 export interface Rendered {
@@ -36,20 +36,21 @@ export function renderApp(app: App, late: LateValues, extra: readonly KubeObject
   return { plan: planOf([...complete, ...extra], explicit), findings: all };
 }
 
-/** Formats the findings of several clusters, listing a finding that they share only once. */
-export function describeDistinctFindings(findings: readonly Finding[]): string {
-  return describeFindings(distinct(findings));
-}
-
-/** Like `describeDistinctFindings` for warnings, without the "warning" prefix, which Pulumi adds itself. */
-export function describeWarnings(findings: readonly Finding[]): string {
-  return distinct(findings)
-    .map((finding) => `${finding.constructPath} ${describeFinding(finding)}`)
-    .join("\n");
-}
-
-function distinct(findings: readonly Finding[]): readonly Finding[] {
-  return [...new Map(findings.map((each) => [JSON.stringify(each), each])).values()];
+/**
+ * The warnings of an app on all clusters, if it has any, without the "warning" prefix, which Pulumi adds itself. A finding
+ * that several clusters share is listed once.
+ *
+ * @throws KeelsonError KEELSON_INVALID_CONSTRUCT if any finding is an error
+ */
+export function checkFindings(action: string, rendered: readonly Rendered[]): string | undefined {
+  const all = rendered.flatMap(({ findings }) => findings);
+  const distinct = new Map(all.map((each) => [JSON.stringify(each), each])).values();
+  const { error: errors, warning: warnings } = Object.groupBy(distinct, ({ severity }) => severity);
+  if (errors !== undefined) {
+    const message = `Cannot ${action}: its app is not valid\n${describeFindings(errors)}`;
+    throw new KeelsonError("KEELSON_INVALID_CONSTRUCT", message);
+  }
+  return warnings?.map((finding) => `${finding.constructPath} ${describeFinding(finding)}`).join("\n");
 }
 
 /** The validation errors of other libraries' constructs. keelson's own constructs are already covered by `ours`. */

@@ -14,7 +14,7 @@ import {
   type ReleaseStore,
 } from "../../delivery/index.ts";
 import type { Cluster } from "../../stacks/cluster/cluster.ts";
-import type { SetOptions } from "../../stacks/components/workloads/set-engine/register-set.ts";
+import type { SetOptions } from "../../stacks/components/workloads/workload-args.ts";
 import { Workload, type WorkloadArgs } from "../../stacks/components/workloads/workload.ts";
 import { recordPath } from "../../fleet/store/stack-records.ts";
 import { lateSecret } from "../../stacks/sdk/late.ts";

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import * as pulumi from "@pulumi/pulumi";
 import { canaryWave, percent, rest, waves } from "../../../fleet/index.ts";
-import { SetEngine } from "../../../stacks/components/workloads/set-engine/set-engine.ts";
+import { SetDeployer, setEngine } from "../../../stacks/components/workloads/set-engine/set-engine.ts";
 import { ExistingCluster } from "../../../stacks/index.ts";
 import { KubernetesObject, type ObjectInputs } from "../../../stacks/rendering/kubernetes-object.ts";
 import { LateValues } from "../../../stacks/rendering/late-values.ts";
@@ -28,7 +28,7 @@ export interface BenchSettings {
 const settings = JSON.parse(readFileSync(process.env["BENCH_SETTINGS"] ?? "", "utf8")) as BenchSettings;
 const { version, configMaps } = settings;
 const parent = new pulumi.ComponentResource("bench:index:Fleet", "bench");
-const sets = new SetEngine(
+const sets = new SetDeployer(
   "bench",
   settings.lock === undefined
     ? {}
@@ -36,7 +36,6 @@ const sets = new SetEngine(
         lock: settings.lock,
         waves: waves(settings.isOneWave === true ? [rest()] : [canaryWave(1), percent(25), rest()]),
       },
-  parent,
 );
 
 for (const { name, namespace, kubeconfig } of settings.members) {
@@ -49,7 +48,8 @@ for (const { name, namespace, kubeconfig } of settings.members) {
   if (settings.engine === "set") {
     const none = objects.map(() => []);
     const plan = { objects, before: none, explicit: none };
-    sets.register({ workload: "bench", namespace, cluster, plan, late: new LateValues(cluster.digestKey) });
+    const app = { workload: "bench", engine: setEngine, parent, allowRemoval: false };
+    sets.register({ ...app, namespace, cluster, plan, late: new LateValues(cluster.digestKey) });
   } else {
     for (const object of objects) {
       const { kind, metadata } = object;

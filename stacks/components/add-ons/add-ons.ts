@@ -20,7 +20,7 @@ import { late, lateSecret } from "../../sdk/late.ts";
 import { trackBgpSessions } from "./bgp-sessions.ts";
 import type { PlatformArgs } from "./platform-args.ts";
 import { Workload, type WorkloadArgs } from "../workloads/workload.ts";
-import { defaultEngine, prefersSetEngine } from "../workloads/workload-defaults.ts";
+import { defaultEngine, engineNamed } from "../workloads/choose-engine.ts";
 
 /** Addresses and CIDR blocks that the load balancer must not use, by a description of their user. */
 export type AddressesInUse = Readonly<Record<string, pulumi.Input<string>>>;
@@ -118,18 +118,18 @@ export function deployAddOns(
   if (metalLb) recordTraits(cluster, { hasMetalLb: true });
   for (const plan of plans) {
     const { name, podSecurity, apiGroups, gatewayService, render } = plan;
-    const engine = given ?? defaultEngine((stored) => stored === `${cluster.name}-${name}`);
+    const engine = engineNamed(given ?? defaultEngine((stored) => stored === `${cluster.name}-${name}`));
     const args: WorkloadArgs = {
       clusters: [cluster],
       namespace: { name: namespaceOf(plan), podSecurity },
       app: render,
-      engine,
-      ...(engine === "set" && { set: { adopt: "always" }, ...(wait !== undefined && { wait }) }),
+      engine: engine.name,
+      ...engine.adoptionArgs,
+      ...(wait !== undefined && !engine.usesClusterProvider && { wait }),
     };
-    // The "objects" engine waits for the nodes through its provider. A set would not, and both gateway proxies would be
-    // scheduled on the first node that is ready.
+    // Without a wait for the nodes, both gateway proxies would be scheduled on the first node that is ready.
     const dependsOn = [
-      ...(engine === "set" ? nodes : []),
+      ...(engine.usesClusterProvider ? [] : nodes),
       ...(plan.dependsOn ?? []).flatMap((other) => workloads.get(other) ?? []),
     ];
     const workload = new Workload(`${cluster.name}-${name}`, args, { parent, dependsOn });
@@ -165,7 +165,8 @@ function lateEntrance(entrance: PoolEntrance<pulumi.Input<string>>): PlatformClu
 }
 
 function validateWait({ engine, wait }: PlatformArgs): readonly Problem[] {
-  if (wait !== false || prefersSetEngine(engine)) return problemsOf(flag, wait ?? false, "platform.wait");
+  if (wait !== false || !engineNamed(engine).usesClusterProvider)
+    return problemsOf(flag, wait ?? false, "platform.wait");
   const problem = invalid(
     "platform.wait",
     'false does not apply to the "objects" engine, which always waits',

@@ -15,7 +15,7 @@ import type { JoinedCluster } from "../hosts/cloud-balancers.ts";
 import { digestKeyOf } from "./digest-key.ts";
 import { adoptedClusterLookups } from "../add-ons/cluster-lookups.ts";
 import { deployAddOns } from "../add-ons/add-ons.ts";
-import { prefersSetEngine } from "../workloads/workload-defaults.ts";
+import { engineNamed } from "../workloads/choose-engine.ts";
 import { allHosts, type SshClusterHosts, withoutLateWorkers } from "./ssh-cluster-hosts.ts";
 import { type ClusterResources, declareResources } from "./ssh-cluster-resources.ts";
 import { resolveCluster, type SshClusterSpec } from "./ssh-cluster-spec.ts";
@@ -41,7 +41,9 @@ export function declareCluster(
     name,
     clusterId: () => cluster.clusterId,
     kubeconfig: () =>
-      prefersSetEngine(args.platform?.engine) && !api.isBehindBastion ? cluster.kubeconfig : api.kubeconfig(),
+      engineNamed(args.platform?.engine).usesClusterProvider || api.isBehindBastion
+        ? api.kubeconfig()
+        : cluster.kubeconfig,
   });
   const spec = resolveCluster(name, args, given, lookups);
   const kubernetes = Members.current().join({

@@ -1,33 +1,44 @@
 import type * as pulumi from "@pulumi/pulumi";
 import type { FleetLock } from "../../../fleet/lock/lock.ts";
-import type { Cluster } from "../../cluster/cluster.ts";
+import type { AppDeclaration, GuardedEngine } from "../../guard/program-run.ts";
 import type { Services } from "../../rendering/addresses.ts";
-import type { LateValues } from "../../rendering/late-values.ts";
 import type { Plan } from "../../rendering/plan.ts";
+import type { WorkloadArgs } from "./workload-args.ts";
 
-/** Applies the objects of one Workload to its clusters. */
-export interface Engine {
-  /** The lock file that decides which clusters get the app. Without one, all of them do. */
-  readonly lock: FleetLock | undefined;
+/** A way to apply the objects of Workloads. `choose-engine.ts` picks one, and other code uses only this interface. */
+export interface Engine extends GuardedEngine {
   /** Whether Helm hooks exist only during their phases, instead of being resources of their own. */
   readonly runsHooksByPhase: boolean;
+  /** Whether it applies through `cluster.provider`, which always waits: for the nodes, and then for each object. */
+  readonly usesClusterProvider: boolean;
+  /** The arguments with which a Workload takes over objects that already exist. */
+  readonly adoptionArgs: Pick<WorkloadArgs, "set">;
+  /** @throws KeelsonError if the engine does not support the Workload's name or options */
+  open(name: string, options: EngineOptions): Deployer;
+}
+
+/** What a Workload tells its engine before the app is rendered. */
+export interface EngineOptions extends Pick<WorkloadArgs, "set" | "allowRemoval"> {
+  readonly wait: boolean | undefined;
+  readonly parent: pulumi.Resource;
+  readonly formerNames: readonly string[];
+}
+
+/** Applies the objects of one Workload to its clusters. */
+export interface Deployer {
+  /** The lock file that decides which clusters get the app. Without one, all of them do. */
+  readonly lock?: FleetLock | undefined;
+  /** Adds the app's probes to the health gates of cluster upgrades. */
+  declareProbes?(namespace: string): void;
   /** Registers the resources of the app on all of its clusters. */
   deploy(apps: readonly RenderedApp[]): DeployedApps;
 }
 
 /** An app as it was rendered for one cluster. */
-export interface RenderedApp {
-  readonly workload: string;
-  /** The names in the Workload's `aliases`. @default [] */
-  readonly formerNames?: readonly string[];
-  readonly namespace: string;
-  readonly cluster: Cluster;
+export interface RenderedApp extends Omit<AppDeclaration, "objects"> {
   readonly plan: Plan;
-  readonly late: LateValues;
   /** False if the app was placed elsewhere, and only runs here until a rollout removes it. @default true */
   readonly isWanted?: boolean;
-  /** Rejects if the app was rendered before it had all of its constructs. */
-  readonly complete?: Promise<void>;
   /** The Workload's `customTimeouts`, for each resource that applies objects. */
   readonly timeouts?: Pick<pulumi.CustomResourceOptions, "customTimeouts">;
 }

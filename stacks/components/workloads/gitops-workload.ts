@@ -1,7 +1,5 @@
+import type { App } from "cdk8s";
 import * as pulumi from "@pulumi/pulumi";
-import { App, Chart } from "cdk8s";
-import { useWorkloadNamespace } from "../../../constructs/core/workload-namespace.ts";
-import { useProfile } from "../../../constructs/index.ts";
 import { useChartEngine } from "../../../constructs/manifests/helm/engine.ts";
 import { currentExport, type SopsKeys } from "../../../delivery/gitops/exported-app.ts";
 import { defaultReplicas } from "../../../fleet/placement/placement.ts";
@@ -11,19 +9,15 @@ import { anyText, dependingOn, list, record, satisfying, text } from "../../../i
 import { parse } from "../../../internal/validation/validate.ts";
 import type { Cluster } from "../../cluster/cluster.ts";
 import { LateValues } from "../../rendering/late-values.ts";
-import {
-  describeDistinctFindings,
-  describeWarnings,
-  type Rendered,
-  renderApp,
-} from "../../rendering/render.ts";
+import { checkFindings, type Rendered } from "../../rendering/render.ts";
 import { declareImages } from "../air-gap.ts";
 import { rejectUnknownArguments } from "../arguments.ts";
+import { profileSchema } from "../profile-schema.ts";
+import { buildApp, requireProfile } from "./build-app.ts";
 import { exportChartEngine } from "./gitops/chart-engine.ts";
 import { refuseDeployed } from "./gitops/handover.ts";
 import { reportApp } from "./gitops/report.ts";
-import { profileSchema } from "../profile-schema.ts";
-import { assertComplete, namespaceObject, requireProfile, type WorkloadArgs } from "./workload.ts";
+import type { WorkloadArgs } from "./workload-args.ts";
 
 /** A cluster of the program, or the description of one that Pulumi has no access to. */
 export type GitOpsCluster = Pick<Cluster, "name" | "profile"> & Partial<Pick<Cluster, "labels">>;
@@ -95,7 +89,11 @@ export class GitOpsWorkload extends pulumi.ComponentResource {
     this.#name = name;
     this.#args = args;
     const rendered = args.clusters.map((cluster) => this.#render(cluster));
-    this.#report(rendered);
+    const warnings = checkFindings(`export workload "${name}"`, rendered);
+    if (warnings !== undefined) {
+      currentExport()?.warnings.push(warnings);
+      void pulumi.log.warn(warnings, this);
+    }
     const dependsOn = pulumi
       .output(options?.dependsOn ?? [])
       .apply((given) => [given].flat().flatMap((other) => (#name in other ? [other.#name] : [])));
@@ -112,41 +110,16 @@ export class GitOpsWorkload extends pulumi.ComponentResource {
   }
 
   #render(cluster: GitOpsCluster): ClusterRender {
-    const { namespace = { name: this.#name } }: Pick<WorkloadArgs, "namespace"> = this.#args;
-    const [{ name, labels = {} }, { podSecurity }] = [cluster, namespace];
+    const { name, labels = {}, profile } = cluster;
     const sops = keysFor(this.#name, name, this.#args.sops);
     // Without SOPS the export has no secret values, so their digests need no secret key.
     const late = new LateValues(sops?.digestKey ?? pulumi.output(""));
-    const app = new App({ resolvers: [late] });
-    const chart = new Chart(app, this.#name, { namespace: namespace.name, disableResourceNameHashes: true });
-    const profile = podSecurity === undefined ? cluster.profile : { ...cluster.profile, podSecurity };
-    useProfile(app, profile);
-    useChartEngine(app, exportChartEngine(late, this.#renders));
-    const define: (...args: Parameters<WorkloadArgs["app"]>) => unknown = this.#args.app;
-    const returned = define(chart, { name, labels, profile, replicas: defaultReplicas });
-    const own = namespaceObject(namespace.name, profile);
-    const extra = namespace.create === false ? [] : useWorkloadNamespace(app, own, podSecurity !== undefined);
-    return {
-      ...renderApp(app, late, extra),
-      cluster: name,
-      late,
-      sops,
-      complete: assertComplete(this.#name, app, returned),
+    const context = { name, labels, profile, replicas: defaultReplicas };
+    const prepare = (app: App): void => {
+      useChartEngine(app, exportChartEngine(late, this.#renders));
     };
-  }
-
-  #report(rendered: readonly Rendered[]): void {
-    const findings = rendered.flatMap((each) => each.findings);
-    const { error: errors, warning: warnings } = Object.groupBy(findings, ({ severity }) => severity);
-    if (errors !== undefined) {
-      throw new KeelsonError(
-        "KEELSON_INVALID_CONSTRUCT",
-        `Cannot export workload "${this.#name}": its app is not valid\n${describeDistinctFindings(errors)}`,
-      );
-    }
-    if (warnings === undefined) return;
-    currentExport()?.warnings.push(describeWarnings(warnings));
-    void pulumi.log.warn(describeWarnings(warnings), this);
+    const { render, complete } = buildApp(this.#name, this.#args, context, { late, prepare });
+    return { ...render(), cluster: name, late, sops, complete };
   }
 }
 

@@ -5,10 +5,10 @@ import { isUnreachable } from "../../../../delivery/api/unreachable.ts";
 import { KeelsonError } from "../../../../internal/errors.ts";
 import { stableJson } from "../../../../internal/validation/stable-json.ts";
 import type { Cluster } from "../../../cluster/cluster.ts";
+import { readLive } from "../../../guard/for-each-live.ts";
 import { lastOutputs } from "../../../pulumi-internals/last-outputs.ts";
 import { type Candidate, keepGenerated, type KeptValue } from "./generated-values.ts";
 import { doubtAbout } from "./kept-warnings.ts";
-import { readLive } from "./live-objects.ts";
 
 /** The final value of each open field of a chart, by its ID. */
 export type FieldValues = Readonly<Record<string, unknown>>;

@@ -1,14 +1,14 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { ApiAnswer, LiveCluster } from "../../../../constructs/manifests/helm/engine.ts";
+import { isHook } from "../../../../delivery/hooks.ts";
 import type { KubeObject } from "../../../../internal/kube/model/object.ts";
+import { isKept } from "../../../../internal/kube/model/retention.ts";
 import { relayGet } from "../../../../internal/kube/relay.ts";
 import type { Cluster } from "../../../cluster/cluster.ts";
-import { withLiveCluster } from "../../../guard/for-each-live.ts";
-import type { LateValues } from "../../../rendering/late-values.ts";
+import { readLive, withLiveCluster } from "../../../guard/for-each-live.ts";
 import { isDrivenByFleet } from "../../../provider/backend/watched-clusters.ts";
 import { promiseOf } from "../../../pulumi-internals/promise-of.ts";
-import { showsInstallation } from "../objects-engine/hook-runs.ts";
-import { readLive } from "./live-objects.ts";
+import type { LateValues } from "../../../rendering/late-values.ts";
 
 /** What the charts of an app may read from its cluster, with the credentials that deploy them. */
 export function liveCluster(cluster: Cluster, late: LateValues): LiveCluster {
@@ -25,9 +25,16 @@ export function liveCluster(cluster: Cluster, late: LateValues): LiveCluster {
       return answers;
     },
     findRemovable: async (objects) =>
-      (await readLive(cluster, objects))
-        .flatMap((live) => (live ? [live as KubeObject] : []))
-        .filter(showsInstallation),
+      (await readLive(cluster, objects)).filter((live) => live !== undefined).filter(showsInstallation),
     resolve: (values) => promiseOf(pulumi.all(values.map((value) => late.outputOf(value)))),
   };
+}
+
+/** Whether an object shows that its chart is installed. What an uninstall leaves behind does not. */
+export function showsInstallation(object: KubeObject): boolean {
+  return (
+    !isHook(object) &&
+    !isKept(object) &&
+    !/^(Namespace|CustomResourceDefinition|PersistentVolume(Claim)?)$/u.test(object.kind)
+  );
 }

@@ -1,16 +1,23 @@
-import type * as pulumi from "@pulumi/pulumi";
-import { hasDeletePolicy, helmReleaseOf, hookPhasesOf, isReleaseHook } from "../../../../delivery/hooks.ts";
+import * as pulumi from "@pulumi/pulumi";
+import { deleteHook } from "../../../../delivery/apply/run-hooks.ts";
+import {
+  hasDeletePolicy,
+  helmReleaseOf,
+  hookPhasesOf,
+  isHook,
+  isReleaseHook,
+} from "../../../../delivery/hooks.ts";
+import type { KubeObject } from "../../../../internal/kube/model/object.ts";
+import { isKept } from "../../../../internal/kube/model/retention.ts";
 import type { Cluster } from "../../../cluster/cluster.ts";
-import { promiseOf } from "../../../pulumi-internals/promise-of.ts";
-import { deleteHooks, readLive } from "../helm/live-objects.ts";
 import { ignoreUnreachable } from "../../../guard/access.ts";
+import { forEachLive, readLive } from "../../../guard/for-each-live.ts";
 import { readStackState } from "../../../pulumi-internals/stack-state.ts";
 import type { ObjectInputs } from "../../../rendering/kubernetes-object.ts";
-import type { KubeObject } from "../../../../internal/kube/model/object.ts";
 import type { Plan } from "../../../rendering/plan.ts";
 import { isChartHook, orderWithHooks } from "./hook-order.ts";
 import { type HookedRelease, type HookRun, HookRuns } from "./hook-runs.ts";
-import { annotated, type Registration } from "./registration.ts";
+import { annotated, type Registration, succeed } from "./registration.ts";
 
 /** The Helm hooks of one app on one cluster, in the "objects" engine. */
 export class ChartHooks {
@@ -87,9 +94,7 @@ export class ChartHooks {
   async cleanUp(resources: Promise<readonly pulumi.Resource[]>): Promise<void> {
     const [registered] = await Promise.allSettled([resources]);
     if (registered.status === "rejected") return;
-    const ended = await Promise.allSettled(registered.value.map(({ urn }) => promiseOf(urn)));
-    if (ended.every(({ status }) => status === "fulfilled"))
-      await deleteHooks(this.#cluster, this.#disposable);
+    if (await succeed(registered.value)) await deleteHooks(this.#cluster, this.#disposable);
   }
 }
 
@@ -104,3 +109,10 @@ function isDisposable(hook: KubeObject): boolean {
 }
 
 const attemptAnnotation = "keelson.dev/hook-attempt";
+
+/** Deletes those of these hooks that are in a cluster, and waits until they are gone. A preview deletes nothing. */
+async function deleteHooks(cluster: Cluster, hooks: readonly KubeObject[]): Promise<void> {
+  await forEachLive(cluster, pulumi.runtime.isDryRun() ? [] : hooks, async (session, live) => {
+    if (isHook(live) && !isKept(live)) await deleteHook(session, live, { timeoutMs: 600_000 });
+  });
+}

@@ -1,6 +1,7 @@
 // Turns the model's order into the dependencies between the resources of the "objects" engine.
 import { isHook } from "../../../../delivery/hooks.ts";
 import { keyOf } from "../../../../internal/kube/model/object-id.ts";
+import type { KubeObject } from "../../../../internal/kube/model/object.ts";
 import { OrderGraph } from "../../../../internal/kube/model/order-graph.ts";
 import { operatorsOf } from "../../../../internal/kube/model/order-operators.ts";
 import { impliedDependencies, rankOf } from "../../../../internal/kube/model/order-rules.ts";
@@ -52,7 +53,7 @@ export function dependenciesIn({ objects, explicit }: Plan): readonly (readonly 
   for (const [index, object] of objects.entries()) {
     // The pods that an injector is for start at once, so its configuration must not wait for anything.
     if (mayInjectInto(object, objects)) continue;
-    const servers = serversOf(object, objects).map((server) => objects.indexOf(server));
+    const servers = serverIndexes(object, objects);
     const others = (implied[index] ?? []).filter((other) => required[index]?.includes(other) !== true);
     const awaited = others.length === 0 ? undefined : graph.allBefore([index]);
     // A delayed object may be waiting for pods that need this one, as for their claim, so it must add no such wait.
@@ -70,6 +71,9 @@ export function dependenciesIn({ objects, explicit }: Plan): readonly (readonly 
 export function unawaitedDependencies({ objects, explicit }: Plan, index: number): readonly number[] {
   const object = objects[index];
   if (object === undefined || !mayAwaitRegistration(object, objects)) return [];
-  const servers = serversOf(object, objects).map((server) => objects.indexOf(server));
-  return servers.filter((server) => explicit[index]?.includes(server) !== true);
+  return serverIndexes(object, objects).filter((server) => explicit[index]?.includes(server) !== true);
+}
+
+function serverIndexes(object: KubeObject, objects: readonly KubeObject[]): readonly number[] {
+  return serversOf(object, objects).map((server) => objects.indexOf(server));
 }

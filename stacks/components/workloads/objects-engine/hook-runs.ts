@@ -1,16 +1,15 @@
 import { createHash, randomBytes } from "node:crypto";
 import * as pulumi from "@pulumi/pulumi";
-import { isHook } from "../../../../delivery/hooks.ts";
-import { isKept } from "../../../../internal/kube/model/retention.ts";
+import type { KubeObject } from "../../../../internal/kube/model/object.ts";
 import { stableJson } from "../../../../internal/validation/stable-json.ts";
 import type { Cluster } from "../../../cluster/cluster.ts";
+import { readLive } from "../../../guard/for-each-live.ts";
 import { lastOutputs } from "../../../pulumi-internals/last-outputs.ts";
-import type { LateValues } from "../../../rendering/late-values.ts";
-import type { KubeObject } from "../../../../internal/kube/model/object.ts";
 import { promiseOf } from "../../../pulumi-internals/promise-of.ts";
-import type { StartedRun } from "./started-run.ts";
+import type { LateValues } from "../../../rendering/late-values.ts";
+import { showsInstallation } from "../helm/live-cluster.ts";
 import type { Operation } from "./hook-order.ts";
-import { readLive } from "../helm/live-objects.ts";
+import type { StartedRun } from "./started-run.ts";
 
 /** The latest install or upgrade of a chart. */
 export interface HookRun {
@@ -46,15 +45,6 @@ export class HookRuns extends pulumi.ComponentResource {
     // The digest covers the chart's Secrets.
     this.registerOutputs({ latest: pulumi.secret(this.current.then((run) => JSON.stringify(run))) });
   }
-}
-
-/** Whether an object shows that its chart is installed. What an uninstall leaves behind does not. */
-export function showsInstallation(object: KubeObject): boolean {
-  return (
-    !isHook(object) &&
-    !isKept(object) &&
-    !/^(Namespace|CustomResourceDefinition|PersistentVolume(Claim)?)$/u.test(object.kind)
-  );
 }
 
 async function decide(

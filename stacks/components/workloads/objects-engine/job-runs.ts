@@ -1,15 +1,15 @@
 // The life cycle of Jobs in the "objects" engine. Pulumi alone would keep a failed Job, and recreate one that has expired.
 import * as pulumi from "@pulumi/pulumi";
-import { waitUntilIdle, isSameRun, deleteAndWait, revisionOf } from "../../../../delivery/jobs.ts";
 import { findLive } from "../../../../delivery/inventory/live-state.ts";
+import { deleteAndWait, isSameRun, revisionOf, waitUntilIdle } from "../../../../delivery/jobs.ts";
 import { hasStatus } from "../../../../internal/kube/errors.ts";
 import { valueAt } from "../../../../internal/kube/model/fields.ts";
 import {
-  immutableJobFields,
   declaredRevision,
   hasFailed,
   hasRevision,
   hasSucceeded,
+  immutableJobFields,
   isSupersededBy,
   ttlField,
 } from "../../../../internal/kube/model/job.ts";
@@ -17,16 +17,16 @@ import { Job } from "../../../../internal/kube/model/kinds.ts";
 import { keyOf } from "../../../../internal/kube/model/object-id.ts";
 import type { KubeObject } from "../../../../internal/kube/model/object.ts";
 import { ignoreUnreachable } from "../../../guard/access.ts";
-import type { StoredObjects } from "../../../guard/check-app.ts";
 import { withLiveCluster } from "../../../guard/for-each-live.ts";
 import type { StoredObject } from "../../../guard/stored-apps.ts";
-import { comparableDigest } from "./interrupted-run.ts";
-import type { KubernetesObject, ObjectInputs } from "../../../rendering/kubernetes-object.ts";
 import { lastOutputs } from "../../../pulumi-internals/last-outputs.ts";
 import { promiseOf } from "../../../pulumi-internals/promise-of.ts";
+import type { KubernetesObject, ObjectInputs } from "../../../rendering/kubernetes-object.ts";
 import type { RenderedApp } from "../engine.ts";
-import type { StartedRun } from "./started-run.ts";
+import type { StoredObjects } from "./compare-objects.ts";
+import { comparableDigest } from "./interrupted-run.ts";
 import { annotated, type Registration, resolved } from "./registration.ts";
+import type { StartedRun } from "./started-run.ts";
 
 /** A Job that has run. It does not count in a namespace that is newer, as on a cluster that was replaced. */
 interface FinishedJob {

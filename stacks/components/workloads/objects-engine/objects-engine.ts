@@ -1,82 +1,75 @@
 import * as pulumi from "@pulumi/pulumi";
+import { isLoadBalancerService, loadBalancerAddressOf } from "../../../../delivery/health/load-balancer.ts";
+import { KeelsonError } from "../../../../internal/errors.ts";
+import { isJob } from "../../../../internal/kube/model/job.ts";
+import type { Service } from "../../../../internal/kube/model/kinds.ts";
+import type { KubeObject } from "../../../../internal/kube/model/object.ts";
 import { isKept } from "../../../../internal/kube/model/retention.ts";
-import { checkApp } from "../../../guard/check-app.ts";
-import { aliasOf, holdPins, registerGuard } from "../../../guard/deletion-guard.ts";
-import { waitUntilExists } from "../../../guard/for-each-live.ts";
-import { assignedServiceSpec, serviceAddress, type Services } from "../../../rendering/addresses.ts";
-import { backendsOf, isAwaitedClaim } from "./backends.ts";
-import { afterOperators, dependenciesIn, unawaitedDependencies } from "./dependencies.ts";
-import { comparableDigest } from "./interrupted-run.ts";
-import type { Plan } from "../../../rendering/plan.ts";
+import { isWorkload } from "../../../../internal/kube/model/transition.ts";
+import { type Cluster, crdDependencies } from "../../../cluster/cluster.ts";
+import { providerKubeconfig } from "../../../cluster/kubernetes-provider.ts";
+import { outlivesCluster } from "../../../cluster/traits.ts";
+import { accessInput, inventoryFor } from "../../../guard/access.ts";
+import { aliasOf, registerGuard } from "../../../guard/deletion-guard.ts";
+import type { GuardedObject } from "../../../provider/apps/guarded-objects.ts";
+import { pinOf } from "../../../provider/apps/pinned-objects.ts";
+import { promiseOf } from "../../../pulumi-internals/promise-of.ts";
+import { serviceAddress, type Services, type ServiceSpec } from "../../../rendering/addresses.ts";
 import { markKept } from "../../../rendering/keep.ts";
 import { KubernetesObject, type ObjectInputs } from "../../../rendering/kubernetes-object.ts";
+import type { Plan } from "../../../rendering/plan.ts";
+import { currentStackId } from "../../../sdk/current-stack.ts";
 import { kubernetesSdk } from "../../../sdk/kubernetes-sdk.ts";
-import type { GuardedObject } from "../../../provider/apps/guarded-objects.ts";
-import { inventoryFor } from "../../../guard/check-owner.ts";
-import { type Cluster, crdDependencies } from "../../../cluster/cluster.ts";
-import { outlivesCluster } from "../../../cluster/traits.ts";
-import { promiseOf } from "../../../pulumi-internals/promise-of.ts";
-import { ChartHooks } from "./chart-hooks.ts";
-import { isChartHook } from "./hook-order.ts";
-import type { DeployedApps, Engine, RenderedApp } from "../engine.ts";
 import { Members } from "../../rollout/members.ts";
-import { StartedRun } from "./started-run.ts";
-import { takeOverFields } from "./take-over-fields.ts";
-import { pinOf } from "../../../provider/apps/pinned-objects.ts";
-import type { KubeObject } from "../../../../internal/kube/model/object.ts";
-import { isJob } from "../../../../internal/kube/model/job.ts";
-import { isWorkload } from "../../../../internal/kube/model/transition.ts";
+import type { DeployedApps, Engine, RenderedApp } from "../engine.ts";
+import { backendsOf, isAwaitedClaim } from "./backends.ts";
+import { ChartHooks } from "./chart-hooks.ts";
+import { compareObjects, holdPins } from "./compare-objects.ts";
+import { afterOperators, dependenciesIn, unawaitedDependencies } from "./dependencies.ts";
+import { isChartHook } from "./hook-order.ts";
+import { comparableDigest } from "./interrupted-run.ts";
 import { JobRuns } from "./job-runs.ts";
 import { ObjectsRollout } from "./objects-rollout.ts";
-import { succeed, type Registration } from "./registration.ts";
+import { type Registration, succeed, waitUntilExists } from "./registration.ts";
+import { StartedRun } from "./started-run.ts";
+import { takeOverFields } from "./take-over-fields.ts";
 
-/** Deploys one Workload with the "objects" engine: each object is a resource of Pulumi's Kubernetes provider. */
-export class ObjectsEngine implements Engine {
-  readonly lock = undefined;
-  readonly runsHooksByPhase = false;
-  readonly #name: string;
-  readonly #allowRemoval: boolean;
-  readonly #parent: pulumi.Resource;
-
-  constructor(name: string, allowRemoval: boolean, parent: pulumi.Resource) {
+/** The "objects" engine: each object is a resource of Pulumi's Kubernetes provider. It gets no new features. */
+export const objectsEngine: Engine = {
+  name: "objects",
+  toleratesUnreachable: false,
+  runsHooksByPhase: false,
+  usesClusterProvider: true,
+  adoptionArgs: {},
+  routeTo: (cluster) => ({ kubeconfig: providerKubeconfig(cluster) }),
+  open(name, { set, wait, parent }) {
+    if (set !== undefined) throw needsSetEngine(name, 'the options in "set" do not apply', "set");
+    if (wait === false) throw needsSetEngine(name, "wait: false does not apply", "wait");
     // Fails before any of the app's resources is registered.
     kubernetesSdk(`deploy workload "${name}" with the "objects" engine`);
-    this.#name = name;
-    this.#allowRemoval = allowRemoval;
-    this.#parent = parent;
-  }
+    return { deploy: (apps) => deploy(name, apps, parent) };
+  },
+};
 
-  deploy(rendered: readonly RenderedApp[]): DeployedApps {
-    const apps = rendered.map((app) => ({ ...app, plan: afterOperators(app.plan) }));
-    const digests = apps.flatMap((app) =>
-      app.plan.objects.map((object) => [logicalName(app, object), comparableDigest(object)] as const),
-    );
-    const run = new StartedRun(this.#name, Object.fromEntries(digests), this.#parent);
-    const hasJobs = apps.some(({ plan }) => plan.objects.some(isPlainJob));
-    const jobs = hasJobs ? new JobRuns(run, this.#parent) : undefined;
-    const settings = { run, jobs, allowRemoval: this.#allowRemoval, parent: this.#parent };
-    const registered = apps.map((app) => ({ app, ...registerObjects(app, settings) }));
-    const services = registered.map(
-      ({ app, ...resources }) =>
-        [app.cluster.name, servicesOf({ ...app, parent: this.#parent }, resources, run)] as const,
-    );
-    const completed = run.completedRun(
-      registered.flatMap(({ all, finished }) => [...all, finished.then(() => undefined)]),
-    );
-    return {
-      services: Object.fromEntries(services),
-      outputs: { run: completed, ...(jobs && { jobs: jobs.record(completed) }) },
-    };
-  }
-}
-
-/** The settings that are the same for all clusters of a Workload. */
-interface ObjectsRegistration {
-  readonly run: StartedRun;
-  /** Undefined if the Workload has no Jobs. */
-  readonly jobs: JobRuns | undefined;
-  readonly allowRemoval: boolean;
-  readonly parent: pulumi.Resource;
+function deploy(name: string, rendered: readonly RenderedApp[], parent: pulumi.Resource): DeployedApps {
+  const apps = rendered.map((app) => ({ ...app, plan: afterOperators(app.plan) }));
+  const digests = apps.flatMap((app) =>
+    app.plan.objects.map((object) => [logicalName(app, object), comparableDigest(object)] as const),
+  );
+  const run = new StartedRun(name, Object.fromEntries(digests), parent);
+  const hasJobs = apps.some(({ plan }) => plan.objects.some(isPlainJob));
+  const jobs = hasJobs ? new JobRuns(run, parent) : undefined;
+  const registered = apps.map((app) => ({ app, ...registerObjects(app, run, jobs) }));
+  const services = registered.map(
+    ({ app, ...resources }) => [app.cluster.name, servicesOf(app, resources, run)] as const,
+  );
+  const completed = run.completedRun(
+    registered.flatMap(({ all, finished }) => [...all, finished.then(() => undefined)]),
+  );
+  return {
+    services: Object.fromEntries(services),
+    outputs: { run: completed, ...(jobs && { jobs: jobs.record(completed) }) },
+  };
 }
 
 /** The resources of an app's objects, in the order of its plan. */
@@ -92,11 +85,12 @@ interface RegisteredObjects {
 /** Registers each object of an app on one cluster as its own Pulumi resource, and the deletion guard for their data. */
 function registerObjects(
   rendered: RenderedApp,
-  { run, jobs, allowRemoval, parent }: ObjectsRegistration,
+  run: StartedRun,
+  jobs: JobRuns | undefined,
 ): RegisteredObjects {
-  const { workload, namespace, cluster, plan, late } = rendered;
+  const { workload, namespace, cluster, plan, late, allowRemoval, parent } = rendered;
   const objects = markKept(plan.objects);
-  const formerly = checkApp({ ...rendered, parent, objects, allowRemoval });
+  const formerly = compareObjects({ ...rendered, objects });
   const hooks = objects.some(isChartHook)
     ? new ChartHooks(`${cluster.name}/${workload}`, { ...plan, objects }, { cluster, late, run }, parent)
     : undefined;
@@ -117,7 +111,7 @@ function registerObjects(
     const options: pulumi.CustomResourceOptions = {
       parent,
       ...optionsOf(object, cluster),
-      ...aliasOf(formerly.then((former) => former.objects.get(object))),
+      ...aliasOf(formerly.then(({ kept }) => kept.get(object)?.urn)),
       ...rendered.timeouts,
     };
     const register = (final: Registration): KubernetesObject => {
@@ -156,6 +150,8 @@ function registerObjects(
     {
       workload,
       cluster,
+      access: accessInput(rendered),
+      stack: currentStackId(),
       inventory: inventoryFor(workload, namespace),
       allowRemoval,
       objects: objects.map(guarded),
@@ -195,11 +191,7 @@ async function awaitedResources(
  * The address of a new Service resolves once its pods are ready. A ClusterSet does not wait for that, because the pods
  * may need their imports to become ready.
  */
-function servicesOf(
-  app: RenderedApp & { readonly parent: pulumi.Resource },
-  { made, all }: RegisteredObjects,
-  run: StartedRun,
-): Services {
+function servicesOf(app: RenderedApp, { made, all }: RegisteredObjects, run: StartedRun): Services {
   const entries = app.plan.objects.flatMap((object, index) => {
     const resource = made[index];
     if (resource === undefined || object.apiVersion !== "v1" || object.kind !== "Service") return [];
@@ -264,4 +256,24 @@ function guarded(object: KubeObject): GuardedObject {
     ...(namespace !== undefined && { namespace }),
     ...(isKept(object) && { retained: true }),
   };
+}
+
+/** A Service's live spec, with the address of its load balancer if it is of type LoadBalancer. */
+function assignedServiceSpec(
+  object: KubeObject,
+  { spec, status }: { readonly spec: unknown; readonly status: unknown },
+): pulumi.Output<ServiceSpec | undefined> {
+  const actual = spec as pulumi.Output<ServiceSpec | undefined>;
+  if (!isLoadBalancerService(object)) return actual;
+  return pulumi
+    .all([actual, status as pulumi.Output<Service["status"]>])
+    .apply(([given, state]) => given && { ...given, ...loadBalancerAddressOf(state) });
+}
+
+function needsSetEngine(name: string, cause: string, property: string): KeelsonError {
+  return new KeelsonError(
+    "KEELSON_NOT_SUPPORTED",
+    `Cannot deploy workload "${name}": ${cause} to the "objects" engine`,
+    { fix: `Add engine: "set", or remove the "${property}" property` },
+  );
 }

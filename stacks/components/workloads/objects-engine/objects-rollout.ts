@@ -1,43 +1,43 @@
 // The steps around a rollout in the "objects" engine. Pulumi applies each object once, and deletes at the very end.
 import * as pulumi from "@pulumi/pulumi";
-import { dropManagers } from "../../../../delivery/field-ownership/field-managers.ts";
-import { deleteAndWait } from "../../../../delivery/jobs.ts";
-import { findAllLive, findLive } from "../../../../delivery/inventory/live-state.ts";
-import { waitForOldPods } from "../../../../delivery/health/pods.ts";
 import { sendObject } from "../../../../delivery/api/send.ts";
 import type { Session } from "../../../../delivery/api/session.ts";
+import { dropManagers } from "../../../../delivery/field-ownership/field-managers.ts";
+import { waitForOldPods } from "../../../../delivery/health/pods.ts";
+import { waitForPromotions, waitForRollouts } from "../../../../delivery/health/wait-until-ready.ts";
+import { findAllLive, findLive } from "../../../../delivery/inventory/live-state.ts";
+import { deleteAndWait } from "../../../../delivery/jobs.ts";
 import {
-  isStartedByAutoscaling,
   autoscalersOf,
   isAutoscaler,
+  isStartedByAutoscaling,
   replicasField,
   withInitialReplicas,
 } from "../../../../internal/kube/model/autoscaling.ts";
 import { text, valueAt } from "../../../../internal/kube/model/fields.ts";
+import { groupOf } from "../../../../internal/kube/model/object-id.ts";
 import type { KubeObject } from "../../../../internal/kube/model/object.ts";
 import { OrderGraph } from "../../../../internal/kube/model/order-graph.ts";
 import { isAllowList, temporaryKinds } from "../../../../internal/kube/model/transition-policies.ts";
 import {
-  isStuck,
   type Change,
   isRestriction,
+  isStuck,
   isWorkload,
   planTransition,
   type Transition,
 } from "../../../../internal/kube/model/transition.ts";
 import { isSameData } from "../../../../internal/validation/stable-json.ts";
-import type { StoredObjects } from "../../../guard/check-app.ts";
+import { ignoreUnreachable } from "../../../guard/access.ts";
 import { withLiveCluster } from "../../../guard/for-each-live.ts";
 import type { StoredObject } from "../../../guard/stored-apps.ts";
-import type { KubernetesObject, ObjectInputs } from "../../../rendering/kubernetes-object.ts";
-import { inputsOutput, fieldManagerOutput } from "../../../pulumi-internals/kubernetes-state.ts";
+import { fieldManagerOutput, inputsOutput } from "../../../pulumi-internals/kubernetes-state.ts";
 import { promiseOf } from "../../../pulumi-internals/promise-of.ts";
+import type { KubernetesObject, ObjectInputs } from "../../../rendering/kubernetes-object.ts";
 import type { RenderedApp } from "../engine.ts";
+import type { StoredObjects } from "./compare-objects.ts";
+import { annotated, type Registration, resolved, succeed } from "./registration.ts";
 import type { StartedRun } from "./started-run.ts";
-import { succeed, annotated, type Registration, resolved } from "./registration.ts";
-import { ignoreUnreachable } from "../../../guard/access.ts";
-import { groupOf } from "../../../../internal/kube/model/object-id.ts";
-import { waitForRollouts, waitForPromotions } from "../../../../delivery/health/wait-until-ready.ts";
 import { unfinishedRollouts } from "./unfinished-rollouts.ts";
 
 type Edges = readonly (readonly number[])[];

@@ -3,9 +3,9 @@ import type { KubeObject } from "../../../../internal/kube/model/object.ts";
 import { statusOf } from "../../../../internal/kube/model/readiness.ts";
 import { isServing } from "../../../../internal/kube/model/transition.ts";
 import { isSameData } from "../../../../internal/validation/stable-json.ts";
-import type { StoredObjects } from "../../../guard/check-app.ts";
-import { KubernetesObject } from "../../../rendering/kubernetes-object.ts";
 import { promiseOf } from "../../../pulumi-internals/promise-of.ts";
+import { KubernetesObject } from "../../../rendering/kubernetes-object.ts";
+import type { StoredObjects } from "./compare-objects.ts";
 
 /**
  * The Deployments among these resources that got a new pod template, and that the provider has not waited for. When one

@@ -1,85 +1,34 @@
 import * as pulumi from "@pulumi/pulumi";
-import type { FleetLock } from "../../../../fleet/lock/lock.ts";
-import type { Waves } from "../../../../fleet/waves/waves.ts";
+import { isLoadBalancerService } from "../../../../delivery/health/load-balancer.ts";
+import type { KubeObject } from "../../../../delivery/index.ts";
+import type { ClusterOffer } from "../../../../fleet/store/app-offer.ts";
+import { dependsOnAnnotation, referenceOf } from "../../../../internal/kube/model/order.ts";
 import {
-  type HealthRule,
   healthAnnotations,
+  type HealthRule,
   healthRuleSchema,
 } from "../../../../internal/kube/model/readiness-health.ts";
 import { pickDefined } from "../../../../internal/validation/pick-defined.ts";
 import { list } from "../../../../internal/validation/schema.ts";
 import { parse } from "../../../../internal/validation/validate.ts";
-import { dependsOnAnnotation, referenceOf } from "../../../../internal/kube/model/order.ts";
-import type { Adoption, DriftRule, IgnoredField, KubeObject } from "../../../../delivery/index.ts";
-import type { ClusterOffer } from "../../../../fleet/store/app-offer.ts";
-import { openReleases } from "../../../state/releases.ts";
-import { digestOfManifests, packManifests } from "../../../state/manifests.ts";
-import type { AppliedSetInputs } from "../../../provider/apps/set-properties.ts";
-import { accessInput } from "../../../guard/access.ts";
-import { inventoryFor } from "../../../guard/check-owner.ts";
-import { checkApp } from "../../../guard/check-app.ts";
-import { aliasOf, registerGuard } from "../../../guard/deletion-guard.ts";
-import { serviceAddress, type Services, type ServiceSpec } from "../../../rendering/addresses.ts";
-import { isLoadBalancerService } from "../../../../delivery/health/load-balancer.ts";
-import { markKept } from "../../../rendering/keep.ts";
-import type { Plan } from "../../../rendering/plan.ts";
-import { imageDependencies } from "../../air-gap.ts";
-import { AppliedSet, type AppliedSetArgs } from "./applied-set.ts";
-import type { RenderedApp } from "../engine.ts";
-import { Members } from "../../rollout/members.ts";
-import { registerDeleteHooks } from "./delete-hooks.ts";
 import { crdDependencies } from "../../../cluster/cluster.ts";
 import { outlivesCluster } from "../../../cluster/traits.ts";
+import { accessInput, inventoryFor } from "../../../guard/access.ts";
+import { aliasOf, registerGuard } from "../../../guard/deletion-guard.ts";
+import type { AppliedSetInputs } from "../../../provider/apps/set-properties.ts";
+import { serviceAddress, type Services, type ServiceSpec } from "../../../rendering/addresses.ts";
+import { markKept } from "../../../rendering/keep.ts";
+import type { Plan } from "../../../rendering/plan.ts";
 import { currentStackId } from "../../../sdk/current-stack.ts";
-
-/** The options of a Workload with `engine: "set"`. */
-export interface SetOptions {
-  /**
-   * With `lock`, the release store that keeps the rendered objects:
-   * `file:///path` or `s3://bucket/prefix?region=…&endpoint=…`.
-   * @default - KEELSON_STORE, or a folder on this computer
-   */
-  readonly store?: string;
-  /**
-   * The fleet's lock file, as a path or already parsed. It decides which release runs on which cluster, and a cluster
-   * that it does not list does not get the app. `keelson fleet up` rolls out what the program renders.
-   * @default - every cluster gets what the program renders
-   */
-  readonly lock?: string | FleetLock;
-  /**
-   * The waves in which `keelson fleet up` rolls out a release, which requires `lock`. A `ClusterRollout` uses their probes
-   * even without it.
-   * @default - `safeWaves()`
-   */
-  readonly waves?: Waves;
-  /** @deprecated Use `waves`. */
-  readonly rollout?: Waves;
-  /** When to adopt objects that already exist but were not applied by this app. @default "ifNoDiff" */
-  readonly adopt?: Adoption;
-  /**
-   * What to do with objects that were changed outside keelson since they were applied. If this is "correct" or "halt",
-   * every run looks for changed fields.
-   * @default - "correct" with the recommended defaults. Otherwise changed fields are corrected by the next release
-   */
-  readonly drift?: DriftRule;
-  /** Takes over conflicting fields from other field managers, like `kubectl apply --force-conflicts`. @default false */
-  readonly force?: boolean;
-  /** Fields that keep their live values. The replicas of a HorizontalPodAutoscaler's target always do. @default [] */
-  readonly ignore?: readonly IgnoredField[];
-  /** @deprecated Use the Workload's `allowRemoval`. */
-  readonly allowRemoval?: boolean;
-  /** @deprecated Use the Workload's `wait`. */
-  readonly wait?: boolean;
-  /**
-   * How many clusters may be unreachable before `pulumi up` fails. They cause a warning, and get the release in a later run.
-   * @default - 0 with the recommended defaults, otherwise all
-   */
-  readonly maxUnreachable?: number;
-  /** How long each Helm hook, each Job with dependents, and each wait of the Workload's `wait`, may take. @default 600 */
-  readonly timeoutSeconds?: number;
-  /** When the objects of a kind are ready or have failed, for `wait` and for the health gate of a release. @default [] */
-  readonly health?: readonly HealthRule[];
-}
+import { digestOfManifests, packManifests } from "../../../state/manifests.ts";
+import { openReleases } from "../../../state/releases.ts";
+import { imageDependencies } from "../../air-gap.ts";
+import { Members } from "../../rollout/members.ts";
+import type { RenderedApp } from "../engine.ts";
+import type { SetOptions } from "../workload-args.ts";
+import { AppliedSet, type AppliedSetArgs } from "./applied-set.ts";
+import { compareSet } from "./compare-set.ts";
+import { registerDeleteHooks } from "./delete-hooks.ts";
 
 /** What is known of a set once it is registered. */
 export interface RegisteredSet {
@@ -91,7 +40,7 @@ export interface RegisteredSet {
 /** Registers an app on its cluster as one resource. Without a lock file, its objects are an input of that resource. */
 export function registerSet(
   rendered: RenderedApp,
-  { store, isOffered, releases, options, parent }: SetRegistration,
+  { store, isOffered, releases, options }: SetRegistration,
 ): RegisteredSet {
   const { workload, namespace, cluster, plan, late } = rendered;
   const { health = [] } = options;
@@ -121,16 +70,11 @@ export function registerSet(
   const rules = { ...pickDefined(options, applyOptions), ...(awaitsAddresses && { awaitsAddresses }) };
   const source =
     releases === undefined ? { manifests: pulumi.secret(filled.apply(packManifests)) } : { store };
-  const place = {
-    cluster: cluster.name,
-    clusterId,
-    access: accessInput(cluster, "set"),
-    stack: currentStackId(),
-  };
+  const place = { cluster: cluster.name, clusterId, access: accessInput(rendered), stack: currentStackId() };
   const args = { ...place, ...source, workload, release: wanted, inventory, ...rules };
-  const set = registerGuarded({ ...rendered, objects }, args, { parent, ...rendered.timeouts });
+  const set = registerGuarded({ ...rendered, objects }, args);
   Members.current().addAppUpdate(cluster.name, set);
-  return { services: servicesOf(objects, set, { cluster, workload, parent }), offer };
+  return { services: servicesOf(objects, set, rendered), offer };
 }
 
 /** The settings that all clusters of a workload share. */
@@ -141,42 +85,38 @@ export interface SetRegistration {
   /** The release digest of each cluster according to the lock file. Undefined without one. */
   readonly releases: Readonly<Record<string, string>> | undefined;
   readonly options: SetOptions;
-  readonly parent: pulumi.Resource;
 }
 
 function registerGuarded(
   rendered: RenderedApp & { readonly objects: readonly KubeObject[] },
   args: AppliedSetArgs & Pick<AppliedSetInputs, "inventory" | "allowRemoval">,
-  options: pulumi.CustomResourceOptions & { readonly parent: pulumi.Resource },
 ): AppliedSet {
-  const { parent } = options;
-  const { workload, cluster, objects } = rendered;
+  const { workload, cluster, objects, parent } = rendered;
   const { allowRemoval = false } = args;
-  const previous = checkApp({ ...rendered, parent, allowRemoval, set: args.inventory });
-  const inventory = previous.then((urns) => urns.inventory ?? args.inventory);
+  const previous = compareSet({ ...rendered, allowRemoval }, args.inventory);
+  const inventory = previous.then((kept) => kept.inventory);
   const isDeletedWith =
     cluster.deletedWith !== undefined && !objects.some((object) => outlivesCluster(object, cluster));
   // A set that is deleted before its cluster cannot tell whether the cluster follows. Its guard can.
   const guarded = !isDeletedWith && (cluster.deletedWith ?? cluster.destroyedWith) !== undefined;
   const label = `${cluster.name}/${workload}`;
-  const movedReleases = previous.then(({ movedReleases: moved }) =>
-    moved?.length === 0 ? undefined : moved,
-  );
+  const movedReleases = previous.then(({ moved }) => (moved.length === 0 ? undefined : moved));
   registerDeleteHooks(label, objects, { parent, ...aliasOf(previous.then(() => undefined)) });
   const set = new AppliedSet(
     label,
     { ...args, inventory, movedReleases },
     {
-      ...options,
+      parent,
+      ...rendered.timeouts,
       dependsOn: [...crdDependencies(cluster, objects), ...imageDependencies(cluster.name)],
-      ...aliasOf(previous.then((urns) => urns.set)),
+      ...aliasOf(previous.then(({ before }) => before?.set?.urn)),
       ...(isDeletedWith && { deletedWith: cluster.deletedWith }),
     },
   );
   if (guarded) {
     registerGuard(
       { workload, cluster, allowRemoval, set: set.id },
-      { parent, ...aliasOf(previous.then((urns) => urns.guard)) },
+      { parent, ...aliasOf(previous.then(({ before }) => before?.guard)) },
     );
   }
   return set;
@@ -208,11 +148,7 @@ function annotateObjects({ objects, explicit }: Plan, health: readonly HealthRul
   });
 }
 
-function servicesOf(
-  objects: readonly KubeObject[],
-  set: AppliedSet,
-  app: Parameters<typeof serviceAddress>[2],
-): Services {
+function servicesOf(objects: readonly KubeObject[], set: AppliedSet, app: RenderedApp): Services {
   const services = objects.filter(({ apiVersion, kind }) => apiVersion === "v1" && kind === "Service");
   return Object.fromEntries(
     services.map((object) => {

@@ -1,36 +1,51 @@
 import * as pulumi from "@pulumi/pulumi";
-import { sizeLimits } from "../../../../internal/validation/input-limits.ts";
 import { fleetClusterOf } from "../../../../fleet/clusters/fleet.ts";
 import { type FleetLock, parseLock } from "../../../../fleet/lock/lock.ts";
+import type { AppOffer, ClusterOffer } from "../../../../fleet/store/app-offer.ts";
+import { recordPath } from "../../../../fleet/store/stack-records.ts";
 import { resolveWaves } from "../../../../fleet/waves/resolve.ts";
 import { safeWaves, type Waves } from "../../../../fleet/waves/waves.ts";
 import { KeelsonError } from "../../../../internal/errors.ts";
-import { renamed } from "../../../../internal/validation/renamed.ts";
 import { readInput } from "../../../../internal/toolchain/read-input.ts";
-import { openReleases, storeReference } from "../../../state/releases.ts";
-import { recordPath } from "../../../../fleet/store/stack-records.ts";
-import type { AppOffer, ClusterOffer } from "../../../../fleet/store/app-offer.ts";
-import type { DeployedApps, Engine, RenderedApp } from "../engine.ts";
-import { Members } from "../../rollout/members.ts";
-import { type RegisteredSet, registerSet, type SetOptions } from "./register-set.ts";
-import { currentStackId } from "../../../sdk/current-stack.ts";
+import { sizeLimits } from "../../../../internal/validation/input-limits.ts";
+import { renamed } from "../../../../internal/validation/renamed.ts";
+import { traitsOf } from "../../../cluster/traits.ts";
 import { isDrivenByFleet } from "../../../provider/backend/watched-clusters.ts";
 import { isMocked } from "../../../pulumi-internals/current-run.ts";
 import { runEnvironment } from "../../../pulumi-internals/workspace.ts";
+import { currentStackId } from "../../../sdk/current-stack.ts";
+import { usesRecommendedDefaults } from "../../../sdk/project-settings.ts";
+import { openReleases, storeReference } from "../../../state/releases.ts";
+import { Members } from "../../rollout/members.ts";
+import type { DeployedApps, Deployer, Engine, RenderedApp } from "../engine.ts";
+import type { SetOptions } from "../workload-args.ts";
+import { type RegisteredSet, registerSet } from "./register-set.ts";
 
 /** Holds the ID of the `keelson fleet` run that started the program. */
 export const runVariable = "KEELSON_FLEET_RUN";
 /** Holds the path of a lock file that replaces the program's own, in order to preview it. */
 export const lockVariable = "KEELSON_FLEET_LOCK";
 
+/** The "set" engine: each cluster has one resource for the whole app, which `delivery/` applies. */
+export const setEngine: Engine = {
+  name: "set",
+  toleratesUnreachable: true,
+  runsHooksByPhase: true,
+  usesClusterProvider: false,
+  adoptionArgs: { set: { adopt: "always" } },
+  routeTo: (cluster) => ({ kubeconfig: cluster.kubeconfig, ssh: traitsOf(cluster).ssh }),
+  open(name, { set, allowRemoval, wait, formerNames }) {
+    const options = { ...set, ...(allowRemoval === true && { allowRemoval }) };
+    return new SetDeployer(name, withSetDefaults(options, wait), formerNames);
+  },
+};
+
 /** Deploys one Workload with the "set" engine. */
-export class SetEngine implements Engine {
+export class SetDeployer implements Deployer {
   readonly lock: FleetLock | undefined;
-  readonly runsHooksByPhase = true;
   readonly #name: string;
   readonly #options: SetOptions;
   readonly #waves: Waves;
-  readonly #parent: pulumi.Resource;
   readonly #store: string;
   readonly #isOffered: boolean;
   readonly #offers = new Map<
@@ -39,12 +54,7 @@ export class SetEngine implements Engine {
   >();
 
   /** @throws KeelsonError KEELSON_INVALID_INPUT, or ProblemsError if the lock file is malformed */
-  constructor(
-    name: string,
-    options: SetOptions,
-    parent: pulumi.Resource,
-    formerNames: readonly string[] = [],
-  ) {
+  constructor(name: string, options: SetOptions, formerNames: readonly string[] = []) {
     if (!/^[a-z0-9]([-a-z0-9]{0,47}[a-z0-9])?$/u.test(name)) {
       throw new KeelsonError(
         "KEELSON_INVALID_INPUT",
@@ -55,7 +65,6 @@ export class SetEngine implements Engine {
     this.#name = name;
     this.#options = options;
     this.#waves = renamed(options, "rollout", "waves", `deploy workload "${name}"`) ?? safeWaves();
-    this.#parent = parent;
     this.#store = options.store ?? storeReference();
     this.lock =
       options.lock === undefined ? undefined : lockOf(runEnvironment()[lockVariable] || options.lock);
@@ -63,7 +72,6 @@ export class SetEngine implements Engine {
     assertRenamedInLock(name, formerNames, this.lock);
   }
 
-  /** Adds the app's probes to the health gates of cluster upgrades. */
   declareProbes(namespace: string): void {
     const { http = [], prometheus = [] } = this.#waves.rules;
     if (http.length + prometheus.length > 0)
@@ -86,7 +94,6 @@ export class SetEngine implements Engine {
       isOffered: this.#isOffered,
       releases,
       options: this.#options,
-      parent: this.#parent,
     });
     const { name, labels } = rendered.cluster;
     if (rendered.isWanted !== false) this.#offers.set(name, { labels, offer });
@@ -155,4 +162,14 @@ function readLock(path: string): FleetLock {
     );
   }
   return parseLock(content);
+}
+
+/** Completes the options of the "set" engine with the Workload's `wait` and the project's defaults. */
+function withSetDefaults(options: SetOptions, wait: boolean | undefined): SetOptions {
+  const given = { ...options, ...(wait !== undefined && { wait }) };
+  if (!usesRecommendedDefaults()) return given;
+  const { maxUnreachable = 0, drift = "correct" } = options;
+  // With a lock file, the health gate of `keelson fleet up` waits, and rolls back.
+  const defaults = { wait: wait ?? options.lock === undefined, maxUnreachable, drift };
+  return { ...given, ...defaults };
 }

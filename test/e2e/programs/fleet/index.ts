@@ -16,7 +16,7 @@ import { WebService } from "../../../../constructs/index.ts";
 import { ExistingCluster, lateSecret, Workload } from "../../../../stacks/index.ts";
 import type { SshRoute } from "../../../../fleet/store/stack-records.ts";
 import { recordTraits } from "../../../../stacks/cluster/traits.ts";
-import type { SetOptions } from "../../../../stacks/components/workloads/set-engine/register-set.ts";
+import type { SetOptions } from "../../../../stacks/components/workloads/workload-args.ts";
 import { ClusterIdentity } from "../../../../stacks/sdk/resources.ts";
 
 /** The settings that the test passes in. */

@@ -1,28 +1,20 @@
-import { createHash } from "node:crypto";
 import * as pulumi from "@pulumi/pulumi";
-import { type Inventory, partOfLabel, setId } from "../../delivery/inventory/apply-set.ts";
-import { listsObject } from "../../delivery/inventory/listed-objects.ts";
-import { findAllLive } from "../../delivery/inventory/live-state.ts";
-import type { Session } from "../../delivery/api/session.ts";
-import { assertOwner, otherOwner } from "../../delivery/inventory/stack-owner.ts";
-import { isUnreachable } from "../../delivery/api/unreachable.ts";
-import { KeelsonError } from "../../internal/errors.ts";
-import type { KubeObject } from "../../internal/kube/model/object.ts";
-import { findOwnerRecord, listInventories } from "../provider/apps/owner-record.ts";
-import { isMocked } from "../pulumi-internals/current-run.ts";
-import { currentStackId } from "../sdk/current-stack.ts";
-import { usesRecommendedDefaults } from "../sdk/project-settings.ts";
-import { declaredAccess, withClusterSession } from "./access.ts";
-import { assertClusterOfObjects } from "./check-cluster.ts";
-import type { DeclaredApp } from "./program-run.ts";
-import type { StoredApp } from "./stored-apps.ts";
-
-/** The inventory of a Workload. The "objects" engine accepts Workload names that a Secret cannot have. */
-export function inventoryFor(workload: string, namespace: string): Inventory {
-  const isValid = /^[a-z0-9-]{0,54}[a-z0-9]$/u.test(workload);
-  const name = isValid ? workload : createHash("sha256").update(workload).digest("hex").slice(0, 16);
-  return { name: `keelson-${name}`, namespace };
-}
+import type { Session } from "../../../../delivery/api/session.ts";
+import { isUnreachable } from "../../../../delivery/api/unreachable.ts";
+import { partOfLabel, setId } from "../../../../delivery/inventory/apply-set.ts";
+import { listsObject } from "../../../../delivery/inventory/listed-objects.ts";
+import { findAllLive } from "../../../../delivery/inventory/live-state.ts";
+import { assertOwner, otherOwner } from "../../../../delivery/inventory/stack-owner.ts";
+import { KeelsonError } from "../../../../internal/errors.ts";
+import type { KubeObject } from "../../../../internal/kube/model/object.ts";
+import { declaredAccess, inventoryFor, withClusterSession } from "../../../guard/access.ts";
+import type { DeclaredApp } from "../../../guard/program-run.ts";
+import type { StoredApp } from "../../../guard/stored-apps.ts";
+import { assertClusterOfObjects } from "../../../guard/stored-objects.ts";
+import { findOwnerRecord, listInventories } from "../../../provider/apps/owner-record.ts";
+import { isMocked } from "../../../pulumi-internals/current-run.ts";
+import { currentStackId } from "../../../sdk/current-stack.ts";
+import { usesRecommendedDefaults } from "../../../sdk/project-settings.ts";
 
 /**
  * Checks the cluster and the owner of an app of the "objects" engine before Pulumi applies it. The provider does that
@@ -35,7 +27,7 @@ export async function checkOwner(
   before: StoredApp | undefined,
   beside: readonly StoredApp[],
 ): Promise<void> {
-  const access = app.set !== undefined || isMocked() ? undefined : await declaredAccess(app);
+  const access = isMocked() ? undefined : await declaredAccess(app);
   if (access === undefined) return;
   try {
     await withClusterSession(access, (session) => compare(session, app, before, beside));

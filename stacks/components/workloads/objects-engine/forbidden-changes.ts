@@ -1,22 +1,22 @@
 import * as pulumi from "@pulumi/pulumi";
-import type { Problem } from "../../internal/errors.ts";
-import { listAt, valueAt } from "../../internal/kube/model/fields.ts";
+import type { Problem } from "../../../../internal/errors.ts";
+import { listAt, valueAt } from "../../../../internal/kube/model/fields.ts";
 import {
   claimSizeField,
   claimTemplatesField,
   type ImmutableField,
   immutableFieldsOf,
-} from "../../internal/kube/model/immutable-fields.ts";
-import type { KubeObject } from "../../internal/kube/model/object.ts";
-import { thousandths } from "../../internal/validation/quantity.ts";
-import { isSameData } from "../../internal/validation/stable-json.ts";
-import { ignoreUnreachable } from "./access.ts";
-import { forEachLive } from "./for-each-live.ts";
-import { checkNodePorts } from "./node-ports.ts";
-import type { DeclaredApp } from "./program-run.ts";
+} from "../../../../internal/kube/model/immutable-fields.ts";
+import type { KubeObject } from "../../../../internal/kube/model/object.ts";
+import { retainsClaims } from "../../../../internal/kube/model/retention.ts";
+import { thousandths } from "../../../../internal/validation/quantity.ts";
+import { isSameData } from "../../../../internal/validation/stable-json.ts";
+import { ignoreUnreachable } from "../../../guard/access.ts";
+import { readLive } from "../../../guard/for-each-live.ts";
+import { checkNodePorts } from "../../../guard/node-ports.ts";
+import type { DeclaredApp } from "../../../guard/program-run.ts";
+import type { StoredObject } from "../../../guard/stored-apps.ts";
 import { hasChanged } from "./replaced.ts";
-import type { StoredObject } from "./stored-apps.ts";
-import { retainsClaims } from "../../internal/kube/model/retention.ts";
 
 /**
  * Warns of each change of an immutable field, for which Pulumi deletes the object first or fails. Returns a problem for
@@ -33,9 +33,7 @@ export async function checkForbiddenChanges(
     const field = await changedField(app, inputs, wanted);
     if (field === undefined) continue;
     // The user may have followed the steps.
-    const found = await forEachLive(app.cluster, [wanted], (_, live) => Promise.resolve(live)).catch(
-      ignoreUnreachable,
-    );
+    const found = await readLive(app.cluster, [wanted]).catch(ignoreUnreachable);
     if (found?.[0] === undefined) continue;
     if (
       field.path === claimTemplatesField &&

@@ -1,10 +1,10 @@
 import * as pulumi from "@pulumi/pulumi";
-import { isSameData } from "../../internal/validation/stable-json.ts";
-import { valueAt } from "../../internal/kube/model/fields.ts";
-import { isRecord } from "../../internal/validation/is-record.ts";
-import type { LateValues } from "../rendering/late-values.ts";
-import type { KubeObject } from "../../internal/kube/model/object.ts";
-import { promiseOf } from "../pulumi-internals/promise-of.ts";
+import { isSameData } from "../../../../internal/validation/stable-json.ts";
+import { valueAt } from "../../../../internal/kube/model/fields.ts";
+import { isRecord } from "../../../../internal/validation/is-record.ts";
+import type { LateValues } from "../../../rendering/late-values.ts";
+import type { KubeObject } from "../../../../internal/kube/model/object.ts";
+import { promiseOf } from "../../../pulumi-internals/promise-of.ts";
 
 /** Immutable fields of `spec`, by kind. The Kubernetes provider deletes an object and creates it again to change one. */
 const immutable: Readonly<Record<string, readonly string[]>> = {

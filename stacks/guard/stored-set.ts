@@ -1,0 +1,158 @@
+import { type Session, targetOf } from "../../delivery/api/session.ts";
+import { planRemoval } from "../../delivery/apply/remove.ts";
+import type { IsLeaving } from "../../delivery/deletion/data-loss.ts";
+import { describeDeleted, describeKept } from "../../delivery/deletion/describe-losses.ts";
+import { findLive, readParentOf, readSet } from "../../delivery/inventory/live-state.ts";
+import type { UninstallPlan } from "../../delivery/plan/uninstall-plan.ts";
+import type { RecordedAccess } from "../../fleet/store/stack-records.ts";
+import type { Problem } from "../../internal/errors.ts";
+import { keyOf } from "../../internal/kube/model/object-id.ts";
+import type { KubeObject } from "../../internal/kube/model/object.ts";
+import { hasSameServices } from "../provider/apps/own-cluster.ts";
+import { skippedDeleteHooks } from "../provider/core/skipped-hooks.ts";
+import { currentStackId } from "../sdk/current-stack.ts";
+import { findApp, isRecordedCluster } from "../state/app-location.ts";
+import { openReleases } from "../state/releases.ts";
+import {
+  ignoreGone,
+  ignoreUnreachable,
+  inventoryOf,
+  noEvidence,
+  storedAccess,
+  withClusterSession,
+  wrongCluster,
+} from "./access.ts";
+import { movedReleases } from "./moved-charts.ts";
+import { stateDeleteAppCommand, stillDeclared } from "./problems.ts";
+import type { DeclaredApp } from "./program-run.ts";
+import { deletedByOwnApp, type Removal, type StoredChecks, type UidOf, warn } from "./removals.ts";
+import type { StoredApp } from "./stored-apps.ts";
+import { storedObjects } from "./stored-objects.ts";
+
+/** The checks of an app that the state has with the "set" engine. */
+export const storedSet: StoredChecks = {
+  leadsToApp,
+  sharesCluster,
+  nodePortHolders,
+  namespaces: (app) => [inventoryOf(app).namespace],
+  // The state may also have objects from before the set, which Pulumi deletes too.
+  checkRemoved: async (removal) => [
+    ...(await storedObjects.checkRemoved(removal)),
+    ...(await checkSet(removal)),
+  ],
+  checkMovedAway: (removal, namespace) =>
+    checkSet({ ...removal, allowRemoval: removal.app.allowRemoval }, namespace),
+};
+
+/**
+ * Warns about the data that removing a set deletes or keeps, and returns problems for members that another engine
+ * needs.
+ */
+async function checkSet(removal: Removal, namespace?: string): Promise<readonly Problem[]> {
+  const { app, neighbours, allowRemoval } = removal;
+  const access = await removal.access();
+  if (access === undefined) return [];
+  const wantedBy = (key: string): readonly DeclaredApp[] =>
+    neighbours.filter(({ wanted }) => wanted.has(key));
+  const options = {
+    keepData: !allowRemoval,
+    allowRemoval,
+    skipDeleteHooks: await skippedHooksOf(removal),
+    isLeaving: await deletedByOwnApp(removal),
+    isTakenOver: (member: Parameters<IsLeaving>[0]) =>
+      wantedBy(keyOf(member)).some(({ engine }) => engine.name === "set"),
+  };
+  // An unreachable cluster is left to the provider, which reports it and checks again before it deletes.
+  const { leftovers = [], uninstalls } =
+    (await withClusterSession(access, (session) =>
+      planRemoval(session, inventoryOf(app, namespace), options),
+    ).catch(ignoreGone)) ?? {};
+  const problems = leftovers.flatMap(({ object, stays }) => {
+    const [other] = stays ? [] : wantedBy(keyOf(object));
+    return other === undefined ? [] : [stillDeclared(keyOf(object), other, stateDeleteAppCommand(app))];
+  });
+  problems.push(...(uninstalls?.problems ?? []));
+  const lines = leftovers.flatMap(({ stays, losses = [] }) =>
+    (stays ? describeKept : describeDeleted)(losses),
+  );
+  if (problems.length === 0) await warn(removal, [...lines, ...describeHooks(uninstalls)]);
+  return problems;
+}
+
+/** An app that the program continues is replaced, not removed. */
+async function skippedHooksOf({ run, app }: Removal): ReturnType<typeof skippedDeleteHooks> {
+  if (run.continued.has(app)) return true;
+  const change = {
+    stack: currentStackId(),
+    store: app.set?.target?.store,
+    workload: app.workload,
+    cluster: app.cluster,
+    inventory: inventoryOf(app),
+    release: null,
+  };
+  const skipped = await skippedDeleteHooks(openReleases, change);
+  return skipped === true || [...skipped, ...(await movedReleases(run, app))];
+}
+
+function describeHooks(plan: UninstallPlan | undefined): readonly string[] {
+  const batches = (plan?.due ?? []).flatMap(({ pre, post }) => [pre, post]);
+  return [
+    ...batches.flatMap(({ phase, hooks }) => hooks.map(({ key }) => `${key} runs as a ${phase} hook`)),
+    ...(plan?.skipped ?? []).map(({ warning }) => warning),
+  ];
+}
+
+async function leadsToApp(
+  app: StoredApp,
+  access: RecordedAccess,
+  before: RecordedAccess | undefined,
+): Promise<boolean> {
+  const here = await withClusterSession(access, (session) => findApp(session, inventoryOf(app))).catch(
+    ignoreUnreachable,
+  );
+  if (here === undefined) return false;
+  if (isRecordedCluster(app.location, here) === true) return true;
+  const there =
+    before && (await withClusterSession(before, (session) => inventoryUid(session, app)).catch(noEvidence));
+  if (there === undefined) return false;
+  if (there === here.parent?.metadata.uid) return true;
+  throw wrongCluster(
+    app,
+    `The app still runs on the recorded cluster. To leave it there, run \`${stateDeleteAppCommand(app)}\``,
+  );
+}
+
+/** The UID of a set's inventory, unless the set is missing or the state shows that this is not its cluster. */
+async function inventoryUid(session: Session, app: StoredApp): Promise<string | undefined> {
+  const inventory = inventoryOf(app);
+  const found = await findApp(session, inventory);
+  const isRecorded =
+    isRecordedCluster(app.location, found) ??
+    (await hasSameServices(targetOf(session), { inventory }, app.set?.services ?? {}));
+  return isRecorded === false ? undefined : found.parent?.metadata.uid;
+}
+
+async function sharesCluster(app: DeclaredApp, other: StoredApp, uidOf: UidOf): Promise<boolean> {
+  const inventory = inventoryOf(other, app.namespace);
+  const read = (session: Session): ReturnType<typeof findLive> => readParentOf(session, inventory);
+  const uid = await uidOf(`${inventory.namespace}/${inventory.name}`, read);
+  if (uid === undefined) return false;
+  const access = await storedAccess(other);
+  if (access === undefined) return true;
+  // Where the old credentials no longer work, the same inventory on the new cluster is evidence enough.
+  return await withClusterSession(access, read).then(
+    (parent) => parent?.metadata.uid === uid,
+    () => true,
+  );
+}
+
+async function nodePortHolders(app: StoredApp): Promise<readonly KubeObject[]> {
+  // The state lacks the namespaces of a set's Services, and an older one has only their first node ports.
+  const isExposed = Object.values(app.set?.services ?? {}).some(({ nodePort }) => nodePort !== undefined);
+  const access = isExposed ? await storedAccess(app) : undefined;
+  if (access === undefined) return [];
+  const live = await withClusterSession(access, (session) => readSet(session, inventoryOf(app))).catch(
+    ignoreUnreachable,
+  );
+  return [...(live?.members.values() ?? [])];
+}
