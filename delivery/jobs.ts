@@ -33,13 +33,12 @@ export async function waitForResult(
   await poll(session, {
     what,
     deadlineMs: timeoutMs,
-    objects: [job],
     check: async () => {
       const live = await findSameObject(session, job);
       const result = live === undefined ? { problem: "it was deleted before it finished" } : resultOf(live);
       problem = result?.problem;
       return result === undefined
-        ? [`${nameOf(job)}: it has not finished, see \`${describeCommand(job)}\``]
+        ? [{ object: job, why: `it has not finished, see \`${describeCommand(job)}\`` }]
         : [];
     },
   });

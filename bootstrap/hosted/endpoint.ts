@@ -5,13 +5,14 @@ import { components } from "../../clusters/settings/control-plane.ts";
 import type { HostedService } from "../../clusters/settings/hosted.ts";
 import { KeelsonError } from "../../internal/errors.ts";
 import type { KubeClient } from "../../internal/kube/client.ts";
-import { ConfigMap, Event, Namespace, PriorityClass, Service } from "../../internal/kube/model/kinds.ts";
+import { ConfigMap, Namespace, PriorityClass, Service } from "../../internal/kube/model/kinds.ts";
 import { type KubeObject, nameOf } from "../../internal/kube/model/object.ts";
+import { lastWarning } from "../../internal/kube/unready-pods.ts";
 import { waitFor } from "../../internal/waiting/wait.ts";
 import type { Operation } from "../host/operation.ts";
 import { konnectivity } from "../services/konnectivity.ts";
 import { applyChanged, changedObjects } from "./changes.ts";
-import { type HostedNamespace, getIn, hostApi, listIn } from "./context.ts";
+import { type HostedNamespace, getIn, hostApi } from "./context.ts";
 import { metadataOf, selectorOf } from "./pod.ts";
 import { priorityClasses } from "./priority.ts";
 import { recordName } from "./record.ts";
@@ -197,10 +198,9 @@ async function waitForAddress(place: HostedNamespace, wanted: string | undefined
       return (live?.status?.loadBalancer?.ingress ?? []).length > 0 ? live : undefined;
     },
     diagnose: async () => {
-      const events = await listIn(place, Event, {
-        fields: { type: "Warning", "involvedObject.kind": "Service" },
-      });
-      return events.at(-1)?.message ?? "no load balancer controller has reported on it";
+      const host = hostApi(place);
+      const warning = host && (await lastWarning(host, { "involvedObject.kind": "Service" }, namespace));
+      return warning ?? "no load balancer controller has reported on it";
     },
     onWaiting: (why) => {
       operation.log(name, why);

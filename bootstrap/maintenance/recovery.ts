@@ -110,7 +110,7 @@ export async function waitUntilNone(
     probe: async (within) => (found = await obstacles(within)).length === 0 || undefined,
     diagnose: () => Promise.resolve(found.join("; ")),
     onWaiting: (why) => {
-      log(why.startsWith("waiting") ? why : `waiting for ${what}: ${why}`);
+      log(found.length === 0 ? why : `waiting for ${what}: ${why}`);
     },
   });
 }

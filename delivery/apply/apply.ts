@@ -11,6 +11,7 @@ import { writeParent } from "../inventory/parent.ts";
 import { deleteHooksIn } from "../inventory/delete-hook-records.ts";
 import { dropSkippedHooks, pruneWithHooks } from "./uninstall.ts";
 import { type DeliveryOptions, openSession, type Session, type TargetCluster } from "../api/session.ts";
+import { defaultTimeoutSeconds } from "../health/poll.ts";
 import type { Step } from "../plan/step.ts";
 import { type Applied, applyBatches, type ApplyContext, applyOne } from "./apply-batches.ts";
 import { AwaitedJobs } from "./awaited-jobs.ts";
@@ -132,7 +133,11 @@ function contextOf(
   rules: Rules,
   options: ApplyOptions,
 ): ApplyContext {
-  const { patienceMs: briefTimeoutMs = 60_000, timeoutSeconds = 600, wait: waits = false } = options;
+  const {
+    patienceMs: briefTimeoutMs = 60_000,
+    timeoutSeconds = defaultTimeoutSeconds,
+    wait: waits = false,
+  } = options;
   const waiting = { briefTimeoutMs, timeoutMs: 1000 * timeoutSeconds, waits, needs: withOperators(objects) };
   const neededByJobs = new Set(objects.filter(isJob).flatMap(dependenciesOf));
   return { ...waiting, rules, neededByJobs, operators: new OperatorGate(session, objects, waiting) };

@@ -5,17 +5,21 @@ import { explainPods } from "./explain-pods.ts";
 import { type Session, signalOf } from "../api/session.ts";
 import { isUnreachable } from "../api/unreachable.ts";
 
+/** How long a release waits for each of its steps unless `timeoutSeconds` is set. */
+export const defaultTimeoutSeconds = 600;
+
 /** An API server that restarts is back within this time. */
 const unreachableAfterMs = 15_000;
+
+/** A reason to keep waiting. If it has an object, that object's pods explain a slow wait. */
+type Reason = string | { readonly object: KubeObject; readonly why: string };
 
 export interface Poll {
   /** What is waited for: `Job shop/migrate to complete`. */
   readonly what: string;
   readonly deadlineMs: number;
   /** Returns the reasons to keep waiting. */
-  readonly check: () => Promise<readonly string[]>;
-  /** The objects that are waited for. The pods of those that a reason names explain a slow wait. @default [] */
-  readonly objects?: readonly KubeObject[];
+  readonly check: () => Promise<readonly Reason[]>;
 }
 
 /**
@@ -23,8 +27,8 @@ export interface Poll {
  *
  * @throws KeelsonError KEELSON_TIMEOUT with the last reasons, KEELSON_API_UNAVAILABLE; the errors of the check
  */
-export async function poll(session: Session, { what, deadlineMs, check, objects = [] }: Poll): Promise<void> {
-  let reasons: readonly string[] = [];
+export async function poll(session: Session, { what, deadlineMs, check }: Poll): Promise<void> {
+  let reasons: readonly Reason[] = [];
   let lastResponse = performance.now();
   const outage: { error?: KeelsonError } = {};
   const probe = async (): Promise<true | undefined> => {
@@ -46,10 +50,11 @@ export async function poll(session: Session, { what, deadlineMs, check, objects 
     probe,
     diagnose: async (signal) => {
       const shown = reasons.slice(0, 5);
-      const named = objects.filter((object) =>
-        shown.some((reason) => reason.startsWith(`${nameOf(object)}:`)),
+      const named = shown.flatMap((reason) => (typeof reason === "string" ? [] : [reason.object]));
+      const lines = shown.map((reason) =>
+        typeof reason === "string" ? reason : `${nameOf(reason.object)}: ${reason.why}`,
       );
-      return session.mask([...shown, ...(await explainPods(session, named, signal))].join("; "));
+      return session.mask([...lines, ...(await explainPods(session, named, signal))].join("; "));
     },
     onWaiting: (why) => {
       session.emit({ type: "waiting", why });

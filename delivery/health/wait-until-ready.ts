@@ -26,13 +26,12 @@ export async function waitUntilReady(
   await poll(session, {
     what: `app "${inventory.namespace}/${inventory.name}" to become ready`,
     deadlineMs: timeoutMs,
-    objects: awaited,
     check: async () => {
       const { members } = await readSet(session, inventory);
       return awaited.flatMap((object) => {
         const { status, message } = readinessOf(object, members, performance.now() - began);
         if (status === "Failed") throw releaseFailedError(session, object, message);
-        return status === "Current" ? [] : [`${nameOf(object)}: ${message}`];
+        return status === "Current" ? [] : [{ object, why: message }];
       });
     },
   });

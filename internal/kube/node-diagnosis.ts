@@ -9,7 +9,7 @@ export async function diagnoseNode(client: KubeClient, node: string, signal?: Ab
   if (found === undefined) return "the kubelet has not registered its Node yet";
   const [pods, warning] = await Promise.all([
     unreadyPods(client, { node, signal }),
-    lastWarning(client, node, signal),
+    warningThatNames(client, node, signal),
   ]);
   return (
     [...badConditions(found), ...describePods(pods), ...warning].join("; ") ||
@@ -27,7 +27,7 @@ export function badConditions({ status }: Node): string[] {
     );
 }
 
-async function lastWarning(client: KubeClient, node: string, signal?: AbortSignal): Promise<string[]> {
+async function warningThatNames(client: KubeClient, node: string, signal?: AbortSignal): Promise<string[]> {
   // One page is enough for a hint, and a broken cluster has thousands of warnings.
   const warnings = await new KubeApi(client, signal).first(200, Event, { fields: { type: "Warning" } });
   const newest = oldestFirst(warnings).findLast(({ message }) => message?.includes(node));

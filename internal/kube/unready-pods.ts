@@ -56,6 +56,16 @@ export function isUnready(pod: Pod): boolean {
   return pod.status?.phase !== "Succeeded" && !isConditionTrue(pod, "Ready");
 }
 
+/** The message of the newest warning about the objects that these fields of `involvedObject` select. */
+export async function lastWarning(
+  api: KubeApi,
+  fields: Readonly<Record<string, string>>,
+  namespace?: string,
+): Promise<string | undefined> {
+  const selection = { fields: { ...fields, type: "Warning" }, ...(namespace !== undefined && { namespace }) };
+  return oldestFirst(await api.list(Event, selection)).at(-1)?.message;
+}
+
 /** Events in the order in which they last occurred. */
 export function oldestFirst(events: readonly Event[]): readonly Event[] {
   return events.toSorted((left, right) => timeOf(left).localeCompare(timeOf(right)));

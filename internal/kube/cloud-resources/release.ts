@@ -2,8 +2,9 @@ import { KeelsonError } from "../../errors.ts";
 import { waitFor } from "../../waiting/wait.ts";
 import { KubeApi } from "../api.ts";
 import type { KubeClient } from "../client.ts";
-import { Event, type Kind } from "../model/kinds.ts";
+import type { Kind } from "../model/kinds.ts";
 import type { KubeObject } from "../model/object.ts";
+import { lastWarning } from "../unready-pods.ts";
 import { type CreationRule, withCreationBlocked } from "./block-creation.ts";
 
 /** One kind of cloud resource that a controller creates for Kubernetes objects. */
@@ -90,8 +91,7 @@ async function deleteHolders(api: KubeApi, resources: readonly ReleasedResource[
 async function diagnose(api: KubeApi, released: readonly ReleasedResource[]): Promise<string> {
   const lines = await Promise.all(
     released.slice(0, maxDiagnosed).map(async ({ name, object }) => {
-      const fields = { "involvedObject.uid": object.metadata.uid ?? "", type: "Warning" };
-      const warning = (await api.list(Event, { fields })).at(-1)?.message;
+      const warning = await lastWarning(api, { "involvedObject.uid": object.metadata.uid ?? "" });
       return `${name} still exists${warning === undefined ? "" : `: ${warning}`}`;
     }),
   );

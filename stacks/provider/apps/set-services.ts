@@ -1,10 +1,11 @@
 import { loadBalancerAddressOf, isLoadBalancerService } from "../../../delivery/health/load-balancer.ts";
+import { defaultTimeoutSeconds } from "../../../delivery/health/poll.ts";
 import type { KubeObject, SetHealth } from "../../../delivery/index.ts";
 import { KeelsonError } from "../../../internal/errors.ts";
 import { KubeApi } from "../../../internal/kube/api.ts";
 import type { BorrowedClient } from "../../../internal/kube/client.ts";
-import { Event, Service } from "../../../internal/kube/model/kinds.ts";
-import { oldestFirst } from "../../../internal/kube/unready-pods.ts";
+import { Service } from "../../../internal/kube/model/kinds.ts";
+import { lastWarning } from "../../../internal/kube/unready-pods.ts";
 import { waitFor } from "../../../internal/waiting/wait.ts";
 import type { Call } from "../core/resource.ts";
 import type { AppliedSetInputs, SetServices } from "./set-properties.ts";
@@ -50,7 +51,12 @@ export async function awaitAddresses(
   { operation, warn }: Call,
   client: BorrowedClient,
   objects: readonly KubeObject[],
-  { cluster, inventory: { namespace }, wait = false, timeoutSeconds = 600 }: AppliedSetInputs,
+  {
+    cluster,
+    inventory: { namespace },
+    wait = false,
+    timeoutSeconds = defaultTimeoutSeconds,
+  }: AppliedSetInputs,
 ): Promise<SetServices> {
   const wanted = objects.filter(isLoadBalancerService);
   const what = `a load balancer address for Service "${wanted.map(({ metadata }) => metadata.name).join('", "')}"`;
@@ -69,7 +75,12 @@ export async function awaitAddresses(
         pending = wanted.filter(({ metadata }) => services[metadata.name]?.loadBalancer === undefined);
         return pending.length === 0 ? services : undefined;
       },
-      diagnose: (signal) => lastWarning(new KubeApi(client, signal), { namespace, ...pending[0]?.metadata }),
+      // MetalLB and the cloud controllers explain a missing address in an event.
+      diagnose: async (signal) => {
+        const service = { namespace, name: "", ...pending[0]?.metadata };
+        const fields = { "involvedObject.kind": "Service", "involvedObject.name": service.name };
+        return (await lastWarning(new KubeApi(client, signal), fields, service.namespace)) ?? "";
+      },
       onWaiting: log,
     });
   } catch (error) {
@@ -81,15 +92,6 @@ export async function awaitAddresses(
     // The cause may be an unreachable API server, which must not leave the outputs empty.
     return readServices(client, objects, namespace);
   }
-}
-
-/** MetalLB and the cloud controllers explain a missing address in an event. */
-async function lastWarning(
-  api: KubeApi,
-  { namespace, name = "" }: { readonly namespace: string; readonly name?: string },
-): Promise<string> {
-  const fields = { "involvedObject.kind": "Service", "involvedObject.name": name, type: "Warning" };
-  return oldestFirst(await api.list(Event, { namespace, fields })).at(-1)?.message ?? "";
 }
 
 function addressOf(service: Service | undefined): SetServices[string] {
