@@ -1,4 +1,5 @@
-import { redirectWorker } from "../workers/worker.ts";
+import { endpointSwitchPlan } from "../plan/plan.ts";
+import { changeWorker } from "../workers/worker.ts";
 import { forEachWorker } from "./for-each-worker.ts";
 import type { ControlPlaneContext } from "./context.ts";
 
@@ -13,6 +14,6 @@ export async function redirectWorkers(context: ControlPlaneContext): Promise<voi
   // A restore into an empty stack does not know which hosts were removed.
   if (!hasMoved && snapshot === undefined) return;
   await forEachWorker(context, "point the workers at the control plane endpoint", (operation, worker) =>
-    redirectWorker(operation, worker, context),
+    changeWorker(operation, worker, endpointSwitchPlan, context),
   );
 }

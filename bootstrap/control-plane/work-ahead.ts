@@ -3,7 +3,8 @@ import { Limiter } from "../../internal/waiting/limiter.ts";
 import { startClusterServices } from "../services/cluster-services.ts";
 import type { Operation, ReachableHost } from "../host/operation.ts";
 import type { ControlPlaneContext } from "./context.ts";
-import { joinWorker, prepareWorker } from "../workers/worker.ts";
+import { workerJoinPlan, workerPreparationPlan } from "../plan/plan.ts";
+import { changeWorker } from "../workers/worker.ts";
 
 /** Matches the parallelism of the Pulumi engine. */
 const maxConcurrency = 16;
@@ -59,9 +60,9 @@ export class WorkAhead {
     const { cluster, identity, hosts: peers } = this.#context.request;
     const { clusterId, ca } = identity;
     const request = { cluster, clusterId, caCertificate: ca.certificate, host, peers };
-    await this.#inTurn(() => prepareWorker(this.#operation, request));
+    await this.#inTurn(() => changeWorker(this.#operation, request, workerPreparationPlan));
     await this.#served.promise;
-    await this.#inTurn(() => joinWorker(this.#operation, request, this.#context));
+    await this.#inTurn(() => changeWorker(this.#operation, request, workerJoinPlan, this.#context));
   }
 
   /** A slot is held per step, so that workers waiting for an API server do not keep others from being prepared. */

@@ -6,6 +6,7 @@ import type { Selection } from "../../internal/kube/list-pages.ts";
 import type { Kind } from "../../internal/kube/model/kinds.ts";
 import type { KubeObject, Labels } from "../../internal/kube/model/object.ts";
 import type { ClaimSpec } from "../../internal/kube/model/types/storage.ts";
+import { type Wait, waitFor } from "../../internal/waiting/wait.ts";
 import type { ApplyControlPlane, ClusterAccess, Operation, ReachableHost } from "../host/operation.ts";
 import { withManagedMetadata } from "../services/drift.ts";
 import { applyChanged } from "./changes.ts";
@@ -82,6 +83,17 @@ export async function listIn<T extends KubeObject>(
 ): Promise<readonly T[]> {
   const all = (await hostApi(place)?.list(kind, { ...which, namespace: place.namespace })) ?? [];
   return all.filter(({ metadata }) => metadata.annotations?.["kubernetes.io/config.mirror"] === undefined);
+}
+
+/** Waits up to five minutes for something in the namespace, and reports the reason as the cluster's progress. */
+export function waitIn<Value>(
+  { operation, name }: HostedNamespace,
+  wait: Pick<Wait<Value>, "what" | "probe" | "diagnose" | "longestPauseMs">,
+): Promise<Value> {
+  const onWaiting = (why: string): void => {
+    operation.log(name, why);
+  };
+  return waitFor({ deadlineMs: 300_000, signal: operation.signal, onWaiting, ...wait });
 }
 
 /** Stores the record of etcd's data on the host cluster. */

@@ -8,11 +8,10 @@ import type { KubeClient } from "../../internal/kube/client.ts";
 import { ConfigMap, Namespace, PriorityClass, Service } from "../../internal/kube/model/kinds.ts";
 import { type KubeObject, nameOf } from "../../internal/kube/model/object.ts";
 import { lastWarning } from "../../internal/kube/unready-pods.ts";
-import { waitFor } from "../../internal/waiting/wait.ts";
 import type { Operation } from "../host/operation.ts";
 import { konnectivity } from "../services/konnectivity.ts";
 import { applyChanged, changedObjects } from "./changes.ts";
-import { type HostedNamespace, getIn, hostApi } from "./context.ts";
+import { type HostedNamespace, getIn, hostApi, waitIn } from "./context.ts";
 import { metadataOf, selectorOf } from "./pod.ts";
 import { priorityClasses } from "./priority.ts";
 import { recordName } from "./record.ts";
@@ -186,13 +185,10 @@ function addressesOf(service: Service | undefined): readonly string[] {
 }
 
 async function waitForAddress(place: HostedNamespace, wanted: string | undefined): Promise<string> {
-  const { operation, name, namespace } = place;
-  const { signal } = operation;
-  const service = await waitFor({
+  const { name, namespace } = place;
+  const service = await waitIn(place, {
     what: `the load balancer to give Service ${namespace}/${api} an address`,
-    deadlineMs: 300_000,
     longestPauseMs: 500,
-    signal,
     probe: async () => {
       const live = await getIn(place, Service, api);
       return (live?.status?.loadBalancer?.ingress ?? []).length > 0 ? live : undefined;
@@ -201,9 +197,6 @@ async function waitForAddress(place: HostedNamespace, wanted: string | undefined
       const host = hostApi(place);
       const warning = host && (await lastWarning(host, { "involvedObject.kind": "Service" }, namespace));
       return warning ?? "no load balancer controller has reported on it";
-    },
-    onWaiting: (why) => {
-      operation.log(name, why);
     },
   });
   const [first, ...others] = addressesOf(service);

@@ -1,11 +1,10 @@
 import { KeelsonError } from "../../internal/errors.ts";
 import { Pod } from "../../internal/kube/model/kinds.ts";
 import { isConditionTrue } from "../../internal/kube/model/readiness-conditions.ts";
-import { waitFor } from "../../internal/waiting/wait.ts";
 import { parseMembers } from "../etcd/etcdctl.ts";
 import { withManagedMetadata } from "../services/drift.ts";
 import { applyChanged } from "./changes.ts";
-import { getIn, type HostedNamespace, type HostedRequest, writeRecord } from "./context.ts";
+import { getIn, type HostedNamespace, type HostedRequest, writeRecord, waitIn } from "./context.ts";
 import { claimOf, etcdClaims, memberNames, memberUrl } from "./etcd.ts";
 import { etcdctl } from "./etcdctl.ts";
 import type { Observed } from "./observe.ts";
@@ -65,10 +64,8 @@ async function addAgain(
   const run = (...words: readonly string[]): Promise<string> => etcdctl(place, request, endpoints, words);
   const peerUrl = memberUrl(member, 2380);
   // etcd refuses a change of membership until its members have been connected for a few seconds.
-  await waitFor({
+  await waitIn(place, {
     what: `etcd of cluster "${place.name}" to accept a new member ${member}`,
-    deadlineMs: 300_000,
-    signal: place.operation.signal,
     probe: async () => {
       const listed = parseMembers(`confirmed\n${await run("member", "list")}`)?.members ?? [];
       const former = listed.find(({ address }) => peerUrl.includes(`//${address}:`));
@@ -77,27 +74,18 @@ async function addAgain(
       if (former !== undefined) await run("member", "remove", former.id);
       return run("member", "add", member, `--peer-urls=${peerUrl}`);
     },
-    onWaiting: (why) => {
-      place.operation.log(place.name, why);
-    },
   });
 }
 
 async function finishJoining(place: HostedNamespace, record: EtcdRecord): Promise<EtcdRecord> {
-  const { operation, name } = place;
   if (record.joining === "") return record;
   const finished = { ...record, joining: "" };
-  if (operation.preview) return finished;
-  await waitFor({
+  if (place.operation.preview) return finished;
+  await waitIn(place, {
     what: `the new member ${record.joining} of etcd in namespace "${place.namespace}" to be ready`,
-    deadlineMs: 300_000,
     longestPauseMs: 500,
-    signal: operation.signal,
     probe: async () => isConditionTrue(await getIn(place, Pod, record.joining), "Ready") || undefined,
     diagnose: () => diagnose(place, "etcd"),
-    onWaiting: (why) => {
-      operation.log(name, why);
-    },
   });
   await writeRecord(place, finished);
   return finished;

@@ -4,7 +4,6 @@ import type { KubeObject } from "../../internal/kube/model/object.ts";
 import { command } from "../../internal/shell/quote.ts";
 import { shellFile } from "../../internal/shell/shell-file.ts";
 import type { Runner } from "../../internal/ssh/runner.ts";
-import { waitFor } from "../../internal/waiting/wait.ts";
 import { extraImageRecipe } from "../../internal/toolchain/image-recipes.ts";
 import { canRun, findSnapshot, type FoundSnapshot, wrongVersion } from "../backup/find-snapshot.ts";
 import { noSnapshotHosts } from "../backup/hosted-source.ts";
@@ -18,7 +17,7 @@ import { firstRevision } from "../kubeadm/etcd-seed.ts";
 import { withHostLock } from "../lease/host-lock.ts";
 import { withManagedMetadata } from "../services/drift.ts";
 import { applyChanged } from "./changes.ts";
-import { type HostedNamespace, type HostedRequest, listIn, writeRecord } from "./context.ts";
+import { type HostedNamespace, type HostedRequest, listIn, writeRecord, waitIn } from "./context.ts";
 import { claimOf, etcdClaims, memberNames, membershipFlags, type VolumeTemplate } from "./etcd.ts";
 import { inTurn } from "./in-turn.ts";
 import { argumentsOf, containerOf, metadataOf, nameLabel, podTemplate, resourcesOf } from "./pod.ts";
@@ -163,20 +162,13 @@ async function replaceData({ place, request, plan, runner }: Work): Promise<void
 }
 
 async function startPods(place: HostedNamespace, pods: readonly KubeObject[]): Promise<void> {
-  const { client, operation } = place;
-  const { signal } = operation;
   const query = { labels: { [nameLabel]: helper }, fields: { "status.phase": "Running" } };
-  await applyChanged(client, pods, signal);
-  await waitFor({
+  await applyChanged(place.client, pods, place.operation.signal);
+  await waitIn(place, {
     what: `the pods that restore etcd's volumes in namespace "${place.namespace}" to start`,
-    deadlineMs: 300_000,
     longestPauseMs: 500,
-    signal,
     probe: async () => (await listIn(place, Pod, query)).length === pods.length || undefined,
     diagnose: () => diagnose(place, helper),
-    onWaiting: (why) => {
-      operation.log(place.name, why);
-    },
   });
 }
 

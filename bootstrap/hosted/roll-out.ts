@@ -8,7 +8,7 @@ import { describePods, unreadyPods } from "../../internal/kube/unready-pods.ts";
 import { waitFor } from "../../internal/waiting/wait.ts";
 import { lastLogLines } from "../services/readiness.ts";
 import { applyChanged, changedObjects } from "./changes.ts";
-import { type HostedNamespace, getIn, hostApi, listIn } from "./context.ts";
+import { type HostedNamespace, getIn, hostApi, listIn, waitIn } from "./context.ts";
 import { type Component, nameLabel } from "./pod.ts";
 
 /** A component to bring to its desired state. */
@@ -154,20 +154,14 @@ async function waitForComponent(
   isDone: (workload: PodController) => boolean,
 ): Promise<void> {
   const { operation } = place;
-  const { signal } = operation;
-  await waitFor({
+  await waitIn(place, {
     what: `${name} in namespace "${place.namespace}" to be ready`,
-    deadlineMs: 300_000,
     longestPauseMs: 250,
-    signal,
     probe: async () => {
       const live = await getIn(place, kindOf(name), name);
       return (live && isDone(live)) || undefined;
     },
     diagnose: (within) => diagnose({ ...place, operation: { ...operation, signal: within } }, name),
-    onWaiting: (why) => {
-      operation.log(place.name, why);
-    },
   });
 }
 

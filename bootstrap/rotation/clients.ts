@@ -38,7 +38,7 @@ export async function updateClients(
     const { clusterId, ca } = identity;
     const steps = [[workerKeys(ca)], [renewalKey]];
     await parallel(ahead, options(operation, "update the CAs on the workers"), (host) =>
-      changeWorker(operation, { cluster, clusterId, caCertificate: ca.certificate, host }, access, steps),
+      changeWorker(operation, { cluster, clusterId, caCertificate: ca.certificate, host }, steps, access),
     );
     await updateClusterInfo(operation, request, client);
   } finally {

@@ -22,13 +22,7 @@ import { requestAnnotation } from "../api/sign-serving.ts";
 import type { ApplyWorker, Operation, PendingWork, WorkerRequest } from "../host/operation.ts";
 import { listPending } from "../plan/pending.ts";
 import type { NodeView } from "../phases/node.ts";
-import {
-  endpointSwitchPlan,
-  imagePrefetchPlan,
-  workerJoinPlan,
-  workerPlan,
-  workerPreparationPlan,
-} from "../plan/plan.ts";
+import { imagePrefetchPlan, workerPlan } from "../plan/plan.ts";
 import { runPlan } from "../plan/run-plan.ts";
 import type { PlanTarget, Step } from "../plan/run-plan.ts";
 import type { NodeFacts } from "../host/node-facts.ts";
@@ -53,18 +47,6 @@ export const applyWorker: ApplyWorker = (operation, request) => {
 };
 
 /**
- * Prepares a worker's host as far as possible without a cluster, so that it can join as soon as there is one.
- *
- * @throws ProblemsError if the host fails its preflight checks
- */
-export async function prepareWorker(
-  operation: Operation,
-  request: Omit<WorkerRequest, "access">,
-): Promise<void> {
-  await runPlan(operation, await targetOf(operation, request), workerPreparationPlan);
-}
-
-/**
  * Loads the images of the cluster's version onto an existing worker, so that they are present when its DaemonSets are
  * upgraded with the control plane.
  *
@@ -75,19 +57,6 @@ export async function preloadWorkerImages(
   request: Omit<WorkerRequest, "access">,
 ): Promise<void> {
   await runPlan(operation, await targetOf(operation, request), imagePrefetchPlan);
-}
-
-/**
- * Points an existing worker at the cluster's current API endpoint.
- *
- * @throws ProblemsError if the host fails its preflight checks
- */
-export async function redirectWorker(
-  operation: Operation,
-  request: Omit<WorkerRequest, "access">,
-  access: Access,
-): Promise<void> {
-  await runPlan(operation, await targetOf(operation, request, access), endpointSwitchPlan);
 }
 
 /**
@@ -104,28 +73,15 @@ export const pendingWorker = (operation: Operation, request: WorkerRequest): Pro
   );
 
 /**
- * Joins a worker without waiting until its Node is Ready.
- *
- * @throws ProblemsError if the host fails its preflight checks
- */
-export async function joinWorker(
-  operation: Operation,
-  request: Omit<WorkerRequest, "access">,
-  access: Access,
-): Promise<void> {
-  await runPlan(operation, await targetOf(operation, request, access), workerJoinPlan);
-}
-
-/**
- * Runs extra steps on an existing worker, outside its own update.
+ * Runs some steps on a worker, outside its own update. Steps that only prepare the host need no `access`.
  *
  * @throws ProblemsError if the host fails its preflight checks
  */
 export async function changeWorker(
   operation: Operation,
   request: Omit<WorkerRequest, "access">,
-  access: Access,
   steps: readonly Step<NodeView>[],
+  access?: Access,
 ): Promise<void> {
   await runPlan(operation, await targetOf(operation, request, access), steps);
 }

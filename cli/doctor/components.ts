@@ -1,28 +1,20 @@
 import type { Operation, ReachableHost } from "../../bootstrap/index.ts";
 import { type ComponentState, readComponents } from "../../bootstrap/static-pods/component-states.ts";
-import { KeelsonError, type Problem } from "../../internal/errors.ts";
+import type { Problem } from "../../internal/errors.ts";
 import { printable } from "../../internal/ssh/printable.ts";
+import { checkEachHost } from "./each-host.ts";
 
 /**
  * Reports failing control-plane components with their restart counts and last log lines. Works without the API server.
  */
-export async function checkComponents(
-  { pool, signal }: Pick<Operation, "pool" | "signal">,
+export function checkComponents(
+  operation: Pick<Operation, "pool" | "signal">,
   hosts: readonly ReachableHost[],
 ): Promise<readonly Problem[]> {
-  const found = hosts.map(async ({ name, connection }) => {
-    if (connection === undefined) return [];
-    try {
-      const states = await readComponents(pool.get(name, connection), signal);
-      return states.flatMap((state) => problemOf(name, state) ?? []);
-    } catch (error) {
-      // checkHosts already reports an unreachable host.
-      if (!KeelsonError.is(error) || ["KEELSON_ABORTED", "KEELSON_COMMAND_FAILED"].includes(error.code))
-        throw error;
-      return [];
-    }
+  return checkEachHost(operation, "check the control plane components", hosts, async (name, runner) => {
+    const states = await readComponents(runner, operation.signal);
+    return states.flatMap((state) => problemOf(name, state) ?? []);
   });
-  return (await Promise.all(found)).flat();
 }
 
 function problemOf(host: string, state: ComponentState): Problem | undefined {

@@ -1,4 +1,5 @@
 import { compareStrings } from "../../internal/validation/stable-json.ts";
+import { shortDigest } from "../../fleet/lock/diff.ts";
 import type { FleetLock } from "../../fleet/lock/lock.ts";
 import type { RolloutState, TargetState } from "../../fleet/waves/rollout.ts";
 import { alignColumns } from "../terminal-text.ts";
@@ -21,7 +22,7 @@ export function statusRows(
   rollout: RolloutState | undefined,
 ): readonly StatusRow[] {
   const releases = Object.hasOwn(lock.releases, app) ? (lock.releases[app] ?? {}) : {};
-  const release = (cluster: string): string => short(releases[cluster]);
+  const release = (cluster: string): string => shortDigest(releases[cluster]);
   const moved = (rollout?.waves ?? []).flatMap(({ name, clusters }) =>
     clusters.map((cluster) => {
       const state = rollout?.targets[cluster]?.state ?? "waiting";
@@ -46,8 +47,4 @@ export function formatRows(rows: readonly StatusRow[]): string {
     release,
   ]);
   return alignColumns([["app", "cluster", "wave", "state", "release"], ...lines]).join("\n");
-}
-
-function short(digest: string | undefined): string {
-  return digest === undefined ? "none" : digest.replace("sha256:", "").slice(0, 12);
 }

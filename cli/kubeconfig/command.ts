@@ -1,10 +1,11 @@
-import { mkdir, realpath, rename, writeFile } from "node:fs/promises";
+import { realpath } from "node:fs/promises";
 import { homedir } from "node:os";
-import { delimiter, dirname, join } from "node:path";
+import { delimiter, join } from "node:path";
 import { sizeLimits } from "../../internal/validation/input-limits.ts";
 import { KeelsonError } from "../../internal/errors.ts";
 import { decodeText } from "../../internal/kube/kubeconfig-text.ts";
 import { oidcLogin, toOidcKubeconfig } from "../../internal/kube/oidc-kubeconfig.ts";
+import { writeAtomically } from "../../internal/machines/records.ts";
 import { readInputIfPresent } from "../../internal/toolchain/read-input.ts";
 import { chooseCluster } from "../stack/clusters.ts";
 import { openStack } from "../stack/open-stack.ts";
@@ -34,7 +35,7 @@ export async function runKubeconfig(args: KubeconfigArguments, signal: AbortSign
   const before = readExisting(path);
   const options = { name: args.context ?? login?.context ?? cluster.name, path, use: args.setCurrentContext };
   const { text, context } = mergeKubeconfig(before, kubeconfig, options);
-  await replace(path, text);
+  await writeAtomically(path, text);
   const example = login === undefined ? "get nodes" : "auth whoami";
   process.stdout.write(
     `Merged context "${context}" into ${path}. Try: kubectl --context ${context} ${example}\n`,
@@ -62,11 +63,4 @@ function readExisting(path: string): string {
       fix: "Make the file readable, or set KUBECONFIG to another file",
     });
   }
-}
-
-async function replace(path: string, text: string): Promise<void> {
-  await mkdir(dirname(path), { recursive: true, mode: 0o700 });
-  const draft = `${path}.${String(process.pid)}`;
-  await writeFile(draft, text, { mode: 0o600 });
-  await rename(draft, path);
 }

@@ -127,6 +127,7 @@ function formatAmount(amount: number): string {
   return amount.toFixed(2);
 }
 
-function shortDigest(digest: string | undefined): string {
+/** The first digits of a release digest, or `none`. */
+export function shortDigest(digest: string | undefined): string {
   return digest === undefined ? "none" : digest.replace("sha256:", "").slice(0, 12);
 }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
-import { fleetEventSchema } from "../../../fleet/driver/event-schema.ts";
+import { fleetEventSchema } from "../../support/fleet/rollout-event-schema.ts";
 import type { FleetEvent } from "../../../fleet/driver/events.ts";
 import { release } from "../../../fleet/driver/release.ts";
 import { problemOf } from "../../support/fleet/event-schema.ts";

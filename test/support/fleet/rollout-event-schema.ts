@@ -1,4 +1,4 @@
-import { targetStates } from "../waves/rollout.ts";
+import { targetStates } from "../../../fleet/waves/rollout.ts";
 
 const text = { type: "string" } as const;
 const texts = { type: "array", items: text } as const;
