@@ -1,9 +1,8 @@
 import { ApiObject, App, YamlOutputType } from "cdk8s";
 import type { IConstruct } from "constructs";
-import type { Service, ServicePort } from "../kubernetes/types.ts";
+import { nodePortsOf } from "../../internal/kube/model/immutable-fields.ts";
 import { findAt } from "../core/exceptions.ts";
 import type { Finding } from "../core/finding.ts";
-import { isPlainObject } from "../values/json.ts";
 import { textAt } from "../values/manifest-fields.ts";
 import { findInObjects } from "./schema/check-objects.ts";
 import { findInRelations } from "./relations/relations.ts";
@@ -98,8 +97,7 @@ function sharedFiles(objects: readonly ApiObject[]): readonly Finding[] {
 }
 
 function sharedNodePorts(rendered: readonly Rendered[]): readonly Finding[] {
-  const services = rendered.filter(({ object }) => object.kind === "Service" && object.apiGroup === "core");
-  return collisions(services, nodePortsOf).map(([first, second, port]) =>
+  return collisions(rendered, ({ json }) => nodePortsOf(json).map(String)).map(([first, second, port]) =>
     findAt(second.object, "node-port-taken", "spec.ports", {
       message:
         first === second
@@ -112,22 +110,6 @@ function sharedNodePorts(rendered: readonly Rendered[]): readonly Finding[] {
 
 function identityOf({ apiGroup, kind, metadata, name }: ApiObject): string {
   return JSON.stringify([apiGroup, kind, metadata.namespace ?? "", name]);
-}
-
-// The API server gives a number to one Service, whatever the protocol. Only the protocols of one `port` may share it.
-function nodePortsOf({ json }: Rendered): readonly string[] {
-  const { spec } = json as Partial<Service>;
-  const ports: unknown = spec?.ports;
-  // Schema validation reports a `ports` that is not a list.
-  const list = (
-    Array.isArray(ports) ? (ports as readonly unknown[]).filter((port) => isPlainObject(port)) : []
-  ) as readonly Partial<ServicePort>[];
-  const allocated = list.filter((entry) => {
-    const { port, protocol = "TCP" } = list.find(({ nodePort }) => nodePort === entry.nodePort) ?? entry;
-    return entry.port !== port || (entry.protocol ?? "TCP") === protocol;
-  });
-  const numbers = [...allocated.map(({ nodePort }) => nodePort), spec?.healthCheckNodePort];
-  return numbers.flatMap((number) => (number ? [String(number)] : []));
 }
 
 function collisions<T>(

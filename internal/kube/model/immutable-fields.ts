@@ -1,6 +1,6 @@
 // Changes that the API server refuses, and the steps that make them instead.
 import type { Problem } from "../../errors.ts";
-import { integer, listAt } from "./fields.ts";
+import { integer, listAt, text } from "./fields.ts";
 import { keyOf, kindOf } from "./object-id.ts";
 import type { KubeObject } from "./object.ts";
 
@@ -73,11 +73,18 @@ export function immutableFieldsOf(object: KubeObject): readonly ImmutableField[]
   return table[kindOf(object)]?.() ?? [];
 }
 
-/** The node ports of a Service. Other objects have none. */
-export function nodePortsOf(object: KubeObject): readonly number[] {
-  if (kindOf(object) !== "Service") return [];
-  const ports = listAt(object, "spec.ports").map((port) => integer(port, "nodePort"));
-  return [...ports, integer(object, "spec.healthCheckNodePort")].filter((port) => port !== undefined);
+/** The node ports that the API server allocates for a Service. The protocols of one `port` may share an allocation. */
+export function nodePortsOf(object: object): readonly number[] {
+  if (text(object, "apiVersion") !== "v1" || text(object, "kind") !== "Service") return [];
+  const ports = listAt(object, "spec.ports");
+  const protocolOf = (entry: unknown): string => text(entry, "protocol") || "TCP";
+  const allocated = ports.map((entry) => {
+    const nodePort = integer(entry, "nodePort");
+    const first = ports.find((each) => integer(each, "nodePort") === nodePort);
+    const isSamePort = integer(entry, "port") === integer(first, "port");
+    return isSamePort && protocolOf(entry) !== protocolOf(first) ? undefined : nodePort;
+  });
+  return [...allocated, integer(object, "spec.healthCheckNodePort")].flatMap((port) => (port ? [port] : []));
 }
 
 /** The problems of Services that ask for the node port of one that the release drops, and deletes only at its end. */
