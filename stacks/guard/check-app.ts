@@ -89,17 +89,9 @@ export async function checkFreedNodePorts(
 
 /** The removal of objects that an app had before, from the cluster that it is declared on. */
 export function removalOf(run: ProgramRun, app: DeclaredApp, before: StoredApp): Removal {
-  const consent = `Set allowRemoval: true on workload "${app.workload}"`;
-  const access: Removal["access"] = () => declaredAccess(app);
-  return {
-    run,
-    app: before,
-    neighbours: [],
-    access,
-    allowRemoval: app.allowRemoval,
-    consent,
-    row: app.parent,
-  };
+  const { workload, allowRemoval, parent: row } = app;
+  const consent = `Set allowRemoval: true on workload "${workload}"`;
+  return { run, app: before, neighbours: [], access: () => declaredAccess(app), allowRemoval, consent, row };
 }
 
 export function throwIfAppProblems({ workload, cluster }: DeclaredApp, problems: readonly Problem[]): void {

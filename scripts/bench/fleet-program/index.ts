@@ -1,7 +1,8 @@
 import { readFileSync } from "node:fs";
 import * as pulumi from "@pulumi/pulumi";
 import { canaryWave, percent, rest, waves } from "../../../fleet/index.ts";
-import { SetDeployer, setEngine } from "../../../stacks/components/workloads/set-engine/set-engine.ts";
+import type { RenderedApp } from "../../../stacks/components/workloads/engine.ts";
+import { setEngine } from "../../../stacks/components/workloads/set-engine/set-engine.ts";
 import { ExistingCluster } from "../../../stacks/index.ts";
 import { KubernetesObject, type ObjectInputs } from "../../../stacks/rendering/kubernetes-object.ts";
 import { LateValues } from "../../../stacks/rendering/late-values.ts";
@@ -28,15 +29,15 @@ export interface BenchSettings {
 const settings = JSON.parse(readFileSync(process.env["BENCH_SETTINGS"] ?? "", "utf8")) as BenchSettings;
 const { version, configMaps } = settings;
 const parent = new pulumi.ComponentResource("bench:index:Fleet", "bench");
-const sets = new SetDeployer(
-  "bench",
+const set =
   settings.lock === undefined
     ? {}
     : {
         lock: settings.lock,
         waves: waves(settings.isOneWave === true ? [rest()] : [canaryWave(1), percent(25), rest()]),
-      },
-);
+      };
+const deployer = setEngine.open("bench", { set, wait: undefined, parent, formerNames: [] });
+const apps: RenderedApp[] = [];
 
 for (const { name, namespace, kubeconfig } of settings.members) {
   const cluster = new ExistingCluster(name, {
@@ -49,7 +50,7 @@ for (const { name, namespace, kubeconfig } of settings.members) {
     const none = objects.map(() => []);
     const plan = { objects, before: none, explicit: none };
     const app = { workload: "bench", engine: setEngine, parent, allowRemoval: false };
-    sets.register({ ...app, namespace, cluster, plan, late: new LateValues(cluster.digestKey) });
+    apps.push({ ...app, namespace, cluster, plan, late: new LateValues(cluster.digestKey) });
   } else {
     for (const object of objects) {
       const { kind, metadata } = object;
@@ -58,7 +59,7 @@ for (const { name, namespace, kubeconfig } of settings.members) {
     }
   }
 }
-export const offered = settings.engine === "set" ? sets.offer() : false;
+export const offered: unknown = settings.engine === "set" ? deployer.deploy(apps).outputs["offered"] : false;
 
 function objectsIn(namespace: string): readonly ObjectInputs[] {
   const named = (kind: string, name: string): ObjectInputs => ({

@@ -123,15 +123,12 @@ export class Workload extends pulumi.ComponentResource {
   #build({ cluster, replicas, isWanted }: PlacedCluster<Cluster>): PlacedApp {
     const { name, labels, profile } = cluster;
     const { clusterSet, allowRemoval = false } = this.#args;
-    const { runsHooksByPhase } = this.#shared.engine;
+    const helm = { renders: this.#renders, runsHooksByPhase: this.#shared.engine.runsHooksByPhase };
     const late = new LateValues(cluster.digestKey);
     const target = { cluster, late, parent: this };
     const charts: PendingChart[] = [];
     const prepare = (app: App): void => {
-      useChartEngine(
-        app,
-        chartEngine({ ...target, pending: charts, renders: this.#renders, runsHooksByPhase }),
-      );
+      useChartEngine(app, chartEngine({ ...target, ...helm, pending: charts }));
       const set = clusterSet?.contextOf(this.#name, cluster);
       if (set !== undefined) useClusterSet(app, set);
     };

@@ -91,10 +91,8 @@ export class ChartHooks {
   }
 
   /** Follows the delete policy `hook-succeeded` once all resources of the app have succeeded. */
-  async cleanUp(resources: Promise<readonly pulumi.Resource[]>): Promise<void> {
-    const [registered] = await Promise.allSettled([resources]);
-    if (registered.status === "rejected") return;
-    if (await succeed(registered.value)) await deleteHooks(this.#cluster, this.#disposable);
+  async cleanUp(resources: readonly Promise<pulumi.Resource | undefined>[]): Promise<void> {
+    if (await succeed(resources)) await deleteHooks(this.#cluster, this.#disposable);
   }
 }
 

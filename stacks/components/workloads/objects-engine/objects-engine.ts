@@ -13,7 +13,6 @@ import { accessInput, inventoryFor } from "../../../guard/access.ts";
 import { aliasOf, registerGuard } from "../../../guard/deletion-guard.ts";
 import type { GuardedObject } from "../../../provider/apps/guarded-objects.ts";
 import { pinOf } from "../../../provider/apps/pinned-objects.ts";
-import { promiseOf } from "../../../pulumi-internals/promise-of.ts";
 import { serviceAddress, type Services, type ServiceSpec } from "../../../rendering/addresses.ts";
 import { markKept } from "../../../rendering/keep.ts";
 import { KubernetesObject, type ObjectInputs } from "../../../rendering/kubernetes-object.ts";
@@ -137,12 +136,9 @@ function registerObjects(
   const finished = rollout.finish(all);
   // `completedRun` only notes a failure. This second promise reports it.
   void finished.then(() => undefined);
-  void hooks?.cleanUp(existing(all));
+  void hooks?.cleanUp(all);
   const formerGuard = formerly.then(async ({ guard: former }) => {
-    // Pulumi itself reports a resource that fails.
-    await Promise.allSettled(
-      all.map((pending) => pending.then((resource) => resource && promiseOf(resource.urn))),
-    );
+    await succeed(all);
     await holdPins(former, [], parent);
     return former;
   });

@@ -140,11 +140,10 @@ export class ObjectsRollout {
 
   /** Deletes the temporary policies, also those of a run that failed, once all resources of the app have succeeded. */
   async finish(resources: readonly Promise<KubernetesObject | undefined>[]): Promise<void> {
-    const [registered] = await Promise.allSettled([Promise.all(resources)]);
-    if (registered.status === "rejected" || !(await succeed(registered.value.flatMap((each) => each ?? []))))
-      return;
-    await this.#undoIfSkipped(registered.value);
-    await this.#waitForUpdated(registered.value);
+    if (!(await succeed(resources))) return;
+    const registered = await Promise.all(resources);
+    await this.#undoIfSkipped(registered);
+    await this.#waitForUpdated(registered);
     if ((await this.#transition) !== undefined) await this.#deleteTemporary();
     else if (
       (await this.#run.followsFailure) ||

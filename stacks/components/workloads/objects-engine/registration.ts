@@ -17,9 +17,11 @@ export interface Registration {
 }
 
 /** Whether all of these resources succeed. Pulumi itself reports one that fails. */
-export async function succeed(resources: readonly pulumi.Resource[]): Promise<boolean> {
-  const ended = await Promise.allSettled(resources.map(({ urn }) => promiseOf(urn)));
-  return ended.every(({ status }) => status === "fulfilled");
+export async function succeed(
+  resources: readonly (pulumi.Resource | Promise<pulumi.Resource | undefined>)[],
+): Promise<boolean> {
+  const urns = resources.map((each) => Promise.resolve(each).then((made) => made && promiseOf(made.urn)));
+  return (await Promise.allSettled(urns)).every(({ status }) => status === "fulfilled");
 }
 
 /** An object with its late values. Undefined if a preview does not know one. */

@@ -1,10 +1,10 @@
 import { randomBytes } from "node:crypto";
 import * as pulumi from "@pulumi/pulumi";
+import { lastOutputs } from "../../../pulumi-internals/last-outputs.ts";
 import { withoutWaiting } from "./backends.ts";
 import { possiblyStaleObjects, type RunRecord } from "./interrupted-run.ts";
-import { lastOutputs } from "../../../pulumi-internals/last-outputs.ts";
+import { succeed } from "./registration.ts";
 import { stillAwaited } from "./still-awaited.ts";
-import { promiseOf } from "../../../pulumi-internals/promise-of.ts";
 
 /** The preview shows this for an object that is applied although the program has not changed it. */
 const reason = "reapplied because the last run was interrupted";
@@ -75,17 +75,11 @@ export class StartedRun extends pulumi.ComponentResource {
     backends: readonly Promise<pulumi.Resource | undefined>[],
   ): Promise<void> {
     const isNew = (await this.#last).objects?.[name] === undefined;
-    if (isNew && !(await this.#awaited).includes(name))
-      await Promise.allSettled(
-        backends.map((pending) => pending.then((made) => made && promiseOf(made.urn))),
-      );
+    if (isNew && !(await this.#awaited).includes(name)) await succeed(backends);
   }
 
   /** The ID of the Workload's last completed run: this run's if all of the resources succeed, else the previous one. */
   async completedRun(resources: readonly Promise<pulumi.Resource | undefined>[]): Promise<unknown> {
-    const ended = await Promise.allSettled(
-      resources.map((pending) => pending.then((made) => made && promiseOf(made.urn))),
-    );
-    return ended.every(({ status }) => status === "fulfilled") ? this.id : await this.lastCompleted;
+    return (await succeed(resources)) ? this.id : await this.lastCompleted;
   }
 }
