@@ -6,7 +6,7 @@ import { isAggregatedRole } from "../../internal/kube/model/aggregated-role.ts";
 import { type Inventory, partOfLabel, setId } from "./apply-set.ts";
 import { deleteHookSecrets } from "./delete-hook-records.ts";
 import { digestAnnotation, objectDigest, releaseDigest } from "./digest.ts";
-import { listAt, omit, text } from "../../internal/kube/model/fields.ts";
+import { itemsAt, omit, text } from "../../internal/kube/model/fields.ts";
 import { healthProblems } from "../../internal/kube/model/readiness-health.ts";
 import { isHook, isReleaseHook } from "../hooks.ts";
 import { keyOf } from "../../internal/kube/model/object-id.ts";
@@ -174,7 +174,7 @@ async function kindScopes(
 
 function definedKinds(definition: KubeObject): readonly (readonly [string, Scope])[] {
   const scope = text(definition, "spec.scope") === "Cluster" ? "Cluster" : "Namespaced";
-  return listAt(definition, "spec.versions").map((version) => [
+  return itemsAt(definition, "spec.versions").map((version) => [
     `${text(definition, "spec.group")}/${text(version, "name")} ${text(definition, "spec.names.kind")}`,
     scope,
   ]);

@@ -1,6 +1,6 @@
 /** Collects a cluster's answers to the `lookup` calls of one chart. */
 import { KeelsonError } from "../../../internal/errors.ts";
-import { listAt, text } from "../../../internal/kube/model/fields.ts";
+import { itemsAt, text } from "../../../internal/kube/model/fields.ts";
 import type { Manifest } from "../../core/manifest.ts";
 import type { ApiAnswer, LiveCluster } from "./engine.ts";
 import { isSecret } from "./fields.ts";
@@ -137,7 +137,7 @@ function objectsIn(answer: ApiAnswer = notFound): readonly Manifest[] {
   if (!isList(answer)) return text(body, "metadata.name") === "" ? [] : [body as Manifest];
   // The API server omits these two from the items.
   const type = { apiVersion: text(body, "apiVersion"), kind: text(body, "kind").replace(/List$/u, "") };
-  return listAt(body, "items").map((item) => ({ ...type, ...(item as object) }));
+  return itemsAt(body, "items").map((item) => ({ ...type, ...(item as object) }));
 }
 
 function shown(answer: ApiAnswer, view: View): ApiAnswer {

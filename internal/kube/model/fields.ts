@@ -28,14 +28,14 @@ export function integer(object: unknown, path: string): number | undefined {
 }
 
 /** The list at a path; empty if there is none. */
-export function listAt(object: unknown, path: string): readonly unknown[] {
+export function itemsAt(object: unknown, path: string): readonly unknown[] {
   const value = valueAt(object, path);
   return Array.isArray(value) ? value : [];
 }
 
 /** Whether the list at a path has one of these values. */
 export function includesAny(object: unknown, path: string, values: readonly string[]): boolean {
-  return values.some((value) => listAt(object, path).includes(value));
+  return values.some((value) => itemsAt(object, path).includes(value));
 }
 
 /** A copy without the value at a path, and without any parent objects that become empty. */

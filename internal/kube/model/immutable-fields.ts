@@ -1,6 +1,6 @@
 // Changes that the API server refuses, and the steps that make them instead.
 import type { Problem } from "../../errors.ts";
-import { integer, listAt, text } from "./fields.ts";
+import { integer, itemsAt, text } from "./fields.ts";
 import { keyOf, kindOf } from "./object-id.ts";
 import type { KubeObject } from "./object.ts";
 
@@ -76,7 +76,7 @@ export function immutableFieldsOf(object: KubeObject): readonly ImmutableField[]
 /** The node ports that the API server allocates for a Service. The protocols of one `port` may share an allocation. */
 export function nodePortsOf(object: object): readonly number[] {
   if (text(object, "apiVersion") !== "v1" || text(object, "kind") !== "Service") return [];
-  const ports = listAt(object, "spec.ports");
+  const ports = itemsAt(object, "spec.ports");
   const protocolOf = (entry: unknown): string => text(entry, "protocol") || "TCP";
   const allocated = ports.map((entry) => {
     const nodePort = integer(entry, "nodePort");

@@ -1,5 +1,5 @@
 import type { KubeObject } from "./object.ts";
-import { includesAny, listAt, text, valueAt } from "./fields.ts";
+import { includesAny, itemsAt, text, valueAt } from "./fields.ts";
 import { isCustomResource, keyOf, kindOf } from "./object-id.ts";
 import { backendsOf } from "./order-webhooks.ts";
 import { podTemplateIn } from "./pod-template.ts";
@@ -67,7 +67,7 @@ function controllersOf(crd: KubeObject, all: Lookup): readonly KubeObject[] {
     includesAny(rule, "resources", ["*", "*/status", `${text(crd, "spec.names.plural")}/status`]) &&
     includesAny(rule, "verbs", ["*", "update", "patch"]);
   const roles = all(`${rbac}/Role`, `${rbac}/ClusterRole`).filter((role) =>
-    listAt(role, "rules").some(writesStatus),
+    itemsAt(role, "rules").some(writesStatus),
   );
   const accounts = all(`${rbac}/RoleBinding`, `${rbac}/ClusterRoleBinding`)
     .filter((binding) =>
@@ -77,7 +77,7 @@ function controllersOf(crd: KubeObject, all: Lookup): readonly KubeObject[] {
       ),
     )
     .flatMap((binding) =>
-      listAt(binding, "subjects").map(
+      itemsAt(binding, "subjects").map(
         (subject) =>
           `${text(subject, "namespace") || text(binding, "metadata.namespace")}/${text(subject, "name")}`,
       ),
@@ -95,9 +95,9 @@ function webhooksOf(crd: KubeObject, all: Lookup): readonly KubeObject[] {
   );
   const servers = all("Service", ...workloadKinds);
   const admitting = configurations.flatMap((configuration) =>
-    listAt(configuration, "webhooks")
+    itemsAt(configuration, "webhooks")
       .filter((hook) =>
-        listAt(hook, "rules").some((rule) => includesAny(rule, "apiGroups", [text(crd, "spec.group")])),
+        itemsAt(hook, "rules").some((rule) => includesAny(rule, "apiGroups", [text(crd, "spec.group")])),
       )
       .flatMap((hook) => [configuration, ...backendsOf(valueAt(hook, "clientConfig.service"), servers)]),
   );

@@ -1,5 +1,5 @@
 // The one table of which kinds come before which. Stages follow its ranks, and Pulumi's `dependsOn` follows its rules.
-import { listAt, valueAt } from "./fields.ts";
+import { itemsAt, valueAt } from "./fields.ts";
 import { selects } from "./label-selector.ts";
 import { groupOf, kindOf } from "./object-id.ts";
 import type { KubeObject } from "./object.ts";
@@ -134,7 +134,7 @@ function providesVolumes({ metadata: { name, annotations } }: KubeObject, { obje
 }
 
 function claimsOf(object: KubeObject): readonly unknown[] {
-  return object.kind === "PersistentVolumeClaim" ? [object] : listAt(object, "spec.volumeClaimTemplates");
+  return object.kind === "PersistentVolumeClaim" ? [object] : itemsAt(object, "spec.volumeClaimTemplates");
 }
 
 function isBeside(one: KubeObject, other: KubeObject): boolean {

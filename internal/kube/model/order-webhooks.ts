@@ -1,6 +1,6 @@
 // Relates webhook configurations and APIServices to the workloads that answer for them.
 import { isRecord } from "../../validation/is-record.ts";
-import { includesAny, listAt, text, valueAt } from "./fields.ts";
+import { includesAny, itemsAt, text, valueAt } from "./fields.ts";
 import { selects } from "./label-selector.ts";
 import { groupOf, kindOf } from "./object-id.ts";
 import type { KubeObject } from "./object.ts";
@@ -17,7 +17,7 @@ const serverKinds = new Set(["apps/Deployment", "apps/StatefulSet", "apps/Daemon
 /** The workloads that serve a webhook configuration or an APIService, and their Services. Empty for other kinds. */
 export function serversOf(registration: KubeObject, objects: readonly KubeObject[]): readonly KubeObject[] {
   if (!registrations.has(kindOf(registration))) return [];
-  const hooks = listAt(registration, "webhooks").map((hook) => valueAt(hook, "clientConfig.service"));
+  const hooks = itemsAt(registration, "webhooks").map((hook) => valueAt(hook, "clientConfig.service"));
   return [...hooks, valueAt(registration, "spec.service")]
     .map((reference) => backendsOf(reference, objects))
     .flatMap((found) => (found.length > 1 ? found : []));
@@ -82,7 +82,7 @@ export function mayAwaitRegistration(registration: KubeObject, objects: readonly
 /** Whether an object is a webhook configuration that may change the app's other pods, as a sidecar injector does. */
 export function mayInjectInto(configuration: KubeObject, objects: readonly KubeObject[]): boolean {
   if (configuration.kind !== "MutatingWebhookConfiguration") return false;
-  const rules = listAt(configuration, "webhooks").flatMap((hook) => listAt(hook, "rules"));
+  const rules = itemsAt(configuration, "webhooks").flatMap((hook) => itemsAt(hook, "rules"));
   const servers = serversOf(configuration, objects);
   return (
     rules.some((rule) => includesAny(rule, "apiGroups", ["*", "", "apps", "batch"])) &&
@@ -94,5 +94,5 @@ function grantsAccess(role: KubeObject, { apiVersion, kind }: KubeObject): boole
   const covers = (rule: unknown): boolean =>
     includesAny(rule, "apiGroups", ["*", groupOf(apiVersion)]) &&
     includesAny(rule, "resources", ["*", `${kind.toLowerCase()}s`]);
-  return role.kind === "ClusterRole" && ("aggregationRule" in role || listAt(role, "rules").some(covers));
+  return role.kind === "ClusterRole" && ("aggregationRule" in role || itemsAt(role, "rules").some(covers));
 }

@@ -1,5 +1,5 @@
 import type { KubeObject } from "./object.ts";
-import { type Field, integer, listAt, text } from "./fields.ts";
+import { type Field, integer, itemsAt, text } from "./fields.ts";
 import { isConditionTrue } from "./readiness-conditions.ts";
 import { hasCompletedRollout, rolloutOf } from "./readiness-rollout.ts";
 
@@ -102,7 +102,7 @@ function pod({ object, conditions, now }: RuleInput): ObjectStatus {
 
 function runningPod(object: KubeObject): ObjectStatus {
   if (isConditionTrue(object, "Ready")) return current("it is ready");
-  const crashing = listAt(object, "status.containerStatuses")
+  const crashing = itemsAt(object, "status.containerStatuses")
     .filter((each) => text(each, "state.waiting.reason") === "CrashLoopBackOff")
     .map((each) => text(each, "name"));
   return crashing.length > 0

@@ -1,5 +1,5 @@
 // Which objects outlive their app, and how each tool that prunes is told so.
-import { listAt, text, valueIn } from "./fields.ts";
+import { itemsAt, text, valueIn } from "./fields.ts";
 import { groupOf } from "./object-id.ts";
 import type { KubeObject, Labels } from "./object.ts";
 
@@ -39,7 +39,7 @@ export function allowsDeletion(object: object): boolean {
 
 /** Whether an object is a StatefulSet whose claims outlive it. */
 export function retainsClaims(object: KubeObject): boolean {
-  const hasClaims = listAt(object, "spec.volumeClaimTemplates").length > 0;
+  const hasClaims = itemsAt(object, "spec.volumeClaimTemplates").length > 0;
   return object.kind === "StatefulSet" && hasClaims && !allowsDeletion(object);
 }
 

@@ -1,7 +1,7 @@
 // The temporary policies of a transition. Policies that only allow traffic add up, so a copy keeps the old rules in force.
 import { isRecord } from "../../validation/is-record.ts";
 import { stableJson } from "../../validation/stable-json.ts";
-import { listAt, omit, text } from "./fields.ts";
+import { itemsAt, omit, text } from "./fields.ts";
 import { kindOf } from "./object-id.ts";
 import type { KubeObject } from "./object.ts";
 
@@ -61,9 +61,9 @@ export function openServer({ metadata: { name, namespace } }: KubeObject): reado
 }
 
 function allowedBy(policy: KubeObject): readonly string[] {
-  const identities = ["identities", "identityRefs"].flatMap((list) => listAt(policy, `spec.${list}`));
+  const identities = ["identities", "identityRefs"].flatMap((list) => itemsAt(policy, `spec.${list}`));
   const connections = ["ingress", "egress", "rules"].flatMap((list) =>
-    listAt(policy, `spec.${list}`).flatMap((rule) =>
+    itemsAt(policy, `spec.${list}`).flatMap((rule) =>
       itemsOf(rule, "from").flatMap((from) =>
         itemsOf(rule, "to").flatMap((to) =>
           itemsOf(rule, "ports").map((port) => stableJson([list, from, to, port])),
@@ -76,7 +76,7 @@ function allowedBy(policy: KubeObject): readonly string[] {
 
 /** An empty list matches everything, and TCP is the default protocol. */
 function itemsOf(rule: unknown, list: string): readonly unknown[] {
-  const items = listAt(rule, list);
+  const items = itemsAt(rule, list);
   if (items.length === 0) return ["any"];
   return items.map((item) => (isRecord(item) && item["protocol"] === "TCP" ? omit(item, "protocol") : item));
 }

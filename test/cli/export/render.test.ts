@@ -6,7 +6,7 @@ import { rejectPlainSecrets } from "../../../cli/export/plain-secrets.ts";
 import { renderExport } from "../../../cli/export/render.ts";
 import { fileText } from "../../../cli/export/file-text.ts";
 import type { ExportedApp } from "../../../delivery/gitops/exported-app.ts";
-import { listAt, text, valueAt, valueIn } from "../../../internal/kube/model/fields.ts";
+import { itemsAt, text, valueAt, valueIn } from "../../../internal/kube/model/fields.ts";
 import { type KubeObject, withAnnotations } from "../../../internal/kube/model/object.ts";
 import { dependsOnAnnotation, referenceOf } from "../../../internal/kube/model/order.ts";
 
@@ -95,7 +95,7 @@ describe("The files of an export", () => {
       valueAt(files[`kustomizations/${name}.yaml`], "spec"),
     );
     const namesIn = (list: string) =>
-      specs.map((spec) => listAt(spec, list).map((each) => text(each, "name")));
+      specs.map((spec) => itemsAt(spec, list).map((each) => text(each, "name")));
     assert.deepEqual(namesIn("healthChecks"), [["db"], ["migrate"], [], []]);
     assert.deepEqual(namesIn("dependsOn"), [
       ["acme-prod"],
@@ -110,7 +110,7 @@ describe("The files of an export", () => {
     assert.equal(valueAt(specs[2], "wait"), true);
     assert.equal(text(specs[2], "path"), "./clusters/edge/acme-prod/apps/shop");
     assert.deepEqual(
-      listAt(specs[0], "healthCheckExprs").map((rule) => text(rule, "kind")),
+      itemsAt(specs[0], "healthCheckExprs").map((rule) => text(rule, "kind")),
       ["PersistentVolumeClaim", "Cluster"],
     );
     assert.deepEqual(valueAt(files["apps/shop/step-2/job_migrate.yaml"], "spec"), { template: {} });
@@ -151,7 +151,7 @@ describe("The files of an export", () => {
     assert.deepEqual(valueAt(application, "spec.ignoreDifferences"), [
       { group: "apps", kind: "Deployment", name: "web", namespace: "shop", jsonPointers: ["/spec/replicas"] },
     ]);
-    assert.ok(listAt(application, "spec.syncPolicy.syncOptions").includes("RespectIgnoreDifferences=true"));
+    assert.ok(itemsAt(application, "spec.syncPolicy.syncOptions").includes("RespectIgnoreDifferences=true"));
     assert.deepEqual(
       [text(application, "metadata.name"), text(application, "spec.destination.name")],
       ["edge.acme-prod.shop", "edge"],

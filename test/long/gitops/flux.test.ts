@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { integer, listAt, text } from "../../../internal/kube/model/fields.ts";
+import { integer, itemsAt, text } from "../../../internal/kube/model/fields.ts";
 import type { KubeObject } from "../../../internal/kube/model/object.ts";
 import { composeImage, writeArchive } from "../../../internal/toolchain/oci.ts";
 import { settings } from "../../../internal/toolchain/settings.ts";
@@ -264,7 +264,7 @@ describeLong("Flux with an export", () => {
 
     await eventually(async () => {
       const conditions = (await lab.list("kustomizations", "-n", "flux-system")).flatMap((each) =>
-        listAt(each, "status.conditions"),
+        itemsAt(each, "status.conditions"),
       );
       assert.match(JSON.stringify(conditions), /web-migrate-\w+ status: 'Failed'/u);
     }, 180);
@@ -283,7 +283,7 @@ describeLong("Flux with an export", () => {
     await flux.push(output);
 
     await eventually(async () => {
-      const statuses = (await podsOf("web")).flatMap((pod) => listAt(pod, "status.containerStatuses"));
+      const statuses = (await podsOf("web")).flatMap((pod) => itemsAt(pod, "status.containerStatuses"));
       assert.ok(statuses.some((status) => (integer(status, "restartCount") ?? 0) > 0));
     }, 180);
     const left = await names("configmaps");

@@ -1,5 +1,5 @@
 import { XMLParser } from "fast-xml-parser";
-import { listAt, text, valueAt } from "../../../internal/kube/model/fields.ts";
+import { itemsAt, text, valueAt } from "../../../internal/kube/model/fields.ts";
 import type { Moto } from "../cloud-add-ons/moto.ts";
 import type { Inventory, Machine } from "./api.ts";
 
@@ -16,7 +16,7 @@ const parser = new XMLParser({
 export async function readAwsInventory(moto: Moto): Promise<AwsInventory> {
   const ownOnly = { "Filter.1.Name": "tag-key", "Filter.1.Value.1": "keelson-cluster" };
   const instances = (await list(moto, ["ec2", "DescribeInstances"], "reservationSet"))
-    .flatMap((reservation) => listAt(reservation, "instancesSet.item"))
+    .flatMap((reservation) => itemsAt(reservation, "instancesSet.item"))
     .filter((instance) => text(instance, "instanceState.name") !== "terminated");
   const balancers = await list(moto, ["elbv2", "DescribeLoadBalancers"], "LoadBalancers");
   const subnets = await list(moto, ["ec2", "DescribeSubnets", ownOnly], "subnetSet");
@@ -63,13 +63,13 @@ async function membersOf(
   const members: Record<string, readonly Machine[]> = {};
   for (const balancer of balancers) {
     const LoadBalancerArn = text(balancer, "LoadBalancerArn");
-    const zones = fields(listAt(balancer, "AvailabilityZones.member"), "ZoneName");
+    const zones = fields(itemsAt(balancer, "AvailabilityZones.member"), "ZoneName");
     for (const listener of await list(
       moto,
       ["elbv2", "DescribeListeners", { LoadBalancerArn }],
       "Listeners",
     )) {
-      const [TargetGroupArn] = fields(listAt(listener, "DefaultActions.member"), "TargetGroupArn");
+      const [TargetGroupArn] = fields(itemsAt(listener, "DefaultActions.member"), "TargetGroupArn");
       const health = await list(
         moto,
         ["elbv2", "DescribeTargetHealth", { TargetGroupArn }],
@@ -92,7 +92,7 @@ async function list(
 ): Promise<readonly unknown[]> {
   const [api, action] = request;
   const response = valueAt(parser.parse(await moto.request(...request)), `${action}Response`);
-  return listAt(response, api === "ec2" ? `${name}.item` : `${action}Result.${name}.member`);
+  return itemsAt(response, api === "ec2" ? `${name}.item` : `${action}Result.${name}.member`);
 }
 
 function fields(items: readonly unknown[], path: string): string[] {

@@ -1,5 +1,5 @@
 import { randomUUID } from "node:crypto";
-import { integer, listAt, text, valueAt } from "../../../internal/kube/model/fields.ts";
+import { integer, itemsAt, text, valueAt } from "../../../internal/kube/model/fields.ts";
 import { isRecord } from "../../../internal/validation/is-record.ts";
 import type { Answer } from "../clouds/json-server.ts";
 import {
@@ -124,7 +124,7 @@ const additions: Readonly<Record<string, Addition>> = {
     properties["ipAddress"] ??= nextAddress("198.51.100");
   },
   networkinterfaces({ properties }) {
-    for (const each of listAt(properties, "ipConfigurations") as { properties: Stored }[])
+    for (const each of itemsAt(properties, "ipConfigurations") as { properties: Stored }[])
       each.properties["privateIPAddress"] ??= nextAddress("10.0.0");
   },
   virtualmachines(machine) {
@@ -135,7 +135,7 @@ const additions: Readonly<Record<string, Addition>> = {
   },
   managedclusters({ id, properties }, store) {
     properties["currentKubernetesVersion"] = `${text(properties, "kubernetesVersion")}.1`;
-    for (const pool of listAt(properties, "agentPoolProfiles"))
+    for (const pool of itemsAt(properties, "agentPoolProfiles"))
       put(store, `${id}/agentPools/${text(pool, "name")}`, { properties: pool });
   },
 };
@@ -158,16 +158,16 @@ function merged(resource: Stored, patch: Stored): Stored {
 /** A machine is a member if one of its network interfaces names a backend pool of the rule. */
 function balancers(store: Store): Inventory["members"] {
   const idsAt = (resource: unknown, path: string): string[] =>
-    listAt(resource, `properties.${path}`).map((each) => text(each, "id").toLowerCase());
+    itemsAt(resource, `properties.${path}`).map((each) => text(each, "id").toLowerCase());
   const poolsOf = (machine: Stored): string[] =>
     idsAt(machine, "networkProfile.networkInterfaces")
-      .flatMap((card) => listAt(store.get(card), "properties.ipConfigurations"))
+      .flatMap((card) => itemsAt(store.get(card), "properties.ipConfigurations"))
       .flatMap((configuration) => idsAt(configuration, "loadBalancerBackendAddressPools"));
   const running = store
     .all("virtualmachines")
     .flatMap(([, each]) => (each["powerState"] === "running" ? [each] : []));
   const entries = store.all("loadbalancers").flatMap(([path, balancer]) =>
-    listAt(balancer, "properties.loadBalancingRules").map((rule): [string, Machine[]] => {
+    itemsAt(balancer, "properties.loadBalancingRules").map((rule): [string, Machine[]] => {
       const pools = [
         text(rule, "properties.backendAddressPool.id").toLowerCase(),
         ...idsAt(rule, "backendAddressPools"),
@@ -185,7 +185,7 @@ function clusters(store: Store): Inventory["members"] {
   const nodesIn = (cluster: string): Machine[] =>
     store.all("agentpools", cluster).flatMap(([path, { properties: pool }]) => {
       const count = text(pool, "mode") === "User" ? (integer(pool, "count") ?? 0) : 0;
-      return nodesOf(path, text(pool, "vmSize"), count, listAt(pool, "availabilityZones"));
+      return nodesOf(path, text(pool, "vmSize"), count, itemsAt(pool, "availabilityZones"));
     });
   return Object.fromEntries(
     store.all("managedclusters").map(([path]) => [`cluster ${lastPart(path)}`, nodesIn(path)]),
@@ -194,5 +194,5 @@ function clusters(store: Store): Inventory["members"] {
 
 function machineOf(machine: Stored): Machine {
   const size = text(machine, "properties.hardwareProfile.vmSize");
-  return { id: text(machine, "properties.vmId"), size, zone: listAt(machine, "zones").join() };
+  return { id: text(machine, "properties.vmId"), size, zone: itemsAt(machine, "zones").join() };
 }

@@ -1,4 +1,4 @@
-import { integer, listAt, omit, text } from "../../../internal/kube/model/fields.ts";
+import { integer, itemsAt, omit, text } from "../../../internal/kube/model/fields.ts";
 import { region } from "../cloud-add-ons/moto.ts";
 import type { Answer } from "../clouds/json-server.ts";
 import { type Inventory, lastPart, nodesOf, type Route, type Store, type Stored } from "./api.ts";
@@ -25,7 +25,7 @@ export function eksRoutes(store: Store): readonly Route[] {
       (_, cluster, id) => {
         const all = store
           .all("addons", cluster)
-          .flatMap(([, addon]) => listAt(addon, "podIdentityAssociations"));
+          .flatMap(([, addon]) => itemsAt(addon, "podIdentityAssociations"));
         return [200, { association: all.find((each) => text(each, "serviceAccount") === id) }];
       },
     ],
@@ -65,10 +65,10 @@ export function eksInventory(
 ): { nodes: Inventory["members"]; versions: readonly string[] } {
   const nodesIn = (cluster: string): Inventory["machines"] =>
     store.all("node-groups", cluster).flatMap(([path, group]) => {
-      const zones = (listAt(group, "subnets") as string[]).map(zoneOf).sort();
+      const zones = (itemsAt(group, "subnets") as string[]).map(zoneOf).sort();
       return nodesOf(
         path,
-        listAt(group, "instanceTypes").join(),
+        itemsAt(group, "instanceTypes").join(),
         integer(group, "scalingConfig.desiredSize") ?? 0,
         zones,
       );
@@ -97,7 +97,7 @@ function additions(path: string, collection: string, body: Stored): Stored {
 
 /** An add-on is sent with its associations, and returned with their ARNs. Their IDs here are their service accounts. */
 function withAssociationArns(resource: Stored): Stored {
-  const podIdentityAssociations = listAt(resource, "podIdentityAssociations").map((each) =>
+  const podIdentityAssociations = itemsAt(resource, "podIdentityAssociations").map((each) =>
     arnOf(`podidentityassociation/${text(resource, "clusterName")}/${text(each, "serviceAccount")}`),
   );
   return { ...resource, podIdentityAssociations };

@@ -1,4 +1,4 @@
-import { integer, listAt, text } from "../../../internal/kube/model/fields.ts";
+import { integer, itemsAt, text } from "../../../internal/kube/model/fields.ts";
 import type { Answer } from "../clouds/json-server.ts";
 import { type Inventory, lastPart, nodesOf, type Route, type Store, type Stored } from "./api.ts";
 
@@ -53,7 +53,7 @@ export function gkeInventory(store: Store): { nodes: Inventory["members"]; versi
   const clusters = store.all("clusters");
   const nodesIn = (cluster: string): Inventory["machines"] =>
     store.all("nodePools", cluster).flatMap(([path, pool]) => {
-      const zones = listAt(pool, "locations");
+      const zones = itemsAt(pool, "locations");
       return nodesOf(path, text(pool, "config.machineType"), nodesPerZone(pool) * zones.length, zones);
     });
   return {
@@ -94,7 +94,7 @@ function nodesPerZone(pool: Stored): number {
 
 /** The provider reads a pool's size from its instance groups. */
 function instanceGroupsOf([path, pool]: readonly [string, Stored]): readonly Stored[] {
-  return listAt(pool, "locations").map((zone) => {
+  return itemsAt(pool, "locations").map((zone) => {
     const name = `gke-${lastPart(path)}`;
     const project = path.replace(/\/locations\/.*/, "");
     const selfLink = `https://www.googleapis.com/compute/v1/${project}/zones/${zone as string}/instanceGroupManagers/${name}`;

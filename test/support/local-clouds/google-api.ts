@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { listAt, text } from "../../../internal/kube/model/fields.ts";
+import { itemsAt, text } from "../../../internal/kube/model/fields.ts";
 import type { Answer } from "../clouds/json-server.ts";
 import {
   type LocalApi,
@@ -78,17 +78,17 @@ function computeRoutes(store: Store): readonly Route[] {
     Object.assign(store.require(path), fields);
     return done;
   };
-  const endpointsIn = (path: string): readonly unknown[] => listAt(store.require(path), "networkEndpoints");
+  const endpointsIn = (path: string): readonly unknown[] => itemsAt(store.require(path), "networkEndpoints");
   return [
     [
       /^POST (.*)\/attachNetworkEndpoints$/,
       (body, path) =>
-        change(path, { networkEndpoints: [...endpointsIn(path), ...listAt(body, "networkEndpoints")] }),
+        change(path, { networkEndpoints: [...endpointsIn(path), ...itemsAt(body, "networkEndpoints")] }),
     ],
     [
       /^POST (.*)\/detachNetworkEndpoints$/,
       (body, path) => {
-        const leaving = listAt(body, "networkEndpoints").map(instanceOf);
+        const leaving = itemsAt(body, "networkEndpoints").map(instanceOf);
         return change(path, {
           networkEndpoints: endpointsIn(path).filter((each) => !leaving.includes(instanceOf(each))),
         });
@@ -128,13 +128,13 @@ function computeRoutes(store: Store): readonly Route[] {
 
 function startInstance(store: Store, path: string, instance: Stored): void {
   Object.assign(instance, { status: "RUNNING", zone: base + path.replace(/\/instances\/.*/, "") });
-  for (const card of listAt(instance, "networkInterfaces") as Stored[]) {
+  for (const card of itemsAt(instance, "networkInterfaces") as Stored[]) {
     const subnetwork = base + pathOf(text(card, "subnetwork"));
     Object.assign(card, { networkIP: nextAddress("10.0.0"), subnetwork });
-    for (const access of listAt(card, "accessConfigs") as Stored[])
+    for (const access of itemsAt(card, "accessConfigs") as Stored[])
       access["natIP"] ??= nextAddress("198.51.100");
   }
-  const [boot = {}] = listAt(instance, "disks") as Stored[];
+  const [boot = {}] = itemsAt(instance, "disks") as Stored[];
   const { diskSizeGb, diskType, sourceImage } = boot["initializeParams"] as Stored;
   const disk = path.replace("/instances/", "/disks/");
   boot["source"] = base + disk;
@@ -145,7 +145,7 @@ function startInstance(store: Store, path: string, instance: Stored): void {
 function balancers(store: Store): Record<string, readonly Machine[]> {
   const follow = (from: unknown, field: string): Stored | undefined => store.get(pathOf(text(from, field)));
   const membersOf = (backend: unknown): Machine[] =>
-    listAt(follow(backend, "group"), "networkEndpoints").flatMap((endpoint) => {
+    itemsAt(follow(backend, "group"), "networkEndpoints").flatMap((endpoint) => {
       const zone = pathOf(text(backend, "group")).replace(/\/networkEndpointGroups\/.*/, "");
       const path = `${zone}/instances/${instanceOf(endpoint)}`;
       return store.get(path)?.["status"] === "RUNNING" ? [machineOf(path, store.require(path))] : [];
@@ -153,10 +153,10 @@ function balancers(store: Store): Record<string, readonly Machine[]> {
   return Object.fromEntries(
     store.all("forwardingRules").map(([, rule]) => {
       const service = follow(rule, "backendService") ?? follow(follow(rule, "target"), "service");
-      const port = text(rule, "portRange") || listAt(rule, "ports").join();
+      const port = text(rule, "portRange") || itemsAt(rule, "ports").join();
       return [
         `load balancer ${text(rule, "IPAddress")}:${port}`,
-        listAt(service, "backends").flatMap(membersOf),
+        itemsAt(service, "backends").flatMap(membersOf),
       ];
     }),
   );

@@ -1,6 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { Problem } from "../../../../internal/errors.ts";
-import { listAt, valueAt } from "../../../../internal/kube/model/fields.ts";
+import { itemsAt, valueAt } from "../../../../internal/kube/model/fields.ts";
 import {
   claimSizeField,
   claimTemplatesField,
@@ -68,7 +68,7 @@ async function changedField(
 }
 
 function isResized(before: KubeObject, wanted: KubeObject): boolean {
-  const claimsOf = (object: KubeObject): readonly unknown[] => listAt(object, claimTemplatesField);
+  const claimsOf = (object: KubeObject): readonly unknown[] => itemsAt(object, claimTemplatesField);
   return claimsOf(wanted).some((claim) =>
     claimsOf(before).some(
       (old) =>
