@@ -37,6 +37,8 @@ export interface ClusterTraits {
   readonly oidc?: OidcSettings;
   /** The taints of each pool of a managed cluster, including those that the service adds. @default - unknown */
   readonly poolTaints?: readonly (readonly Taint[])[];
+  /** The resources that let its nodes run pods. @default - keelson does not bootstrap it */
+  readonly nodes?: readonly pulumi.Resource[];
   /** @default - keelson does not bootstrap it */
   readonly managed?: ManagedHosts;
 }

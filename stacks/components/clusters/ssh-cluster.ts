@@ -2,7 +2,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { pickDefined } from "../../../internal/validation/pick-defined.ts";
 import type { SshClusterArgs } from "./ssh-cluster-args.ts";
 import { promiseOf } from "../../pulumi-internals/promise-of.ts";
-import type { HostRecordArgs } from "../../sdk/resources.ts";
+import { type HostRecordArgs, NetworkCheck } from "../../sdk/resources.ts";
 import type { CertificateExpiry } from "../../provider/clusters/certificate-expiry.ts";
 import { recordNodes } from "../air-gap.ts";
 import { apiPortOf } from "../../../clusters/endpoint.ts";
@@ -91,6 +91,8 @@ export function declareCluster(
   recordTraits(cluster, {
     readCrd: lookups.lookUpCrd,
     localKubeconfig: api.kubeconfig,
+    // An app can start while the network is checked.
+    nodes: nodes.filter((each) => !(each instanceof NetworkCheck)),
     managed: {
       component: parent,
       cluster: access.cluster,

@@ -86,6 +86,7 @@ describe("a cluster with an air-gap bundle", () => {
 
     const { addresses } = new Workload("shop", {
       clusters: [cluster],
+      wait: false,
       engine: "set",
       app: (chart) =>
         new WebService(chart, "web", { image: sampleImage, port: 8080, health: { ready: "/" } }),

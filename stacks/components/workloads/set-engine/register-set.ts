@@ -12,7 +12,8 @@ import { pickDefined } from "../../../../internal/validation/pick-defined.ts";
 import { list } from "../../../../internal/validation/schema.ts";
 import { parse } from "../../../../internal/validation/validate.ts";
 import { crdDependencies } from "../../../cluster/cluster.ts";
-import { outlivesCluster } from "../../../cluster/traits.ts";
+import { outlivesCluster, traitsOf } from "../../../cluster/traits.ts";
+import { readStackStateSync } from "../../../pulumi-internals/stack-state-sync.ts";
 import { accessInput, inventoryFor } from "../../../guard/access.ts";
 import { aliasOf, registerGuard } from "../../../guard/deletion-guard.ts";
 import type { AppliedSetInputs } from "../../../provider/apps/set-properties.ts";
@@ -108,7 +109,11 @@ function registerGuarded(
     {
       parent,
       ...rendered.timeouts,
-      dependsOn: [...crdDependencies(cluster, objects), ...imageDependencies(cluster.name)],
+      dependsOn: [
+        ...crdDependencies(cluster, objects),
+        ...imageDependencies(cluster.name),
+        ...(args.wait === true ? nodeDependencies(cluster, label) : []),
+      ],
       ...aliasOf(previous.then(({ before }) => before?.set?.urn)),
       ...(isDeletedWith && { deletedWith: cluster.deletedWith }),
     },
@@ -120,6 +125,19 @@ function registerGuarded(
     );
   }
   return set;
+}
+
+/**
+ * A new set that waits for its pods comes after the nodes. Otherwise it could keep them from joining, as with
+ * `--parallel 1`. A later release does not, because it may be the fix that a node's drain is waiting for.
+ */
+function nodeDependencies(cluster: RenderedApp["cluster"], label: string): readonly pulumi.Resource[] {
+  const { nodes } = traitsOf(cluster);
+  if (nodes === undefined) return [];
+  const exists = readStackStateSync().some(
+    ({ type, name }) => type === "keelson:index:AppliedSet" && name === label,
+  );
+  return exists ? [] : nodes;
 }
 
 /** The options that the provider needs. */
