@@ -33,7 +33,7 @@ export class RefusedError extends KeelsonError {
 
   constructor(what: string, error: KeelsonError, mask: (text: string) => string) {
     // The API server quotes the values that it rejects, including secrets.
-    const reason = mask(error.message.slice(error.message.indexOf(": ") + 2));
+    const reason = mask((error instanceof KubeError && error.serverMessage) || error.message);
     super(error.code, `Cannot ${what}: ${reason}`, { fix: error.fix });
     this.name = "RefusedError";
     this.status = error instanceof KubeError ? error.status : undefined;
