@@ -7,6 +7,7 @@ import { pickDefined } from "../../../internal/validation/pick-defined.ts";
 import { findApp, type FoundApp, isRecordedCluster } from "../../state/app-location.ts";
 import { objectsOfSet } from "../../state/set-inputs.ts";
 import { onCluster, ownerOf } from "./app-cluster.ts";
+import { possibleInputs } from "../core/prior.ts";
 import type { Call } from "../core/resource.ts";
 import { skippedDeleteHooks } from "../core/skipped-hooks.ts";
 import { unfinishedKey } from "../core/state.ts";
@@ -136,9 +137,10 @@ export async function deployedReleases(
   prior: PriorSet | undefined,
 ): Promise<readonly (readonly KubeObject[])[]> {
   if (prior === undefined) return [];
-  const { inputs, lastCompleted, outputs } = prior;
+  const { lastCompleted, outputs } = prior;
   const applied = outputs.applied === undefined ? [] : [{ ...lastCompleted, release: outputs.applied }];
-  const found = await Promise.all([inputs, lastCompleted, ...applied].map((each) => lastObjects(call, each)));
+  const newestFirst = [...possibleInputs(prior).toReversed(), ...applied];
+  const found = await Promise.all(newestFirst.map((each) => lastObjects(call, each)));
   return found.filter((objects) => objects !== undefined);
 }
 
