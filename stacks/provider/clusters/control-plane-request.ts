@@ -42,7 +42,8 @@ export async function requestOf(
     leavingNodes: workers.map(({ nodeName }) => nodeName),
     windows: cluster.controlPlane?.schedulable === true ? windows : [],
     exists: prior?.outputs.kubeconfig !== undefined,
-    ...(prior && { keepsFormer: trustsPreviousCas(inputs, prior), recorded: prior.outputs.data }),
+    keepsFormer: prior !== undefined && trustsPreviousCas(inputs, prior),
+    recorded: prior?.outputs.data,
     ...pickDefined(inputs, ["allowNewCluster"]),
   };
 }
