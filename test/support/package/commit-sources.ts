@@ -33,7 +33,11 @@ export async function sourcesOf(commit: string, present: readonly string[]): Pro
 
 /** A commit's provider bundle builds only with the packages that it locks. */
 async function installPackages(folder: string): Promise<void> {
-  const lockOf = (checkout: string): Promise<string> => readFile(join(checkout, "package-lock.json"), "utf8");
+  const lockOf = async (checkout: string): Promise<string> => {
+    const text = await readFile(join(checkout, "package-lock.json"), "utf8");
+    // The lines before the first package have keelson's own version.
+    return text.slice(text.indexOf('"node_modules/'));
+  };
   if ((await lockOf(folder)) === (await lockOf(root))) {
     await symlink(join(root, "node_modules"), join(folder, "node_modules"));
     return;
