@@ -12,6 +12,8 @@ export const examples: readonly string[] = [
   "keelson export flux --output clusters --stack prod",
   "keelson export flux --output artifact --source OCIRepository/apps",
   "keelson export argocd --output clusters --repo https://git.example.com/acme/apps.git",
+  "keelson migrate --preview",
+  "keelson migrate shop edge --stack prod",
   "keelson autoscale --stack prod",
   "keelson autoscale edge --preview --json",
   "keelson patch --preview",

@@ -14,6 +14,7 @@ import { addFleet } from "./fleet/options.ts";
 import { addImport } from "./import/options.ts";
 import { addInit } from "./init/options.ts";
 import { addKubeconfig } from "./kubeconfig/options.ts";
+import { addMigrate } from "./migrate/options.ts";
 import { addNodes } from "./nodes/options.ts";
 import { addMaintenance } from "./patch/options.ts";
 import { addReport } from "./report/options.ts";
@@ -52,6 +53,9 @@ export function keelson(signal: AbortSignal, onExit: (code: number) => void): Ke
   });
   addExport(program, async (args) => {
     await (await import("./export/command.ts")).runExport(args, signal);
+  });
+  addMigrate(program, async (args) => {
+    onExit(await (await import("./migrate/command.ts")).runMigrate(args, signal));
   });
   addAutoscale(program, async (args) => {
     onExit(await (await import("./autoscale/command.ts")).runAutoscale(args, signal));

@@ -71,7 +71,7 @@ export async function preview(
   ];
 }
 
-function previewHooks({ phase, hooks }: HookBatch): readonly Preview[] {
+export function previewHooks({ phase, hooks }: HookBatch): readonly Preview[] {
   return hooks.map(({ key }) => ({
     object: key,
     action: "created",
@@ -82,7 +82,7 @@ function previewHooks({ phase, hooks }: HookBatch): readonly Preview[] {
   }));
 }
 
-async function previewStep(session: Session, step: Step, rules: Rules): Promise<Preview> {
+export async function previewStep(session: Session, step: Step, rules: Rules): Promise<Preview> {
   const { wanted, live } = step;
   const outcome = { object: wanted.key, conflicts: [], isVerified: true };
   if (step.drift !== undefined) return { ...outcome, action: "drifted", changes: step.drift };
@@ -127,7 +127,7 @@ function isMissing(error: unknown): boolean {
   return error instanceof RefusedError && (error.status === 404 || error.status === undefined);
 }
 
-function previewLeftover({ object, stays, losses = [] }: Leftover): Preview {
+export function previewLeftover({ object, stays, losses = [] }: Leftover): Preview {
   return {
     object: keyOf(object),
     action: stays ? "kept" : "pruned",

@@ -1,6 +1,7 @@
 import type { Inventory } from "../../delivery/inventory/apply-set.ts";
 import { type Problem, ProblemsError } from "../../internal/errors.ts";
 import { quote } from "../../internal/shell/quote.ts";
+import { parseUrn } from "../pulumi-internals/urn.ts";
 import type { DeclaredApp } from "./program-run.ts";
 import type { StoredApp } from "./stored-apps.ts";
 
@@ -18,12 +19,20 @@ export function stateDeleteAppCommand({ scope, workload }: StoredApp): string {
 
 /** The two engines would both manage the objects, until the old one deletes them. */
 export function engineChanged(before: StoredApp): Problem {
-  const [from, then] = before.set === undefined ? ["objects", ' with set: { adopt: "always" }'] : ["set", ""];
+  const { label: where, workload, engine, objects, scope } = before;
+  const migrate = `Run \`keelson migrate ${quote(workload)} --stack ${parseUrn(scope).stack}\``;
+  if (engine === "set" && objects.length > 0) {
+    const message = 'its migration to the "set" engine was interrupted';
+    return { code, where, message, fix: `${migrate} to finish it` };
+  }
   return {
     code,
-    where: before.label,
-    message: `the Workload's \`engine\` property was changed from "${from}". Pulumi would apply the app with the new engine and then delete the old engine's resources, which deletes the same objects from the cluster`,
-    fix: `Run \`${stateDeleteAppCommand(before)}\`, which removes the old resources from the Pulumi state but leaves the objects in the cluster. Then run \`pulumi up\`${then}`,
+    where,
+    message: `the Workload's \`engine\` property was changed from "${engine}". Pulumi would apply the app with the new engine and then delete the old engine's resources, which deletes the same objects from the cluster`,
+    fix:
+      engine === "objects"
+        ? `${migrate}, which moves the app to the "set" engine without restarting its pods`
+        : `Set engine: "set" again. Or run \`${stateDeleteAppCommand(before)}\`, which removes the old resources from the Pulumi state but leaves the objects in the cluster. Then run \`pulumi up\``,
   };
 }
 

@@ -12,6 +12,12 @@ export interface ExportedResource<Properties = Readonly<Record<string, unknown>>
   readonly initErrors?: readonly string[];
   /** The URNs of the resources that it depends on, which the state lists before it. */
   readonly dependencies?: readonly string[];
+  readonly propertyDependencies?: Readonly<Record<string, readonly string[] | null>>;
+  readonly custom?: boolean;
+  readonly parent?: string;
+  readonly provider?: string;
+  readonly protect?: boolean;
+  readonly deletedWith?: string;
   readonly inputs?: Properties;
   readonly outputs?: Properties;
 }
@@ -42,6 +48,15 @@ export function parseExport(exported: string, secrets: "reveal" | "omit"): Expor
     readonly deployment?: { resources?: ExportedResource[]; pending_operations?: PendingOperation[] };
   };
   return { resources: deployment?.resources ?? [], pending: deployment?.pending_operations ?? [] };
+}
+
+/** Changes the resources in the output of `pulumi stack export`, for `pulumi stack import`. Secrets stay as they are. */
+export function editExport(
+  exported: string,
+  change: (resources: readonly ExportedResource[]) => readonly ExportedResource[],
+): string {
+  const { deployment, ...rest } = JSON.parse(exported) as { deployment: Pick<ExportedStack, "resources"> };
+  return JSON.stringify({ ...rest, deployment: { ...deployment, resources: change(deployment.resources) } });
 }
 
 /** Whether a value is a secret as Pulumi serializes it. */

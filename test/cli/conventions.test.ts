@@ -51,9 +51,17 @@ describe("The conventions of the command line", () => {
 
     assert.deepEqual(
       optionsWhere((option) => option.long === "--preview" && option.description === description).toSorted(),
-      ["adopt", "autoscale", "export argocd", "export flux", "patch", "reboot", "reset", "restore"].map(
-        (name) => `keelson ${name} --preview`,
-      ),
+      [
+        "adopt",
+        "autoscale",
+        "export argocd",
+        "export flux",
+        "migrate",
+        "patch",
+        "reboot",
+        "reset",
+        "restore",
+      ].map((name) => `keelson ${name} --preview`),
     );
   });
 

@@ -1,3 +1,4 @@
+import { migrationRequest } from "../../guard/migration.ts";
 import type { EngineName } from "../../guard/stored-apps.ts";
 import { readStackStateSync } from "../../pulumi-internals/stack-state-sync.ts";
 import { usesRecommendedDefaults } from "../../sdk/project-settings.ts";
@@ -16,6 +17,7 @@ export function engineNamed(name: EngineName = usesRecommendedDefaults() ? "set"
  */
 export function defaultEngine(isSameWorkload: (name: string) => boolean): EngineName {
   if (!usesRecommendedDefaults()) return "objects";
+  if (migrationRequest()?.workloads.some(isSameWorkload) === true) return "set";
   const state = readStackStateSync();
   const sets = new Set(
     state.flatMap(({ type, name }) => (type === "keelson:index:AppliedSet" ? [name] : [])),

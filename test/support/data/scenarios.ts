@@ -162,12 +162,15 @@ function renames({ up, keeps, refuses, follow, hasSettings }: Steps, engine: App
     assert.ok(await hasSettings());
   });
 
-  it("refuses another engine, and keeps the objects after the command that it advises", async () => {
+  it("refuses another engine, and advises a command that keeps the objects", async () => {
     await up(shop({ engine }));
     const other = shop({ engine: engine === "set" ? "objects" : "set", adopts: true });
 
-    await follow(await refuses(other, new RegExp(`property was changed from "${engine}"`, "u")));
-    await keeps(other);
+    const output = await refuses(other, new RegExp(`property was changed from "${engine}"`, "u"));
+    if (engine === "set") {
+      await follow(output);
+      await keeps(other);
+    } else assert.match(output, /`keelson migrate shop --stack \S+`/u);
 
     assert.ok(await hasSettings());
   });

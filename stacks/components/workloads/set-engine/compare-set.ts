@@ -16,6 +16,7 @@ import {
   removalOf,
   throwIfAppProblems,
 } from "../../../guard/check-app.ts";
+import { migrationRequest } from "../../../guard/migration.ts";
 import { dropMovedHooks, movedReleases } from "../../../guard/moved-charts.ts";
 import {
   aliasMovesApp,
@@ -62,7 +63,7 @@ async function checkChange(
   before: StoredApp,
   inventory: Inventory,
 ): Promise<readonly Problem[]> {
-  if (before.objects.length > 0) return [engineChanged(before)];
+  if (before.objects.length > 0 && migrationRequest() === undefined) return [engineChanged(before)];
   const namespace = before.set?.target?.inventory.namespace ?? app.namespace;
   if (namespace === app.namespace) return checkLeavingSet(run, app, inventory);
   if (before.workload !== app.workload) return [aliasMovesApp(before, namespace)];

@@ -15,6 +15,7 @@ import { crdDependencies } from "../../../cluster/cluster.ts";
 import { outlivesCluster, traitsOf } from "../../../cluster/traits.ts";
 import { readStackStateSync } from "../../../pulumi-internals/stack-state-sync.ts";
 import { accessInput, inventoryFor } from "../../../guard/access.ts";
+import { reportSet } from "../../../guard/migration.ts";
 import { aliasOf, registerGuard } from "../../../guard/deletion-guard.ts";
 import type { AppliedSetInputs } from "../../../provider/apps/set-properties.ts";
 import { serviceAddress, type Services, type ServiceSpec } from "../../../rendering/addresses.ts";
@@ -36,6 +37,8 @@ export interface RegisteredSet {
   readonly services: Services;
   /** The release that the program has rendered for the cluster. */
   readonly offer: pulumi.Output<ClusterOffer>;
+  /** Resolves once the guard has accepted the set. @default - the cluster has no set */
+  readonly compared?: Promise<void>;
 }
 
 /** Registers an app on its cluster as one resource. Without a lock file, its objects are an input of that resource. */
@@ -73,9 +76,10 @@ export function registerSet(
     releases === undefined ? { manifests: pulumi.secret(filled.apply(packManifests)) } : { store };
   const place = { cluster: cluster.name, clusterId, access: accessInput(rendered), stack: currentStackId() };
   const args = { ...place, ...source, workload, release: wanted, inventory, ...rules };
-  const set = registerGuarded({ ...rendered, objects }, args);
+  void reportSet(rendered.parent, args);
+  const { set, compared } = registerGuarded({ ...rendered, objects }, args);
   Members.current().addAppUpdate(cluster.name, set);
-  return { services: servicesOf(objects, set, rendered), offer };
+  return { services: servicesOf(objects, set, rendered), offer, compared };
 }
 
 /** The settings that all clusters of a workload share. */
@@ -91,7 +95,7 @@ export interface SetRegistration {
 function registerGuarded(
   rendered: RenderedApp & { readonly objects: readonly KubeObject[] },
   args: AppliedSetArgs & Pick<AppliedSetInputs, "inventory" | "allowRemoval">,
-): AppliedSet {
+): { readonly set: AppliedSet; readonly compared: Promise<void> } {
   const { workload, cluster, objects, parent } = rendered;
   const { allowRemoval = false } = args;
   const previous = compareSet({ ...rendered, allowRemoval }, args.inventory);
@@ -124,7 +128,7 @@ function registerGuarded(
       { parent, ...aliasOf(previous.then(({ before }) => before?.guard)) },
     );
   }
-  return set;
+  return { set, compared: previous.then(() => undefined) };
 }
 
 /**

@@ -65,9 +65,12 @@ function open(name: string, { set, allowRemoval, wait, formerNames }: EngineOpti
     deploy(apps) {
       const sets = apps.map((app) => ({ ...app, ...registerSet(app, settings) }));
       const wanted = sets.filter(({ isWanted }) => isWanted !== false);
+      const offered = recordOffers(name, wanted, waves, settings);
+      // A refused change of the engine must not replace the outputs in which the other engine records its Jobs.
+      const accepted = Promise.all(sets.flatMap(({ compared }) => compared ?? []));
       return {
         services: Object.fromEntries(sets.map(({ cluster, services }) => [cluster.name, services])),
-        outputs: { offered: recordOffers(name, wanted, waves, settings) },
+        outputs: { offered: accepted.then(() => offered) },
       };
     },
   };

@@ -1,0 +1,25 @@
+import { openSession, type Session, targetOf } from "../../delivery/api/session.ts";
+import { text } from "../../internal/kube/model/fields.ts";
+import { withClusterSession } from "../../stacks/guard/access.ts";
+import type { DeclaredSet } from "../../stacks/guard/migration.ts";
+import type { StoredApp } from "../../stacks/guard/stored-apps.ts";
+import { fieldManagerOutput } from "../../stacks/pulumi-internals/kubernetes-state.ts";
+import { unpackAccess } from "../../stacks/state/app-location.ts";
+import { unpackManifests } from "../../stacks/state/manifests.ts";
+
+/** Connects to a set's cluster with the program's credentials. The session masks the values of the set's Secrets. */
+export function onCluster<Result>(
+  { access = "", manifests }: DeclaredSet,
+  signal: AbortSignal,
+  work: (session: Session) => Promise<Result>,
+): Promise<Result> {
+  const objects = manifests === undefined ? [] : unpackManifests(manifests);
+  return withClusterSession(unpackAccess(access), (plain) =>
+    work(openSession(targetOf(plain), objects, { signal })),
+  );
+}
+
+/** The field manager under which Pulumi has applied an object. Empty if the app does not have the object. */
+export function pulumiManagerOf({ objects }: StoredApp, key: string): string {
+  return text(objects.find((each) => each.key === key)?.live, fieldManagerOutput);
+}
