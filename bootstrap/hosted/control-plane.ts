@@ -3,7 +3,7 @@ import { hostedGateProblems } from "../../clusters/settings/hosted.ts";
 import { KeelsonError, ProblemsError } from "../../internal/errors.ts";
 import { Secret } from "../../internal/kube/model/kinds.ts";
 import { isRolledOut } from "../../internal/kube/model/readiness-rollout.ts";
-import { openClient } from "../api/cluster-api.ts";
+import { openClient, updateRetries } from "../api/cluster-api.ts";
 import { planEncryption } from "../encryption/plan.ts";
 import { runStages, type StageWork } from "../encryption/run-stages.ts";
 import type { GeneratedFile } from "../hardening/generated-files.ts";
@@ -53,8 +53,8 @@ export async function applyHostedControlPlane(
   const { cluster, on } = request;
   const problems = hostedGateProblems(cluster);
   if (problems.length > 0) throw new ProblemsError(`run cluster "${cluster.name}"`, problems);
-  const client =
-    on.access.kubeconfig === "" ? undefined : await openClient(operation, on.access, { maxWaiting: 4 });
+  const options = { maxWaiting: 4, retries: updateRetries(operation, cluster.name) };
+  const client = on.access.kubeconfig === "" ? undefined : await openClient(operation, on.access, options);
   try {
     const place = { operation, client, name: cluster.name, namespace: cluster.hosted.namespace };
     if (operation.preview && on.isRestored === true) {

@@ -5,6 +5,7 @@ import { Pod } from "../../internal/kube/model/kinds.ts";
 import { isRolledOut, rolloutOf } from "../../internal/kube/model/readiness-rollout.ts";
 import type { PodSpec } from "../../internal/kube/model/types/pods.ts";
 import { waitFor } from "../../internal/waiting/wait.ts";
+import { updateRetries } from "../api/cluster-api.ts";
 import type { EncryptionFacts } from "../encryption/plan.ts";
 import { rewriteSecrets } from "../encryption/rewrite-secrets.ts";
 import { purgeReason, rewriteIntent } from "../encryption/run-stages.ts";
@@ -68,7 +69,12 @@ export async function rewrite(
     operation.log(name, line);
   };
   operation.onIntent({ host: name, what: rewriteIntent(target) });
-  if (!preview) await withApi(request, (client) => rewriteSecrets(client, { signal, log }));
+  if (!preview)
+    await withApi(
+      request,
+      (client) => rewriteSecrets(client, { signal, log }),
+      updateRetries(operation, name),
+    );
   if (target === plain) return;
   operation.onIntent({ host: name, what: `compact and defragment etcd: ${purgeReason}` });
   if (!preview) await purgeHistory(place, request, members);

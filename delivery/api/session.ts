@@ -3,7 +3,7 @@ import { KubeApi } from "../../internal/kube/api.ts";
 import type { KubeClient } from "../../internal/kube/client.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
 import { ResourcePaths } from "../../internal/kube/resource-paths.ts";
-import { type RetryPolicy, sendWithPolicy } from "../../internal/kube/retry-policy.ts";
+import { type RetryPolicy, withRetryPolicy } from "../../internal/kube/retry-policy.ts";
 import { Masker } from "../../internal/ssh/mask.ts";
 import { type FieldChange, secretsIn } from "../diff.ts";
 import type { HookPhase } from "../hooks.ts";
@@ -94,19 +94,14 @@ export function openSession(
     for (const secret of more.flatMap(secretsIn)) masker.add(secret);
   };
   addSecrets(objects);
-  const policy: RetryPolicy = {
+  const client = withRetryPolicy(target.client, {
     deadlineMs: 30_000,
     reads,
     writes: ["etcd", "overloaded", "server", "terminating"],
     onWaiting: (why) => {
       onEvent({ type: "waiting", why: masker.mask(why) });
     },
-  };
-  const client: Session["client"] = {
-    request: (request) => sendWithPolicy(policy, request, () => target.client.request(request)),
-    find: (path, options) =>
-      sendWithPolicy(policy, { ...options, path }, () => target.client.find(path, options)),
-  };
+  });
   return {
     run: randomUUID(),
     cluster: target.name,

@@ -6,12 +6,12 @@ import { DialingAgent } from "./dialing-agent.ts";
 import type { Dial } from "./dialing-agent.ts";
 import { hasStatus } from "./errors.ts";
 import { environmentProxy, proxyDial } from "./proxy.ts";
-import type { KubeRequest } from "./request.ts";
+import type { BorrowedClient, KubeRequest } from "./request.ts";
 import { quickMs, sendWithRetries } from "./request-retries.ts";
-import { type RetryPolicy, sendWithPolicy } from "./retry-policy.ts";
+import { type RetryPolicy, withRetryPolicy } from "./retry-policy.ts";
 import { sendRequest, type ReportProblem } from "./send-request.ts";
 
-export type { KubeRequest } from "./request.ts";
+export type { BorrowedClient, KubeRequest } from "./request.ts";
 
 const connectTimeoutMs = 15_000;
 
@@ -49,27 +49,10 @@ export interface KubeClientOptions {
 }
 
 /** A thin client: raw JSON in and out, so no field is lost that a model does not know. */
-export interface KubeClient {
-  /**
-   * Sends one request. Reads and repeatable requests are retried when the connection fails, the server asks for a
-   * retry, or etcd is temporarily unavailable. Reads fail over to another API server if this one is unhealthy. A 403
-   * from an API server that is still starting is retried until it is ready.
-   *
-   * @throws KubeError if the server responded with an error
-   * @throws KeelsonError KEELSON_API_UNAVAILABLE if the server is unreachable; KEELSON_ABORTED
-   */
-  request<Answer>(request: KubeRequest): Promise<Answer>;
-  /** Reads one path. Returns undefined for a 404. */
-  find<Answer>(
-    path: string,
-    options?: Pick<KubeRequest, "accept" | "signal" | "timeoutMs">,
-  ): Promise<Answer | undefined>;
+export interface KubeClient extends BorrowedClient {
   /** Closes the connections. */
   close(): void;
 }
-
-/** A client that belongs to the caller, who closes it. */
-export type BorrowedClient = Pick<KubeClient, "find" | "request">;
 
 /** Creates a client for a context of a kubeconfig. */
 export function kubeClient(options: KubeClientOptions): Promise<KubeClient> {
@@ -103,17 +86,13 @@ function openClient(options: KubeClientOptions): KubeClient {
       return once<Answer>(wanted, report);
     }
   };
-  const briefly = <Answer>(wanted: KubeRequest): Promise<Answer> =>
+  const request = <Answer>(wanted: KubeRequest): Promise<Answer> =>
     sendWithRetries(wanted, {
       agent,
       send: (report) => withLogin<Answer>(wanted, report),
       isReady: () => isReady(once, wanted.signal),
     });
-  let isClosed = false;
-  const policy = retries && { ...retries, isCancelled: () => isClosed || retries.isCancelled?.() === true };
-  const request = <Answer>(wanted: KubeRequest): Promise<Answer> =>
-    policy ? sendWithPolicy(policy, wanted, () => briefly<Answer>(wanted)) : briefly(wanted);
-  return {
+  const client: BorrowedClient = {
     request,
     find: async (path, options) => {
       try {
@@ -123,6 +102,11 @@ function openClient(options: KubeClientOptions): KubeClient {
         throw error;
       }
     },
+  };
+  let isClosed = false;
+  const isCancelled = (): boolean => isClosed || retries?.isCancelled?.() === true;
+  return {
+    ...(retries ? withRetryPolicy(client, { ...retries, isCancelled }) : client),
     close: () => {
       isClosed = true;
       agent.destroy();

@@ -27,3 +27,21 @@ export interface KubeRequest {
   /** The timeout of one attempt, in milliseconds. @default 15000 */
   readonly timeoutMs?: number;
 }
+
+/** A client that belongs to the caller, who closes it. */
+export interface BorrowedClient {
+  /**
+   * Sends one request. Reads and repeatable requests are retried when the connection fails, the server asks for a
+   * retry, or etcd is temporarily unavailable. Reads fail over to another API server if this one is unhealthy. A 403
+   * from an API server that is still starting is retried until it is ready.
+   *
+   * @throws KubeError if the server responded with an error
+   * @throws KeelsonError KEELSON_API_UNAVAILABLE if the server is unreachable; KEELSON_ABORTED
+   */
+  request<Answer>(request: KubeRequest): Promise<Answer>;
+  /** Reads one path. Returns undefined for a 404. */
+  find<Answer>(
+    path: string,
+    options?: Pick<KubeRequest, "accept" | "signal" | "timeoutMs">,
+  ): Promise<Answer | undefined>;
+}

@@ -2,7 +2,7 @@ import { messageOf } from "../errors.ts";
 import { retry } from "../waiting/retry.ts";
 import { scaled } from "../waiting/timeout-scale.ts";
 import { failureOf } from "./errors.ts";
-import type { KubeRequest } from "./request.ts";
+import type { BorrowedClient, KubeRequest } from "./request.ts";
 import { describeRequest } from "./send-request.ts";
 import type { Failure } from "./status.ts";
 
@@ -20,12 +20,15 @@ export interface RetryPolicy {
   readonly isCancelled?: () => boolean;
 }
 
-/**
- * Sends a request for as long as the policy allows.
- *
- * @throws the error of the last attempt; KeelsonError KEELSON_ABORTED
- */
-export function sendWithPolicy<Answer>(
+/** A client that sends each request for as long as the policy allows, and then throws the last error. */
+export function withRetryPolicy(client: BorrowedClient, policy: RetryPolicy): BorrowedClient {
+  return {
+    request: (request) => sendWithPolicy(policy, request, () => client.request(request)),
+    find: (path, options) => sendWithPolicy(policy, { ...options, path }, () => client.find(path, options)),
+  };
+}
+
+function sendWithPolicy<Answer>(
   policy: RetryPolicy,
   request: KubeRequest,
   send: () => Promise<Answer>,
