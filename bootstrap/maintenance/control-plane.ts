@@ -16,13 +16,13 @@ const startVirtualAddress = command`systemctl start ${virtualAddressUnit.name}`;
 /**
  * Checks that the control plane can do without a host: every other etcd member and API server is healthy.
  *
- * @param patienceMs - How long to wait for that. One failed health check should not stop a run that is under way.
+ * @param timeoutMs - How long to wait for that. One failed health check should not stop a run that is under way.
  * @throws KeelsonError KEELSON_QUORUM_LOST
  */
 export async function requireHealthyPeers(
   maintenance: Maintenance,
   host: MaintainedHost,
-  patienceMs = 60_000,
+  timeoutMs = 60_000,
 ): Promise<void> {
   const { signal, log } = contextOf(maintenance, host);
   const what = `${maintenance.task.kind} "${host.name}"`;
@@ -30,7 +30,7 @@ export async function requireHealthyPeers(
     (await ifReachable(contextOf(maintenance, peer).runner, signal, (within) =>
       faultsOf(maintenance, peer, within, host),
     )) ?? [`"${peer.name}" is unreachable`];
-  const deadline = performance.now() + scaled(patienceMs);
+  const deadline = performance.now() + scaled(timeoutMs);
   for (;;) {
     throwIfAborted(signal, what);
     const found = await Promise.all(peersOf(maintenance, host).map(faultsShownBy));

@@ -7,7 +7,7 @@ export interface Attempts<Item, Failure extends Item> {
   /** Tries the items, giving each connection this many seconds, and returns those that failed. */
   readonly attempt: (items: readonly Item[], seconds: number) => Promise<readonly Failure[]>;
   /** How long after the start these failures are still tried again, before `timeoutScale` is applied. */
-  readonly patienceMs: (failures: readonly Failure[]) => number | Promise<number>;
+  readonly retryForMs: (failures: readonly Failure[]) => number | Promise<number>;
 }
 
 /** On an overloaded host, one attempt can take longer than the whole deadline. */
@@ -19,7 +19,7 @@ const minAttempts = 3;
  */
 export async function persist<Item, Failure extends Item>(
   items: readonly Item[],
-  { signal, attempt, patienceMs }: Attempts<Item, Failure>,
+  { signal, attempt, retryForMs }: Attempts<Item, Failure>,
 ): Promise<readonly Failure[]> {
   const start = performance.now();
   let failures = items.length === 0 ? [] : await attempt(items, 1);
@@ -27,7 +27,7 @@ export async function persist<Item, Failure extends Item>(
   let longestMs = 0;
   for (let count = 1; failures.length > 0; count += 1) {
     if (count >= minAttempts) {
-      longestMs = Math.max(longestMs, await patienceMs(failures));
+      longestMs = Math.max(longestMs, await retryForMs(failures));
       if (performance.now() - start > scaled(longestMs)) break;
     }
     await pause(count < minAttempts ? 100 : 1000, signal);

@@ -26,10 +26,10 @@ export interface PodCheck extends Pick<ProbeContext, "warn"> {
 }
 
 /** How long rules may take to reach a node whose system pods are ready. */
-const patienceMs = 15_000;
+const retryForMs = 15_000;
 
 /** After an API server's restart, kube-proxy's watches back off for up to a minute, and it misses the new Service. */
-const servicePatienceMs = 75_000;
+const retryServiceForMs = 75_000;
 
 /**
  * Starts a pod on each node, and returns a problem for each that does not reach the next node's pod, a Service or DNS,
@@ -115,11 +115,11 @@ async function probeFromPods(scene: Scene): Promise<readonly Problem[]> {
       const own = (host: ProbeHost): PodProbe[] => probes.filter(({ from }) => from === host);
       return (await onHosts(senders, signal, (host) => unanswered(host, own(host), seconds, scene))).flat();
     },
-    patienceMs: async (left) => {
+    retryForMs: async (left) => {
       if (await areSystemPodsStarting(scene)) startingMs = (performance.now() - start) / scaled(1);
       const awaitsService = firstCause(left) === "service";
       return (
-        Math.min(startingMs, startMs) + (awaitsService ? Math.min(servicePatienceMs, startMs) : patienceMs)
+        Math.min(startingMs, startMs) + (awaitsService ? Math.min(retryServiceForMs, startMs) : retryForMs)
       );
     },
   });
@@ -203,7 +203,7 @@ async function probeNodePorts(scene: Scene): Promise<readonly Problem[]> {
     signal,
     attempt: async (left, seconds) =>
       (await sendProbes(left, seconds, scene)).filter(({ fate }) => fate === "forward"),
-    patienceMs: () => 0,
+    retryForMs: () => 0,
   });
   return dropped.map((probe) => blockedForwarding(probe, cluster.network));
 }

@@ -17,7 +17,7 @@ export interface PortCheck extends ProbeContext {
 }
 
 /** Enough for lost packets. A firewall does not change its mind. */
-const patienceMs = 5000;
+const retryForMs = 5000;
 
 /** Probes the required ports on each link, and returns a problem for each that is blocked. */
 export async function findBlockedPorts(check: PortCheck): Promise<readonly Problem[]> {
@@ -28,7 +28,7 @@ export async function findBlockedPorts(check: PortCheck): Promise<readonly Probl
       (await sendProbes(probes, seconds, check)).filter(
         (each) => each.fate !== "passed" && !(allowlistMs === undefined && awaitsAllowlist(each)),
       ),
-    patienceMs: (failures) => (failures.every(awaitsAllowlist) ? (allowlistMs ?? 0) : patienceMs),
+    retryForMs: (failures) => (failures.every(awaitsAllowlist) ? (allowlistMs ?? 0) : retryForMs),
   });
   return blocked.map(blockedPort);
 }

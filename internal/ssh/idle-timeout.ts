@@ -8,10 +8,10 @@ const limits = {
 };
 
 /**
- * Calls `onSilence` once if an authenticated connection receives nothing for too long, and returns a function that
+ * Calls `onTimeout` once if an authenticated connection receives nothing for too long, and returns a function that
  * stops watching. Any byte counts, because a keepalive reply may be queued far behind on a slow link.
  */
-export function watchIdleTimeout(stream: Readable, onSilence: (seconds: number) => void): () => void {
+export function watchIdleTimeout(stream: Readable, onTimeout: (seconds: number) => void): () => void {
   let [limit, seconds] = [limits.login, 0];
   const hear = (): void => {
     [limit, seconds] = [limits.later, 0];
@@ -21,7 +21,7 @@ export function watchIdleTimeout(stream: Readable, onSilence: (seconds: number) 
     seconds += 1;
     if (seconds <= limit) return;
     stop();
-    onSilence(limit);
+    onTimeout(limit);
   }, 1000).unref();
   const stop = (): void => {
     clearInterval(timer);

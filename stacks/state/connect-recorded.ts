@@ -5,7 +5,7 @@ import type { RecordedAccess, SshRoute } from "../../fleet/store/stack-records.t
 import { KubeApi } from "../../internal/kube/api.ts";
 import type { KubeClient } from "../../internal/kube/client.ts";
 import { SshPool } from "../../internal/ssh/pool.ts";
-import { refusalIn } from "../../internal/ssh/rejected-login.ts";
+import { rejectedLoginIn } from "../../internal/ssh/rejected-login.ts";
 import { assertHostMachineRunning } from "./absent-machines.ts";
 import { stateDirectory } from "./state-folder.ts";
 import { runEnvironment } from "../pulumi-internals/workspace.ts";
@@ -59,7 +59,7 @@ function openFirstConnection(client: KubeClient): () => Promise<KubeClient> {
       () => client,
       (error: unknown) => {
         opening = undefined;
-        throw refusalIn(error) ?? error;
+        throw rejectedLoginIn(error, ["KEELSON_HOST_KEY_CHANGED"]) ?? error;
       },
     ));
 }

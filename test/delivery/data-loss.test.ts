@@ -4,7 +4,7 @@ import { formatPreviews } from "../../delivery/preview/format-previews.ts";
 import { apply, type KubeObject, preview, remove, type TargetCluster } from "../../delivery/index.ts";
 import { openSession } from "../../delivery/api/session.ts";
 import { KubeError } from "../../internal/kube/errors.ts";
-import { ResourcePaths } from "../../internal/kube/resource-paths.ts";
+import { objectPath, ResourcePaths } from "../../internal/kube/resource-paths.ts";
 import { createData, dataIn, installDatabases } from "../support/data/controllers.ts";
 import { MemoryCluster } from "../support/kube/memory-cluster.ts";
 import { configMap, namespace, widget, widgetDefinition } from "../support/delivery/objects.ts";
@@ -31,7 +31,7 @@ describe("The data that a deletion takes with it", () => {
       metadata: { name, uid },
     } = owner ?? object;
     const ownerReferences = owner === undefined ? [] : [{ apiVersion, kind, name, uid, controller: true }];
-    const path = await new ResourcePaths(server.client).of(object);
+    const path = objectPath(await new ResourcePaths(server.client).resourceOf(object), object.metadata);
     const body = { ...object, metadata: { ...object.metadata, ownerReferences, annotations } };
     return server.client.request({ method: "POST", path: path.slice(0, path.lastIndexOf("/")), body });
   };

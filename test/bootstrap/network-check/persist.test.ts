@@ -11,7 +11,7 @@ describe("the attempts of the network check", function () {
     const failures = await persist(both, {
       signal: new AbortController().signal,
       attempt: () => Promise.resolve(rounds.shift()!),
-      patienceMs: (left) => (left.includes("service") ? 60_000 : 0),
+      retryForMs: (left) => (left.includes("service") ? 60_000 : 0),
     });
 
     assert.deepEqual(failures, []);

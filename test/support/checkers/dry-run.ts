@@ -2,7 +2,7 @@ import { once } from "node:events";
 import type { IncomingMessage } from "node:http";
 import { Agent, request } from "node:https";
 import type { KubeObject } from "../../../internal/kube/model/object.ts";
-import { ResourcePaths } from "../../../internal/kube/resource-paths.ts";
+import { objectPath, ResourcePaths } from "../../../internal/kube/resource-paths.ts";
 import type { RealApiServer } from "../kube/real-api-server.ts";
 
 const atOnce = 8;
@@ -27,7 +27,10 @@ export async function dryRun(
   const waiting = objects.entries();
   const lane = async (): Promise<void> => {
     for (const [index, object] of waiting) {
-      const path = await paths.of(object).catch((error: unknown) => error as Error);
+      const path = await paths.resourceOf(object).then(
+        (kind) => objectPath(kind, object.metadata),
+        (error: unknown) => error as Error,
+      );
       verdicts[index] =
         path instanceof Error
           ? { refusal: path.message, warnings: [] }
