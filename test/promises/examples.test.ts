@@ -65,6 +65,7 @@ describe("the cloud examples", () => {
     for (const cloud of ["hetzner", "openstack", "aws", "gcp", "azure", "eks", "gke", "aks"]) {
       it(`of ${version} declare their cluster and app: ${cloud}`, async () => {
         pulumi.runtime.setAllConfig({
+          "keelson:defaults": "compatible",
           "project:sshFrom": "203.0.113.7/32",
           "project:image": "ghcr.io/acme/web:1.4.2",
         });

@@ -19,7 +19,12 @@ export async function helmProject(
 ): Promise<EngineProject> {
   const folder = join(import.meta.dirname, version);
   const program = await readFile(join(folder, "helm.ts"), "utf8");
-  const project = await EngineProject.create({ program, checkout, env: { TEST_KUBECONFIG: kubeconfig } });
+  const project = await EngineProject.create({
+    program,
+    checkout,
+    defaults: "compatible",
+    env: { TEST_KUBECONFIG: kubeconfig },
+  });
   await cp(join(folder, "chart"), join(project.folder, "chart"), { recursive: true });
   await project.must("prod", ["stack", "init"]);
   return project;

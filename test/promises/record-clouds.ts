@@ -7,7 +7,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { cloudOutputs } from "../support/clouds/mocked-clouds.ts";
 import { mockEngine } from "../support/engine/mocked-engine.ts";
 
-const engine = await mockEngine({ remembered: cloudOutputs });
+const engine = await mockEngine({ defaults: "compatible", remembered: cloudOutputs });
 engine.lookups["getAmi"] = () => ({ id: "ami-0" });
 engine.lookups["getAddonVersion"] = () => ({ version: "v1" });
 await import(pathToFileURL(process.argv[2] ?? "").href);

@@ -62,6 +62,7 @@ export async function runProgram(
     ]);
     return { id: made.id, state: { ...(plain as object), ...(Object.fromEntries(state) as object) } };
   };
+  pulumi.runtime.setConfig("keelson:defaults", "compatible");
   await pulumi.runtime.setMocks(
     {
       newResource,

@@ -3,7 +3,10 @@ import { pathToFileURL } from "node:url";
 import * as pulumi from "@pulumi/pulumi";
 import { mockEngine } from "../support/engine/mocked-engine.ts";
 
-const engine = await mockEngine({ remembered: { "keelson:index:LocalMachine": { address: "192.0.2.11" } } });
+const engine = await mockEngine({
+  defaults: "compatible",
+  remembered: { "keelson:index:LocalMachine": { address: "192.0.2.11" } },
+});
 await import(pathToFileURL(process.argv[2] ?? "").href);
 await pulumi.runtime.disconnect();
 engine.close();

@@ -6,6 +6,8 @@ runtime:
     typescript: false
     nodeargs: --conditions=keelson-source
 main: index.ts
+config:
+  keelson:defaults: recommended
 plugins:
   providers:
     - name: keelson

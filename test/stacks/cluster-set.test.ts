@@ -90,7 +90,7 @@ describe("ClusterSet", () => {
   it("creates endpoints after their backends, and deletes them first", async () => {
     const [east, west] = [member("east"), member("west")];
     const clusterSet = new ClusterSet("all", { clusters: [east, west] });
-    new Workload("shop", { clusters: [east], clusterSet, app: exporting() });
+    new Workload("shop", { clusters: [east], clusterSet, engine: "objects", app: exporting() });
     await settle();
 
     const slice = engine.find("west/all/shop/api/east");
@@ -133,9 +133,7 @@ describe("ClusterSet", () => {
     new Workload("jobs", { clusters: [east], clusterSet, app: importing });
     await settle();
 
-    const { spec } = engine.find("east/jobs/NetworkPolicy/jobs/worker").inputs as {
-      spec: { egress: { to: unknown }[] };
-    };
+    const spec = engine.manifest("NetworkPolicy", "east/jobs")["spec"] as { egress: { to: unknown }[] };
     assert.deepEqual(spec.egress.at(-1)?.to, [{ ipBlock: { cidr: "198.51.100.7/32" } }]);
     assert.deepEqual(engine.warnings, []);
   });
@@ -161,10 +159,7 @@ describe("ClusterSet", () => {
     await settle();
 
     assert.deepEqual([...objectsOf("east"), ...objectsOf("west")], []);
-    assert.equal(
-      engine.find("east/shop/ServiceExport/shop/api").type,
-      "kubernetes:multicluster.x-k8s.io/v1alpha1:ServiceExport",
-    );
+    assert.equal(engine.manifest("ServiceExport", "east/shop").apiVersion, "multicluster.x-k8s.io/v1alpha1");
   });
 
   it("warns about an import without an export, regardless of declaration order", async () => {
@@ -220,7 +215,7 @@ describe("ClusterSet", () => {
     };
     refused(add("differing", differing, [east, west]), /ports differ from those on east/);
     await settle();
-    const sources = new Set(engine.objects().map(({ name }) => name.split("/")[1]));
+    const sources = new Set(engine.registered.flatMap(({ name }) => name.split("/")[1] ?? []));
     assert.deepEqual([...sources].toSorted(), ["all", "shop"]);
   });
 

@@ -31,7 +31,7 @@ describe("The customTimeouts of a Workload", () => {
   it("hold for each of its objects", async () => {
     const wanted = { create: "5m", update: "90s" };
 
-    const found = await timeouts({}, { customTimeouts: wanted });
+    const found = await timeouts({ engine: "objects" }, { customTimeouts: wanted });
 
     assert.ok(found.length > 5);
     for (const each of found) assert.deepEqual(each, wanted);

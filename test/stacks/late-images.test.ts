@@ -35,8 +35,6 @@ describe("Late images and patches", () => {
     await deployMocked("shop", { clusters: [{ ...mockedCluster("edge"), profile }], app });
   }
 
-  const inputsOf = (kind: string) => engine.objects().find(({ name }) => name.includes(`/${kind}/`))?.inputs;
-
   it("reach every container, without a version label", async () => {
     const image = late(pulumi.output(ref));
 
@@ -51,14 +49,14 @@ describe("Late images and patches", () => {
       });
     });
 
-    const pod = at(inputsOf("Deployment"), "spec", "template");
+    const pod = at(engine.manifest("Deployment"), "spec", "template");
     const containers = ["initContainers", "containers"].flatMap((list) => listAt(pod, "spec", list));
     assert.deepEqual(
       containers.map((each) => each["image"]),
       Array<string>(5).fill(ref),
     );
     assert.equal(at(pod, "metadata", "labels", "app.kubernetes.io/version"), undefined);
-    assert.equal(listAt(inputsOf("Job"), "spec", "template", "spec", "containers")[0]?.["image"], ref);
+    assert.equal(listAt(engine.manifest("Job"), "spec", "template", "spec", "containers")[0]?.["image"], ref);
   });
 
   it("reach the custom resources of operators", async () => {
@@ -70,9 +68,9 @@ describe("Late images and patches", () => {
       new FlinkJob(chart, "clicks", { image, version: "1.20", jar: "/app/clicks.jar" });
     });
 
-    assert.equal(at(inputsOf("Cluster"), "spec", "imageName"), ref);
+    assert.equal(at(engine.manifest("Cluster"), "spec", "imageName"), ref);
     for (const kind of ["SparkApplication", "FlinkDeployment"])
-      assert.equal(at(inputsOf(kind), "spec", "image"), ref);
+      assert.equal(at(engine.manifest(kind), "spec", "image"), ref);
   });
 
   it("are filled into all three kinds of patch, metadata included", async () => {
@@ -91,7 +89,7 @@ describe("Late images and patches", () => {
       });
     });
 
-    const spec = at(inputsOf("Deployment"), "spec");
+    const spec = at(engine.manifest("Deployment"), "spec");
     const [container] = listAt(spec, "template", "spec", "containers");
     assert.deepEqual(
       [container?.["args"], container?.["workingDir"], at(spec, "minReadySeconds")],
@@ -99,7 +97,7 @@ describe("Late images and patches", () => {
     );
     assert.equal(at(spec, "template", "metadata", "annotations", "note"), "known");
     for (const map of ["annotations", "labels"])
-      assert.equal(at(inputsOf("ServiceAccount"), "metadata", map, "role"), "known");
+      assert.equal(at(engine.manifest("ServiceAccount"), "metadata", map, "role"), "known");
   });
 
   it("replace the pods when a late value in a Config's patch changes", async () => {
@@ -112,8 +110,8 @@ describe("Late images and patches", () => {
           envFrom: [new Config(chart, "env", { data: { A: "1" }, patch })],
         });
       });
-      assert.equal(inputsOf("ConfigMap")?.["immutable"], undefined);
-      return at(inputsOf("Deployment"), "spec", "template", "metadata", "annotations");
+      assert.equal(engine.manifest("ConfigMap")["immutable"], undefined);
+      return at(engine.manifest("Deployment"), "spec", "template", "metadata", "annotations");
     };
 
     assert.notDeepEqual(await annotationsWith("1"), await annotationsWith("2"));

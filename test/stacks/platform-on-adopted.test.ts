@@ -4,7 +4,7 @@ import { parseCrds } from "../../platform/crds.ts";
 import { crds } from "../../platform/load-balancer/crds.ts";
 import { BareMetalCluster } from "../../stacks/components/clusters/bare-metal-cluster.ts";
 import { type ApiServer, startApiServer } from "../support/kube/api-server.ts";
-import { type MockedEngine, mockEngine } from "../support/engine/mocked-engine.ts";
+import { type MockedEngine, type MockedEngineOptions, mockEngine } from "../support/engine/mocked-engine.ts";
 import { treatMocksAsEngine } from "../../stacks/pulumi-internals/current-run.ts";
 
 const isDefault = "storageclass.kubernetes.io/is-default-class";
@@ -38,10 +38,10 @@ describe("the platform of an adopted cluster", () => {
   async function run({
     name = "edge",
     clusterId = "edge-kubeadm-0123456789abcdef",
-    preview = false,
-  } = {}): Promise<void> {
+    ...options
+  }: MockedEngineOptions & { name?: string; clusterId?: string } = {}): Promise<void> {
     engine = await mockEngine({
-      preview,
+      ...options,
       remembered: {
         "keelson:index:ClusterIdentity": { clusterId },
         "keelson:index:ControlPlane": { kubeconfig: server.kubeconfig },
@@ -58,7 +58,8 @@ describe("the platform of an adopted cluster", () => {
 
   const registered = (name: string): ReturnType<MockedEngine["find"]> =>
     engine.objects().find(({ inputs }) => (inputs as unknown as Applied).metadata.name === name)!;
-  const applied = (name: string): Applied => registered(name).inputs as unknown as Applied;
+  const applied = (name: string): Applied =>
+    engine.manifests().find(({ metadata }) => metadata.name === name) as unknown as Applied;
 
   const defaults = [
     ["keeps the cluster's default StorageClass", ["ceph"], "false"],
@@ -76,20 +77,25 @@ describe("the platform of an adopted cluster", () => {
     });
   }
 
-  it("leaves the schemas of others' CRDs alone, never deletes them, and warns of their controllers", async () => {
+  it("leaves the schemas of others' CRDs alone, and warns of their controllers", async () => {
     const versions = [{ schema: { openAPIV3Schema: { description: "as upstream has it" } } }];
     existing[crd(pools)] = { metadata: {}, spec: { group: "metallb.io", versions } };
     existing[crd(certificates)] = { metadata: {} };
 
     await run();
 
-    for (const name of [pools, certificates]) {
-      assert.equal(applied(name).spec?.versions, undefined);
-      assert.ok(registered(name).retained);
-    }
+    for (const name of [pools, certificates]) assert.equal(applied(name).spec?.versions, undefined);
     assert.ok(applied("l2advertisements.metallb.io").spec?.versions, "what the cluster lacks is installed");
     assert.match(engine.warnings.join(), /MetalLB seems to be installed already/);
     assert.match(engine.warnings.join(), /cert-manager seems to be installed already/);
+  });
+
+  it(`retains others' CRDs with the "objects" engine`, async () => {
+    existing[crd(pools)] = existing[crd(certificates)] = { metadata: {} };
+
+    await run({ defaults: "compatible" });
+
+    for (const name of [pools, certificates]) assert.ok(registered(name).retained);
   });
 
   it("goes on applying the CRDs of MetalLB that an earlier release installed without a mark", async () => {
@@ -101,11 +107,11 @@ describe("the platform of an adopted cluster", () => {
     assert.deepEqual(engine.warnings, []);
   });
 
-  it("is previewed while the API is down", async function () {
+  it('is previewed object by object while the API is down, with the "objects" engine', async function () {
     this.timeout(60_000);
     await server.stop();
 
-    await run({ preview: true });
+    await run({ preview: true, defaults: "compatible" });
 
     assert.ok(pulumi.isUnknown(applied("keelson-local").metadata.annotations[isDefault]));
   });

@@ -50,7 +50,7 @@ describe("the platform of a cluster", () => {
   it("brings nothing to a cluster that asks for nothing", async () => {
     const cluster = edge({});
     await pulumi.runtime.disconnect();
-    assert.deepEqual(engine.objects(), []);
+    assert.deepEqual(engine.manifests(), []);
     assert.equal(cluster.profile.gateway, undefined);
   });
 
@@ -88,8 +88,7 @@ describe("the platform of a cluster", () => {
     const { cluster } = plane!.inputs as { cluster: { extraImages: readonly string[] } };
     assert.deepEqual(cluster.extraImages, ["metallb-controller", "metallb-speaker"]);
     for (const name of ["edge", "old"]) {
-      const { inputs } = engine.find(`${name}/${name}-gateway/Deployment/keelson-gateway/traefik`);
-      assert.partialDeepStrictEqual(inputs, {
+      assert.partialDeepStrictEqual(engine.manifest("Deployment", `${name}/${name}-gateway`), {
         spec: { template: { spec: { containers: [{ image: images.traefik }] } } },
       });
     }
@@ -102,7 +101,8 @@ describe("the platform of a cluster", () => {
     assert.throws(() => new Platform(mockedCluster("old"), platform), /platform\.images\.flager.*"flagger"/);
   });
 
-  it("lets routes of apps wait for the gateway, and nothing else of them", async () => {
+  it('lets only the routes of apps wait for the gateway, with the "objects" engine', async () => {
+    engine = await mockEngine({ defaults: "compatible" });
     const cluster = new Platform(mockedCluster("edge"), { gateway: true });
     new Workload("shop", {
       clusters: [cluster],
@@ -119,6 +119,8 @@ describe("the platform of a cluster", () => {
   });
 
   it("starts Traefik only with a route loaded, and creates that route before Traefik", async () => {
+    // Only the "objects" engine tells Pulumi the order of objects.
+    engine = await mockEngine({ defaults: "compatible" });
     edge({ platform: { loadBalancer: { addresses }, gateway: true } });
     await pulumi.runtime.disconnect();
     const find = (kind: string) =>
@@ -143,8 +145,8 @@ describe("the platform of a cluster", () => {
     engine = await mockEngine({ remembered: { "keelson:index:LocalMachine": { address: "10.128.0.11" } } });
     new LocalCluster("lab", { platform: { loadBalancer: true } });
     await pulumi.runtime.disconnect();
-    const pool = engine.objects().find(({ type }) => type.endsWith(":IPAddressPool"));
-    assert.deepEqual(pool?.inputs["spec"], { addresses: ["10.128.0.55-10.128.0.59"] });
+    const pool = engine.manifest("IPAddressPool");
+    assert.deepEqual(pool["spec"], { addresses: ["10.128.0.55-10.128.0.59"] });
   });
 
   it("gives MetalLB a single address as a CIDR block, the only form in which it takes one", async () => {
@@ -152,8 +154,8 @@ describe("the platform of a cluster", () => {
     engine = await mockEngine();
     edge({ platform: { loadBalancer: { addresses: ["10.0.0.240", "10.0.0.242-10.0.0.243"] } } });
     await pulumi.runtime.disconnect();
-    const pool = engine.objects().find(({ type }) => type.endsWith(":IPAddressPool"));
-    assert.deepEqual(pool?.inputs["spec"], { addresses: ["10.0.0.240/32", "10.0.0.242-10.0.0.243"] });
+    const pool = engine.manifest("IPAddressPool");
+    assert.deepEqual(pool["spec"], { addresses: ["10.0.0.240/32", "10.0.0.242-10.0.0.243"] });
   });
 
   it("rejects addresses that are in use before anything is registered", () => {

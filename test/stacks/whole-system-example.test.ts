@@ -19,7 +19,6 @@ describe("The example of a whole system", () => {
 
   before(async () => {
     engine = await mockEngine();
-    pulumi.runtime.setAllConfig({ "keelson:defaults": "recommended" });
     const hooks = registerHooks({
       resolve: (name, context, next) => next(replacements[name] ?? name, context),
     });
@@ -29,7 +28,6 @@ describe("The example of a whole system", () => {
       const { manifests } = engine.find("edge/shop").inputs;
       objects = unpackManifests(String(pulumi.runtime.unwrapRpcSecret(manifests)));
     } finally {
-      pulumi.runtime.setAllConfig({});
       hooks.deregister();
       engine.close();
     }

@@ -63,12 +63,12 @@ describe("A Workload's namespace", () => {
         options,
       );
 
-      const namespaces = engine.objects().filter(({ type }) => type.endsWith(":Namespace"));
+      const namespaces = engine.manifests().filter(({ kind }) => kind === "Namespace");
       assert.deepEqual(
-        namespaces.map(({ name }) => name),
-        ["edge/shop/Namespace/shop"],
+        namespaces.map(({ metadata }) => metadata.name),
+        ["shop"],
       );
-      assert.partialDeepStrictEqual(namespaces[0]?.inputs["metadata"], {
+      assert.partialDeepStrictEqual(namespaces[0]?.metadata, {
         labels: { team: "a", [enforce]: level },
       });
     });

@@ -27,7 +27,7 @@ describe("Workload", () => {
   });
 
   it("registers every object of the app on each cluster under a stable name", async () => {
-    await deploy("shop", { clusters: [cluster("edge"), cluster("cloud")], app: addWeb });
+    await deploy("shop", { engine: "objects", clusters: [cluster("edge"), cluster("cloud")], app: addWeb });
     const kinds = [
       "Namespace",
       "ServiceAccount",
@@ -54,14 +54,14 @@ describe("Workload", () => {
   });
 
   it("gives every object the provider of its cluster", async () => {
-    await deploy("shop", { clusters: [cluster("edge"), cluster("cloud")], app: addWeb });
+    await deploy("shop", { engine: "objects", clusters: [cluster("edge"), cluster("cloud")], app: addWeb });
     for (const { name, provider } of engine.objects()) {
       assert.match(provider, new RegExp(`::${String(name.split("/")[0])}-provider::`), name);
     }
   });
 
   it("creates the namespace, then what the pods refer to, then the pods", async () => {
-    await deploy("shop", { clusters: [cluster("edge")], app: addWeb });
+    await deploy("shop", { engine: "objects", clusters: [cluster("edge")], app: addWeb });
     const before = (name: string): readonly string[] => engine.find(`edge/shop/${name}`).dependsOn;
     assert.deepEqual(before("Namespace/shop"), []);
     assert.deepEqual(before("ServiceAccount/shop/web"), ["edge/shop/Namespace/shop"]);
@@ -84,7 +84,7 @@ describe("Workload", () => {
         patch: { service: { spec: { type: "LoadBalancer" } } },
       });
     };
-    await deploy("shop", { clusters: [cluster("edge")], app });
+    await deploy("shop", { engine: "objects", clusters: [cluster("edge")], app });
     assert.match(engine.find("edge/shop/Deployment/shop/web").deletedWith, /edge-end$/);
     assert.equal(engine.find("edge/shop/Service/shop/web").deletedWith, "");
   });
@@ -95,8 +95,8 @@ describe("Workload", () => {
       (chart) => {
         new Volume(chart, "uploads", { size: "1Gi", whenDeleted });
       };
-    await deploy("kept", { clusters: [cluster("edge")], app: withVolume("Retain") });
-    await deploy("gone", { clusters: [cluster("edge")], app: withVolume("Delete") });
+    await deploy("kept", { engine: "objects", clusters: [cluster("edge")], app: withVolume("Retain") });
+    await deploy("gone", { engine: "objects", clusters: [cluster("edge")], app: withVolume("Delete") });
     const retained = engine.objects().flatMap(({ name, retained }) => (retained ? [name] : []));
     assert.deepEqual(retained.toSorted(), [
       "edge/kept/Namespace/kept",
@@ -106,15 +106,15 @@ describe("Workload", () => {
 
   it("labels the namespace with the level of the cluster's profile", async () => {
     await deploy("shop", { clusters: [cluster("edge")], app: addWeb });
-    const { inputs } = engine.find("edge/shop/Namespace/shop");
-    assert.equal((inputs["metadata"] as Labelled).labels["pod-security.kubernetes.io/enforce"], "restricted");
+    const { labels } = engine.manifest("Namespace").metadata;
+    assert.equal(labels?.["pod-security.kubernetes.io/enforce"], "restricted");
   });
 
   it("leaves a namespace alone that it shall not create", async () => {
     const namespace = { name: "team-a", create: false };
     await deploy("shop", { clusters: [cluster("edge")], namespace, app: addWeb });
-    assert.ok(engine.objects().every(({ type }) => !type.endsWith(":Namespace")));
-    assert.ok(engine.find("edge/shop/Service/team-a/web"));
+    assert.ok(engine.manifests().every(({ kind }) => kind !== "Namespace"));
+    assert.equal(engine.manifest("Service").metadata.namespace, "team-a");
   });
 
   it("tells the app about each cluster", async () => {
@@ -137,7 +137,11 @@ describe("Workload", () => {
 
   it("keeps a late secret in a Secret, marked as secret, and away from the pods", async () => {
     const password = pulumi.secret("hunter2");
-    await deploy("shop", { clusters: [cluster("edge")], app: withEnv({ PASSWORD: lateSecret(password) }) });
+    await deploy("shop", {
+      engine: "objects",
+      clusters: [cluster("edge")],
+      app: withEnv({ PASSWORD: lateSecret(password) }),
+    });
     const secret = engine.find("edge/shop/Secret/shop/web-env");
     assert.ok(pulumi.runtime.isRpcSecret(secret.inputs["stringData"]));
     assert.deepEqual(pulumi.runtime.unwrapRpcSecret(secret.inputs["stringData"]), { PASSWORD: "hunter2" });
@@ -183,7 +187,7 @@ describe("Workload", () => {
       error.message,
       /error shop\/config data\.token: a secret value is used in a ConfigMap.*\[late-secret-exposed\]/,
     );
-    assert.deepEqual(engine.objects(), []);
+    assert.deepEqual(engine.manifests(), []);
   });
 
   it("refuses an Output that is not wrapped, and says how to wrap it", async () => {
@@ -242,7 +246,7 @@ describe("Workload", () => {
     const text = engine.warnings.join("\n");
     assert.match(text, /^warning: .*shop\/web health: .*\[health-undeclared\]/m);
     assert.doesNotMatch(text, /warning.* warning /);
-    assert.ok(engine.find("edge/shop/Deployment/shop/web"));
+    assert.ok(engine.manifest("Deployment"));
   });
 
   it("tells where services answer", async () => {
@@ -264,7 +268,7 @@ describe("Workload", () => {
       engine.close();
       engine = await mockEngine({ remembered: { "kubernetes:core/v1:Service": { status } } });
       const app: WorkloadArgs["app"] = (chart) => void new WebService(chart, "web", { ...web, expose });
-      const workload = await deploy("shop", { clusters: [cluster("edge")], app });
+      const workload = await deploy("shop", { engine: "objects", clusters: [cluster("edge")], app });
       return (await engine.valueOf(workload.addresses))["edge"]?.["web"];
     };
     const found = await deployed({ loadBalancer: { ingress: [{ ip: "10.0.0.240" }] } });
@@ -285,10 +289,6 @@ describe("Workload", () => {
     assert.deepEqual(urls, ["http://10.0.0.1:30080", "http://[fd00::2]:30080"]);
   });
 });
-
-interface Labelled {
-  readonly labels: Readonly<Record<string, string>>;
-}
 
 interface Template {
   readonly metadata: { readonly annotations?: Readonly<Record<string, string>> };
@@ -311,8 +311,7 @@ async function failure(work: () => Promise<unknown>): Promise<KeelsonError> {
 }
 
 function templateOf(engine: MockedEngine, name: string): Template {
-  const { inputs } = engine.find(`${name}/shop/Deployment/shop/web`);
-  return (inputs["spec"] as { template: Template }).template;
+  return (engine.manifest("Deployment", `${name}/shop`)["spec"] as { template: Template }).template;
 }
 
 function envOf(engine: MockedEngine, name: string): readonly unknown[] {

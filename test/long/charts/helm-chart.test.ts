@@ -336,9 +336,9 @@ describeLong("HelmChart, with the real helm", () => {
         });
         await pulumi.runtime.disconnect();
         return engine
-          .objects()
-          .filter(({ type }) => /Secret|ConfigMap/u.test(type))
-          .map(({ inputs }) => JSON.stringify(inputs));
+          .manifests()
+          .filter(({ kind }) => /Secret|ConfigMap/u.test(kind))
+          .map((object) => JSON.stringify(object));
       } finally {
         await pulumi.runtime.disconnect();
         engine.close();
@@ -358,7 +358,11 @@ describeLong("HelmChart, with the real helm", () => {
       const path = join(writeChart(folder, { "a.yaml": hookTemplate("wipe", "pre-delete") }), "a.yaml");
       const clusters = [new ExistingCluster("a", { kubeconfig: "none", profile: { kubernetes: "1.35" } })];
 
-      new Workload("shop", { clusters, app: (scope) => void new Include(scope, "hooks", { url: path }) });
+      new Workload("shop", {
+        clusters,
+        engine: "objects",
+        app: (scope) => void new Include(scope, "hooks", { url: path }),
+      });
       await pulumi.runtime.disconnect();
       engine.close();
 

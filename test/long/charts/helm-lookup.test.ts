@@ -12,7 +12,7 @@ import { ExistingCluster, lateSecret, Workload } from "../../../stacks/index.ts"
 import { treatMocksAsEngine } from "../../../stacks/pulumi-internals/current-run.ts";
 import { promiseOf } from "../../../stacks/pulumi-internals/promise-of.ts";
 import { crdFile, dataTemplate, useHelm, writeChart } from "../../support/charts/charts.ts";
-import { mockEngine } from "../../support/engine/mocked-engine.ts";
+import { type MockedEngineOptions, mockEngine } from "../../support/engine/mocked-engine.ts";
 import { runCommand, succeed } from "../../support/harness/command.ts";
 import { describeLong } from "../../support/harness/long.ts";
 import { kubeconfigFor } from "../../support/kube/api-server.ts";
@@ -24,9 +24,8 @@ const settings = (name: string, ...fields: readonly string[]): string =>
 
 class Next extends pulumi.CustomResource {}
 
-interface Options extends Pick<HelmChartProps, "values"> {
+interface Options extends Pick<HelmChartProps, "values">, Pick<MockedEngineOptions, "preview" | "defaults"> {
   readonly kubeconfig?: pulumi.Input<string>;
-  readonly preview?: boolean;
   readonly edit?: (chart: HelmChart) => void;
 }
 
@@ -64,8 +63,8 @@ describeLong("A chart's lookup, with the real helm and a real API server", () =>
     });
 
   /** Pulumi's engine is mocked. The result has the objects that it would apply, by name. */
-  async function deploy(chart: string, { kubeconfig, preview = false, values = {}, edit }: Options = {}) {
-    const engine = await mockEngine({ preview });
+  async function deploy(chart: string, { kubeconfig, values = {}, edit, ...run }: Options = {}) {
+    const engine = await mockEngine(run);
     treatMocksAsEngine();
     // A Workload reports a failure as every Pulumi program does, with promises that nobody awaits.
     const listeners = process.listeners("unhandledRejection");
@@ -83,7 +82,8 @@ describeLong("A chart's lookup, with the real helm and a real API server", () =>
       const next = new Next("test:index:Next", "next", {}, { dependsOn: workload });
       await promiseOf(workload.addresses);
       await promiseOf(next.urn);
-      const objects = engine.objects().map(({ inputs }) => [text(inputs, "metadata.name"), inputs] as const);
+      const applied = run.preview === true ? [] : engine.manifests();
+      const objects = applied.map((object) => [object.metadata.name, object] as const);
       return { objects: new Map(objects), said: engine.warnings.join("\n"), engine };
     } finally {
       await pulumi.runtime.disconnect().catch(() => undefined);
@@ -121,7 +121,9 @@ describeLong("A chart's lookup, with the real helm and a real API server", () =>
       assert.deepEqual(objects.get(manifest.metadata.name)?.["data"], manifest["data"]);
     assert.match(text(objects.get("db"), "data.list"), /^xConfigMap-firstConfigMap-second$/u);
     assert.doesNotMatch(said, /lookup-empty/u);
-    assert.ok(engine.find("next").dependsOn.includes(`edge/shop/ConfigMap/${namespace}/added`));
+    assert.ok(engine.find("next").dependsOn.includes("edge/shop"));
+    const { engine: perObject } = await deploy(chart, { defaults: "compatible" });
+    assert.ok(perObject.find("next").dependsOn.includes(`edge/shop/ConfigMap/${namespace}/added`));
   });
 
   it("keeps the program's changes to provisional objects, and knows the kinds of the chart's CRDs", async () => {
@@ -138,6 +140,8 @@ describeLong("A chart's lookup, with the real helm and a real API server", () =>
     });
 
     const { objects, engine } = await deploy(chart, {
+      // Only the "objects" engine tells Pulumi the order of objects.
+      defaults: "compatible",
       edit: ({ objects: all }) => {
         const [db, thing] = ["db", "thing"].map((wanted) => all.find(({ name }) => name === wanted));
         assert.ok(db && thing);

@@ -120,8 +120,8 @@ describe("Constructs from keelson import", () => {
     });
     engine.close();
 
-    const daily = engine.objects().find(({ name }) => name.endsWith("daily"));
-    const { metadata, spec } = daily!.inputs as Record<string, Record<string, Record<string, unknown>>>;
+    const daily = engine.manifests().find((each) => each.metadata.name.endsWith("daily"));
+    const { metadata, spec } = daily as unknown as Record<string, Record<string, Record<string, unknown>>>;
     assert.deepEqual(
       [metadata?.["annotations"]?.["note"], spec?.["target"], spec?.["mode"], spec?.["labels"]?.["a"]],
       Array(4).fill("Incremental"),

@@ -119,8 +119,13 @@ describeLong(`A stack on bare metal created by keelson 0.3.0`, () => {
     };
     await writeFile(env.TEST_SETTINGS, JSON.stringify(settings), { mode: 0o600 });
     const program = await readFile(new URL("../../e2e/programs/migration/index.ts", import.meta.url), "utf8");
-    const old = await EngineProject.create({ program, env, checkout: earlier.folder });
-    project = await EngineProject.create({ program, env });
+    const old = await EngineProject.create({
+      program,
+      defaults: "compatible",
+      env,
+      checkout: earlier.folder,
+    });
+    project = await EngineProject.create({ program, defaults: "compatible", env });
     for (const each of [old, project]) cleanups.push(() => each.remove());
     laptop = { env: { KEELSON_STATE: join(project.folder, "../laptop") } };
 

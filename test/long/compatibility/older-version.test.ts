@@ -208,6 +208,7 @@ new Workload("shop", { clusters: [cluster], engine: "set", app }, { transformati
     const create = (sdk: string, provider: string): Promise<EngineProject> =>
       EngineProject.create({
         program: shop,
+        defaults: "compatible",
         env,
         checkout: sdk,
         provider: join(provider, "stacks/provider/bin"),

@@ -31,7 +31,6 @@ describeLong("A Pulumi program", function () {
     project = await EngineProject.create({
       program: "",
       provider: await simulatedProvider(),
-      config: { "keelson:defaults": "recommended" },
       env: { TEST_KUBECONFIG: cluster.kubeconfig, TEST_HOST: JSON.stringify(host.args) },
     });
     await project.must("prod", ["stack", "init"]);

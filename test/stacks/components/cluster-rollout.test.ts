@@ -20,6 +20,7 @@ async function run(
     Object.entries(state).map(([urn, each]) => [prefix + urn, { outputs: each }]),
   );
   const { resources } = await mockStack(program, {
+    config: { "keelson:defaults": "recommended" },
     call: ({ token, inputs }) =>
       token.endsWith(":readStackResourceOutputs") ? { outputs } : (inputs as never),
     outputs: ({ type }) => (cloudOutputs as Record<string, object>)[type],

@@ -3,6 +3,8 @@ import { WebService } from "../../../constructs/index.ts";
 import { LocalCluster, Workload } from "../../../stacks/index.ts";
 import { type MockedResource, mockStack } from "../../../stacks/testing/index.ts";
 
+const config = { "keelson:defaults": "recommended" };
+
 describe("the Services of a LocalCluster", () => {
   const inContainers = ({ type, name }: MockedResource): object | undefined =>
     ({
@@ -25,7 +27,7 @@ describe("the Services of a LocalCluster", () => {
       resources.filter(({ type }) => type.endsWith(":PublishedPort")).map(({ name }) => name);
 
     it(`are published on loopback if they are exposed and its machines have no route, with "${engine}"`, async () => {
-      const { resources, outputs } = await mockStack(program, { outputs: inContainers });
+      const { resources, outputs } = await mockStack(program, { config, outputs: inContainers });
 
       assert.deepEqual(portsOf(resources), ["east/shop/shop/web", "west/shop/shop/web"]);
       assert.deepEqual(
@@ -35,7 +37,7 @@ describe("the Services of a LocalCluster", () => {
     });
 
     it(`keep their nodes' URLs with nspawn, with "${engine}"`, async () => {
-      const { resources, outputs } = await mockStack(program);
+      const { resources, outputs } = await mockStack(program, { config });
 
       assert.deepEqual(portsOf(resources), []);
       assert.equal(outputs["east"]?.["web"]?.urls[0], "http://192.0.2.20:30080");

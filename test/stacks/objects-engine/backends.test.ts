@@ -62,7 +62,7 @@ describe("The Service of a workload", () => {
   it("has an address that depends on the Service alone", async () => {
     engine = await mockEngine();
     const app = (chart: Chart): void => void new WebService(chart, "web", web);
-    const { addresses } = new Workload("shop", { clusters: [mockedCluster("edge")], app });
+    const { addresses } = new Workload("shop", { engine: "objects", clusters: [mockedCluster("edge")], app });
 
     await new Promise((resolve) =>
       new Consumer("test:index:Consumer", "consumer", { addresses }).urn.apply(resolve),
@@ -85,6 +85,7 @@ describe("The Service of a workload", () => {
       engine = await mockEngine({ remembered });
 
       await deployMocked("shop", {
+        engine: "objects",
         clusters: [mockedCluster("edge")],
         app: (chart) => void new WebService(chart, "web", web),
       });
@@ -111,6 +112,7 @@ describe("a PersistentVolumeClaim", () => {
     const volumes = { data: { path: "/data", size: "1Gi" } } as const;
 
     await deployMocked("shop", {
+      engine: "objects",
       clusters: [mockedCluster("edge")],
       app: (chart) =>
         void new WebService(chart, "web", { image: web.image, port: 8080, replicas: 1, volumes }),

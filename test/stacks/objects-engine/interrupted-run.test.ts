@@ -63,7 +63,7 @@ describe("An interrupted run", () => {
           "keelson:index:Workload": { run: finished },
         },
       });
-      await deployMocked("shop", { clusters: [mockedCluster("edge")], app });
+      await deployMocked("shop", { engine: "objects", clusters: [mockedCluster("edge")], app });
       return engine
         .objects()
         .filter(({ inputs }) => (inputs["metadata"] as { selfLink?: string }).selfLink !== undefined)

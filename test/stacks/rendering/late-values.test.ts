@@ -107,19 +107,15 @@ async function render(app: Readings, given: readonly string[]): Promise<Readonly
         });
       },
     });
-    const prefix = "edge/shop/".length;
     return new Map(
-      engine.objects().map(({ name, inputs }) => [name.slice(prefix), JSON.stringify(revealed(inputs))]),
+      engine
+        .manifests()
+        .map((each) => [
+          [each.kind, each.metadata.namespace, each.metadata.name].join("/"),
+          JSON.stringify(each),
+        ]),
     );
   } finally {
     engine.close();
   }
-}
-
-/** Inputs without the wrappers of secrets. */
-function revealed(value: unknown): unknown {
-  if (pulumi.runtime.isRpcSecret(value)) return revealed(pulumi.runtime.unwrapRpcSecret(value));
-  if (Array.isArray(value)) return value.map(revealed);
-  if (typeof value !== "object" || value === null) return value;
-  return Object.fromEntries(Object.entries(value).map(([key, inner]) => [key, revealed(inner)]));
 }

@@ -25,6 +25,8 @@ runtime:
     typescript: false
     nodeargs: --import=keelson/preload
 main: index.ts
+config:
+  keelson:defaults: recommended
 plugins:
   providers:
     - name: keelson

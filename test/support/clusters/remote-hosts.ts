@@ -15,6 +15,8 @@ runtime:
   options:
     typescript: false
 main: index.ts
+config:
+  keelson:defaults: recommended
 plugins:
   providers:
     - name: keelson

@@ -48,7 +48,6 @@ export class ContractStack {
       checkout,
       provider: await simulatedProvider(checkout),
       plugins: { aws: clouds, hcloud: clouds },
-      config: { "keelson:defaults": "recommended" },
       env,
     });
     world.atEnd(() => project.remove());

@@ -135,6 +135,7 @@ export class SimulatedStack implements DataStack {
       "edited",
       "test",
     );
+    pulumi.runtime.setConfig("keelson:defaults", "recommended");
     const monitor = pulumi.runtime.getMonitor() as unknown as Monitor;
     const register = monitor.registerResource.bind(monitor);
     monitor.newUrn = urnOf;

@@ -110,6 +110,7 @@ export class MemoryStack {
         },
       };
       await pulumi.runtime.setMocks(mocks, this.project, this.stack, preview);
+      pulumi.runtime.setConfig("keelson:defaults", "recommended");
       treatMocksAsEngine();
       const members = Object.entries(clusters).map(
         ([name, kubeconfig]) => new ExistingCluster(name, { kubeconfig, profile: { kubernetes: "1.35" } }),

@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
 import * as pulumi from "@pulumi/pulumi";
+import type { KubeObject } from "../../../internal/kube/model/object.ts";
+import { unpackManifests } from "../../../stacks/state/manifests.ts";
 
 /** A resource as the program registered it. */
 export interface Registered {
@@ -41,9 +43,25 @@ export class MockedEngine {
   /** Answers to lookups, by the function's name (`getAmi`). Other lookups get their inputs back. */
   readonly lookups: Record<string, (inputs: Record<string, unknown>) => Record<string, unknown>> = {};
 
-  /** All Kubernetes objects, in the order of their registration. */
+  /** The Kubernetes objects that are Pulumi resources of their own, in the order of their registration. */
   objects(): readonly Registered[] {
     return this.registered.filter(({ type }) => type.startsWith("kubernetes:"));
+  }
+
+  /** The Kubernetes objects of either engine. `app` selects those of one `<cluster>/<workload>`. */
+  manifests(app?: string): readonly KubeObject[] {
+    return this.registered
+      .filter(({ name }) => app === undefined || `${name}/`.startsWith(`${app}/`))
+      .flatMap(({ type, inputs }) => {
+        if (type.startsWith("kubernetes:")) return [inputs as KubeObject];
+        if (type !== "keelson:index:AppliedSet") return [];
+        return unpackManifests(String(pulumi.runtime.unwrapRpcSecret(inputs["manifests"])));
+      });
+  }
+
+  /** The first of those objects that has this kind. */
+  manifest(kind: string, app?: string): KubeObject {
+    return this.manifests(app).find((each) => each.kind === kind) ?? assert.fail(`no ${kind} is registered`);
   }
 
   find(name: string): Registered {
@@ -71,6 +89,8 @@ export class MockedEngine {
 
 export interface MockedEngineOptions {
   readonly preview?: boolean;
+  /** The setting `keelson:defaults`. Only tests of compatibility or the "objects" engine change it. @default "recommended" */
+  readonly defaults?: "recommended" | "compatible";
   /** The outputs that components registered in the previous run, by type. @default {} */
   readonly remembered?: Readonly<Record<string, object>>;
   /** The types whose output `name` is their logical name. */
@@ -97,6 +117,7 @@ export async function mockEngine(options: MockedEngineOptions = {}): Promise<Moc
     }),
   };
   await pulumi.runtime.setMocks(mocks, "project", "stack", options.preview ?? false);
+  pulumi.runtime.setConfig("keelson:defaults", options.defaults ?? "recommended");
   const monitor = pulumi.runtime.getMonitor();
   assert.ok(monitor, "the mocked monitor must be there");
   const register = monitor.registerResource.bind(monitor) as (

@@ -24,7 +24,14 @@ export interface ProjectOptions {
   /** The folders of other providers, by name. */
   readonly plugins?: Variables;
   readonly env?: Variables;
-  /** The `config` of Pulumi.yaml. */
+  /**
+   * With "compatible", Pulumi.yaml lacks `keelson:defaults`, as in older projects. That is only for tests of compatibility
+   * or the "objects" engine.
+   *
+   * @default "recommended"
+   */
+  readonly defaults?: "recommended" | "compatible";
+  /** Further `config` of Pulumi.yaml. */
   readonly config?: Readonly<Record<string, unknown>>;
 }
 
@@ -164,13 +171,13 @@ export class EngineProject {
   }
 }
 
-function projectFile(checkout: string, { provider, plugins, config }: ProjectOptions): string {
+function projectFile(checkout: string, { provider, plugins, defaults, config }: ProjectOptions): string {
   const folders = { keelson: provider ?? join(checkout, "stacks/provider/bin"), ...plugins };
   return stringify({
     name: projectName,
     runtime: { name: "nodejs", options: { typescript: false, nodeargs: "--conditions=keelson-source" } },
     main: "index.ts",
     plugins: { providers: Object.entries(folders).map(([name, path]) => ({ name, path })) },
-    config,
+    config: defaults === "compatible" ? config : { "keelson:defaults": "recommended", ...config },
   });
 }

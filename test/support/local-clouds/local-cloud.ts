@@ -16,7 +16,6 @@ export type Outcome = EngineResult & Inventory;
 
 /** What the examples require. */
 const config = {
-  "keelson:defaults": "recommended",
   sshFrom: "203.0.113.7/32",
   image: "example.invalid/web:1",
 };

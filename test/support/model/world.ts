@@ -62,6 +62,8 @@ export class World {
     const project = await EngineProject.create({
       program: `import ${JSON.stringify(bundle)};`,
       checkout,
+      // Selecting the recommended defaults is one of the steps.
+      defaults: "compatible",
       provider: await simulatedProvider(checkout),
       // The Go processes are too short-lived to need garbage collection.
       env: { NODE_COMPILE_CACHE: join(dirname(bundle), "cache"), GOGC: "off", GOMEMLIMIT: "512MiB" },
