@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { defaultKubernetes } from "../clusters/kubernetes-versions.ts";
 import { findSupportObstacles } from "./kubernetes/support-left.ts";
 import { findObstacles, prepareRelease } from "./release/prepare-release.ts";
+import { findGateObstacles } from "./release/require-gate.ts";
 import { earlyReleases } from "./release/tags.ts";
 
 const [option, ...rest] = process.argv.slice(2);
@@ -15,7 +16,11 @@ if ((option !== undefined && option !== "--check") || rest.length > 0) {
 const root = process.cwd();
 const output = ".keelson/release";
 
-const obstacles = [...findObstacles(root), ...findSupportObstacles(defaultKubernetes, new Date())];
+const obstacles = [
+  ...findObstacles(root),
+  ...(await findGateObstacles(root)),
+  ...findSupportObstacles(defaultKubernetes, new Date()),
+];
 for (const obstacle of obstacles) process.stderr.write(`${obstacle}\n`);
 if (obstacles.length > 0) {
   process.exitCode = 1;

@@ -14,7 +14,8 @@ const usage = `Usage: npm test                  static checks, and the tests tha
        npm test -- FILE…         only these test files, of any tier
        npm run test:unit         without the static checks
        npm run test:e2e          the real Pulumi engine and clusters; needs Linux and root
-       npm run test:long         the tests that are too slow for every change
+       npm run test:gate         the journeys that a release must pass
+       npm run test:long         the other tests that are too slow for every change
 `;
 
 const { values, positionals } = parseArgs({
@@ -33,7 +34,7 @@ if (values.help) {
   await runTier(values["no-checks"] ? [] : Object.keys(gates));
   run.finish(
     `${values["no-checks"] ? "static checks (npm run check); " : ""}ShellCheck, test/e2e and the tests marked ` +
-      "[needs …] (npm run test:e2e); test/long (npm run test:long)",
+      "[needs …] (npm run test:e2e); test/long (npm run test:gate, npm run test:long)",
   );
 }
 

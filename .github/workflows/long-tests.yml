@@ -12,6 +12,21 @@ permissions:
 concurrency: long-tests-${{ github.ref }}
 
 jobs:
+  gate:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 350
+    env:
+      KEELSON_DEBIAN_MIRROR: ${{ vars.KEELSON_DEBIAN_MIRROR }}
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+          fetch-depth: 0
+      - uses: ./.github/actions/prepare
+        with:
+          cache-name: gate
+      - run: sudo --preserve-env=CI,KEELSON_DEBIAN_MIRROR,KEELSON_SOURCES,KEELSON_CACHE env "PATH=$PATH" npm run test:gate
+
   long:
     runs-on: ubuntu-24.04
     # A shard has no --minutes, so that it fails instead of leaving out the same files every night.

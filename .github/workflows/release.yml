@@ -21,7 +21,8 @@ jobs:
         with:
           persist-credentials: false
           fetch-depth: 0
-      - run: npm run release -- --check
+      - name: Check the versions, and that the gate has passed for this commit
+        run: npm run release -- --check
 
   test:
     needs: check

@@ -50,6 +50,11 @@ export async function e2eFiles(directory: string): Promise<readonly string[]> {
   return names.sort((a, b) => rank(a) - rank(b)).map((name) => join(directory, name));
 }
 
+/** The files of test/e2e and test/long. */
+export async function endToEndFiles(): Promise<readonly string[]> {
+  return [...(await e2eFiles("test/e2e")), ...(await e2eFiles("test/long"))];
+}
+
 /** Runs the files in order, each as a `stage`. A file that runs in parallel shows its output when it has finished. */
 export async function runE2eFiles(files: readonly string[], run: TestRun): Promise<void> {
   await cleanUpAfterDeadRuns(run.children);

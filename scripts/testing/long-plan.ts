@@ -1,5 +1,5 @@
 import { basename, normalize } from "node:path";
-import { outcomeOf, type Results, runAt } from "./long-results.ts";
+import { outcomeOf, type Results, runAt, timeOf } from "./long-results.ts";
 
 /** A mistake in the command line. */
 export class UsageError extends Error {}
@@ -19,7 +19,7 @@ function named(all: readonly string[], names: readonly string[]): readonly strin
     const found = all.filter((file) =>
       [file, basename(file), basename(file, ".test.ts")].includes(normalize(name)),
     );
-    if (found.length === 0) throw new UsageError(`No file in test/e2e or test/long is called "${name}"`);
+    if (found.length === 0) throw new UsageError(`No test file of this command is called "${name}"`);
     return found;
   });
   return [...new Set(selected)];
@@ -33,8 +33,8 @@ export function shardOf(files: readonly string[], shard: string): readonly strin
 }
 
 /**
- * The files whose last run was no pass at one of these revisions. Those that did run there come last, so that a failing
- * file does not use up the time of every run.
+ * The files whose last run was no pass at one of these revisions, oldest pass first. Those that did run there come
+ * last, so that a failing file does not use up the time of every run.
  */
 export function pendingFiles(
   files: readonly string[],
@@ -45,8 +45,9 @@ export function pendingFiles(
     const run = runAt(results[file], revisions);
     return run === undefined ? "not run" : outcomeOf(run);
   };
+  const byAge = files.toSorted((a, b) => timeOf(results[a]?.lastPass) - timeOf(results[b]?.lastPass));
   return ["not run", "failed", "skipped"].flatMap((wanted) =>
-    files.filter((file) => outcome(file) === wanted),
+    byAge.filter((file) => outcome(file) === wanted),
   );
 }
 

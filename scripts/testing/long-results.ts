@@ -5,10 +5,18 @@ import { readOptional, writeAtomically } from "../../internal/machines/records.t
 import type { RunSummary } from "../../test/support/harness/summary-reporter.ts";
 import { isCommit } from "./revision.ts";
 
+/** Where a checkout keeps its own results. */
+export const resultsFile = ".keelson/long-tests.json";
+
 /** One run of a test file. */
 export interface FileRun extends RunSummary {
   /** As `currentRevision` gives it. */
   readonly revision: string;
+  /** As `inputsOf` gives it. */
+  readonly inputs?: string;
+  /** When it ended, in ISO 8601. */
+  readonly date?: string;
+  /** Without builds. */
   readonly seconds: number;
 }
 
@@ -32,10 +40,17 @@ export function outcomeOf({ passed, failed, skipped }: RunSummary): "passed" | "
   return passed > 0 && skipped === 0 ? "passed" : "skipped";
 }
 
-/** The run that counts for these revisions. This checkout's own result comes before a saved pass. */
+/** When a run ended, in milliseconds. A missing run or date is older than any other. */
+export function timeOf(run: FileRun | undefined): number {
+  return new Date(run?.date ?? 0).getTime();
+}
+
+/** The run that counts for these revisions or inputs. This checkout's own result comes before a saved pass. */
 export function runAt(results: FileResults | undefined, revisions: readonly string[]): FileRun | undefined {
   const { last, lastCommitted, saved } = results ?? {};
-  return [last, lastCommitted, saved].find((each) => each !== undefined && revisions.includes(each.revision));
+  return [last, lastCommitted, saved].find((run) =>
+    revisions.some((each) => each === run?.revision || each === run?.inputs),
+  );
 }
 
 /** Throws KEELSON_INVALID_INPUT if the file is damaged. */

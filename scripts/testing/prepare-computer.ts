@@ -31,6 +31,11 @@ export async function prepareComputer(children: Children): Promise<void> {
   if (!(await hasTool("go"))) await installGo();
   await ensureTools({ onProgress });
   await requireDebianPackages(debianPackages, settings({ onProgress }));
+  await prepareTools(children);
+}
+
+/** Installs only the cloud SDKs and the toolchain, which needs no root. */
+export async function prepareTools(children: Children): Promise<void> {
   for (const script of ["scripts/cloud-sdks.ts", "scripts/toolchain.ts"]) {
     const { exitCode } = await children.node([script]);
     if (exitCode === 0 || children.interrupted) continue;

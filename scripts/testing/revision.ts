@@ -2,12 +2,20 @@ import { execFile } from "node:child_process";
 import { createHash } from "node:crypto";
 import { promisify } from "node:util";
 
-/** The checkout's commit, such as `4b637150ab`. Uncommitted changes add their digest, as in `4b637150ab+1a2b3c`. */
+/** The committed record of passes. A change to it is no change to what was tested. */
+export const passesFile = "test/long/passes.json";
+
+/** The checkout's commit, such as `4b637150ab`. */
+export function currentCommit(cwd = "."): Promise<string> {
+  return git(cwd, "rev-parse", "--short=10", "HEAD");
+}
+
+/** The checkout's commit. Uncommitted changes add their digest, as in `4b637150ab+1a2b3c`. */
 export async function currentRevision(cwd = "."): Promise<string> {
-  const commit = await git(cwd, "rev-parse", "--short=10", "HEAD");
+  const commit = await currentCommit(cwd);
   const added = (await git(cwd, "ls-files", "-z", "--others", "--exclude-standard")).split("\0").slice(0, -1);
   const contents = added.length > 0 ? await git(cwd, "hash-object", "--", ...added) : "";
-  const changes = (await git(cwd, "diff", "--binary", "HEAD")) + contents;
+  const changes = (await git(cwd, "diff", "--binary", "HEAD", "--", `:!${passesFile}`)) + contents;
   if (changes === "") return commit;
   return `${commit}+${createHash("sha256").update(changes).digest("hex").slice(0, 6)}`;
 }
@@ -29,6 +37,7 @@ export async function revisionsSince(first: string, cwd = "."): Promise<readonly
   return [start, ...later.split("\n").filter(Boolean)].map((commit) => commit.slice(0, 10));
 }
 
-async function git(cwd: string, ...args: readonly string[]): Promise<string> {
+/** The output of a git command. */
+export async function git(cwd: string, ...args: readonly string[]): Promise<string> {
   return (await promisify(execFile)("git", args, { cwd, maxBuffer: Infinity })).stdout.trim();
 }

@@ -64,6 +64,21 @@ describe("npm run test:long", () => {
     assert.deepEqual(pendingFiles(all, results, ["new", "old"]), ["added", "failed", "skipped"]);
   });
 
+  it("starts with the oldest pass of any commit and computer, and saves the newest", async () => {
+    const [saved, other] = [join(folder, "passes.json"), join(folder, "other.json")];
+    const on = (day: number) => ({ ...pass, revision: `day${day}`, date: `2026-01-0${day}T00:00:00Z` });
+    const all = ["a", "b", "c", "never"];
+    for (const [file, day] of Object.entries({ a: 5, b: 2, c: 3 })) await recordRun(other, file, on(day));
+    await savePasses(saved, all, await readResults(other), ["new"]);
+    for (const [file, day] of Object.entries({ a: 1, b: 4 })) await recordRun(path, file, on(day));
+
+    const results = await withSavedPasses(await readResults(path), saved);
+    await savePasses(saved, all, results, ["new"]);
+
+    for (const each of [results, await withSavedPasses({}, saved)])
+      assert.deepEqual(pendingFiles(all, each, ["new"]), ["never", "c", "b", "a"]);
+  });
+
   it("keeps a file's last pass, for the report and the time budget", async () => {
     await recordRun(path, "a", { ...pass, revision: "old" });
     await recordRun(path, "a", { ...pass, failed: 1, seconds: 2 });

@@ -9,7 +9,11 @@ import { readdirSync, readFileSync } from "node:fs";
 export function killTree(pid: number, spared: readonly string[] = []): number {
   // Stop the processes first, so that none can fork while the tree is being listed.
   const stopped = new Set<number>();
-  for (let found = tree(pid, spared); found.some((each) => !stopped.has(each)); found = tree(pid, spared)) {
+  for (
+    let found = processTree(pid, spared);
+    found.some((each) => !stopped.has(each));
+    found = processTree(pid, spared)
+  ) {
     for (const each of found) signal(each, "SIGSTOP");
     for (const each of found) stopped.add(each);
   }
@@ -17,7 +21,8 @@ export function killTree(pid: number, spared: readonly string[] = []): number {
   return stopped.size;
 }
 
-function tree(pid: number, spared: readonly string[]): number[] {
+/** A process and its descendants. */
+export function processTree(pid: number, spared: readonly string[] = []): number[] {
   const children = Map.groupBy(processes(), ({ parent }) => parent);
   const below = (at: number): number[] =>
     (children.get(at) ?? [])
