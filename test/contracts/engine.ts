@@ -119,7 +119,9 @@ export function engineContract(engine: App["engine"]): void {
       cluster.neededByPods = "PersistentVolumeClaim/data";
       const dependencies = [[`${delayed.kind}/${delayed.metadata.name}`, web] as const];
 
-      await up([deployment(), delayed, claim("data", "1Gi", "x")], { dependencies });
+      await up([deployment(), ...new Set([delayed, storageClass]), claim("data", "1Gi", "x")], {
+        dependencies,
+      });
 
       assertOrder("created PersistentVolumeClaim/data", `ready ${web}`);
     });

@@ -72,6 +72,8 @@ describe("ClusterSet", () => {
   };
 
   it("makes what one cluster exports answer in all of them", async () => {
+    const services = { api: { nodePorts: { http: expose.nodePort } } };
+    engine = await mockEngine({ remembered: { "keelson:index:AppliedSet": { services } } });
     const [east, west] = [member("east"), member("west", { clusterSet: "nodePort", dnsDomain: "west.test" })];
     const clusterSet = new ClusterSet("all", { clusters: [east, west] });
     new Workload("shop", { clusters: [east], clusterSet, app: exporting() });

@@ -19,7 +19,7 @@ const template = dataTemplate(
 );
 
 describeLong("the autoscaler of an EKS cluster, with the real helm and Pulumi's mocks", () => {
-  const { all, has } = mockedClouds();
+  const { all, has, manifest } = mockedClouds();
   let folder: string;
   useHelm();
 
@@ -54,7 +54,7 @@ describeLong("the autoscaler of an EKS cluster, with the real helm and Pulumi's 
       serviceAccount: "kube-system/cluster-autoscaler",
       image: "mirror/autoscaler:v1.35.2",
     };
-    has("ConfigMap", { data });
+    assert.partialDeepStrictEqual(manifest("ConfigMap"), { data });
     const { Statement } = JSON.parse(String(all("RolePolicy")[0]?.inputs["policy"])) as {
       Statement: { Action: string[]; Condition?: object }[];
     };
@@ -63,6 +63,6 @@ describeLong("the autoscaler of an EKS cluster, with the real helm and Pulumi's 
       writes.map(({ Condition }) => Condition),
       [{ StringEquals: { [`aws:ResourceTag/${key}`]: value } }],
     );
-    assert.ok(all("kubernetes")[0]?.dependsOn.includes("cloud-autoscaler"));
+    assert.ok(all("AppliedSet")[0]?.dependsOn.includes("cloud-autoscaler"));
   });
 });

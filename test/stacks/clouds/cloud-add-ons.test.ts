@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import * as pulumi from "@pulumi/pulumi";
 import { valueAt } from "../../../internal/kube/model/fields.ts";
 import { waitFor } from "../../../internal/waiting/wait.ts";
 import { aws } from "../../../stacks/clouds/aws/index.ts";
@@ -45,7 +46,7 @@ const fixture = {
 };
 
 describe('add-ons that are set to "cloud" [needs helm]', () => {
-  const { all, answer } = mockedClouds({
+  const { all, answer, manifest, manifests } = mockedClouds({
     "gcp:compute/instance:Instance": { project: "acme", networkInterfaces: [{ networkIp: "10.0.0.5" }] },
     "aws:iam/instanceProfile:InstanceProfile": { name: "profile" },
     "openstack:identity/applicationCredential:ApplicationCredential": { secret: 'gene"rated' },
@@ -93,17 +94,16 @@ describe('add-ons that are set to "cloud" [needs helm]', () => {
 
   /** The content of an add-on's Secret, which must be a Pulumi secret. */
   function setting(addOn: string, key: string): unknown {
-    const { stringData } = named("Secret", `edge-${addOn}/`)?.inputs ?? {};
-    const data = (valueAt(stringData, "value") ?? stringData) as Record<string, unknown>;
-    assert.match(JSON.stringify(stringData), /4dabf18193072939515e22adb298388d/);
-    return valueAt(data[key], "value") ?? data[key];
+    const app = `edge/edge-${addOn}`;
+    assert.ok(pulumi.runtime.isRpcSecret(named("AppliedSet", app)?.inputs["manifests"]));
+    return (manifest("Secret", app)["stringData"] as Record<string, unknown>)[key];
   }
 
   const workerName = () =>
     /"nodeName":"([^"]+)"/.exec(JSON.stringify(all("WorkerNode")[0]?.inputs["host"] ?? ""))?.[1];
 
   const podOf = (kind: string, addOn: string) =>
-    valueAt(named(kind, `edge-${addOn}/`)?.inputs, "spec.template.spec");
+    valueAt(manifest(kind, `edge/edge-${addOn}`), "spec.template.spec");
 
   it("offers expandable classes that bind a volume in the zone of its pod", async () => {
     const storage = { ...charts.storage, classes: { fast: { type: "io2" } } };
@@ -117,7 +117,9 @@ describe('add-ons that are set to "cloud" [needs helm]', () => {
     });
     assert.deepEqual(profile.lacks, ["metrics"]);
     assert.deepEqual(
-      all("StorageClass").map(({ inputs }) => [inputs["volumeBindingMode"], inputs["parameters"]]),
+      manifests()
+        .filter(({ kind }) => kind === "StorageClass")
+        .map((each) => [each["volumeBindingMode"], each["parameters"]]),
       ["gp3", "io2"].map((type) => ["WaitForFirstConsumer", { type, encrypted: "true" }]),
     );
   });
@@ -131,7 +133,7 @@ describe('add-ons that are set to "cloud" [needs helm]', () => {
     );
     const { dependsOn = [], deletedWith } = named("CloudCleanup", "volumes") ?? {};
     assert.equal(deletedWith, "");
-    for (const part of ["general-1", "edge-storage/Deployment", "edge-storage/Secret"])
+    for (const part of ["general-1", "edge/edge-storage"])
       assert.ok(
         dependsOn.some((name) => name.includes(part)),
         part,
@@ -239,7 +241,7 @@ describe('add-ons that are set to "cloud" [needs helm]', () => {
   it("keeps the controller of 1.35 if the program names no version, because the cluster may run that", async () => {
     await deploy(clouds.azure);
 
-    const values = JSON.stringify(named("ConfigMap", "edge-load-balancer/")?.inputs);
+    const values = JSON.stringify(manifest("ConfigMap", "edge/edge-load-balancer"));
     assert.ok(values.includes("v1.35."), values);
   });
 

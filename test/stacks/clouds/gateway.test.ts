@@ -26,7 +26,7 @@ function declare(plane: Hosts, pool: Hosts, more: Partial<CloudClusterArgs> = {}
 }
 
 describe("the gateway on cloud machines", () => {
-  const { valueOf, all, has } = mockedClouds({
+  const { valueOf, all, has, manifest } = mockedClouds({
     "hcloud:index/loadBalancerNetwork:LoadBalancerNetwork": { ip: "10.0.0.9" },
   });
 
@@ -47,12 +47,12 @@ describe("the gateway on cloud machines", () => {
         [80, 30_070, true],
       ],
     );
-    assert.match(JSON.stringify(all("DaemonSet")[0]?.inputs), /"PROXY_FROM_0","value":"10\.0\.0\.9\/32"/);
+    assert.match(JSON.stringify(manifest("DaemonSet")), /"PROXY_FROM_0","value":"10\.0\.0\.9\/32"/);
     assert.ok(all("LoadBalancerTarget")[0]?.dependsOn.includes("edge-general-1-proxy"));
     const [proxy, serving, started] = all("MemberWait");
     assert.ok(proxy?.dependsOnUrns.some((urn) => urn.includes("WorkerNode")));
     assert.ok(serving?.dependsOnUrns.some((urn) => urn.includes("LoadBalancerTarget")));
-    assert.ok(started?.dependsOnUrns.some((urn) => urn.includes("DaemonSet")));
+    assert.ok(started?.dependsOnUrns.some((urn) => urn.endsWith("AppliedSet::edge/edge-gateway")));
   });
 
   const servers = (hosts: Hosts, more: Partial<CloudClusterArgs> = {}): CloudCluster =>
@@ -71,7 +71,7 @@ describe("the gateway on cloud machines", () => {
         [443, 80],
       );
       assert.match(
-        JSON.stringify(all("DaemonSet")[0]?.inputs),
+        JSON.stringify(manifest("DaemonSet")),
         /"nodeSelector":\{"node-role.kubernetes.io\/control-plane":""/,
       );
       assert.deepEqual(
@@ -154,7 +154,7 @@ describe("the gateway on cloud machines", () => {
       /could forge their address/,
     ],
     "wait: false with the objects engine": [
-      () => declare(onHetzner(), onHetzner(), { platform: { wait: false } }),
+      () => declare(onHetzner(), onHetzner(), { platform: { engine: "objects", wait: false } }),
       /platform\.wait.*always waits/,
     ],
   };

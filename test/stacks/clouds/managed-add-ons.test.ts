@@ -59,14 +59,19 @@ const scaled = (cluster: Cluster): Workload =>
   });
 
 /** The namespaces of the objects that name a critical PriorityClass, also in an embedded pod template. */
-function criticalNamespaces({ state }: MockedRun, isQuota: boolean): string[] {
-  const objects = state.filter(
-    ({ type, outputs }) =>
-      type.startsWith("kubernetes:") &&
-      type.endsWith(":ResourceQuota") === isQuota &&
-      /system-(node|cluster)-critical/.test(JSON.stringify(outputs)),
-  );
-  return [...new Set(objects.map(({ outputs }) => (outputs["metadata"] as { namespace: string }).namespace))];
+function criticalNamespaces(run: MockedRun, isQuota: boolean): readonly unknown[] {
+  const objects = run
+    .manifests()
+    .filter(
+      (object) =>
+        (object.kind === "ResourceQuota") === isQuota &&
+        /system-(node|cluster)-critical/.test(JSON.stringify(object)),
+    );
+  return [...new Set(objects.map(({ metadata }) => metadata.namespace))];
+}
+
+function count(run: MockedRun, kind: string): number {
+  return run.manifests().filter((object) => object.kind === kind).length;
 }
 
 for (const [name, { declare, hasMetricsServer, needsQuota }] of Object.entries(services)) {
@@ -88,7 +93,7 @@ for (const [name, { declare, hasMetricsServer, needsQuota }] of Object.entries(s
         run.all("Workload").map((each) => each.name),
         [...expected, "shop"].toSorted(),
       );
-      assert.equal(run.all("APIService").length, hasMetricsServer ? 0 : 1);
+      assert.equal(count(run, "APIService"), hasMetricsServer ? 0 : 1);
     });
 
     it("have a quota for critical pods exactly where the service demands one", () => {
@@ -97,7 +102,7 @@ for (const [name, { declare, hasMetricsServer, needsQuota }] of Object.entries(s
     });
 
     it("keep their data on the service's disks", () => {
-      const classes = JSON.stringify(run.state).match(/(?<="storageClassName":")[^"]+/g) ?? [];
+      const classes = JSON.stringify(run.manifests()).match(/(?<="storageClassName":")[^"]+/g) ?? [];
 
       assert.match([...new Set(classes)].join(), /^(ebs-csi-default-sc|standard-rwo|managed-csi)$/);
     });
@@ -107,8 +112,8 @@ for (const [name, { declare, hasMetricsServer, needsQuota }] of Object.entries(s
         () => new Platform(new Platform(declare(), {}), { metrics: true, storage: true }),
       );
 
-      assert.equal(nested.all("APIService").length, hasMetricsServer ? 0 : 1);
-      assert.equal(nested.all("ResourceQuota").length, needsQuota ? 1 : 0);
+      assert.equal(count(nested, "APIService"), hasMetricsServer ? 0 : 1);
+      assert.equal(count(nested, "ResourceQuota"), needsQuota ? 1 : 0);
     });
 
     it("add storage classes to the profile, and replace none of the service's", async () => {
@@ -179,7 +184,7 @@ describe("the metrics add-on that a stack has on GKE", () => {
 
     const run = await mockedRun(() => new Platform(services.GKE.declare(), { metrics: true }), { state });
 
-    assert.equal(run.all("APIService").length, 1);
+    assert.equal(count(run, "APIService"), 1);
     assert.match(run.warnings, /GKE runs its own metrics-server.* Remove metrics/);
   });
 });

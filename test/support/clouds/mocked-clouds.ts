@@ -59,6 +59,8 @@ export const cloudOutputs = {
 /** Resets Pulumi's mocks for each test of the calling suite. `more` overrides the outputs of some types. */
 export function mockedClouds(more: Readonly<Record<string, object>> = {}): {
   readonly valueOf: MockedEngine["valueOf"];
+  readonly manifests: MockedEngine["manifests"];
+  readonly manifest: MockedEngine["manifest"];
   readonly warnings: () => readonly string[];
   readonly all: (type: string) => readonly Registered[];
   /** Asserts that the first resource of a type has these inputs, among others. */
@@ -80,6 +82,8 @@ export function mockedClouds(more: Readonly<Record<string, object>> = {}): {
       .toSorted((a, b) => a.name.localeCompare(b.name));
   return {
     valueOf: (output) => engine.valueOf(output),
+    manifests: (app) => engine.manifests(app),
+    manifest: (kind, app) => engine.manifest(kind, app),
     all,
     warnings: () => engine.warnings,
     answer: (lookups) => void Object.assign(engine.lookups, lookups),

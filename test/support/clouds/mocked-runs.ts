@@ -11,6 +11,7 @@ import { cloudOutputs } from "./mocked-clouds.ts";
 export interface MockedRun {
   /** The resources whose type ends with this name, sorted by their names. */
   readonly all: (type: string) => readonly Registered[];
+  readonly manifests: MockedEngine["manifests"];
   /** The messages and fixes of the errors that would end the program. */
   readonly error: string;
   readonly warnings: string;
@@ -66,6 +67,7 @@ export async function mockedRun(program: () => unknown, options: RunOptions = {}
   const registered = engine.registered.toSorted((a, b) => a.name.localeCompare(b.name));
   return {
     all: (type) => registered.filter((each) => each.type.endsWith(`:${type}`)),
+    manifests: (app) => engine.manifests(app),
     outputs,
     error: [...errors].join("\n"),
     warnings: engine.warnings.join("\n"),

@@ -1,5 +1,6 @@
 import { setImmediate } from "node:timers/promises";
 import type { TargetCluster } from "../../../delivery/index.ts";
+import { text } from "../../../internal/kube/model/fields.ts";
 import type { KubeObject } from "../../../internal/kube/model/object.ts";
 import { rolledOut } from "../delivery/objects.ts";
 import { type Answer, type ApiServer, type RecordedRequest, startApiServer } from "./api-server.ts";
@@ -23,7 +24,7 @@ const kinds: Groups = {
   },
 };
 
-/** A memory cluster with a Deployment controller, which records what happens. It names objects as `Kind/name`. */
+/** A memory cluster with a Deployment controller and a provisioner, which records what happens. It names objects as `Kind/name`. */
 export class ReconciledCluster extends MemoryCluster {
   /** `created Kind/name`, `ready Deployment/name` and `deleted Kind/name`, in order. */
   readonly events: string[] = [];
@@ -70,11 +71,20 @@ export class ReconciledCluster extends MemoryCluster {
         request.path.includes("/deployments")
       )
         this.#reconcile(path, object);
+    this.#bindClaims();
     const answer = super.answer(request);
     const after = this.objects.get(request.path);
     if ((before === undefined) !== (after === undefined))
       this.events.push(`${after ? "created" : "deleted"} ${idOf(after ?? before)}`);
     return answer;
+  }
+
+  #bindClaims(): void {
+    for (const [path, object] of this.objects) {
+      const hasClass = this.events.includes(`created StorageClass/${text(object, "spec.storageClassName")}`);
+      if (object.kind === "PersistentVolumeClaim" && hasClass)
+        this.objects.set(path, { ...object, status: { phase: "Bound" } });
+    }
   }
 
   #reconcile(path: string, deployment: KubeObject): void {
