@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 import pMap from "p-map";
 
-import { gates, runGate } from "./testing/gates.ts";
+import { staticChecks, runCheck } from "./testing/static-checks.ts";
 import { runMocha } from "./testing/mocha.ts";
 import { runNamedFiles } from "./testing/named-files.ts";
 import { TestRun } from "./testing/run.ts";
@@ -31,7 +31,7 @@ if (values.help) {
   await runNamedFiles(positionals, run);
   run.finish();
 } else {
-  await runTier(values["no-checks"] ? [] : Object.keys(gates));
+  await runTier(values["no-checks"] ? [] : Object.keys(staticChecks));
   run.finish(
     `${values["no-checks"] ? "static checks (npm run check); " : ""}ShellCheck, test/e2e and the tests marked ` +
       "[needs …] (npm run test:e2e); test/long (npm run test:gate, npm run test:long)",
@@ -42,7 +42,7 @@ async function runTier(checks: readonly string[]): Promise<void> {
   const folder = await mkdtemp(join(tmpdir(), "keelson-unit-"));
   try {
     const env = await bareEnvironment(folder);
-    const check = (name: string) => children.interrupted || runGate(name, children, totals);
+    const check = (name: string) => children.interrupted || runCheck(name, children, totals);
     const test = ([name, files]: readonly [string, readonly string[]]) =>
       children.interrupted ||
       runMocha({ name, args: [...files, markedTests, "--invert"], env, brief: true }, children, totals);

@@ -17,7 +17,7 @@ export class Totals {
     this.#skipped += report.skipped;
   }
 
-  /** Counts one failure that is no mocha test: a gate, a crash, a machine left behind. */
+  /** Counts one failure that is no mocha test: a static check, a crash, a machine left behind. */
   fail(name: string, evidence: string): void {
     this.#failed += 1;
     this.#failures.push({ name, evidence });

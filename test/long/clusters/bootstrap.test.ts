@@ -113,7 +113,7 @@ describe("bootstrap on local machines", function () {
     assert.equal(stdout, "node/bootstrap-cp\n");
   });
 
-  // test/e2e/kills.test.ts kills a run at the start of each phase, and during kubeadm init.
+  // test/long/clusters/kills.test.ts kills a run at the start of each phase, and during kubeadm init.
   for (const [phase, delayMs] of [
     ["binaries", 1000],
     ["images", 1000],

@@ -3,7 +3,7 @@ import { secondsSince } from "./run.ts";
 import type { Totals } from "./totals.ts";
 
 /** The static checks, each with its arguments for Node. The slowest come first. */
-export const gates: Readonly<Record<string, readonly string[]>> = {
+export const staticChecks: Readonly<Record<string, readonly string[]>> = {
   types: ["node_modules/typescript/bin/tsc", "-p", "."],
   docs: ["scripts/check-docs.ts"],
   unused: ["node_modules/knip/bin/knip.js"],
@@ -14,9 +14,9 @@ export const gates: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** Runs one static check, and records a failure under its name. Returns whether it passed. */
-export async function runGate(name: string, children: Children, totals: Totals): Promise<boolean> {
+export async function runCheck(name: string, children: Children, totals: Totals): Promise<boolean> {
   const start = Date.now();
-  const { exitCode, output } = await children.node(gates[name] ?? [], { quiet: true });
+  const { exitCode, output } = await children.node(staticChecks[name] ?? [], { quiet: true });
   if (exitCode === 0) process.stdout.write(`  ok ${name} (${secondsSince(start)})\n`);
   else totals.fail(`check "${name}": exit code ${exitCode}`, output);
   return exitCode === 0;

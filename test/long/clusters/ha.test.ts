@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
-import type { ControlPlaneState } from "../../bootstrap/index.ts";
-import { HaFleet } from "../support/clusters/ha-fleet.ts";
-import { itLong } from "../support/harness/long.ts";
-import { skipWithoutLocalMachines } from "../support/harness/skip.ts";
+import type { ControlPlaneState } from "../../../bootstrap/index.ts";
+import { HaFleet } from "../../support/clusters/ha-fleet.ts";
+import { itLong } from "../../support/harness/long.ts";
+import { skipWithoutLocalMachines } from "../../support/harness/skip.ts";
 
 describe("a cluster with three control plane hosts", function () {
   this.timeout(600_000);
@@ -27,7 +27,7 @@ describe("a cluster with three control plane hosts", function () {
   });
 
   it("provides cross-node pod networking, DNS, Services and NetworkPolicies", async () => {
-    const proof = await readFile(new URL("../support/clusters/pod-network.sh", import.meta.url), "utf8");
+    const proof = await readFile(new URL("../../support/clusters/pod-network.sh", import.meta.url), "utf8");
 
     assert.equal(
       await fleet.run("cp1", "sh -s", { stdin: proof }),
