@@ -1,12 +1,12 @@
 import { parseArgs } from "node:util";
 
 import { KeelsonError } from "../internal/errors.ts";
-import { e2eFiles, runE2eFiles, standalone } from "./testing/e2e.ts";
+import { e2eFiles, endToEndFiles, runE2eFiles, standalone } from "./testing/e2e.ts";
 import { runMocha } from "./testing/mocha.ts";
 import { runNamedFiles } from "./testing/named-files.ts";
 import { prepareComputer } from "./testing/prepare-computer.ts";
 import { TestRun } from "./testing/run.ts";
-import { markedTests } from "./testing/tiers.ts";
+import { markedTestFiles, markedTests } from "./testing/tiers.ts";
 
 const usage = `Usage: npm run test:e2e            the real Pulumi engine and clusters; needs Linux and root
        npm run test:e2e -- FILE…   only these test files
@@ -35,24 +35,21 @@ async function runTier(): Promise<void> {
     run.finish();
     return;
   }
-  await run.stage("ShellCheck", () => mustSucceed("ShellCheck", ["scripts/check-shell.ts", "--shellcheck"]));
-  await run.stage("Unit tests with system binaries", async () => {
-    await runMocha(
-      { name: "system tests", args: ["test/**/*.test.ts", markedTests], brief: true },
-      children,
-      totals,
-    );
+  await run.stage("Unit tests with system binaries, ShellCheck, and loading the long tests", async () => {
+    const args = [...markedTestFiles(), markedTests];
+    await Promise.all([runMocha({ name: "system tests", args, brief: true }, children, totals), runChecks()]);
   });
   await runE2eFiles(await e2eFiles("test/e2e"), run);
-  await run.stage("Loading the long tests", loadLongTests);
   run.finish(
-    "static checks and other unit tests (npm test); test/long and the slow cases of test/e2e (npm run test:long)",
+    "static checks and other unit tests (npm test); test/long and the slow cases of test/e2e (npm run test:gate, npm run test:long)",
   );
 }
 
-/** A file that cannot be loaded would otherwise go unnoticed until the nightly run. */
-async function loadLongTests(): Promise<void> {
-  const files = [...(await e2eFiles("test/e2e")), ...(await e2eFiles("test/long"))];
+async function runChecks(): Promise<void> {
+  await mustSucceed("ShellCheck", ["scripts/check-shell.ts", "--shellcheck"]);
+  if (children.interrupted) return;
+  // A file that cannot be loaded would otherwise go unnoticed until its turn comes.
+  const files = await endToEndFiles();
   const args = ["node_modules/mocha/bin/mocha.js", ...standalone, "--dry-run", ...files];
   await mustSucceed("load the long tests", args, { KEELSON_LONG: "1" });
 }

@@ -48,9 +48,12 @@ async function runTier(checks: readonly string[]): Promise<void> {
       runMocha({ name, args: [...files, markedTests, "--invert"], env, brief: true }, children, totals);
     // The checks keep a processor busy, while tests wait for about half of their time.
     const cores = Math.min(availableParallelism(), 6);
+    const waiting = checks.values();
+    const runChecks = () => pMap(waiting, check, { concurrency: Math.ceil(cores / 2) });
+    // If the tests end first, their processors take some of the remaining checks.
     await Promise.all([
-      pMap(checks, check, { concurrency: Math.ceil(cores / 2) }),
-      pMap(unitTestGroups(), test, { concurrency: cores + 1 }),
+      runChecks(),
+      pMap(unitTestGroups(), test, { concurrency: cores + 1 }).then(runChecks),
     ]);
   } finally {
     await rm(folder, { recursive: true, force: true });

@@ -10,14 +10,11 @@ import { runMocha } from "./mocha.ts";
 import type { TestRun } from "./run.ts";
 import type { Totals } from "./totals.ts";
 
-/**
- * These run alone. The first two fill the cache, or inspect the computer's state afterwards. The three control planes of
- * `ha` need two processors, and beside another cluster their etcd loses its leader.
- */
-const alone = ["toolchain", "machines", "ha"];
+/** These run alone, because they fill the cache, or inspect the computer's state afterwards. */
+const alone = ["toolchain", "machines"];
 
 /** These run in parallel, longest first. An unlisted file comes last. */
-const together = ["start", "kills", "bare-metal", "package", "api-servers", "remote"];
+const together = ["start", "bare-metal", "package", "api-servers", "remote"];
 
 /** Most of such a test is waiting: two at once keep two processors busy. */
 const lanes = 2;

@@ -1,12 +1,14 @@
-import { accessSync, constants, globSync, lstatSync } from "node:fs";
+import { accessSync, constants, globSync, lstatSync, readFileSync } from "node:fs";
 import { mkdir, readdir, symlink } from "node:fs/promises";
 import { delimiter, join, resolve } from "node:path";
+
+const mark = "[needs ";
 
 /**
  * Mocha's option that selects the unit tests with a mark such as `[needs curl]` in their title, or in a suite's. They belong
  * to `npm run test:e2e`.
  */
-export const markedTests = "--fgrep=[needs ";
+export const markedTests = `--fgrep=${mark}`;
 
 /** The binaries that `npm test` must not need. */
 const systemBinaries =
@@ -15,6 +17,15 @@ const systemBinaries =
 /** Whether a test file needs the real engine or clusters. */
 export function isEndToEnd(file: string): boolean {
   return /(^|\/)test\/(e2e|long)\//.test(file);
+}
+
+/** The unit test files that can have marked tests, so that the hundreds of others need not be loaded. */
+export function markedTestFiles(): readonly string[] {
+  const marked = globSync("test/**/*.ts").filter(
+    (file) => !isEndToEnd(file) && readFileSync(file, "utf8").includes(mark),
+  );
+  // Any file may run a shared suite.
+  return marked.every((file) => file.endsWith(".test.ts")) ? marked.sort() : ["test/**/*.test.ts"];
 }
 
 /** The unit test files by folder, such as `test/cli`. Each group runs in a process of its own. */

@@ -67,7 +67,7 @@ describe("a bare-metal cluster on hosts that the stack does not own", function (
     };
   }
 
-  describe("with many problems at once", () => {
+  describeLong("with many problems at once", () => {
     let untouched: unknown;
 
     before(async () => {
@@ -89,11 +89,11 @@ describe("a bare-metal cluster on hosts that the stack does not own", function (
       );
     });
 
-    for (const [command, run, test] of [
-      ["preview", preview, it],
-      ["up", up, itLong],
+    for (const [command, run] of [
+      ["preview", preview],
+      ["up", up],
     ] as const) {
-      test(`reports every problem in one "pulumi ${command}" and changes no host`, async () => {
+      it(`reports every problem in one "pulumi ${command}" and changes no host`, async () => {
         const { exitCode, output } = await run(wrong());
 
         assert.notEqual(exitCode, 0);

@@ -9,6 +9,7 @@ import { defaultLayout, shortId } from "../../internal/machines/folders.ts";
 import { fleetPaths, machinePaths } from "../../internal/machines/nspawn/layout.ts";
 import { localMachines } from "../../internal/machines/index.ts";
 import { machineDriverContract } from "../contracts/machine-driver.ts";
+import { describeLong } from "../support/harness/long.ts";
 import { skipWithoutLocalMachines } from "../support/harness/skip.ts";
 import { sshTo } from "../support/ssh/system-ssh.ts";
 
@@ -114,7 +115,7 @@ describe("local machines on this computer", function () {
     }
   });
 
-  describe("a run that is killed", () => {
+  describeLong("a run that is killed", () => {
     const stages: readonly (readonly [name: string, path: string])[] = [
       ["the machine has a folder", paths.directory],
       ["the fleet is recorded", fleet.record],

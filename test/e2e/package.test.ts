@@ -8,6 +8,7 @@ import { openState } from "../../stacks/state/state-folder.ts";
 import { resolvePulumi } from "../../internal/toolchain/index.ts";
 import { NpmRegistry } from "../support/package/npm-registry.ts";
 import { widgetDefinition } from "../support/delivery/objects.ts";
+import { itLong } from "../support/harness/long.ts";
 import { PackedLibrary, type Peer } from "../support/package/packed-library.ts";
 
 const root = join(import.meta.dirname, "../..");
@@ -17,10 +18,12 @@ describe("The npm package", function () {
   this.timeout(600_000);
   let library: PackedLibrary;
   let commonjs: string;
+  let modules: string;
 
   before(async () => {
     library = await PackedLibrary.make();
     commonjs = await project("commonjs", { type: "commonjs" });
+    modules = await project("modules", { type: "module" });
   });
 
   after(() => library.remove());
@@ -65,7 +68,6 @@ describe("The npm package", function () {
     await cp(join(root, "examples/cdk8s-app/main.cjs"), join(commonjs, "main.cjs"));
     await run(process.execPath, ["main.cjs"], { cwd: commonjs });
 
-    const modules = await project("modules", { type: "module" });
     const source = await readFile(join(root, "examples/cdk8s-app/main.cjs"), "utf8");
     const asModule = source.replace(/const (\{.*\}) = require\((".*")\);/g, "import $1 from $2;");
     await writeFile(join(modules, "main.mjs"), asModule);
@@ -78,7 +80,7 @@ describe("The npm package", function () {
     assert.ok(!(await readdir(join(commonjs, "node_modules"))).includes("@pulumi"));
   });
 
-  it("has types that resolve in every module resolution mode, including node10", async () => {
+  itLong("has types that resolve in every module resolution mode, including node10", async () => {
     const program = [
       'import { App, Chart } from "cdk8s";',
       'import { WebService } from "keelson/constructs";',
@@ -194,36 +196,34 @@ describe("The npm package", function () {
   });
 
   it("runs keelson fleet plan on the module that the documentation shows", async () => {
-    const home = await project("fleet", { type: "module" });
     const page = await readFile(join(root, "docs/guides/placement.md"), "utf8");
-    await writeFile(join(home, "fleet.ts"), firstBlock(page, "typescript"));
+    await writeFile(join(modules, "fleet.ts"), firstBlock(page, "typescript"));
     const capacity = (cpu: number): object => ({ capacity: { cpu, memoryGib: 32 } });
     const clusters = { eu1: capacity(8), eu2: capacity(8), us1: capacity(1) };
     const facts = { version: 1, gatheredAt: "2026-11-30T10:00:00Z", clusters };
-    await writeFile(join(home, "fleet-facts.json"), JSON.stringify(facts));
+    await writeFile(join(modules, "fleet-facts.json"), JSON.stringify(facts));
 
-    const keelson = join(home, "node_modules/keelson/dist/cli/main.js");
-    const { stdout } = await run(process.execPath, [keelson, "fleet", "plan", "--write"], { cwd: home });
+    const keelson = join(modules, "node_modules/keelson/dist/cli/main.js");
+    const { stdout } = await run(process.execPath, [keelson, "fleet", "plan", "--write"], { cwd: modules });
 
     assert.match(stdout, /^shop\n {2}\+ eu1: 6 replicas \(newly placed\)\n {2}\+ eu2: 6 replicas/);
     assert.match(
       stdout,
       /Based on cluster versions and capacities that were read at 2026-11-30T10:00:00Z\nSaved the plan in fleet\.lock\.json$/m,
     );
-    assert.match(await readFile(join(home, "fleet.lock.json"), "utf8"), /"eu1": 6/);
+    assert.match(await readFile(join(modules, "fleet.lock.json"), "utf8"), /"eu1": 6/);
   });
 
   it("generates constructs from a CRD with keelson import", async () => {
-    const home = await project("operator", { type: "module" });
-    await writeFile(join(home, "crd.json"), JSON.stringify(widgetDefinition()));
+    await writeFile(join(modules, "crd.json"), JSON.stringify(widgetDefinition()));
 
-    const keelson = join(home, "node_modules/keelson/dist/cli/main.js");
-    const { stdout } = await run(process.execPath, [keelson, "import", "crd.json"], { cwd: home });
+    const keelson = join(modules, "node_modules/keelson/dist/cli/main.js");
+    const { stdout } = await run(process.execPath, [keelson, "import", "crd.json"], { cwd: modules });
 
     assert.match(stdout, /Widget/);
   });
 
-  it("creates a project with npm create from a registry", async () => {
+  itLong("creates a project with npm create from a registry", async () => {
     const cwd = library.folder;
     const registry = await NpmRegistry.start();
     const settings = [

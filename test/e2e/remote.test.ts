@@ -15,6 +15,7 @@ import { waitFor } from "../../internal/waiting/wait.ts";
 import { cacheDirectory } from "../../internal/toolchain/settings.ts";
 import { contractSecret, runnerContract, shellRunnerContract } from "../contracts/runner.ts";
 import type { Subject } from "../contracts/runner.ts";
+import { describeLong } from "../support/harness/long.ts";
 import { skipBecause } from "../support/harness/skip.ts";
 import { startRealSshd } from "../support/ssh/real-sshd.ts";
 import { makeKey, startSshServer } from "../support/ssh/ssh-server.ts";
@@ -71,8 +72,10 @@ describe("a real host over SSH", function () {
   });
 
   describe("with sudo and a password", () => {
-    runnerContract(() => subject(asAdmin()));
-    shellRunnerContract(() => subject(asAdmin()));
+    describeLong("in every operation", () => {
+      runnerContract(() => subject(asAdmin()));
+      shellRunnerContract(() => subject(asAdmin()));
+    });
 
     it("is root", async () => {
       assert.equal((await asAdmin().run("id -u")).stdout, "0\n");
@@ -99,7 +102,7 @@ describe("a real host over SSH", function () {
     });
   });
 
-  describe("with sudo's requiretty", () => {
+  describeLong("with sudo's requiretty", () => {
     before(() => asRoot().run("echo 'Defaults requiretty' > /etc/sudoers.d/terminal"));
     after(() => asRoot().run("rm /etc/sudoers.d/terminal"));
 

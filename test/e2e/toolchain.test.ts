@@ -14,6 +14,7 @@ import { defaultKubernetes, resolveBundle, resolvePulumi } from "../../internal/
 import { installedPulumi } from "../../internal/toolchain/pulumi.ts";
 import { settings } from "../../internal/toolchain/settings.ts";
 import { releaseOf, versions } from "../../internal/toolchain/versions.ts";
+import { describeLong } from "../support/harness/long.ts";
 import { skipBecause } from "../support/harness/skip.ts";
 
 const run = promisify(execFile);
@@ -82,7 +83,7 @@ describe("the toolchain", function () {
     assert.equal((await run(program, ["version"])).stdout.trim(), `v${versions.pulumi}`);
   });
 
-  describe("demo image", () => {
+  describeLong("demo image", () => {
     let directory: string;
 
     before(async () => {

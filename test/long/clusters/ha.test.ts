@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import type { ControlPlaneState } from "../../../bootstrap/index.ts";
 import { HaFleet } from "../../support/clusters/ha-fleet.ts";
-import { itLong } from "../../support/harness/long.ts";
 import { skipWithoutLocalMachines } from "../../support/harness/skip.ts";
 
 describe("a cluster with three control plane hosts", function () {
@@ -42,7 +41,7 @@ describe("a cluster with three control plane hosts", function () {
     assert.deepEqual(await fleet.members("cp2"), ["cp1 down", "cp2", "cp3"]);
   });
 
-  itLong("replaces the dead host as previewed, and reports that it was not reset", async () => {
+  it("replaces the dead host as previewed, and reports that it was not reset", async () => {
     await fleet.boot("cp4");
     const wanted = ["cp2", "cp3", "cp4"];
 

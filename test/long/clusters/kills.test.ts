@@ -13,7 +13,6 @@ import { readCgroups } from "../../../internal/machines/nspawn/supervisor.ts";
 import { fleetName } from "../../../stacks/components/clusters/fleet-name.ts";
 import { bundle, cluster } from "../../support/bootstrap/bootstrap.ts";
 import { KillableRun, killAt, killProcess, type Start } from "../../support/clusters/killable-run.ts";
-import { itLong } from "../../support/harness/long.ts";
 import { onMachine } from "../../support/clusters/on-machine.ts";
 import { phasesWithWork } from "../../support/bootstrap/phases-with-work.ts";
 import { succeed } from "../../support/harness/command.ts";
@@ -71,15 +70,6 @@ const titles = {
 const boundaries = Object.entries(titles).flatMap(([kind, list]) => list.map((title) => `${kind}:${title}`));
 /** Earlier runs prepared the worker in parallel, so its machine is recreated here to give every phase work. */
 const firstOfWorker = boundaries.find((stop) => stop.startsWith("WorkerNode:"));
-/** The stops at which host and cluster state can disagree. The other stops run as long tests. */
-const central = new Set([
-  "ControlPlane:claim",
-  "ControlPlane:initialize",
-  "ControlPlane:the Canal CNI",
-  "WorkerNode:claim",
-  "WorkerNode:join",
-  "WorkerNode:node settings",
-]);
 const stops = [...boundaries.filter((stop) => !(stop in damages)), ...Object.keys(damages)];
 
 describe("a run that is killed", function () {
@@ -102,8 +92,7 @@ describe("a run that is killed", function () {
 
   for (const [index, stop] of stops.entries()) {
     const victim = index % 2 === 0 ? "run" : "provider";
-    const test = central.has(stop) ? it : itLong;
-    test(`resumes after killing its ${victim === "run" ? "processes" : "provider"} at ${stop}`, async () => {
+    it(`resumes after killing its ${victim === "run" ? "processes" : "provider"} at ${stop}`, async () => {
       if (stop === firstOfWorker) await localMachines().destroy(worker);
       await damages[stop]?.();
 
@@ -142,7 +131,7 @@ describe("a run that is killed", function () {
     const initialized = "etc/keelson/initialized";
     const etcd = "etc/kubernetes/manifests/etcd.yaml";
 
-    itLong("resumes after it and kubeadm were killed right after generating the certificates", async () => {
+    it("resumes after it and kubeadm were killed right after generating the certificates", async () => {
       const certificate = "etc/kubernetes/pki/apiserver.crt";
       assert.equal(await changeOf(controlPlane, certificate), undefined);
       const run = new KillableRun(up);
@@ -166,7 +155,7 @@ describe("a run that is killed", function () {
   }
 
   function insideJoin(): void {
-    itLong("resumes after a kill and a power loss while the kubelet waited for its certificate", async () => {
+    it("resumes after a kill and a power loss while the kubelet waited for its certificate", async () => {
       // Nobody approves the certificate meanwhile, so that the kubelet is still waiting for it when its host dies.
       const approval = `${kubectl} get clusterrolebinding kubeadm:node-autoapprove-bootstrap -o yaml`;
       await onMachine(
