@@ -28,8 +28,12 @@ export async function waitUntilReady(
     deadlineMs: timeoutMs,
     check: async () => {
       const { members } = await readSet(session, inventory);
+      // Another app in the same Namespace may have adopted it since it was applied.
+      const shared = awaited.filter((each) => each.kind === "Namespace" && !members.has(keyOf(each)));
+      const live = new Map(members);
+      for (const namespace of await findAllLive(session, shared)) live.set(keyOf(namespace), namespace);
       return awaited.flatMap((object) => {
-        const { status, message } = readinessOf(object, members, performance.now() - began);
+        const { status, message } = readinessOf(object, live, performance.now() - began);
         if (status === "Failed") throw releaseFailedError(session, object, message);
         return status === "Current" ? [] : [{ object, why: message }];
       });
