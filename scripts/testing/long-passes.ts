@@ -24,7 +24,7 @@ export async function withSavedPasses(results: Results, path: string): Promise<R
   const passes = JSON.parse((await readOptional(path)) ?? "{}") as Readonly<Record<string, Pass>>;
   const merged = Object.entries(passes).map(([file, pass]): [string, FileResults] => {
     const [own, saved] = [results[file], { ...pass, failed: 0, skipped: 0 }];
-    return [file, { ...own, last: newer(own?.last, saved), lastPass: newer(own?.lastPass, saved), saved }];
+    return [file, { last: saved, ...own, lastPass: newer(own?.lastPass, saved), saved }];
   });
   return { ...results, ...Object.fromEntries(merged) };
 }
