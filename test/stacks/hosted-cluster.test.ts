@@ -141,10 +141,14 @@ describe("HostedCluster", () => {
     const [endpoint, worker] = [find("HostedEndpoint"), find("WorkerNode", "team-w1")];
     assert.deepEqual(endpoint.inputs["needs"], {});
     assert.equal(endpoint.inputs["nodePorts"], false);
-    for (const kind of ["StorageClass", "IPAddressPool", "ClusterServices"])
+    for (const end of [
+      "AppliedSet::edge/edge-storage",
+      "AppliedSet::edge/edge-load-balancer",
+      "ClusterServices::edge",
+    ])
       assert.ok(
-        endpoint.dependsOnUrns.some((urn) => urn.includes(`:${kind}::`)),
-        kind,
+        endpoint.dependsOnUrns.some((urn) => urn.endsWith(end)),
+        end,
       );
     assert.deepEqual(worker.inputs["controlPlane"], {});
     assert.partialDeepStrictEqual(worker.inputs["cluster"], {

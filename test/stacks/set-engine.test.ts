@@ -53,6 +53,15 @@ describe("Workload on the engine of sets", () => {
     assert.equal(engine.find("edge/shop").inputs["wait"], true);
   });
 
+  it("gives the sets of an older project none of the recommended options", async () => {
+    engine = await mockEngine({ defaults: "compatible" });
+
+    await deploy({ clusters: [cluster("edge")], app: addWeb });
+
+    for (const key of ["drift", "maxUnreachable", "wait"])
+      assert.ok(!(key in engine.find("edge/shop").inputs), key);
+  });
+
   it("registers one resource for each cluster, without a provider of its own", async () => {
     await deploy({ clusters: [cluster("edge"), cluster("cloud")], app: addWeb });
 
@@ -68,10 +77,13 @@ describe("Workload on the engine of sets", () => {
       "access",
       "cluster",
       "clusterId",
+      "drift",
       "inventory",
       "manifests",
+      "maxUnreachable",
       "release",
       "stack",
+      "wait",
       "workload",
     ]);
     assert.deepEqual(inputs["inventory"], { name: "keelson-shop", namespace: "shop" });
@@ -303,8 +315,8 @@ describe("Workload on the engine of sets", () => {
   });
 
   for (const [title, name, more, code] of [
-    ["options of sets for single objects", "shop", { set: {} }, "KEELSON_NOT_SUPPORTED"],
-    ["wait: false for single objects", "shop", { wait: false }, "KEELSON_NOT_SUPPORTED"],
+    ["options of sets for single objects", "shop", { engine: "objects", set: {} }, "KEELSON_NOT_SUPPORTED"],
+    ["wait: false for single objects", "shop", { engine: "objects", wait: false }, "KEELSON_NOT_SUPPORTED"],
     [
       "both names of wait",
       "shop",

@@ -285,7 +285,7 @@ describe("Workload", () => {
         new WebService(chart, "web", { ...web, expose: { nodePort: 30_080 } });
       },
     });
-    const { urls } = (await engine.valueOf(workload.addresses))["edge"]!["web"]!;
+    const urls = await engine.valueOf(workload.addresses["edge"]!["web"]!.urls);
     assert.deepEqual(urls, ["http://10.0.0.1:30080", "http://[fd00::2]:30080"]);
   });
 });
