@@ -189,7 +189,8 @@ async function evict(client: KubeClient, pod: Pod, signal?: AbortSignal): Promis
     if (isGone(error)) return undefined;
     if (error instanceof KubeError && error.status === 429) {
       const budgets = error.causes.map(({ message }) => message).join(", ");
-      return `${podName(pod)} is blocked by a PodDisruptionBudget (${budgets || error.message})`;
+      const state = error.causes.length > 0 ? "is blocked by a PodDisruptionBudget" : "cannot be evicted yet";
+      return `${podName(pod)} ${state} (${budgets || error.serverMessage})`;
     }
     throw error;
   }

@@ -70,7 +70,7 @@ export type Failure =
 const transientEtcdError =
   /etcdserver: (?:leader changed|no leader|not capable|request timed out|server stopped|too many requests|unhealthy cluster)|rpc error: code = Unavailable|^context deadline exceeded$/u;
 
-/** Classifies a response by the fields of its Status. Only etcd's errors have to be recognized by their message. Pure. */
+/** Classifies a response by the fields of its Status. Only etcd and webhooks are recognized by their message. Pure. */
 export function failureOfStatus(status: number, { message, reason, causes }: ParsedStatus): Failure {
   if (transientEtcdError.test(message)) return "etcd";
   if (causes.some((cause) => cause.reason === "NamespaceTerminating")) return "terminating";
@@ -81,8 +81,8 @@ export function failureOfStatus(status: number, { message, reason, causes }: Par
     // The causes of a 409 are fields that another manager owns.
     409: hasCauses ? "final" : "conflict",
     // The causes of a 429 are PodDisruptionBudgets that refuse an eviction. An overloaded server sends plain text
-    // (apiserver/pkg/server/filters/priority-and-fairness.go).
-    429: hasCauses ? "final" : "overloaded",
+    // (apiserver/pkg/server/filters/priority-and-fairness.go). Webhooks such as KubeVirt's refuse one without a cause.
+    429: hasCauses || message.startsWith("admission webhook ") ? "final" : "overloaded",
     // An unreachable webhook gives the reason InternalError. Without that reason, 500 means a malformed object.
     500: reason === "InternalError" ? "server" : "final",
     502: "server",

@@ -94,6 +94,22 @@ describe("drain", () => {
     assert.deepEqual(cordons(), [true, null]);
   });
 
+  it("does not take a webhook's refusal of an eviction for an overloaded server", async () => {
+    const message = 'admission webhook "virt.example.com" denied the request: the VM is migrating';
+    const { client, server } = await node([pod("vm")], () => ({ status: 429, body: { message } }));
+    const abort = new AbortController();
+    const lines: string[] = [];
+    const onProgress = (line: string): void => {
+      lines.push(line);
+      abort.abort();
+    };
+    await assert.rejects(drain(client, "w1", { signal: abort.signal, onProgress }), {
+      code: "KEELSON_ABORTED",
+    });
+    assert.equal(server.seen.filter(({ method }) => method === "POST").length, 1);
+    assert.deepEqual(lines, [`draining: 1 pod left to evict; shop/vm cannot be evicted yet (${message})`]);
+  });
+
   it("gives the node back after an abort", async () => {
     const abort = new AbortController();
     const { client, cordons } = await node([pod("web")], () => kept);
