@@ -12,6 +12,7 @@ import type { RunOwner } from "./run-owner.ts";
 /** A control plane host also holds it while it renews certificates. */
 export const runLease = { name: "keelson-run", namespace: "kube-system" };
 const ownerAnnotation = "keelson.dev/run";
+const defaultRenewMs = 10_000;
 
 /** The timing of a lease, in milliseconds. */
 export interface LeaseTimes {
@@ -48,14 +49,13 @@ export interface RunLease {
  * @throws KeelsonError KEELSON_LOCKED with the owner and how long it has had the lease; KEELSON_ABORTED
  */
 export async function takeLease(request: LeaseRequest): Promise<RunLease> {
-  const { client, signal, clusterName, durationMs = 30_000, deadlineMs = 60_000, pauseMs = 1000 } = request;
+  const { signal, clusterName, durationMs = 30_000, deadlineMs = 60_000, pauseMs = 1000 } = request;
   const began = Date.now();
   let seen = { version: "", since: began };
   for (;;) {
     throwIfAborted(signal, `change cluster "${clusterName}"`);
-    const lease = await new KubeApi(client, signal).get(Lease, runLease);
-    const version = lease?.metadata.resourceVersion ?? "";
-    if (version !== seen.version) seen = { version, since: Date.now() };
+    const { lease, version, wasDown } = await observe(request);
+    if (version !== seen.version || wasDown) seen = { version, since: Date.now() };
     const isExpired = Date.now() - seen.since > durationMs;
     if (lease === undefined || (await isFree(lease, isExpired, request.owner))) {
       if (await write(request, lease)) return keepRenewed(request);
@@ -67,13 +67,24 @@ export async function takeLease(request: LeaseRequest): Promise<RunLease> {
   }
 }
 
+/** A slow read has waited out an outage of the API, during which the holder could not renew the lease. */
+async function observe({
+  client,
+  signal,
+  renewMs = defaultRenewMs,
+}: LeaseRequest): Promise<{ lease: Lease | undefined; version: string; wasDown: boolean }> {
+  const asked = Date.now();
+  const lease = await new KubeApi(client, signal).get(Lease, runLease);
+  return { lease, version: lease?.metadata.resourceVersion ?? "", wasDown: Date.now() - asked > renewMs };
+}
+
 /** Starts renewing. The timer does not keep the process alive, since a lease that is not renewed expires. */
 function keepRenewed(request: LeaseRequest): RunLease {
   const lost = new AbortController();
   let renewing = Promise.resolve(Date.now());
   const timer = setInterval(() => {
     renewing = renewing.then((last) => renew(request, lost, last));
-  }, request.renewMs ?? 10_000);
+  }, request.renewMs ?? defaultRenewMs);
   timer.unref();
   return {
     lost: lost.signal,

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
+import { setTimeout } from "node:timers/promises";
 import type { RunOwner } from "../../../bootstrap/lease/run-owner.ts";
 import { thisRun } from "../../../bootstrap/lease/run-owner.ts";
 import { takeLease } from "../../../bootstrap/lease/run-lease.ts";
@@ -115,6 +116,21 @@ describe("takeLease", () => {
     await assert.rejects(waiting, { code: "KEELSON_LOCKED" });
     assert.ok(renewals > 1);
     await first.release();
+  });
+
+  it("does not take over a lease that could not be renewed because the API was down", async () => {
+    await takeLease(request(ann));
+    let reads = 0;
+    const find: KubeClient["find"] = async (path, options) => {
+      reads += 1;
+      if (reads === 2) await setTimeout(100);
+      if (reads > 2) lease.write({ ...lease.stored });
+      return client.find(path, options);
+    };
+    const times = { durationMs: 50, renewMs: 20, deadlineMs: 300 };
+    await assert.rejects(takeLease(request(bob, { ...times, client: { ...client, find } })), {
+      code: "KEELSON_LOCKED",
+    });
   });
 
   it("does not wait for a run of this computer that is dead", async () => {
