@@ -32,15 +32,6 @@ export class ResourcePaths {
   }
 
   /**
-   * The path of one object.
-   *
-   * @throws KeelsonError KEELSON_API_REFUSED if the server does not serve the kind
-   */
-  async of(object: KubeObject, signal?: AbortSignal): Promise<string> {
-    return objectPath(await this.resourceOf(object, signal), object.metadata);
-  }
-
-  /**
    * How an object's kind is served.
    *
    * @throws KeelsonError KEELSON_API_REFUSED if the server does not serve the kind

@@ -2,7 +2,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { isSameData } from "../../../internal/validation/stable-json.ts";
 import { valueAt } from "../../../internal/kube/model/fields.ts";
 import * as delivery from "../../../delivery/index.ts";
-import { ResourcePaths } from "../../../internal/kube/resource-paths.ts";
+import { objectPath, ResourcePaths } from "../../../internal/kube/resource-paths.ts";
 import { hasStatus } from "../../../internal/kube/errors.ts";
 import type { KubeObject } from "../../../internal/kube/model/object.ts";
 import { openReleases } from "../../../stacks/state/releases.ts";
@@ -198,7 +198,7 @@ export class SimulatedStack implements DataStack {
       !isSameData(valueAt(old?.inputs, path) ?? null, valueAt(object, path) ?? null);
     if (old !== undefined && forceNew.some(differs)) await this.#deleteObject(old);
     const [path, query] = [
-      await new ResourcePaths(this.client).of(object),
+      objectPath(await new ResourcePaths(this.client).resourceOf(object), object.metadata),
       { fieldManager: "pulumi", force: "true" },
     ];
     const { namespace: _, ...metadata } = object.metadata;
@@ -243,7 +243,10 @@ export class SimulatedStack implements DataStack {
     )
       return;
     await this.client
-      .request({ method: "DELETE", path: await new ResourcePaths(this.client).of(object) })
+      .request({
+        method: "DELETE",
+        path: objectPath(await new ResourcePaths(this.client).resourceOf(object), object.metadata),
+      })
       .catch((error: unknown) => {
         if (!hasStatus(error, 404)) throw error;
       });
