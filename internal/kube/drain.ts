@@ -187,6 +187,8 @@ async function evict(client: KubeClient, pod: Pod, signal?: AbortSignal): Promis
     return undefined;
   } catch (error) {
     if (isGone(error)) return undefined;
+    if (error instanceof KubeError && error.failure === "terminating")
+      return `${podName(pod)} is being deleted with its namespace`;
     if (error instanceof KubeError && error.status === 429) {
       const budgets = error.causes.map(({ message }) => message).join(", ");
       const state = error.causes.length > 0 ? "is blocked by a PodDisruptionBudget" : "cannot be evicted yet";

@@ -110,6 +110,23 @@ describe("drain", () => {
     assert.deepEqual(lines, [`draining: 1 pod left to evict; shop/vm cannot be evicted yet (${message})`]);
   });
 
+  it("waits for a pod whose namespace is being deleted", async () => {
+    const body = { message: "forbidden", details: { causes: [{ reason: "NamespaceTerminating" }] } };
+    const { client } = await node([pod("web")], () => ({ status: 403, body }));
+    const abort = new AbortController();
+    const lines: string[] = [];
+    const onProgress = (line: string): void => {
+      lines.push(line);
+      abort.abort();
+    };
+
+    await assert.rejects(drain(client, "w1", { signal: abort.signal, onProgress }), {
+      code: "KEELSON_ABORTED",
+    });
+
+    assert.match(lines.join(), /shop\/web is being deleted with its namespace/);
+  });
+
   it("gives the node back after an abort", async () => {
     const abort = new AbortController();
     const { client, cordons } = await node([pod("web")], () => kept);
