@@ -50,7 +50,12 @@ async function warningOf(api: KubeApi, name: string): Promise<string[]> {
   const pods: string[] = [];
   try {
     const patch = { metadata: { labels: { [label]: defaultPodSecurity } } };
-    await api.patch(Namespace, name, patch, { dryRun: true, onWarning: (message) => pods.push(message) });
+    // A warning is not worth waiting for a webhook that is down.
+    await api.patch(Namespace, name, patch, {
+      dryRun: true,
+      isRepeatable: false,
+      onWarning: (message) => pods.push(message),
+    });
   } catch (error) {
     // A webhook may reject dry runs, or the label.
     if (!KeelsonError.is(error) || error.code !== "KEELSON_API_REFUSED") throw error;

@@ -1,3 +1,4 @@
+import { scaled } from "../waiting/timeout-scale.ts";
 import { KubeApi } from "./api.ts";
 import type { KubeClient } from "./client.ts";
 import { Event, Node } from "./model/kinds.ts";
@@ -5,7 +6,8 @@ import { describePods, oldestFirst, unreadyPods } from "./unready-pods.ts";
 
 /** Says in one line why a node is not Ready, as the API sees it: conditions, system pods, the last warning. */
 export async function diagnoseNode(client: KubeClient, node: string, signal?: AbortSignal): Promise<string> {
-  const found = await new KubeApi(client, signal).get(Node, node);
+  // As a probe, this does not wait out an outage of the API, which the caller has already done.
+  const found = await new KubeApi(client, signal, scaled(10_000)).get(Node, node);
   if (found === undefined) return "the kubelet has not registered its Node yet";
   const [pods, warning] = await Promise.all([
     unreadyPods(client, { node, signal }),
