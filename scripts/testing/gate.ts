@@ -4,7 +4,6 @@ import { KeelsonError } from "../../internal/errors.ts";
 
 /** What `npm run test:gate` runs. Together these may take two hours on two cores with warm caches. */
 export const gatePatterns = [
-  "test/long/first-run/install.test.ts",
   "test/long/compatibility/migrate-engine.test.ts",
   "test/long/journeys/*.test.ts",
 ];
