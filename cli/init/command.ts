@@ -8,7 +8,7 @@ import { nextSteps } from "./next-steps.ts";
 import type { InitArguments, PackageManager } from "./options.ts";
 import { detectPackageManager } from "./package-manager.ts";
 import { projectFiles } from "./project.ts";
-import { collectAnswers } from "./questions.ts";
+import { type Answers, collectAnswers } from "./questions.ts";
 import { readTool } from "./run-tool.ts";
 import { vendorPackage } from "./source.ts";
 import { existingStack, type NewStack, setUpStack } from "./stack.ts";
@@ -33,10 +33,9 @@ export async function runInit(
     return;
   }
   const answers = await collectAnswers(args, !args.yes && hasTerminal());
-  const stackName = answers.stack ?? existingStack(folder);
+  const project = withExistingStack(answers, folder);
   const files = projectFiles({
-    ...answers,
-    stack: stackName,
+    ...project,
     name: projectName(folder),
     ci: args.ci,
     policy: args.policy,
@@ -53,13 +52,13 @@ export async function runInit(
   const stack =
     answers.stack === undefined ? undefined : await setUpStack(folder, answers.stack, answers.key, signal);
   if (stack) print(describeStack(stack));
-  const steps = nextSteps(
-    { ...answers, stack: stackName },
-    args.folder,
-    packageManager,
-    stack?.passphraseFile,
-  );
+  const steps = nextSteps(project, args.folder, packageManager, stack?.passphraseFile);
   print(["\nNext steps:", ...steps].join("\n  "));
+}
+
+/** A project that has a stack needs neither the settings of another one nor advice on how to create it. */
+function withExistingStack(answers: Answers, folder: string): Answers {
+  return { ...answers, stack: answers.stack ?? existingStack(folder) };
 }
 
 /** The folder may be missing, but no file may stand in its place or in that of a parent. */

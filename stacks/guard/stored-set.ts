@@ -2,7 +2,7 @@ import { type Session, targetOf } from "../../delivery/api/session.ts";
 import { planRemoval } from "../../delivery/apply/remove.ts";
 import type { IsLeaving } from "../../delivery/deletion/data-loss.ts";
 import { describeDeleted, describeKept } from "../../delivery/deletion/describe-losses.ts";
-import { findLive, readParentOf, readSet } from "../../delivery/inventory/live-state.ts";
+import { readParentOf, readSet } from "../../delivery/inventory/live-state.ts";
 import type { UninstallPlan } from "../../delivery/plan/uninstall-plan.ts";
 import type { RecordedAccess } from "../../fleet/store/stack-records.ts";
 import type { Problem } from "../../internal/errors.ts";
@@ -134,7 +134,7 @@ async function inventoryUid(session: Session, app: StoredApp): Promise<string | 
 
 async function sharesCluster(app: DeclaredApp, other: StoredApp, uidOf: UidOf): Promise<boolean> {
   const inventory = inventoryOf(other, app.namespace);
-  const read = (session: Session): ReturnType<typeof findLive> => readParentOf(session, inventory);
+  const read = (session: Session): ReturnType<typeof readParentOf> => readParentOf(session, inventory);
   const uid = await uidOf(`${inventory.namespace}/${inventory.name}`, read);
   if (uid === undefined) return false;
   const access = await storedAccess(other);

@@ -53,7 +53,7 @@ export class MockedEngine {
     return this.registered
       .filter(({ name }) => app === undefined || `${name}/`.startsWith(`${app}/`))
       .flatMap(({ type, inputs }) => {
-        if (type.startsWith("kubernetes:")) return [inputs as KubeObject];
+        if (type.startsWith("kubernetes:")) return [inputs];
         if (type !== "keelson:index:AppliedSet") return [];
         return unpackManifests(String(pulumi.runtime.unwrapRpcSecret(inputs["manifests"])));
       });

@@ -35,7 +35,7 @@ export class FaultyCluster extends MemoryCluster {
     const varying = ["uid", "resourceVersion", "keelson.dev/run", "f:keelson.dev/run"];
     return JSON.parse(
       JSON.stringify(all, (key, value: unknown) => (varying.includes(key) ? undefined : value)),
-    );
+    ) as unknown;
   }
 
   /** Responds to a request of the code under test. */

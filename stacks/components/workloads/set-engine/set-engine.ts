@@ -39,7 +39,8 @@ export const setEngine: Engine = {
 
 /** @throws KeelsonError KEELSON_INVALID_INPUT, or ProblemsError if the lock file is malformed */
 function open(name: string, { set, allowRemoval, wait, formerNames }: EngineOptions): Deployer {
-  const options = withSetDefaults({ ...set, ...(allowRemoval === true && { allowRemoval }) }, wait);
+  const given = { ...set, ...(allowRemoval === true && { allowRemoval }) };
+  const options = withSetDefaults(given, wait);
   if (!/^[a-z0-9]([-a-z0-9]{0,47}[a-z0-9])?$/u.test(name)) {
     throw new KeelsonError(
       "KEELSON_INVALID_INPUT",
