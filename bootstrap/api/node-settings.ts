@@ -270,11 +270,13 @@ function formatTaint(taint: Taint): string {
 
 function summarise({ labels, taints, annotations, providerId }: Omit<NodePatch, "summary">): string {
   const keys = Object.entries(labels).map(([key, value]) => (value === null ? `-${key}` : key));
+  // Kubernetes sets and removes its own taints while a node starts, so a preview cannot predict them.
+  const lasting = taints?.map(({ key }) => key).filter((key) => !key.startsWith("node.kubernetes.io/"));
   return (
     [
       ...(ownerAnnotation in annotations || hostAnnotation in annotations ? ["owner annotations"] : []),
       ...(keys.length > 0 ? [`labels ${keys.join(", ")}`] : []),
-      ...(taints ? [`taints ${taints.map(({ key }) => key).join(", ") || "none"}`] : []),
+      ...(lasting ? [`taints ${lasting.join(", ") || "none"}`] : []),
       ...(providerId === undefined ? [] : [`providerID ${providerId}`]),
       ...(drainAnnotation in annotations ? ["uncordon"] : []),
     ].join("; ") ||

@@ -16,9 +16,9 @@ import { ControlPlaneJoins } from "./joins.ts";
 import { checkHostRemovals, previewHostRemoval, removeControlPlaneHost } from "./remove-host.ts";
 import { declaredMembers } from "./context.ts";
 import type { ControlPlaneContext, ControlPlaneHost, ControlPlaneHostView } from "./context.ts";
-import { controlPlaneJoinPlan, controlPlanePlan } from "../plan/plan.ts";
+import { controlPlaneJoinPlan, controlPlanePlan, repairPreviewPlan } from "../plan/plan.ts";
 import { updateKubeadmConfig } from "./update-kubeadm-config.ts";
-import { runPlan } from "../plan/run-plan.ts";
+import { plannedChanges, runPlan } from "../plan/run-plan.ts";
 
 /** After all hosts lose power, the API servers come back some time after etcd. */
 const apiDeadlineMs = 180_000;
@@ -107,9 +107,10 @@ async function previewHost(
   const joins = own.some(({ kind }) => kind === "join");
   const isCleared = host.name === initHost && needsCleanupBeforeInit(view.facts, context);
   if (isCleared) operation.onIntent(clearing);
-  const gather = (): Promise<ControlPlaneHostView> =>
-    Promise.resolve(joins || isCleared ? viewAfterCleanup(view) : view);
-  await runPlan(operation, { ...target, gather }, joins ? controlPlaneJoinPlan : controlPlanePlan);
+  const expected = joins || isCleared ? viewAfterCleanup(view) : view;
+  const gather = (): Promise<ControlPlaneHostView> => Promise.resolve(expected);
+  const plan = plannedChanges(controlPlanePlan, expected).length > 0 ? repairPreviewPlan : controlPlanePlan;
+  await runPlan(operation, { ...target, gather }, joins ? controlPlaneJoinPlan : plan);
 }
 
 const staleIntent = "remove the stale etcd member";

@@ -9,7 +9,7 @@ import type { NodeFacts } from "../host/node-facts.ts";
 import { tcpProbe } from "../host/tcp-probe.ts";
 import { dedication, nodePatch, servingAnnotationValue, wantedNode } from "../api/node-settings.ts";
 import type { Soak } from "../host/operation.ts";
-import type { ChangeContext, HostView, Phase } from "../host/view.ts";
+import type { ChangeContext, ControlPlaneView, HostView, Phase } from "../host/view.ts";
 import type { MaintenanceWindow } from "../../clusters/maintenance-window.ts";
 import { diagnoseKubelet } from "../host/diagnose-kubelet.ts";
 
@@ -64,7 +64,7 @@ export function waitForNode(view: NodeView, context: ChangeContext): Promise<Nod
 }
 
 /** Sets the Node's owner annotations, labels and taints, and removes those that left the program. */
-export const nodeSettings: Phase<NodeView> = {
+export const nodeSettings: Phase<NodeView & Pick<ControlPlaneView, "snapshot">> = {
   title: "node settings",
   changesOnlyNode: hasManagedCni,
   plan: (view) => {
@@ -72,9 +72,11 @@ export const nodeSettings: Phase<NodeView> = {
     const wanted = wantedNode(view);
     const patch = nodePatch(wanted, view.clusterId, registered(view) ?? joining(view), serving);
     if (!patch) return [];
+    // A preview cannot read the Node that a snapshot holds.
+    const summary = view.snapshot ? "the settings that differ after the restore" : patch.summary;
     return [
       {
-        intent: `update Node ${view.host.nodeName}: ${patch.summary}`,
+        intent: `update Node ${view.host.nodeName}: ${summary}`,
         work: async (context) => {
           const node = await waitForNode(view, context);
           const fresh = nodePatch(wanted, view.clusterId, node, serving);

@@ -123,9 +123,12 @@ export const controlPlanePlan = controlPlaneSteps(initialize);
 /** Joins a host to an existing control plane. */
 export const controlPlaneJoinPlan = controlPlaneSteps(joinControlPlane);
 
-/** The two plans differ only in the kubeadm phase. */
+/** What a preview lists for a host that has drifted. Its update runs `servingPlan` and then `controlPlanePlan`. */
+export const repairPreviewPlan = controlPlaneSteps(initialize, [trustedCas]);
+
 function controlPlaneSteps(
   kubeadm: Phase<ControlPlaneView & NodeView>,
+  ...afterCertificates: readonly Step<ControlPlaneView & NodeView>[]
 ): readonly Step<ControlPlaneView & NodeView>[] {
   return [
     ...initialSteps,
@@ -133,6 +136,7 @@ function controlPlaneSteps(
     [inhibitDelay],
     kubeadmStep(kubeadm),
     [withHooks("certificates", certificates)],
+    ...afterCertificates,
     [kubeletRunning],
     [withHooks("controlPlane", etcdMember)],
     [withRepeatedHooks("controlPlane", staticPods)],
