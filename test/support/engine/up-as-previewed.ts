@@ -29,8 +29,10 @@ export async function upAsPreviewed(stack: MetalStack, settings: Settings): Prom
  * cannot plan yet: the later passes of a rotation or of encryption, and what follows a restore.
  */
 export function assertAsPreviewed(previewed: RecordedRun, made: RecordedRun): void {
-  const planned = comparable(previewed.intents).filter((intent) => !isSummary(intent));
-  const done = comparable(made.intents);
+  const changesOf = ({ intents }: RecordedRun): readonly string[] =>
+    comparable(previewed.intents.some(createsKeys) ? intents.map(withoutKeyNames) : intents);
+  const planned = changesOf(previewed).filter((intent) => !isSummary(intent));
+  const done = changesOf(made);
   const differences = [
     ...without(planned, done).map((intent) => `only previewed: ${intent}`),
     ...(previewed.intents.some(isSummary) ? [] : without(done, planned)).map(
@@ -48,6 +50,16 @@ function without(intents: readonly string[], others: readonly string[]): readonl
   const left = [...intents];
   for (const other of others) if (left.includes(other)) left.splice(left.indexOf(other), 1);
   return left;
+}
+
+/** The preview of a new cluster or of a rotation uses throwaway keys. */
+function createsKeys(intent: string): boolean {
+  return /: (create new CAs|initialize the control plane .* with kubeadm$)/.test(intent);
+}
+
+/** An EncryptionConfiguration's file is named after its keys. */
+function withoutKeyNames(intent: string): string {
+  return intent.replaceAll(/(?<=\/encryption-[\w-]*)[0-9a-f]{8}/g, "KEY");
 }
 
 function isSummary(intent: string): boolean {
