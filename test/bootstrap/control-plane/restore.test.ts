@@ -33,7 +33,8 @@ describe("a control plane that is restored", function () {
     const done = await plane.run(three, { restore: {} });
 
     // Whether the snapshot has the host's Node is seen when it is restored.
-    const others = previewed.filter((what) => what !== "cp2: update Node cp2: owner annotations");
+    const nodeUpdate = "cp2: update Node cp2: the settings that differ after the restore";
+    const others = previewed.filter((what) => what !== nodeUpdate);
     assert.deepEqual([...done].sort(), others.sort());
     assert.ok(done.some((what) => what.startsWith("cp2: initialize") && what.endsWith(`"${snapshot}"`)));
     assert.ok(done.some((what) => what.startsWith("cp2: remove the control plane from before the restore")));
