@@ -18,8 +18,16 @@ for (const seed of seeds) {
     this.bail(true);
     const story = new LifecycleStory(`story${String(seed)}`, { isSchedulable: true });
     const steps = stepsOf(story);
+    let unencrypted: Snapshot;
 
-    story.step("is created", () => story.create({ hardening: "cis", kubernetes: previousKubernetes }));
+    story.step("is created without hardening", () => story.create({ kubernetes: previousKubernetes }));
+
+    story.step("is hardened while its only control plane host runs", async () => {
+      unencrypted = await story.snapshot();
+      await story.update({ hardening: "cis" });
+    });
+
+    story.step("encrypts the Secrets of an earlier snapshot", () => story.restore(unencrypted));
 
     for (const [index, name] of sequenceOf(Object.keys(steps), seed).entries())
       story.step(`works after step ${String(index + 1)}: ${name}`, steps[name]!);
