@@ -29,6 +29,7 @@ export async function migrate(
     print("Nothing to migrate.");
     return true;
   }
+  if (handovers.length > 0) state.assertEditable();
   for (const line of handovers.flatMap(describe)) print(line);
   print("The migration ends with `pulumi up`, which also applies any other changes of the program.");
   if (args.preview) return true;

@@ -11,7 +11,7 @@ import { parseUrn } from "../../stacks/pulumi-internals/urn.ts";
 import type { OpenStack } from "../stack/open-stack.ts";
 import { withSecretFile } from "../stack/with-secret-file.ts";
 
-export interface MigratedStack extends Pick<OpenStack, "exported" | "stackFlags" | "name"> {
+export interface MigratedStack extends Pick<OpenStack, "stackFlags" | "name"> {
   readonly openPulumi: () => Pick<PulumiRunner, "read" | "run">;
 }
 
@@ -22,30 +22,40 @@ export class StackState {
   readonly #stack: MigratedStack;
   #expected: string;
 
-  private constructor(stack: MigratedStack, encrypted: string) {
-    const { resources } = parseExport(stack.exported, "reveal");
+  private constructor(stack: MigratedStack, encrypted: string, decrypted: string) {
+    const { resources } = parseExport(decrypted, "reveal");
     this.resources = resources.map(({ urn, outputs = {} }) => ({ ...parseUrn(urn), outputs }));
     this.#stack = stack;
     this.#expected = encrypted;
   }
 
   static async open(stack: MigratedStack): Promise<StackState> {
-    return new StackState(stack, await exportEncrypted(stack));
+    // In this order, `edit` notices every update that the plan has not seen.
+    const encrypted = await exportEncrypted(stack);
+    const decrypted = await stack
+      .openPulumi()
+      .read(["stack", "export", "--show-secrets", ...stack.stackFlags]);
+    return new StackState(stack, encrypted, decrypted);
+  }
+
+  /** @throws KeelsonError KEELSON_LOCKED if the state has pending operations, which an import would discard */
+  assertEditable(): void {
+    if (parseExport(this.#expected, "omit").pending.length === 0) return;
+    const message = `Cannot migrate stack "${this.#stack.name}": it has pending operations`;
+    throw new KeelsonError("KEELSON_LOCKED", message, {
+      fix: "If no update is running, resolve them with `pulumi refresh`. Then run the same command again",
+    });
   }
 
   /** @throws KeelsonError KEELSON_LOCKED if the import would discard what another run has recorded */
   async edit(change: (resources: readonly ExportedResource[]) => readonly ExportedResource[]): Promise<void> {
     const { openPulumi, stackFlags, name } = this.#stack;
+    this.assertEditable();
+    // Pulumi locks the stack only during the import, so the state is read again just before it.
     const current = await exportEncrypted(this.#stack);
-    const found = parseExport(current, "omit");
-    if (!isDeepStrictEqual(found, parseExport(this.#expected, "omit"))) {
+    if (!isDeepStrictEqual(parseExport(current, "omit"), parseExport(this.#expected, "omit"))) {
       throw new KeelsonError("KEELSON_LOCKED", `Cannot migrate stack "${name}": another run has changed it`, {
         fix: "Wait for the other run to finish, then run the same command again",
-      });
-    }
-    if (found.pending.length > 0) {
-      throw new KeelsonError("KEELSON_LOCKED", `Cannot migrate stack "${name}": it has pending operations`, {
-        fix: "If no update is running, resolve them with `pulumi refresh`. Then run the same command again",
       });
     }
     await withSecretFile(editExport(current, change), (file) =>

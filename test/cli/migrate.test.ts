@@ -140,6 +140,12 @@ describe("keelson migrate", () => {
     assert.doesNotMatch(stack.exported, /AppliedSet/u);
   });
 
+  it("reports pending operations in the preview", async () => {
+    stack.pending.push({ type: "creating", resource: { type: "dns:index:Record" } });
+
+    await assert.rejects(run({ preview: true }), /pending operations/u);
+  });
+
   it("lists the Workloads after an unknown name", async () => {
     await assert.rejects(run({ names: ["shpo"] }), { fix: /Workloads are: shop$/u });
   });

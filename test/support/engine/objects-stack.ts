@@ -29,6 +29,7 @@ export class ObjectsStack implements MigratedStack {
   readonly stackFlags = [];
   readonly clusters = new Map<string, { memory: MemoryCluster; server: ApiServer }>();
   resources: ExportedResource[] = [];
+  readonly pending: object[] = [];
   /** What the program declares now. */
   objects: readonly KubeObject[] = [];
   setsFor: (set: DeclaredSet) => readonly DeclaredSet[] = (set) => [set];
@@ -60,7 +61,10 @@ export class ObjectsStack implements MigratedStack {
   }
 
   get exported(): string {
-    return JSON.stringify({ version: 3, deployment: { resources: this.resources } });
+    return JSON.stringify({
+      version: 3,
+      deployment: { resources: this.resources, pending_operations: this.pending },
+    });
   }
 
   readonly openPulumi: MigratedStack["openPulumi"] = () => ({
