@@ -1,25 +1,25 @@
 import { readFile } from "node:fs/promises";
 import { type DeclaredSet, type MigrationRequest, migrationVariable } from "../../stacks/guard/migration.ts";
 import type { StoredApp } from "../../stacks/guard/stored-apps.ts";
-import type { StoredResource } from "../../stacks/pulumi-internals/stack-state.ts";
 import { withSecretFile } from "../stack/with-secret-file.ts";
 import type { MigratedStack } from "./stack-state.ts";
 
+/** Pulumi rejects a target that does not exist, unless it is a pattern. */
+const noResource = "**::keelson:index:Nothing::*";
+
 /**
- * The sets that the program declares if `apps` no longer default to the "objects" engine. The preview targets only the
- * root resource, because Pulumi would otherwise plan to delete the objects, and the sets would refuse to adopt them.
+ * The sets that the program declares if `apps` no longer default to the "objects" engine. The preview targets no
+ * resource, because Pulumi would otherwise plan to delete the objects, and the sets would refuse to adopt them.
  */
 export function askProgram(
   { openPulumi, stackFlags }: MigratedStack,
-  resources: readonly StoredResource[],
   apps: readonly StoredApp[],
 ): Promise<readonly DeclaredSet[]> {
-  const root = resources.find(({ type }) => type === "pulumi:pulumi:Stack")?.urn ?? "";
   return withSecretFile("", async (file) => {
     const request: MigrationRequest = { file, workloads: [...new Set(apps.map(({ workload }) => workload))] };
     process.env[migrationVariable] = JSON.stringify(request);
     try {
-      const flags = ["--non-interactive", "--suppress-outputs", "--target", root, ...stackFlags];
+      const flags = ["--non-interactive", "--suppress-outputs", "--target", noResource, ...stackFlags];
       await openPulumi().read(["preview", ...flags], { explain: true });
     } finally {
       Reflect.deleteProperty(process.env, migrationVariable);

@@ -57,7 +57,7 @@ async function plan(
   const requested = names.length === 0 ? candidates : required;
   if (requested.length === 0) return [];
   progress("Running the program to compare it with the clusters");
-  const declared = await askProgram(stack, resources, requested);
+  const declared = await askProgram(stack, requested);
   const moves = movesOf(candidates, declared, required);
   const staying = requested.filter((app) => !moves.some((move) => move.app === app));
   for (const { label } of staying) progress(`${label} keeps the "objects" engine. ${selectSetEngine}.`);

@@ -118,9 +118,9 @@ describeLong(`keelson migrate on a running stack of ${commit}`, () => {
       program,
       env,
       checkout,
-      config: { "keelson:defaults": "compatible" },
+      defaults: "compatible",
     });
-    project = await EngineProject.create({ program, env, config: { "keelson:defaults": "recommended" } });
+    project = await EngineProject.create({ program, env });
     for (const each of [earlier, project]) cleanUp.push(() => each.remove());
     await earlier.must("prod", ["stack", "init"]);
     await earlier.must("prod", up, { env: { TEST_KEYS: "a,b,old" } });
