@@ -39,7 +39,9 @@ export async function migrate(
   }
   terminal.signal.throwIfAborted();
   if ((await stack.openPulumi().run([...updateCommand(args), ...stack.stackFlags])) === 0) return true;
-  progress('The apps now belong to the "set" engine. To finish, run the same command again, or `pulumi up`.');
+  progress(
+    "The update did not finish. To complete the migration, run the same command again, or `pulumi up`.",
+  );
   return false;
 }
 
