@@ -52,8 +52,8 @@ export class MockedEngine {
   manifests(app?: string): readonly KubeObject[] {
     return this.registered
       .filter(({ name }) => app === undefined || `${name}/`.startsWith(`${app}/`))
-      .flatMap(({ type, inputs }) => {
-        if (type.startsWith("kubernetes:")) return [inputs];
+      .flatMap(({ type, inputs }): readonly KubeObject[] => {
+        if (type.startsWith("kubernetes:")) return [inputs as KubeObject];
         if (type !== "keelson:index:AppliedSet") return [];
         return unpackManifests(String(pulumi.runtime.unwrapRpcSecret(inputs["manifests"])));
       });
