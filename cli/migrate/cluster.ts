@@ -1,4 +1,5 @@
 import { openSession, type Session, targetOf } from "../../delivery/api/session.ts";
+import { KeelsonError, ProblemsError } from "../../internal/errors.ts";
 import { text } from "../../internal/kube/model/fields.ts";
 import { withClusterSession } from "../../stacks/guard/access.ts";
 import type { DeclaredSet } from "../../stacks/guard/migration.ts";
@@ -9,14 +10,18 @@ import { unpackManifests } from "../../stacks/state/manifests.ts";
 
 /** Connects to a set's cluster with the program's credentials. The session masks the values of the set's Secrets. */
 export function onCluster<Result>(
-  { access = "", manifests }: DeclaredSet,
+  { access = "", manifests, cluster }: DeclaredSet,
   signal: AbortSignal,
   work: (session: Session) => Promise<Result>,
 ): Promise<Result> {
   const objects = manifests === undefined ? [] : unpackManifests(manifests);
   return withClusterSession(unpackAccess(access), (plain) =>
     work(openSession(targetOf(plain), objects, { signal })),
-  );
+  ).catch((error: unknown) => {
+    if (!KeelsonError.is(error) || error.code !== "KEELSON_API_UNAVAILABLE") throw error;
+    const { code, message, fix } = error;
+    throw new ProblemsError("migrate the stack", [{ code, where: `cluster "${cluster}"`, message, fix }]);
+  });
 }
 
 /** The field manager under which Pulumi has applied an object. Empty if the app does not have the object. */

@@ -28,11 +28,11 @@ export function engineChanged(before: StoredApp): Problem {
   return {
     code,
     where,
-    message: `the Workload's \`engine\` property was changed from "${engine}". Pulumi would apply the app with the new engine and then delete the old engine's resources, which deletes the same objects from the cluster`,
+    message: `the Workload's engine was changed from "${engine}". Pulumi would apply the app with the new engine and then delete the old engine's resources, which deletes the same objects from the cluster`,
     fix:
       engine === "objects"
         ? `${migrate}, which moves the app to the "set" engine without restarting its pods`
-        : `Set engine: "set" again. Or run \`${stateDeleteAppCommand(before)}\`, which removes the old resources from the Pulumi state but leaves the objects in the cluster. Then run \`pulumi up\``,
+        : `Set engine: "set" on it. Or run \`${stateDeleteAppCommand(before)}\`, which removes the old resources from the Pulumi state but leaves the objects in the cluster. Then run \`pulumi up\``,
   };
 }
 

@@ -166,7 +166,7 @@ function renames({ up, keeps, refuses, follow, hasSettings }: Steps, engine: App
     await up(shop({ engine }));
     const other = shop({ engine: engine === "set" ? "objects" : "set", adopts: true });
 
-    const output = await refuses(other, new RegExp(`property was changed from "${engine}"`, "u"));
+    const output = await refuses(other, new RegExp(`engine was changed from "${engine}"`, "u"));
     if (engine === "set") {
       await follow(output);
       await keeps(other);
