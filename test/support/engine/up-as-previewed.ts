@@ -66,9 +66,14 @@ function isSummary(intent: string): boolean {
   return /^[^:]+: (then |reconcile after the cluster has been restored)/.test(intent);
 }
 
-/** A drain names the pods that its Node has at that moment, and an earlier drain of the same run may add some. */
+/**
+ * A drain names the pods that its Node has at that moment, and an earlier drain of the same run may add some. The size of
+ * a file is shown only where it is already known.
+ */
 function comparable(intents: readonly string[]): readonly string[] {
-  return intents.filter(isChange).map((intent) => intent.replace(/(: drain the Node): .*/, "$1"));
+  return intents
+    .filter(isChange)
+    .map((intent) => intent.replace(/(: drain the Node): .*/, "$1").replace(/ \(\d+ MiB\)$/, ""));
 }
 
 /** Whether an intent changes a host or the cluster's own objects. An app's preview is a diff, and has no intents. */
