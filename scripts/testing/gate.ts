@@ -4,6 +4,8 @@ import { KeelsonError } from "../../internal/errors.ts";
 
 /** What `npm run test:gate` runs. Together these may take two hours on two cores with warm caches. */
 export const gatePatterns = [
+  "test/long/clusters/kills.test.ts",
+  "test/long/pulumi/model.test.ts",
   "test/long/compatibility/migrate-engine.test.ts",
   "test/long/journeys/*.test.ts",
 ];
