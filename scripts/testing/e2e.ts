@@ -10,11 +10,14 @@ import { runMocha } from "./mocha.ts";
 import type { TestRun } from "./run.ts";
 import type { Totals } from "./totals.ts";
 
-/** These run alone, because they fill the cache, or inspect the computer's state afterwards. */
-const alone = ["toolchain", "machines"];
+/**
+ * These run alone. The first two fill the cache, or inspect the computer's state afterwards. The two clusters of `start`
+ * need two processors, and beside a third cluster their API servers fail the readiness check of etcd.
+ */
+const alone = ["toolchain", "machines", "start"];
 
 /** These run in parallel, longest first. An unlisted file comes last. */
-const together = ["start", "bare-metal", "package", "api-servers", "remote"];
+const together = ["bare-metal", "package", "api-servers", "remote"];
 
 /** Most of such a test is waiting: two at once keep two processors busy. */
 const lanes = 2;
