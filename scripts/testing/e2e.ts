@@ -17,7 +17,7 @@ import type { Totals } from "./totals.ts";
 const alone = ["toolchain", "machines", "start"];
 
 /** These run in parallel, longest first. An unlisted file comes last. */
-const together = ["bare-metal", "package", "api-servers", "remote"];
+const together = ["package", "api-servers", "remote"];
 
 /** Most of such a test is waiting: two at once keep two processors busy. */
 const lanes = 2;

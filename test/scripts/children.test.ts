@@ -74,12 +74,12 @@ describe("findLeftovers()", () => {
 
 describe("e2eFiles()", () => {
   it("puts what needs the computer for itself first, then the longest, and files without a place last", async () => {
-    for (const name of ["start", "another", "machines", "bare-metal"]) {
+    for (const name of ["start", "another", "machines", "package"]) {
       await writeFile(join(directory, `${name}.test.ts`), "");
     }
 
     const names = (await e2eFiles(directory)).map((path) => path.slice(directory.length + 1));
 
-    assert.deepEqual(names, ["machines.test.ts", "start.test.ts", "bare-metal.test.ts", "another.test.ts"]);
+    assert.deepEqual(names, ["machines.test.ts", "start.test.ts", "package.test.ts", "another.test.ts"]);
   });
 });

@@ -3,23 +3,22 @@ import { spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { residue } from "../../bootstrap/reset/residue.ts";
-import { gatherFacts } from "../../bootstrap/facts/gather.ts";
-import { localMachines } from "../../internal/machines/index.ts";
-import { waitFor } from "../../internal/waiting/wait.ts";
-import { stateDirectory } from "../../stacks/state/state-folder.ts";
-import { defaultKubernetes, releaseOf } from "../../internal/toolchain/versions.ts";
-import { type BareHosts, bareHosts } from "../support/clusters/bare-hosts.ts";
-import { Evidence } from "../support/secrets/evidence.ts";
-import { fingerprint } from "../support/clusters/host-fingerprint.ts";
-import { freezeContainer } from "../support/clusters/freeze-container.ts";
-import { describeLong, itLong } from "../support/harness/long.ts";
-import { clientKeyOf, privateKeysIn } from "../support/secrets/private-keys.ts";
-import { succeed } from "../support/harness/command.ts";
-import type { CommandResult } from "../support/engine/pulumi-cli.ts";
-import { findSecret, type SecretSighting } from "../support/secrets/secret-search.ts";
-import { skipWithoutLocalMachines } from "../support/harness/skip.ts";
-import type { Settings } from "./programs/bare-metal/index.ts";
+import { residue } from "../../../bootstrap/reset/residue.ts";
+import { gatherFacts } from "../../../bootstrap/facts/gather.ts";
+import { localMachines } from "../../../internal/machines/index.ts";
+import { waitFor } from "../../../internal/waiting/wait.ts";
+import { stateDirectory } from "../../../stacks/state/state-folder.ts";
+import { defaultKubernetes, releaseOf } from "../../../internal/toolchain/versions.ts";
+import { type BareHosts, bareHosts } from "../../support/clusters/bare-hosts.ts";
+import { Evidence } from "../../support/secrets/evidence.ts";
+import { fingerprint } from "../../support/clusters/host-fingerprint.ts";
+import { freezeContainer } from "../../support/clusters/freeze-container.ts";
+import { clientKeyOf, privateKeysIn } from "../../support/secrets/private-keys.ts";
+import { succeed } from "../../support/harness/command.ts";
+import type { CommandResult } from "../../support/engine/pulumi-cli.ts";
+import { findSecret, type SecretSighting } from "../../support/secrets/secret-search.ts";
+import { skipWithoutLocalMachines } from "../../support/harness/skip.ts";
+import type { Settings } from "../../e2e/programs/bare-metal/index.ts";
 
 const project = "bare-metal";
 const fleet = "metal";
@@ -46,7 +45,7 @@ describe("a bare-metal cluster on hosts that the stack does not own", function (
   after(async () => {
     for (const end of ends) await end();
     for (const machine of await localMachines().list(fleet)) await localMachines().destroy(machine);
-    await rm(join(import.meta.dirname, "programs", project, "Pulumi.test.yaml"), { force: true });
+    await rm(join(import.meta.dirname, "../../e2e/programs", project, "Pulumi.test.yaml"), { force: true });
   });
 
   const preview = (settings: Settings): Promise<CommandResult> => evidence.run(["preview"], settings);
@@ -67,7 +66,7 @@ describe("a bare-metal cluster on hosts that the stack does not own", function (
     };
   }
 
-  describeLong("with many problems at once", () => {
+  describe("with many problems at once", () => {
     let untouched: unknown;
 
     before(async () => {
@@ -139,7 +138,7 @@ describe("a bare-metal cluster on hosts that the stack does not own", function (
     });
   });
 
-  describeLong("when the control plane is down", () => {
+  describe("when the control plane is down", () => {
     before(async () => {
       await sh("cp1", "systemctl stop kubelet containerd && systemctl stop kubepods.slice");
     });
@@ -180,7 +179,7 @@ describe("a bare-metal cluster on hosts that the stack does not own", function (
       await collectJournals();
     });
 
-    itLong("deletes the Node of a powered-off worker, and warns that the host was not reset", async () => {
+    it("deletes the Node of a powered-off worker, and warns that the host was not reset", async () => {
       await sh(
         "cp1",
         `${kubectl} run stays --image=registry.k8s.io/pause:${releaseOf(defaultKubernetes).pause} --overrides='${onNode("w2")}'`,
