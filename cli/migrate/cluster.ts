@@ -1,4 +1,4 @@
-import { openSession, type Session, targetOf } from "../../delivery/api/session.ts";
+import { openSession, type Session } from "../../delivery/api/session.ts";
 import { KeelsonError, ProblemsError } from "../../internal/errors.ts";
 import { text } from "../../internal/kube/model/fields.ts";
 import { withClusterSession } from "../../stacks/guard/access.ts";
@@ -16,7 +16,7 @@ export function onCluster<Result>(
 ): Promise<Result> {
   const objects = manifests === undefined ? [] : unpackManifests(manifests);
   return withClusterSession(unpackAccess(access), (plain) =>
-    work(openSession(targetOf(plain), objects, { signal })),
+    work(openSession(plain.target, objects, { signal })),
   ).catch((error: unknown) => {
     if (!KeelsonError.is(error) || error.code !== "KEELSON_API_UNAVAILABLE") throw error;
     const { code, message, fix } = error;

@@ -1,20 +1,16 @@
+import { retryOnConflict } from "../../delivery/api/retry-on-conflict.ts";
 import type { Session } from "../../delivery/api/session.ts";
 import { defaultManager, partOfLabel, setId } from "../../delivery/inventory/apply-set.ts";
 import { objectsAnnotation } from "../../delivery/inventory/listed-objects.ts";
 import { findLive, readParentOf } from "../../delivery/inventory/live-state.ts";
 import { writeParent } from "../../delivery/inventory/parent.ts";
-import { hasStatus } from "../../internal/kube/errors.ts";
 import { Secret } from "../../internal/kube/model/kinds.ts";
 import type { ManagedFields } from "../../internal/kube/model/object.ts";
 import { formerManagers } from "../../internal/kube/pulumi-managers.ts";
 import { parallel } from "../../internal/waiting/parallel.ts";
-import { retry } from "../../internal/waiting/retry.ts";
 import type { StoredObject } from "../../stacks/guard/stored-apps.ts";
 import { onCluster, pulumiManagerOf } from "./cluster.ts";
 import type { Handover } from "./plan.ts";
-
-/** A controller may write an object's status between the read and the write. */
-const maxAttempts = 10;
 
 /**
  * Makes an app's objects members of its set, as if the set had applied them. Only metadata changes. Adoption would not do:
@@ -34,12 +30,7 @@ export function handOver(handover: Handover, signal: AbortSignal): Promise<void>
     await session.api.patch(Secret, inventory, { metadata }, { fieldManager: manager });
     const what = `hand over the objects of "${app.label}"`;
     await parallel(app.objects, { what, where: ({ key }) => key, limit: session.limit, signal }, (object) =>
-      retry({
-        what,
-        signal,
-        attempt: () => handOverObject(session, handover, object),
-        pauseAfter: (error, attempts) => (hasStatus(error, 409) && attempts < maxAttempts ? 0 : undefined),
-      }),
+      retryOnConflict(session, what, () => handOverObject(session, handover, object)),
     );
   });
 }
