@@ -4,7 +4,7 @@ import type { Identity } from "../core/identity.ts";
 import { resourcesOf } from "../core/size.ts";
 import { retentionAnnotations } from "../storage/claim.ts";
 import type { WhenDeleted } from "../storage/props.ts";
-import { storageFor } from "../storage/storage.ts";
+import { offerFor, storageFor } from "../storage/storage.ts";
 import { scrapeAnnotations } from "../workloads/base/metrics.ts";
 import { nodesOf } from "../workloads/pod/scheduling.ts";
 import { archiveOf, pluginOf, sourceOf } from "./backup.ts";
@@ -64,7 +64,6 @@ export function clusterOf(
   const spread = draft.withDefault("spread", props.spread, "preferred" as const, "does not block scheduling");
   const archive = archiveOf(name, props);
   return (profile) => {
-    const { storageClass } = storageFor(profile, props);
     return {
       apiVersion: "postgresql.cnpg.io/v1",
       kind: "Cluster",
@@ -74,7 +73,7 @@ export function clusterOf(
         imageName,
         ...pullSecretsOf(props),
         inheritedMetadata: inheritedMetadataOf(whenDeleted, profile),
-        storage: { size: props.size, ...(storageClass !== undefined && { storageClass }) },
+        storage: storageOf(profile, props),
         resources: resourcesOf(resources),
         affinity: {
           ...(spread === "none"
@@ -108,6 +107,16 @@ export function checkImageVersion(draft: Draft, image: string, version: Postgres
 }
 
 const kept = "the data survives if the construct is removed by mistake";
+
+function storageOf(profile: Profile, props: PostgresProps): object {
+  const { storageClass } = storageFor(profile, props);
+  return {
+    size: props.size,
+    ...(storageClass !== undefined && { storageClass }),
+    // If the API server refuses to expand a claim, the operator stops there, and no longer recreates missing pods.
+    ...(offerFor(profile, props)?.expandable === false && { resizeInUseVolumes: false }),
+  };
+}
 
 /** The operator copies this to the pods, claims and Services. */
 function inheritedMetadataOf(whenDeleted: WhenDeleted, { monitoring, mesh }: Profile): object {

@@ -52,7 +52,8 @@ export function checkStorageOffered(
   });
 }
 
-function offerFor(
+/** What the profile says of the StorageClass that a request selects. */
+export function offerFor(
   profile: Profile,
   { class: intent, storageClass }: StorageRequest,
 ): StorageOffer | undefined {

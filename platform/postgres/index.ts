@@ -79,8 +79,16 @@ function addOperator(chart: Chart, options: PostgresOptions, { lookUpCrd }: Plat
 }
 
 function addPlugin(chart: Chart, options: PostgresOptions): void {
+  // The operator promotes no replica while the plugin is down, so its pod must not stay on a lost node for the default
+  // five minutes. A second replica would never become ready, because only the leader listens.
+  const tolerations = ["not-ready", "unreachable"].map((taint) => ({
+    key: `node.kubernetes.io/${taint}`,
+    operator: "Exists",
+    effect: "NoExecute",
+    tolerationSeconds: 10,
+  }));
   new HelmChart(chart, pluginChart.chart, {
-    ...chartProps(pluginChart, { resources }, options.plugin),
+    ...chartProps(pluginChart, { resources, tolerations }, options.plugin),
     allow: [
       {
         code: "unchecked-kind",

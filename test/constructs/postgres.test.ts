@@ -49,6 +49,17 @@ const namespace = (name: string) => ({
 const fromSecret = (key: string) => ({ valueFrom: { secretKeyRef: { name: "db-app", key } } });
 
 describe("Postgres", () => {
+  for (const [expandable, resizes] of [
+    [false, false],
+    [true, undefined],
+  ] as const) {
+    it(`${expandable ? "lets" : "does not let"} the operator resize claims if expandable is ${String(expandable)}`, () => {
+      const { find } = database({}, { storage: { standard: { storageClass: "disk", expandable } } });
+
+      assert.equal(at(find("Cluster"), "spec", "storage", "resizeInUseVolumes"), resizes);
+    });
+  }
+
   const replication = {
     1: undefined,
     2: { method: "any", number: 1, dataDurability: "preferred" },
