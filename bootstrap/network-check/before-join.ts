@@ -2,6 +2,7 @@ import { ProblemsError } from "../../internal/errors.ts";
 import type { ChangeContext, HostView } from "../host/view.ts";
 import { describeHosts } from "./packets.ts";
 import { findBlockedPorts } from "./ports.ts";
+import { unlessObstructed } from "./unknown.ts";
 
 /**
  * Probes the required ports in both directions between a host that is about to join and the running control plane
@@ -33,7 +34,12 @@ export async function checkPortsBeforeJoin(
   const warn = (name: string, message: string): void => {
     log(`${name}: ${message}`);
   };
-  const problems = await findBlockedPorts({ cluster, bundle, links, signal, warn });
+  const problems = await unlessObstructed(
+    findBlockedPorts({ cluster, bundle, links, signal, warn }),
+    (reason) => {
+      log(`the ports are not checked before the join: ${reason}`);
+    },
+  );
   if (problems.length > 0)
     throw new ProblemsError(`join ${host.name} to cluster "${cluster.name}"`, problems);
 }

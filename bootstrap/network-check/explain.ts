@@ -95,7 +95,7 @@ function podCidrOf({ address }: PodProbe, { podCidr, ipv6 }: Network): string {
 
 function podFix(probe: PodProbe, network: Network): string {
   const { from, to, address } = probe;
-  const forwarding = `Check that ${firewallOf(from)} and ${firewallOf(to)} allow forwarding from and to ${podCidrOf(probe, network)}, and that no NetworkPolicy in kube-system denies the traffic`;
+  const forwarding = `Check that ${firewallOf(from)} and ${firewallOf(to)} allow forwarding from and to ${podCidrOf(probe, network)}, and that no cluster-wide network policy denies the traffic`;
   if (network.cni === "none") return `${forwarding}. Open the ports that your CNI plugin needs`;
   if (network.encryption !== undefined)
     return `${forwarding}. On both hosts, \`wg show flannel-wg\` of wireguard-tools should list a recent handshake with the other`;

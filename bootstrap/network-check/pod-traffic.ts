@@ -13,6 +13,7 @@ import { onHosts, type Probe, type ProbeContext, type ProbeHost, sendProbes } fr
 import { nextIn } from "./peers.ts";
 import { persist } from "./persist.ts";
 import { CheckPods, type PodAddresses, podPort } from "./pods.ts";
+import { unlessObstructed } from "./unknown.ts";
 
 const library = shellFile(import.meta.url, "./pod-traffic.sh");
 
@@ -36,34 +37,58 @@ const retryServiceForMs = 75_000;
  * and for each node that does not forward a NodePort. It deletes the pods in any case.
  */
 export async function findPodProblems(operation: Operation, check: PodCheck): Promise<readonly Problem[]> {
-  const { cluster, client, nodes, startMs } = check;
+  const { cluster, client, nodes, warn } = check;
   if (nodes.size === 0) return [];
   const pods = new CheckPods(client, operation.signal);
   try {
-    const service = await pods.create([...nodes.keys()], cluster.network.ipv6 !== undefined);
-    const addresses = await pods.addresses(startMs, (why) => {
-      operation.log(cluster.name, why);
+    return await unlessObstructed(probeWith(pods, operation, check), (reason) => {
+      warn(cluster.name, notProbed(reason));
     });
-    const running = new Map<ProbeHost, PodAddresses>();
-    for (const [node, host] of nodes) {
-      const address = addresses.get(node);
-      if (address !== undefined) running.set(host, address);
-      else check.warn(host.name, fullNodeWarning);
-    }
-    const scene = { ...check, service, running, signal: operation.signal };
-    const problems = await probeFromPods(scene);
-    return problems.length > 0 ? problems : await probeNodePorts(scene);
   } finally {
     await pods.delete((message) => {
-      check.warn(cluster.name, message);
+      warn(cluster.name, message);
     });
   }
 }
 
-const fullNodeWarning = "its pod network was not checked, because the node is full or short of resources";
+/** Says that an obstacle has kept the pods' probes from running. Pure. */
+export function notProbed(obstacle: string): string {
+  return `pod traffic was not probed: ${obstacle}`;
+}
+
+async function probeWith(
+  pods: CheckPods,
+  operation: Operation,
+  check: PodCheck,
+): Promise<readonly Problem[]> {
+  const { cluster, nodes, startMs, warn } = check;
+  const service = await pods.create([...nodes.keys()], cluster.network.ipv6 !== undefined);
+  const policies = await pods.policies();
+  const addresses = await pods.addresses(startMs, (why) => {
+    operation.log(cluster.name, why);
+  });
+  const running = new Map<ProbeHost, PodAddresses>();
+  for (const [node, host] of nodes) {
+    const outcome = addresses.get(node) ?? "the pod was deleted";
+    if (typeof outcome === "string") warn(host.name, notProbed(outcome));
+    else running.set(host, outcome);
+  }
+  const scene = { ...check, service, running, isSelected: policies.length > 0, signal: operation.signal };
+  const fromPods = await probeFromPods(scene);
+  const problems = fromPods.length > 0 ? fromPods : await probeNodePorts(scene);
+  if (problems.length === 0 || !scene.isSelected) return problems;
+  const names = policies.map((name) => `"${name}"`).join(", ");
+  warn(
+    cluster.name,
+    `the check's pods got no answer, but NetworkPolicy ${names} in kube-system selects them`,
+  );
+  return [];
+}
 
 interface Scene extends PodCheck {
   readonly service: Service;
+  /** Whether a NetworkPolicy selects the pods, so that only an answer proves something. */
+  readonly isSelected: boolean;
   /** The addresses of each host's pod. */
   readonly running: ReadonlyMap<ProbeHost, PodAddresses>;
   readonly signal: AbortSignal;
@@ -116,6 +141,7 @@ async function probeFromPods(scene: Scene): Promise<readonly Problem[]> {
       return (await onHosts(senders, signal, (host) => unanswered(host, own(host), seconds, scene))).flat();
     },
     retryForMs: async (left) => {
+      if (scene.isSelected) return 0;
       if (await areSystemPodsStarting(scene)) startingMs = (performance.now() - start) / scaled(1);
       const awaitsService = firstCause(left) === "service";
       return (

@@ -2,13 +2,24 @@ import { randomBytes } from "node:crypto";
 import { KeelsonError } from "../../internal/errors.ts";
 import { KubeApi } from "../../internal/kube/api.ts";
 import type { KubeClient } from "../../internal/kube/client.ts";
-import { Deployment, type Kind, namespacedKind, Pod, Service } from "../../internal/kube/model/kinds.ts";
+import {
+  Deployment,
+  type Kind,
+  namespacedKind,
+  NetworkPolicy,
+  Node,
+  Pod,
+  Service,
+} from "../../internal/kube/model/kinds.ts";
+import { selects } from "../../internal/kube/model/label-selector.ts";
+import { partAt } from "../../internal/kube/model/manifest-fields.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
 import { networkCheckLabel } from "../../internal/kube/pods-to-evict.ts";
 import { describePods, unreadyPods } from "../../internal/kube/unready-pods.ts";
 import { scaled } from "../../internal/waiting/timeout-scale.ts";
 import { waitFor } from "../../internal/waiting/wait.ts";
 import { onHosts } from "./packets.ts";
+import { nodeObstacle, podObstacle } from "./unknown.ts";
 
 /** It always exists, and neither Pod Security nor the policies of apps apply to it. */
 const namespace = "kube-system";
@@ -71,27 +82,39 @@ export class CheckPods {
     return service;
   }
 
+  /** The names of the NetworkPolicies that select the pods. */
+  async policies(): Promise<readonly string[]> {
+    const all = await new KubeApi(this.#client, this.#signal).list(NetworkPolicy, { namespace });
+    return all
+      .filter((policy) => selects(partAt(policy, "spec", "podSelector"), this.#labels))
+      .map(({ metadata }) => metadata.name);
+  }
+
   /**
-   * Waits until all pods run, and returns their addresses by node. A node that admits no pod, because it is full or under
-   * pressure, is left out: the rest of the run may be what frees it.
+   * Waits until all pods run that can, and returns for each node its pod's addresses, or why it has none.
    *
    * @throws KeelsonError KEELSON_TIMEOUT or KEELSON_NODE_NOT_READY with the reason why a pod does not start
    */
   addresses(
     deadlineMs: number,
     onWaiting: (why: string) => void,
-  ): Promise<ReadonlyMap<string, PodAddresses>> {
+  ): Promise<ReadonlyMap<string, PodAddresses | string>> {
+    const found = new Map<string, PodAddresses | string>();
     return waitFor({
       what: "the pods of the network check to start",
       deadlineMs,
       longestPauseMs: 250,
       signal: this.#signal,
       probe: async (signal) => {
-        const all = await new KubeApi(this.#client, signal).list(Pod, { namespace, labels: this.#selector });
-        const pods = all.filter(({ status }) => !["OutOfpods", "Evicted"].includes(status?.reason ?? ""));
-        pods.forEach(assertNotFailed);
-        if (!pods.every(({ status }) => status?.phase === "Running" && status.podIP)) return undefined;
-        return new Map(pods.map(({ spec, status }) => [spec?.nodeName ?? "", addressesOf(status)]));
+        const api = new KubeApi(this.#client, signal);
+        for (const pod of await api.list(Pod, { namespace, labels: this.#selector })) {
+          const node = pod.spec?.nodeName ?? "";
+          // A node that has just failed may have been Ready when the check began.
+          const outcome = outcomeOf(pod) ?? found.get(node) ?? nodeObstacle(await api.get(Node, node), true);
+          if (outcome === undefined) return undefined;
+          found.set(node, outcome);
+        }
+        return found;
       },
       diagnose: async (signal) =>
         describePods(await unreadyPods(this.#client, { labelSelector: this.#selector, signal })).join("; "),
@@ -122,8 +145,13 @@ export class CheckPods {
 /** A pod's primary address, and its IPv6 address in a dual-stack cluster. */
 export type PodAddresses = readonly [primary: string, ipv6: string | undefined];
 
-function addressesOf({ podIP = "", podIPs = [] }: Pod["status"] = {}): PodAddresses {
-  return [podIP, podIPs[1]?.ip];
+/** A running pod's addresses, or why it cannot run. Undefined while it starts. */
+function outcomeOf(pod: Pod): PodAddresses | string | undefined {
+  const obstacle = podObstacle(pod);
+  if (obstacle !== undefined) return obstacle;
+  assertNotFailed(pod);
+  const { phase, podIP, podIPs = [] } = pod.status ?? {};
+  return phase === "Running" && podIP ? [podIP, podIPs[1]?.ip] : undefined;
 }
 
 const backendLabel = `${networkCheckLabel}-backend`;

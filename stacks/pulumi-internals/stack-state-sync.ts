@@ -10,6 +10,7 @@ import { type StoredResource, toStoredResources } from "./stack-state.ts";
 /** The types whose outputs are read. The others may be large. */
 const typesWithOutputs = [
   "keelson:index:FirstBoot",
+  "keelson:index:NetworkCheck",
   "keelson:index:PoolCount",
   "keelson:index:WorkerNode",
   "aws:ec2/instance:Instance",

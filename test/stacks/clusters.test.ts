@@ -10,6 +10,7 @@ import { fleetName } from "../../stacks/components/clusters/fleet-name.ts";
 import { LocalCluster } from "../../stacks/components/clusters/local-cluster.ts";
 import { traitsOf } from "../../stacks/cluster/traits.ts";
 import { promiseOf } from "../../stacks/pulumi-internals/promise-of.ts";
+import { mockStackState } from "../../stacks/pulumi-internals/stack-state-sync.ts";
 import { type MockedEngine, mockEngine } from "../support/engine/mocked-engine.ts";
 
 const key = "-----BEGIN OPENSSH PRIVATE KEY-----";
@@ -59,6 +60,25 @@ describe("cluster components", () => {
       ],
     );
   });
+
+  for (const [what, outputs, waits] of [
+    ["a new cluster", undefined, true],
+    ["a cluster whose first check has failed", {}, true],
+    ["a running cluster", { pending: [] }, false],
+  ] as const) {
+    it(`${waits ? "wait" : "do not wait"} for the network check of ${what}`, async () => {
+      const check = { urn: "urn", scope: "", type: "keelson:index:NetworkCheck", name: "edge" };
+      mockStackState(outputs ? [{ ...check, outputs }] : []);
+
+      await promiseOf((await bareMetal()).provider.urn);
+
+      const urns = engine.registered.flatMap(({ dependsOnUrns }) => dependsOnUrns);
+      assert.equal(
+        urns.some((urn) => urn.includes(":NetworkCheck::")),
+        waits,
+      );
+    });
+  }
 
   it("check the network of all hosts, unless the program turns that off", async () => {
     await bareMetal();

@@ -33,8 +33,10 @@ export interface ClusterResources {
   readonly controlPlane: ControlPlane;
   readonly services: ClusterServices;
   readonly workers: Record<string, WorkerNode>;
-  /** What must be ready before apps are deployed: the cluster services, the workers that are not late, and the network check. */
+  /** What must be ready before apps are deployed: the cluster services, and the workers that are not late. */
   readonly nodes: pulumi.Resource[];
+  /** The network check, unless the program turns it off. */
+  readonly checks: readonly NetworkCheck[];
 }
 
 /**
@@ -120,13 +122,14 @@ export function declareResources(
   );
   const early = Object.entries(workers).filter(([key]) => key in earlyWorkers);
   const nodes: pulumi.Resource[] = [services, ...early.map(([, worker]) => worker)];
+  const checks: NetworkCheck[] = [];
   if (spec.cluster.network.check !== false) {
     const joined = joinTimes({
       ...mapValues(hosts.controlPlane, () => controlPlane),
       ...Object.fromEntries(early),
     });
     const args = { ...access, hosts: allHosts(withoutLateWorkers(hosts)), joined };
-    nodes.push(new NetworkCheck(name, args, after(...nodes)));
+    checks.push(new NetworkCheck(name, args, after(...nodes)));
   }
   // The address of a hosted control plane never changes.
   if (cluster.hosted === undefined)
@@ -136,7 +139,7 @@ export function declareResources(
       after(services, ...Object.values(workers)),
     );
 
-  return { hosts, identity, preflight, controlPlane, services, workers, nodes, access };
+  return { hosts, identity, preflight, controlPlane, services, workers, nodes, checks, access };
 }
 
 /** When each host last joined. A preview treats an output that an older state lacks as unknown, but it is only absent. */

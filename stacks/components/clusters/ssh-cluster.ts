@@ -2,7 +2,8 @@ import * as pulumi from "@pulumi/pulumi";
 import { pickDefined } from "../../../internal/validation/pick-defined.ts";
 import type { SshClusterArgs } from "./ssh-cluster-args.ts";
 import { promiseOf } from "../../pulumi-internals/promise-of.ts";
-import { type HostRecordArgs, NetworkCheck } from "../../sdk/resources.ts";
+import { readStackStateSync } from "../../pulumi-internals/stack-state-sync.ts";
+import type { HostRecordArgs } from "../../sdk/resources.ts";
 import type { CertificateExpiry } from "../../provider/clusters/certificate-expiry.ts";
 import { recordNodes } from "../air-gap.ts";
 import { apiPortOf } from "../../../clusters/endpoint.ts";
@@ -57,7 +58,9 @@ export function declareCluster(
     ...spec,
     cluster: { ...spec.cluster, ...(kubernetes !== undefined && { kubernetes }) },
   });
-  const { identity, preflight, controlPlane, workers, nodes, hosts, access } = resources;
+  const { identity, preflight, controlPlane, workers, checks, hosts, access } = resources;
+  // On a new cluster with a blocked network, add-ons would delay the check's error until their own timeout.
+  const nodes = [...resources.nodes, ...(isBeingCreated(name) ? checks : [])];
   recordNodes(name, nodes);
 
   const api = apiRoute({
@@ -92,7 +95,7 @@ export function declareCluster(
     readCrd: lookups.lookUpCrd,
     localKubeconfig: api.kubeconfig,
     // An app can start while the network is checked.
-    nodes: nodes.filter((each) => !(each instanceof NetworkCheck)),
+    nodes: resources.nodes,
     managed: {
       component: parent,
       cluster: access.cluster,
@@ -110,17 +113,25 @@ export function declareCluster(
   return Object.assign(cluster, { workers, access, services: resources.services }, deployed);
 }
 
+/** Whether the state lacks the cluster, or its first network check has failed. */
+function isBeingCreated(name: string): boolean {
+  const own = readStackStateSync().filter((each) => each.name === name);
+  const check = own.find(({ type }) => type === "keelson:index:NetworkCheck");
+  if (check !== undefined) return check.outputs["pending"] === undefined;
+  return !own.some(({ type }) => type === "keelson:index:ClusterServices");
+}
+
 /** What a ClusterRollout needs to follow the cluster's upgrade. */
 function upgradedBy(
   parent: pulumi.Resource,
   spec: SshClusterSpec,
-  { controlPlane, nodes, workers, hosts }: ClusterResources,
+  { controlPlane, nodes, checks, workers, hosts }: ClusterResources,
 ): DeclaredMember {
   const { endpoint, hosted } = spec.cluster;
   const ssh = hosted === undefined ? { ssh: sshRoute(hosts.controlPlane, apiPortOf(endpoint)) } : {};
   return {
     inputs: pulumi.output<unknown>([parent.urn, spec.cluster, allHosts(withoutLateWorkers(spec.hosts))]),
-    resources: [...nodes, ...Object.values(workers)],
+    resources: [...nodes, ...checks, ...Object.values(workers)],
     nodeNames: Object.values(allHosts(hosts)).map(({ nodeName }) => nodeName),
     access: pulumi.output({ kubeconfig: controlPlane.kubeconfig, ...ssh }),
   };

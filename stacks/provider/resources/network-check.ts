@@ -1,8 +1,9 @@
+import type { NetworkCheckRequest } from "../../../bootstrap/network-check/check-network.ts";
+import { KeelsonError } from "../../../internal/errors.ts";
 import { anyText, record } from "../../../internal/validation/schema.ts";
 import { type Change, changesBetween } from "../core/changes.ts";
 import { isRestoreFinished } from "../hosts/diff-rules.ts";
 import { clusterAccessOf, clusterOrPlaceholder, type HostRecord, toReachableHosts } from "../hosts/hosts.ts";
-import { isOutage } from "../clusters/outages.ts";
 import type { Call, Drifting, Resource } from "../core/resource.ts";
 import { clusterSchema, hostsSchema, nonEmptyText, resourceInputs } from "../core/schemas.ts";
 import { unfinishedKey } from "../core/state.ts";
@@ -17,7 +18,8 @@ export interface NetworkCheckInputs extends ClusterServicesInputs {
 
 /**
  * Checks that packets flow after a creation, join, upgrade or restore. It is not read before an update, so it costs
- * nothing while its inputs stay the same. A failure leaves it unfinished, so the next update checks again.
+ * nothing while its inputs stay the same. A blocked network fails the run that made the change. Later runs check again,
+ * and only warn, because Pulumi deletes nothing after a failure.
  */
 export const networkCheck: Resource<NetworkCheckInputs, Drifting> = {
   type: "keelson:index:NetworkCheck",
@@ -40,16 +42,26 @@ export const networkCheck: Resource<NetworkCheckInputs, Drifting> = {
   async create(call, inputs) {
     // Without a join, an earlier release has created the cluster, and this run may not have needed its API.
     const isUnchanged = Object.values(inputs.joined).every((time) => time === "");
-    return { outputs: await (isUnchanged ? checkIfReachable : check)(call, inputs) };
+    return { outputs: await (isUnchanged ? checkAndWarn : check)(call, inputs) };
   },
-  update(call, inputs, { inputs: before, outputs }) {
+  async update(call, inputs, { inputs: before, lastCompleted, outputs }) {
     const changes = changesBetween(toValue(before), toValue(inputs));
     const joins = changes
       .filter(({ parts, kind }) => isJoin(parts, kind))
       .map(({ parts }) => String(parts[1]));
-    const isDue = unfinishedKey in outputs || changes.some(({ parts, kind }) => affectsAllHosts(parts, kind));
-    if (isDue) return check(call, inputs);
-    return (outputs.pending ?? []).length > 0 ? checkIfReachable(call, inputs) : check(call, inputs, joins);
+    const isUnfinished = unfinishedKey in outputs;
+    // A new cluster must work once, and a second run must not let a harmful upgrade reach the next cluster.
+    const mustPass =
+      outputs.pending === undefined || lastCompleted.cluster.kubernetes !== inputs.cluster.kubernetes;
+    if (isUnfinished && mustPass) {
+      call.warn(
+        "The network check has not passed since the cluster was created or upgraded. While it fails, Pulumi deletes nothing. To go on without it, set network.check to false",
+      );
+      return check(call, inputs);
+    }
+    if (changes.some(({ parts, kind }) => affectsAllHosts(parts, kind))) return check(call, inputs);
+    if (joins.length > 0) await check(call, inputs, { only: joins });
+    return isUnfinished || (outputs.pending ?? []).length > 0 ? checkAndWarn(call, inputs) : { pending: [] };
   },
   read: () => Promise.resolve("unchanged"),
   delete: () => Promise.resolve(),
@@ -69,22 +81,22 @@ function isJoin([head]: Change["parts"], kind: Change["kind"]): boolean {
 async function check(
   { backend, operation }: Call,
   { cluster, kubeconfig = "", controlPlane, hosts }: NetworkCheckInputs,
-  only?: readonly string[],
+  options: Pick<NetworkCheckRequest, "only" | "waits"> = {},
 ): Promise<Drifting> {
   const known = clusterOrPlaceholder(cluster);
   const access = clusterAccessOf(known, kubeconfig, controlPlane);
-  const request = { cluster: known, access, hosts: toReachableHosts(hosts), ...(only && { only }) };
+  const request = { cluster: known, access, hosts: toReachableHosts(hosts), ...options };
   await backend.bootstrap.checkNetwork(operation, request);
   return { pending: [] };
 }
 
-/** ClusterServices has already failed the run if the program does not tolerate an outage. */
-async function checkIfReachable(call: Call, inputs: NetworkCheckInputs): Promise<Drifting> {
+/** For a network that this run has not changed. ClusterServices decides whether an outage fails the run. */
+async function checkAndWarn(call: Call, inputs: NetworkCheckInputs): Promise<Drifting> {
   try {
-    return await check(call, inputs);
+    return await check(call, inputs, { waits: false });
   } catch (error) {
-    if (!isOutage(error)) throw error;
-    call.warn(`The network was not checked, so the next update will check it: ${error.message}`);
+    if (!KeelsonError.is(error) || error.code === "KEELSON_ABORTED") throw error;
+    call.warn(`The network check has not passed, so the next update repeats it: ${error.message}`);
     return { pending: [{ host: inputs.cluster.name, what: "check the network" }] };
   }
 }

@@ -142,12 +142,12 @@ describe("the network check of a hardened cluster with tainted nodes", function 
     });
   }
 
-  it("fails each update until a joined node forwards NodePorts", async () => {
+  it("fails the join of a node that forwards no NodePorts, and then warns in each update", async () => {
     await setRules(stack.runner("cp2"), "forward", "iifname host0 ct state new drop");
     const named = /\(a NodePort\) is blocked from \S+ \S+ to cp2 [^]*Allow forwarding to 10\.244\.0\.0\/16/;
 
     assert.match((await failedUpdate()).stdout, named);
-    assert.match((await failedUpdate()).stdout, named);
+    assert.match((await stack.up(settings(three))).stdout, named);
     assert.ok((await checkedNodes()).includes("cp2"));
 
     await setRules(stack.runner("cp2"));

@@ -59,18 +59,46 @@ describe("NetworkCheck", () => {
     assert.deepEqual(diff.properties, []);
   });
 
-  it("checks again after a failure, although the restore that caused it is over", async () => {
+  async function failedAt(inputs: ValueRecord): Promise<State> {
     const state = await created();
     harness.world.onChange = () => Promise.reject(new KeelsonError("KEELSON_NETWORK_BLOCKED", "blocked"));
-    const failure = await harness
-      .update(type, state, inputsWith({ restored: "run-1" }))
-      .catch((error: unknown) => error);
+    const failure = await harness.update(type, state, inputs).catch((error: unknown) => error);
     assert.ok(failure instanceof InitFailed);
-    const failed = { ...state, outputs: failure.answer.outputs };
+    return { ...state, outputs: failure.answer.outputs };
+  }
 
-    assert.deepEqual((await harness.diff(type, failed, inputsWith())).properties, ["unfinished"]);
-    await assert.rejects(harness.update(type, failed, inputsWith()), /blocked/);
-    assert.deepEqual(harness.world.changes, ["east: checkNetwork", "east: checkNetwork"]);
+  for (const [what, first, next] of [
+    ["restore", inputsWith({ restored: "run-1" }), inputsWith()],
+    ["join", due[0][1], due[0][1]],
+  ] as const) {
+    it(`fails only the run of a ${what}, and then stays pending until it passes`, async () => {
+      const failed = await failedAt(first);
+
+      const warned = { ...failed, inputs: next, outputs: (await harness.update(type, failed, next)).outputs };
+      harness.world.onChange = () => Promise.resolve();
+      const passed = { ...warned, outputs: (await harness.update(type, warned, next)).outputs };
+
+      assert.deepEqual((await harness.diff(type, warned, next)).properties, ["pending"]);
+      assert.deepEqual((await harness.diff(type, passed, next)).properties, []);
+    });
+  }
+
+  it("keeps failing after an upgrade, so that a rollout does not go on", async () => {
+    const upgrade = inputsWith({}, { kubernetes: "1.36.1" });
+
+    await assert.rejects(harness.update(type, await failedAt(upgrade), upgrade), /blocked/);
+  });
+
+  it("keeps failing on a new cluster", async () => {
+    harness.world.onChange = () => Promise.reject(new KeelsonError("KEELSON_NETWORK_BLOCKED", "blocked"));
+    const inputs = inputsWith();
+    const failure = await harness.create(type, inputs).catch((error: unknown) => error);
+    assert.ok(failure instanceof InitFailed);
+
+    await assert.rejects(
+      harness.update(type, { id: "east", inputs, outputs: failure.answer.outputs }, inputs),
+      /blocked/,
+    );
   });
 
   it("stays pending during an outage only for a cluster that the run has not changed", async () => {
