@@ -8,7 +8,7 @@ const maxNames = 5;
 interface DescribeDrainOptions {
   readonly policy: DrainOptions;
   readonly signal: AbortSignal;
-  /** Called for each pod whose eviction waits for an operator. */
+  /** Called for each pod whose eviction waits for an operator or a budget. */
   readonly onWarning?: (message: string) => void;
 }
 
@@ -26,7 +26,7 @@ export async function describeDrain(
   const { pods } = facts;
   if (policy.bestEffort !== true) {
     refuseBlockedDrain(node, facts, policy);
-    for (const message of drainWarnings(facts)) onWarning?.(message);
+    for (const message of drainWarnings(facts, policy)) onWarning?.(message);
   }
   if (pods.length === 0) return "drain the Node: no pods to evict";
   const names = pods.slice(0, maxNames).map(podName);

@@ -15,8 +15,10 @@ import { restoreAddresses, withdrawAddresses } from "./announcements.ts";
 import { describeDrain } from "./describe-drain.ts";
 import { stopGatewayProxy } from "./gateway-proxy.ts";
 import { hasOtherHost, listNodes } from "./nodes.ts";
-import { removalDrainPolicy } from "./removal-drain-policy.ts";
 import { waitForWatchers } from "./watchers.ts";
+
+/** A dead kubelet never confirms that its pods have stopped, so they are deleted with the Node. */
+const withoutWaiting: DrainOptions = { bestEffort: true, timeoutSeconds: 0 };
 
 export interface NodeDrain {
   /** @default - five minutes, and nothing is forced */
@@ -32,7 +34,7 @@ interface RemovalDrain extends Pick<NodeDrain, "policy"> {
   readonly hasPeer?: boolean;
 }
 
-interface DrainCheck extends Omit<NodeDrain, "log"> {
+interface DrainCheck extends Omit<NodeDrain, "log">, Pick<DrainOptions, "defersBudgets"> {
   /** All Nodes, for a caller that checks many. @default - they are read */
   readonly nodes?: ReadonlyMap<string, NodeFacts>;
   readonly onWarning?: (message: string) => void;
@@ -64,12 +66,12 @@ export async function drainForMaintenance(
 export async function maintenanceBlockers(
   client: KubeClient,
   nodeName: string,
-  { policy, signal, nodes, onWarning }: DrainCheck,
+  { policy, signal, nodes, onWarning, defersBudgets = false }: DrainCheck,
 ): Promise<readonly Problem[]> {
   if (!hasOtherHost(nodes ?? (await listNodes(client, signal)), nodeName)) return [];
-  const settings = { ...policy, comesBack: true };
+  const settings = { ...policy, comesBack: true, defersBudgets };
   const facts = await readDrainFacts(client, nodeName, settings, signal);
-  for (const message of drainWarnings(facts)) onWarning?.(message);
+  for (const message of drainWarnings(facts, settings)) onWarning?.(message);
   return drainBlockers(facts, settings).map((each) => ({ ...each, where: `${each.where} on ${nodeName}` }));
 }
 
@@ -93,11 +95,12 @@ export async function returnToService(
 export async function drainForRemoval(
   operation: Operation,
   client: KubeClient,
-  { name, nodeName }: Pick<ReachableHost, "name" | "nodeName">,
+  { name, nodeName, role }: Pick<ReachableHost, "name" | "nodeName"> & Partial<Pick<ReachableHost, "role">>,
   { policy: wanted, hasKubelet, hasPeer = false }: RemovalDrain,
 ): Promise<void> {
   const { signal, preview } = operation;
-  const policy = removalDrainPolicy(hasKubelet, wanted);
+  // Apps are updated after the control plane, but before a worker is removed. A failed preview would stop their update.
+  const policy = hasKubelet ? { ...wanted, defersBudgets: preview && role === "worker" } : withoutWaiting;
   const onProgress = (line: string): void => {
     operation.log(name, line);
   };

@@ -1,5 +1,6 @@
 import { KubeApi } from "../../internal/kube/api.ts";
 import type { KubeClient } from "../../internal/kube/client.ts";
+import { drainAnnotation } from "../../internal/kube/drain.ts";
 import { Node } from "../../internal/kube/model/kinds.ts";
 import { parseNode } from "../host/node-facts.ts";
 import type { NodeFacts } from "../host/node-facts.ts";
@@ -36,4 +37,22 @@ function canTakeOver(other: NodeFacts, { taints: own }: Pick<NodeFacts, "taints"
 export function hasOtherHost(nodes: ReadonlyMap<string, NodeFacts>, nodeName: string): boolean {
   const own = nodes.get(nodeName);
   return own !== undefined && [...nodes].some(([name, node]) => name !== nodeName && canTakeOver(node, own));
+}
+
+/** Whether a Node was cordoned by hand, and not for one of keelson's drains. Pure. */
+export function isCordonedByUser({ schedulable, annotations }: NodeFacts): boolean {
+  return !schedulable && !(drainAnnotation in annotations);
+}
+
+/**
+ * Whether a Node counts against `maxUnavailable` when another is drained. One that a user has cordoned still runs its pods,
+ * so it counts only if the drained node's pods would have nowhere to go. Pure.
+ */
+export function countsAsUnavailable(
+  node: NodeFacts,
+  nodes: ReadonlyMap<string, NodeFacts>,
+  drained: string,
+): boolean {
+  if (!node.ready) return true;
+  return isCordonedByUser(node) ? !hasOtherHost(nodes, drained) : !node.schedulable;
 }

@@ -3,6 +3,7 @@ import { pause } from "../../internal/waiting/pause.ts";
 import { isInPool } from "../api/node-settings.ts";
 import type { NodeFacts } from "../host/node-facts.ts";
 import type { Joins } from "./joins.ts";
+import { countsAsUnavailable } from "./nodes.ts";
 
 /** A node that is about to become unavailable, temporarily or permanently. */
 export interface DrainSlotRequest {
@@ -101,7 +102,9 @@ function poolUnavailable(
   return new KeelsonError(
     "KEELSON_NODE_NOT_READY",
     `Cannot ${action} node "${nodeName}": ${names} of the same pool is NotReady or cordoned, and the pool's maxUnavailable allows no further node to go down; this node was not changed`,
-    { fix: `Repair or uncordon ${names}, then run the same command again` },
+    {
+      fix: `Repair ${names}, or end a cordon with \`kubectl uncordon ${away.join(" ")}\`. Then run the same command again`,
+    },
   );
 }
 
@@ -125,7 +128,11 @@ function unavailable(
 ): Record<"busy" | "away" | "failed", readonly string[]> {
   const isDown = (name: string): boolean => {
     const node = nodes.get(name);
-    return name !== nodeName && !slots.has(name) && !(node?.ready === true && node.schedulable);
+    return (
+      name !== nodeName &&
+      !slots.has(name) &&
+      (node === undefined || countsAsUnavailable(node, nodes, nodeName))
+    );
   };
   const { running = [], failed = [] } = joins?.of(pool) ?? {};
   const peers = [...nodes].flatMap(([name, node]) => (isInPool(node, pool) ? name : []));

@@ -1,9 +1,8 @@
 import { KeelsonError, type Problem, ProblemsError } from "../../internal/errors.ts";
-import { drainAnnotation } from "../../internal/kube/drain.ts";
 import { parallel } from "../../internal/waiting/parallel.ts";
 import { isInPool, poolOf } from "../api/node-settings.ts";
 import { maintenanceBlockers } from "../drain/drain-node.ts";
-import { hasOtherHost } from "../drain/nodes.ts";
+import { countsAsUnavailable, hasOtherHost, isCordonedByUser } from "../drain/nodes.ts";
 import type { NodeFacts } from "../host/node-facts.ts";
 import type { PackageUpdate } from "../packages/parse-updates.ts";
 import { previewUpdates, type UpdateSelection } from "../packages/updates.ts";
@@ -58,7 +57,7 @@ export function isDue(task: MaintenanceTask, plan: HostPlan): boolean {
   return plan.record !== undefined || needsDrain(task, plan);
 }
 
-/** Whether a Node counts against `maxUnavailable`. Pure. */
+/** Whether a Node already takes no pods, so that it goes first. Pure. */
 export function isUnavailable({ ready, schedulable }: NodeFacts): boolean {
   return !ready || !schedulable;
 }
@@ -158,7 +157,12 @@ function poolProblems(
     due.some((plan) => plan.host.name === name && !isCordonedByUser(plan.node));
   const away = hosts.filter((other) => {
     const node = nodes.get(other.nodeName);
-    return node !== undefined && isInPool(node, poolOf(host)) && isUnavailable(node) && !returns(other);
+    return (
+      node !== undefined &&
+      isInPool(node, poolOf(host)) &&
+      countsAsUnavailable(node, nodes, host.nodeName) &&
+      !returns(other)
+    );
   });
   const { maxUnavailable = 1 } = host;
   if (away.length < maxUnavailable) return [];
@@ -166,10 +170,6 @@ function poolProblems(
   const message = `${names} of the same pool is NotReady or cordoned, and maxUnavailable is ${String(maxUnavailable)}`;
   const fix = `Repair or uncordon ${names}, or select only the unavailable hosts with --host`;
   return [{ code: "KEELSON_NODE_NOT_READY", where: host.name, message, fix }];
-}
-
-function isCordonedByUser({ schedulable, annotations }: NodeFacts): boolean {
-  return !schedulable && !(drainAnnotation in annotations);
 }
 
 function notJoined({ kind }: MaintenanceTask, { name, nodeName }: MaintainedHost): KeelsonError {

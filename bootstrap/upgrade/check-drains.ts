@@ -2,6 +2,7 @@ import { minorOf } from "../../clusters/kubernetes-versions.ts";
 import { KeelsonError, type Problem, ProblemsError } from "../../internal/errors.ts";
 import type { KubeClient } from "../../internal/kube/client.ts";
 import type { DrainPolicy } from "../../internal/kube/drain-blockers.ts";
+import { controlPlaneLabel } from "../../internal/names/platform-constants.ts";
 import { openClient } from "../api/cluster-api.ts";
 import { maintenanceBlockers } from "../drain/drain-node.ts";
 import { listNodes } from "../drain/nodes.ts";
@@ -12,6 +13,8 @@ export interface UpgradeDrains {
   readonly cluster: { readonly name: string; readonly kubernetes: string };
   /** The drain policy of each declared Node, by name. */
   readonly policies: Readonly<Record<string, DrainPolicy>>;
+  /** Whether the run updates apps before it drains workers, so that budgets there only cause a warning. @default false */
+  readonly updatesApps?: boolean;
 }
 
 /**
@@ -38,13 +41,13 @@ export async function checkDrains(
 /** The pods that cannot be evicted from the nodes that the upgrade drains. */
 export async function upgradeDrainBlockers(
   client: KubeClient,
-  { cluster, policies }: UpgradeDrains,
+  { cluster, policies, updatesApps = false }: UpgradeDrains,
   signal: AbortSignal,
   onWarning?: Operation["onWarning"],
 ): Promise<readonly Problem[]> {
   const nodes = await listNodes(client, signal);
   const problems: Problem[] = [];
-  for (const [name, { kubeletVersion }] of nodes) {
+  for (const [name, { kubeletVersion, labels }] of nodes) {
     if (minorOf(kubeletVersion) === minorOf(cluster.kubernetes) || !(name in policies)) continue;
     const warn = (message: string): void => onWarning?.({ host: name, message });
     problems.push(
@@ -52,6 +55,7 @@ export async function upgradeDrainBlockers(
         policy: policies[name],
         signal,
         nodes,
+        defersBudgets: updatesApps && !(controlPlaneLabel in labels),
         onWarning: warn,
       })),
     );

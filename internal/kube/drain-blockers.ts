@@ -29,6 +29,8 @@ export interface DrainPolicy {
 export interface DrainSettings extends DrainPolicy {
   /** Whether the node is uncordoned afterwards, so that pods with local volumes can wait for it. @default false */
   readonly comesBack?: boolean;
+  /** For a check ahead of a drain: whether budgets only cause a warning, because the run may relax them. @default false */
+  readonly defersBudgets?: boolean;
   /** Selects pods that are not evicted. @default - none */
   readonly stays?: (pod: Pod) => boolean;
 }
@@ -57,19 +59,40 @@ export async function readDrainFacts(
     pods.length === 0 ? [] : api.list(PodDisruptionBudget),
     hasClaims ? api.list(PersistentVolume) : [],
   ]);
-  const pinned =
-    comesBack === true && force !== true ? pods.filter((pod) => isPinned(pod, budgets, volumes)) : [];
+  const pinned = comesBack === true && force !== true ? pinnedPods({ pods, budgets, volumes }) : [];
   return { pods: pods.filter((pod) => !pinned.includes(pod)), pinned, budgets, volumes };
 }
 
-/** Whether a pod has a local volume, and a PodDisruptionBudget that protects it as the only replica. */
-function isPinned(
-  pod: Pod,
-  budgets: readonly PodDisruptionBudget[],
-  volumes: readonly PersistentVolume[],
-): boolean {
-  const isOnlyReplica = budgets.every((budget) => !covers(budget, pod) || budget.status?.expectedPods === 1);
-  return isOnlyReplica && isPermanentlyBlocked(pod, budgets) && localVolumeReasons(pod, volumes).length > 0;
+/**
+ * The pods with local volumes that their budget holds on the node: an only replica, or more pods than it can spare. The
+ * first of those to be evicted could not start elsewhere, so the budget would never release the last.
+ */
+function pinnedPods({ pods, budgets, volumes }: DrainFacts): readonly Pod[] {
+  const immovable = pods.filter((pod) => localVolumeReasons(pod, volumes).length > 0);
+  const isOnlyReplica = (pod: Pod): boolean =>
+    budgets.every((budget) => !covers(budget, pod) || budget.status?.expectedPods === 1);
+  // An operator moves pods between its budgets, as in a switchover, so they count as one.
+  const groups = Map.groupBy(budgets.filter(isCurrent), (budget) => operatorOf(budget)?.uid ?? budget);
+  const crowded = [...groups.values()].flatMap((group) => {
+    // Members of a hosted etcd must never restart together.
+    const own = immovable.filter(
+      (pod) => etcdMembersOf(pod) === undefined && group.some((each) => covers(each, pod)),
+    );
+    const spare = sparePods(group);
+    return spare > 0 && own.length > spare ? own : [];
+  });
+  return immovable.filter(
+    (pod) => crowded.includes(pod) || (isOnlyReplica(pod) && isPermanentlyBlocked(pod, budgets)),
+  );
+}
+
+/** How many pods the budgets let go at full health. An operator is expected to release at least one. */
+function sparePods(budgets: readonly PodDisruptionBudget[]): number {
+  const counts = budgets.map(({ status: { expectedPods = 0, desiredHealthy = 0 } = {} }) =>
+    Math.max(0, expectedPods - desiredHealthy),
+  );
+  const total = counts.reduce((sum, count) => sum + count, 0);
+  return budgets.some(operatorOf) ? Math.max(1, total) : total;
 }
 
 /**
@@ -88,7 +111,7 @@ export function refuseBlockedDrain(node: string, facts: DrainFacts, policy: Drai
  */
 export function drainBlockers(
   facts: DrainFacts,
-  { force, deleteEmptyDir = true, comesBack = false }: DrainSettings = {},
+  { force, deleteEmptyDir = true, comesBack = false, defersBudgets = false }: DrainSettings = {},
 ): readonly Problem[] {
   const beforeRemoval = comesBack ? "" : " and run `pulumi up` once before you remove the host";
   const forceFix = `or set drain.force on the host's pool or control plane${beforeRemoval}`;
@@ -100,7 +123,7 @@ export function drainBlockers(
         : [
             ...unmanagedPodReasons(pod),
             ...localVolumeReasons(pod, comesBack ? [] : facts.volumes),
-            ...budgetReasons(pod, facts.budgets),
+            ...budgetReasons(pod, defersBudgets ? [] : facts.budgets),
           ]),
       ...(deleteEmptyDir ? [] : emptyDirReasons(pod)),
     ];
@@ -113,13 +136,32 @@ export function drainBlockers(
   });
 }
 
-/** Warns of the pods that stay on the node, of outages of hosted clusters, and of the pods whose eviction waits for an operator. Pure. */
-export function drainWarnings(facts: DrainFacts): readonly string[] {
+/** Warns of the pods that stay on the node, of outages of hosted clusters, and of the pods whose eviction waits for an operator or a budget. Pure. */
+export function drainWarnings(
+  facts: DrainFacts,
+  { defersBudgets, force }: DrainSettings = {},
+): readonly string[] {
   const staying = (facts.pinned ?? []).map(
     (pod) =>
-      `pod ${podName(pod)} is not evicted: it has a local volume, and its PodDisruptionBudget allows no eviction. It stays on the node, and is unavailable while it restarts there`,
+      `pod ${podName(pod)} is not evicted: it has a local volume, and its PodDisruptionBudget cannot spare the pods of this node. It stays on the node, and is unavailable while it restarts there`,
   );
-  return [...staying, ...loneMemberWarnings(facts), ...operatorWarnings(facts)];
+  const deferred = defersBudgets === true && force !== true ? budgetWarnings(facts) : [];
+  return [...staying, ...deferred, ...loneMemberWarnings(facts), ...operatorWarnings(facts)];
+}
+
+/** How to get a pod off its node by hand. Editing its budget would not last, because `pulumi up` repairs that drift. Pure. */
+export function bypassAdvice({ metadata: { namespace, name }, spec }: Pod): string {
+  const node = spec?.nodeName ?? "";
+  return `accept the disruption with \`kubectl cordon ${node} && kubectl delete pod --namespace ${namespace} ${name}\` (uncordon the node after its drain if it stays)`;
+}
+
+function budgetWarnings({ pods, budgets }: DrainFacts): readonly string[] {
+  return pods.flatMap((pod) =>
+    budgetReasons(pod, budgets).map(
+      ([message, fix]) =>
+        `pod ${podName(pod)} ${message}. Unless this run changes that, it will fail at the drain. ${fix}`,
+    ),
+  );
 }
 
 function loneMemberWarnings({ pods, volumes }: DrainFacts): readonly string[] {
@@ -187,7 +229,7 @@ function budgetReasons(pod: Pod, budgets: readonly PodDisruptionBudget[]): reado
     return [
       [
         `matches several PodDisruptionBudgets (${names}), and Kubernetes refuses to evict such a pod`,
-        "Delete all but one of them",
+        `Delete all but one of them, or ${bypassAdvice(pod)}`,
         "force",
       ],
     ];
@@ -198,7 +240,7 @@ function budgetReasons(pod: Pod, budgets: readonly PodDisruptionBudget[]): reado
       const required = String(status.desiredHealthy ?? 0);
       const expected = String(status.expectedPods ?? 0);
       const message = `is protected by PodDisruptionBudget ${names}, which requires ${required} of ${expected} pods to be healthy and so never allows an eviction`;
-      return [message, "Add a replica, relax the PodDisruptionBudget", "force"];
+      return [message, `Add a replica, relax the PodDisruptionBudget, or ${bypassAdvice(pod)}`, "force"];
     });
 }
 
@@ -211,12 +253,15 @@ function covers({ metadata, spec }: PodDisruptionBudget, pod: Pod): boolean {
   return metadata.namespace === pod.metadata.namespace && selects(spec?.selector, pod.metadata.labels);
 }
 
-/**
- * Whether the budget requires every one of its pods, so that waiting cannot help. An outdated status proves nothing.
- */
+/** An outdated status proves nothing. */
+function isCurrent({ metadata, status }: PodDisruptionBudget): boolean {
+  return status?.observedGeneration === metadata.generation;
+}
+
+/** Whether the budget requires every one of its pods, so that waiting cannot help. */
 function neverAllowsEviction(budget: PodDisruptionBudget, pod: Pod): boolean {
-  const { metadata, status = {} } = budget;
-  if (status.observedGeneration !== metadata.generation || status.disruptionsAllowed !== 0) return false;
+  const { status = {} } = budget;
+  if (!isCurrent(budget) || status.disruptionsAllowed !== 0) return false;
   if (!isConditionTrue(pod, "Ready") && allowsUnhealthyEviction(budget)) return false;
   return (status.expectedPods ?? 0) <= (status.desiredHealthy ?? 0);
 }

@@ -2,7 +2,7 @@ import { KeelsonError, throwIfAborted } from "../errors.ts";
 import { pause } from "../waiting/pause.ts";
 import { KubeApi } from "./api.ts";
 import type { KubeClient } from "./client.ts";
-import { isPermanentlyBlocked, readDrainFacts, refuseBlockedDrain } from "./drain-blockers.ts";
+import { bypassAdvice, isPermanentlyBlocked, readDrainFacts, refuseBlockedDrain } from "./drain-blockers.ts";
 import type { DrainSettings } from "./drain-blockers.ts";
 import { hasStatus, KubeError } from "./errors.ts";
 import { Node, Pod, type PodDisruptionBudget } from "./model/kinds.ts";
@@ -119,7 +119,7 @@ async function evictAll(client: KubeClient, node: string, options: Eviction): Pr
     throwIfAborted(signal, `drain node "${node}"`);
     const pods = await remainingPods(client, node, options);
     if (pods.length === 0) return;
-    const isLate = Date.now() > deadline;
+    const isLate = Date.now() >= deadline;
     const waits = await evictPods(client, pods, { ...options, isLate });
     const line = [`draining: ${countOf(pods)} left to evict`, ...waits.slice(0, 1)].join("; ");
     if (line !== lastLine) options.onProgress?.(line);
@@ -210,11 +210,13 @@ function isGone(error: unknown): boolean {
 
 function drainTimeoutError(node: string, pods: readonly Pod[], waits: readonly string[]): KeelsonError {
   const why = waits.length > 0 ? `; ${waits.join("; ")}` : "";
+  const blocked = pods.find(({ metadata }) => metadata.deletionTimestamp === undefined);
+  const bypass = blocked ? `, or ${bypassAdvice(blocked)}` : "";
   return new KeelsonError(
     "KEELSON_TIMEOUT",
     `Cannot drain node "${node}": timed out waiting for these pods to be evicted: ${pods.map(podName).join(", ")}${why}`,
     {
-      fix: "Check their PodDisruptionBudgets and finalizers with `kubectl describe`, or raise drain.timeoutSeconds. Then run the same command again",
+      fix: `Check their PodDisruptionBudgets and finalizers with \`kubectl describe\`, or raise drain.timeoutSeconds${bypass}. Then run the same command again`,
     },
   );
 }

@@ -2,11 +2,13 @@ import assert from "node:assert/strict";
 import { nodePatch } from "../../../bootstrap/api/node-settings.ts";
 import {
   drainForMaintenance,
+  drainForRemoval,
   maintenanceBlockers,
   returnToService,
 } from "../../../bootstrap/drain/drain-node.ts";
 import { parseNode } from "../../../bootstrap/host/node-facts.ts";
 import { kubeClient, type KubeClient } from "../../../internal/kube/client.ts";
+import { operationOn } from "../../support/bootstrap/bootstrap.ts";
 import { FakeCluster, fakeNode, fakePod, fakeVolume } from "../../support/kube/fake-cluster.ts";
 
 const excluded = "node.kubernetes.io/exclude-from-external-load-balancers";
@@ -45,7 +47,7 @@ function strictBudget(pods: number): object {
   };
 }
 
-describe("the drain of a node for maintenance", () => {
+describe("the drain of a node", () => {
   let cluster: FakeCluster;
   let client: KubeClient;
 
@@ -112,6 +114,73 @@ describe("the drain of a node for maintenance", () => {
     assert.deepEqual(blockers, []);
     assert.match(warnings.join(), /^pod shop\/db is not evicted/);
     assert.deepEqual([...cluster.pods.keys()], ["db"]);
+  });
+
+  for (const [roles, staying] of [
+    [["replica", "replica"], 2],
+    [["primary", "replica"], 2],
+    [["replica"], 0],
+    [["primary"], 0],
+  ] as const) {
+    it(`${staying > 0 ? "keeps" : "evicts"} a database's ${roles.join(" and ")} with local volumes`, async () => {
+      const pods = roles.map((role, index) => ({
+        ...fakePod(`db-${index}`, "cp1", { labels: { role } }),
+        spec: database.spec,
+      }));
+      await begin(two, pods);
+      // The budgets of three instances, as in CloudNativePG's pkg/specs/poddisruptionbudget.go.
+      const ownerReferences = [
+        { apiVersion: "postgresql.cnpg.io/v1", kind: "Cluster", name: "db", uid: "u" },
+      ];
+      cluster.lists["poddisruptionbudgets"] = ["primary", "replica"].map((role, spare) => ({
+        metadata: { name: role, namespace: "shop", ownerReferences },
+        spec: { selector: { matchLabels: { role } } },
+        status: { disruptionsAllowed: spare, desiredHealthy: 1, expectedPods: 1 + spare },
+      }));
+      const warnings: string[] = [];
+
+      await maintenanceBlockers(client, "cp1", { ...run, onWarning: (line) => warnings.push(line) });
+      await drainForMaintenance(client, "cp1", run);
+
+      assert.equal(cluster.pods.size, staying);
+      assert.equal(warnings.filter((line) => line.includes("is not evicted")).length, staying);
+    });
+  }
+
+  for (const [role, preview, isRefused] of [
+    ["worker", true, false],
+    ["worker", false, true],
+    ["controlPlane", true, true],
+  ] as const) {
+    it(`${isRefused ? "refuses" : "warns of"} a strict budget in the ${preview ? "preview" : "update"} that removes a ${role}`, async () => {
+      await begin(two, [fakePod("db", "cp1", { labels: { app: "db" } })]);
+      cluster.lists["poddisruptionbudgets"] = [strictBudget(1)];
+      const warnings: string[] = [];
+      const { operation } = operationOn([], { preview, onWarning: ({ message }) => warnings.push(message) });
+      const command = /`kubectl cordon cp1 && kubectl delete pod --namespace shop db`/;
+
+      const removal = drainForRemoval(
+        operation,
+        client,
+        { name: "cp1", nodeName: "cp1", role },
+        { hasKubelet: true },
+      );
+
+      await (isRefused ? assert.rejects(removal, command) : removal);
+      assert.equal(command.test(warnings.join()), !isRefused);
+      assert.deepEqual(cluster.changes, []);
+    });
+  }
+
+  it("waits for neither a budget nor a terminating pod if the kubelet is dead", async () => {
+    await begin(two, [database, fakePod("web", "cp1", { deletionTimestamp: "2026-01-01T00:00:00Z" })]);
+    const refusal = { status: 429, body: { details: { causes: [{ reason: "DisruptionBudget" }] } } };
+    cluster.answer = ({ path }) => (path.endsWith("/eviction") ? refusal : undefined);
+    const host = { name: "cp1", nodeName: "cp1", role: "worker" } as const;
+
+    await drainForRemoval(operationOn([]).operation, client, host, { hasKubelet: false });
+
+    assert.equal(cluster.changes.filter((line) => line.endsWith("/eviction")).length, 1);
   });
 
   it("refuses a budget that protects several such replicas", async () => {

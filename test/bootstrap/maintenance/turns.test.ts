@@ -113,7 +113,17 @@ describe("the turns of a patch or reboot", () => {
     assert.deepEqual(events, ["start w1", "start w2", "finish w2"]);
   });
 
-  it("are refused beforehand if a user's cordon uses up maxUnavailable", async () => {
+  it("are not held up by a user's cordon", async () => {
+    const plans = ["w1", "w2", "w3"].map((name) => planOf(name, { pool: "a", isCordoned: name === "w2" }));
+    const done: string[] = [];
+
+    await checkPlans(maintenanceOf(plans), new Map(plans.map(({ host, node }) => [host.name, node])), plans);
+    await inTurns(maintenanceOf(plans), plans, ({ host }) => Promise.resolve(void done.push(host.name)));
+
+    assert.deepEqual(done, ["w2", "w1", "w3"]);
+  });
+
+  it("are refused beforehand if a user's cordon leaves no node for the evicted pods", async () => {
     const plans = [planOf("w1", { pool: "a" }), planOf("w2", { pool: "a", isCordoned: true })];
     const nodes = new Map(plans.map(({ host, node }) => [host.name, node]));
 

@@ -80,6 +80,27 @@ describe("the drains of an upgrade", () => {
     );
   });
 
+  it("only warn of a budget on a worker if the run may relax it first", async () => {
+    const status = { disruptionsAllowed: 0, desiredHealthy: 2, expectedPods: 2 };
+    cluster.lists["poddisruptionbudgets"] = [
+      { metadata: { name: "all", namespace: "shop" }, spec: { selector: {} }, status },
+    ];
+    const warnings: string[] = [];
+    const coming = { cluster: { name: "edge", kubernetes: "1.36.3" }, policies: { w1: {} } };
+    const { signal } = new AbortController();
+
+    const refused = await upgradeDrainBlockers(client, coming, signal);
+    const deferred = await upgradeDrainBlockers(
+      client,
+      { ...coming, updatesApps: true },
+      signal,
+      ({ message }) => warnings.push(message),
+    );
+
+    assert.deepEqual([refused.length, deferred.length], [1, 0]);
+    assert.match(warnings.join(), /PodDisruptionBudget "all".* will fail at the drain/);
+  });
+
   it("leave a node cordoned after a failure if its pool says so", async () => {
     cluster.answer = ({ path }) => (path.endsWith("/eviction") ? { status: 403, body: {} } : undefined);
 
