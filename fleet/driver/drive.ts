@@ -1,6 +1,6 @@
 import { advanceRollout, type RolloutEvent } from "../waves/advance-rollout.ts";
 import { type ExitCode, nextStep, type Step, type RolloutTargets, withRollout } from "../waves/next-step.ts";
-import type { RolloutState } from "../waves/rollout.ts";
+import { type RolloutState, strandedIn } from "../waves/rollout.ts";
 import { isOpen, type MaintenanceWindow, nextOpening } from "../../clusters/maintenance-window.ts";
 import { throwIfAborted } from "../../internal/errors.ts";
 import { Limiter } from "../../internal/waiting/limiter.ts";
@@ -65,7 +65,7 @@ class Driver {
       const step = nextStep(this.#rollout);
       const exitCode = step.do === "stop" ? step.exitCode : await this.#perform(step);
       if (exitCode === undefined) continue;
-      const { reason } = this.#rollout;
+      const reason = reasonOf(this.#rollout);
       this.#emit({ type: "ends", app, exitCode, ...(reason !== undefined && exitCode !== 0 && { reason }) });
       return exitCode;
     }
@@ -125,17 +125,39 @@ class Driver {
       cluster,
       outcome: await update.of(cluster),
     }));
-    await Promise.all(outcomes.map(({ cluster, outcome }) => this.#report(kind, cluster, outcome)));
+    await parallel(
+      outcomes,
+      { ...this.#parallelOptions("wait for"), where: ({ cluster }) => cluster, limit: outcomes.length },
+      ({ cluster, outcome }) => this.#report(kind, cluster, outcome),
+    );
   }
 
   async #report(kind: "advance" | "revert", cluster: string, outcome: UpdateOutcome): Promise<void> {
     if (outcome.state === "failed") {
       await this.#dispatch({ type: "failed", cluster, reason: outcome.reason });
     } else if (outcome.state === "silent") await this.#dispatch({ type: "silent", cluster });
+    else if (kind === "revert" && outcome.state === "applied")
+      await this.#verifyRollback(cluster, outcome.version);
     else {
       if (outcome.state === "applied") this.#versions.set(cluster, outcome.version);
       await this.#dispatch({ type: kind === "advance" ? "applied" : "reverted", cluster });
     }
+  }
+
+  /** The probes and the soak time are left out: they were written for the new release, and metrics still show its errors. */
+  async #verifyRollback(cluster: string, version: string): Promise<void> {
+    const { app, rules } = this.#rollout;
+    const { signal = new AbortController().signal } = this.#options;
+    const request = {
+      version,
+      deadlineMs: rules.deadlineSeconds * 1000,
+      soakMs: 0,
+      limiter: this.#limiter,
+      signal,
+    };
+    const health = await this.#backend.verify(app, cluster, request);
+    if (health.state === "verified") await this.#dispatch({ type: "reverted", cluster });
+    else await this.#report("revert", cluster, health);
   }
 
   async #verify(clusters: readonly string[]): Promise<void> {
@@ -249,4 +271,12 @@ class Driver {
   #emit(event: FleetEvent): void {
     this.#options.onEvent?.(event);
   }
+}
+
+function reasonOf(rollout: RolloutState): string | undefined {
+  const { app, reason } = rollout;
+  const stranded = strandedIn(rollout);
+  if (stranded.length === 0) return reason;
+  const failure = `the rollback has failed on ${stranded.join(", ")}. Run \`keelson fleet rollback ${app}\` to retry it`;
+  return reason === undefined ? failure : `${failure}. Why the release failed: ${reason}`;
 }

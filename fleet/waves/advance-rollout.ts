@@ -1,6 +1,6 @@
 import { KeelsonError } from "../../internal/errors.ts";
 import { clustersToRevert } from "./next-step.ts";
-import { membersIn } from "./rollout.ts";
+import { membersIn, strandedIn } from "./rollout.ts";
 import type { RolloutState, Target, TargetState } from "./rollout.ts";
 
 /** An event that advances a rollout. Late or repeated events have no effect. */
@@ -13,7 +13,7 @@ export type RolloutEvent =
   | { readonly type: "expired" }
   /** The user halts the rollout. `reason` is shown in messages. */
   | { readonly type: "halt"; readonly reason: string }
-  /** The user requests a rollback to the previous releases. */
+  /** The user requests a rollback to the previous releases. One that has failed on some clusters is retried there. */
   | { readonly type: "rollback" }
   /** The user resumes a halted rollout. The failed and unreachable clusters of its wave are retried. */
   | { readonly type: "resume" };
@@ -73,8 +73,7 @@ type ControlEvent = Extract<
 // Events for the rollout as a whole. Each applies only in some phases.
 function applyControlEvent(rollout: RolloutState, event: ControlEvent): RolloutState {
   const { phase, wave } = rollout;
-  if (event.type === "rollback")
-    return phase === "backward" || phase === "rolledBack" ? rollout : { ...rollout, phase: "backward" };
+  if (event.type === "rollback") return startRollback(rollout);
   if (event.type === "resume") return phase === "halted" ? resumeHalted(rollout) : rollout;
   if (phase !== "forward") return rollout;
   if (event.type === "approved" || event.type === "opened")
@@ -82,6 +81,17 @@ function applyControlEvent(rollout: RolloutState, event: ControlEvent): RolloutS
   if (event.type === "halt") return { ...rollout, phase: "halted", reason: event.reason };
   const reason = `wave "${nameOf(rollout)}" did not finish within deadlineSeconds`;
   return change({ ...rollout, reason }, membersOf(rollout), [["waiting", "touched", "applied"], "failed"]);
+}
+
+function startRollback(rollout: RolloutState): RolloutState {
+  if (rollout.phase === "backward") return rollout;
+  if (rollout.phase !== "rolledBack") return { ...rollout, phase: "backward" };
+  const stranded = strandedIn(rollout);
+  if (stranded.length === 0) return rollout;
+  const wave = rollout.waves.findLastIndex(({ clusters }) =>
+    clusters.some((name) => stranded.includes(name)),
+  );
+  return change({ ...rollout, phase: "backward", wave }, stranded, [["stranded"], "reverting"]);
 }
 
 // Hours may have passed, so the maintenance window is checked again.

@@ -1,6 +1,6 @@
 import { withReleases } from "../lock/lock.ts";
 import type { FleetLock } from "../lock/lock.ts";
-import { membersIn } from "./rollout.ts";
+import { membersIn, strandedIn } from "./rollout.ts";
 import type { RolloutState, TargetState } from "./rollout.ts";
 import type { MaintenanceWindow } from "../../clusters/maintenance-window.ts";
 
@@ -21,7 +21,7 @@ export type Step =
 /** Release digests by cluster name. */
 export type RolloutTargets = Readonly<Record<string, string | null>>;
 
-/** The result of a rollout: 0 complete, 2 halted, 3 rolled back, 4 still pending on some clusters. */
+/** The result of a rollout: 0 complete, 2 halted or not fully rolled back, 3 rolled back, 4 still pending on some clusters. */
 export type ExitCode = 0 | 2 | 3 | 4;
 
 /**
@@ -85,8 +85,9 @@ function releasesOf({ targets }: RolloutState, names: readonly string[], key: "f
   return Object.fromEntries(names.map((name) => [name, targets[name]?.[key] ?? null]));
 }
 
-function exitCodeOf({ phase, targets }: RolloutState): ExitCode {
+function exitCodeOf(rollout: RolloutState): ExitCode {
+  const { phase, targets } = rollout;
   if (phase === "halted") return 2;
-  if (phase === "rolledBack") return 3;
+  if (phase === "rolledBack") return strandedIn(rollout).length === 0 ? 3 : 2;
   return Object.values(targets).every(({ state }) => state === "verified") ? 0 : 4;
 }

@@ -46,8 +46,8 @@ export interface Target {
 
 /**
  * The states of a cluster. `touched` is saved before an update starts, so the cluster may or may not have the new
- * release. `silent` was unreachable and gets its release once it responds again. `stranded` is the same during a
- * rollback.
+ * release. `silent` was unreachable and gets its release once it responds again. `stranded` was unreachable or has
+ * failed during a rollback.
  */
 export const targetStates = [
   "waiting",
@@ -108,6 +108,11 @@ export function startRollout({ app, rules, waves, from, to }: RolloutStart): Rol
   );
   const phase = all.length === 0 ? "done" : "forward";
   return { app, rules, waves: all, phase, wave: 0, approved: -1, targets: Object.fromEntries(targets) };
+}
+
+/** The clusters on which a rollback has not restored the app. */
+export function strandedIn({ targets }: RolloutState): readonly string[] {
+  return Object.keys(targets).filter((name) => targets[name]?.state === "stranded");
 }
 
 /** The clusters of a wave that are in one of these states, sorted by name. */

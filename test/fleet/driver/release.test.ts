@@ -149,7 +149,11 @@ describe("keelson fleet up", () => {
     await assert.rejects(up(two), { code: "KEELSON_COMMAND_FAILED" });
     fleet.update = () =>
       Promise.resolve({
-        of: () => Promise.resolve({ state: "applied", version: `version of ${two}` } as const),
+        of: (cluster) =>
+          Promise.resolve({
+            state: "applied",
+            version: `version of ${fleet.lock.releases["shop"]?.[cluster]}`,
+          } as const),
       });
 
     assert.equal(await up(two), 3);

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
+import { describeEvent } from "../../../cli/fleet/describe-event.ts";
 import { release, rollBack } from "../../../fleet/driver/release.ts";
 import { digestOf, FakeFleet, offerOf, restartUntilDone } from "../../support/fleet/fake-fleet.ts";
 
@@ -62,6 +63,27 @@ describe("keelson fleet rollback", () => {
       }),
       { numRuns: 200 },
     ));
+
+  it("fails if the previous release is unhealthy on a cluster, restores the others, and can be retried", async () => {
+    const fleet = new FakeFleet();
+    await release(fleet, "shop", offerOf(one, waves));
+    await release(fleet, "shop", offerOf(two, waves));
+    fleet.broken.set(one, "eu2");
+    fleet.unreachable.add("us1");
+    const lines: string[] = [];
+
+    const exitCode = await rollBack(fleet, "shop", { onEvent: (event) => lines.push(describeEvent(event)) });
+
+    assert.deepEqual([exitCode, fleet.runs.get("eu1"), fleet.runs.get("us1")], [2, one, two]);
+    assert.match(
+      lines.at(-1) ?? "",
+      /halted: the rollback has failed on eu2, us1.*keelson fleet rollback shop/u,
+    );
+    fleet.broken.clear();
+    fleet.unreachable.clear();
+    assert.equal(await rollBack(fleet, "shop"), 3);
+    assert.deepEqual(new Set(fleet.runs.values()), new Set([one]));
+  });
 
   it("removes the app from clusters that did not have it", async () => {
     const fleet = new FakeFleet();

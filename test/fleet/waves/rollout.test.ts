@@ -129,13 +129,18 @@ describe("A rollout, whatever fails and whenever its driver is killed", () => {
         const simulation = new SimulatedRollout(start, luck);
         if (simulation.run() !== 3) simulation.tell({ type: "rollback" });
 
-        assert.equal(simulation.run(), 3);
+        const exitCode = simulation.run();
         const { rollout, lock, world } = simulation;
+        assert.equal(
+          exitCode,
+          Object.values(rollout.targets).some(({ state }) => state === "stranded") ? 2 : 3,
+        );
         for (const [name, { from, state }] of Object.entries(rollout.targets)) {
           assert.equal(lock.releases["shop"]?.[name] ?? null, from);
           assert.ok(state === "stranded" || world.get(name) === from);
         }
-        for (const event of allEvents(rollout)) assert.deepEqual(advanceRollout(rollout, event), rollout);
+        const events = allEvents(rollout).filter(({ type }) => exitCode === 3 || type !== "rollback");
+        for (const event of events) assert.deepEqual(advanceRollout(rollout, event), rollout);
       }),
       runs,
     );
