@@ -1,6 +1,13 @@
 // Waiting for a Job or a hook's Pod, and deleting one before it runs again.
-import { integer, valueAt } from "../internal/kube/model/fields.ts";
-import { hasRevision, declaredRevision, immutableJobFields, resultOf } from "../internal/kube/model/job.ts";
+import { valueAt } from "../internal/kube/model/fields.ts";
+import {
+  hasRevision,
+  declaredRevision,
+  immutableJobFields,
+  isJob,
+  isRunning,
+  resultOf,
+} from "../internal/kube/model/job.ts";
 import { describeCommand } from "../internal/kube/model/object-id.ts";
 import { type KubeObject, nameOf } from "../internal/kube/model/object.ts";
 import { retryOnConflict } from "./api/retry-on-conflict.ts";
@@ -45,24 +52,23 @@ export async function waitForResult(
   return problem;
 }
 
-/** Waits until no pod of a live Job is running. One that cannot start does not count. */
+/** Waits until a live Job is not running, because stopping a migration halfway can do harm. Other kinds need no wait. */
 export async function waitUntilIdle(session: Session, job: KubeObject, timeoutMs: number): Promise<void> {
+  if (!isJob(job) || resultOf(job) !== undefined) return;
   await poll(session, {
     what: `the earlier ${nameOf(job)} to finish`,
     deadlineMs: timeoutMs,
     check: async () => {
-      const running = integer(await findSameObject(session, job), "status.ready") ?? 0;
-      return running === 0
-        ? []
-        : [
-            `it is running; to stop it, run \`kubectl delete job ${job.metadata.name} -n ${job.metadata.namespace ?? ""}\``,
-          ];
+      const live = await findSameObject(session, job);
+      const stop = `kubectl delete job ${job.metadata.name} -n ${job.metadata.namespace ?? ""}`;
+      return live !== undefined && isRunning(live) ? [`it is running; to stop it, run \`${stop}\``] : [];
     },
   });
 }
 
-/** Deletes an object and waits until it is gone. A Job's pods must have stopped too, so that two runs never overlap. */
+/** Deletes an object and waits until it is gone. A running Job may finish first, and its pods must have stopped, so that two runs never overlap. */
 export async function deleteAndWait(session: Session, live: KubeObject, timeoutMs: number): Promise<void> {
+  await waitUntilIdle(session, live, timeoutMs);
   await retryOnConflict(session, `delete ${nameOf(live)}`, async () => {
     const current = await findSameObject(session, live);
     if (current !== undefined) await deleteObject(session, current);

@@ -16,6 +16,7 @@ import type { Action, Session } from "../api/session.ts";
 import { describeCommand } from "../../internal/kube/model/object-id.ts";
 import type { Step } from "../plan/step.ts";
 import { deleteAndWait } from "../jobs.ts";
+import { unblockWorkload } from "./unblock-workload.ts";
 
 const maxRereads = 3;
 
@@ -23,8 +24,10 @@ export interface StepOptions {
   readonly rules: Rules;
   /** How long to wait for a terminating object to disappear, in milliseconds. */
   readonly briefTimeoutMs: number;
-  /** How long the pods of a Job that is replaced may take to stop, in milliseconds. */
+  /** How long a Job that is replaced may take to finish, in milliseconds. */
   readonly timeoutMs: number;
+  /** Runs once an object has been written, before anything waits for it. */
+  readonly onApplied?: (key: string) => Promise<void>;
 }
 
 /** Applies one step of a plan and returns what happened to the object. */
@@ -36,6 +39,8 @@ export async function applyStep(session: Session, step: Step, options: StepOptio
   }
   for (const obsolete of step.deleteFirst) await deleteAndWait(session, obsolete, options.timeoutMs);
   if (step.isUpToDate) {
+    // An interrupted run may have applied it.
+    if (step.live !== undefined) await unblockWorkload(session, step.live, options.briefTimeoutMs);
     session.emit({ type: "object", object: wanted.key, action: "unchanged", changes: [] });
     return "unchanged";
   }
@@ -43,6 +48,8 @@ export async function applyStep(session: Session, step: Step, options: StepOptio
   const { live, after } = await sendStep(session, current, options.rules);
   if (step.isAdopted && live !== undefined)
     await dropManagers(session, after, [...installers, ...formerSetManagers(live, options.rules.manager)]);
+  await options.onApplied?.(wanted.key);
+  await unblockWorkload(session, after, options.briefTimeoutMs);
   const changes = diffObjects(live, after, { ignore: ownMetadataPaths });
   const action = actionOf(live, after, {
     wasApplied: isApplied(live, step),

@@ -88,17 +88,22 @@ export async function apply(
     record: { ...widened, hooks: hooks.started },
     before: seen.parent,
   });
-  const lifted = await rollout.start();
-  const applied = await applyBatches(session, batches, { ...context, done: early?.step });
+  await rollout.start();
+  const applied = await rollout.explainingTimeout(() =>
+    applyBatches(session, batches, { ...context, done: early?.step, onApplied: rollout.onApplied }),
+  );
   // Hooks that have succeeded must not run again just because the wait fails.
   const hookedParent = await writeParent(session, owner, {
     record: { ...widened, hooks: hooks.finished },
     before: widenedParent,
   });
-  const switched = await rollout.finish();
+  const switched = await rollout.explainingTimeout(() => rollout.finish());
   // The old objects stay until the new ones work, because the old pods may still use them.
   if (context.waits)
-    await waitUntilReady(session, unfinished(decision.steps), { inventory, timeoutMs: context.timeoutMs });
+    await rollout.explainingTimeout(() =>
+      waitUntilReady(session, unfinished(decision.steps), { inventory, timeoutMs: context.timeoutMs }),
+    );
+  await rollout.waitForDroppedJobs();
   const pruned = await pruneWithHooks(
     session,
     { ...decision, leftovers: rollout.leftovers },
@@ -119,7 +124,7 @@ export async function apply(
     release: release.digest,
     objects: [
       ...(early === undefined ? [] : [early.applied]),
-      ...lifted,
+      ...rollout.lifted,
       ...applied,
       ...switched,
       ...rollout.withoutTemporary(pruned.objects),

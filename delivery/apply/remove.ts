@@ -7,6 +7,7 @@ import type { Applied } from "./apply-batches.ts";
 import type { Loss } from "../deletion/data-loss.ts";
 import { type GuardOptions, guardLeftovers, removalProblems } from "../deletion/guard-leftovers.ts";
 import { helmReleaseOf } from "../hooks.ts";
+import { waitUntilIdle } from "../jobs.ts";
 import { leftoversOf } from "../deletion/leftovers.ts";
 import { readSet, type LiveState } from "../inventory/live-state.ts";
 import { listMembers } from "../inventory/members.ts";
@@ -35,7 +36,9 @@ export interface RemoveOptions extends DeliveryOptions, UninstallOptions {
   readonly onSpared?: (losses: readonly Loss[]) => void;
   /** How long to wait for each group of objects to be gone, in milliseconds. @default 60000 */
   readonly patienceMs?: number;
-  /** How long each Helm hook may take. @default 600 */
+  /** Whether running Jobs may finish before anything is deleted. @default false */
+  readonly waitForJobs?: boolean;
+  /** How long each Helm hook, and each Job of `waitForJobs`, may take. @default 600 */
   readonly timeoutSeconds?: number;
 }
 
@@ -67,6 +70,8 @@ export async function remove(cluster: TargetCluster, options: RemoveOptions): Pr
     objects.push(...pruned.objects);
   };
   await dropSkippedHooks(session, uninstalls, owner);
+  if (options.waitForJobs === true)
+    for (const { object } of all) await waitUntilIdle(session, object, owner.timeoutMs);
   const leftovers = all.filter((each) => !home.includes(each));
   expectGone(await pruneWithHooks(session, { leftovers, uninstalls }, owner));
   expectGone(await prune(session, home, owner));

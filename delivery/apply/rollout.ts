@@ -1,11 +1,14 @@
+import { KeelsonError } from "../../internal/errors.ts";
 import { keyOf } from "../../internal/kube/model/object-id.ts";
-import type { KubeObject } from "../../internal/kube/model/object.ts";
+import { type KubeObject, nameOf } from "../../internal/kube/model/object.ts";
 import { planTransition, type Transition } from "../../internal/kube/model/transition.ts";
 import { type Applied, type ApplyContext, applyOne } from "./apply-batches.ts";
 import { markObject } from "../inventory/desired.ts";
 import { appliedDigest } from "../inventory/digest.ts";
 import type { Leftover } from "../deletion/leftovers.ts";
-import type { Plan } from "../plan/plan.ts";
+import { deleteAndWait, waitUntilIdle } from "../jobs.ts";
+import type { PreparedApply } from "../plan/prepare.ts";
+import type { Restriction } from "../plan/restriction-plan.ts";
 import { waitForOldPods } from "../health/pods.ts";
 import { prune, type PruneOptions } from "../deletion/prune.ts";
 import { sendObject } from "../api/send.ts";
@@ -13,17 +16,25 @@ import type { Session } from "../api/session.ts";
 import type { Step } from "../plan/step.ts";
 import { waitUntilReady } from "../health/wait-until-ready.ts";
 
+const maxNamed = 10;
 const none: Transition = { lifted: [], temporary: [], awaited: [], deferred: [] };
 
-/** Takes the steps of a transition before and after a set's objects are applied. Most releases have none. */
+/** Takes the steps before, between and after the objects of a set. Most releases have none. */
 export class Rollout {
   readonly #session: Session;
   readonly #context: ApplyContext & PruneOptions;
   readonly #steps: readonly Step[];
   readonly #transition: Transition;
   readonly #leftovers: Map<string, Leftover>;
+  readonly #restrictions: readonly Restriction[];
+  readonly #applied = new Set<string>();
+  readonly #lifted: Applied[] = [];
 
-  constructor(session: Session, { steps, leftovers }: Plan, context: ApplyContext & PruneOptions) {
+  constructor(
+    session: Session,
+    { steps, leftovers, restrictions }: PreparedApply,
+    context: ApplyContext & PruneOptions,
+  ) {
     const changes = [
       ...steps.map(({ wanted, live }) => ({
         before: live,
@@ -38,12 +49,21 @@ export class Rollout {
     this.#context = context;
     this.#steps = steps;
     this.#transition = planTransition(changes) ?? none;
+    this.#restrictions = [
+      ...restrictions,
+      ...this.#transition.lifted.map((object) => ({ object, successors: [] })),
+    ];
     this.#leftovers = new Map(leftovers.map((each) => [keyOf(each.object), each]));
   }
 
   /** They are members of the set, so that the next run or a removal deletes those of an interrupted run. */
   get temporary(): readonly KubeObject[] {
     return this.#transition.temporary;
+  }
+
+  /** The restrictions that have been deleted. */
+  get lifted(): readonly Applied[] {
+    return this.#lifted;
   }
 
   /** What is left to prune after `finish`. */
@@ -56,8 +76,8 @@ export class Rollout {
     return this.#transition.deferred.includes(wanted.object);
   }
 
-  /** Creates the temporary policies, and deletes the restrictions that the new pods would not meet. */
-  async start(): Promise<readonly Applied[]> {
+  /** Creates the temporary policies, and deletes the restrictions that have no successor. */
+  async start(): Promise<void> {
     const { inventory, manager } = this.#context;
     for (const policy of this.temporary) {
       const { key, object } = markObject(policy, inventory);
@@ -66,15 +86,23 @@ export class Rollout {
         stays: false,
       });
     }
-    const { lifted } = this.#transition;
-    for (const object of lifted) this.#leftovers.delete(keyOf(object));
-    return (
-      await prune(
-        this.#session,
-        lifted.map((object) => ({ object, stays: false })),
-        this.#context,
-      )
-    ).objects;
+    await this.#liftRestrictions();
+  }
+
+  /** Deletes the restrictions whose last successor is this object. */
+  readonly onApplied = async (key: string): Promise<void> => {
+    this.#applied.add(key);
+    await this.#liftRestrictions();
+  };
+
+  async #liftRestrictions(): Promise<void> {
+    const due = new Set(
+      this.#restrictions
+        .filter(({ successors }) => successors.every((key) => this.#applied.has(key)))
+        .flatMap(({ object }) => this.#leftovers.get(keyOf(object)) ?? []),
+    );
+    for (const { object } of due) this.#leftovers.delete(keyOf(object));
+    this.#lifted.push(...(await prune(this.#session, [...due], this.#context)).objects);
   }
 
   /** Waits until the new pods have replaced the old ones, even without `wait`, and then applies the deferred steps. */
@@ -87,6 +115,37 @@ export class Rollout {
     for (const step of this.#steps.filter((each) => this.defers(each)))
       applied.push(await applyOne(this.#session, step, this.#context));
     return applied;
+  }
+
+  /** Lets the running Jobs that the release drops finish. They keep their Secrets and policies until then. */
+  async waitForDroppedJobs(): Promise<void> {
+    const { timeoutMs } = this.#context;
+    for (const job of this.#steps.flatMap(({ deleteLast = [] }) => deleteLast))
+      await deleteAndWait(this.#session, job, timeoutMs);
+    for (const { object, stays } of this.leftovers)
+      if (!stays) await waitUntilIdle(this.#session, object, timeoutMs);
+  }
+
+  /** Runs a part of the release. A timeout names what has not been deleted yet, because that may be its cause. */
+  async explainingTimeout<Result>(work: () => Promise<Result>): Promise<Result> {
+    try {
+      return await work();
+    } catch (error) {
+      const begun = this.#steps.flatMap(({ deleteFirst }) => deleteFirst);
+      const names = this.leftovers.flatMap(({ object, stays }) =>
+        stays || begun.includes(object) ? [] : [nameOf(object)],
+      );
+      if (!KeelsonError.is(error) || error.code !== "KEELSON_TIMEOUT" || names.length === 0) throw error;
+      const more = names.length > maxNamed ? ` and ${names.length - maxNamed} more` : "";
+      throw new KeelsonError(
+        error.code,
+        `${error.message}. These objects are deleted only after the wait: ${names.slice(0, maxNamed).join(", ")}${more}`,
+        {
+          fix: `${error.fix}. If one of those objects is the cause, delete it with \`kubectl delete\``,
+          cause: error,
+        },
+      );
+    }
   }
 
   /** Leaves out the objects that existed only during this run. */

@@ -15,6 +15,7 @@ const namespacesAnnotation = `${prefix}/additional-namespaces`;
 const releaseAnnotation = "keelson.dev/release";
 const hooksAnnotation = "keelson.dev/hooks";
 const jobsAnnotation = "keelson.dev/jobs";
+const earlierRunsAnnotation = "keelson.dev/earlier-runs";
 const runAnnotation = "keelson.dev/run";
 const tool = "keelson";
 /** The version of the inventory format, which is independent of keelson's version. */
@@ -41,6 +42,8 @@ export interface SetRecord {
   readonly hooks?: ReadonlyMap<string, string>;
   /** The Jobs of that release that must not run again, by their identity. @default - none */
   readonly jobs?: ReadonlyMap<string, FinishedJob>;
+  /** The runs that `jobs` and `hooks` had before, by task and oldest first. `writeParent` derives them. @default - none */
+  readonly earlierRuns?: ReadonlyMap<string, readonly string[]>;
 }
 
 /** A Job that has run, and that may no longer exist. */
@@ -81,6 +84,7 @@ export function parentObject(
 ): KubeObject {
   const { name, namespace } = inventory;
   const others = [...record.namespaces].filter((each) => each !== namespace);
+  const earlierRuns = queryText([...(record.earlierRuns ?? [])].map(([task, ids]) => [task, ids.join(".")]));
   return {
     apiVersion: "v1",
     kind: "Secret",
@@ -96,6 +100,7 @@ export function parentObject(
         [releaseAnnotation]: record.release,
         ...(hooksText(record) !== "" && { [hooksAnnotation]: hooksText(record) }),
         ...(jobsText(record) !== "" && { [jobsAnnotation]: jobsText(record) }),
+        ...(earlierRuns !== "" && { [earlierRunsAnnotation]: earlierRuns }),
         ...(run !== undefined && { [runAnnotation]: run }),
         ...ownerAnnotations(stack),
       },
@@ -155,7 +160,11 @@ function readVersion1({ namespace }: Inventory, annotations: Annotations): SetRe
     const [digest = "", ...revision] = value.split(".");
     return [key, { digest, revision: revision.join(".") }] as const;
   });
+  const earlierRuns = [...new URLSearchParams(annotations[earlierRunsAnnotation])].map(
+    ([task, ids]) => [task, ids.split(".")] as const,
+  );
   return {
+    ...(earlierRuns.length > 0 && { earlierRuns: new Map(earlierRuns) }),
     ...(hooks.size > 0 && { hooks }),
     ...(jobs.length > 0 && { jobs: new Map(jobs) }),
     kinds: new Set(split(annotations[kindsAnnotation])),

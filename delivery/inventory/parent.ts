@@ -10,6 +10,7 @@ import {
   readParent,
   type SetRecord,
 } from "./apply-set.ts";
+import { earlierRunsAfter } from "./earlier-runs.ts";
 import { readParentOf } from "./live-state.ts";
 import { Secret } from "../../internal/kube/model/kinds.ts";
 import { type Session } from "../api/session.ts";
@@ -70,7 +71,8 @@ function sendParent(
   { inventory, manager, stack }: SetOwner,
   { record, before }: ParentUpdate,
 ): Promise<KubeObject> {
-  const body = parentObject(inventory, record, {
+  const whole = { ...record, earlierRuns: earlierRunsAfter(readParent(inventory, before), record) };
+  const body = parentObject(inventory, whole, {
     run: session.run,
     stack: stack ?? recordedOwner(before),
     resourceVersion: before?.metadata.resourceVersion,

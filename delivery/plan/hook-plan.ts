@@ -10,6 +10,9 @@ import { keyOf } from "../../internal/kube/model/object-id.ts";
 import { isFoundation } from "../../internal/kube/model/order-rules.ts";
 import { isKept } from "../../internal/kube/model/retention.ts";
 import type { Session } from "../api/session.ts";
+import { isJob } from "../../internal/kube/model/job.ts";
+import { hooksRun, isEarlierRun } from "../inventory/earlier-runs.ts";
+import { warnOfRollback } from "./job-plan.ts";
 
 /** The hooks of one phase, in the order in which they run. */
 export interface HookBatch {
@@ -64,9 +67,10 @@ export async function planHooks(
     );
     const action = recorded === installing || (recorded === undefined && !exists) ? "install" : "upgrade";
     if (action === "install") started.set(name, installing);
+    const pre = batchOf(hooks, `pre-${action}`);
     runs.push({
       keys: new Set(own.map(({ key }) => key)),
-      pre: batchOf(hooks, `pre-${action}`),
+      pre: isEarlierRun(seen.record, hooksRun(name, digest)) ? withoutMigrations(session, pre) : pre,
       post: batchOf(hooks, `post-${action}`),
     });
   }
@@ -74,6 +78,13 @@ export async function planHooks(
   const problems = (await findAllLive(session, due)).flatMap((live) => foreignProblems(live, inventory));
   if (problems.length > 0) throw new ProblemsError(`apply objects to cluster "${session.cluster}"`, problems);
   return { runs, started, finished };
+}
+
+/** A rollback still applies the other hooks, such as a Secret that the pods use. */
+function withoutMigrations(session: Session, { phase, hooks }: HookBatch): HookBatch {
+  const jobs = hooks.filter(({ object }) => isJob(object));
+  for (const { key } of jobs) warnOfRollback(session, key);
+  return { phase, hooks: hooks.filter((each) => !jobs.includes(each)) };
 }
 
 /** What an uninstall may leave in the cluster does not show that the release is installed. */

@@ -1,8 +1,8 @@
-import type { KubeObject } from "../../internal/kube/model/object.ts";
+import type { KubeObject, ManagedFields } from "../../internal/kube/model/object.ts";
 import { isRecord } from "../../internal/validation/is-record.ts";
 import { type Field, valueAt, without, withValue } from "../../internal/kube/model/fields.ts";
 import { groupOf } from "../../internal/kube/model/object-id.ts";
-import { autoscalersOf, replicasField } from "../../internal/kube/model/autoscaling.ts";
+import { replicasField } from "../../internal/kube/model/autoscaling.ts";
 
 /**
  * A field that keelson sets only when it creates the object, because a controller or a person manages it afterwards.
@@ -18,9 +18,16 @@ export interface IgnoredField {
   readonly path: string;
 }
 
-/** The path of the replicas, if one of these autoscalers has the object as its target. */
-export function scaledIn(object: KubeObject, autoscalers: readonly KubeObject[]): readonly string[] {
-  return autoscalersOf(object, autoscalers).length === 0 ? [] : [replicasField];
+/**
+ * Whether a release stops declaring the replicas, which the API server would reset to one. Whoever scales the workload
+ * from now on may not exist yet. A workload without replicas is reset, because nothing else would start it.
+ */
+export function dropsReplicas(object: KubeObject, live: KubeObject | undefined, manager: string): boolean {
+  if (live === undefined || valueAt(object, replicasField) !== undefined) return false;
+  return (
+    valueAt(live, replicasField) !== 0 &&
+    ownersOf(live, replicasField).some((each) => each.manager === manager)
+  );
 }
 
 /**
@@ -58,13 +65,12 @@ export function preserveIgnoredFields(
   }, object) as KubeObject;
 }
 
-function hasOtherOwner({ metadata }: KubeObject, path: string, manager: string): boolean {
-  return (metadata.managedFields ?? []).some(
-    (entry) =>
-      (entry.manager !== manager || entry.operation !== "Apply") &&
-      isRecord(entry.fieldsV1) &&
-      owns(entry.fieldsV1, path.split(".")),
-  );
+function hasOtherOwner(live: KubeObject, path: string, manager: string): boolean {
+  return ownersOf(live, path).some((entry) => entry.manager !== manager || entry.operation !== "Apply");
+}
+
+function ownersOf({ metadata: { managedFields = [] } }: KubeObject, path: string): readonly ManagedFields[] {
+  return managedFields.filter(({ fieldsV1 }) => isRecord(fieldsV1) && owns(fieldsV1, path.split(".")));
 }
 
 function owns(fields: Field, path: readonly string[]): boolean {

@@ -7,10 +7,13 @@ import {
   hasSucceeded,
   immutableJobFields,
   isJob,
+  isRunning,
   isSupersededBy,
   ttlField,
 } from "../../internal/kube/model/job.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
+import { dependenciesOf } from "../../internal/kube/model/order.ts";
+import { isEarlierRun, jobRun } from "../inventory/earlier-runs.ts";
 import type { DesiredObject, Release } from "../inventory/desired.ts";
 import { appliedDigest } from "../inventory/digest.ts";
 import { isSameRun, revisionOf } from "../jobs.ts";
@@ -42,7 +45,16 @@ export async function planJob(session: Session, step: Step, facts: JobFacts): Pr
     isUpToDate: false,
     deleteFirst: [...superseded, ...(live ? [live] : [])],
   };
-  const done = { ...again, isUpToDate: true };
+  const done = {
+    ...again,
+    isUpToDate: true,
+    deleteFirst: again.deleteFirst.filter((each) => !isRunning(each)),
+    deleteLast: again.deleteFirst.filter(isRunning),
+  };
+  if (isRolledBackTo(wanted, facts)) {
+    warnOfRollback(session, wanted.key);
+    return done;
+  }
   if (live === undefined || (await isChanged(session, wanted, live, facts.manager)))
     return isRemembered(wanted, facts) ? done : again;
   if (hasFailed(live)) return again;
@@ -61,6 +73,25 @@ export function isFinished({ wanted, live, isUpToDate }: Step): boolean {
 /** Whether a live Job is still without its TTL. */
 export function lacksExpiry({ wanted, live }: Step): boolean {
   return expires(wanted.object) && valueAt(live, ttlField) === undefined;
+}
+
+/** Whether others wait for a Job, as the pods of a workload do for its `migrate`. */
+export function isMigration({ key, object }: DesiredObject, { objects }: Release): boolean {
+  return isJob(object) && objects.some((each) => dependenciesOf(each.object).includes(key));
+}
+
+/** Tells the user what a rollback leaves as it is. */
+export function warnOfRollback(session: Session, key: string): void {
+  const message =
+    "it does not run, because this release goes back to a version that has already run it. What later versions have changed, such as a database's schema, is not undone";
+  session.emit({ type: "warning", object: key, message });
+}
+
+/** A migration tool may fail on a schema that is newer than itself, which would keep the previous pods from returning. */
+function isRolledBackTo(wanted: DesiredObject, { seen, release }: JobFacts): boolean {
+  return (
+    isMigration(wanted, release) && isEarlierRun(seen.record, jobRun(wanted.key, revisionOf(wanted.object)))
+  );
 }
 
 /** Older versions of keelson recorded no Jobs, but a release that they applied in full has started its own. */

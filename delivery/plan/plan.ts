@@ -6,7 +6,7 @@ import { addedChartMarks, adoptionAdvice } from "./chart-adoption.ts";
 import { diffObjects, type FieldChange } from "../diff.ts";
 import { appliedDigest, digestAnnotation } from "../inventory/digest.ts";
 import { guardLeftovers, removalProblems } from "../deletion/guard-leftovers.ts";
-import { type IgnoredField, ignoredIn, preserveIgnoredFields, scaledIn } from "./ignored-fields.ts";
+import { dropsReplicas, type IgnoredField, ignoredIn, preserveIgnoredFields } from "./ignored-fields.ts";
 import { type Leftover, leftoversOf } from "../deletion/leftovers.ts";
 import type { LiveState } from "../inventory/live-state.ts";
 import { sendOver } from "../field-ownership/send-over.ts";
@@ -20,6 +20,7 @@ import {
   isStartedByAutoscaling,
   autoscalersOf,
   isAutoscaler,
+  replicasField,
   withInitialReplicas,
 } from "../../internal/kube/model/autoscaling.ts";
 import { isJob } from "../../internal/kube/model/job.ts";
@@ -144,13 +145,14 @@ function stepFor(declared: DesiredObject, facts: Facts): Step {
 function scaledPaths(
   { object }: DesiredObject,
   live: KubeObject | undefined,
-  { seen, autoscalers }: Facts,
+  { seen, autoscalers, rules }: Facts,
 ): readonly string[] {
   const exists = (scaler: KubeObject): boolean =>
     !autoscalers.includes(scaler) || seen.members.has(keyOf(scaler)) || seen.others.has(keyOf(scaler));
-  return isStartedByAutoscaling(live, autoscalersOf(object, seen.autoscalers).some(exists))
-    ? []
-    : scaledIn(object, seen.autoscalers);
+  // Many charts declare replicas beside an autoscaler, and would undo its work with each release.
+  const scalers = autoscalersOf(object, seen.autoscalers);
+  const isScaled = scalers.length > 0 && !isStartedByAutoscaling(live, scalers.some(exists));
+  return isScaled || dropsReplicas(object, live, rules.manager) ? [replicasField] : [];
 }
 
 async function planStep(session: Session, step: Step, facts: Facts): Promise<PlannedStep> {

@@ -6,6 +6,7 @@ import type { IgnoredField } from "./ignored-fields.ts";
 import { type Adoption, type DriftRule, planApply, type Plan, type Rules } from "./plan.ts";
 import { readLiveState, readParentOf, type LiveState } from "../inventory/live-state.ts";
 import type { Session } from "../api/session.ts";
+import { planRestrictions, type Restriction } from "./restriction-plan.ts";
 import { planUninstalls, type UninstallOptions, type UninstallPlan } from "./uninstall-plan.ts";
 import { type Release, resolveRelease } from "../inventory/desired.ts";
 import { assertOwner, type StackOwner } from "../inventory/stack-owner.ts";
@@ -49,6 +50,7 @@ export interface PreparedApply extends Plan {
   readonly seen: LiveState;
   readonly hooks: HookPlan;
   readonly uninstalls: UninstallPlan;
+  readonly restrictions: readonly Restriction[];
 }
 
 /** The rules of an operation, with their defaults. */
@@ -100,7 +102,8 @@ export async function prepareApply(
   });
   if (uninstalls.problems.length > 0)
     throw new ProblemsError(`apply objects to cluster "${session.cluster}"`, uninstalls.problems);
-  return { ...plan, release, seen, hooks, uninstalls };
+  const restrictions = await planRestrictions(session, plan, uninstalls);
+  return { ...plan, release, seen, hooks, uninstalls, restrictions };
 }
 
 /** An earlier release may no longer be valid, as when the cluster has stopped serving one of its API versions. */

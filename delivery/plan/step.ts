@@ -16,6 +16,8 @@ export interface Step {
   readonly isUpToDate: boolean;
   /** Live objects that must be gone first: an earlier run of a Job, or an autoscaler that would undo the change. */
   readonly deleteFirst: readonly KubeObject[];
+  /** Running versions of a Job that does not run itself. They hold up nothing but the deletions. @default [] */
+  readonly deleteLast?: readonly KubeObject[];
   /** Drift that is reported but not corrected; undefined if the object is applied. */
   readonly drift: readonly FieldChange[] | undefined;
 }

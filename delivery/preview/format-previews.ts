@@ -32,11 +32,16 @@ export function formatPreviews(
   previews: readonly Preview[],
   { lines: maxLines = 100 }: FormatOptions = {},
 ): string {
-  // Data loss and delete hooks come first, so that the line limit never hides them.
+  // Data loss, notes and delete hooks come first, so that the line limit never hides them.
   const ordered = previews.toSorted(
     (left, right) => Number(isDeleteHook(right)) - Number(isDeleteHook(left)),
   );
-  const lines = [counts(previews), ...previews.flatMap(describeData), ...ordered.flatMap(describe)];
+  const lines = [
+    counts(previews),
+    ...previews.flatMap(describeData),
+    ...previews.flatMap(describeNote),
+    ...ordered.flatMap(describe),
+  ];
   if (lines.length <= maxLines) return lines.join("\n");
   return [...lines.slice(0, maxLines), `… and ${lines.length - maxLines} more lines`].join("\n");
 }
@@ -55,6 +60,10 @@ function counts(previews: readonly Preview[]): string {
 
 function describeData({ action, losses = [] }: Preview): readonly string[] {
   return (action === "kept" ? describeKept : describeDeleted)(losses).map((line) => `! ${line}`);
+}
+
+function describeNote({ object, note }: Preview): readonly string[] {
+  return note === undefined ? [] : [`! ${object}: ${note}`];
 }
 
 function describe({

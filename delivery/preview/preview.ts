@@ -15,6 +15,12 @@ import { sendOver } from "../field-ownership/send-over.ts";
 import { warnOfSkippedHooks } from "../apply/uninstall.ts";
 import { type Action, openSession, type Session, signalOf, type TargetCluster } from "../api/session.ts";
 import type { Step } from "../plan/step.ts";
+import { isJob, isRunning } from "../../internal/kube/model/job.ts";
+import { describeUnblocking } from "../apply/unblock-workload.ts";
+import type { Release } from "../inventory/desired.ts";
+import { isMigration } from "../plan/job-plan.ts";
+
+const irreversible = { note: "a rollback does not undo what this Job changes" };
 
 /** What applying would do with an object. */
 export interface Preview {
@@ -33,6 +39,8 @@ export interface Preview {
   readonly hook?: HookPhase;
   /** Whether a Job that has failed or changed is deleted and created again. It gets no dry run. @default false */
   readonly runsAgain?: boolean;
+  /** What else the change involves, such as that it cannot be undone. For people to read. @default - nothing */
+  readonly note?: string;
 }
 
 /**
@@ -49,7 +57,12 @@ export async function preview(
 ): Promise<readonly Preview[]> {
   const session = openSession(cluster, objects, options);
   const rules = rulesOf(options);
-  const { steps, leftovers, hooks, uninstalls } = await prepareApply(session, objects, rules, options);
+  const { steps, leftovers, hooks, uninstalls, release } = await prepareApply(
+    session,
+    objects,
+    rules,
+    options,
+  );
   warnOfSkippedHooks(session, uninstalls);
   const previews = await parallel(
     steps,
@@ -59,7 +72,7 @@ export async function preview(
       limit: session.limit,
       ...signalOf(session),
     },
-    async (step) => previewStep(session, step, rules),
+    async (step) => ({ ...(await previewStep(session, step, rules)), ...noteOn(step, release) }),
   );
   return [
     ...hooks.runs.flatMap(({ pre }) => previewHooks(pre)),
@@ -71,14 +84,22 @@ export async function preview(
   ];
 }
 
+function noteOn({ wanted, live, isUpToDate, drift }: Step, release: Release): Pick<Preview, "note"> {
+  if (drift !== undefined) return {};
+  if (live === undefined) return !isUpToDate && isMigration(wanted, release) ? irreversible : {};
+  const note = describeUnblocking(live);
+  return note === undefined ? {} : { note };
+}
+
 export function previewHooks({ phase, hooks }: HookBatch): readonly Preview[] {
-  return hooks.map(({ key }) => ({
+  return hooks.map(({ key, object }) => ({
     object: key,
     action: "created",
     changes: [],
     conflicts: [],
     isVerified: false,
     hook: phase,
+    ...(phase.endsWith("-upgrade") && isJob(object) && irreversible),
   }));
 }
 
@@ -134,6 +155,7 @@ export function previewLeftover({ object, stays, losses = [] }: Leftover): Previ
     changes: stays ? [] : diffObjects(object, undefined, { ignore: ownMetadataPaths }),
     conflicts: [],
     isVerified: true,
+    ...(!stays && isRunning(object) && { note: "it is running, and is deleted once it has finished" }),
     ...(losses.length > 0 && { losses }),
   };
 }

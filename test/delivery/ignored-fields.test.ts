@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { valueAt } from "../../internal/kube/model/fields.ts";
-import { scaledIn, preserveIgnoredFields } from "../../delivery/plan/ignored-fields.ts";
+import { autoscalersOf } from "../../internal/kube/model/autoscaling.ts";
+import { preserveIgnoredFields } from "../../delivery/plan/ignored-fields.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
 import { deployment, scaler } from "../support/delivery/objects.ts";
 
@@ -25,10 +26,9 @@ describe("The replicas of what an autoscaler scales", () => {
   it("are ignored in the object that the autoscaler names, and in no other one", () => {
     const autoscalers = [scaler("web"), deployment("web")];
 
-    assert.deepEqual(scaledIn(deployment("web"), autoscalers), paths);
-    assert.deepEqual(scaledIn(deployment("api"), autoscalers), []);
-    assert.deepEqual(scaledIn(deployment("web", { metadata: { namespace: "other" } }), autoscalers), []);
-    assert.deepEqual(scaledIn(deployment("web", { spec: { replicas: undefined } }), autoscalers), paths);
+    assert.deepEqual(autoscalersOf(deployment("web"), autoscalers), [scaler("web")]);
+    assert.deepEqual(autoscalersOf(deployment("api"), autoscalers), []);
+    assert.deepEqual(autoscalersOf(deployment("web", { metadata: { namespace: "other" } }), autoscalers), []);
   });
 
   it("start with the program's values", () => {

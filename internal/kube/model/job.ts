@@ -1,7 +1,7 @@
 // When a Job has finished, and when two manifests describe the same run of it.
 import { jobRevisionAnnotation } from "../../names/platform-constants.ts";
-import { conditionsOf, text } from "./fields.ts";
-import { kindOf } from "./object-id.ts";
+import { conditionsOf, integer, text } from "./fields.ts";
+import { keyOf, kindOf } from "./object-id.ts";
 import type { KubeObject } from "./object.ts";
 
 /** The fields whose change needs a new Job (`ValidateJobSpecUpdate` in pkg/apis/batch/validation/validation.go). */
@@ -42,6 +42,16 @@ export function hasFailed(live: KubeObject): boolean {
   return resultOf(live)?.problem !== undefined;
 }
 
+/** Whether a live Job has a pod at work. One that cannot start does not count. */
+export function isRunning(live: KubeObject): boolean {
+  return isJob(live) && (integer(live, "status.ready") ?? 0) > 0;
+}
+
+/** A Job's key without the hash that tells its versions apart. */
+export function taskOf(key: string): string {
+  return key.replace(/-[0-9a-f]{8}$/u, "");
+}
+
 /** The revision that a Job declares. keelson's own Jobs do, so that a better pod template does not run them again. */
 export function declaredRevision({ metadata }: KubeObject): string | undefined {
   return metadata.annotations?.[jobRevisionAnnotation];
@@ -54,8 +64,6 @@ export function hasRevision(earlier: KubeObject, revision: string): boolean {
 
 /** Whether a live Job is an unfinished earlier version of one of keelson's Jobs, which must not run beside it. */
 export function isSupersededBy(live: KubeObject, job: KubeObject): boolean {
-  const taskOf = ({ metadata }: KubeObject): string =>
-    `${metadata.namespace ?? ""}/${metadata.name.replace(/-[0-9a-f]{8}$/u, "")}`;
-  const isOther = isJob(live) && live.metadata.name !== job.metadata.name && taskOf(live) === taskOf(job);
+  const isOther = keyOf(live) !== keyOf(job) && taskOf(keyOf(live)) === taskOf(keyOf(job));
   return isOther && declaredRevision(job) !== undefined && resultOf(live) === undefined;
 }

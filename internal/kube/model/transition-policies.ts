@@ -1,7 +1,7 @@
 // The temporary policies of a transition. Policies that only allow traffic add up, so a copy keeps the old rules in force.
 import { isRecord } from "../../validation/is-record.ts";
 import { stableJson } from "../../validation/stable-json.ts";
-import { itemsAt, omit, text } from "./fields.ts";
+import { itemsAt, omit, text, without, withValue } from "./fields.ts";
 import { kindOf } from "./object-id.ts";
 import type { KubeObject } from "./object.ts";
 
@@ -24,6 +24,22 @@ export function isAllowList(object: KubeObject): boolean {
 export function allowsMore(policy: KubeObject, other: KubeObject): boolean {
   const remaining = new Set(allowedBy(other));
   return allowedBy(policy).some((each) => !remaining.has(each));
+}
+
+/** The directions in which a policy isolates its pods, with the API server's default. */
+export function directionsOf(policy: KubeObject): readonly string[] {
+  const declared = itemsAt(policy, "spec.policyTypes").map(String);
+  if (declared.length > 0) return declared;
+  return itemsAt(policy, "spec.egress").length > 0 ? ["Ingress", "Egress"] : ["Ingress"];
+}
+
+/** A policy without its other directions. In a copy, they would go on isolating pods that the release no longer isolates. */
+export function limitedTo(policy: KubeObject, directions: readonly string[]): KubeObject {
+  const kept = directionsOf(policy).filter((each) => directions.includes(each));
+  const others = directionsOf(policy).filter((each) => !kept.includes(each));
+  if (others.length === 0) return policy;
+  const rules = others.map((each) => `spec.${each.toLowerCase()}`);
+  return rules.reduce(without, withValue(policy, "spec.policyTypes", kept)) as KubeObject;
 }
 
 /** A copy of a live policy. Its name has the generation, so the copy of a release that failed stays beside the next one. */

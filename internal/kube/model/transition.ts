@@ -2,12 +2,18 @@
 import { stableJson } from "../../validation/stable-json.ts";
 import { isKeelsons } from "./autoscaling.ts";
 import { integer, text, valueAt } from "./fields.ts";
-import { selects } from "./label-selector.ts";
 import { keyOf, kindOf } from "./object-id.ts";
 import type { KubeObject } from "./object.ts";
-import { podTemplateIn } from "./pod-template.ts";
 import { statusOf } from "./readiness.ts";
-import { allowsMore, copyOf, isAllowList, openServer } from "./transition-policies.ts";
+import { guards } from "./restrictions.ts";
+import {
+  allowsMore,
+  copyOf,
+  directionsOf,
+  isAllowList,
+  limitedTo,
+  openServer,
+} from "./transition-policies.ts";
 
 /** One object of an app, before and after a release. */
 export interface Change {
@@ -114,18 +120,10 @@ export function isServing(live: KubeObject | undefined): boolean {
   return ready > 0 || text(live, "status.lastPromotedSpec") !== "";
 }
 
-function guards(policy: KubeObject, workload: KubeObject): boolean {
-  const selector = valueAt(policy, "spec.selector") ?? valueAt(policy, "spec.podSelector");
-  return (
-    policy.metadata.namespace === workload.metadata.namespace &&
-    selects(selector, podTemplateIn(workload)?.labels)
-  );
-}
-
 function narrowedPolicy({ before, after, isChanged }: Change): readonly KubeObject[] {
-  return isChanged && before && after && isAllowList(before) && allowsMore(before, after)
-    ? [copyOf(before)]
-    : [];
+  if (!isChanged || !before || !after || !isAllowList(before)) return [];
+  const old = limitedTo(before, directionsOf(after));
+  return allowsMore(old, after) ? [copyOf(old)] : [];
 }
 
 /** A Linkerd Server that gets another port, or whose MeshTLSAuthentication of the same name loses a client. */

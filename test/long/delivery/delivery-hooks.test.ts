@@ -46,6 +46,13 @@ describeLong("Helm hooks on a real API server", () => {
     assert.equal(await app.find(job("never")), undefined);
   });
 
+  it("skips the pre-upgrade Jobs in a rollback, but not in the next upgrade", async () => {
+    for (const version of ["1", "2", "3"]) await release(chart(version));
+
+    assert.deepEqual(await release(chart("1")), ["settings", "announce"]);
+    assert.deepEqual(await release(chart("2")), ["backup", "migrate", "settings", "announce"]);
+  });
+
   it("previews the hooks that would run, without running them", async () => {
     const previews = await app.preview(chart("1"));
 

@@ -98,7 +98,7 @@ describeLong("Jobs and immutable fields of a set, on a real API server", () => {
     assert.deepEqual([await uidOf(job("migrate")), await health()], [undefined, "healthy"]);
   });
 
-  it("stops an unfinished earlier version before it starts the next", async () => {
+  it("deletes an earlier version that has not started before it starts the next", async () => {
     const [old, next] = [revised("a", "db:1", "migrate-0000000a"), revised("b", "db:2", "migrate-0000000b")];
     await app.apply([old]);
 
@@ -119,6 +119,19 @@ describeLong("Jobs and immutable fields of a set, on a real API server", () => {
     await app.scale("web", 7);
     await app.apply([deployment("web", { spec: { replicas: 3 } })]);
     assert.equal(integer(await app.spec(deployment("web")), "replicas"), 3);
+  });
+
+  it("keeps the replicas that a release stops declaring, until someone else scales them", async () => {
+    const undeclared = [deployment("web", { spec: { replicas: undefined } })];
+    await app.apply([deployment("web", { spec: { replicas: 12 } })]);
+
+    await app.apply(undeclared);
+    await app.apply(undeclared);
+    assert.equal(integer(await app.spec(deployment("web")), "replicas"), 12);
+
+    await app.scale("web", 7);
+    await app.apply(undeclared);
+    assert.equal(integer(await app.spec(deployment("web")), "replicas"), 7);
   });
 
   it("starts a Deployment without replicas when it gets an autoscaler, which would leave it alone", async () => {

@@ -2,9 +2,10 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
+import { isDeepStrictEqual } from "node:util";
 import { KubeApi } from "../../../internal/kube/api.ts";
 import { hasStatus } from "../../../internal/kube/errors.ts";
-import { text } from "../../../internal/kube/model/fields.ts";
+import { itemsAt, text } from "../../../internal/kube/model/fields.ts";
 import { Pod } from "../../../internal/kube/model/kinds.ts";
 import { kubernetesServers } from "../../../internal/toolchain/kubernetes.ts";
 import { resolveArtifact } from "../../../internal/toolchain/resolve.ts";
@@ -14,12 +15,22 @@ import { type RealApiServer, startRealApiServer } from "./real-api-server.ts";
 
 const startupMs = 1500;
 
+/** What a kubelet reports of a pod. */
+export interface PodState {
+  readonly phase: "Pending" | "Running" | "Succeeded" | "Failed";
+  readonly isReady?: boolean;
+  /** Why its containers wait, such as `ImagePullBackOff`. */
+  readonly waiting?: string;
+}
+
 /** A real API server and controller manager. Only the kubelet is emulated: a pod is ready, or done, after a moment. */
 export class ControlledCluster {
   readonly server: RealApiServer;
   readonly api: KubeApi;
   /** Gets all pods, several times a second. */
   onPods: (pods: readonly Pod[]) => Promise<void> = () => Promise.resolve();
+  /** Replaces the emulated kubelet. Returns the status of a pod that has not finished. */
+  statusOf: ((pod: Pod) => Promise<PodState>) | undefined;
   readonly #children: ChildProcess[] = [];
   readonly #stopped = new AbortController();
   readonly #kubelet: Promise<void>;
@@ -30,12 +41,13 @@ export class ControlledCluster {
     this.#kubelet = this.#runPods();
   }
 
-  static async start(): Promise<ControlledCluster> {
+  static async start(moreControllers: readonly string[] = []): Promise<ControlledCluster> {
     const { directory } = await resolveArtifact(kubernetesServers(defaultKubernetes), settings({}));
     const cluster = new ControlledCluster(await startRealApiServer());
     cluster.run(join(directory, "kube-controller-manager"), [
       `--kubeconfig=${cluster.server.kubeconfigPath}`,
       "--controllers=deployment,replicaset,statefulset,job,horizontalpodautoscaling,endpoint,endpointslice,garbagecollector,namespace,serviceaccount",
+      ...moreControllers.map((name) => `--controllers=${name}`),
       "--horizontal-pod-autoscaler-sync-period=2s",
       "--kube-api-qps=200",
       "--leader-elect=false",
@@ -64,30 +76,45 @@ export class ControlledCluster {
 
   async #runPods(): Promise<void> {
     const seenAt = new Map<unknown, number>();
+    const reported = new Map<unknown, PodState>();
     while (!this.#stopped.signal.aborted) {
       const pods = await this.api.list(Pod);
       await this.onPods(pods);
-      for (const pod of pods.filter((each) => text(each, "status.phase") === "Pending")) {
+      for (const pod of pods.filter((each) => ["Pending", "Running"].includes(text(each, "status.phase")))) {
         const since = seenAt.get(pod.metadata.uid) ?? performance.now();
         seenAt.set(pod.metadata.uid, since);
-        if (performance.now() - since > startupMs) await this.#start(pod, seenAt.size);
+        const state = this.statusOf ? await this.statusOf(pod) : startedState(pod, since);
+        if (state === undefined || isDeepStrictEqual(reported.get(pod.metadata.uid), state)) continue;
+        reported.set(pod.metadata.uid, state);
+        await this.#report(pod, state, seenAt.size);
       }
       await pause(250);
     }
   }
 
-  async #start(pod: Pod, number: number): Promise<void> {
-    const isJob = text(pod, "spec.restartPolicy") === "Never";
+  async #report(pod: Pod, { phase, isReady = false, waiting }: PodState, number: number): Promise<void> {
     const conditions = [
-      { type: "Ready", status: isJob ? "False" : "True", lastTransitionTime: new Date().toISOString() },
+      { type: "Ready", status: isReady ? "True" : "False", lastTransitionTime: new Date().toISOString() },
     ];
+    const containerStatuses = itemsAt(pod, "spec.containers").map((each) => ({
+      name: text(each, "name"),
+      state: { waiting: { reason: waiting } },
+    }));
     const status = {
-      phase: isJob ? "Succeeded" : "Running",
-      podIP: `192.0.2.${1 + (number % 250)}`,
+      phase,
+      podIP: text(pod, "status.podIP") || `192.0.2.${1 + (number % 250)}`,
       conditions,
+      containerStatuses: waiting === undefined ? null : containerStatuses,
     };
     await this.api.patch(Pod, pod.metadata, { status }, { subresource: "status" }).catch((error: unknown) => {
       if (!hasStatus(error, 404)) throw error;
     });
   }
+}
+
+function startedState(pod: Pod, since: number): PodState | undefined {
+  if (text(pod, "status.phase") !== "Pending" || performance.now() - since <= startupMs) return undefined;
+  return text(pod, "spec.restartPolicy") === "Never"
+    ? { phase: "Succeeded" }
+    : { phase: "Running", isReady: true };
 }

@@ -1,7 +1,7 @@
 // The life cycle of Jobs in the "objects" engine. Pulumi alone would keep a failed Job, and recreate one that has expired.
 import * as pulumi from "@pulumi/pulumi";
 import { findLive } from "../../../../delivery/inventory/live-state.ts";
-import { deleteAndWait, isSameRun, revisionOf, waitUntilIdle } from "../../../../delivery/jobs.ts";
+import { deleteAndWait, isSameRun, revisionOf } from "../../../../delivery/jobs.ts";
 import { hasStatus } from "../../../../internal/kube/errors.ts";
 import { valueAt } from "../../../../internal/kube/model/fields.ts";
 import {
@@ -189,10 +189,7 @@ function again(
   ];
   const prepare = async (): Promise<void> => {
     await withLiveCluster(app.cluster, async (session) => {
-      for (const each of obsolete) {
-        await waitUntilIdle(session, each, stopTimeoutMs);
-        await deleteAndWait(session, each, stopTimeoutMs);
-      }
+      for (const each of obsolete) await deleteAndWait(session, each, stopTimeoutMs);
     });
   };
   const stopping = obsolete.length > 0 && { prepare };
