@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { type ChildProcess, spawn } from "node:child_process";
 import { join } from "node:path";
+import { killTree } from "./process-tree.ts";
 
 const root = join(import.meta.dirname, "../../..");
 
@@ -28,13 +29,17 @@ export interface RunOptions {
   /** Gives the command a stdin pipe that the intervention can write to. @default false */
   readonly input?: boolean;
   readonly when?: Intervention;
+  /** Gets the output while the command runs. */
+  readonly onOutput?: (chunk: string) => void;
+  /** After this time, the command and its descendants are killed, and the promise rejects. @default - no limit */
+  readonly timeoutSeconds?: number;
 }
 
 /** Runs a command in the repository's root. The exit code is 1 if a signal killed it. */
 export function runCommand(
   program: string,
   args: readonly string[],
-  { env = {}, input = false, when }: RunOptions = {},
+  { env = {}, input = false, when, onOutput, timeoutSeconds }: RunOptions = {},
 ): Promise<CommandResult> {
   const child = spawn(program, args, {
     cwd: root,
@@ -44,6 +49,7 @@ export function runCommand(
   const texts = { output: "", stdout: "" };
   let intervention: Promise<void> | undefined;
   const hear = (stream: "stdout" | "stderr") => (chunk: string) => {
+    onOutput?.(chunk);
     texts.output += chunk;
     if (stream === "stdout") texts.stdout += chunk;
     if (when !== undefined && when.isDue(texts.output)) intervention ??= Promise.resolve(when.act(child));
@@ -51,8 +57,14 @@ export function runCommand(
   child.stdout?.setEncoding("utf8").on("data", hear("stdout"));
   child.stderr?.setEncoding("utf8").on("data", hear("stderr"));
   return new Promise((resolve, reject) => {
+    const expire = (): void => {
+      if (child.pid !== undefined) killTree(child.pid);
+      reject(new Error(`The command did not end within ${String(timeoutSeconds)} s:\n${texts.output}`));
+    };
+    const timer = timeoutSeconds === undefined ? undefined : setTimeout(expire, timeoutSeconds * 1000);
     child.once("error", reject);
     child.once("close", (code) => {
+      clearTimeout(timer);
       const result = { exitCode: code ?? 1, ...texts };
       Promise.resolve(intervention).then(() => {
         resolve(result);
