@@ -12,7 +12,7 @@ import {
   type RolloutRules,
   waves,
 } from "../../../../fleet/index.ts";
-import { WebService } from "../../../../constructs/index.ts";
+import { WebService, type WebServiceProps } from "../../../../constructs/index.ts";
 import { ExistingCluster, lateSecret, Workload } from "../../../../stacks/index.ts";
 import type { SshRoute } from "../../../../fleet/store/stack-records.ts";
 import { recordTraits } from "../../../../stacks/cluster/traits.ts";
@@ -48,6 +48,8 @@ export interface FleetSettings {
   readonly identityFile?: string;
   /** The version that the app reports. @default "1" */
   readonly version?: string;
+  /** What the pods and their migration run. @default - the image's command, and no migration */
+  readonly commands?: Pick<WebServiceProps, "command" | "migrate">;
   /** More options of the engine. @default {} */
   readonly set?: SetOptions;
   /** How every cluster is reached, as a cluster behind a bastion records it. @default - directly */
@@ -103,6 +105,7 @@ const shop = new Workload("shop", {
   app: (chart, { name }) => {
     new WebService(chart, "web", {
       image: images[name]?.values.image as `${string}:${string}`,
+      ...settings.commands,
       port: 8080,
       replicas: 1,
       health: { ready: "/readyz", live: "/healthz" },
