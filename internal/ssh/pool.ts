@@ -19,7 +19,7 @@ export interface SshPoolOptions {
   readonly defersPins?: boolean;
   /** Hides secrets in log lines and errors; the pool registers those of its connections. @default - a new one */
   readonly masker?: Masker;
-  /** How long to retry an unreachable host, in milliseconds. @default 15000 */
+  /** How long to retry an unreachable host, in milliseconds. @default - 15000, or 5000 if it has never answered */
   readonly dialDeadlineMs?: number;
   /** The maximum number of concurrent connection attempts. @default 16 */
   readonly dials?: number;
@@ -46,6 +46,8 @@ export class SshPool implements RunnerPool {
       knownHosts: new KnownHosts(options.knownHosts, options.defersPins),
       dials: new DialLimiter(options.dials ?? 16),
       dialDeadlineMs: options.dialDeadlineMs ?? 15_000,
+      // Within this time, TCP sends its SYN at least three times.
+      firstAnswerMs: options.dialDeadlineMs ?? 5000,
       agent: nonEmpty(options.agent ?? process.env["SSH_AUTH_SOCK"]),
       bastion: (connection) => this.#transport(connection),
       beforeDial: options.beforeDial,

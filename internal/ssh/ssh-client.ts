@@ -1,4 +1,3 @@
-import { connect as connectTcp } from "node:net";
 import type { Duplex } from "node:stream";
 import { setImmediate as immediate } from "node:timers/promises";
 import ssh2 from "ssh2";
@@ -11,6 +10,7 @@ import type {
 } from "ssh2";
 import { KeelsonError, messageOf } from "../errors.ts";
 import { explainRefusal, AuthOffers } from "./login-refusal.ts";
+import { NoAnswer, openPort } from "./open-port.ts";
 import { explainKey, KeyProblem, usableKey } from "./private-key.ts";
 import { watchIdleTimeout } from "./idle-timeout.ts";
 import { allowCertificates, certifiedKey } from "./ssh-certificate.ts";
@@ -41,6 +41,9 @@ export interface SshAttempt {
   readonly acceptHostKey: (key: Buffer) => boolean;
   /** A stream tunnelled through a bastion. @default - a TCP connection */
   readonly stream: Duplex | undefined;
+  /** How long to wait for the TCP connection, in milliseconds. */
+  readonly answerMs: number;
+  /** How long the handshake and the login may then take. */
   readonly timeoutMs: number;
 }
 
@@ -67,12 +70,12 @@ export class LinkGone extends Error {}
 /**
  * Connects and authenticates once.
  *
- * @throws KeelsonError KEELSON_HOST_AUTH_FAILED; SourcePenalized; any other failure is a plain Error that names its
- * cause
+ * @throws KeelsonError KEELSON_HOST_AUTH_FAILED; SourcePenalized; NoAnswer; any other failure is a plain Error that
+ * names its cause
  */
 export async function connect(attempt: SshAttempt): Promise<SshLink> {
   const offers = new AuthOffers(methodsOf(attempt));
-  const stream = attempt.stream ?? connectTcp({ host: attempt.address, port: attempt.port });
+  const stream = attempt.stream ?? (await openPort(attempt.address, attempt.port, attempt.answerMs));
   const client = new ssh2.Client();
   let reason = "the host closed the connection";
   const gone = new Promise<string>((resolve) => {
@@ -131,7 +134,8 @@ function linkOf(client: ssh2.Client, gone: Promise<string>): SshLink {
         send(reject, () =>
           client.forwardOut("127.0.0.1", 0, address, port, (error, channel) => {
             if (error === undefined) resolve(channel);
-            else reject(error);
+            // OpenSSH passes on only the text of the system's error.
+            else reject(/no route to host/i.test(error.message) ? new NoAnswer(error.message) : error);
           }),
         );
       }),

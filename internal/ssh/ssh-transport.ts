@@ -8,6 +8,7 @@ import { Limiter } from "../waiting/limiter.ts";
 import { resolveLogin } from "./login.ts";
 import type { Login } from "./login.ts";
 import { localNetworkHint } from "./local-network.ts";
+import { NoAnswer } from "./open-port.ts";
 import { printable } from "./printable.ts";
 import type { Connection } from "./runner.ts";
 import { ChannelRefused, connect, LinkGone, SourcePenalized } from "./ssh-client.ts";
@@ -21,6 +22,8 @@ export interface SshSettings {
   readonly dials: DialLimiter;
   /** How long to retry an unreachable host, in milliseconds. */
   readonly dialDeadlineMs: number;
+  /** The same for a host that has not answered at all so far, not even with a refusal. */
+  readonly firstAnswerMs: number;
   /** Path of the SSH agent's socket. */
   readonly agent: string | undefined;
   /** The connection to a bastion, shared by all hosts behind it. */
@@ -41,18 +44,25 @@ const refusalMs = 20;
  */
 const throttleMs = 1000;
 const attemptMs = 10_000;
+/** The wait for a host that was unreachable before. It is long enough for a lost packet to be retransmitted. */
+const recheckMs = 1500;
 const firstRetryMs = 250;
 const maxRetryMs = 4000;
 /** A host that penalizes this computer is up, and the penalty is temporary: 15 s at the shortest. */
 const penaltyDeadlineFactor = 4;
 
-/** One SSH connection to one host. It connects on first use and reconnects after a loss. */
+/**
+ * One SSH connection to one host. It connects on first use and reconnects after a loss. An unreachable host costs the full
+ * deadline only once: until it is back, each request makes one short attempt.
+ */
 export class SshTransport implements Transport {
   readonly #connection: Connection;
   readonly #settings: SshSettings;
   readonly #channels = new Limiter(sessions);
   #link: Promise<SshLink> | undefined;
   #login: Promise<Login> | undefined;
+  #hasAnswered = false;
+  #isDown = false;
 
   constructor(connection: Connection, settings: SshSettings) {
     this.#connection = connection;
@@ -83,12 +93,12 @@ export class SshTransport implements Transport {
     }
   }
 
-  async dial(address: string, port: number): Promise<Duplex> {
+  async dial(address: string, port: number, timeoutMs = attemptMs): Promise<Duplex> {
     try {
-      return await this.#send((link) => within(attemptMs, link.forward(address, port)));
+      return await this.#send((link) => within(timeoutMs, link.forward(address, port)));
     } catch (error) {
       if (KeelsonError.is(error)) throw error;
-      throw unreachable(`${address}:${port} through ${this.#name}`, reasonOf(error));
+      throw unreachable(`${address}:${port} through ${this.#name}`, reasonOf(error), { cause: error });
     }
   }
 
@@ -140,7 +150,7 @@ export class SshTransport implements Transport {
   }
 
   #connected(): Promise<SshLink> {
-    this.#link ??= this.#dialUntilDeadline();
+    this.#link ??= this.#isDown ? this.#recheck() : this.#dialUntilDeadline();
     const current = this.#link;
     const forget = (): void => {
       if (this.#link === current) this.#link = undefined;
@@ -150,34 +160,44 @@ export class SshTransport implements Transport {
   }
 
   async #dialUntilDeadline(): Promise<SshLink> {
-    const { dialDeadlineMs } = this.#settings;
-    let deadline = performance.now() + dialDeadlineMs;
-    let isPenalized = false;
+    const { dialDeadlineMs, firstAnswerMs } = this.#settings;
+    const started = performance.now();
+    const left = (limitMs: number): number =>
+      Math.max(1, Math.min(attemptMs, started + limitMs - performance.now()));
+    let deadlineMs = dialDeadlineMs;
+    const answerMs = (): number => left(this.#hasAnswered ? deadlineMs : firstAnswerMs);
     for (let retryMs = firstRetryMs; ; retryMs = Math.min(retryMs * 2, maxRetryMs)) {
       await this.#settings.beforeDial?.(this.#connection);
-      const left = deadline - performance.now();
       try {
-        return await this.#dialOnce(Math.max(1, Math.min(attemptMs, left)));
+        return await this.#dialOnce(left(deadlineMs), answerMs());
       } catch (error) {
-        if (error instanceof SourcePenalized && !isPenalized) {
-          isPenalized = true;
-          deadline += dialDeadlineMs * (penaltyDeadlineFactor - 1);
-        }
+        if (isFinal(error)) throw error;
+        if (error instanceof SourcePenalized) deadlineMs = dialDeadlineMs * penaltyDeadlineFactor;
+        this.#hasAnswered ||= !isUnanswered(error);
         // Jitter keeps many clients of one host from retrying together, which sshd would throttle.
         const waitMs = retryMs * (0.5 + Math.random());
-        if (isFinal(error) || performance.now() + waitMs >= deadline) throw this.#lost(error);
+        this.#isDown = waitMs >= answerMs();
+        if (this.#isDown) throw this.#lost(error);
         await pause(waitMs);
       }
     }
   }
 
-  async #dialOnce(timeoutMs: number): Promise<SshLink> {
+  async #recheck(): Promise<SshLink> {
+    const { beforeDial, dialDeadlineMs } = this.#settings;
+    await beforeDial?.(this.#connection);
+    return this.#dialOnce(Math.min(attemptMs, dialDeadlineMs), recheckMs).catch((error: unknown) => {
+      throw this.#lost(error);
+    });
+  }
+
+  async #dialOnce(timeoutMs: number, answerMs = timeoutMs): Promise<SshLink> {
     const { dials, knownHosts, bastion, onFirstContact } = this.#settings;
     const login = await this.#resolved();
     const { address, port } = login;
     const trust = findTrust(this.#connection, login, knownHosts);
     // Dial the bastion before taking a slot, because its own connection needs one too.
-    const stream = login.bastion && (await bastion(login.bastion).dial(address, port));
+    const stream = login.bastion && (await bastion(login.bastion).dial(address, port, answerMs));
     const leave = await dials.enter(trust.pinName);
     let presented: Buffer | undefined;
     try {
@@ -189,8 +209,11 @@ export class SshTransport implements Transport {
           return accepts(trust, key);
         },
         stream,
+        answerMs,
         timeoutMs,
       });
+      this.#hasAnswered = true;
+      this.#isDown = false;
       if (trust.keys.length === 0 && presented !== undefined) {
         await knownHosts.add(trust.pinName, presented);
         onFirstContact(
@@ -216,7 +239,8 @@ export class SshTransport implements Transport {
 
   #lost(error: unknown): unknown {
     if (KeelsonError.is(error) || (error instanceof Error && error.name === "AbortError")) return error;
-    if (error instanceof SourcePenalized) return unreachable(this.#name, reasonOf(error), penaltyFix);
+    if (error instanceof SourcePenalized)
+      return unreachable(this.#name, reasonOf(error), { fix: penaltyFix });
     // In the message, because warnings and the errors of tunnels show no fix.
     const hint =
       this.#connection.sshFrom === undefined ? "" : " (check that sshFrom includes this computer's address)";
@@ -226,6 +250,11 @@ export class SshTransport implements Transport {
   get #name(): string {
     return `${this.#connection.address}:${this.#connection.port ?? 22}`;
   }
+}
+
+/** Behind a bastion, it is the cause of the tunnel's error. */
+function isUnanswered(error: unknown): boolean {
+  return error instanceof NoAnswer || (KeelsonError.is(error) && error.cause instanceof NoAnswer);
 }
 
 function isFinal(error: unknown): boolean {
@@ -241,7 +270,7 @@ async function within(ms: number, opening: Promise<Duplex>): Promise<Duplex> {
         (stream) => stream.destroy(),
         () => undefined,
       );
-      reject(new Error(`no response within ${ms / 1000} s`));
+      reject(new NoAnswer("connection timed out"));
     }, ms);
   });
   try {
@@ -254,12 +283,12 @@ async function within(ms: number, opening: Promise<Duplex>): Promise<Duplex> {
 const penaltyFix =
   "sshd is blocking this computer after failed logins (PerSourcePenalties). Fix their cause, then wait for the penalty to expire, by default within ten minutes";
 
-function unreachable(name: string, reason: string, fix?: string): KeelsonError {
-  return new KeelsonError(
-    "KEELSON_HOST_UNREACHABLE",
-    `Cannot reach ${name}: ${reason}`,
-    fix === undefined ? {} : { fix },
-  );
+function unreachable(
+  name: string,
+  reason: string,
+  options: { fix?: string; cause?: unknown } = {},
+): KeelsonError {
+  return new KeelsonError("KEELSON_HOST_UNREACHABLE", `Cannot reach ${name}: ${reason}`, options);
 }
 
 function reasonOf(error: unknown): string {

@@ -12,7 +12,6 @@ import { connectRecorded } from "../../state/connect-recorded.ts";
 import { openReleases } from "../../state/releases.ts";
 import { stateDirectory } from "../../state/state-folder.ts";
 import { cacheClients } from "./client-cache.ts";
-import { failFastPool } from "./unreachable-hosts.ts";
 import { watchedClusters } from "./watched-clusters.ts";
 import { deliveryMemory, type ProviderBackend } from "../core/backend.ts";
 
@@ -46,14 +45,12 @@ export function realBackend(): ProviderBackend {
       ...deliveryMemory(),
     },
     openPool: (masker, onFirstContact) =>
-      failFastPool(
-        new SshPool({
-          masker,
-          defersPins: true,
-          onFirstContact,
-          knownHosts: join(stateDirectory(), "known_hosts"),
-          beforeDial: assertHostMachineRunning,
-        }),
-      ),
+      new SshPool({
+        masker,
+        defersPins: true,
+        onFirstContact,
+        knownHosts: join(stateDirectory(), "known_hosts"),
+        beforeDial: assertHostMachineRunning,
+      }),
   };
 }

@@ -6,6 +6,8 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { KeelsonError } from "../../../internal/errors.ts";
+import { SshPool } from "../../../internal/ssh/pool.ts";
+import { droppingPort } from "../../support/ssh/dropping-port.ts";
 import { listingAgent } from "../../support/ssh/ssh-agent.ts";
 import { SshHosts } from "../../support/ssh/ssh-hosts.ts";
 import { makeKey, startSshServer } from "../../support/ssh/ssh-server.ts";
@@ -110,6 +112,34 @@ describe("an SSH host", () => {
         assert.match(error.message, new RegExp(`^Cannot reach 127\\.0\\.0\\.1:${port}: connection refused`));
         return true;
       });
+    });
+
+    it("is not retried if it drops all packets", async () => {
+      const { port, stop } = await droppingPort();
+      hosts.atEnd(stop);
+      let attempts = 0;
+      const pool = new SshPool({ beforeDial: () => Promise.resolve(void (attempts += 1)) });
+      const runner = pool.get("box", { address: "127.0.0.1", port, privateKey: makeKey().privateKey });
+
+      await assert.rejects(runner.run("true"), { code: "KEELSON_HOST_UNREACHABLE", message: /timed out/ });
+
+      assert.equal(attempts, 1);
+    }).timeout(30_000);
+
+    it("is waited for only once, and used when it is back", async () => {
+      const { port, stop } = await startSshServer({ authorized: [] });
+      await stop();
+      let attempts = 0;
+      const beforeDial = (): Promise<void> => Promise.resolve(void (attempts += 1));
+      const runner = hosts.runner(port, {}, { dialDeadlineMs: 2000, beforeDial });
+      await assert.rejects(runner.run("true"));
+      attempts = 0;
+
+      await assert.rejects(runner.run("true"), { code: "KEELSON_HOST_UNREACHABLE" });
+
+      assert.equal(attempts, 1);
+      await hosts.server({ port });
+      await runner.run("true");
     });
 
     it("is unreachable when it accepts and stays silent", async () => {
