@@ -49,6 +49,9 @@ type TunnelAccess = Omit<ClusterAccess, "controlPlane"> & {
 const kubeletTimeoutMs = 8000;
 const tokenTtlMs = 15 * 60 * 1000;
 
+/** The API servers that a run has reached. Its later clients start with them, and so do not wait for a dead host again. */
+const answeredByPool = new WeakMap<Operation["pool"], Set<string>>();
+
 /**
  * Opens a Kubernetes API client that tunnels through SSH to any reachable control plane host. It does not use the
  * control plane endpoint, so it works while that changes or does not exist yet. A host replaces an expired
@@ -60,9 +63,20 @@ export async function openClient(
   options: Pick<KubeClientOptions, "maxWaiting" | "retries"> = {},
 ): Promise<KubeClient> {
   if (isDirect) return kubeClient({ kubeconfig, ...options });
-  const dials = controlPlane.flatMap(({ name, connection, nodeAddress }) =>
-    connection === undefined ? [] : [() => pool.get(name, connection).dial(nodeAddress, apiPort)],
-  );
+  const answered = answeredByPool.get(pool) ?? new Set();
+  answeredByPool.set(pool, answered);
+  const dials = controlPlane
+    .toSorted(
+      (left, right) => Number(answered.has(right.nodeAddress)) - Number(answered.has(left.nodeAddress)),
+    )
+    .flatMap(({ name, connection, nodeAddress }) => {
+      if (connection === undefined) return [];
+      return async () => {
+        const stream = await pool.get(name, connection).dial(nodeAddress, apiPort);
+        answered.add(nodeAddress);
+        return stream;
+      };
+    });
   const usable = await renewedOnHost(kubeconfig, () =>
     controlPlane.flatMap(({ name, connection }) => (connection ? [pool.get(name, connection)] : [])),
   );

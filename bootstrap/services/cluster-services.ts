@@ -30,7 +30,9 @@ export const applyClusterServices: ApplyClusterServices = async (operation, { cl
     previewOidcBindings(operation, cluster);
     return;
   }
-  const retries = updateRetries(operation, cluster.name);
+  const policy = updateRetries(operation, cluster.name);
+  // The control plane's update has already waited for any API server that it restarted.
+  const retries = policy && { ...policy, firstDeadlineMs: 20_000 };
   // These are a dozen small requests, so opening a connection for each would dominate the time.
   const client = await openClient(operation, access, { maxWaiting: 8, retries });
   try {

@@ -9,6 +9,8 @@ import { type Fields, invalidKubeconfig } from "./kubeconfig-text.ts";
 export interface Access {
   readonly host: string;
   readonly port: number;
+  /** The same cluster's other API servers. Their certificates must be valid for `host` too. @default [] */
+  readonly others?: readonly Pick<Access, "host" | "port">[];
   /** The path prefix of the API: empty, or without a trailing slash. */
   readonly basePath: string;
   readonly tls: Pick<RequestOptions, "ca" | "rejectUnauthorized" | "servername">;
@@ -27,15 +29,15 @@ export interface Access {
  */
 export function readAccess(given: unknown, choice: ContextChoice = {}, env?: NodeJS.ProcessEnv): Access {
   const config = readKubeconfig(given, choice);
-  const { context, cluster } = config;
+  const { context, cluster, otherServers } = config;
   const { "proxy-url": proxyUrl, "tls-server-name": servername } = cluster;
   const url = serverOf(context, cluster);
   const isInsecure = [true, "true"].includes(cluster["insecure-skip-tls-verify"] as string);
   const ca = caOf(cluster);
   const mask = maskerOf(config, [url, URL.parse(String(proxyUrl))]);
   return {
-    host: url.hostname.replace(/^\[|\]$/gu, ""),
-    port: url.port === "" ? 443 : Number(url.port),
+    ...addressOf(url),
+    ...(otherServers && { others: otherServers.map((server) => addressOf(serverOf(context, { server }))) }),
     basePath: url.pathname.replace(/\/$/u, ""),
     tls: {
       ...(ca !== undefined && { ca }),
@@ -46,6 +48,10 @@ export function readAccess(given: unknown, choice: ContextChoice = {}, env?: Nod
     ...(isText(proxyUrl) && { proxyUrl }),
     mask,
   };
+}
+
+function addressOf({ hostname, port }: URL): Pick<Access, "host" | "port"> {
+  return { host: hostname.replace(/^\[|\]$/gu, ""), port: port === "" ? 443 : Number(port) };
 }
 
 function isText(value: unknown): value is string {

@@ -1,9 +1,9 @@
 import { connect } from "node:net";
 import type { Duplex } from "node:stream";
 import { KeelsonError } from "../errors.ts";
-import { readAccess } from "./access.ts";
+import { type Access, readAccess } from "./access.ts";
 import { DialingAgent } from "./dialing-agent.ts";
-import type { Dial } from "./dialing-agent.ts";
+import type { Dial, DialingAgentOptions } from "./dialing-agent.ts";
 import { hasStatus } from "./errors.ts";
 import { environmentProxy, proxyDial } from "./proxy.ts";
 import type { BorrowedClient, KubeRequest } from "./request.ts";
@@ -14,6 +14,8 @@ import { sendRequest, type ReportProblem } from "./send-request.ts";
 export type { BorrowedClient, KubeRequest } from "./request.ts";
 
 const connectTimeoutMs = 15_000;
+/** Any API server of a cluster will do, so the next one is tried well within the `connectingMs` of callers. */
+const nextServerMs = 400;
 
 export interface KubeClientOptions {
   /** The kubeconfig as text, a file path, base64 or a parsed object. A secret. */
@@ -65,11 +67,8 @@ function openClient(options: KubeClientOptions): KubeClient {
   const { serverName: servername, dials, retries, maxWaiting = 0, connectingMs = Infinity } = options;
   const read = readAccess(options.kubeconfig, options, options.env);
   const access = servername === undefined ? read : { ...read, tls: { ...read.tls, servername } };
-  const { proxyUrl } = access;
-  const usual =
-    proxyUrl === undefined ? [dialDirectly, ...environmentProxy(access, options.env)] : [proxyDial(proxyUrl)];
   const agent = new DialingAgent(access, {
-    dials: dials ?? usual,
+    ...(dials ? { dials } : usualDials(access, options.env)),
     isThroughHosts: dials !== undefined,
     maxWaiting,
   });
@@ -114,6 +113,20 @@ function openClient(options: KubeClientOptions): KubeClient {
   };
 }
 
+/** A kubeconfig's own proxy is responsible for choosing a server that works. */
+function usualDials(
+  access: Access,
+  env: KubeClientOptions["env"],
+): Pick<DialingAgentOptions, "dials" | "staggerMs"> {
+  const { proxyUrl, others = [] } = access;
+  if (proxyUrl !== undefined) return { dials: [proxyDial(proxyUrl)] };
+  const dials = [dialDirectly, ...environmentProxy(access, env)].flatMap((dial) => [
+    dial,
+    ...others.map((other) => () => dial(other.host, other.port)),
+  ]);
+  return { dials, ...(others.length > 0 && { staggerMs: nextServerMs }) };
+}
+
 /** Any user may read /readyz, but until the server has loaded its RBAC roles even that is forbidden. */
 async function isReady(
   ask: (request: KubeRequest) => Promise<unknown>,
@@ -131,8 +144,10 @@ async function isReady(
 function dialDirectly(host: string, port: number): Promise<Duplex> {
   return new Promise((resolve, reject) => {
     const socket = connect({ host, port, timeout: connectTimeoutMs });
+    // An attempt that another one has overtaken must not keep the process alive. The request's own timer does that.
+    socket.unref();
     socket.once("connect", () => {
-      socket.setTimeout(0);
+      socket.setTimeout(0).ref();
       socket.off("error", reject);
       resolve(socket);
     });

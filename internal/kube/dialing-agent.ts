@@ -14,13 +14,14 @@ import { invalidKubeconfig } from "./kubeconfig-text.ts";
 /** Opens a TCP connection to the API server, directly or through a host. */
 export type Dial = (host: string, port: number) => Promise<Duplex>;
 
-const staggerMs = 2000;
 const handshakeMs = 10_000;
 const maxConnections = 8;
 
 export interface DialingAgentOptions {
   /** Ways to open a connection to the server, tried in order until one succeeds. */
   readonly dials: readonly Dial[];
+  /** How long one of them may take before the next starts beside it, in milliseconds. @default 2000 */
+  readonly staggerMs?: number;
   /**
    * Whether they tunnel through the hosts of a cluster that keelson is provisioning. TLS errors are temporary there.
    */
@@ -45,7 +46,7 @@ export class DialingAgent extends Agent {
   /** The TLS session of the last connection, which the next one resumes to skip the full handshake. */
   #session: Buffer | undefined;
 
-  constructor(access: Access, { dials, isThroughHosts, maxWaiting }: DialingAgentOptions) {
+  constructor(access: Access, { dials, staggerMs = 2000, isThroughHosts, maxWaiting }: DialingAgentOptions) {
     super({ keepAlive: true });
     this.#access = access;
     this.#maxWaiting = maxWaiting;

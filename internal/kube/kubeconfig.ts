@@ -15,6 +15,8 @@ export interface Kubeconfig {
   readonly cluster: Fields;
   /** Empty for anonymous access. */
   readonly user: Fields;
+  /** The URLs of the same cluster's other API servers. @default [] */
+  readonly otherServers?: readonly string[];
 }
 
 /** Selects a context of a kubeconfig. */
@@ -30,7 +32,9 @@ export interface ContextChoice {
  */
 export function readKubeconfig(given: unknown, choice: ContextChoice = {}): Kubeconfig {
   const { documents, folder } = readKubeconfigData(given);
-  return withResolvedPaths(choose(documents, choice), folder);
+  const chosen = choose(documents, choice);
+  const otherServers = otherServersOf(documents, chosen);
+  return { ...withResolvedPaths(chosen, folder), ...(otherServers.length > 0 && { otherServers }) };
 }
 
 /**
@@ -87,6 +91,21 @@ function choose(documents: readonly Fields[], { context: wanted }: ContextChoice
       "Export the kubeconfig with `kubectl config view --raw`",
     );
   return { context: name, cluster, user };
+}
+
+/**
+ * For a node-local endpoint, keelson adds a context `CLUSTER-HOST` for each control plane host. All have the same CA and
+ * user, and one repeats the server of `CLUSTER`, which tells them from other clusters with similar names.
+ */
+function otherServersOf(documents: readonly Fields[], { context, cluster }: Kubeconfig): readonly string[] {
+  const ca = "certificate-authority-data";
+  const contexts = entriesOf(documents, "contexts", "context");
+  const servers = [...entriesOf(documents, "clusters", "cluster")]
+    .filter(([name, other]) => name.startsWith(`${context}-`) && ca in other && other[ca] === cluster[ca])
+    .filter(([name]) => contexts.get(name)?.["user"] === contexts.get(context)?.["user"])
+    .map(([, { server }]) => String(server));
+  const own = String(cluster["server"]);
+  return servers.includes(own) ? servers.filter((server) => server !== own) : [];
 }
 
 const chooseContextFix = "Select a context with the `context` argument, or with `kubectl config use-context`";

@@ -10,6 +10,8 @@ import type { Failure } from "./status.ts";
 export interface RetryPolicy {
   /** How long each request is retried, in milliseconds, before the cluster's `timeoutScale` is applied. */
   readonly deadlineMs: number;
+  /** Replaces `deadlineMs` until a request has succeeded, for a server that should be up already. @default - `deadlineMs` */
+  readonly firstDeadlineMs?: number;
   /** The failures after which a read is retried. A read with its own `timeoutMs` is a probe, and waits only for etcd. */
   readonly reads: readonly Failure[];
   /** The failures after which a write is retried. A POST waits only if it has `isRepeatable`. */
@@ -22,9 +24,15 @@ export interface RetryPolicy {
 
 /** A client that sends each request for as long as the policy allows, and then throws the last error. */
 export function withRetryPolicy(client: BorrowedClient, policy: RetryPolicy): BorrowedClient {
+  let deadlineMs = policy.firstDeadlineMs ?? policy.deadlineMs;
+  const send = async <Answer>(request: KubeRequest, attempt: () => Promise<Answer>): Promise<Answer> => {
+    const answer = await sendWithPolicy({ ...policy, deadlineMs }, request, attempt);
+    ({ deadlineMs } = policy);
+    return answer;
+  };
   return {
-    request: (request) => sendWithPolicy(policy, request, () => client.request(request)),
-    find: (path, options) => sendWithPolicy(policy, { ...options, path }, () => client.find(path, options)),
+    request: (request) => send(request, () => client.request(request)),
+    find: (path, options) => send({ ...options, path }, () => client.find(path, options)),
   };
 }
 
