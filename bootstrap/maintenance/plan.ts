@@ -87,7 +87,9 @@ export function readHosts(
     const mayBeBooting = record !== undefined && !operation.preview;
     const state = await (mayBeBooting
       ? waitForBoot(maintenance, host)
-      : readBootState(context.runner, context.signal));
+      : readBootState(context.runner, context.signal).catch((error: unknown) => {
+          throw namingHost(maintenance, host, error);
+        }));
     const updates =
       task.kind === "patch" ? await previewUpdates(context, selectionOf(task, host, state)) : [];
     const requested = reboots ? reboots.bootIdOf(host.name) : state.bootId;
@@ -170,6 +172,19 @@ function poolProblems(
   const message = `${names} of the same pool is NotReady or cordoned, and maxUnavailable is ${String(maxUnavailable)}`;
   const fix = `Repair or uncordon ${names}, or select only the unavailable hosts with --host`;
   return [{ code: "KEELSON_NODE_NOT_READY", where: host.name, message, fix }];
+}
+
+/** A connection error has only the address. */
+function namingHost(
+  { task: { kind }, cluster }: Maintenance,
+  { name }: MaintainedHost,
+  cause: unknown,
+): unknown {
+  if (!KeelsonError.is(cause) || cause.code !== "KEELSON_HOST_UNREACHABLE") return cause;
+  return new KeelsonError(cause.code, `Cannot ${kind} "${name}": ${cause.message}`, {
+    fix: `Start the host, or remove it from the program and run \`pulumi up\`. To go on without it, select other hosts with \`keelson ${kind} ${cluster.name} --host NAME\``,
+    cause,
+  });
 }
 
 function notJoined({ kind }: MaintenanceTask, { name, nodeName }: MaintainedHost): KeelsonError {

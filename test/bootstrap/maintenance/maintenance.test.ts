@@ -159,6 +159,12 @@ describe("keelson reboot on three control plane hosts that run apps", () => {
     assert.equal(lease.stored, undefined);
   }
 
+  it("names an unreachable host, and the option that leaves it out", async () => {
+    machines.get("cp2")!.stage = "off";
+
+    await assert.rejects(run({ preview: true }), { message: /^Cannot reboot "cp2"/, fix: /--host/ });
+  });
+
   it("changes nothing in a preview", async () => {
     await run({ preview: true });
 
