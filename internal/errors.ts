@@ -19,7 +19,8 @@ export const errorCodes = {
   KEELSON_MACHINE_FAILED: "Read the local machine's log that the message names",
   KEELSON_CLOUD_REFUSED: "Request a higher quota, choose another size or zone, or try again later",
   KEELSON_CLOUD_LEFTOVER: "Delete the resource in the cloud, unless a running update is still creating it",
-  KEELSON_HOST_UNREACHABLE: "Check the host's address and SSH port, and that sshd is running",
+  KEELSON_HOST_UNREACHABLE:
+    "Check the host's address and SSH port, and that sshd is running. If the host is lost, remove or replace it in the program",
   KEELSON_HOST_AUTH_FAILED: "Check the SSH user and private key",
   KEELSON_HOST_KEY_CHANGED:
     "If the host was reinstalled, update its hostKey. Otherwise find out which machine is at that address",
@@ -31,6 +32,7 @@ export const errorCodes = {
   KEELSON_HOST_PORT_TAKEN: "Stop the process that listens on the port",
   KEELSON_HOST_DUPLICATE: "Give each host its own machine-id, host name and address",
   KEELSON_HOST_TOO_SMALL: "Use a host with more memory, CPUs or disk space",
+  KEELSON_HOST_DISK_FULL: "Delete files on the host or enlarge its disk, then run the same command again",
   KEELSON_HOST_DISK_MISSING: "Mount the disk that the message names, then run the same command again",
   KEELSON_HOST_CLOCK_SKEW: "Synchronise the host's clock, for example with chrony",
   KEELSON_HOST_MISSING_CAPABILITY: "Use a kernel that has the feature that the message names",

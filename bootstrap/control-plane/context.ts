@@ -37,7 +37,7 @@ export interface ControlPlaneHost {
   readonly host: ReachableHost;
   readonly runner: Runner | undefined;
   readonly target: PlanTarget<ControlPlaneHostView>;
-  /** The observed state of the host; undefined if it is unreachable. */
+  /** The observed state of the host; undefined if it is unreachable, or skipped because of its disk. */
   readonly view: ControlPlaneHostView | undefined;
   /** The error that explains a missing `view`. */
   readonly connectionError: unknown;

@@ -24,7 +24,7 @@ import { waitForApiService } from "./wait-for-api-service.ts";
  *
  * @throws ProblemsError if a host fails its preflight checks
  * @throws KeelsonError KEELSON_NOT_SUPPORTED unless there are 1, 3 or 5 hosts; KEELSON_QUORUM_LOST; and
- * KEELSON_HOST_UNREACHABLE, after the other hosts are updated, if a host was unreachable
+ * KEELSON_HOST_UNREACHABLE, after the other hosts are updated, if a host was unreachable and could not be deferred
  */
 export const applyControlPlane: ApplyControlPlane = async (operation, request) => {
   checkHostCount(request);
@@ -90,7 +90,7 @@ export const defragmentEtcd = async (operation: Operation, request: ControlPlane
   }
 };
 
-/** Lists the changes that `applyControlPlane` would make now. The result is undefined if a host is unreachable. */
+/** Lists the changes that `applyControlPlane` would make now. The result is undefined if a host is unreachable and not deferred. */
 export const pendingControlPlane = (
   operation: Operation,
   request: ControlPlaneRequest,

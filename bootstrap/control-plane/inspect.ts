@@ -9,6 +9,8 @@ import type { ClusterApi } from "../api/cluster-api.ts";
 import { supplyFor } from "../artifacts/supply.ts";
 import { findSnapshot, type FoundSnapshot } from "../backup/find-snapshot.ts";
 import { chooseInitHost } from "./choose-init-host.ts";
+import { validateHosts } from "./skipped-hosts.ts";
+import { needingAllHosts } from "../host/defer.ts";
 import { candidatesOf } from "./init-candidates.ts";
 import { chooseRestoreHost } from "./restore.ts";
 import { generationForNewMembers, temporaryEndpoint, lineageOf } from "./lineage.ts";
@@ -78,8 +80,9 @@ export async function inspectControlPlane(
   };
   const reachable = seen.filter(({ facts }) => facts !== undefined).map(({ host }) => host);
   const inspection = { operation, request, client, api, look, reachable, isApiAvailable, ownCa, coming };
-  const hosts = await Promise.all(seen.map((found) => toControlPlaneHost(inspection, found)));
-  for (const { target, view } of hosts) if (view) target.validate(view);
+  const declared = await Promise.all(seen.map((found) => toControlPlaneHost(inspection, found)));
+  // The choice of a host for a new cluster or a restore must not fall on one that is skipped.
+  const hosts = validateHosts(isApiAvailable ? operation : needingAllHosts(operation), declared);
   const initHost = snapshot
     ? chooseRestoreHost(request, seen, snapshot)
     : await findInitHost(operation, request, lineage, seen, leaving);
@@ -232,8 +235,8 @@ async function toControlPlaneHost(
     runner,
     gather: async () => withNode(await inspection.look(operation, host, cluster)),
     gatherNode: ({ facts: seen }) => withNode(seen),
-    validate: (view) => {
-      validateTarget(view, ownCa, request.restore !== undefined);
+    validate: (view, steps) => {
+      validateTarget(operation, view, steps, { caSha256: ownCa, isRestore: request.restore !== undefined });
     },
   };
   return { host, runner, target, view: facts && (await withNode(facts)), connectionError };

@@ -19,6 +19,7 @@ import { plannedChanges, runPlan } from "../plan/run-plan.ts";
 import type { PlanTarget, Step } from "../plan/run-plan.ts";
 import { warnAboutBackups, warnAboutDestinations } from "./backup-warning.ts";
 import { queryMembers } from "./wait-for-quorum.ts";
+import { deferSkippedHosts } from "./skipped-hosts.ts";
 import { WorkAhead } from "./work-ahead.ts";
 import { deleteLeaderLeases, removeStaleNodes, restartNodeDaemons } from "./after-restore.ts";
 import { releaseLostVolumes } from "./lost-volumes.ts";
@@ -30,10 +31,11 @@ const maxConcurrency = 5;
  * Reconciles an inspected control plane with the program. A preview lists the changes instead.
  *
  * @returns a warning for each removed host that could not be cleaned up
- * @throws KeelsonError KEELSON_QUORUM_LOST; KEELSON_HOST_UNREACHABLE at the end if a host was unreachable
+ * @throws KeelsonError KEELSON_QUORUM_LOST; KEELSON_HOST_UNREACHABLE at the end if a host could not be deferred
  */
 export async function reconcileControlPlane(context: ControlPlaneContext): Promise<readonly string[]> {
   const mode = context.operation.preview ? "preview" : "update";
+  const failure = await deferSkippedHosts(context);
   const run = await startRun(context);
   try {
     for (const step of controlPlaneSteps) await step[mode]?.(context, run);
@@ -41,8 +43,7 @@ export async function reconcileControlPlane(context: ControlPlaneContext): Promi
     await run.ahead.giveUp();
     throw error;
   }
-  const unreachable = context.hosts.find(({ view }) => view === undefined);
-  if (unreachable) throw unreachable.connectionError;
+  if (failure) throw failure;
   return run.left;
 }
 

@@ -6,6 +6,7 @@ import { purgeReason, rewriteIntent, runStages, type StageWork } from "../encryp
 import { plain } from "../encryption/stages.ts";
 import { expandCluster, expandHost } from "../hardening/expand.ts";
 import { admissionFlag, warnOfRejectedPods } from "../hardening/rejected-pods.ts";
+import { needingAllHosts } from "../host/defer.ts";
 import type { Operation } from "../host/operation.ts";
 import { encryptionFlag } from "../static-pods/component-files.ts";
 import type { ControlPlaneContext, ControlPlaneRequest } from "./context.ts";
@@ -49,7 +50,7 @@ async function inspectStage(
   request: ControlPlaneRequest,
   access: ControlPlaneAccess,
 ): Promise<{ readonly context: ControlPlaneContext; readonly plan: EncryptionPlan }> {
-  const inspect = ({ file }: EncryptionPlan): Promise<ControlPlaneContext> => {
+  const inspect = ({ file }: EncryptionPlan, within: Operation): Promise<ControlPlaneContext> => {
     const { cluster, files } = expandCluster(
       withReservedRequests(request.cluster),
       file && { [encryptionFlag]: file },
@@ -57,12 +58,14 @@ async function inspectStage(
     const hosts = request.hosts.map((host) =>
       expandHost(withReservedResources(host, cluster), cluster, files),
     );
-    return inspectControlPlane(operation, { ...request, cluster, hosts }, access);
+    return inspectControlPlane(within, { ...request, cluster, hosts }, access);
   };
   const settled = settledEncryption(request);
-  const found = await inspect(settled);
+  const found = await inspect(settled, operation);
   const plan = planEncryption(request, encryptionFacts(found));
-  return { plan, context: plan.file?.path === settled.file?.path ? found : await inspect(plan) };
+  if (plan.file?.path === settled.file?.path) return { plan, context: found };
+  // The next stage is safe only once every API server has this one.
+  return { plan, context: await inspect(plan, needingAllHosts(operation)) };
 }
 
 async function rewrite(context: ControlPlaneContext, { target }: EncryptionPlan): Promise<void> {

@@ -19,8 +19,8 @@ export interface Intent {
 /** A preflight finding that does not block the run but may cause problems later. */
 export interface HostWarning {
   readonly host: string;
-  /** "backup" if etcd snapshots fail or are overdue. @default - any other finding */
-  readonly kind?: "backup";
+  /** "backup" if etcd snapshots fail or are overdue, "preflight" for a failed check that no step needs. @default - any other finding */
+  readonly kind?: "backup" | "preflight";
   /** The finding and how to fix it. */
   readonly message: string;
 }
@@ -51,6 +51,11 @@ export interface Operation {
   readonly onSilence?: (why: string, destination?: string) => void;
   /** Called with the earliest certificate expiry (ISO 8601) of a control plane host whenever its facts are gathered. */
   readonly onExpiry?: (host: string, ends: string) => void;
+  /**
+   * Called for a host that has joined, but is unreachable or has a full or missing disk. The run goes on without it, and
+   * the caller must keep its changes pending. @default - such a host fails the run
+   */
+  readonly onDeferred?: (warning: HostWarning) => void;
   /** Called with each preflight warning. */
   readonly onWarning?: (warning: HostWarning) => void;
   /**
@@ -102,6 +107,11 @@ export type InspectHosts = (
     readonly known: Readonly<Record<string, HostFacts>>;
     /** The names of hosts that may be unreachable because this run starts or removes them. @default [] */
     readonly maySilent?: readonly string[];
+    /**
+     * The names of hosts that an earlier run has checked, and that this run at most reconfigures. They are refused only if
+     * the settings do not fit them, and skipped if they are unreachable. @default []
+     */
+    readonly reconfigured?: readonly string[];
     /** Whether the run restores a snapshot, which may be of an earlier version than the hosts run. @default false */
     readonly isRestore?: boolean;
   },

@@ -11,6 +11,13 @@ export const apt: PackageManager = {
     nft: "nftables",
   },
   apparmor: "apparmor",
+  modulesCommand: (kernel) => {
+    // Debian's kernels end in their architecture, and have all modules in one package. Ubuntu's end in their flavour.
+    if (/^[\w.+-]+-(?:amd64|arm64)$/.test(kernel)) return `apt-get install --reinstall linux-image-${kernel}`;
+    return /^\d+\.\d+\.0-\d+-[\w-]+$/.test(kernel)
+      ? `apt-get install linux-modules-extra-${kernel}`
+      : undefined;
+  },
   file: shellFile(import.meta.url, "./apt.sh"),
   variables: { ARCHIVE: "", FOLDER: "" },
   failures: {

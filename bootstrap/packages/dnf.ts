@@ -11,6 +11,11 @@ export const dnf: PackageManager = {
     nft: "nftables",
   },
   selinux: "container-selinux",
+  modulesCommand: (kernel) => {
+    const flavour = /uek|64k$/.exec(kernel)?.[0];
+    const name = flavour === undefined ? "kernel" : `kernel-${flavour}`;
+    return `dnf install ${name}-modules ${name}-modules-extra`;
+  },
   file: shellFile(import.meta.url, "./dnf.sh"),
   failures: {
     locked: /Waiting for process with pid|can't create .*transaction lock/,

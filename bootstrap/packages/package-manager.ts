@@ -16,6 +16,8 @@ export interface PackageManager {
   readonly apparmor?: string;
   /** The policy for containers where SELinux is on; undefined if the family has none. */
   readonly selinux?: string;
+  /** The command that installs the remaining modules of this kernel release; undefined if no package is known. */
+  readonly modulesCommand: (kernel: string) => string | undefined;
   /** Defines the functions that installation.sh describes. */
   readonly file: ShellFile;
   /** What that file needs besides the paths. @default - nothing */

@@ -12,6 +12,9 @@ export const zypper: PackageManager = {
   },
   apparmor: "apparmor-parser",
   selinux: "container-selinux",
+  // Minimal images have kernel-default-base, which conflicts with the complete package.
+  modulesCommand: (kernel) =>
+    kernel.endsWith("-default") ? "zypper install --force-resolution kernel-default" : undefined,
   file: shellFile(import.meta.url, "./zypper.sh"),
   failures: {
     locked: /System management is locked/,

@@ -1,6 +1,7 @@
 import { KeelsonError, ProblemsError } from "../../internal/errors.ts";
 import type { ErrorCode } from "../../internal/errors.ts";
 import { rejectedLoginIn } from "../../internal/ssh/rejected-login.ts";
+import { canDefer, defer } from "../host/defer.ts";
 import type { Intent, Operation, PendingWork } from "../host/operation.ts";
 
 const unreachableCodes: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
@@ -39,6 +40,10 @@ export async function listPending(
     if (!KeelsonError.is(error)) throw error;
     const changed = hostChangedIntents(error, host);
     if (changed.length > 0) return changed;
+    if (error instanceof ProblemsError && canDefer(operation, error)) {
+      defer(operation, host, error);
+      return undefined;
+    }
     const rejection = rejectedLoginIn(error);
     if (rejection !== undefined || !unreachableCodes.has(error.code)) throw rejection ?? error;
     operation.onSilence?.(error.message);

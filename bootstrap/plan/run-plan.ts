@@ -29,8 +29,8 @@ export interface PlanTarget<View extends HostView> {
   readonly gather: () => Promise<View>;
   /** Refreshes only the Node. @default - `gather` is used */
   readonly gatherNode?: (view: View) => Promise<View>;
-  /** Throws if the host must not be changed. */
-  readonly validate: (view: View) => void;
+  /** Throws if the host must not get these steps. */
+  readonly validate: (view: View, steps: readonly Step<View>[]) => void;
 }
 
 /**
@@ -55,7 +55,7 @@ export async function runPlan<View extends HostView>(
   }
   const work = async (): Promise<View> => {
     let view = await target.gather();
-    target.validate(view);
+    target.validate(view, steps);
     if (await settleUnits(runner, view.facts, operation)) view = await target.gather();
     const unverified: Step<View>[] = [];
     for (const step of steps) {
@@ -90,7 +90,7 @@ async function preview<View extends HostView>(
   steps: readonly Step<View>[],
 ): Promise<View> {
   const view = await gather();
-  validate(view);
+  validate(view, steps);
   const assumed = runner === undefined ? ({ isAssumed: true } as const) : {};
   for (const { intent, kind } of plannedChanges(steps, view))
     operation.onIntent({ host, what: intent, ...(kind && { kind }), ...assumed });

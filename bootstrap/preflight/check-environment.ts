@@ -4,9 +4,9 @@ import type { HostProblem, PreflightInput } from "./input.ts";
 /** Certificates are backdated by this much, relative to the clock of the computer that issues them. */
 const certificateSlackMs = 5 * 60 * 1000;
 
-/** Checks the host's clock, its resolution of `localhost` and its cgroups. */
+/** Checks the host's resolution of `localhost` and its cgroups. */
 export function checkEnvironment({ facts }: Pick<PreflightInput, "facts">): HostProblem[] {
-  return [...checkClock(facts), ...checkLocalhost(facts), ...checkCgroups(facts)];
+  return [...checkLocalhost(facts), ...checkCgroups(facts)];
 }
 
 function checkCgroups({ lacksMemoryCgroup }: HostFacts): HostProblem[] {
@@ -18,7 +18,8 @@ function checkCgroups({ lacksMemoryCgroup }: HostFacts): HostProblem[] {
   ];
 }
 
-function checkClock({ clockOffsetMs }: HostFacts): HostProblem[] {
+/** Checks that the host would accept a certificate that is issued now. */
+export function checkClock({ facts: { clockOffsetMs } }: Pick<PreflightInput, "facts">): HostProblem[] {
   if (clockOffsetMs > -certificateSlackMs) return [];
   const seconds = String(Math.round(-clockOffsetMs / 1000));
   const message = `its clock is ${seconds} s behind this computer's, so new certificates would not be valid yet`;

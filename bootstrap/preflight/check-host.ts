@@ -17,33 +17,47 @@ import { checkFolders } from "./check-folders.ts";
 import { checkSpace } from "./check-space.ts";
 import { modulePackage } from "../packages/module-package.ts";
 import { checkOwner } from "./check-owner.ts";
-import { checkEnvironment } from "./check-environment.ts";
+import { checkClock, checkEnvironment } from "./check-environment.ts";
 import type { HostProblem, PreflightInput } from "./input.ts";
-import { missingCommands } from "../packages/managers.ts";
+import { missingCommands, packageManager } from "../packages/managers.ts";
+import { isContainer } from "../host/view.ts";
 import { balancerUnit } from "../host/managed.ts";
 import { checkWireguard } from "./check-wireguard.ts";
 import { checkRegistryFiles } from "./check-registries.ts";
 
-/** Runs all preflight checks of one host. Pure. */
-export function checkHost(input: PreflightInput): readonly Problem[] {
-  const found = [
-    ...checkOwner(input),
-    ...checkFeatureGates(input),
-    ...checkSystem(input),
-    ...checkModules(input),
-    ...checkWireguard(input),
-    ...checkResources(input),
-    ...checkSpace(input),
-    ...checkFolders(input),
-    ...checkPorts(input),
-    ...checkFirewall(input),
-    ...checkNodeAddress(input),
-    ...checkDualStack(input),
-    ...checkNetworkOverlap(input),
-    ...checkHostEndpoint(input),
-    ...checkEnvironment(input),
-    ...checkRegistryFiles(input),
+/** The most that a run does to a host. An installation brings binaries, images or packages. */
+export type HostWork = "nothing" | "configuration" | "installation";
+
+/** Whether a host is a node of this cluster. Pure. */
+export function isJoined({ facts, clusterId }: Pick<PreflightInput, "facts" | "clusterId">): boolean {
+  return facts.kubernetes.kubeletConf && facts.owner?.clusterId === clusterId;
+}
+
+/** Runs the preflight checks that this work on a host needs. Pure. */
+export function checkHost(input: PreflightInput, work: HostWork = "installation"): readonly Problem[] {
+  const installs = work === "installation";
+  const changes = work !== "nothing";
+  const checks: readonly (readonly [check: (input: PreflightInput) => HostProblem[], isNeeded: boolean])[] = [
+    [checkOwner, true],
+    [checkFeatureGates, changes],
+    [checkSystem, changes],
+    [checkModules, installs],
+    [checkWireguard, changes],
+    // A control plane can be made schedulable later.
+    [checkResources, runsApps(input) ? changes : installs],
+    [() => checkSpace(input, installs), changes],
+    [checkFolders, true],
+    [checkPorts, changes],
+    [checkFirewall, installs],
+    [checkNodeAddress, changes],
+    [checkDualStack, changes],
+    [checkNetworkOverlap, changes],
+    [checkHostEndpoint, changes],
+    [checkClock, changes],
+    [checkEnvironment, installs],
+    [checkRegistryFiles, changes],
   ];
+  const found = checks.flatMap(([check, isNeeded]) => (isNeeded ? check(input) : []));
   return found.map(([code, message, fix]) => ({
     code,
     where: input.host.name,
@@ -88,9 +102,13 @@ function checkModules({ cluster, facts }: PreflightInput): HostProblem[] {
     state === "missing" && !unused.includes(name) ? [name] : [],
   );
   if (missing.length === 0 || modulePackage(facts) !== undefined) return [];
-  return [
-    ["KEELSON_HOST_MISSING_CAPABILITY", `kernel ${facts.kernel} lacks the modules ${missing.join(", ")}`],
-  ];
+  const message = `kernel ${facts.kernel} lacks the modules ${missing.join(", ")}`;
+  const install = isContainer(facts)
+    ? undefined
+    : packageManager(facts.packages)?.modulesCommand(facts.kernel);
+  if (install === undefined) return [["KEELSON_HOST_MISSING_CAPABILITY", message]];
+  const fix = `Run \`${install}\` on the host and reboot it. If the modules are still missing, use a kernel that has them`;
+  return [["KEELSON_HOST_MISSING_CAPABILITY", message, fix]];
 }
 
 /** kube-proxy's nftables mode rejects older kernels, but only long after the host has been changed. */
@@ -106,12 +124,17 @@ function isOlder(release: string, [major, minor]: readonly [number, number]): bo
 const minMemoryMiB = { controlPlane: 1700, worker: 700 };
 const minCpus = { controlPlane: 2, worker: 1 };
 
-function checkResources({ cluster, host: { role }, facts }: PreflightInput): HostProblem[] {
+function runsApps({ cluster, host }: PreflightInput): boolean {
+  return host.role === "controlPlane" && cluster.controlPlane?.schedulable === true;
+}
+
+function checkResources(input: PreflightInput): HostProblem[] {
+  const { facts } = input;
+  const { role } = input.host;
   const problems: HostProblem[] = [];
-  const runsApps = role === "controlPlane" && cluster.controlPlane?.schedulable === true;
-  const memoryMiB = runsApps ? minSchedulableMemoryMiB : minMemoryMiB[role];
+  const memoryMiB = runsApps(input) ? minSchedulableMemoryMiB : minMemoryMiB[role];
   if (facts.memoryMiB < memoryMiB) {
-    const needs = `${String(memoryMiB)} MiB${runsApps ? " with controlPlane.schedulable" : ""}`;
+    const needs = `${String(memoryMiB)} MiB${runsApps(input) ? " with controlPlane.schedulable" : ""}`;
     problems.push(tooSmall(`${String(facts.memoryMiB)} MiB of memory`, needs));
   }
   if (facts.cpus < minCpus[role]) {

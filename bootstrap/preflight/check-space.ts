@@ -12,16 +12,19 @@ const toInstall = {
 
 /** On a node, the kubelet watches the other disks. */
 const toUpdate = { [paths.state]: 512 };
+const toConfigure = { [paths.state]: 16 };
 
-/** Checks that each file system has room for the folders on it. */
-export function checkSpace({ host, facts }: PreflightInput): HostProblem[] {
-  const needs = facts.kubernetes.kubeletConf ? toUpdate : toInstall[host.role];
-  return byFileSystem(facts, needs)
+/** Checks that each file system has room for the folders on it. Unless it `installs`, a run writes only small files. */
+export function checkSpace({ cluster, host, facts }: PreflightInput, installs = true): HostProblem[] {
+  const isNode = facts.kubernetes.kubeletConf;
+  const onNode = installs ? toUpdate : toConfigure;
+  return byFileSystem(facts, isNode ? onNode : toInstall[host.role])
     .filter(({ disk, neededMiB }) => disk.freeMiB < neededMiB)
-    .map(({ disk, folders, neededMiB }) => [
-      "KEELSON_HOST_TOO_SMALL",
-      `has ${String(disk.freeMiB)} MiB free on ${disk.device}, needs at least ${String(neededMiB)} MiB for ${folders.join(", ")}`,
-    ]);
+    .map(({ disk, folders, neededMiB }) => {
+      const message = `has ${String(disk.freeMiB)} MiB free on ${disk.device}, needs at least ${String(neededMiB)} MiB for ${folders.join(", ")}`;
+      const fix = `Delete files or enlarge the disk. To find large folders, run \`keelson ssh ${cluster.name}/${host.name} 'du -h --threshold=200M /var'\``;
+      return isNode ? ["KEELSON_HOST_DISK_FULL", message, fix] : ["KEELSON_HOST_TOO_SMALL", message];
+    });
 }
 
 interface Demand {

@@ -11,7 +11,10 @@ import { hostWarnings } from "./host-warnings.ts";
 import { folderWarnings } from "../phases/missing-disks.ts";
 import { dataFoldersOf } from "../host/data-folders.ts";
 import { checkAirGap } from "./check-air-gap.ts";
-import { checkHost, checkAcrossHosts } from "./check-host.ts";
+import { checkHost, checkAcrossHosts, isJoined } from "./check-host.ts";
+import type { PreflightInput } from "./input.ts";
+import { asWarning } from "./validate-target.ts";
+import { hostFaults } from "../host/defer.ts";
 import { checkHostGateway } from "./check-host-gateway.ts";
 import { checkPodRange } from "./check-pod-range.ts";
 import { checkProcessor } from "./check-processor.ts";
@@ -28,7 +31,8 @@ import { asAdopted } from "../facts/adoption.ts";
  * @throws ProblemsError listing every problem of every host. Nothing has been changed.
  */
 export const inspectHosts: InspectHosts = async (operation, request) => {
-  const { cluster, identity, hosts, declared = hosts, known, maySilent = [], isRestore = false } = request;
+  const { cluster, identity, hosts, declared = hosts, known, reconfigured = [], isRestore = false } = request;
+  const maySilent = reconfigured.concat(request.maySilent ?? []);
   const { owner } = operation;
   const { clusterId } = identity;
   const caSha256 = identity.caCertificate === "" ? undefined : caHashes(identity.caCertificate);
@@ -59,7 +63,8 @@ export const inspectHosts: InspectHosts = async (operation, request) => {
       continue;
     }
     read[host.name] = asAdopted(facts, clusterId);
-    problems.push(...checkHost({ cluster, clusterId, owner, caSha256, host, facts, isRestore }));
+    const input = { cluster, clusterId, owner, caSha256, host, facts, isRestore };
+    problems.push(...hostProblems(input, reconfigured));
     problems.push(...(await checkAirGap(operation, { cluster, host, facts })));
     problems.push(...(await checkProcessor(operation, { cluster, host, facts, controlPlane })));
   }
@@ -68,7 +73,7 @@ export const inspectHosts: InspectHosts = async (operation, request) => {
   );
   problems.push(...kernels.flat());
   const all = { ...known, ...existing(hosts, read) };
-  problems.push(...checkAcrossHosts(all), ...checkHostGateway(declared, all, cluster.network));
+  problems.push(...mismatches(operation, request, all), ...checkHostGateway(declared, all, cluster.network));
   if (problems.length > 0) throw new ProblemsError(`use the hosts of cluster "${cluster.name}"`, problems);
   const warnings = [
     ...hostWarnings(declared, all, cluster.network).filter(({ host }) => host in read),
@@ -81,6 +86,28 @@ export const inspectHosts: InspectHosts = async (operation, request) => {
   for (const warning of warnings) operation.onWarning?.(warning);
   return read;
 };
+
+/** A node's own plan knows which steps are due, so it decides about the other checks, and warns of them. */
+function hostProblems(input: PreflightInput, reconfigured: readonly string[]): readonly Problem[] {
+  if (!reconfigured.includes(input.host.name) || !isJoined(input)) return checkHost(input);
+  return checkHost(input, "configuration").filter(({ code }) => !hostFaults.has(code));
+}
+
+/** Clones and clock skew refuse only a host that the run installs. */
+function mismatches(
+  { onWarning }: Operation,
+  { hosts, reconfigured = [] }: Parameters<InspectHosts>[1],
+  facts: Readonly<Record<string, HostFacts>>,
+): readonly Problem[] {
+  const problems = checkAcrossHosts(facts);
+  // Of two hosts that differ, the one that is named need not be the one that is wrong.
+  const isBlamed = ({ name }: ReachableHost): boolean =>
+    Object.keys(facts).length < 3 ||
+    problems.some(({ where, code }) => where === name || code === "KEELSON_HOST_DUPLICATE");
+  if (hosts.some((host) => !reconfigured.includes(host.name) && isBlamed(host))) return problems;
+  for (const problem of problems) onWarning?.(asWarning(problem));
+  return [];
+}
 
 /** A node already runs kube-proxy, unless the program changes the mode. Missing modules may yet come with a package. */
 async function checkProxy(

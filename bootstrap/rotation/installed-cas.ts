@@ -1,6 +1,8 @@
 import { KeelsonError } from "../../internal/errors.ts";
 import { command } from "../../internal/shell/quote.ts";
 import { parallel } from "../../internal/waiting/parallel.ts";
+import type { Runner } from "../../internal/ssh/runner.ts";
+import { ifReachable } from "../host/if-reachable.ts";
 import type { Operation, ReachableHost } from "../host/operation.ts";
 import { paths } from "../host/paths.ts";
 import { caPaths } from "../identity/leaves.ts";
@@ -13,30 +15,48 @@ export interface InstalledCas {
   readonly unreachable: readonly string[];
 }
 
-/** Reads which CA each control plane host has, and checks that all other hosts are reachable. Changes nothing. */
+/**
+ * Reads which CA each control plane host has, and checks that all other hosts are reachable. Changes nothing.
+ *
+ * @param removed - They are read only if no other host has a CA, and may be gone.
+ */
 export async function readInstalledCas(
   { pool, signal }: Operation,
   hosts: readonly ReachableHost[],
+  removed: readonly ReachableHost[] = [],
 ): Promise<InstalledCas> {
-  const key = `${paths.pki}/ca.key`;
-  const ask = command`sha256sum ${[key, caPaths.ca]} 2>/dev/null || true`;
   const options = { what: "read the CAs on the hosts", where: nameOf, signal };
   const answers = await parallel(hosts, options, async ({ name, connection }) => {
-    if (connection === undefined) return [];
     try {
-      const { stdout } = await pool.get(name, connection).run(ask, { signal });
-      const [first, second] = stdout.trim().split("\n");
-      if (first?.endsWith(key) !== true || second === undefined) return [];
-      return [{ key: first.slice(0, 64), certificates: second.slice(0, 64) }];
+      return connection ? await readCa(pool.get(name, connection), signal) : [];
     } catch (error) {
       if (!KeelsonError.is(error) || error.code !== "KEELSON_HOST_UNREACHABLE") throw error;
       return name;
     }
   });
+  const held = answers.flatMap((answer) => (typeof answer === "string" ? [] : answer));
+  const onRemoved = await parallel(
+    held.length === 0 ? removed : [],
+    options,
+    async ({ name, connection }) => {
+      const runner = connection && pool.get(name, connection);
+      return (runner && (await ifReachable(runner, signal, (limited) => readCa(runner, limited)))) ?? [];
+    },
+  );
   return {
-    held: answers.flatMap((answer) => (typeof answer === "string" ? [] : answer)),
+    held: [...held, ...onRemoved.flat()],
     unreachable: answers.filter((answer) => typeof answer === "string"),
   };
+}
+
+async function readCa(runner: Runner, signal: AbortSignal): Promise<InstalledCa[]> {
+  const key = `${paths.pki}/ca.key`;
+  const { stdout } = await runner.run(command`sha256sum ${[key, caPaths.ca]} 2>/dev/null || true`, {
+    signal,
+  });
+  const [first, second] = stdout.trim().split("\n");
+  if (first?.endsWith(key) !== true || second === undefined) return [];
+  return [{ key: first.slice(0, 64), certificates: second.slice(0, 64) }];
 }
 
 function nameOf({ name }: ReachableHost): string {

@@ -1,6 +1,7 @@
 import type { Identity } from "../../clusters/identity.ts";
 import { type Problem, ProblemsError } from "../../internal/errors.ts";
 import type { ApplyControlPlane, ControlPlaneState, Intent, Operation } from "../host/operation.ts";
+import { needingAllHosts } from "../host/defer.ts";
 import { repeatable } from "../host/repeatable.ts";
 import { waitForTokenReload, updateClients, finishRotation } from "./clients.ts";
 import { withKeys } from "../identity/component-keys.ts";
@@ -38,7 +39,7 @@ export async function rotate(
   const isMoving = passes[0] !== 3;
   const intents: Intent[] = [];
   const recording: Operation = {
-    ...operation,
+    ...(isMoving ? needingAllHosts(operation) : operation),
     onIntent: (intent) => {
       intents.push(intent);
       operation.onIntent(intent);
@@ -79,13 +80,15 @@ export async function rotate(
 
 async function planRotation(
   operation: Operation,
-  { cluster, identity: all, hosts, ahead = [], restore, keepsFormer = false }: Request,
+  { cluster, identity: all, hosts, ahead = [], removed, exists, restore, keepsFormer = false }: Request,
   inPods: readonly InstalledCa[],
 ): Promise<{ readonly identity: Identity; readonly passes: readonly Pass[] }> {
-  const { held: onHosts, unreachable } = await readInstalledCas(operation, [...hosts, ...ahead]);
+  const { held: onHosts, unreachable } = await readInstalledCas(operation, [...hosts, ...ahead], removed);
   const held = [...onHosts, ...inPods];
   const identity = currentRotation(all, held);
   const found = held.map((each) => passOf(identity, each));
+  // If all control plane hosts are lost, only the stored kubeconfig shows that the workers still have the old CAs.
+  if (found.length === 0 && exists === true && keepsFormer) found.push(0);
   const passes = duePasses(found, keepsFormer || restore !== undefined);
   if (unreachable.length === 0 || passes.length === 1) return { identity, passes };
   // The hosts already use the new CAs, so the last pass can wait until the unreachable ones return.

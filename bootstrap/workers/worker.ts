@@ -20,6 +20,8 @@ import {
 } from "../api/node-settings.ts";
 import { requestAnnotation } from "../api/sign-serving.ts";
 import type { ApplyWorker, Operation, PendingWork, WorkerRequest } from "../host/operation.ts";
+import { unlessDeferred } from "../host/defer.ts";
+import { unlessAborted } from "../../internal/waiting/unless-aborted.ts";
 import { listPending } from "../plan/pending.ts";
 import type { NodeView } from "../phases/node.ts";
 import { imagePrefetchPlan, workerPlan } from "../plan/plan.ts";
@@ -63,14 +65,19 @@ export async function preloadWorkerImages(
  * Lists the changes that `applyWorker` would make now. It skips the SSH login if the Node is Ready and up to date, and
  * the control plane can reach its kubelet.
  */
-export const pendingWorker = (operation: Operation, request: WorkerRequest): Promise<PendingWork> =>
-  listPending(operation, request.host.name, (quiet) =>
+export async function pendingWorker(operation: Operation, request: WorkerRequest): Promise<PendingWork> {
+  const { name } = request.host;
+  const outcome = { isKnown: true };
+  const pending = await listPending(operation, name, (quiet) =>
     withApi(quiet, request, async (access) => {
       const looksCurrent = request.mayBeOutdated !== true && (await isUpToDate(request, access?.api));
       if (looksCurrent && (await isKubeletPortOpen(quiet, request))) return;
-      await runPlan(quiet, await targetOf(quiet, request, access), workerPlan);
+      const target = await targetOf(quiet, request, access);
+      outcome.isKnown = await unlessDeferred(quiet, name, (watched) => runPlan(watched, target, workerPlan));
     }),
   );
+  return outcome.isKnown ? pending : undefined;
+}
 
 /**
  * Runs some steps on a worker, outside its own update. Steps that only prepare the host need no `access`.
@@ -95,21 +102,24 @@ interface Access {
 /** The API does not show these, so only the host can confirm them. */
 const settingsOnHost = ["kubelet", "files", "hooks", ...hostStateSettings] as const;
 
+/** A dead host's Node stays Ready for almost a minute. After this time, it is quicker to try the host itself. */
+const kubeletAnswerMs = 3000;
+
 async function isUpToDate(
   { host, cluster, clusterId }: WorkerRequest,
   api: ClusterApi | undefined,
 ): Promise<boolean> {
-  const [node, kubelet] = await Promise.all([api?.node(host.nodeName), api?.kubeletConfig(host.nodeName)]);
-  return (
-    kubelet !== undefined &&
+  const onHost = [cluster.hardening, cluster.gracefulShutdown, ...settingsOnHost.map((key) => host[key])];
+  if (api === undefined || onHost.some((setting) => setting !== undefined)) return false;
+  const node = await api.node(host.nodeName);
+  const isAsWanted =
     node?.ready === true &&
     hasExpectedVersions(node, cluster.kubernetes) &&
-    cluster.hardening === undefined &&
-    cluster.gracefulShutdown === undefined &&
-    settingsOnHost.every((key) => host[key] === undefined) &&
     hasServingCertificates(node, cluster) &&
-    nodePatch(wantedNode({ host, cluster }), clusterId, node) === undefined
-  );
+    nodePatch(wantedNode({ host, cluster }), clusterId, node) === undefined;
+  if (!isAsWanted) return false;
+  const late = AbortSignal.timeout(kubeletAnswerMs);
+  return (await unlessAborted(late, api.kubeletConfig(host.nodeName), () => undefined)) !== undefined;
 }
 
 /** Whether the kubelet's serving certificate is valid, and the request for the next one is recorded. */
@@ -201,8 +211,8 @@ async function targetOf(
       return { ...supplied, facts, node };
     },
     gatherNode: async (view) => ({ ...view, node: await api?.node(host.nodeName) }),
-    validate: (view) => {
-      validateTarget(view, caHashes(caCertificate));
+    validate: (view, steps) => {
+      validateTarget(operation, view, steps, { caSha256: caHashes(caCertificate) });
     },
   };
 }

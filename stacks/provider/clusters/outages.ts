@@ -1,4 +1,7 @@
 // What a run does about hosts and clusters that do not respond.
+import { isDeepStrictEqual } from "node:util";
+import { needingAllHosts } from "../../../bootstrap/host/defer.ts";
+import type { HostWarning, Operation } from "../../../bootstrap/host/operation.ts";
 import { KeelsonError, ProblemsError } from "../../../internal/errors.ts";
 import { KubeError } from "../../../internal/kube/errors.ts";
 import { rejectedLoginIn } from "../../../internal/ssh/rejected-login.ts";
@@ -20,6 +23,8 @@ type Outputs = Record<string, unknown>;
  *
  * - An update that only follows a failed read reads again, now with the program's credentials and firewall rules. If there
  *   is still no response, it warns and stays pending, or fails with `requireReachable`.
+ * - A host that this run's read has deferred is not waited for a second time, unless the inputs differ.
+ * - A change that has failed defers no host, because it may be what broke that host.
  * - If the run changes `sshFrom`, a preview uses the recorded state of what it cannot reach, and an update waits for the rule.
  */
 export function withOutageRules(resource: AnyResource): AnyResource {
@@ -27,12 +32,27 @@ export function withOutageRules(resource: AnyResource): AnyResource {
     ...resource,
     create: (call, inputs) =>
       throughFirewall(call, inputs, { outputs: {} }, () => resource.create(call, inputs)),
+    read: (call, prior) => {
+      const read: DeferredRead = { inputs: prior.inputs, hosts: [] };
+      readsOf(call).set(`${resource.type} ${prior.id}`, read);
+      const onDeferred = (warning: HostWarning): void => {
+        read.hosts.push(warning);
+        call.operation.onDeferred?.(warning);
+      };
+      return resource
+        .read({ ...call, operation: { ...call.operation, onDeferred } }, prior)
+        .catch((error: unknown) => {
+          // The update must meet this error itself.
+          read.hosts.length = 0;
+          throw error;
+        });
+    },
     update: (call, inputs, prior) =>
       throughFirewall(call, inputs, {}, async () => {
         const found = isOnlyUnread(resource, inputs, prior)
           ? await readAgain(resource, call, { ...prior, inputs, lastCompleted: inputs })
           : undefined;
-        return found ?? (await resource.update(call, inputs, prior));
+        return found ?? (await update(resource, call, inputs, prior));
       }),
   };
 }
@@ -66,6 +86,56 @@ async function throughFirewall<Result>(
   }
 }
 
+/** The hosts that a read has deferred. */
+interface DeferredRead {
+  readonly inputs: unknown;
+  readonly hosts: HostWarning[];
+}
+
+const readsByRun = new WeakMap<Operation["pool"], Map<string, DeferredRead>>();
+
+/** This run's reads, by the type and ID of their resource. */
+function readsOf({ operation: { pool } }: Call): Map<string, DeferredRead> {
+  const reads = readsByRun.get(pool) ?? new Map<string, DeferredRead>();
+  readsByRun.set(pool, reads);
+  return reads;
+}
+
+function update(
+  resource: AnyResource,
+  call: Call,
+  inputs: unknown,
+  prior: Prior<unknown, Outputs>,
+): Promise<Outputs> {
+  const completed = { id: prior.id, inputs: toValue(prior.lastCompleted), outputs: {} };
+  const isChange = (wanted: unknown): boolean =>
+    diffResource(resource, completed, toValue(wanted)).properties.length > 0;
+  const hasFailedChange = (prior.failed ?? []).some(isChange);
+  if (isChange(inputs)) {
+    const operation = hasFailedChange ? needingAllHosts(call.operation) : call.operation;
+    return resource.update({ ...call, operation }, inputs, prior);
+  }
+  // Only a run that succeeds may forget what a failed change has left.
+  return hasFailedChange ? resource.update(call, inputs, prior) : repair(resource, call, inputs, prior);
+}
+
+/** A repair that would cost etcd its quorum waits for the deferred host too. */
+async function repair(
+  resource: AnyResource,
+  call: Call,
+  inputs: unknown,
+  prior: Prior<unknown, Outputs>,
+): Promise<Outputs> {
+  try {
+    return await resource.update(call, inputs, prior);
+  } catch (error) {
+    const deferred = readsOf(call).get(`${resource.type} ${prior.id}`)?.hosts ?? [];
+    if (deferred.length === 0 || !KeelsonError.is(error) || error.code !== "KEELSON_QUORUM_LOST") throw error;
+    call.operation.onSilence?.(error.message);
+    return {};
+  }
+}
+
 function isOnlyUnread(resource: AnyResource, inputs: unknown, prior: Prior<unknown, Outputs>): boolean {
   const { unread, ...outputs } = prior.outputs;
   if (unread === undefined) return false;
@@ -79,6 +149,11 @@ async function readAgain(
   call: Call,
   current: Prior<unknown, Outputs>,
 ): Promise<Outputs | undefined> {
+  const read = readsOf(call).get(`${resource.type} ${current.id}`);
+  if (read !== undefined && read.hosts.length > 0 && isDeepStrictEqual(read.inputs, current.inputs)) {
+    for (const warning of read.hosts) call.operation.onDeferred?.(warning);
+    return {};
+  }
   const reasons: string[] = [];
   const onSilence = (why: string): void => void reasons.push(why);
   const operation = { ...call.operation, preview: true, onSilence };

@@ -96,6 +96,7 @@ export async function checkUpgradeDrains(call: Call, inputs: ClusterHostsInputs)
     cluster: clusterOrPlaceholder(inputs.cluster),
     access,
     policies,
+    updatesApps: true,
   });
 }
 

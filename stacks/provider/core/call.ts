@@ -58,7 +58,7 @@ export interface ProviderContext {
 export interface OpenCall extends Call {
   /** True once the call has changed, or may have changed, a host or a cluster. */
   readonly hasChanged: boolean;
-  /** The first reason that the call gave to `onSilence`, with secrets masked. */
+  /** The first reason that the call gave to `onSilence` or `onDeferred`, with secrets masked. */
   readonly silence: string | undefined;
   /** Formats an error of this call for the user, with secrets masked. */
   explain(error: unknown): string;
@@ -179,7 +179,7 @@ interface Reporting {
 function reportsOf(
   context: ProviderContext,
   { row, deadline, mode, intents, silences }: Reporting,
-): Pick<Operation, "log" | "onIntent" | "onDone" | "onSilence" | "onWarning"> {
+): Pick<Operation, "log" | "onIntent" | "onDone" | "onSilence" | "onDeferred" | "onWarning"> {
   return {
     log: (host, line) => {
       row.status(line, host);
@@ -198,6 +198,10 @@ function reportsOf(
       // One unreachable host affects many resources, so the warning is shown only once.
       if (!context.reportedUnreachable.has(why)) row.note("warning", `${why}. Using the last known state`);
       context.reportedUnreachable.add(why);
+    },
+    onDeferred: ({ host, message }) => {
+      silences.push(context.masker.mask(`${host}: ${message}`));
+      warnOnce(context, row, `${host}: ${message}`);
     },
     onWarning: ({ host, message }) => {
       warnOnce(context, row, `${host}: ${message}`);

@@ -102,11 +102,15 @@ export const clusterHosts: Resource<ClusterHostsInputs, ClusterHostsOutputs> = {
     // After a failed recovery, the state may have the version of another snapshot.
     const recovered = given.restore && (await existingVersion(call, given, recorded));
     const inputs = withVersion(await withKnownPins(call, given, prior), recovered ?? runningVersion(prior));
+    const isNewVersion = inputs.cluster.kubernetes !== runningVersion(prior);
     await checkNetworkChange(call, inputs, prior.lastCompleted.cluster.network);
-    const facts = await inspect(call, inputs, hostsToRead(call, inputs, prior), recorded);
+    const facts = await inspect(call, inputs, hostsToRead(call, inputs, prior), {
+      recorded,
+      // An upgrade or a restore needs every host.
+      reconfigured: isNewVersion || inputs.restored !== undefined ? [] : unchangedHosts(inputs, prior),
+    });
     await refuseUnplacedAddOns(call, inputs);
-    const isUpgrade = inputs.cluster.kubernetes !== runningVersion(prior) && inputs.restored === undefined;
-    if (isUpgrade) await checkUpgradeDrains(call, inputs);
+    if (isNewVersion && inputs.restored === undefined) await checkUpgradeDrains(call, inputs);
     if (call.operation.preview) await previewWorkerRemovals(call, inputs, prior.inputs);
     const known = Object.entries({ ...recorded, ...facts }).filter(([name]) => name in inputs.hosts);
     const { kubernetes } = inputs.cluster;
@@ -222,18 +226,26 @@ function hostsToRead(
   wanted: Versioned,
   prior: Prior<ClusterHostsInputs, ClusterHostsOutputs>,
 ): string[] {
-  const { inputs, outputs } = prior;
+  const { inputs } = prior;
   const { cluster, hosts } = wanted;
   const started = operation.preview ? startedHosts(hosts, inputs.hosts) : [];
   if (!isDeepStrictEqual(cluster, withVersion(inputs, runningVersion(prior)).cluster)) {
     return Object.keys(hosts).filter((name) => !started.includes(name));
   }
+  const unchanged = unchangedHosts(wanted, prior);
+  return Object.keys(hosts).filter((name) => !unchanged.includes(name));
+}
+
+/** The hosts that an earlier run has checked, and that are still the same machines. */
+function unchangedHosts(
+  wanted: Versioned,
+  { inputs, outputs }: Prior<ClusterHostsInputs, ClusterHostsOutputs>,
+): string[] {
   const reinstalled = reinstalledHosts(wanted, inputs);
-  return Object.entries(hosts).flatMap(([name, host]) => {
+  return Object.entries(wanted.hosts).flatMap(([name, host]) => {
     const before = inputs.hosts[name];
-    if (reinstalled.includes(name)) return [name];
     const isSame = isDeepStrictEqual(identityOf(host), before && identityOf(before));
-    return isSame && outputs.facts?.[name] !== undefined ? [] : [name];
+    return isSame && outputs.facts?.[name] !== undefined && !reinstalled.includes(name) ? [name] : [];
   });
 }
 
@@ -245,7 +257,10 @@ async function inspect(
   { operation, backend }: Call,
   inputs: ClusterHostsInputs,
   names: readonly string[],
-  recorded: Readonly<Record<string, HostFacts>>,
+  {
+    recorded = {},
+    reconfigured = [],
+  }: { recorded?: ClusterHostsOutputs["facts"]; reconfigured?: readonly string[] },
 ): Promise<Readonly<Record<string, HostFacts>>> {
   if (names.length === 0) return {};
   const known = Object.entries(recorded).filter(([name]) => name in inputs.hosts && !names.includes(name));
@@ -257,6 +272,7 @@ async function inspect(
     declared,
     joining: inputs.joining ?? [],
     known: Object.fromEntries(known),
+    reconfigured,
     ...(inputs.restored !== undefined && { isRestore: true }),
   });
 }

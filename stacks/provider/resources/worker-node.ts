@@ -1,3 +1,4 @@
+import { needingAllHosts, unlessDeferred } from "../../../bootstrap/host/defer.ts";
 import type { WorkerRequest } from "../../../bootstrap/host/operation.ts";
 import type { HeldCluster } from "../../../bootstrap/lease/run-leases.ts";
 import type { RemovalRequest } from "../../../bootstrap/workers/remove-worker.ts";
@@ -141,12 +142,25 @@ export const workerNode: Resource<WorkerNodeInputs, WorkerNodeOutputs> = {
     );
     return { outputs };
   },
-  update(call, inputs, prior) {
+  async update(call, inputs, prior) {
     const started = startedHosts({ [inputs.name]: inputs.host }, { [inputs.name]: prior.inputs.host });
     const isLater = previewsStart(call, started) || previewsRestore(call, inputs.name, inputs, prior.inputs);
-    if (isLater) return Promise.resolve({});
+    if (isLater) return {};
     const { host } = prior.lastCompleted;
-    return recordingJoins(call, prior.outputs, (watched) => apply(watched, inputs, host));
+    // Without a revision, later reads log in to the host, because its Node does not show all that it has missed.
+    let outputs: Partial<WorkerNodeOutputs> = { pending: [], revision: "" };
+    // The next wave of an upgrade must not start before this one has finished.
+    const isUpgrade = inputs.cluster.kubernetes !== prior.lastCompleted.cluster.kubernetes;
+    await unlessDeferred(
+      isUpgrade ? needingAllHosts(call.operation) : call.operation,
+      inputs.name,
+      async (operation) => {
+        outputs = await recordingJoins({ ...call, operation }, prior.outputs, (watched) =>
+          apply(watched, inputs, host),
+        );
+      },
+    );
+    return outputs;
   },
   async read(call, { inputs, outputs }) {
     const origin = (outputs.artifacts ?? inputs.artifacts)?.origin;

@@ -48,3 +48,23 @@ describe("a host of Rocky Linux 10 without kernel-modules-extra", () => {
     }
   });
 });
+
+describe("a host whose kernel modules keelson does not install", () => {
+  const kernels = [
+    ["apt", "5.15.0-1061-raspi", "apt-get install linux-modules-extra-5.15.0-1061-raspi"],
+    ["apt", "6.1.0-18-amd64", "apt-get install --reinstall linux-image-6.1.0-18-amd64"],
+    ["apt", "6.1.43-vendor-rk35xx", undefined],
+    ["dnf", "6.14.0-63.fc42.x86_64", "dnf install kernel-modules kernel-modules-extra"],
+    ["dnf", "6.12.0-100.28.2.el10uek.x86_64", "dnf install kernel-uek-modules kernel-uek-modules-extra"],
+    ["zypper", "6.4.0-150600.23.25-default", "zypper install --force-resolution kernel-default"],
+  ] as const;
+  for (const [manager, release, command] of kernels) {
+    it(`is told ${command === undefined ? "no" : "the"} package for ${release}`, () => {
+      const facts = { ...cloudImage(release), packages: { ...rocky.packages, manager } };
+
+      const [problem] = checkHost({ ...blankView("controlPlane", { facts }), caSha256: undefined });
+
+      assert.equal(problem?.fix?.split("`")[1], command);
+    });
+  }
+});

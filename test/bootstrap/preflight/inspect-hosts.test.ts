@@ -66,6 +66,12 @@ describe("inspectHosts", () => {
     assert.deepEqual(Object.keys(facts), ["cp1"]);
   });
 
+  it("skips an unreachable host that is only reconfigured", async () => {
+    assert.deepEqual(Object.keys(await inspectHosts(operation, { ...request, reconfigured: ["w1"] })), [
+      "cp1",
+    ]);
+  });
+
   it("waits for a host that is still being set up, reads it again, and tells what is worth knowing", async () => {
     const setUp = recorded("ubuntu-24.04");
     const done = setUp

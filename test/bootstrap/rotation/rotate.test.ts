@@ -20,6 +20,7 @@ describe("a CA rotation that meets another operation in one run", () => {
     const host = Object.assign(new BackupHost(), { dialer: api.dialer });
     host.put("/etc/kubernetes/pki/ca.key", former.ca.privateKey);
     host.put("/etc/kubernetes/pki/ca.crt", former.ca.certificate);
+    const blank = Object.assign(new BackupHost(), { host: "cp4", dialer: api.dialer });
     const passes: Request[] = [];
     const apply: ApplyControlPlane = (_, request) => {
       passes.push(request);
@@ -28,11 +29,12 @@ describe("a CA rotation that meets another operation in one run", () => {
     };
     try {
       const request = { cluster, identity, hosts: [cp1], ...other };
-      const { left } = await rotate(openOperation({ pool: fakePool(host) }), request, apply);
+      const { left } = await rotate(openOperation({ pool: fakePool(host, blank) }), request, apply);
       return { passes, left };
     } finally {
       api.stop();
       host.remove();
+      blank.remove();
     }
   }
 
@@ -54,6 +56,20 @@ describe("a CA rotation that meets another operation in one run", () => {
     );
     assert.deepEqual(left, ["cp2 was not reset"]);
   });
+
+  for (const [fate, other] of [
+    ["replaced", { removed: [cp1] }],
+    ["lost", { exists: true, keepsFormer: true, restore: {} }],
+  ] as const) {
+    it(`keeps the old CAs trusted if all control plane hosts are ${fate}`, async () => {
+      const { passes } = await rotateWith({ hosts: [{ ...cp1, name: "cp4" }], ...other });
+
+      assert.deepEqual(
+        passes.map(({ identity }) => identity.ca.certificate.match(/BEGIN/g)?.length),
+        [2, 2],
+      );
+    });
+  }
 
   it("may create an empty cluster only in the first pass", async () => {
     const { passes } = await rotateWith({ exists: false, allowNewCluster: true });

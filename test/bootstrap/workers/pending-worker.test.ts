@@ -5,10 +5,12 @@ import {
   ownerAnnotation,
   servingPatch,
 } from "../../../bootstrap/api/node-settings.ts";
-import type { PendingWork } from "../../../bootstrap/host/operation.ts";
+import type { Operation, PendingWork } from "../../../bootstrap/host/operation.ts";
 import { pendingWorker } from "../../../bootstrap/workers/worker.ts";
 import { KeelsonError } from "../../../internal/errors.ts";
 import { cluster, clusterHost, identity, operationOn } from "../../support/bootstrap/bootstrap.ts";
+import { factsText } from "../../support/bootstrap/facts-text.ts";
+import { SimulatedHost } from "../../support/bootstrap/simulated-host.ts";
 import type { Answer } from "../../support/kube/api-server.ts";
 import { FakeCluster, fakeNode } from "../../support/kube/fake-cluster.ts";
 import type { FakeNode } from "../../support/kube/fake-cluster.ts";
@@ -42,15 +44,15 @@ describe("pendingWorker", () => {
     return { ...node, status: { ...node.status, nodeInfo: { kubeletVersion: "v1.35.4" } } };
   }
 
-  function read(blockedPort?: number): Promise<PendingWork> {
+  function read(blockedPort?: number, changes: Partial<Operation> = {}): Promise<PendingWork> {
     const controlPlane = new FakeRunner("cp1");
     controlPlane.dialer = (_, port) =>
       port === blockedPort ? Promise.reject(new Error("No route to host")) : api.dial();
-    const { operation } = operationOn([], { pool: fakePool(host, controlPlane) });
+    const { operation } = operationOn([], { pool: fakePool(host, controlPlane), ...changes });
     return pendingWorker(operation, {
       cluster,
       clusterId,
-      caCertificate: "CA",
+      caCertificate: identity.ca.certificate,
       access: {
         kubeconfig: api.kubeconfig,
         controlPlane: [{ ...clusterHost("controlPlane"), connection: { address: "10.0.0.11" } }],
@@ -94,6 +96,25 @@ describe("pendingWorker", () => {
     await read(10_250);
 
     assert.equal(host.ran.length, 1);
+  });
+
+  it("defers an installation on a node with a full disk, and says how to free it", async () => {
+    const { facts } = new SimulatedHost("w1", { kernel: "6.1.0-18-amd64" });
+    const { name: clusterName, kubernetes } = cluster;
+    const full = factsText({
+      ...facts,
+      owner: { clusterId, clusterName, kubernetes, name: "w1", nodeName: "w1", role: "worker" },
+      disks: [{ path: "/var/lib/keelson", device: "/dev/sda1", sizeMiB: 40_000, freeMiB: 300 }],
+      kubernetes: { ...facts.kubernetes, kubeletConf: true },
+    });
+    host.when(["sh -s", full]);
+    api.nodes.set("w1", wanted({}));
+    const said: string[] = [];
+
+    const pending = await read(undefined, { onDeferred: ({ message }) => said.push(message) });
+
+    assert.equal(pending, undefined);
+    assert.match(said.join(), /has 300 MiB free .*Delete files/);
   });
 
   it("checks the host when a label is missing", async () => {

@@ -142,7 +142,7 @@ describe("a cluster that drifts", function () {
     assert.deepEqual(await nodes(), ["cp1", "cp2", "cp3", "w1", "w2"]);
   });
 
-  it("fails closed in a preview that would change an unreachable host", async () => {
+  it("warns in a preview that would change an unreachable host", async () => {
     await stack.powerOff("w2");
     const relabelled = { w2: { labels: { more: "yes" } } };
 
@@ -151,8 +151,8 @@ describe("a cluster that drifts", function () {
       cluster(["cp1", "cp2", "cp3"], ["w1", "w2"], relabelled),
     );
 
-    assert.notEqual(exitCode, 0);
-    assert.match(output, /KEELSON_HOST_UNREACHABLE/);
+    assert.equal(exitCode, 0, output);
+    assert.match(output, /w2: its changes stay pending/);
     await stack.powerOn("w2");
   });
 

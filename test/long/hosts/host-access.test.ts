@@ -8,7 +8,8 @@ import { makeKey, type SshServer, startSshServer } from "../../support/ssh/ssh-s
 const program = `
 import { BareMetalCluster } from "keelson/stacks";
 const { cp1, w1 } = JSON.parse(process.env.HOSTS);
-if (cp1) new BareMetalCluster("edge", { controlPlane: { hosts: { cp1 } }, pools: { general: { hosts: { w1 } } } });
+const registries = JSON.parse(process.env.REGISTRIES ?? "{}");
+if (cp1) new BareMetalCluster("edge", { registries, controlPlane: { hosts: { cp1 } }, pools: { general: { hosts: { w1 } } } });
 `;
 const up = ["up", "--yes", "--skip-preview"];
 const withDefaults = (value: string): string[] => [...up, "--config", `keelson:defaults=${value}`];
@@ -84,6 +85,18 @@ describeLong("access to hosts, with the real engine and simulated hosts", () => 
     assert.match((await project.must("test", withDefaults("recommended"), current())).output, /warning: /);
 
     await fails(["preview", "--expect-no-changes"], /no changes were expected/);
+  });
+
+  it("sets a registry password while that worker is dead", async () => {
+    const REGISTRIES = JSON.stringify({
+      "registry.example": { auth: { username: "ci", password: "a-new-password" } },
+    });
+    const options = { ...current(), env: { ...current().env, REGISTRIES } };
+
+    const { output } = await project.must("test", ["up", "--yes"], options);
+
+    assert.match(output, /w1: its changes stay pending/);
+    await project.must("test", up, current());
   });
 
   it("fails on a dead cluster only with the recommended defaults", async () => {

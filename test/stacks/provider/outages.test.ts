@@ -49,6 +49,59 @@ describe("an unreachable host or cluster", () => {
     await assert.rejects(harness.update("WorkerNode", state, worker({ labels: { a: "b" } })), /Cannot reach/);
   });
 
+  describe("that is one worker", () => {
+    const off = new KeelsonError("KEELSON_HOST_UNREACHABLE", "Cannot reach 10.0.0.21:22");
+    const changed = worker({ labels: { a: "b" } });
+    let state: State;
+
+    beforeEach(async () => {
+      state = { ...(await harness.create("WorkerNode", worker())), inputs: worker() };
+      failWith(off);
+    });
+
+    it("keeps its change pending, and is inspected when it is back", async () => {
+      await harness.update("WorkerNode", state, changed, true);
+      const deferred = { ...(await harness.update("WorkerNode", state, changed)), inputs: changed };
+
+      assert.match(harness.notes.join(), /w1: its changes stay pending/);
+      assert.deepEqual((await harness.diff("WorkerNode", deferred, changed)).properties, ["unread"]);
+      harness.world.bootstrap.pendingWorker = (_, { mayBeOutdated }) =>
+        Promise.resolve(mayBeOutdated === true ? [{ host: "w1", what: "write a file" }] : []);
+      const back = { ...(await harness.read("WorkerNode", deferred)), inputs: changed };
+      assert.deepEqual((await harness.diff("WorkerNode", back, changed)).properties, ["pending"]);
+    });
+
+    it("is waited for once in a run", async () => {
+      let reads = 0;
+      harness.world.bootstrap.pendingWorker = ({ onDeferred }) => {
+        reads += 1;
+        onDeferred?.({ host: "w1", message: "is off" });
+        return Promise.resolve(undefined);
+      };
+
+      const read = { ...(await harness.read("WorkerNode", state)), inputs: worker() };
+
+      assert.deepEqual([await pendingAfterUpdate("WorkerNode", read), reads], [["unread"], 1]);
+    });
+
+    it("fails the change during which it went down, until that is reverted", async () => {
+      harness.world.bootstrap.applyWorker = ({ onIntent }) => {
+        onIntent({ host: "w1", what: "set a sysctl" });
+        return Promise.reject(off);
+      };
+      await assert.rejects(harness.update("WorkerNode", state, changed), /Cannot reach/);
+      failWith(off);
+      const failed = { ...state, outputs: { unfinished: { reason: off.message, inputs: changed } } };
+
+      await assert.rejects(harness.update("WorkerNode", failed, changed), /Cannot reach/);
+      assert.deepEqual(await pendingAfterUpdate("WorkerNode", failed), ["unread"]);
+    });
+
+    it("fails if it is new", async () => {
+      await assert.rejects(harness.create("WorkerNode", changed), /Cannot reach/);
+    });
+  });
+
   it("fails the update, but not its preview, if clusters must be reachable", async () => {
     const state = await unread("ClusterServices", services());
     const strict = { ...services(), requireReachable: true };

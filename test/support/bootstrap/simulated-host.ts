@@ -108,6 +108,11 @@ export class SimulatedHost extends FakeRunner {
     Object.assign(this.#facts.kubernetes, changes);
   }
 
+  /** Changes its other facts outside keelson. */
+  changeMachine(changes: Partial<HostFacts>): void {
+    Object.assign(this.#facts, changes);
+  }
+
   /** Removes the marker from etcd's data, as on a host that was set up before markers existed. */
   unmark(): void {
     delete this.#facts.kubernetes.etcdMark;

@@ -19,10 +19,16 @@ interface Target {
 
 /** The operations of bootstrap/index.ts on simulated hosts. There are no drains or restores, and an upgrade is one step. */
 export const simulatedBootstrap: Bootstrap = {
-  async inspectHosts(operation, { cluster, identity: { clusterId }, hosts }) {
+  async inspectHosts(operation, { cluster, identity: { clusterId }, hosts, reconfigured = [] }) {
     const facts: Record<string, HostFacts> = {};
-    for (const host of hosts)
-      facts[host.name] = factsOf(host, await preflight(operation, { cluster, clusterId, host }));
+    for (const host of hosts) {
+      try {
+        facts[host.name] = factsOf(host, await preflight(operation, { cluster, clusterId, host }));
+      } catch (error) {
+        const isOff = KeelsonError.is(error) && error.code === "KEELSON_HOST_UNREACHABLE";
+        if (!isOff || !reconfigured.includes(host.name)) throw error;
+      }
+    }
     return facts;
   },
   async applyControlPlane(operation, { cluster, identity, hosts, exists, allowNewCluster, admin }) {
