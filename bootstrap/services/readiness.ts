@@ -4,7 +4,7 @@ import type { KubeClient } from "../../internal/kube/client.ts";
 import { controllerKindOf, Node, Pod } from "../../internal/kube/model/kinds.ts";
 import { nameOf } from "../../internal/kube/model/object.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
-import { conditionOf } from "../../internal/kube/model/readiness-conditions.ts";
+import { isLost } from "../../internal/kube/model/readiness-nodes.ts";
 import { hasAvailableUpdatedPod, isRolledOut } from "../../internal/kube/model/readiness-rollout.ts";
 import { describePods, type UnreadyPod, unreadyPods } from "../../internal/kube/unready-pods.ts";
 
@@ -47,11 +47,6 @@ export async function hasReachableNode(client: KubeClient, signal: AbortSignal):
 /** The names of the nodes whose kubelets do not report. */
 export async function lostNodes(client: KubeClient, signal: AbortSignal): Promise<readonly string[]> {
   return (await new KubeApi(client, signal).list(Node)).filter(isLost).map(({ metadata }) => metadata.name);
-}
-
-/** A running kubelet without a CNI reports Ready=False. The node controller sets Unknown for an unreachable one. */
-export function isLost(node: Node): boolean {
-  return conditionOf(node, "Ready")?.["status"] === "Unknown";
 }
 
 /**

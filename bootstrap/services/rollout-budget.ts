@@ -3,7 +3,7 @@ import { applyObjects, type ApplyOptions } from "../../internal/kube/apply.ts";
 import type { KubeClient } from "../../internal/kube/client.ts";
 import { Node } from "../../internal/kube/model/kinds.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
-import { isLost } from "./readiness.ts";
+import { isLost } from "../../internal/kube/model/readiness-nodes.ts";
 
 /** A node keeps its routes and rules while its pod restarts, and a rollout takes ten rounds at any cluster size. */
 const percent = 10;

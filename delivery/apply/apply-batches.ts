@@ -1,4 +1,4 @@
-import { isJob } from "../../internal/kube/model/job.ts";
+import { isJob, resultOf } from "../../internal/kube/model/job.ts";
 import { keyOf } from "../../internal/kube/model/object-id.ts";
 import { type KubeObject, nameOf } from "../../internal/kube/model/object.ts";
 import { type Dependencies, dependenciesOf, orderObjects } from "../../internal/kube/model/order.ts";
@@ -6,6 +6,8 @@ import { startupTimeoutMs } from "../../internal/kube/model/readiness-rules.ts";
 import { statusOf } from "../../internal/kube/model/readiness.ts";
 import { parallel } from "../../internal/waiting/parallel.ts";
 import { applyStep, type StepOptions } from "./apply-step.ts";
+import type { AwaitedObjects } from "./awaited-objects.ts";
+import { readStatuses } from "../health/lost-nodes.ts";
 import { isFinished } from "../plan/job-plan.ts";
 import { waitForResult } from "../jobs.ts";
 import { findLive } from "../inventory/live-state.ts";
@@ -30,11 +32,14 @@ export interface ApplyContext extends StepOptions {
   /** The keys of the objects that Jobs depend on. */
   readonly neededByJobs: ReadonlySet<string>;
   readonly operators: OperatorGate;
+  readonly awaited: AwaitedObjects;
 }
 
 /** Applies one step. */
 export async function applyOne(session: Session, step: Step, context: ApplyContext): Promise<Applied> {
-  return { object: step.wanted.key, action: await applyStep(session, step, context) };
+  const action = await applyStep(session, step, context);
+  context.awaited.applied(step.wanted.key, action);
+  return { object: step.wanted.key, action };
 }
 
 /** Applies objects and runs hooks in order. What others depend on is ready, or has completed, before they are applied. */
@@ -98,6 +103,7 @@ async function applyStages(
 
 async function waitForDependency(session: Session, step: Step, context: ApplyContext): Promise<void> {
   const { wanted, isUpToDate, live } = step;
+  if (!context.awaited.includes(wanted.object)) return;
   if (isJob(wanted.object) && !isExemptFromWait(wanted.object)) {
     if (!isFinished(step)) await waitUntilComplete(session, wanted.object, context);
   } else if (!isUpToDate || live === undefined || statusOf(live).status !== "Current") {
@@ -108,11 +114,15 @@ async function waitForDependency(session: Session, step: Step, context: ApplyCon
 async function waitUntilComplete(
   session: Session,
   job: KubeObject,
-  { timeoutMs }: ApplyContext,
+  { timeoutMs, awaited }: ApplyContext,
 ): Promise<void> {
   const what = `${nameOf(job)} to complete (other objects depend on it)`;
-  const problem = await waitForResult(session, (await findLive(session, job)) ?? job, { what, timeoutMs });
+  const live = (await findLive(session, job)) ?? job;
+  if (resultOf(live) === undefined)
+    awaited.observe(job, { status: "InProgress", message: "it has not finished" });
+  const problem = await waitForResult(session, live, { what, timeoutMs });
   if (problem !== undefined) throw jobFailedError(session, job, problem);
+  awaited.observe(job, { status: "Current", message: "it has completed" });
 }
 
 async function waitUntilCurrent(session: Session, object: KubeObject, context: ApplyContext): Promise<void> {
@@ -124,7 +134,9 @@ async function waitUntilCurrent(session: Session, object: KubeObject, context: A
     check: async () => {
       const live = await findLive(session, object);
       if (live === undefined) return [`${nameOf(object)}: it does not exist`];
-      const { status, message } = statusOf(live);
+      const statusOfLive = await readStatuses(session, [live], { continuesRollouts: true });
+      const { status, message } = statusOfLive(live);
+      context.awaited.observe(object, { status, message });
       if (status === "Failed" && context.waits) throw releaseFailedError(session, object, message);
       return status === "Current" ? [] : [`${nameOf(object)}: ${message}`];
     },

@@ -15,7 +15,7 @@ import { defaultTimeoutSeconds } from "../health/poll.ts";
 import type { Step } from "../plan/step.ts";
 import { type Applied, applyBatches, type ApplyContext, applyOne } from "./apply-batches.ts";
 import { AwaitedJobs } from "./awaited-jobs.ts";
-import { isFinished } from "../plan/job-plan.ts";
+import { AwaitedObjects } from "./awaited-objects.ts";
 import { Rollout } from "./rollout.ts";
 import { isJob } from "../../internal/kube/model/job.ts";
 
@@ -33,6 +33,12 @@ export interface ApplyOptions extends DeliveryRules, DeliveryOptions {
   readonly wait?: boolean;
   /** How long each Helm hook, a Job with dependents, an operator's webhook, and each wait of `wait` may take. @default 600 */
   readonly timeoutSeconds?: number;
+  /**
+   * Whether the last apply had the same objects and did not succeed. What it has waited for in vain is then checked only
+   * once, unless this apply changes something.
+   * @default false
+   */
+  readonly isRetry?: boolean;
 }
 
 export interface ApplyResult {
@@ -63,11 +69,25 @@ export async function apply(
   const session = openSession(cluster, objects, options, ["etcd"]);
   const rules = rulesOf(options);
   const decision = await prepareApply(session, objects, rules, options);
+  const context = contextOf(session, decision, rules, options);
+  try {
+    return await applyPlan(session, decision, context);
+  } catch (error) {
+    await context.awaited.recordFailure(rules, error);
+    throw error;
+  }
+}
+
+async function applyPlan(
+  session: Session,
+  decision: PreparedApply,
+  context: ApplyContext,
+): Promise<ApplyResult> {
   const { release, seen, hooks } = decision;
+  const { rules, awaited } = context;
   const { inventory, manager } = rules;
   const owner = { inventory, manager, stack: rules.owner };
   const wanted = release.objects.map(({ object }) => object);
-  const context = contextOf(session, wanted, rules, options);
   const jobs = new AwaitedJobs(decision.steps, context.waits);
   const rollout = new Rollout(session, decision, { ...context, ...owner });
   const steps = jobs.withoutExpiry().filter((step) => !rollout.defers(step));
@@ -85,7 +105,7 @@ export async function apply(
     scopeOf(inventory, rollout.temporary.map(idOf)),
   );
   const widenedParent = await writeParent(session, owner, {
-    record: { ...widened, hooks: hooks.started },
+    record: { ...widened, hooks: hooks.started, unverified: awaited.unverified },
     before: seen.parent,
   });
   await rollout.start();
@@ -94,14 +114,15 @@ export async function apply(
   );
   // Hooks that have succeeded must not run again just because the wait fails.
   const hookedParent = await writeParent(session, owner, {
-    record: { ...widened, hooks: hooks.finished },
+    record: { ...widened, hooks: hooks.finished, unverified: awaited.unverified },
     before: widenedParent,
   });
+  await awaited.warn();
   const switched = await rollout.explainingTimeout(() => rollout.finish());
   // The old objects stay until the new ones work, because the old pods may still use them.
   if (context.waits)
     await rollout.explainingTimeout(() =>
-      waitUntilReady(session, unfinished(decision.steps), { inventory, timeoutMs: context.timeoutMs }),
+      waitUntilReady(session, awaited.objects, { ...context, inventory }),
     );
   await rollout.waitForDroppedJobs();
   const pruned = await pruneWithHooks(
@@ -116,6 +137,7 @@ export async function apply(
       ...mergeRecords({ ...scope, release: release.digest }, left),
       hooks: hooks.finished,
       jobs: jobs.finished(),
+      unverified: context.waits ? new Map() : awaited.unverified,
     },
     before: hookedParent,
   });
@@ -134,7 +156,7 @@ export async function apply(
 
 function contextOf(
   session: Session,
-  objects: readonly KubeObject[],
+  decision: PreparedApply,
   rules: Rules,
   options: ApplyOptions,
 ): ApplyContext {
@@ -143,7 +165,15 @@ function contextOf(
     timeoutSeconds = defaultTimeoutSeconds,
     wait: waits = false,
   } = options;
-  const waiting = { briefTimeoutMs, timeoutMs: 1000 * timeoutSeconds, waits, needs: withOperators(objects) };
+  const objects = decision.release.objects.map(({ object }) => object);
+  const awaited = new AwaitedObjects(session, decision, options.isRetry ?? false);
+  const waiting = {
+    awaited,
+    briefTimeoutMs,
+    timeoutMs: 1000 * timeoutSeconds,
+    waits,
+    needs: withOperators(objects),
+  };
   const neededByJobs = new Set(objects.filter(isJob).flatMap(dependenciesOf));
   return { ...waiting, rules, neededByJobs, operators: new OperatorGate(session, objects, waiting) };
 }
@@ -158,8 +188,4 @@ async function createInventoryNamespace(
   const step = steps.find(({ wanted: { key } }) => key === `Namespace ${namespace}`);
   if (seen.parent !== undefined || step === undefined || step.live !== undefined) return undefined;
   return { step, applied: await applyOne(session, step, context) };
-}
-
-function unfinished(steps: readonly Step[]): readonly KubeObject[] {
-  return steps.flatMap((step) => (isFinished(step) ? [] : [step.wanted.object]));
 }

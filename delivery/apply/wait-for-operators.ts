@@ -12,10 +12,15 @@ import type { Dependencies } from "../../internal/kube/model/order.ts";
 import type { Step } from "../plan/step.ts";
 import { poll } from "../health/poll.ts";
 import type { Session } from "../api/session.ts";
-import { statusOf } from "../../internal/kube/model/readiness.ts";
+import { readStatuses } from "../health/lost-nodes.ts";
+import type { AwaitedObjects } from "./awaited-objects.ts";
 import { releaseFailedError } from "../health/wait-until-ready.ts";
 
+/** How long to wait for the rollout of another app's operator while some of its pods serve. It may never finish. */
+const servingOperatorMs = 10_000;
+
 export interface OperatorOptions {
+  readonly awaited: AwaitedObjects;
   /** The app's order, which lacks an operator that the app declares to come after the resource. */
   readonly needs: Dependencies;
   /** Whether an operator that does not become ready is an error rather than a warning. */
@@ -69,14 +74,16 @@ export class OperatorGate {
     const own = this.#own.get(keyOf(resource));
     const operator = own ?? (await this.#installedOperator(resource));
     if (operator === undefined) return [];
-    const { needs, waits, timeoutMs, briefTimeoutMs } = this.#options;
+    const { awaited, needs, waits, timeoutMs, briefTimeoutMs } = this.#options;
     return [...new Set([...operator.controllers, ...operator.webhooks])]
       .filter(
         (each) => isOperatorWorkload(each) && (own === undefined || needs(resource).includes(keyOf(each))),
       )
+      .filter((workload) => awaited.includes(workload))
       .map((workload) => ({
         key: keyOf(workload),
         workload,
+        isOwn: own !== undefined,
         isRequired: waits && own !== undefined,
         limitMs: waits
           ? Infinity
@@ -113,17 +120,16 @@ export class OperatorGate {
   }
 
   /** Returns the reason to keep waiting for a workload. */
-  async #check(
-    { key, workload, isRequired, limitMs }: AwaitedWorkload,
-    waitedMs: number,
-  ): Promise<string | undefined> {
+  async #check(operator: AwaitedWorkload, waitedMs: number): Promise<string | undefined> {
+    const { key, workload, isRequired } = operator;
     const live = await findLive(this.#session, workload);
     if (live === undefined) return isRequired ? "it does not exist" : undefined;
-    const { status, message } = statusOf(live);
+    const statusOfLive = await readStatuses(this.#session, [live]);
+    const { status, message } = statusOfLive(live);
+    if (isRequired) this.#options.awaited.observe(workload, { status, message });
     if (status === "Current") return undefined;
     if (isRequired && status === "Failed") throw releaseFailedError(this.#session, workload, message);
-    const isRollingOut = !rolloutOf(live).isObserved || !hasCompletedRollout(live);
-    if (isRequired || (status === "InProgress" && isRollingOut && waitedMs < limitMs)) return message;
+    if (isRequired || (status === "InProgress" && waitedMs < rolloutLimitMs(operator, live))) return message;
     this.#session.emit({
       type: "warning",
       object: key,
@@ -133,10 +139,19 @@ export class OperatorGate {
   }
 }
 
+/** How long to wait for an operator that need not become ready. */
+function rolloutLimitMs({ isOwn, limitMs }: AwaitedWorkload, live: KubeObject): number {
+  const { isObserved, ready } = rolloutOf(live);
+  if (isObserved && hasCompletedRollout(live)) return 0;
+  return !isOwn && ready > 0 ? Math.min(limitMs, servingOperatorMs) : limitMs;
+}
+
 /** A Deployment or StatefulSet that a custom resource waits for. */
 interface AwaitedWorkload {
   readonly key: string;
   readonly workload: KubeObject;
+  /** Whether it is part of the same app. */
+  readonly isOwn: boolean;
   /** Whether it must become ready. Otherwise it is waited for only while it is being installed or upgraded. */
   readonly isRequired: boolean;
   readonly limitMs: number;

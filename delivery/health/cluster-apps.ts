@@ -27,7 +27,8 @@ export function appNameOf({ metadata }: Pick<KubeObject, "metadata">): string {
 
 /**
  * Reads the health of the apps with these inventories. An inventory of the "objects" engine does not name the kinds of
- * its objects, so the Deployments, StatefulSets and DaemonSets stand for such an app.
+ * its objects, so the Deployments, StatefulSets and DaemonSets stand for such an app. Pods on unreachable nodes count,
+ * because an upgrade that loses nodes must not pass its gate.
  *
  * @throws KeelsonError KEELSON_API_UNAVAILABLE, KEELSON_ABORTED; KubeError
  */
@@ -42,7 +43,7 @@ export async function readAppHealth(
     const inventory: Inventory = { name: parent.metadata.name, namespace: parent.metadata.namespace ?? "" };
     const app = appNameOf(parent);
     if (readParent(inventory, parent).kinds.size > 0) {
-      found.push({ app, ...(await readHealth(cluster, { inventory, signal })) });
+      found.push({ app, ...(await readHealth(cluster, { inventory, signal, countsLostNodes: true })) });
       continue;
     }
     workloads ??= await listWorkloads(new KubeApi(cluster.client, signal));

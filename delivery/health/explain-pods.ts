@@ -1,6 +1,7 @@
 import { KeelsonError } from "../../internal/errors.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
 import { unreadyPods } from "../../internal/kube/unready-pods.ts";
+import { valueAt } from "../../internal/kube/model/fields.ts";
 import { selectorText } from "../../internal/kube/model/label-selector.ts";
 import { podTemplateAt } from "../../internal/kube/model/pod-template.ts";
 import type { Session } from "../api/session.ts";
@@ -31,5 +32,7 @@ export async function explainPods(
 
 function podSelectorOf(workload: KubeObject): string {
   if (workload.kind === "Job") return `batch.kubernetes.io/job-name=${workload.metadata.name}`;
+  // A StatefulSet's rollout can be held up by a pod of an earlier template, which may have other labels.
+  if (workload.kind === "StatefulSet") return selectorText(valueAt(workload, "spec.selector"));
   return selectorText({ matchLabels: podTemplateAt(workload, ["spec", "template"]).labels });
 }

@@ -1,9 +1,10 @@
 import { hasStatus } from "../../internal/kube/errors.ts";
 import { text, valueAt } from "../../internal/kube/model/fields.ts";
 import { resultOf } from "../../internal/kube/model/job.ts";
-import { Pod } from "../../internal/kube/model/kinds.ts";
+import { Node, Pod } from "../../internal/kube/model/kinds.ts";
 import { selectorText } from "../../internal/kube/model/label-selector.ts";
 import { type KubeObject, nameOf } from "../../internal/kube/model/object.ts";
+import { isLost } from "../../internal/kube/model/readiness-nodes.ts";
 import { poll } from "./poll.ts";
 import type { Session } from "../api/session.ts";
 
@@ -11,15 +12,20 @@ import type { Session } from "../api/session.ts";
 export async function podsOf(session: Session, workload: KubeObject): Promise<readonly KubeObject[]> {
   const labels = selectorText(valueAt(workload, "spec.selector"));
   if (labels === "") return [];
-  return session.api.list(Pod, { namespace: workload.metadata.namespace, labels }).catch((error: unknown) => {
-    if (hasStatus(error, 403)) return [];
-    throw error;
-  });
+  return session.api.list(Pod, { namespace: workload.metadata.namespace, labels }).catch(noneIfForbidden);
+}
+
+/** The names of the nodes whose kubelets do not report. Empty without the RBAC permission to list nodes. */
+export async function readLostNodes(session: Session): Promise<readonly string[]> {
+  // A control plane without nodes, such as kcp, does not serve the kind.
+  if ((await session.paths.find("v1", "Node", session.signal)) === undefined) return [];
+  const nodes = await session.api.list(Node).catch(noneIfForbidden);
+  return nodes.filter(isLost).map(({ metadata }) => metadata.name);
 }
 
 /**
  * Waits until the pods that a rollout has replaced have stopped, because they still make and serve requests. A pod that
- * has outlived its grace period is on an unreachable node.
+ * has outlived its grace period is on an unreachable node, even if Kubernetes has not noticed that yet.
  */
 export async function waitForOldPods(
   session: Session,
@@ -33,10 +39,16 @@ export async function waitForOldPods(
     deadlineMs: timeoutMs,
     check: async () => {
       const pods = await Promise.all(workloads.map((workload) => podsOf(session, workload)));
-      return pods
-        .flat()
-        .filter(isStopping)
+      const stopping = pods.flat().filter(isStopping);
+      const lostNodes = stopping.length === 0 ? [] : await readLostNodes(session);
+      return stopping
+        .filter((pod) => !lostNodes.includes(text(pod, "spec.nodeName")))
         .map((pod) => `${nameOf(pod)} is still terminating`);
     },
   });
+}
+
+function noneIfForbidden(error: unknown): readonly never[] {
+  if (hasStatus(error, 403)) return [];
+  throw error;
 }

@@ -1,12 +1,14 @@
 import type { KubeObject } from "../../internal/kube/model/object.ts";
+import { compareStrings } from "../../internal/validation/stable-json.ts";
 import type { SetRecord } from "../inventory/apply-set.ts";
 import { appliedDigest, releaseDigest } from "../inventory/digest.ts";
 import { valueAt } from "../../internal/kube/model/fields.ts";
 import type { Service } from "../../internal/kube/model/kinds.ts";
 import { isLoadBalancerService, loadBalancerAddressOf } from "./load-balancer.ts";
+import type { StatusOf } from "./lost-nodes.ts";
 import { isHook } from "../hooks.ts";
 import { groupOf, keyOf } from "../../internal/kube/model/object-id.ts";
-import type { Status } from "../../internal/kube/model/readiness-rules.ts";
+import type { ObjectStatus, Status } from "../../internal/kube/model/readiness-rules.ts";
 import { statusOf } from "../../internal/kube/model/readiness.ts";
 
 /** The health of one object of a set. */
@@ -37,7 +39,7 @@ export interface SetHealth {
 export function evaluateSetHealth(
   members: readonly KubeObject[],
   wantedRelease: string,
-  now: Date = new Date(),
+  statusOfLive: StatusOf = statusOf,
   finishedJobs: SetRecord["jobs"] = new Map(),
 ): SetHealth {
   // Hooks come and go, so they do not count, unless an older keelson applied them as part of this very release.
@@ -52,16 +54,16 @@ export function evaluateSetHealth(
     ...(members.length + expired.length === 0 ? ["the app has no objects in the cluster"] : []),
     ...(release === wantedRelease ? [] : ["some objects are missing or belong to another release"]),
   ];
-  return { ...evaluateObjects(counted, now, problems), release };
+  return { ...evaluateObjects(counted, statusOfLive, problems), release };
 }
 
 /** The health of some live objects. `problems` are further reasons why they are not healthy. */
 export function evaluateObjects(
   live: readonly KubeObject[],
-  now: Date = new Date(),
+  statusOfLive: StatusOf = statusOf,
   problems: readonly string[] = [],
 ): Omit<SetHealth, "release"> {
-  const objects = live.map((member) => healthOf(member, now));
+  const objects = live.map((member) => healthOf(member, statusOfLive(member)));
   const bad = objects.filter(({ status }) => status !== "Current");
   const reasons = [
     ...problems,
@@ -71,14 +73,26 @@ export function evaluateObjects(
   return { state: stateOf(reasons.length > 0, hasFailed), reasons, objects };
 }
 
+/** The one warning about the objects that were unhealthy before a run; undefined if none of these was. */
+export function illHealthWarning(
+  objects: readonly ObjectHealth[],
+): Pick<ObjectHealth, "object" | "message"> | undefined {
+  const [first, ...others] = objects
+    .filter(({ status }) => status !== "Current" && status !== "Paused")
+    .sort((left, right) => compareStrings(left.object, right.object));
+  if (first === undefined) return undefined;
+  const more = others.length === 0 ? "" : `, like ${others.length} more of the app's objects`;
+  const message = `it was not ready before this run (${first.message})${more}. Run \`keelson doctor\` to find the cause`;
+  return { object: first.object, message };
+}
+
 function stateOf(hasReasons: boolean, hasFailed: boolean): SetHealth["state"] {
   if (!hasReasons) return "healthy";
   return hasFailed ? "failed" : "progressing";
 }
 
-function healthOf(member: KubeObject, now: Date): ObjectHealth {
+function healthOf(member: KubeObject, { status, message }: ObjectStatus): ObjectHealth {
   const object = keyOf(member);
-  const { status, message } = statusOf(member, now);
   const address = isLoadBalancerService(member) && loadBalancerAddressOf((member as Service).status);
   return status === "Current" && isPaused(member)
     ? { object, status: "Paused", message: "applied changes will not roll out until it is resumed" }

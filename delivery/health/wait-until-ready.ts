@@ -5,11 +5,26 @@ import { canaryVerdict } from "./canary-verdict.ts";
 import { text, valueAt } from "../../internal/kube/model/fields.ts";
 import { findAllLive, readSet } from "../inventory/live-state.ts";
 import { kindOf, describeCommand, keyOf } from "../../internal/kube/model/object-id.ts";
+import { readStatuses, type StatusOf } from "./lost-nodes.ts";
 import { poll } from "./poll.ts";
 import type { Session } from "../api/session.ts";
 import type { ObjectStatus } from "../../internal/kube/model/readiness-rules.ts";
 import { statusOf } from "../../internal/kube/model/readiness.ts";
 import { isJob, resultOf } from "../../internal/kube/model/job.ts";
+
+/** Follows the checks of an apply's waits. */
+export interface WaitObserver {
+  /** Whether the same release has already waited for this object in vain. */
+  isCheckedOnce(object: KubeObject): boolean;
+  /** @throws KeelsonError KEELSON_RELEASE_FAILED if an object that is checked once is not ready */
+  observe(object: KubeObject, status: ObjectStatus): void;
+}
+
+interface ReadinessWait {
+  readonly inventory: Inventory;
+  readonly timeoutMs: number;
+  readonly awaited: WaitObserver;
+}
 
 /**
  * Waits until these members of a set are ready, their Jobs have completed and their canaries are promoted.
@@ -19,7 +34,7 @@ import { isJob, resultOf } from "../../internal/kube/model/job.ts";
 export async function waitUntilReady(
   session: Session,
   objects: readonly KubeObject[],
-  { inventory, timeoutMs }: { readonly inventory: Inventory; readonly timeoutMs: number },
+  { inventory, timeoutMs, awaited: observer }: ReadinessWait,
 ): Promise<void> {
   const began = performance.now();
   const awaited = objects.filter((object) => !isExemptFromWait(object));
@@ -32,8 +47,14 @@ export async function waitUntilReady(
       const shared = awaited.filter((each) => each.kind === "Namespace" && !members.has(keyOf(each)));
       const live = new Map(members);
       for (const namespace of await findAllLive(session, shared)) live.set(keyOf(namespace), namespace);
-      return awaited.flatMap((object) => {
-        const { status, message } = readinessOf(object, live, performance.now() - began);
+      const present = awaited.flatMap((object) => live.get(keyOf(object)) ?? []);
+      const statusOfLive = await readStatuses(session, present, { continuesRollouts: true });
+      const checked = awaited.map((object) => {
+        const waitedMs = observer.isCheckedOnce(object) ? Infinity : performance.now() - began;
+        return { object, ...readinessOf(object, live, waitedMs, statusOfLive) };
+      });
+      for (const { object, ...status } of checked) observer.observe(object, status);
+      return checked.flatMap(({ object, status, message }) => {
         if (status === "Failed") throw releaseFailedError(session, object, message);
         return status === "Current" ? [] : [{ object, why: message }];
       });
@@ -127,12 +148,13 @@ function readinessOf(
   object: KubeObject,
   members: ReadonlyMap<string, KubeObject>,
   waitedMs: number,
+  statusOfLive: StatusOf = statusOf,
 ): ObjectStatus {
   const key = keyOf(object);
   const live = members.get(key);
   if (live === undefined) return { status: "InProgress", message: "it does not exist" };
   if (key.startsWith("flagger.app/Canary ")) return canaryVerdict(live, [...members.values()], waitedMs);
-  const judgement = statusOf(live);
+  const judgement = statusOfLive(live);
   // kstatus is content with a Job that runs and a Pod that has failed.
   if (key.startsWith("Pod ") && text(live, "status.phase") === "Failed")
     return { ...judgement, status: "Failed" };

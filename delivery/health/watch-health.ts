@@ -3,12 +3,15 @@ import { waitFor } from "../../internal/waiting/wait.ts";
 import type { Inventory } from "../inventory/apply-set.ts";
 import { readSet } from "../inventory/live-state.ts";
 import { type DeliveryOptions, openSession, type TargetCluster } from "../api/session.ts";
+import { readStatuses } from "./lost-nodes.ts";
 import { evaluateSetHealth, type SetHealth } from "./set-health.ts";
 
 export interface HealthOptions extends DeliveryOptions {
   readonly inventory: Inventory;
   /** The release digest that the set should have. @default - the last release that was fully applied */
   readonly release?: string;
+  /** Whether a workload is unhealthy if it lacks only its pods on unreachable nodes. @default false */
+  readonly countsLostNodes?: boolean;
 }
 
 /**
@@ -19,7 +22,9 @@ export interface HealthOptions extends DeliveryOptions {
 export async function readHealth(cluster: TargetCluster, options: HealthOptions): Promise<SetHealth> {
   const session = openSession(cluster, [], options);
   const { record, members } = await readSet(session, options.inventory);
-  return evaluateSetHealth([...members.values()], options.release ?? record.release, new Date(), record.jobs);
+  const live = [...members.values()];
+  const statusOfLive = options.countsLostNodes === true ? undefined : await readStatuses(session, live);
+  return evaluateSetHealth(live, options.release ?? record.release, statusOfLive, record.jobs);
 }
 
 /**

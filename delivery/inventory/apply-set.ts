@@ -16,6 +16,7 @@ const releaseAnnotation = "keelson.dev/release";
 const hooksAnnotation = "keelson.dev/hooks";
 const jobsAnnotation = "keelson.dev/jobs";
 const earlierRunsAnnotation = "keelson.dev/earlier-runs";
+const unverifiedAnnotation = "keelson.dev/unverified";
 const runAnnotation = "keelson.dev/run";
 const tool = "keelson";
 /** The version of the inventory format, which is independent of keelson's version. */
@@ -44,7 +45,12 @@ export interface SetRecord {
   readonly jobs?: ReadonlyMap<string, FinishedJob>;
   /** The runs that `jobs` and `hooks` had before, by task and oldest first. `writeParent` derives them. @default - none */
   readonly earlierRuns?: ReadonlyMap<string, readonly string[]>;
+  /** The members that no run has seen ready since they last changed, by a hash of their identity. @default - none */
+  readonly unverified?: ReadonlyMap<string, Unverified>;
 }
+
+/** "failed" means that a run has waited for the member in vain. */
+export type Unverified = "changed" | "failed";
 
 /** A Job that has run, and that may no longer exist. */
 export interface FinishedJob {
@@ -101,6 +107,8 @@ export function parentObject(
         ...(hooksText(record) !== "" && { [hooksAnnotation]: hooksText(record) }),
         ...(jobsText(record) !== "" && { [jobsAnnotation]: jobsText(record) }),
         ...(earlierRuns !== "" && { [earlierRunsAnnotation]: earlierRuns }),
+        // Even if it is empty, because an apply cannot remove an annotation with which the Secret was created.
+        ...(record.unverified && { [unverifiedAnnotation]: unverifiedText(record) }),
         ...(run !== undefined && { [runAnnotation]: run }),
         ...ownerAnnotations(stack),
       },
@@ -163,8 +171,12 @@ function readVersion1({ namespace }: Inventory, annotations: Annotations): SetRe
   const earlierRuns = [...new URLSearchParams(annotations[earlierRunsAnnotation])].map(
     ([task, ids]) => [task, ids.split(".")] as const,
   );
+  const unverified = [...new URLSearchParams(annotations[unverifiedAnnotation])].map(
+    ([id, state]) => [id, state === "failed" ? "failed" : "changed"] as const,
+  );
   return {
     ...(earlierRuns.length > 0 && { earlierRuns: new Map(earlierRuns) }),
+    ...(unverifiedAnnotation in annotations && { unverified: new Map(unverified) }),
     ...(hooks.size > 0 && { hooks }),
     ...(jobs.length > 0 && { jobs: new Map(jobs) }),
     kinds: new Set(split(annotations[kindsAnnotation])),
@@ -188,6 +200,7 @@ export function isSameRecord(left: SetRecord, right: SetRecord): boolean {
     left.release === right.release &&
     hooksText(left) === hooksText(right) &&
     jobsText(left) === jobsText(right) &&
+    unverifiedText(left) === unverifiedText(right) &&
     isSame(left.kinds, right.kinds) &&
     isSame(left.namespaces, right.namespaces)
   );
@@ -215,6 +228,10 @@ function hooksText({ hooks = new Map<string, string>() }: SetRecord): string {
 
 function jobsText({ jobs = new Map<string, FinishedJob>() }: SetRecord): string {
   return queryText([...jobs].map(([key, { digest, revision }]) => [key, `${digest}.${revision}`]));
+}
+
+function unverifiedText({ unverified = new Map<string, Unverified>() }: SetRecord): string {
+  return queryText([...unverified]);
 }
 
 function queryText(entries: [string, string][]): string {

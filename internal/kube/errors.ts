@@ -1,5 +1,5 @@
 import { KeelsonError } from "../errors.ts";
-import { type Cause, type Failure, failureOfStatus, parseStatus } from "./status.ts";
+import { type Cause, failedWebhookIn, type Failure, failureOfStatus, parseStatus } from "./status.ts";
 
 /** The API server answered a request with an error. Decide on `status` and `reason`, never on the message. */
 export class KubeError extends KeelsonError {
@@ -24,7 +24,7 @@ export class KubeError extends KeelsonError {
     const answer = parseStatus(body);
     const message = answer.message === "" ? `HTTP status ${String(status)}` : answer.message;
     const failure = failureOfStatus(status, answer);
-    super("KEELSON_API_REFUSED", `Cannot ${action}: ${message}`, adviceFor(status, failure));
+    super("KEELSON_API_REFUSED", `Cannot ${action}: ${message}`, adviceFor(status, failure, message));
     this.name = "KubeError";
     this.status = status;
     this.failure = failure;
@@ -41,7 +41,12 @@ export function hasStatus(error: unknown, status: number): error is KubeError {
 }
 
 /** The advice if neither the object nor RBAC is the cause. */
-function adviceFor(status: number, failure: Failure): { readonly fix: string } | undefined {
+function adviceFor(status: number, failure: Failure, message: string): { readonly fix: string } | undefined {
+  const webhook = failedWebhookIn(message);
+  if (webhook !== undefined)
+    return {
+      fix: `The admission webhook "${webhook}" is down. Run \`keelson doctor\` to find its configuration and its Service. Repair its pods or delete that configuration, then run the same command again`,
+    };
   if (status === 401)
     return {
       fix: "The API server rejected the credentials. Renew the credentials in the kubeconfig, or log in again",

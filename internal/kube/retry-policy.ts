@@ -4,7 +4,7 @@ import { scaled } from "../waiting/timeout-scale.ts";
 import { failureOf } from "./errors.ts";
 import type { BorrowedClient, KubeRequest } from "./request.ts";
 import { describeRequest } from "./send-request.ts";
-import type { Failure } from "./status.ts";
+import { failedWebhookIn, type Failure } from "./status.ts";
 
 /** The failures that a client waits out, beyond the few seconds for which every client retries. */
 export interface RetryPolicy {
@@ -51,6 +51,9 @@ function sendWithPolicy<Answer>(
       const failure = failureOf(error);
       if (!retriedFailures(policy, request).includes(failure) || policy.isCancelled?.() === true)
         return undefined;
+      // A write gives a webhook time to start. A dry run would only delay the preview by as much.
+      const isDryRun = request.query?.["dryRun"] !== undefined;
+      if (isDryRun && attempts > 1 && failedWebhookIn(messageOf(error)) !== undefined) return undefined;
       const pauseMs = Math.min(250 * 2 ** (attempts - 1), 4000);
       if (performance.now() + pauseMs > deadline) {
         // The API server gives up on a write after 34 seconds, so one timeout alone can outlast the deadline.

@@ -91,3 +91,8 @@ export function failureOfStatus(status: number, { message, reason, causes }: Par
   };
   return byCode[status] ?? "final";
 }
+
+/** The admission webhook that the API server could not call, according to its message or to one that quotes it. */
+export function failedWebhookIn(message: string): string | undefined {
+  return /failed calling webhook "([a-z0-9.-]+)"/u.exec(message)?.[1];
+}

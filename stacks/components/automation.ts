@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { ProjectSettings, PulumiFn, Stack, Workspace } from "@pulumi/pulumi/automation/index.js";
 import { checkRemovedApps } from "../guard/check-removed.ts";
-import { programSettled } from "../pulumi-internals/after-program.ts";
+import { logHeldErrors, programSettled } from "../pulumi-internals/after-program.ts";
 import { pluginFolder } from "../pulumi-internals/package-paths.ts";
 import { asRunError, formatUncaughtErrors } from "../pulumi-internals/run-error.ts";
 import { inlineWorkspace } from "../pulumi-internals/workspace.ts";
@@ -50,6 +50,7 @@ async function runChecked(program: PulumiFn): ReturnType<PulumiFn> {
     // After an error in an Output, the SDK would still tell the engine to delete whatever was not declared.
     if (pulumi.log.hasErrors()) throw new pulumi.RunError("The program failed");
     await checkRemovedApps();
+    await logHeldErrors();
     return outputs;
   } catch (error) {
     return asRunError(error);

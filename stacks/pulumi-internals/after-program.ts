@@ -1,8 +1,54 @@
 import { setImmediate } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
+import { quote } from "../../internal/shell/quote.ts";
+import { currentRun } from "./current-run.ts";
 import { promiseOf } from "./promise-of.ts";
-import { isProgramProcess } from "./workspace.ts";
+import { inlineWorkspace, isProgramProcess } from "./workspace.ts";
 import { getStore } from "./runtime-store.ts";
+
+/** With this exit code, Pulumi's language host adds no message of its own. */
+const failedAfterLogging = 32;
+
+const failedResources: pulumi.Resource[] = [];
+const heldErrors = new WeakMap<object, readonly (readonly [message: string, resource: pulumi.Resource])[]>();
+
+/**
+ * Shows an error, and fails the run only after Pulumi has made all other changes and deletions. A program tells the engine
+ * that it is done, and exits after the last step. The engine then still checks its result (`resmon.Cancel` in
+ * pkg/resource/deploy/source_eval.go), which for an inline program is whether it has logged an error.
+ *
+ * The language host that is built from source does not pass that signal on, so Pulumi then skips the deletions.
+ */
+export async function failAfterRun(message: string, resource: pulumi.Resource): Promise<void> {
+  if (inlineWorkspace.getStore() !== undefined) {
+    heldErrors.set(currentRun(), [...(heldErrors.get(currentRun()) ?? []), [message, resource]]);
+    return;
+  }
+  if (isProgramProcess()) {
+    if (failedResources.length === 0) {
+      process.on("exit", exitAsFailed);
+      afterProgram(adviseOnDeletions);
+    }
+    failedResources.push(resource);
+  }
+  await pulumi.log.error(message, resource);
+}
+
+/** Logs the errors of `failAfterRun`, which `withKeelson` would have taken for errors of the program. */
+export async function logHeldErrors(): Promise<void> {
+  for (const [message, resource] of heldErrors.get(currentRun()) ?? [])
+    await pulumi.log.error(message, resource);
+}
+
+async function adviseOnDeletions(): Promise<void> {
+  const urns = await Promise.all(failedResources.map(({ urn }) => promiseOf(urn)));
+  const flags = urns.map((urn = "") => `--exclude ${quote(urn)}`).join(" ");
+  await pulumi.log.info(`If Pulumi skips this update's deletions, run \`pulumi up ${flags}\``);
+}
+
+function exitAsFailed(): void {
+  process.exitCode ||= failedAfterLogging;
+}
 
 /**
  * Runs `check` when a program that the Pulumi CLI started has finished. Pulumi's SDK waits for `beforeExit`

@@ -1,10 +1,15 @@
 import * as pulumi from "@pulumi/pulumi";
 import { version } from "../provider/version.ts";
 import { maskDebugResponses } from "../pulumi-internals/debug-log.ts";
+import type { Urn } from "../pulumi-internals/urn.ts";
 import { addSdkVersion } from "./sdk-version.ts";
 import { addStackFacts } from "./stack-facts.ts";
 
 maskDebugResponses();
+
+type Identity = Pick<Urn, "type" | "name">;
+
+const identities = new WeakMap<pulumi.Resource, Identity>();
 
 /** A resource of keelson's provider. */
 export class KeelsonResource extends pulumi.CustomResource {
@@ -19,7 +24,14 @@ export class KeelsonResource extends pulumi.CustomResource {
     } finally {
       Error.stackTraceLimit = stackTraceLimit;
     }
+    identities.set(this, { type, name });
   }
+}
+
+/** Whether a resource has this type and name. Its URN would tell only once its step has finished. */
+export function isStoredAs(resource: pulumi.Resource, { type, name }: Identity): boolean {
+  const own = identities.get(resource);
+  return own?.type === type && own.name === name;
 }
 
 /** Pins the provider plugin to this package's version, and gives the resource's guards their facts. */

@@ -20,6 +20,7 @@ import { late, lateSecret } from "../../sdk/late.ts";
 import { trackBgpSessions } from "./bgp-sessions.ts";
 import type { PlatformArgs } from "./platform-args.ts";
 import { Workload, type WorkloadArgs } from "../workloads/workload.ts";
+import { isStoredSet, releaseAfter } from "../workloads/set-engine/node-dependencies.ts";
 import { defaultEngine, engineNamed } from "../workloads/choose-engine.ts";
 
 /** Addresses and CIDR blocks that the load balancer must not use, by a description of their user. */
@@ -128,11 +129,16 @@ export function deployAddOns(
       ...(wait !== undefined && !engine.usesClusterProvider && { wait }),
     };
     // Without a wait for the nodes, both gateway proxies would be scheduled on the first node that is ready.
+    const isFirstRelease =
+      nodes.length > 0 &&
+      !engine.usesClusterProvider &&
+      !isStoredSet(`${cluster.name}/${cluster.name}-${name}`);
     const dependsOn = [
-      ...(engine.usesClusterProvider ? [] : nodes),
+      ...(isFirstRelease ? nodes : []),
       ...(plan.dependsOn ?? []).flatMap((other) => workloads.get(other) ?? []),
     ];
     const workload = new Workload(`${cluster.name}-${name}`, args, { parent, dependsOn });
+    releaseAfter(workload, nodes);
     workloads.set(name, workload);
     if (plan === metalLb) trackBgpSessions(`${cluster.name}-${name}`, workload, loadBalancer, parent);
     for (const group of apiGroups) definitions.set(group, workload);

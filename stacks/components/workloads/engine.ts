@@ -41,6 +41,8 @@ export interface RenderedApp extends Omit<AppDeclaration, "objects"> {
   readonly isWanted?: boolean;
   /** The Workload's `customTimeouts`, for each resource that applies objects. */
   readonly timeouts?: Pick<pulumi.CustomResourceOptions, "customTimeouts">;
+  /** The Workload's resource option. */
+  readonly dependsOn?: pulumi.ResourceOptions["dependsOn"];
 }
 
 /** What a Workload learns from its engine. */

@@ -52,7 +52,7 @@ export class Workload extends pulumi.ComponentResource {
   readonly #name: string;
   readonly #args: WorkloadArgs;
   readonly #deployer: Deployer;
-  readonly #shared: Pick<RenderedApp, "formerNames" | "timeouts"> & { readonly engine: Engine };
+  readonly #shared: Pick<RenderedApp, "formerNames" | "timeouts" | "dependsOn"> & { readonly engine: Engine };
   readonly #renders = new Map<string, unknown>();
   /** Set if the resources are registered only after the constructor has returned. */
   readonly #registered: Promise<unknown> | undefined;
@@ -68,7 +68,7 @@ export class Workload extends pulumi.ComponentResource {
     const names = { wait: args.wait, "set.wait": args.set?.wait };
     const wait = renamed(names, "set.wait", "wait", `deploy workload "${name}"`);
     const timeouts = pickDefined(options ?? {}, ["customTimeouts"]);
-    this.#shared = { engine: engineNamed(engine), formerNames, timeouts };
+    this.#shared = { engine: engineNamed(engine), formerNames, timeouts, dependsOn: options?.dependsOn };
     this.#deployer = this.#shared.engine.open(name, { ...args, wait, parent: this, formerNames });
     const built = placeOn(name, args.clusters, this.#deployer.lock).map((each) => this.#build(each));
     if (built[0] !== undefined) this.#deployer.declareProbes?.(built[0].namespace);

@@ -1,4 +1,4 @@
-import type { ApplyOptions, DeliveryEvent, KubeObject } from "../../../delivery/index.ts";
+import type { ApplyOptions, ApplyResult, DeliveryEvent, KubeObject } from "../../../delivery/index.ts";
 import { type Session, targetOf } from "../../../delivery/api/session.ts";
 import { assertOwner, recordedOwner, type StackOwner } from "../../../delivery/inventory/stack-owner.ts";
 import { isUnreachable } from "../../../delivery/api/unreachable.ts";
@@ -12,6 +12,7 @@ import type { Call } from "../core/resource.ts";
 import { skippedDeleteHooks } from "../core/skipped-hooks.ts";
 import { unfinishedKey } from "../core/state.ts";
 import { isDrivenByFleet } from "../backend/watched-clusters.ts";
+import { deferFailure, hasFailedAgain, isRetry, leaveFailed } from "./failed-release.ts";
 import { hasSameServices } from "./own-cluster.ts";
 import { previewSet } from "./preview-set.ts";
 import { storesOf } from "./read-set.ts";
@@ -52,20 +53,16 @@ export async function deliver(
       const location = !call.operation.preview && { access, clusterUid: found.clusterUid, ownerId: owner.id };
       // A reserved set may be deleted by a rollback, so it must be new, and its cluster must grant access.
       if (isUnrecorded && found.parent === undefined) return { ...reservedOutputs(cluster), ...location };
-      return {
-        ...(await applyRelease(
-          call,
-          session,
-          { ...inputs, release },
-          {
-            owner,
-            onEvent,
-            previous: () => lastObjects(call, prior?.inputs),
-            deployed: () => deployedReleases(call, prior),
-          },
-        )),
-        ...location,
-      };
+      const applied = await applyRelease(
+        call,
+        session,
+        { ...inputs, release },
+        { owner, onEvent, prior },
+      ).catch((error: unknown) => {
+        if (!progress.hasBegun || isUnreachable(error)) throw error;
+        return deferFailure(call, inputs, prior, error);
+      });
+      return { ...applied, ...location };
     });
   } catch (error) {
     // The release may be why the cluster has stopped responding, and `wait` promises that the app is ready.
@@ -109,13 +106,22 @@ async function applyRelease(
   call: Call,
   session: Session,
   inputs: AppliedSetInputs & { readonly release: string },
-  given: Pick<ApplyOptions, "owner" | "onEvent" | "previous" | "deployed">,
+  { prior, ...given }: Pick<ApplyOptions, "owner" | "onEvent"> & { readonly prior: PriorSet | undefined },
 ): Promise<Outputs> {
-  const { release, inventory, movedReleases = [] } = inputs;
+  const { release, inventory, movedReleases = [], failedDependency } = inputs;
+  if (failedDependency !== undefined && prior?.outputs.applied !== release)
+    return leaveFailed(
+      call,
+      inputs,
+      `The release is not applied, because it depends on "${failedDependency}", whose release has failed`,
+    );
   const objects = await objectsOfSet(inputs, storesOf(call));
   const skipped = await skippedDeleteHooks(storesOf(call), inputs, call.backend.delivery.rollouts);
   const options: ApplyOptions = {
     ...given,
+    previous: () => lastObjects(call, prior?.inputs),
+    deployed: () => deployedReleases(call, prior),
+    isRetry: isRetry(inputs, prior),
     ...pickDefined(inputs, ["adopt", "drift", "force", "ignore", "allowRemoval", "wait", "timeoutSeconds"]),
     inventory,
     skipDeleteHooks: skipped === true || [...skipped, ...movedReleases],
@@ -126,9 +132,21 @@ async function applyRelease(
     return (await previewSet(call, targetOf(session), objects, options)) ? done : {};
   const result = await call.backend.delivery.apply(targetOf(session), objects, options);
   const services = await (inputs.awaitsAddresses === true
-    ? awaitAddresses(call, session.client, objects, inputs)
+    ? awaitAddresses(call, session.client, objects, { ...inputs, ...addressWait(result, prior) })
     : readServices(session.client, objects, inventory.namespace));
   return { ...done, version: result.release, services };
+}
+
+/** Unchanged Services get the full wait for their addresses only from the run that resumes their release. */
+function addressWait(
+  { objects }: ApplyResult,
+  prior: PriorSet | undefined,
+): Pick<AppliedSetInputs, "wait" | "timeoutSeconds"> {
+  const isChanged = objects.some(
+    ({ object, action }) => object.startsWith("Service ") && action !== "unchanged",
+  );
+  if (isChanged || prior === undefined || Object.hasOwn(prior.outputs, unfinishedKey)) return {};
+  return { timeoutSeconds: 5, ...(!hasFailedAgain(prior.outputs) && { wait: false }) };
 }
 
 /** The releases that may be on the cluster. They differ after a failed run, and while the cluster is unreachable. */
@@ -186,29 +204,26 @@ function postpone(call: Call, inputs: AppliedSetInputs, cause: KeelsonError): Ou
 
 /** Shows delivery events as progress, and records that the cluster was changed. */
 export function progressReporter(
-  { operation, warn }: Call,
+  { operation }: Call,
   { cluster, inventory }: AppliedSetInputs,
 ): (event: DeliveryEvent) => void {
-  const warned = new Set<string>();
   return (event) => {
     if (event.type === "waiting") operation.log(cluster, event.why);
     else if (event.type === "hook") operation.log(cluster, `running ${event.phase} hook ${event.object}`);
-    else if (event.type === "warning") {
-      const warning = describeWarning(cluster, event);
-      if (!warned.has(warning)) warn(warning);
-      warned.add(warning);
-    } else if (event.type === "begins") {
+    else if (event.type === "warning")
+      operation.onWarning?.({ host: cluster, message: describeWarning(event) });
+    else if (event.type === "begins") {
       const what = `update the objects of app "${inventory.namespace}/${inventory.name}"`;
       operation.onIntent({ host: cluster, what });
     } else if (changingActions.has(event.action)) operation.log(cluster, `${event.action} ${event.object}`);
   };
 }
 
-function describeWarning(cluster: string, { object, message }: { object: string; message: string }): string {
+function describeWarning({ object, message }: { object: string; message: string }): string {
   const fix = message.includes("PodSecurity")
     ? ". A namespace that enforces this level rejects the pods. Correct their securityContext, or set the Workload's namespace.podSecurity"
     : "";
-  return `${cluster}: ${object}: ${message}${fix}`;
+  return `${object}: ${message}${fix}`;
 }
 
 /** Whether the release is pending only because the cluster was unreachable. */

@@ -7,11 +7,14 @@ export interface PendingChange {
   readonly what: string;
   /**
    * "reserved": a bulk update has only added the set to the state. "postponed": its cluster was unreachable. "repair":
-   * a read has found that the cluster differs. Missing in the state of keelson 0.4 and earlier; use `pendingChanges`.
+   * a read has found that the cluster differs. "failed": see failed-release.ts.
+   * Missing in the state of keelson 0.4 and earlier; use `pendingChanges`.
    */
-  readonly kind?: "reserved" | "postponed" | "repair";
-  /** The release that was postponed. */
+  readonly kind?: "reserved" | "postponed" | "repair" | "failed";
+  /** The release that was postponed or has failed. */
   readonly release?: string;
+  /** A random ID of the failed attempt. */
+  readonly attempt?: string;
 }
 
 /** The output that lists a set's pending changes. */

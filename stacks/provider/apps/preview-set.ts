@@ -3,11 +3,14 @@ import type { ApplyOptions, KubeObject, TargetCluster } from "../../../delivery/
 import { missingPrerequisites } from "../../../delivery/plan/prerequisites.ts";
 import { openSession } from "../../../delivery/api/session.ts";
 import { isUnreachable } from "../../../delivery/api/unreachable.ts";
+import { messageOf, ProblemsError } from "../../../internal/errors.ts";
+import { failedWebhookIn } from "../../../internal/kube/status.ts";
+import { describeFailure } from "../core/failure.ts";
 import type { Call } from "../core/resource.ts";
 
 /**
- * Reports what a release would change. Returns false after a warning if the cluster lacks a CRD or a namespace, because
- * an earlier step of the same update may create it, and a failed preview would keep that step from running.
+ * Reports what a release would change. Returns false after a warning if the cluster lacks a CRD, a namespace or a working
+ * webhook. Another step of the same update may provide it, and a failed preview would keep that step from running.
  */
 export async function previewSet(
   call: Call,
@@ -21,6 +24,12 @@ export async function previewSet(
     return true;
   } catch (error) {
     if (isUnreachable(error)) throw error;
+    if (isOnlyWebhookDown(error)) {
+      call.warn(
+        `${target.name}: the update fails unless a webhook is repaired first. ${describeFailure(error)}`,
+      );
+      return false;
+    }
     const session = openSession(target, [], options);
     const missing = await missingPrerequisites(session, objects, options.inventory.namespace).catch(() => []);
     if (missing.length === 0) throw error;
@@ -29,4 +38,10 @@ export async function previewSet(
     );
     return false;
   }
+}
+
+function isOnlyWebhookDown(error: unknown): boolean {
+  const messages =
+    error instanceof ProblemsError ? error.problems.map(({ message }) => message) : [messageOf(error)];
+  return messages.every((message) => failedWebhookIn(message) !== undefined);
 }

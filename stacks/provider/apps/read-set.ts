@@ -1,6 +1,7 @@
 import { keyOf } from "../../../internal/kube/model/object-id.ts";
 import { type Session, targetOf } from "../../../delivery/api/session.ts";
 import { recordedOwner } from "../../../delivery/inventory/stack-owner.ts";
+import { illHealthWarning } from "../../../delivery/health/set-health.ts";
 import { isExemptFromWait } from "../../../delivery/health/wait-until-ready.ts";
 import { pickDefined } from "../../../internal/validation/pick-defined.ts";
 import { findApp, packAccess } from "../../state/app-location.ts";
@@ -50,7 +51,10 @@ export async function readPending(call: Call, prior: PriorSet): Promise<Partial<
   return repair === undefined ? { pending: [] } : todo(repair);
 }
 
-/** Missing objects show with one list request for each kind and namespace. Changed fields take a second pass. */
+/**
+ * Ill health is only a warning, because an update could not repair it.
+ * Missing objects show with one list request for each kind and namespace. Changed fields take a second pass.
+ */
 async function findRepair(
   call: Call,
   session: Session,
@@ -73,6 +77,13 @@ async function findRepair(
   const comparesFields = inputs.drift === "correct" || inputs.drift === "halt";
   if (unready.length === 0 && !comparesFields) return undefined;
   const objects = await objectsOfSet(inputs, storesOf(call));
+  const exempt = new Set(objects.filter(isExemptFromWait).map(keyOf));
+  const warning = illHealthWarning(unready.filter(({ object }) => !exempt.has(object)));
+  if (warning !== undefined) {
+    session.addSecrets(objects);
+    const message = `${warning.object}: ${session.mask(warning.message)}`;
+    call.operation.onWarning?.({ host: inputs.cluster, message });
+  }
   if (comparesFields) {
     const previews = await delivery.preview(targetOf(session), objects, {
       ...options,
@@ -80,7 +91,5 @@ async function findRepair(
     });
     if (previews.some(({ action }) => action === "changed")) return restore;
   }
-  const exempt = new Set(objects.filter(isExemptFromWait).map(keyOf));
-  const awaited = unready.find(({ object }) => !exempt.has(object));
-  return awaited && `wait for ${awaited.object} of`;
+  return undefined;
 }

@@ -23,6 +23,8 @@ export interface AppliedSetInputs extends SetSources {
   readonly awaitsAddresses?: boolean;
   /** The Helm releases that move to another set in this run, so that their delete hooks must not run. */
   readonly movedReleases?: readonly string[];
+  /** A set that this one depends on, and whose release has failed in this run. */
+  readonly failedDependency?: string;
 }
 
 /**

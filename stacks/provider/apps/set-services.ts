@@ -68,7 +68,7 @@ export async function awaitAddresses(
   try {
     return await waitFor({
       what,
-      deadlineMs: wait ? 1000 * timeoutSeconds : briefMs,
+      deadlineMs: Math.min(1000 * timeoutSeconds, wait ? Infinity : briefMs),
       signal: operation.signal,
       probe: async () => {
         const services = await readServices(client, objects, namespace);

@@ -27,6 +27,7 @@ const ignoredInputs = new Set([
   "awaitsAddresses",
   "timeoutSeconds",
   "movedReleases",
+  "failedDependency",
 ]);
 
 /** One app on one cluster. The cluster holds its inventory. */
@@ -73,6 +74,7 @@ export const appliedSet: Resource<AppliedSetInputs, AppliedSetOutputs> = {
       allowRemoval: flag,
       awaitsAddresses: flag,
       wait: flag,
+      failedDependency: nonEmptyText,
       movedReleases: list(nonEmptyText),
       timeoutSeconds: number({ min: 1, max: 86_400, whole: true }),
     },

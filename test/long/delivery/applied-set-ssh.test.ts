@@ -51,7 +51,7 @@ describeLong('The "set" engine behind a bastion, with Pulumi and a real API serv
 
     for (const { exitCode, output } of [await fleet.up(broken), await fleet.up(broken)]) {
       assert.notEqual(exitCode, 0);
-      assert.match(output, /to become ready .*Deployment shop\/web/u);
+      assert.match(output, /to become ready .*Deployment shop\/web|Deployment shop\/web is still not ready/u);
     }
   });
 

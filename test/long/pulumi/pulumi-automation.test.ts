@@ -10,7 +10,7 @@ import type { InlineUpdate } from "../../e2e/programs/automation/inline.ts";
 import { type CommandResult, runCommand, succeed } from "../../support/harness/command.ts";
 import { EngineProject } from "../../support/engine/project.ts";
 import { describeLong } from "../../support/harness/long.ts";
-import { ServedCluster } from "../../support/kube/served-cluster.ts";
+import { brokenImage, ServedCluster } from "../../support/kube/served-cluster.ts";
 
 const settings = "/api/v1/namespaces/shop/configmaps/settings";
 const stateFunction = "pulumi:pulumi:readStackResourceOutputs";
@@ -104,6 +104,16 @@ describeLong("The Automation API and the state's fallback", function () {
     assert.ok(cluster.objects.has(settings));
     succeed(await up({}));
     assert.ok(!cluster.objects.has(settings));
+  });
+
+  it("deletes a Workload although another one's release fails again", async () => {
+    succeed(await up({ shop: {} }));
+    await up({ shop: {}, image: brokenImage });
+
+    const { exitCode, output } = await up({ image: brokenImage });
+
+    assert.equal(exitCode, 1, output);
+    assert.ok(!cluster.objects.has(settings), output);
   });
 
   it("uses the release store in envVars or in the configuration, with either provider", async () => {

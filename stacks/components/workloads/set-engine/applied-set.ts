@@ -1,4 +1,5 @@
 import type * as pulumi from "@pulumi/pulumi";
+import type { PendingChange } from "../../../provider/apps/pending-changes.ts";
 import type { AppliedSetInputs, SetServices } from "../../../provider/apps/set-properties.ts";
 import { KeelsonResource, withOutputs } from "../../../sdk/keelson-resource.ts";
 
@@ -15,6 +16,8 @@ export class AppliedSet extends KeelsonResource {
    * applied.
    */
   declare readonly services: pulumi.Output<SetServices | undefined>;
+  /** What the next update has to do. */
+  declare readonly pending: pulumi.Output<readonly PendingChange[] | undefined>;
 
   constructor(name: string, args: AppliedSetArgs, options?: pulumi.CustomResourceOptions) {
     const inputs = withOutputs(args, ["applied", "version", "objects", "services", "pending"]);

@@ -12,8 +12,8 @@ import { pickDefined } from "../../../../internal/validation/pick-defined.ts";
 import { list } from "../../../../internal/validation/schema.ts";
 import { parse } from "../../../../internal/validation/validate.ts";
 import { crdDependencies } from "../../../cluster/cluster.ts";
-import { outlivesCluster, traitsOf } from "../../../cluster/traits.ts";
-import { readStackStateSync } from "../../../pulumi-internals/stack-state-sync.ts";
+import { outlivesCluster } from "../../../cluster/traits.ts";
+import { promiseOf } from "../../../pulumi-internals/promise-of.ts";
 import { accessInput, inventoryFor } from "../../../guard/access.ts";
 import { reportSet } from "../../../guard/migration.ts";
 import { aliasOf, registerGuard } from "../../../guard/deletion-guard.ts";
@@ -31,6 +31,8 @@ import type { SetOptions } from "../workload-args.ts";
 import { AppliedSet, type AppliedSetArgs } from "./applied-set.ts";
 import { compareSet } from "./compare-set.ts";
 import { registerDeleteHooks } from "./delete-hooks.ts";
+import { failedDependency, reportFailure } from "./failed-releases.ts";
+import { joiningNodes, nodesBeforeRelease } from "./node-dependencies.ts";
 
 /** What is known of a set once it is registered. */
 export interface RegisteredSet {
@@ -107,21 +109,28 @@ function registerGuarded(
   const label = `${cluster.name}/${workload}`;
   const movedReleases = previous.then(({ moved }) => (moved.length === 0 ? undefined : moved));
   registerDeleteHooks(label, objects, { parent, ...aliasOf(previous.then(() => undefined)) });
+  const dependencies = [
+    ...crdDependencies(cluster, objects),
+    ...imageDependencies(cluster.name),
+    ...(args.wait === true ? joiningNodes(cluster, label) : []),
+  ];
+  const nodes = promiseOf(pulumi.output(args.release)).then((release) =>
+    nodesBeforeRelease(parent, label, release),
+  );
+  // The Workload has its URN once all that it depends on is registered.
+  const failed = promiseOf(parent.urn).then(() => failedDependency(rendered.dependsOn));
   const set = new AppliedSet(
     label,
-    { ...args, inventory, movedReleases },
+    { ...args, inventory, movedReleases, failedDependency: failed },
     {
       parent,
       ...rendered.timeouts,
-      dependsOn: [
-        ...crdDependencies(cluster, objects),
-        ...imageDependencies(cluster.name),
-        ...(args.wait === true ? nodeDependencies(cluster, label) : []),
-      ],
+      dependsOn: nodes.then<pulumi.Resource[], never>((more) => [...dependencies, ...more]),
       ...aliasOf(previous.then(({ before }) => before?.set?.urn)),
       ...(isDeletedWith && { deletedWith: cluster.deletedWith }),
     },
   );
+  reportFailure(parent, set, label);
   if (guarded) {
     registerGuard(
       { workload, cluster, allowRemoval, set: set.id },
@@ -129,19 +138,6 @@ function registerGuarded(
     );
   }
   return { set, compared: previous.then(() => undefined) };
-}
-
-/**
- * A new set that waits for its pods comes after the nodes. Otherwise it could keep them from joining, as with
- * `--parallel 1`. A later release does not, because it may be the fix that a node's drain is waiting for.
- */
-function nodeDependencies(cluster: RenderedApp["cluster"], label: string): readonly pulumi.Resource[] {
-  const { nodes } = traitsOf(cluster);
-  if (nodes === undefined) return [];
-  const exists = readStackStateSync().some(
-    ({ type, name }) => type === "keelson:index:AppliedSet" && name === label,
-  );
-  return exists ? [] : nodes;
 }
 
 /** The options that the provider needs. */

@@ -1,7 +1,7 @@
 // Runs one update of an inline program. TEST_UPDATE is an `InlineUpdate` as JSON.
 import * as pulumi from "@pulumi/pulumi";
 import { type ConfigMap, LocalWorkspace } from "@pulumi/pulumi/automation/index.js";
-import { RawObject } from "../../../../constructs/index.ts";
+import { RawObject, WebService } from "../../../../constructs/index.ts";
 import { KeelsonError } from "../../../../internal/errors.ts";
 import {
   ExistingCluster,
@@ -18,6 +18,8 @@ export interface InlineUpdate {
   readonly config?: ConfigMap;
   /** Without this, the program has no Workload. */
   readonly shop?: Pick<WorkloadArgs, "engine" | "set" | "allowRemoval">;
+  /** The image of a second Workload. @default - there is none */
+  readonly image?: `${string}:${string}`;
   readonly hasProvider?: boolean;
   /** Whether the Output fails on which the Workload's declaration depends. */
   readonly fails?: boolean;
@@ -28,6 +30,7 @@ const {
   kubeconfig,
   config = { "keelson:defaults": { value: "recommended" } },
   shop,
+  image,
   hasProvider,
   fails,
 } = JSON.parse(process.env["TEST_UPDATE"] ?? "") as InlineUpdate;
@@ -39,6 +42,8 @@ const app: WorkloadArgs["app"] = (chart) => {
 function program(): Promise<Record<string, unknown>> {
   const cluster = new ExistingCluster("kind", { kubeconfig, profile: { kubernetes: "1.35" } });
   const providers = hasProvider ? [new Provider("keelson")] : [];
+  if (image !== undefined)
+    new Workload("api", { clusters: [cluster], app: (chart) => new WebService(chart, "web", { image, port: 8080 }) });
   // A Workload that is declared late must not count as removed.
   cluster.urn.apply(() => {
     if (fails) throw new KeelsonError("KEELSON_INVALID_INPUT", "Cannot declare the shop");

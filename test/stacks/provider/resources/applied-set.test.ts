@@ -75,6 +75,19 @@ describe("An applied set", () => {
     assert.deepEqual((await harness.diff(type, state, waiting)).properties, ["unfinished"]);
   });
 
+  it("only warns about an unchanged app that has become unready", async () => {
+    const waiting = { ...inputs(), wait: true };
+    const { id, outputs } = await harness.create(type, waiting);
+    harness.world.delivery.members = [
+      { object: "apps/Deployment shop/web", status: "InProgress", message: "0 of 2 pods" },
+    ];
+
+    const read = await harness.read(type, { id, inputs: waiting, outputs });
+
+    assert.deepEqual((read.outputs as ValueRecord)["pending"], []);
+    assert.match(harness.notes.join(), /shop\/web: it was not ready before this run/u);
+  });
+
   it("records the new address that a load balancer has given a Service", async () => {
     const { delivery } = harness.world;
     const pendingOf = async (state: State) =>

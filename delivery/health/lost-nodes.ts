@@ -1,0 +1,59 @@
+import { text } from "../../internal/kube/model/fields.ts";
+import { Pod } from "../../internal/kube/model/kinds.ts";
+import { keyOf, kindOf } from "../../internal/kube/model/object-id.ts";
+import { type KubeObject, nameOf } from "../../internal/kube/model/object.ts";
+import {
+  isReadyOnReachableNodes,
+  type PlacedPods,
+  placePods,
+  stalledPods,
+} from "../../internal/kube/model/readiness-nodes.ts";
+import type { ObjectStatus } from "../../internal/kube/model/readiness-rules.ts";
+import { statusOf } from "../../internal/kube/model/readiness.ts";
+import type { Session } from "../api/session.ts";
+import { podsOf, readLostNodes } from "./pods.ts";
+
+/** Computes the status of a live object. */
+export type StatusOf = (live: KubeObject) => ObjectStatus;
+
+const workloadKinds = new Set(["apps/Deployment", "apps/StatefulSet", "apps/DaemonSet"]);
+
+/**
+ * Reads what it takes to compute the status of these live objects without their pods on lost nodes. It sends no request
+ * if all workloads are ready.
+ */
+export async function readStatuses(
+  session: Session,
+  live: readonly KubeObject[],
+  { continuesRollouts = false } = {},
+): Promise<StatusOf> {
+  const unready = live.filter(
+    (each) => workloadKinds.has(kindOf(each)) && ["InProgress", "Failed"].includes(statusOf(each).status),
+  );
+  const lostNodes = unready.length === 0 ? [] : await readLostNodes(session);
+  if (lostNodes.length === 0) return statusOf;
+  const statuses = new Map<string, ObjectStatus>();
+  for (const workload of unready) {
+    const pods = placePods(workload, await podsOf(session, workload), lostNodes);
+    if (pods.lost.length === 0) continue;
+    statuses.set(keyOf(workload), statusBesideLost(workload, pods));
+    if (continuesRollouts) await continueRollout(session, workload, pods);
+  }
+  return (object) => statuses.get(keyOf(object)) ?? statusOf(object);
+}
+
+function statusBesideLost(workload: KubeObject, pods: PlacedPods): ObjectStatus {
+  const nodes = [...new Set(pods.lost.map((pod) => text(pod, "spec.nodeName")))].join(", ");
+  if (isReadyOnReachableNodes(workload, pods))
+    return { status: "Current", message: `it is ready, except on unreachable nodes (${nodes})` };
+  const { status, message } = statusOf(workload);
+  return { status, message: `${message}, and it has pods on unreachable nodes (${nodes})` };
+}
+
+async function continueRollout(session: Session, workload: KubeObject, pods: PlacedPods): Promise<void> {
+  for (const pod of stalledPods(workload, pods)) {
+    const why = `replacing ${nameOf(pod)}, because unreachable nodes have stopped its DaemonSet's rollout`;
+    session.emit({ type: "waiting", why });
+    await session.api.delete(Pod, pod.metadata);
+  }
+}

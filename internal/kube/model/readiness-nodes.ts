@@ -1,0 +1,89 @@
+// How readiness leaves out the nodes that are lost. Their pods can neither start nor stop until the node is back or removed.
+import { integer, text } from "./fields.ts";
+import type { KubeObject } from "./object.ts";
+import { conditionOf, isConditionTrue } from "./readiness-conditions.ts";
+import { isRolledOut, rolloutOf } from "./readiness-rollout.ts";
+
+/** A workload's pods, by whether their node is lost. */
+export interface PlacedPods {
+  readonly lost: readonly KubeObject[];
+  /** Those on reachable nodes, and those without a node. */
+  readonly others: readonly KubeObject[];
+}
+
+/** A running kubelet without a CNI reports Ready=False. The node controller sets Unknown for an unreachable one. */
+export function isLost(node: KubeObject): boolean {
+  return conditionOf(node, "Ready")?.["status"] === "Unknown";
+}
+
+/** Sorts the pods that a workload selects. Those of another controller, and those that have finished, are left out. */
+export function placePods(
+  workload: KubeObject,
+  selected: readonly KubeObject[],
+  lostNodes: readonly string[],
+): PlacedPods {
+  const isOwn = ({ metadata: { ownerReferences = [] } }: KubeObject): boolean =>
+    ownerReferences.every(({ kind, uid }) =>
+      workload.kind === "Deployment" ? kind === "ReplicaSet" : uid === workload.metadata.uid,
+    );
+  const { lost = [], others = [] } = Object.groupBy(
+    selected.filter((pod) => isOwn(pod) && !["Failed", "Succeeded"].includes(text(pod, "status.phase"))),
+    (pod) => (lostNodes.includes(text(pod, "spec.nodeName")) ? "lost" : "others"),
+  );
+  return { lost, others };
+}
+
+/** Whether a Deployment, StatefulSet or DaemonSet lacks nothing but its pods on lost nodes, and has others that serve. */
+export function isReadyOnReachableNodes(workload: KubeObject, pods: PlacedPods): boolean {
+  const lost = countedAsDesired(workload, pods.lost);
+  return (
+    lost > 0 &&
+    isRolledOut(workload, lost) &&
+    pods.others.every((pod) => isServing(pod) && !isOutdated(workload, pod))
+  );
+}
+
+/**
+ * The next pods to delete for a DaemonSet's rollout that lost nodes have stopped. Its controller counts their pods
+ * against `maxUnavailable` (pkg/controller/daemon/update.go), which here applies to the reachable nodes instead.
+ */
+export function stalledPods(workload: KubeObject, { lost, others }: PlacedPods): readonly KubeObject[] {
+  if (workload.kind !== "DaemonSet" || text(workload, "spec.updateStrategy.type") !== "RollingUpdate")
+    return [];
+  const { isObserved, desired, available } = rolloutOf(workload);
+  const field = "spec.updateStrategy.rollingUpdate.maxUnavailable";
+  const budget =
+    integer(workload, field) ?? Math.ceil((desired * Number.parseInt(text(workload, field), 10)) / 100);
+  const isSteady =
+    isObserved &&
+    others.every(isServing) &&
+    Math.min(others.length, available) >= desired - countedAsDesired(workload, lost);
+  return isSteady && lost.length >= budget
+    ? others.filter((pod) => isOutdated(workload, pod)).slice(0, budget)
+    : [];
+}
+
+/** How many of the workload's desired replicas these pods on lost nodes stand for. */
+function countedAsDesired(workload: KubeObject, lost: readonly KubeObject[]): number {
+  if (workload.kind === "StatefulSet") return lost.length;
+  // A Deployment has already replaced a pod that is terminating.
+  if (workload.kind === "Deployment")
+    return lost.filter(({ metadata }) => metadata.deletionTimestamp === undefined).length;
+  // A DaemonSet that does not tolerate a lost node's taint no longer wants the pod that it has there.
+  const nodes = new Set(lost.map((pod) => text(pod, "spec.nodeName")));
+  return Math.max(0, nodes.size - (integer(workload, "status.numberMisscheduled") ?? 0));
+}
+
+function isServing(pod: KubeObject): boolean {
+  return pod.metadata.deletionTimestamp === undefined && isConditionTrue(pod, "Ready");
+}
+
+/** The count of updated pods does not tell, because it may include pods that wait on a lost node. */
+function isOutdated(workload: KubeObject, { metadata: { labels = {} } }: KubeObject): boolean {
+  if (workload.kind === "StatefulSet")
+    return labels["controller-revision-hash"] !== text(workload, "status.updateRevision");
+  const { existing, updated } = rolloutOf(workload);
+  if (updated >= existing) return false;
+  const latest = workload.metadata.annotations?.["deprecated.daemonset.template.generation"];
+  return workload.kind === "Deployment" || labels["pod-template-generation"] !== latest;
+}
