@@ -38,6 +38,7 @@ export const examples: readonly string[] = [
   "keelson bundle verify edge.tar --key public.pem",
   "keelson bundle push edge.tar registry.internal --key public.pem",
   "keelson kubeconfig edge --merge --set-current-context",
+  "keelson kubectl edge get nodes",
   "keelson adopt 10.0.0.11 --print-program",
   "keelson reset 10.0.0.21 --user root --cluster edge",
   "keelson ssh edge/w1 uptime",

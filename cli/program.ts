@@ -14,6 +14,7 @@ import { addFleet } from "./fleet/options.ts";
 import { addImport } from "./import/options.ts";
 import { addInit } from "./init/options.ts";
 import { addKubeconfig } from "./kubeconfig/options.ts";
+import { addKubectl } from "./kubectl/options.ts";
 import { addMigrate } from "./migrate/options.ts";
 import { addNodes } from "./nodes/options.ts";
 import { addMaintenance } from "./patch/options.ts";
@@ -75,6 +76,9 @@ export function keelson(signal: AbortSignal, onExit: (code: number) => void): Ke
   program.commandsGroup("Access clusters and hosts:");
   addKubeconfig(program, async (args) => {
     await (await import("./kubeconfig/command.ts")).runKubeconfig(args, signal);
+  });
+  addKubectl(program, async (args) => {
+    onExit(await (await import("./kubectl/command.ts")).runKubectl(args, signal));
   });
   addNodes(program, {
     ssh: async (args) => {

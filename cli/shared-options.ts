@@ -1,5 +1,5 @@
 // The options and arguments that several commands have. docs/reference/conventions.md gives the rules for their names.
-import { Argument, Option } from "commander";
+import { Argument, InvalidArgumentError, Option } from "commander";
 
 /** An option without a value, which is false unless it is given. */
 export function flag(flags: string, description: string): Option {
@@ -32,6 +32,20 @@ export function repeatable(flags: string, description: string, defaultText = "no
   return new Option(flags, `${description} (repeatable)`)
     .default([], defaultText)
     .argParser((value: string, previous: readonly string[]) => [...previous, value]);
+}
+
+/** The time limit of doctor's checks. */
+export function timeoutOption(defaultSeconds: number): Option {
+  return new Option("--timeout <seconds>", "Report what takes longer than this as not checked")
+    .default(defaultSeconds)
+    .argParser(seconds);
+}
+
+/** Parses the value of an option that is a number of seconds. */
+export function seconds(text: string): number {
+  if (!/^[1-9]\d*$/.test(text) || Number(text) > 86_400)
+    throw new InvalidArgumentError("Expected a whole number of seconds, from 1 to 86400.");
+  return Number(text);
 }
 
 export function oneCluster(): Argument {

@@ -4,27 +4,20 @@ import { openClient, openOperation } from "../../bootstrap/index.ts";
 import { KeelsonError } from "../../internal/errors.ts";
 import { kubeClient } from "../../internal/kube/client.ts";
 import type { RunnerPool } from "../../internal/ssh/runner.ts";
-import { openReleases } from "../../stacks/state/releases.ts";
-import { isRecord } from "../../internal/validation/is-record.ts";
 import { compareStrings } from "../../internal/validation/stable-json.ts";
-import { setsIn } from "../fleet/pulumi/stack-state.ts";
 import { accessTo } from "../stack/access.ts";
-import { clustersIn, resourcesIn, type StackCluster } from "../stack/clusters.ts";
+import { clustersIn, type StackCluster } from "../stack/clusters.ts";
+import { otherClustersIn } from "../stack/other-clusters.ts";
 import type { Target } from "./evidence/gather.ts";
 import { ControlPlanePods } from "./evidence/pods.ts";
-import { accessOfSet } from "../../stacks/state/set-inputs.ts";
-import { parseUrn } from "../../stacks/pulumi-internals/urn.ts";
 
 /** Every cluster in a stack export: those on keelson's hosts, and managed and existing ones, of which only the API is known. */
 export function targetsIn(exported: string, pool: RunnerPool, signal: AbortSignal): readonly Target[] {
-  const others = resourcesIn(exported)
-    .filter(({ type }) => /^keelson:index:(Existing|Eks|Aks|Gke)Cluster$/.test(type))
-    .map(({ urn, outputs }): Target => {
-      const name = nameIn(urn);
-      const connect: Target["connect"] = async () =>
-        kubeClient({ kubeconfig: kubeconfigIn(outputs) ?? (await usedKubeconfig(exported, name, signal)) });
-      return { name, hosts: [], connect };
-    });
+  const others = otherClustersIn(exported).map(({ name, readKubeconfig }): Target => ({
+    name,
+    hosts: [],
+    connect: async () => kubeClient({ kubeconfig: (await readKubeconfig(signal)) ?? noKubeconfig(name) }),
+  }));
   const own = clustersIn(exported).map((cluster) => hostedTarget(cluster, pool));
   return [...own, ...others].toSorted((left, right) => compareStrings(left.name, right.name));
 }
@@ -81,27 +74,9 @@ async function readPods(
   }
 }
 
-/** An `ExistingCluster` records no kubeconfig. The engine that deploys to it does. */
-async function usedKubeconfig(exported: string, name: string, signal: AbortSignal): Promise<string> {
-  const provider = resourcesIn(exported).find(({ urn }) =>
-    urn.endsWith(`keelson:index:ExistingCluster$pulumi:providers:kubernetes::${name}`),
-  );
-  const { inputs } = [...setsIn(exported).values()].find((set) => set.inputs.cluster === name) ?? {};
-  const kubeconfig =
-    kubeconfigIn(provider?.inputs) ??
-    (inputs && (await accessOfSet(inputs, (store) => openReleases(store, { signal }))))?.kubeconfig;
-  if (kubeconfig !== undefined) return kubeconfig;
+function noKubeconfig(name: string): never {
   throw new KeelsonError(
     "KEELSON_API_UNAVAILABLE",
     `Cannot read cluster "${name}": the stack has no kubeconfig for it. Run \`keelson doctor --cis --kubeconfig FILE\``,
   );
-}
-
-function kubeconfigIn(properties: unknown): string | undefined {
-  const kubeconfig = isRecord(properties) ? properties["kubeconfig"] : undefined;
-  return typeof kubeconfig === "string" ? kubeconfig : undefined;
-}
-
-function nameIn(urn: string): string {
-  return parseUrn(urn).name;
 }

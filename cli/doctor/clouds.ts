@@ -28,6 +28,8 @@ export interface CloudQuestion {
   /** The project and stack, such as `shop/prod`. */
   readonly stack: () => Promise<string>;
   readonly signal: AbortSignal;
+  /** Ends the search in the clouds. What the state shows is still reported. @default - none */
+  readonly deadline?: AbortSignal;
 }
 
 /**
@@ -38,6 +40,7 @@ export async function examineClouds(question: CloudQuestion): Promise<readonly C
   const { resources, pending } = parseExport(question.exported, "omit");
   const begun = pending.flatMap(({ type, resource }) => (type === "creating" ? [resource] : []));
   const manifest = resources.length > 0 ? {} : await dependenciesOf(question.directory);
+  const signal = AbortSignal.any([question.signal, question.deadline ?? question.signal]);
   const reports = cloudDiagnostics.map(async (tool): Promise<readonly CloudReport[]> => {
     const cloud = tool.pulumiPackage;
     const isOwn = ({ type }: ExportedResource): boolean => type.startsWith(`${cloud}:`);
@@ -45,10 +48,11 @@ export async function examineClouds(question: CloudQuestion): Promise<readonly C
     const recorded = [...begun.filter(isOwn).map(interruptedProblem), ...own.flatMap(failedProblems)];
     if (own.length === 0 && !(`@pulumi/${cloud}` in manifest)) return [];
     try {
-      return [{ cloud, problems: [...(await leftovers(tool, own, question)), ...recorded] }];
+      return [{ cloud, problems: [...(await leftovers(tool, own, { ...question, signal })), ...recorded] }];
     } catch (error) {
       throwIfAborted(question.signal, `run ${tool.command}`);
-      return [{ cloud, problems: recorded, unasked: `"${tool.command}" ${failureOf(error)}` }];
+      const why = signal.aborted ? "did not finish in time. Allow more with --timeout" : failureOf(error);
+      return [{ cloud, problems: recorded, unasked: `"${tool.command}" ${why}` }];
     }
   });
   return (await Promise.all(reports)).flat();

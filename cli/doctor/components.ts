@@ -1,36 +1,38 @@
-import type { Operation, ReachableHost } from "../../bootstrap/index.ts";
+import type { ReachableHost } from "../../bootstrap/index.ts";
 import { type ComponentState, readComponents } from "../../bootstrap/static-pods/component-states.ts";
-import type { Problem } from "../../internal/errors.ts";
+import { quote } from "../../internal/shell/quote.ts";
 import { printable } from "../../internal/ssh/printable.ts";
-import { checkEachHost } from "./each-host.ts";
+import type { Runner } from "../../internal/ssh/runner.ts";
+import { sudoOn } from "./command-line.ts";
+import type { Finding } from "./finding.ts";
 
 /**
  * Reports failing control-plane components with their restart counts and last log lines. Works without the API server.
  */
-export function checkComponents(
-  operation: Pick<Operation, "pool" | "signal">,
-  hosts: readonly ReachableHost[],
-): Promise<readonly Problem[]> {
-  return checkEachHost(operation, "check the control plane components", hosts, async (name, runner) => {
-    const states = await readComponents(runner, operation.signal);
-    return states.flatMap((state) => problemOf(name, state) ?? []);
-  });
+export async function checkComponents(
+  host: ReachableHost,
+  runner: Runner,
+  signal: AbortSignal,
+): Promise<readonly Finding[]> {
+  return (await readComponents(runner, signal)).flatMap((state) => problemOf(host, state) ?? []);
 }
 
-function problemOf(host: string, state: ComponentState): Problem | undefined {
+function problemOf(host: ReachableHost, state: ComponentState): Finding | undefined {
   const failure = failureOf(state);
   if (failure === undefined) return undefined;
   const { name, restarts, logFile, lines } = state;
   const count = `${String(restarts)} ${restarts === 1 ? "restart" : "restarts"}`;
   const log =
     lines.length === 0 ? "It has no log" : ["Last log lines:", ...lines.map(printable)].join("\n      ");
-  const read =
-    logFile === undefined ? `keelson logs ${host}` : `keelson ssh ${host} sudo cat ${printable(logFile)}`;
   return {
     code: "KEELSON_NODE_NOT_READY",
-    where: host,
+    where: host.name,
     message: `${name} ${failure} (${count}). ${log}`,
-    fix: `Fix the cause, then run \`pulumi up\`. For more of the log, run: ${read}`,
+    fix: "Fix the cause that the log shows, then run `pulumi up`",
+    run:
+      logFile === undefined
+        ? ["logs", host.name]
+        : ["ssh", host.name, `${sudoOn(host)}tail -n 200 ${quote(printable(logFile))}`],
   };
 }
 

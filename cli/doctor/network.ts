@@ -1,31 +1,34 @@
-import { checkNetwork, type ClusterAccess, type Operation } from "../../bootstrap/index.ts";
-import type { Problem } from "../../internal/errors.ts";
-import type { StackCluster } from "../stack/clusters.ts";
+import type { NetworkCheckRequest, Operation } from "../../bootstrap/index.ts";
+import { inspectNetwork } from "../../bootstrap/network-check/check-network.ts";
+import { networkCheckLabel } from "../../internal/kube/pods-to-evict.ts";
+import type { Checks } from "./checks.ts";
+import type { Finding } from "./finding.ts";
 
-/**
- * Runs the network check of an update on the hosts that are reachable. Its pods exist only while it runs.
- *
- * @param found the problems that other checks have found
- * @throws ProblemsError with what it finds
- */
+/** Runs the network check of an update. Its pods exist only while it runs. */
 export async function checkPacketFlow(
+  checks: Checks,
   operation: Operation,
-  { cluster, hosts, workers }: StackCluster,
-  access: ClusterAccess,
-  found: readonly Problem[],
-): Promise<readonly Problem[]> {
-  if (found.some(({ code }) => code === "KEELSON_API_UNAVAILABLE")) return [];
-  const failed = found.filter(({ code }) => loginCodes.has(code)).map(({ where }) => where);
-  const reachable = [...hosts, ...workers].filter(({ name }) => !failed.includes(name));
-  // The other checks report the hosts that this one leaves out.
-  const quiet = { ...operation, preview: false, onWarning: () => undefined };
-  await checkNetwork(quiet, { cluster, access, hosts: reachable, waits: false });
-  return [];
+  request: NetworkCheckRequest,
+): Promise<readonly Finding[]> {
+  const { problems, unknown } = await inspectNetwork(operation, { ...request, waits: false });
+  const found: Finding[] = [...problems];
+  for (const { where, reason, isRefused } of unknown) {
+    if (isRefused === true) found.push(rejected(where, reason));
+    else checks.skip(`the network of ${where}`, reason);
+  }
+  return found;
 }
 
-const loginCodes: ReadonlySet<Problem["code"]> = new Set([
-  "KEELSON_HOST_UNREACHABLE",
-  "KEELSON_HOST_AUTH_FAILED",
-  "KEELSON_HOST_KEY_CHANGED",
-  "KEELSON_HOST_SUDO_FAILED",
-]);
+/** Unlike a node that is short of resources, a policy keeps every later update from checking the network too. */
+function rejected(where: string, reason: string): Finding {
+  const policies =
+    "validatingadmissionpolicybindings,validatingwebhookconfigurations,networkpolicies,resourcequotas";
+  return {
+    code: "KEELSON_API_REFUSED",
+    kind: "probe-rejected",
+    where,
+    message: `the network cannot be checked: ${reason}`,
+    fix: `Exempt the objects in kube-system that have the label ${networkCheckLabel} from the policy, or set network.check to false`,
+    run: ["kubectl", "get", policies, "-n", "kube-system"],
+  };
+}

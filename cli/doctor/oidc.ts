@@ -1,8 +1,8 @@
 import type { Cluster } from "../../clusters/cluster.ts";
-import type { Problem } from "../../internal/errors.ts";
 import { KubeApi } from "../../internal/kube/api.ts";
 import type { KubeClient } from "../../internal/kube/client.ts";
 import { TokenReview } from "../../internal/kube/model/kinds.ts";
+import type { Finding } from "./finding.ts";
 
 /**
  * Finds the OIDC issuers whose keys the API server has not loaded. No health check shows that, but the review of a token
@@ -12,9 +12,9 @@ export async function checkIssuers(
   client: KubeClient,
   { name: where, oidc = {} }: Pick<Cluster, "name" | "oidc">,
   signal: AbortSignal,
-): Promise<readonly Problem[]> {
+): Promise<readonly Finding[]> {
   const issuers = new Set([oidc, ...Object.values(oidc.ci ?? {})].flatMap(({ issuer }) => issuer ?? []));
-  const problems: Problem[] = [];
+  const problems: Finding[] = [];
   for (const issuer of issuers) {
     const { status } = await new KubeApi(client, signal).create(TokenReview, {
       spec: { token: unsignedToken(issuer) },
@@ -24,7 +24,8 @@ export async function checkIssuers(
       code: "KEELSON_API_REFUSED",
       where,
       message: `the API server accepts no token of "${issuer}", because it has not loaded that issuer's configuration`,
-      fix: "Check that the control plane hosts reach the issuer and trust its certificate, and that the URL is exact, including a trailing slash. For the cause, search `kubectl logs -n kube-system -l component=kube-apiserver --tail=-1` for oidc",
+      fix: "Check that the control plane hosts reach the issuer and trust its certificate, and that the URL is exact, including a trailing slash. For the cause, search the API server's log for oidc",
+      run: ["kubectl", "logs", "-n", "kube-system", "-l", "component=kube-apiserver", "--tail=-1"],
     });
   }
   return problems;

@@ -1,11 +1,13 @@
 import type { Command } from "commander";
-import { anyCluster, contextOption, jsonOption } from "../shared-options.ts";
+import { anyCluster, contextOption, jsonOption, timeoutOption } from "../shared-options.ts";
 import { type StackArguments, stackOptions } from "../stack/options.ts";
 
 export interface DoctorArguments extends StackArguments {
   /** @default - all clusters of the stack */
   readonly cluster?: string | undefined;
   readonly json: boolean;
+  /** In seconds. */
+  readonly timeout: number;
   /** Whether to check the CIS controls in place of the clusters' health. @default false */
   readonly cis?: true;
   /** With `cis`, the file of a cluster to check in place of the stack's. @default - none */
@@ -16,9 +18,10 @@ export interface DoctorArguments extends StackArguments {
 
 export function addDoctor(parent: Command, run: (args: DoctorArguments) => Promise<void>): void {
   const command = stackOptions(parent.command("doctor"))
-    .description("Check this computer and the stack's hosts and clusters for problems, without changing them")
+    .description("Check this computer and the stack's hosts, clusters and apps for problems")
     .addArgument(anyCluster())
     .addOption(jsonOption("Print one JSON object per problem, or with --cis per control"))
+    .addOption(timeoutOption(30))
     .option("--cis", "Check the controls of the CIS Kubernetes Benchmark instead")
     .option("--kubeconfig <file>", "With --cis, check the cluster of this kubeconfig, without a stack")
     .addOption(contextOption());

@@ -1,16 +1,17 @@
-import type { Operation, ReachableHost } from "../../bootstrap/index.ts";
 import { readRenewalFailure } from "../../bootstrap/renewal/status.ts";
-import type { Problem } from "../../internal/errors.ts";
-import { checkEachHost } from "./each-host.ts";
+import type { Runner } from "../../internal/ssh/runner.ts";
+import type { Finding } from "./finding.ts";
 
-/** Reports the hosts that do not renew their certificates. */
-export function checkRenewals(
-  operation: Pick<Operation, "pool" | "signal">,
-  hosts: readonly ReachableHost[],
-): Promise<readonly Problem[]> {
-  return checkEachHost(operation, "check the renewal of certificates", hosts, async (where, runner) => {
-    const failure = await readRenewalFailure(runner, operation.signal);
-    if (failure === undefined) return [];
-    return [{ code: "KEELSON_RENEWAL_FAILED", where, message: `certificate renewal is failing: ${failure}` }];
-  });
+/** Reports a host that does not renew its certificates. */
+export async function checkRenewal(
+  where: string,
+  runner: Runner,
+  signal: AbortSignal,
+): Promise<readonly Finding[]> {
+  const failure = await readRenewalFailure(runner, signal);
+  if (failure === undefined) return [];
+  const message = `certificate renewal is failing: ${failure}`;
+  return [
+    { code: "KEELSON_RENEWAL_FAILED", where, message, run: ["logs", where, "--unit", "keelson-renewal"] },
+  ];
 }

@@ -1,16 +1,16 @@
 import { listNodes } from "../../bootstrap/drain/nodes.ts";
 import { freeClaimFix } from "../../bootstrap/drain/volume-guard.ts";
-import type { Problem } from "../../internal/errors.ts";
 import type { KubeClient } from "../../internal/kube/client.ts";
 import { claimedVolumes, localVolumes } from "../../internal/kube/local-volumes.ts";
 import type { PersistentVolume } from "../../internal/kube/model/kinds.ts";
+import type { Finding } from "./finding.ts";
 
 /** Reports claims that are bound to a local volume on a Node that no longer exists. Their pods stay Pending. */
-export async function checkVolumes(client: KubeClient, signal: AbortSignal): Promise<readonly Problem[]> {
+export async function checkVolumes(client: KubeClient, signal: AbortSignal): Promise<readonly Finding[]> {
   const nodes = [...(await listNodes(client, signal))].map(([name, { labels }]) => ({ name, labels }));
   const existing = new Set(nodes.flatMap(({ name, labels }) => [name, labels["kubernetes.io/hostname"]]));
   const named = new Set((await claimedVolumes(client, signal)).flatMap(nodesOf));
-  const problems: Problem[] = [];
+  const problems: Finding[] = [];
   for (const name of [...named].filter((each) => !existing.has(each))) {
     for (const volume of await localVolumes(client, { name, labels: {} }, nodes, signal)) {
       if (volume.isRetained) continue;
@@ -19,6 +19,7 @@ export async function checkVolumes(client: KubeClient, signal: AbortSignal): Pro
         where: `claim ${volume.claim}`,
         message: `its volume is on node "${name}", which is no longer in the cluster, so no pod can use it`,
         fix: `If the host still has the data, add it again under the same node name. ${freeClaimFix(volume)}`,
+        run: ["kubectl", "get", "persistentvolumes"],
       });
     }
   }

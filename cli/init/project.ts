@@ -91,18 +91,22 @@ const policyFiles: readonly ProjectFile[] = [
 function scriptsOf({ template, policy }: Choices): Readonly<Record<string, string>> {
   if (template === "constructs") return { render: "node main.ts" };
   const pack = policy ? " --policy-pack policy" : "";
+  // Nobody waits for the nightly job, so the slow checks get time to finish.
+  const doctor = "keelson doctor --timeout 600";
   if (template === "fleet") {
     const checked = policy ? `pulumi preview${pack} && ` : "";
     return {
       preview: `${checked}keelson fleet preview`,
       up: `${checked}keelson fleet up`,
       drift: "keelson fleet drift",
+      doctor,
     };
   }
   return {
     preview: `pulumi preview${pack}`,
     up: `pulumi up${pack}`,
     drift: "pulumi preview --refresh --expect-no-changes && keelson fleet drift",
+    doctor,
     ...(hasBackups(template) && { "verify-backups": "keelson snapshot verify" }),
   };
 }

@@ -1,6 +1,6 @@
-import { Argument, type Command, InvalidArgumentError, Option } from "commander";
+import { Argument, type Command, Option } from "commander";
 import type { RebootPolicy } from "../../bootstrap/maintenance/request.ts";
-import { flag, jsonOption, previewOption, repeatable, yesOption } from "../shared-options.ts";
+import { flag, jsonOption, previewOption, repeatable, yesOption, seconds } from "../shared-options.ts";
 import { type StackArguments, stackOptions } from "../stack/options.ts";
 
 interface SharedValues extends StackArguments {
@@ -59,10 +59,4 @@ function sharedOptions(command: Command): Command {
     .addOption(previewOption())
     .addOption(yesOption())
     .addOption(jsonOption());
-}
-
-function seconds(text: string): number {
-  if (!/^[1-9]\d*$/.test(text) || Number(text) > 86_400)
-    throw new InvalidArgumentError("Expected a whole number of seconds, from 1 to 86400.");
-  return Number(text);
 }

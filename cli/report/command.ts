@@ -5,7 +5,7 @@ import { parallel } from "../../internal/waiting/parallel.ts";
 import { chooseTargets } from "../cis/command.ts";
 import { inspect } from "../cis/inspect.ts";
 import { targetsIn } from "../cis/targets.ts";
-import { checkCluster } from "../doctor/cluster.ts";
+import { diagnoseComputer, diagnoseStack, timeLimit } from "../doctor/diagnose.ts";
 import { openStack } from "../stack/open-stack.ts";
 import { withPool } from "../stack/with-pool.ts";
 import { requireWritableFolder } from "../writable-folder.ts";
@@ -18,15 +18,16 @@ import { reportPage } from "./page.ts";
 export async function runReport(args: ReportArguments, signal: AbortSignal): Promise<void> {
   const path = resolve(args.output);
   await requireWritableFolder(path, "the report");
-  const { clusters, exported, name } = await openStack(args, signal);
+  const stack = await openStack(args, signal);
+  const { clusters, exported, name } = stack;
+  const limit = timeLimit(args.timeout);
   await withPool(async (pool) => {
     const operation = openOperation({ pool, signal });
-    const examined = await Promise.all(
-      clusters.map(async (each) => ({
-        row: await clusterRow(operation, each),
-        problems: await checkCluster(operation, each),
-      })),
-    );
+    const [computer, diagnoses, rows] = await Promise.all([
+      diagnoseComputer(args),
+      diagnoseStack(stack, { args, limit, pool, signal }),
+      Promise.all(clusters.map((each) => clusterRow(operation, each))),
+    ]);
     const cis = await parallel(
       args.cis ? chooseTargets(targetsIn(exported, pool, signal), undefined) : [],
       { what: "check the CIS controls", where: (target) => target.name, limit: 4, signal },
@@ -36,12 +37,12 @@ export async function runReport(args: ReportArguments, signal: AbortSignal): Pro
       stack: name,
       cis,
       made: new Date(),
-      clusters: examined.map(({ row }) => row),
-      problems: examined.flatMap(({ problems }) => problems),
-      apps: await appRows(exported, new Map(examined.map(({ row }) => [row.name, row.kubernetes])), signal),
+      clusters: rows,
+      diagnoses: [computer, ...diagnoses],
+      apps: await appRows(exported, new Map(rows.map((row) => [row.name, row.kubernetes])), signal),
       rollouts: await lastRollouts(name, signal),
     });
     await writeFile(path, page);
     process.stdout.write(`${path}\n`);
-  });
+  }, limit.responseMs);
 }

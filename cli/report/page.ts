@@ -1,13 +1,11 @@
 import type { RolloutState, Target } from "../../fleet/waves/rollout.ts";
-import { errorCodes } from "../../internal/errors.ts";
 import type { TimedRollout } from "../../fleet/driver/wave-times.ts";
-import { isClean } from "../cis/assess.ts";
-import { totals } from "../cis/summary.ts";
 import { stateLabels } from "../fleet/state-labels.ts";
 import { formatDuration } from "../terminal-text.ts";
 import { cisSection } from "./cis-section.ts";
 import { deadlinesOf } from "./deadlines.ts";
 import { html, Markup } from "./html.ts";
+import { problemsSection } from "./problems-section.ts";
 import { trafficDiagram } from "./traffic-diagram.ts";
 import type { AppRow, ClusterRow, Report } from "./report.ts";
 import { style } from "./style.ts";
@@ -27,38 +25,14 @@ export function reportPage(report: Report): string {
       <main>
         <h1>${stack}</h1>
         <p class="soft">Generated at <time datetime="${made.toISOString()}">${formatTime(made)}</time></p>
-        ${problemsOf(report)} ${clusters.length === 0 ? "" : [deadlineTable(report), clusterTable(clusters)]}
+        ${problemsSection(report)}
+        ${clusters.length === 0 ? "" : [deadlineTable(report), clusterTable(clusters)]}
         ${clusters.map(nodeTable)} ${apps.length === 0 ? "" : appTable(report)}
         ${rollouts.map((each) => [waves(each), timeline(each)])} ${apps.map(appDetails)}
         ${cis.map(cisSection)}
       </main>
     </html> `;
   return page.text;
-}
-
-function problemsOf({ problems, cis = [] }: Report): Markup {
-  const items = problems.map(
-    ({ where, message, code, fix }) =>
-      html`<li>
-        <strong>${where}</strong>: ${message}<br /><span class="soft">${fix ?? errorCodes[code]}</span>
-      </li>`,
-  );
-  for (const [index, assessment] of cis.entries()) {
-    if (!isClean(assessment))
-      items.push(
-        html`<li>
-          <strong>${assessment.cluster}</strong>: <a href="#cis-${index}">CIS controls</a>:
-          ${totals(assessment)}
-        </li>`,
-      );
-  }
-  if (items.length === 0)
-    return html`<h2>Needs attention</h2>
-      <p class="good">No problems found</p>`;
-  return html`<h2>Needs attention</h2>
-    <ul class="problems">
-      ${items}
-    </ul>`;
 }
 
 function deadlineTable({ clusters, made }: Report): Markup {

@@ -1,7 +1,7 @@
-import type { Problem } from "../../internal/errors.ts";
 import type { Finding } from "../../constructs/index.ts";
 import type { TimedRollout } from "../../fleet/driver/wave-times.ts";
 import type { Assessment } from "../cis/assess.ts";
+import type { Diagnosis } from "../doctor/diagnose.ts";
 import type { Traffic } from "./traffic.ts";
 
 /** The contents of a report, as plain data. */
@@ -10,7 +10,8 @@ export interface Report {
   readonly stack: string;
   readonly made: Date;
   readonly clusters: readonly ClusterRow[];
-  readonly problems: readonly Problem[];
+  /** The result of `keelson doctor`. */
+  readonly diagnoses: readonly Diagnosis[];
   readonly apps: readonly AppRow[];
   /** The last rollout of each app. */
   readonly rollouts: readonly TimedRollout[];

@@ -19,7 +19,9 @@ caption { text-align: left; color: var(--soft); padding: .25rem 0 }
 th, td { text-align: left; vertical-align: top; padding: .4rem .8rem .4rem 0; border-bottom: 1px solid var(--line) }
 thead th { color: var(--soft); font-weight: 600 }
 ul.problems { list-style: none; padding: 0 }
-ul.problems li { background: var(--ground); border-left: .25rem solid var(--bad); margin: .5rem 0; padding: .5rem .8rem }
+ul.problems li { background: var(--ground); border-left: .25rem solid var(--bad); margin: .5rem 0; padding: .5rem .8rem; overflow-wrap: anywhere }
+pre { font: .85em/1.5 ui-monospace, monospace; white-space: pre-wrap; background: var(--page); margin: .5rem 0; padding: .5rem }
+.command { white-space: pre-wrap; user-select: all }
 ol.waves { display: flex; flex-wrap: wrap; gap: .5rem; list-style: none; padding: 0 }
 ol.waves li { background: var(--ground); border-top: .25rem solid var(--line); padding: .5rem .8rem; min-width: 9rem; flex: 1 }
 ol.waves li[data-state="done"] { border-top-color: var(--good) }

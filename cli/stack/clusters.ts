@@ -101,7 +101,15 @@ export function stackIn(exported: string): string | undefined {
 export function chooseCluster(clusters: readonly StackCluster[], name: string | undefined): StackCluster {
   const [found, ...more] = clusters.filter(({ cluster }) => name === undefined || cluster.name === name);
   if (found && more.length === 0) return found;
-  const names = clusters.map(({ cluster }) => `"${cluster.name}"`).join(", ");
+  throw clusterChoiceError(
+    clusters.map(({ cluster }) => cluster.name),
+    name,
+  );
+}
+
+/** The error for a name that selects none of these clusters, or for a missing name. */
+export function clusterChoiceError(clusters: readonly string[], name: string | undefined): KeelsonError {
+  const names = clusters.map((cluster) => `"${cluster}"`).join(", ");
   const state =
     clusters.length === 0
       ? "the stack has no clusters whose hosts keelson manages"
@@ -111,7 +119,7 @@ export function chooseCluster(clusters: readonly StackCluster[], name: string | 
     clusters.length === 0
       ? "Select another stack with --stack, or run `pulumi up` first"
       : "Pass one of these cluster names";
-  throw new KeelsonError("KEELSON_INVALID_INPUT", `Cannot ${what}: ${state}`, { fix });
+  return new KeelsonError("KEELSON_INVALID_INPUT", `Cannot ${what}: ${state}`, { fix });
 }
 
 /**

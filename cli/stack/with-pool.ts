@@ -9,8 +9,13 @@ import { debug } from "../debug.ts";
 /**
  * Runs `work` with an SSH connection pool that verifies hosts against keelson's known_hosts file, and closes the pool
  * afterwards.
+ *
+ * @param dialDeadlineMs how long an unreachable host is retried, by default as long as the pool does
  */
-export async function withPool<Result>(work: (pool: SshPool) => Promise<Result>): Promise<Result> {
+export async function withPool<Result>(
+  work: (pool: SshPool) => Promise<Result>,
+  dialDeadlineMs?: number,
+): Promise<Result> {
   let hasEnded = false;
   // After one parallel task fails, another could reconnect, and that connection would keep the process from exiting.
   const beforeDial = async (connection: Connection): Promise<void> => {
@@ -23,7 +28,11 @@ export async function withPool<Result>(work: (pool: SshPool) => Promise<Result>)
     debug(`opening an SSH connection to ${connection.address}`);
     await assertHostMachineRunning(connection);
   };
-  const pool = new SshPool({ knownHosts: join(stateDirectory(), "known_hosts"), beforeDial });
+  const pool = new SshPool({
+    knownHosts: join(stateDirectory(), "known_hosts"),
+    beforeDial,
+    ...(dialDeadlineMs !== undefined && { dialDeadlineMs }),
+  });
   try {
     return await work(pool);
   } finally {

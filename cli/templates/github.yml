@@ -1,4 +1,4 @@
-# Posts a preview on each pull request, deploys main to the clusters, and checks for drift every night.
+# Posts a preview on each pull request, deploys main to the clusters, and checks their health and drift every night.
 # Set the variables and secrets below in the repository. The runner must reach your hosts and clusters.
 name: clusters
 on:
@@ -95,6 +95,16 @@ jobs:
       - uses: pulumi/actions@v7
       - run: npm ci
       - run: npm run drift
+  doctor:
+    if: github.event_name == 'schedule'
+    runs-on: ubuntu-latest
+    steps:
+      - uses: actions/checkout@v6
+      - uses: actions/setup-node@v6
+        with: { node-version: 24, cache: npm }
+      - uses: pulumi/actions@v7
+      - run: npm ci
+      - run: npm run doctor
   backups:
     if: github.event_name == 'schedule'
     runs-on: ubuntu-latest

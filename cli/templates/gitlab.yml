@@ -1,4 +1,4 @@
-# Posts a preview on each merge request, deploys the default branch to the clusters, and checks for drift in scheduled pipelines.
+# Posts a preview on each merge request, deploys the default branch to the clusters, and checks their health and drift in scheduled pipelines.
 # Set these CI/CD variables: PULUMI_STACK, PULUMI_BACKEND_URL; masked: PULUMI_CONFIG_PASSPHRASE,
 # GITLAB_TOKEN (scope api, for comments), and the credentials of the buckets. The runner must reach your hosts and clusters.
 # The lock file needs a shared release store, so also set KEELSON_STORE and, masked, KEELSON_STORE_KEY.
@@ -52,6 +52,12 @@ drift:
     - if: $CI_PIPELINE_SOURCE == "schedule"
   script:
     - npm run drift
+doctor:
+  resource_group: clusters
+  rules:
+    - if: $CI_PIPELINE_SOURCE == "schedule"
+  script:
+    - npm run doctor
 backups:
   rules:
     - if: $CI_PIPELINE_SOURCE == "schedule"

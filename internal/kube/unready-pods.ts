@@ -11,6 +11,8 @@ export interface UnreadyPod {
   readonly container?: string;
   /** Whether that container crashed and waits for its next start. */
   readonly isCrashLooping: boolean;
+  /** Whether that container has run and is stopped, so that its log shows why. @default false */
+  readonly hasExited?: true;
   /** `pod kube-system/canal-x2 on node w1: container flannel is not ready (Readiness probe failed: …)`. */
   readonly description: string;
 }
@@ -96,8 +98,13 @@ function explain(pod: Pod, namespace: string, warnings: readonly Event[]): Unrea
     name,
     container: cause.name,
     isCrashLooping: cause.state?.waiting?.reason === "CrashLoopBackOff",
+    ...(hasExited(cause) && { hasExited: true }),
     description: `${place}: container ${cause.name} ${stateOf(pod, cause, own)}`,
   };
+}
+
+function hasExited({ state = {}, lastState = {} }: ContainerStatus): boolean {
+  return (state.waiting ? lastState : state).terminated !== undefined;
 }
 
 function isCause({ ready, state = {} }: ContainerStatus): boolean {

@@ -1,13 +1,12 @@
 import assert from "node:assert/strict";
 import { checkComponents } from "../../cli/doctor/components.ts";
-import { KeelsonError } from "../../internal/errors.ts";
 import { clusterHost } from "../support/bootstrap/bootstrap.ts";
-import { FakeRunner, fakePool } from "../support/ssh/fake-runner.ts";
+import { FakeRunner } from "../support/ssh/fake-runner.ts";
 import { HostTree } from "../support/bootstrap/host-tree.ts";
 
 const pods = ["etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler"];
 const signal = new AbortController().signal;
-const hosts = [{ ...clusterHost("controlPlane"), connection: { address: "127.0.0.1" } }];
+const host = { ...clusterHost("controlPlane"), connection: { address: "127.0.0.1", user: "admin" } };
 
 describe("keelson doctor on a control-plane host", () => {
   let tree: HostTree;
@@ -31,8 +30,10 @@ describe("keelson doctor on a control-plane host", () => {
 
   async function examine(): Promise<readonly string[]> {
     const runner = new FakeRunner("cp1", [["sh -s", (_, stdin) => tree.run(stdin)]]);
-    const problems = await checkComponents({ pool: fakePool(runner), signal }, hosts);
-    return problems.map(({ where, message, fix = "" }) => `${where}: ${message}\n${fix}`);
+    const problems = await checkComponents(host, runner, signal);
+    return problems.map(
+      ({ where, message, fix = "", run = [] }) => `${where}: ${message}\n${fix}: keelson ${run.join(" ")}`,
+    );
   }
 
   beforeEach(() => {
@@ -79,7 +80,7 @@ describe("keelson doctor on a control-plane host", () => {
       found,
       /^cp1: kube-apiserver is crash-looping \(10 restarts\)\. Last log lines:\n +starting\n +panic: unknown .*flag\n/,
     );
-    assert.match(found, /flag\nFix the cause.*keelson ssh cp1 sudo cat .*kube-apiserver\/10\.log$/);
+    assert.match(found, /flag\nFix the cause.*keelson ssh cp1 sudo tail .*kube-apiserver\/10\.log$/);
     assert.ok(!found.includes("\u001B"));
     assert.deepEqual(more, []);
   });
@@ -140,12 +141,5 @@ describe("keelson doctor on a control-plane host", () => {
       scheduler,
       /kube-scheduler is not running \(0 restarts\).*\n +E0102 cannot mount a volume.*\nFix/,
     );
-  });
-
-  it("leaves an unreachable host to the host check", async () => {
-    const away = new KeelsonError("KEELSON_HOST_UNREACHABLE", "Cannot reach cp1");
-    const runner = new FakeRunner("cp1", [["sh -s", () => Promise.reject(away)]]);
-
-    assert.deepEqual(await checkComponents({ pool: fakePool(runner), signal }, hosts), []);
   });
 });

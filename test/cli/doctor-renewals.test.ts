@@ -3,11 +3,10 @@ import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { paths } from "../../bootstrap/host/paths.ts";
-import { checkRenewals } from "../../cli/doctor/renewals.ts";
-import { clusterHost } from "../support/bootstrap/bootstrap.ts";
+import { checkRenewal } from "../../cli/doctor/renewals.ts";
 import { runCommand, succeed } from "../support/harness/command.ts";
 import { stubBinaries } from "../support/harness/stub-binaries.ts";
-import { fakePool, FakeRunner } from "../support/ssh/fake-runner.ts";
+import { FakeRunner } from "../support/ssh/fake-runner.ts";
 
 describe("doctor's check of certificate renewal", () => {
   const timer = { [paths.renewalTimer]: "" };
@@ -41,15 +40,16 @@ describe("doctor's check of certificate renewal", () => {
           .stdout;
       const runner = new FakeRunner("w1");
       runner.when([/^# status\.sh/, run]);
-      const host = { ...clusterHost("worker"), connection: { address: "10.0.0.21" } };
-      const operation = { pool: fakePool(runner), signal: new AbortController().signal };
 
-      const found = await checkRenewals(operation, [host]);
+      const found = await checkRenewal("w1", runner, new AbortController().signal);
       await stubs.remove();
       await rm(root, { recursive: true });
 
       const message = `certificate renewal is failing: ${reports ?? ""}`;
-      assert.deepEqual(found, reports ? [{ code: "KEELSON_RENEWAL_FAILED", where: "w1", message }] : []);
+      assert.deepEqual(
+        found.map(({ run: _run, ...problem }) => problem),
+        reports ? [{ code: "KEELSON_RENEWAL_FAILED", where: "w1", message }] : [],
+      );
     });
   }
 });

@@ -109,8 +109,8 @@ describe("keelson init", () => {
   }
 
   for (const [template, jobs] of [
-    ["cloud", "preview,up,drift,backups"],
-    ["fleet", "preview,release,approve,drift"],
+    ["cloud", "preview,up,drift,doctor,backups"],
+    ["fleet", "preview,release,approve,drift,doctor"],
     ["constructs", "render"],
   ] as const) {
     it(`gives the pipelines of "${template}" their jobs, and the scripts that they run`, async () => {

@@ -38,7 +38,23 @@ const report: Report = {
       nodes: undefined,
     },
   ],
-  problems: [{ code: "KEELSON_HOST_UNREACHABLE", where: "w1", message: "<b>it</b> does not answer" }],
+  diagnoses: [
+    {
+      of: "cluster edge",
+      cluster: "edge",
+      notChecked: [{ what: "drift", why: "it needs every host" }],
+      problems: [
+        {
+          code: "KEELSON_HOST_UNREACHABLE",
+          where: "w1",
+          message: "<b>it</b> does not answer",
+          kind: "host-unreachable",
+          fix: "Start the host",
+          command: "npx keelson kubectl edge describe node w1",
+        },
+      ],
+    },
+  ],
   apps: [
     { name: "shop", releases: { edge: { release: "0123456789ab", isPending: false } } },
     { name: "blog", releases: { far: { release: "ba9876543210", isPending: true } } },
@@ -47,6 +63,20 @@ const report: Report = {
 };
 
 describe("keelson report", () => {
+  it("keeps a problem's log lines apart, and its command as text", () => {
+    const diagnosis = report.diagnoses[0]!;
+    const problem = { ...diagnosis.problems[0]!, message: "failed:\n  one\n  <two>", command: "cat '<i>'" };
+
+    const page = reportPage({ ...report, diagnoses: [{ ...diagnosis, problems: [problem] }] });
+
+    assert.match(page, /cluster edge[^]*<pre>one\n&lt;two&gt;<\/pre>[^]*cat &#39;&lt;i&gt;&#39;/);
+  });
+
+  it("does not call a stack healthy of which something was not checked", () => {
+    for (const diagnoses of [[], [{ ...report.diagnoses[0]!, problems: [] }]])
+      assert.match(reportPage({ ...report, diagnoses }), /but not everything was checked[^]*Not checked/);
+  });
+
   it("shows every cluster, node, app and problem in a self-contained file", () => {
     const page = reportPage(report);
 

@@ -129,7 +129,7 @@ describe("npm start and npm run stop", function () {
       const merged = await keelson("kubeconfig", "west", "--merge", "--set-current-context");
 
       assert.match(
-        await keelson("doctor"),
+        await keelson("doctor", "--timeout", "300"),
         /^this computer: healthy\n(  Cached .*\n)+(cluster (east|west): healthy\n  Artifacts of .*\(origin .*\n(  Images that keelson built .*\n)?){2}$/,
       );
       assert.deepEqual(hosts, [`${fleet}-east-w1\n0\n`, `${fleet}-west-cp1\n0\n`]);

@@ -149,8 +149,15 @@ export const TokenReview = clusterKind<cluster.TokenReview>(
   "TokenReview",
   "tokenreviews",
 );
+export const ApiService = clusterKind("apiregistration.k8s.io/v1", "APIService", "apiservices");
+export const EndpointSlice = namespacedKind("discovery.k8s.io/v1", "EndpointSlice", "endpointslices");
 
 const admission = "admissionregistration.k8s.io/v1";
+export const MutatingWebhookConfiguration = clusterKind(
+  admission,
+  "MutatingWebhookConfiguration",
+  "mutatingwebhookconfigurations",
+);
 export const ValidatingWebhookConfiguration = clusterKind(
   admission,
   "ValidatingWebhookConfiguration",

@@ -174,7 +174,7 @@ describe("The CIS results", () => {
       stack: "shop/prod",
       made: new Date(0),
       clusters: [],
-      problems: [],
+      diagnoses: [],
       apps: [],
       rollouts: [],
     };

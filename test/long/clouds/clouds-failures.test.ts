@@ -55,7 +55,7 @@ describeLong("OpenStack machines when the cloud fails, with the real Pulumi plug
     api.isFull = true;
     await stack.set({ count: 3 });
     await failedUp();
-    const { output } = await stack.keelson("doctor");
+    const { output } = await stack.keelson("doctor", "--timeout", "300");
     api.isFull = false;
     const [, urn] = /lacks capacity.*--replace '(.+)'/.exec(output) ?? [];
     assert.ok(urn, output);
@@ -75,7 +75,7 @@ describeLong("OpenStack machines when the cloud fails, with the real Pulumi plug
     });
     api.beforeAnswer = undefined;
 
-    const { exitCode, output } = await stack.keelson("doctor");
+    const { exitCode, output } = await stack.keelson("doctor", "--timeout", "300");
 
     assert.match(output, /Instance edge-general-4-.*an update started to create the resource/);
     assert.equal(exitCode, 2);

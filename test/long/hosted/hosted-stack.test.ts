@@ -126,7 +126,10 @@ describeLong("A HostedCluster with the real Pulumi engine, on a host cluster wit
   });
 
   it("is healthy for keelson doctor, and has a snapshot that can be restored", async () => {
-    const [doctor, verified] = [await keelson(["doctor", "team"]), await keelson(["snapshot", "verify"])];
+    const [doctor, verified] = [
+      await keelson(["doctor", "team", "--timeout", "300"]),
+      await keelson(["snapshot", "verify"]),
+    ];
 
     assert.match(doctor.output, /^cluster team: healthy$/m);
     assert.match(succeed(verified).stdout, /^ok +team +cp1 /m);

@@ -139,7 +139,7 @@ describe("keelson patch and keelson reboot", function () {
   });
 
   it("shows the pending reboot and the unfinished node in doctor", async () => {
-    const { stdout } = await keelson(["doctor"]);
+    const { stdout } = await keelson(["doctor", "--timeout", "300"]);
 
     assert.match(stdout, /w1: a reboot is pending: requested by keelson-sample \[KEELSON_REBOOT_PENDING\]/);
     assert.match(stdout, /w1: `keelson patch` is working on this node, or has stopped at it/);

@@ -56,7 +56,7 @@ describe("the network check of a hardened cluster with tainted nodes", function 
   }
 
   async function doctor(controlPlane: readonly string[]): Promise<string> {
-    const { stdout } = await stack.keelson(["doctor"], settings(controlPlane));
+    const { stdout } = await stack.keelson(["doctor", "--timeout", "300"], settings(controlPlane));
     return stdout.slice(stdout.indexOf("cluster ha"));
   }
 

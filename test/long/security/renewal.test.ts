@@ -230,7 +230,7 @@ describe("the certificates of a cluster that nobody attends to", function () {
 
     const [preview, doctor] = await Promise.all([
       stack.pulumi(["preview"], settings),
-      stack.keelson(["doctor"], settings),
+      stack.keelson(["doctor", "--timeout", "300"], settings),
     ]);
 
     assert.match(succeed(preview).output, /ControlPlane ha update/);

@@ -77,7 +77,7 @@ export function describePrivateCluster(cloud: string, { start, env, sizes }: Emu
       const worker = (await nodes()).at(-1)?.metadata.name ?? "";
 
       assert.match(succeed(await stack.keelson("ssh", worker, "hostname")).stdout, new RegExp(`p${cloud}-`));
-      assert.match((await stack.keelson("doctor")).output, /cluster edge: healthy/);
+      assert.match((await stack.keelson("doctor", "--timeout", "300")).output, /cluster edge: healthy/);
     });
 
     it("leaves nothing behind that costs money", async () => {

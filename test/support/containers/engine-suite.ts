@@ -130,7 +130,7 @@ export function engineSuite(engine: Engine): void {
       /server: https:\/\/127\.0\.0\.1:/,
     );
     assert.equal(await lab.read("npm run --silent keelson -- ssh east/w1 hostname"), "keelson-local-east-w1");
-    assert.match(await lab.read("npm run --silent keelson -- doctor"), /cluster west: healthy/);
+    assert.match(await lab.read("npm run --silent keelson -- doctor --timeout 300"), /cluster west: healthy/);
   });
 
   it("refuses to start, update or delete the machines through another engine", async () => {

@@ -103,7 +103,7 @@ export class EngineProject {
     await linkPlugins(join(home, ".pulumi"), this.#pulumi);
     await mkdir(join(home, "tmp"), { recursive: true });
     const words = [...args, "--non-interactive", ...(stack === undefined ? [] : ["--stack", stack])];
-    const env = { ...this.#environment(home), ...options.env };
+    const env = { ...this.environment(home), ...options.env };
     const enter = options.network === undefined ? [] : ["nsenter", `--net=${options.network}`];
     const [program = "", ...rest] = [...enter, this.#pulumi.program, ...words];
     const child = spawn(program, rest, {
@@ -152,7 +152,8 @@ export class EngineProject {
     return rm(this.#base, { recursive: true, force: true });
   }
 
-  #environment(home: string): NodeJS.ProcessEnv {
+  /** The environment variables of a command that uses this backend. */
+  environment(home: string): NodeJS.ProcessEnv {
     return {
       PATH: [dirname(this.#pulumi.program), dirname(process.execPath), process.env["PATH"]].join(":"),
       HOME: home,

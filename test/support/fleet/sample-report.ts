@@ -64,7 +64,23 @@ export async function sampleReport(): Promise<Report> {
         ],
       },
     ],
-    problems: [{ code: "KEELSON_HOST_UNREACHABLE", where: "w1", message: "it does not answer" }],
+    diagnoses: [
+      {
+        of: "cluster edge",
+        cluster: "edge",
+        notChecked: [{ what: "drift", why: "it needs every host" }],
+        problems: [
+          {
+            code: "KEELSON_HOST_UNREACHABLE",
+            where: "w1",
+            message: "it does not answer",
+            kind: "host-unreachable",
+            fix: "Start the host",
+            command: "npx keelson kubectl edge describe node w1",
+          },
+        ],
+      },
+    ],
     apps: [
       {
         name: "shop",

@@ -1,0 +1,68 @@
+import type { ReachableHost } from "../../bootstrap/index.ts";
+import { KubeApi } from "../../internal/kube/api.ts";
+import type { KubeClient } from "../../internal/kube/client.ts";
+import { unlessAborted } from "../../internal/waiting/unless-aborted.ts";
+import { checkApps, checkSystemServices } from "./apps.ts";
+import { checkBudgets } from "./budgets.ts";
+import type { Checks } from "./checks.ts";
+import { checkApiServices, checkWebhooks } from "./extensions.ts";
+import { checkNodes } from "./nodes.ts";
+import type { RecordedApp } from "./recorded.ts";
+import { checkVolumes } from "./volumes.ts";
+
+/**
+ * Resolves with a client if the API server responds, and records why not otherwise. Close the client when you are done.
+ *
+ * @param open resolves with undefined if there are no credentials
+ */
+export async function connect(
+  checks: Checks,
+  open: () => Promise<KubeClient | undefined>,
+): Promise<KubeClient | undefined> {
+  const { name: where, signal, limit } = checks;
+  let client: KubeClient | undefined;
+  const isUp = await checks.run("the API server", "api", async () => {
+    client = await open();
+    if (client === undefined) return [];
+    const ping = new KubeApi(client, signal).ping().then(() => []);
+    const message = `the API server did not respond within ${String(limit.responseMs / 1000)} s`;
+    const found = await unlessAborted(AbortSignal.timeout(limit.responseMs), ping, () => undefined);
+    return (
+      found ?? [
+        {
+          code: "KEELSON_API_UNAVAILABLE",
+          where,
+          message,
+          fix: "Check that it is running, and that this computer reaches it",
+        },
+      ]
+    );
+  });
+  if (isUp && client) return client;
+  client?.close();
+  checks.skip(
+    "nodes, add-ons, webhooks and apps",
+    isUp ? "the stack has no kubeconfig for the cluster" : "they need the API server",
+  );
+  return undefined;
+}
+
+/** The checks that work on any cluster. */
+export async function checkThroughApi(
+  checks: Checks,
+  client: KubeClient,
+  apps: readonly RecordedApp[],
+  hosts: readonly ReachableHost[] = [],
+): Promise<void> {
+  const { name, signal } = checks;
+  const api = new KubeApi(client, signal);
+  await Promise.all([
+    checks.run("nodes", "node", () => checkNodes(client, hosts, signal)),
+    checks.run("webhooks", "webhook", () => checkWebhooks(checks, api)),
+    checks.run("APIServices", "api-service", () => checkApiServices(api)),
+    checks.run("kube-system", "add-on", () => checkSystemServices({ name, client }, signal)),
+    checks.run("volumes", "volume", () => checkVolumes(client, signal)),
+    checks.run("PodDisruptionBudgets", "drain-blocked", () => checkBudgets(client, signal)),
+    checkApps(checks, { name, client }, apps),
+  ]);
+}

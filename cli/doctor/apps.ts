@@ -1,0 +1,176 @@
+import { openSession, type Session, type TargetCluster } from "../../delivery/api/session.ts";
+import { appNameOf, listApps } from "../../delivery/health/cluster-apps.ts";
+import { evaluateObjects, evaluateSetHealth, type ObjectHealth } from "../../delivery/health/set-health.ts";
+import { isExemptFromWait } from "../../delivery/health/wait-until-ready.ts";
+import { partOfLabel, readParent } from "../../delivery/inventory/apply-set.ts";
+import { findAllLive, readSet } from "../../delivery/inventory/live-state.ts";
+import { hasStatus } from "../../internal/kube/errors.ts";
+import { valueAt } from "../../internal/kube/model/fields.ts";
+import { DaemonSet, Deployment } from "../../internal/kube/model/kinds.ts";
+import { selectorText } from "../../internal/kube/model/label-selector.ts";
+import { groupKindText, idOf, isCustomResource, keyOf } from "../../internal/kube/model/object-id.ts";
+import { type KubeObject, nameOf } from "../../internal/kube/model/object.ts";
+import { type UnreadyPod, unreadyPods } from "../../internal/kube/unready-pods.ts";
+import type { Checks } from "./checks.ts";
+import type { Finding } from "./finding.ts";
+import type { RecordedApp } from "./recorded.ts";
+
+/** Checks each app on its own, because the credentials may be limited to some namespaces. */
+export async function checkApps(
+  checks: Checks,
+  cluster: TargetCluster,
+  apps: readonly RecordedApp[],
+): Promise<void> {
+  const session = openSession(cluster, [], { signal: checks.signal });
+  await Promise.all(
+    apps.map((app) => checks.run(`${app.kind} ${app.name}`, app.kind, () => checkApp(session, app))),
+  );
+}
+
+/** Checks the sets that other stacks have deployed to the cluster. Only they can restore a missing object. */
+export async function checkOtherApps(
+  cluster: TargetCluster,
+  own: readonly RecordedApp[],
+  signal: AbortSignal,
+): Promise<readonly Finding[]> {
+  const session = openSession(cluster, [], { signal });
+  const found = (await listApps(cluster, signal)).map(async (parent) => {
+    const { name, namespace = "" } = parent.metadata;
+    const isOwn = own.some(({ inventory }) => inventory?.name === name && inventory.namespace === namespace);
+    const inventory = { name, namespace };
+    if (isOwn || readParent(inventory, parent).kinds.size === 0) return [];
+    return checkApp(session, { name: appNameOf(parent), kind: "app", inventory, objects: [] });
+  });
+  return (await Promise.all(found)).flat().filter(({ code }) => code !== "KEELSON_DRIFT");
+}
+
+/** Checks what kube-system runs besides apps and add-ons, such as DNS and the pod network. */
+export async function checkSystemServices(
+  cluster: TargetCluster,
+  signal: AbortSignal,
+): Promise<readonly Finding[]> {
+  const session = openSession(cluster, [], { signal });
+  const scope = { namespace: "kube-system", labels: `!${partOfLabel}` };
+  const [daemons, deployments] = await Promise.all([
+    session.api.list(DaemonSet, scope),
+    session.api.list(Deployment, scope),
+  ]);
+  const live = [...daemons, ...deployments];
+  // On a single node, CoreDNS's second pod is never scheduled.
+  const serving: readonly KubeObject[] = deployments.filter(
+    ({ status }) => (status?.availableReplicas ?? 0) > 0,
+  );
+  return (await findUnhealthy(session, live, evaluateObjects(live).objects))
+    .filter(({ object, pod }) => !serving.includes(object) || pod?.container !== undefined)
+    .map((each) => ({
+      ...findingOf(session, "kube-system", each),
+      code: "KEELSON_NODE_NOT_READY",
+      before: "network",
+      fix: "Fix the cause that the command shows",
+    }));
+}
+
+async function checkApp(session: Session, app: RecordedApp): Promise<readonly Finding[]> {
+  const where = `${app.kind} ${app.name}`;
+  const { live, health, isComplete } = await readApp(session, app);
+  session.addSecrets(live);
+  const found = (await findUnhealthy(session, live, health)).map((each) => ({
+    ...findingOf(session, where, each),
+    ...(app.kind === "app" && rankInApp(each)),
+  }));
+  if (isComplete) return found;
+  const message = "some objects are missing or belong to another release";
+  const fix = "Unless a release is in progress, update the stack";
+  return [
+    ...found,
+    { code: "KEELSON_DRIFT", kind: "pending", where, message, fix, run: ["up", "--", "--refresh"] },
+  ];
+}
+
+async function readApp(
+  session: Session,
+  { inventory, objects }: RecordedApp,
+): Promise<{ live: readonly KubeObject[]; health: readonly ObjectHealth[]; isComplete: boolean }> {
+  if (inventory === undefined) {
+    const live = await findAllLive(session, objects);
+    const present = new Set(live.map(({ kind, metadata }) => `${kind}/${metadata.name}`));
+    // A finished Job may have expired.
+    const isComplete = objects.every(
+      ({ kind, metadata }) => kind === "Job" || present.has(`${kind}/${metadata.name}`),
+    );
+    return { live, health: evaluateObjects(live).objects, isComplete };
+  }
+  const { record, members } = await readSet(session, inventory);
+  const live = [...members.values()];
+  const { objects: health, release } = evaluateSetHealth(live, record.release, new Date(), record.jobs);
+  return { live, health, isComplete: release === record.release };
+}
+
+interface Unhealthy {
+  readonly object: KubeObject;
+  readonly why: string;
+  readonly pod: UnreadyPod | undefined;
+}
+
+function findUnhealthy(
+  session: Session,
+  live: readonly KubeObject[],
+  health: readonly ObjectHealth[],
+): Promise<readonly Unhealthy[]> {
+  const reasons = new Map(
+    health.filter(({ status }) => status !== "Current").map((each) => [each.object, each.message]),
+  );
+  return Promise.all(
+    live
+      .filter((object) => reasons.has(keyOf(object)) && !isExemptFromWait(object))
+      .map(async (object) => ({
+        object,
+        why: reasons.get(keyOf(object)) ?? "",
+        pod: await unreadyPodOf(session, object),
+      })),
+  );
+}
+
+async function unreadyPodOf(
+  { client, signal }: Session,
+  object: KubeObject,
+): Promise<UnreadyPod | undefined> {
+  const { namespace } = object.metadata;
+  const labelSelector = selectorText(valueAt(object, "spec.selector"));
+  if (namespace === undefined || labelSelector === "") return undefined;
+  try {
+    const pods = await unreadyPods(client, { namespace, labelSelector, signal });
+    return pods.find(({ isCrashLooping }) => isCrashLooping) ?? pods[0];
+  } catch (error) {
+    // The object's own status still shows the problem.
+    if (hasStatus(error, 403)) return undefined;
+    throw error;
+  }
+}
+
+/** Stateless pods fail when their database does, and turn unready when a service that they call crashes. */
+function rankInApp({ object, pod }: Unhealthy): Pick<Finding, "kind" | "before"> {
+  if (["StatefulSet", "PersistentVolumeClaim"].includes(object.kind) || isCustomResource(object))
+    return { kind: "dependency" };
+  return pod?.hasExited ? { before: "app" } : {};
+}
+
+function findingOf({ mask }: Session, where: string, unhealthy: Unhealthy): Finding {
+  const { object, why, pod } = unhealthy;
+  const { namespace } = object.metadata;
+  return {
+    code: "KEELSON_RELEASE_FAILED",
+    where,
+    message: mask(`${nameOf(object)} is not ready: ${why}${pod ? `; ${pod.description}` : ""}`),
+    fix: "Fix the cause that the command shows. If a release caused it, deploy a corrected or the previous version",
+    run: ["kubectl", ...showCause(unhealthy), ...(namespace === undefined ? [] : ["-n", namespace])],
+  };
+}
+
+/** A container that has not started has no log, and the reason for a failing probe is in the pod's events. */
+function showCause({ object, pod }: Unhealthy): readonly string[] {
+  if (pod === undefined)
+    return ["describe", `${groupKindText(idOf(object)).toLowerCase()}/${object.metadata.name}`];
+  const { name, container = "", hasExited } = pod;
+  return hasExited ? ["logs", name, `--container=${container}`, "--tail=50"] : ["describe", `pod/${name}`];
+}

@@ -1,0 +1,70 @@
+import { KeelsonError, ProblemsError } from "../../internal/errors.ts";
+import { hasStatus } from "../../internal/kube/errors.ts";
+import { pause } from "../../internal/waiting/pause.ts";
+import { unlessAborted } from "../../internal/waiting/unless-aborted.ts";
+import type { Finding, ProblemKind } from "./finding.ts";
+
+/** Something of which doctor cannot say whether it is healthy. */
+export interface NotChecked {
+  readonly what: string;
+  readonly why: string;
+}
+
+export interface TimeLimit {
+  /** Aborts when the time for all checks is over. */
+  readonly deadline: AbortSignal;
+  /** How long a host or an API server may take to respond before it counts as unreachable, in milliseconds. */
+  readonly responseMs: number;
+}
+
+/** How long a check may still clean up after the deadline, such as the network check, which deletes its pods. */
+const cleanUpMs = 1500;
+
+/** Runs the checks of one cluster. A check that fails or hangs does not affect the others. */
+export class Checks {
+  readonly name: string;
+  readonly limit: TimeLimit;
+  /** Aborts at the deadline, or when the user cancels. */
+  readonly signal: AbortSignal;
+  readonly findings: Finding[] = [];
+  readonly notChecked: NotChecked[] = [];
+
+  constructor(name: string, limit: TimeLimit, signal: AbortSignal) {
+    this.name = name;
+    this.limit = limit;
+    this.signal = AbortSignal.any([signal, limit.deadline]);
+  }
+
+  /** Records what a check returns or throws. Resolves with whether it has finished and found nothing. */
+  async run(what: string, kind: ProblemKind, check: () => Promise<readonly Finding[]>): Promise<boolean> {
+    try {
+      const found = await this.#untilDeadline(check);
+      if (found === undefined) this.skip(what, "the time ran out. Allow more with --timeout");
+      else this.findings.push(...found.map((finding) => ({ kind, ...finding })));
+      return found?.length === 0;
+    } catch (error) {
+      if (!KeelsonError.is(error) || error.code === "KEELSON_ABORTED") throw error;
+      const { code, message, fix } = error;
+      const problems =
+        error instanceof ProblemsError ? error.problems : [{ code, where: this.name, message, fix }];
+      const causes: unknown[] = error.cause instanceof AggregateError ? error.cause.errors : [error];
+      const refusals = causes.filter((cause) => hasStatus(cause, 403));
+      if (refusals[0] && refusals.length === causes.length) this.skip(what, refusals[0].serverMessage);
+      else this.findings.push(...problems.map((problem) => ({ kind, ...problem })));
+      return false;
+    }
+  }
+
+  skip(what: string, why: string): void {
+    this.notChecked.push({ what, why });
+  }
+
+  async #untilDeadline<Result>(check: () => Promise<Result>): Promise<Result | undefined> {
+    const { deadline } = this.limit;
+    if (deadline.aborted) return undefined;
+    const work = check();
+    return unlessAborted(deadline, work, async () => {
+      await Promise.race([Promise.allSettled([work]), pause(cleanUpMs)]);
+    });
+  }
+}

@@ -1,0 +1,54 @@
+import type { Problem } from "../../internal/errors.ts";
+
+/** The kinds of problems, each before those that it can cause. The last ones cause no outage. */
+const kinds = [
+  "host-unreachable",
+  "disk-full",
+  "host",
+  "control-plane",
+  "api",
+  "node",
+  "maintenance",
+  "node-cordoned",
+  "network",
+  "webhook",
+  "volume",
+  "add-on",
+  "api-service",
+  "dependency",
+  "app",
+  "probe-rejected",
+  "drain-blocked",
+  "pending",
+  "warning",
+] as const;
+
+export type ProblemKind = (typeof kinds)[number];
+
+/** A problem as a check returns it. */
+export interface Finding extends Problem {
+  /** @default - the kind of its check */
+  readonly kind?: ProblemKind;
+  /** Lists it just before the problems of this kind, which it may have caused. @default - with its own kind */
+  readonly before?: ProblemKind;
+  /** The command that fixes it or shows its cause. @default - the command that explains its code */
+  readonly run?: Command;
+}
+
+/** A keelson command without the stack and the cluster, such as `["kubectl", "uncordon", "w1"]`. */
+export type Command = readonly [subcommand: string, ...args: string[]];
+
+/** A finding's command, or another one if it needs a host or an API server that is down. Pure. */
+export function usableCommand({ code, where, run }: Finding, all: readonly Finding[]): Command {
+  const deadHost = all.find((each) => each.kind === "host-unreachable" && each.where === where);
+  const wanted = deadHost && (run?.[0] === "ssh" || run?.[0] === "logs") ? deadHost.run : run;
+  const lacksApi = wanted?.[0] === "kubectl" && all.some(({ kind }) => kind === "api");
+  return wanted === undefined || lacksApi ? ["explain", code] : wanted;
+}
+
+/** Orders findings so that causes come before their symptoms. Pure. */
+export function causesFirst(findings: readonly Finding[]): readonly Finding[] {
+  const rank = ({ kind = "warning", before }: Finding): number =>
+    before === undefined ? kinds.indexOf(kind) : kinds.indexOf(before) - 0.5;
+  return findings.toSorted((left, right) => rank(left) - rank(right));
+}

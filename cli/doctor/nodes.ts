@@ -1,0 +1,61 @@
+import { maintenanceAnnotation } from "../../bootstrap/api/node-settings.ts";
+import type { ReachableHost } from "../../bootstrap/index.ts";
+import { KubeApi } from "../../internal/kube/api.ts";
+import type { KubeClient } from "../../internal/kube/client.ts";
+import { Node } from "../../internal/kube/model/kinds.ts";
+import { isConditionTrue } from "../../internal/kube/model/readiness-conditions.ts";
+import { badConditions } from "../../internal/kube/node-diagnosis.ts";
+import type { Finding } from "./finding.ts";
+import { fullDisk } from "./warnings.ts";
+
+const code = "KEELSON_NODE_NOT_READY";
+
+/** Reports the Nodes that are unhealthy or cordoned, and the hosts that have none. */
+export async function checkNodes(
+  client: KubeClient,
+  hosts: readonly ReachableHost[],
+  signal: AbortSignal,
+): Promise<readonly Finding[]> {
+  const nodes = await new KubeApi(client, signal).list(Node);
+  const missing = hosts
+    .filter(({ nodeName }) => !nodes.some(({ metadata }) => metadata.name === nodeName))
+    .map(({ name }): Finding => {
+      const fix = "Update the stack, which joins the host";
+      return { code, where: name, message: "the kubelet has not registered its Node", fix, run: ["up"] };
+    });
+  const found = nodes.flatMap((node) => {
+    const host = hosts.find(({ nodeName }) => nodeName === node.metadata.name);
+    return unhealthy(node, host) ?? cordoned(node, host) ?? [];
+  });
+  return [...missing, ...found];
+}
+
+function unhealthy(node: Node, host: ReachableHost | undefined): Finding | undefined {
+  // Managed services add conditions of their own, some of which are true on a healthy node.
+  const failures = ["DiskPressure", "MemoryPressure", "PIDPressure", "NetworkUnavailable"];
+  if (isConditionTrue(node, "Ready") && !failures.some((type) => isConditionTrue(node, type)))
+    return undefined;
+  const { name } = node.metadata;
+  return {
+    code,
+    where: host?.name ?? name,
+    message: `the node is unhealthy: ${badConditions(node).join("; ") || "it reports no status"}`,
+    fix: "Fix the cause that the command shows, or replace the node",
+    run: host ? ["logs", host.name] : ["kubectl", "describe", "node", name],
+    ...(isConditionTrue(node, "DiskPressure") && fullDisk(host)),
+  };
+}
+
+function cordoned({ metadata, spec }: Node, host: ReachableHost | undefined): Finding | undefined {
+  // `checkMaintenance` has better advice for a node that keelson is patching.
+  if (spec?.unschedulable !== true || metadata.annotations?.[maintenanceAnnotation] !== undefined)
+    return undefined;
+  return {
+    code,
+    kind: "node-cordoned",
+    where: host?.name ?? metadata.name,
+    message: "the node is cordoned, so no new pods are scheduled on it",
+    fix: "Uncordon it, unless an update or a colleague is working on it",
+    run: ["kubectl", "uncordon", metadata.name],
+  };
+}

@@ -1,0 +1,89 @@
+import type { Inventory } from "../../delivery/index.ts";
+import { itemsAt, text } from "../../internal/kube/model/fields.ts";
+import type { KubeObject } from "../../internal/kube/model/object.ts";
+import { type ExportedResource, parseExport } from "../../stacks/pulumi-internals/stack-export.ts";
+import { parseUrn } from "../../stacks/pulumi-internals/urn.ts";
+import { setType } from "../fleet/pulumi/stack-state.ts";
+import type { Finding } from "./finding.ts";
+
+/** An app or an add-on on one cluster. */
+export interface RecordedApp {
+  readonly name: string;
+  readonly kind: "app" | "add-on";
+  /** Undefined with the "objects" engine. */
+  readonly inventory: Inventory | undefined;
+  /** The objects of the "objects" engine. */
+  readonly objects: readonly KubeObject[];
+}
+
+/** The apps and add-ons in a stack export, by cluster. */
+export function recordedApps(exported: string): ReadonlyMap<string, readonly RecordedApp[]> {
+  return byCluster(exported, (resources) =>
+    [...Map.groupBy(resources.filter(isOfApp), appNameOf)].map(([name, own]) => ({
+      name,
+      kind: own.some(isOfAddOn) ? "add-on" : "app",
+      inventory: own.find(({ type }) => type === setType)?.inputs?.["inventory"] as Inventory | undefined,
+      objects: own
+        .map(({ inputs }) => inputs as KubeObject)
+        .filter((each) => text(each, "metadata.name") !== ""),
+    })),
+  );
+}
+
+/** The work that earlier updates have postponed or not finished, by cluster. */
+export function recordedWork(exported: string): ReadonlyMap<string, readonly Finding[]> {
+  return byCluster(exported, (resources) => resources.flatMap(workOf));
+}
+
+function workOf(resource: ExportedResource): readonly Finding[] {
+  const { urn, inputs, outputs, initErrors = [] } = resource;
+  const app = isOfApp(resource)
+    ? `${isOfAddOn(resource) ? "add-on" : "app"} ${appNameOf(resource)}`
+    : undefined;
+  const common = {
+    code: "KEELSON_DRIFT",
+    kind: "pending",
+    fix: "Fix the problems that are listed before this one, then update the stack",
+    run: [text(inputs, "store") === "" ? "up" : "fleet up"],
+  } as const;
+  const where = app ?? parseUrn(urn).name;
+  const failure = text(outputs, "unfinished.reason") || initErrors[0];
+  if (failure !== undefined) return [{ ...common, where, message: `its last update failed: ${failure}` }];
+  const unread = text(outputs, "unread");
+  if (unread !== "") return [{ ...common, where, message: `the last update has skipped it: ${unread}` }];
+  return itemsAt(outputs, "pending").map((change) => ({
+    ...common,
+    where: app ?? text(change, "host"),
+    message: `differs from the program; the next update would ${text(change, "what")}`,
+  }));
+}
+
+function byCluster<Item>(
+  exported: string,
+  read: (resources: readonly ExportedResource[]) => readonly Item[],
+): ReadonlyMap<string, readonly Item[]> {
+  const resources = parseExport(exported, "reveal").resources.filter(
+    (resource) => resource.delete !== true && clusterOf(resource) !== "",
+  );
+  return new Map([...Map.groupBy(resources, clusterOf)].map(([cluster, own]) => [cluster, read(own)]));
+}
+
+function clusterOf(resource: ExportedResource): string {
+  const { urn, type, inputs } = resource;
+  if (isOfApp(resource)) return parseUrn(urn).name.split("/")[0] ?? "";
+  return type.startsWith("keelson:") ? text(inputs, "cluster.name") : "";
+}
+
+/** Both engines give their resources names that start with `<cluster>/<app>`. */
+function isOfApp({ type, urn }: ExportedResource): boolean {
+  const isOfEngine = type === setType || urn.includes("keelson:index:Workload$kubernetes:");
+  return isOfEngine && parseUrn(urn).name.includes("/");
+}
+
+function isOfAddOn({ urn }: ExportedResource): boolean {
+  return /keelson:index:(?:\w+Cluster|Platform)\$keelson:index:Workload\$/.test(urn);
+}
+
+function appNameOf({ urn }: ExportedResource): string {
+  return parseUrn(urn).name.split("/")[1] ?? "";
+}

@@ -1,0 +1,20 @@
+import type { Command } from "commander";
+import { type StackArguments, stackOptions } from "../stack/options.ts";
+
+export interface KubectlArguments extends StackArguments {
+  readonly cluster: string;
+  /** The arguments of kubectl. */
+  readonly command: readonly string[];
+}
+
+export function addKubectl(parent: Command, run: (args: KubectlArguments) => Promise<void>): void {
+  stackOptions(parent.command("kubectl"))
+    .description("Run kubectl on a cluster of the stack, through any reachable control plane host")
+    .argument("<cluster>", "Cluster name")
+    .argument("[command...]", "Arguments of kubectl")
+    // Options after the cluster belong to kubectl.
+    .passThroughOptions()
+    .action((cluster: string, command: readonly string[], values: StackArguments) =>
+      run({ ...values, cluster, command }),
+    );
+}
