@@ -1,4 +1,4 @@
-import type { RolloutState, Target } from "../../fleet/waves/rollout.ts";
+import { type RolloutState, strandedIn, type Target } from "../../fleet/waves/rollout.ts";
 import type { TimedRollout } from "../../fleet/driver/wave-times.ts";
 import { stateLabels } from "../fleet/state-labels.ts";
 import { formatDuration } from "../terminal-text.ts";
@@ -150,7 +150,9 @@ const problemStates: ReadonlySet<Target["state"]> = new Set([
   "stranded",
 ]);
 
-function waves({ app, phase, reason, waves: all, targets }: RolloutState): Markup {
+function waves(rollout: RolloutState): Markup {
+  const { app, phase, reason, waves: all, targets } = rollout;
+  const outcome = phase === "rolledBack" && strandedIn(rollout).length > 0 ? "rollback failed" : phases[phase];
   const items = all.map(({ name, clusters }) => {
     const states = clusters.map((cluster) => targets[cluster]?.state ?? "waiting");
     const isDone = states.every((state) => state === "verified");
@@ -161,7 +163,7 @@ function waves({ app, phase, reason, waves: all, targets }: RolloutState): Marku
     return html`<li data-state="${state}"><strong>${name}</strong>${lines}</li>`;
   });
   const why = reason === undefined ? "" : html`<p class="bad">${reason}</p>`;
-  return html`<h2>Last rollout of ${app}: ${phases[phase]}</h2>
+  return html`<h2>Last rollout of ${app}: ${outcome}</h2>
     ${why}
     <ol class="waves">
       ${items}

@@ -86,7 +86,7 @@ describe("keelson report", () => {
       "NotReady",
       "0123456789ab",
       ">pending<",
-      "that sshd is running",
+      "Start the host",
     ])
       assert.ok(page.includes(text), text);
     assert.doesNotMatch(page, /(src|href)=|@import|url\(/);
