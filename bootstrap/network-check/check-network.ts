@@ -27,7 +27,12 @@ export interface NetworkCheckRequest {
 export interface NetworkReport {
   readonly problems: readonly Problem[];
   /** What could not be probed. `where` is the name of a host or of the cluster. */
-  readonly unknown: readonly { readonly where: string; readonly reason: string }[];
+  readonly unknown: readonly {
+    readonly where: string;
+    readonly reason: string;
+    /** Whether an admission policy, a webhook, a quota or a NetworkPolicy is the cause. @default false */
+    readonly isRefused?: true;
+  }[];
 }
 
 /**
@@ -70,8 +75,8 @@ export async function inspectNetwork(
   const client = await openClient(operation, access, { maxWaiting: 8, retries });
   // Each attempt of a probe reports the same obstacle.
   const unknown = new Map<string, NetworkReport["unknown"][number]>();
-  const warn = (where: string, reason: string): void =>
-    void unknown.set(`${where}: ${reason}`, { where, reason });
+  const warn = (where: string, reason: string, isRefused = false): void =>
+    void unknown.set(`${where}: ${reason}`, { where, reason, ...(isRefused && { isRefused }) });
   try {
     const problems = await findProblems(operation, client, { ...request, warn });
     return { problems, unknown: [...unknown.values()] };

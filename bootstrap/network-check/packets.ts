@@ -34,7 +34,8 @@ export interface Probe extends Flow {
 
 export interface ProbeContext {
   readonly signal: AbortSignal;
-  readonly warn: (host: string, message: string) => void;
+  /** Reports a probe that cannot run. `isRefused` says that a policy of the cluster is the cause. */
+  readonly warn: (host: string, message: string, isRefused?: boolean) => void;
 }
 
 /**

@@ -41,8 +41,8 @@ export async function findPodProblems(operation: Operation, check: PodCheck): Pr
   if (nodes.size === 0) return [];
   const pods = new CheckPods(client, operation.signal);
   try {
-    return await unlessObstructed(probeWith(pods, operation, check), (reason) => {
-      warn(cluster.name, notProbed(reason));
+    return await unlessObstructed(probeWith(pods, operation, check), (reason, isRefused) => {
+      warn(cluster.name, notProbed(reason), isRefused);
     });
   } finally {
     await pods.delete((message) => {
@@ -81,6 +81,7 @@ async function probeWith(
   warn(
     cluster.name,
     `the check's pods got no answer, but NetworkPolicy ${names} in kube-system selects them`,
+    true,
   );
   return [];
 }

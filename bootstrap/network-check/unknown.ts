@@ -17,7 +17,7 @@ const startingMs = 300_000;
 /** Resolves with the problems that probes have found. If they could not run, it reports why, and there are none. */
 export async function unlessObstructed(
   probes: Promise<readonly Problem[]>,
-  report: (reason: string) => void,
+  report: (reason: string, isRefused: boolean) => void,
 ): Promise<readonly Problem[]> {
   try {
     return await probes;
@@ -25,7 +25,7 @@ export async function unlessObstructed(
     if (!KeelsonError.is(error)) throw error;
     const causes = error instanceof ProblemsError ? error.problems : [error];
     if (!causes.every(({ code }) => obstacles.includes(code))) throw error;
-    report(causes[0]?.message ?? error.message);
+    report(causes[0]?.message ?? error.message, causes[0]?.code === "KEELSON_API_REFUSED");
     return [];
   }
 }

@@ -116,16 +116,18 @@ function complete(
   cluster = "",
 ): readonly DiagnosedProblem[] {
   // Several checks can see the same problem.
-  const distinct = new Map(findings.map((finding) => [`${finding.where}: ${finding.message}`, finding]));
-  return causesFirst([...distinct.values()]).map((finding) => {
-    const { code, where, message, fix = errorCodes[code], kind = "warning" } = finding;
-    return {
-      code,
-      where,
-      message,
-      fix,
-      kind,
-      command: commandLine(usableCommand(finding, findings), cluster, args),
-    };
-  });
+  const distinct = Map.groupBy(causesFirst(findings), ({ where, message }) => `${where}: ${message}`);
+  return [...distinct.values()]
+    .flatMap((same) => same.slice(0, 1))
+    .map((finding) => {
+      const { code, where, message, fix = errorCodes[code], kind = "warning" } = finding;
+      return {
+        code,
+        where,
+        message,
+        fix,
+        kind,
+        command: commandLine(usableCommand(finding, findings), cluster, args),
+      };
+    });
 }

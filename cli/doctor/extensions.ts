@@ -74,7 +74,7 @@ async function checkWebhook(
       code: "KEELSON_API_REFUSED",
       where,
       message: `its Service ${namespace}/${name} ${service ? "has no ready pod" : "does not exist"}, so the API server rejects every request that the webhook matches`,
-      fix: `Bring back its pods. If they were uninstalled, remove the webhook with \`kubectl delete ${kind.toLowerCase()} ${metadata.name}\``,
+      fix: `Bring back its pods. If they were uninstalled, delete ${kind} "${metadata.name}"`,
       run: ["kubectl", ...action, `--namespace=${namespace}`],
     },
   ];
