@@ -10,8 +10,12 @@ import type { MaintenanceWindow } from "../../clusters/maintenance-window.ts";
 export interface Intent {
   readonly host: string;
   readonly what: string;
-  /** "join" if the host joins the cluster. Decide on this, never on the text. @default - any other change */
-  readonly kind?: "join";
+  /**
+   * "join" if the host joins the cluster, and "wait" for an unchanged system service that is not ready. Decide on this,
+   * never on the text.
+   * @default - any other change
+   */
+  readonly kind?: "join" | "wait";
   /** True in a preview if the host does not exist yet and was assumed to be empty. @default false */
   readonly isAssumed?: true;
 }

@@ -3,7 +3,7 @@ import { type Problem, ProblemsError } from "../../internal/errors.ts";
 import { KubeApi } from "../../internal/kube/api.ts";
 import type { KubeClient } from "../../internal/kube/client.ts";
 import { Node } from "../../internal/kube/model/kinds.ts";
-import { conditionOf } from "../../internal/kube/model/readiness-conditions.ts";
+import { isLost } from "../../internal/kube/model/readiness-nodes.ts";
 import { openClient, updateRetries } from "../api/cluster-api.ts";
 import type { ClusterAccess, Operation, ReachableHost } from "../host/operation.ts";
 import { describeHosts, type ProbeHost } from "./packets.ts";
@@ -155,7 +155,7 @@ async function findRing(
       const { name, role, nodeName, nodeAddress: address, connection } = host;
       const node = byName.get(nodeName);
       if (connection === undefined || node === undefined) return [];
-      if (conditionOf(node, "Ready")?.["status"] === "Unknown" && !isChecked(host)) return [];
+      if (isLost(node) && !isChecked(host)) return [];
       const obstacle = nodeObstacle(node, isAwaited && isChecked(host));
       return [{ name, role, address, runner: pool.get(name, connection), nodeName, obstacle }];
     });

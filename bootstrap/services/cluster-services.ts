@@ -57,7 +57,8 @@ export async function reconcileClusterServices(
   const hasNoNode = cluster.hosted !== undefined && !(await hasReachableNode(client, operation.signal));
   const awaited = hasNoNode ? services.map((service) => ({ ...service, gates: [] })) : services;
   const plans = await plan(client, awaited, operation.signal);
-  for (const { intent } of plans) operation.onIntent({ host: cluster.name, what: intent });
+  for (const { intent, changed } of plans)
+    operation.onIntent({ host: cluster.name, what: intent, ...(changed.length === 0 && { kind: "wait" }) });
   if (operation.preview || plans.length === 0) return;
   await checkImageOverrides(operation, client, { cluster, changed: plans.flatMap(({ changed }) => changed) });
   await applyAndWait(operation, client, { plans, name: cluster.name });

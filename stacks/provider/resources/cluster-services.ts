@@ -54,7 +54,14 @@ export const clusterServices: Resource<ClusterServicesInputs, ClusterServicesOut
       : apply(call, inputs),
   async read(call, { inputs }) {
     const pending = await call.backend.bootstrap.pendingClusterServices(call.operation, requestOf(inputs));
-    return pending === undefined ? "unchanged" : { pending };
+    if (pending === undefined) return "unchanged";
+    // Ill health must not hold up the workers, whose repair may be its cure. A failed update is resumed anyway.
+    const waits = pending.filter(({ kind }) => kind === "wait").map(({ what }) => what);
+    if (waits.length > 0)
+      call.warn(
+        `${inputs.cluster.name}: system services are not ready. Run \`keelson doctor\` to find the cause. Unless it updates them, this run does not ${waits.join(" or ")}`,
+      );
+    return { pending: pending.filter(({ kind }) => kind !== "wait") };
   },
   // They disappear when the hosts are reset.
   delete: () => Promise.resolve(),
