@@ -1,6 +1,7 @@
 import { completeBackup } from "../../clusters/settings/backup.ts";
 import { command } from "../../internal/shell/quote.ts";
 import { paths } from "../host/paths.ts";
+import { unitScript } from "../host/unit.ts";
 import { differs, writeFiles } from "../host/view.ts";
 import type { Change, ControlPlaneView, Phase, WantedFile } from "../host/view.ts";
 import { backupFiles, backupTimer } from "../host/managed.ts";
@@ -65,7 +66,7 @@ Description=A snapshot of the cluster's data by keelson, if one is due
 
 [Service]
 Type=oneshot
-ExecStart=${paths.backup}/run due
+ExecStart=${unitScript(`${paths.backup}/run`)} due
 TimeoutStartSec=1h
 Nice=19
 IOSchedulingClass=idle

@@ -88,3 +88,11 @@ export async function stopUnits(
 ): Promise<void> {
   if (units.length > 0) await runner.run(command`systemctl stop ${units}`);
 }
+
+/**
+ * The command with which a unit file starts a script. Under SELinux, one that systemd executes directly from /etc stays in
+ * the domain `init_t`, which may neither write certificates nor run ssh. The shell enters an unconfined domain.
+ */
+export function unitScript(path: string): string {
+  return `/bin/sh ${path}`;
+}

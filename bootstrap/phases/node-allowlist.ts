@@ -7,6 +7,7 @@ import { firewallVariables } from "../facts/firewall.ts";
 import { nodeAllowlistUnit } from "../host/managed.ts";
 import { removeUnit, ensureUnit } from "../host/managed-unit.ts";
 import { paths, pathVariables } from "../host/paths.ts";
+import { unitScript } from "../host/unit.ts";
 import type { Change, ChangeContext, ControlPlaneView, HostView } from "../host/view.ts";
 import { changeFirewall, refusedExitCode } from "./firewall-command.ts";
 import { portsOfHost, portsWord, ruleTemplate } from "./firewall-rules.ts";
@@ -185,7 +186,7 @@ Description=Firewall ports of keelson for the nodes of the cluster
 After=network.target ufw.service firewalld.service
 
 [Service]
-ExecStart=${paths.allowlistScript}
+ExecStart=${unitScript(paths.allowlistScript)}
 Restart=always
 RestartSec=5
 

@@ -3,6 +3,7 @@ import { shellFile } from "../../internal/shell/shell-file.ts";
 import { podFilterUnit } from "../host/managed.ts";
 import { ensureUnit, removeUnit } from "../host/managed-unit.ts";
 import { paths } from "../host/paths.ts";
+import { unitScript } from "../host/unit.ts";
 import type { HostView, Phase } from "../host/view.ts";
 import { nodeCidrOf } from "./firewall.ts";
 
@@ -61,8 +62,8 @@ After=nftables.service
 Before=containerd.service kubelet.service
 
 [Service]
-ExecStartPre=${paths.podFilterScript} once
-ExecStart=${paths.podFilterScript}
+ExecStartPre=${unitScript(paths.podFilterScript)} once
+ExecStart=${unitScript(paths.podFilterScript)}
 Restart=always
 RestartSec=5
 

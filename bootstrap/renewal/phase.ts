@@ -4,6 +4,7 @@ import { requestAnnotation, requestPrefix, servingApprover, servingSigner } from
 import { startTimerCommand } from "../backup/timer.ts";
 import { renewalTimer } from "../host/managed.ts";
 import { paths, pathVariables } from "../host/paths.ts";
+import { unitScript } from "../host/unit.ts";
 import { type Change, differs, type HostView, type Phase, sha256, type WantedFile } from "../host/view.ts";
 import { caPaths, controlPlaneLeaves, signerOfLeaf } from "../identity/leaves.ts";
 import { runLease } from "../lease/run-lease.ts";
@@ -117,7 +118,7 @@ After=time-sync.target
 
 [Service]
 Type=oneshot
-ExecStart=${paths.renewalScript} due
+ExecStart=${unitScript(paths.renewalScript)} due
 TimeoutStartSec=15min
 `,
   },

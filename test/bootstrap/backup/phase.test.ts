@@ -9,6 +9,16 @@ describe("the backup phase", () => {
   const write = "configure scheduled etcd snapshots";
   const start = "start the etcd snapshot timer";
 
+  it("starts its script through the shell, which SELinux does not confine", async () => {
+    const view = blankView("controlPlane", { cluster: { ...cluster, controlPlane: { backup: {} } } });
+    const runner = new SimulatedHost("cp1");
+
+    for (const { work } of backup.plan(view))
+      await work({ runner, signal: new AbortController().signal, log: () => undefined });
+
+    assert.match(String(runner.files.get(paths.backupUnit)), /^ExecStart=\/bin\/sh \/etc\/keelson\//m);
+  });
+
   for (const [what, path, expected] of [
     ["only rewrites a script whose text differs", `${paths.backup}/run`, [write]],
     ["only rewrites the destinations if their text differs", `${paths.backup}/places`, [write]],
