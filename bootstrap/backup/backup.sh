@@ -21,6 +21,7 @@ umask 077
 export LC_ALL=C HOME=/root PATH="$BINARIES_PATH:/usr/local/sbin:/usr/sbin:/usr/bin:/sbin:/bin"
 
 . ./common.sh
+. ./disk-space.sh
 . ./encryption.sh
 . ./retention.sh
 . ./schedule.sh
@@ -32,7 +33,10 @@ main() {
   case ${1:-} in
     take | rescue) take "$1" ;;
     due)
-      is_due "$now" || exit 0
+      if ! is_due "$now"; then
+        retry_copies
+        return
+      fi
       lock -n || exit 0
       back_up
       $is_recorded || fail "the snapshot was stored, but ConfigMap $CONFIG_MAP could not be updated"
@@ -54,7 +58,7 @@ lock() {
 
 back_up() {
   keys=$(key_digest)
-  make_room 2>/dev/null
+  make_room >&2 2>/dev/null
   # A process of its own, because `set -e` has no effect in a condition.
   if ! output=$("$0" take 2>&1); then
     why=$(echo "$output" | grep -v '^{' | tail -n 1 | json_safe)
@@ -62,13 +66,28 @@ back_up() {
     fail "$why"
   fi
   name=$(echo "$output" | tail -n 1)
-  why=$(copy_everywhere "$name" 2>/dev/null | json_safe)
+  rm -f "$RUN_PATH/stored-$CLUSTER_ID"-place_*
+  why=$(for_each_destination copy_to "$name" 2>/dev/null | json_safe)
   unpruned=$(prune_everywhere "$name" 2>/dev/null | json_safe)
   is_recorded=true
   record keelson-backup taken "$now" name "$name" keys "$keys" host "$NODE_NAME" \
     failure "${why:+$NODE_NAME: $why}" retentionFailure "$unpruned" || is_recorded=false
   echo "$name"
   [ -z "$why" ] || fail "$why"
+}
+
+# After an outage, a destination gets the latest snapshot at the next tick instead of a whole interval later.
+retry_copies() {
+  [ -n "$DESTINATIONS" ] || return 0
+  failure=$(recorded failure 2>/dev/null)
+  case $failure in "$NODE_NAME: the copy to "*) ;; *) return 0 ;; esac
+  lock -n || return 0
+  name=$(place_0 list | own_snapshots | head -n 1)
+  [ -n "$name" ] || return 0
+  why=$(for_each_destination copy_again "$name")
+  [ -z "$why" ] || fail "$why"
+  # Another host may have recorded a failure of its own meanwhile.
+  [ "$(recorded failure)" != "$failure" ] || record keelson-backup-failure failure ""
 }
 
 # take take | rescue: writes an encrypted snapshot into the host's folder, and prints its name.
@@ -122,37 +141,6 @@ save_from_file() {
   cat sum >>snapshot.db
 }
 
-require_space() {
-  has_space || fail "$FOLDER has $((free / 1024)) MiB left," \
-    "which is too little for a snapshot of $((size / 1048576)) MiB"
-}
-
-# The snapshot, its test restore and the archive each take up to $size bytes, and 256 MiB must remain. The
-# kubelet evicts pods below 15% of free space, so snapshots must not fill a disk that far. The first two
-# are exempt, and so is a folder that takes less than a twentieth of the disk, since it is not the cause.
-has_space() {
-  free=$(df -Pk "$FOLDER" | awk 'END { print $4 }')
-  total=$(df -Pk "$FOLDER" | awk 'END { print $2 }')
-  [ $((free * 1024)) -ge $((size * 3 + 268435456)) ] || return 1
-  [ $((free - size / 1024)) -ge $((total * 15 / 100)) ] ||
-    [ "$(place_0 list | own_snapshots | wc -l)" -lt 2 ] ||
-    [ "$(du -sk "$FOLDER" | cut -f 1)" -lt $((total / 20)) ]
-}
-
-# Deletes the host's surplus snapshots, and then its oldest copies of those that a destination also has.
-make_room() {
-  size=$(database_size)
-  if [ ! -d "$FOLDER" ] || [ -z "$size" ] || has_space; then return 0; fi
-  prune place_0 "" ""
-  elsewhere=$(for_each_destination list_place "")
-  for old in $(place_0 list | own_snapshots | sed 1d | sort); do
-    if has_space; then return 0; fi
-    if [ ! -e "$FOLDER/$old.keep" ] && echo "$elsewhere" | grep -qxF "$old"; then place_0 drop "$old"; fi
-  done
-}
-
-list_place() { "$1" list "$CLUSTER_ID-"; }
-
 # The host's own folder, as a destination.
 place_0() {
   case $1 in
@@ -172,25 +160,34 @@ for_each_destination() {
   done
 }
 
-# Stores a snapshot in every destination. Prints each failure, and continues with the other destinations.
-copy_everywhere() {
-  rm -f "$RUN_PATH"/stored-place_*
-  touch "$RUN_PATH/stored-place_0"
-  for_each_destination copy_to "$1"
-}
-
+# copy_to PLACE NAME_OF_PLACE SNAPSHOT [STEP]: only prints a failure, so that the others get their turn.
 copy_to() {
-  if why=$(store "$1" "$3" 2>&1); then
-    touch "$RUN_PATH/stored-$1"
+  if why=$("${4:-store}" "$1" "$3" 2>&1); then
+    echo "$2 $3" >"$RUN_PATH/stored-$CLUSTER_ID-$1"
   else
     echo "the copy to $2 failed: $(echo "$why" | tail -n 1)"
   fi
   rm -f "$FOLDER/.copy"
 }
 
-# store PLACE SNAPSHOT: uploads a snapshot and reads it back.
-store() {
-  "$1" put "$FOLDER/$2" "$2" || return
+# Uploads nothing twice, because a bucket that only refuses downloads may keep every version.
+copy_again() {
+  is_stored "$@" || copy_to "$@" store_if_missing
+}
+
+is_stored() { grep -qsxF "$2 $3" "$RUN_PATH/stored-$CLUSTER_ID-$1"; }
+
+# store PLACE SNAPSHOT
+store() { "$1" put "$FOLDER/$2" "$2" && read_back "$@"; }
+
+store_if_missing() {
+  listed=$(list_place "$1") || return
+  if echo "$listed" | grep -qxF "$2"; then read_back "$@"; else store "$@"; fi
+}
+
+list_place() { "$1" list "$CLUSTER_ID-"; }
+
+read_back() {
   "$1" get "$2" "$FOLDER/.copy" || return
   if [ "$(digest <"$FOLDER/.copy" | hex)" != "$(digest <"$FOLDER/$2" | hex)" ]; then
     "$1" drop "$2"
@@ -205,7 +202,7 @@ prune_everywhere() {
 }
 
 prune_if_stored() {
-  [ -e "$RUN_PATH/stored-$1" ] || return 0
+  [ "$1" = place_0 ] || is_stored "$@" || return 0
   why=$(prune "$1" "$3" "$now" 2>&1) || echo "$2: $(echo "$why" | tail -n 1)"
 }
 

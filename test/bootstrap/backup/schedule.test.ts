@@ -125,16 +125,33 @@ describe("the history of snapshots [needs curl and openssl]", function () {
     assert.deepEqual(host.list(backupFolder), inBucket().slice(-4));
   });
 
-  it("stays whole on a full disk without a destination, and continues once keep is lower", async () => {
+  it("gives up its oldest snapshots for a new one if there is no destination", async () => {
     const history = await withHistory({}, 5);
     fillDisk();
     pass(hour);
 
-    const refused = await host.snapshot({ every: "1h" });
-    assert.match(refused.failure, /MiB left/u);
-    assert.deepEqual(host.list(backupFolder), history);
+    const { name } = await host.snapshot({ every: "1h" });
 
-    const { name } = await host.snapshot({ every: "1h", keep: 2 });
-    assert.deepEqual(host.list(backupFolder), [history.at(-1), name]);
+    assert.deepEqual(host.list(backupFolder), [...history.slice(-3), name]);
   });
+
+  for (const method of ["PUT", "GET"]) {
+    it(`reaches a bucket at the first tick after it has stopped refusing ${method}`, async () => {
+      bucket.faults.set(method, [403, ""]);
+      const history = await withHistory({ to }, 0);
+      const readFailure = String.raw`sed 's/.*"failure":"\([^"]*\).*/\1/' /var/lib/record.json`;
+      host.standIn(
+        "kubectl",
+        `case "$*" in *apply*) cat >/var/lib/record.json ;; *failure*) ${readFailure} ;; esac`,
+      );
+      assert.deepEqual(await tick(1), [1]);
+      bucket.faults.clear();
+      // The bucket has the upload already.
+      if (method === "GET") bucket.faults.set("PUT", [403, ""]);
+
+      assert.deepEqual(await tick(1), [0]);
+
+      assert.deepEqual([inBucket(), (await host.run(readFailure)).stdout], [history, ""]);
+    });
+  }
 });

@@ -118,7 +118,9 @@ describe("the snapshots of a cluster during outages of 50 ticks", function () {
     await run("nft delete table ip outage");
     assert.deepEqual(await inBucket(), before);
     assert.deepEqual((await onHost()).slice(0, -2), before);
-    assert.deepEqual(await tick(24), []);
+    await tick(1);
+    assert.equal((await inBucket()).at(-1), (await onHost()).at(-1));
+    assert.deepEqual(await tick(23), []);
   });
 
   it("are all kept somewhere while the disk is nearly full", async () => {
