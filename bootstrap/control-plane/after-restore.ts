@@ -2,13 +2,53 @@ import { KubeApi } from "../../internal/kube/api.ts";
 import { ConfigMap, Lease, Pod } from "../../internal/kube/model/kinds.ts";
 import { ownerAnnotation } from "../api/node-settings.ts";
 import { listNodes } from "../drain/nodes.ts";
+import { ifReachable } from "../host/if-reachable.ts";
 import { snapshotKeyOf } from "../identity/recovery.ts";
-import { waitForCurrentStatus } from "../services/restarted-daemons.ts";
+import { withHostLock } from "../lease/host-lock.ts";
+import { nodeDaemonsOf, waitForSystemPods } from "../services/restarted-daemons.ts";
 import type { ControlPlaneContext } from "./context.ts";
+import { forEachWorker } from "./for-each-worker.ts";
+import { releaseLostVolumes } from "./lost-volumes.ts";
 
 const namespace = "kube-system";
 
 type Restored = Pick<ControlPlaneContext, "request" | "client" | "api" | "operation">;
+
+/** Brings the nodes and the system pods in line with the restored data, if this run is a restore. */
+export async function finishRestore(context: ControlPlaneContext): Promise<void> {
+  const { operation, client, request, snapshot } = context;
+  if (snapshot === undefined) return;
+  const isUpdate = !operation.preview;
+  const staleNodes = await removeStaleNodes(context);
+  const hasOlderCa = snapshot.key !== snapshotKeyOf(request.identity.ca.privateKey);
+  if (isUpdate && hasOlderCa) await waitForPublishedCa(context);
+  await restartKubelets(context);
+  if (isUpdate) await restartNodeDaemons(context, staleNodes);
+  await releaseLostVolumes(context);
+  if (isUpdate) await waitForSystemPods(operation, client, request.cluster);
+}
+
+/**
+ * After an outage of the API, a kubelet waits up to a minute before each attempt to watch its pods, also if the API
+ * server restarts once more in this run. A new kubelet lists them at once, and their containers keep running. The control
+ * plane hosts' kubelets have just started.
+ */
+export async function restartKubelets(context: Pick<Restored, "operation" | "request">): Promise<void> {
+  const { operation, request } = context;
+  if ((request.ahead ?? []).length === 0) return;
+  const what = "restart the kubelets of the reachable workers";
+  operation.onIntent({ host: request.cluster.name, what });
+  if (operation.preview) return;
+  await forEachWorker(context, what, async ({ pool, signal }, { host }) => {
+    if (host.connection === undefined) return;
+    const runner = pool.get(host.name, host.connection);
+    await ifReachable(runner, signal, (limited) =>
+      withHostLock(runner, limited, () =>
+        runner.run("systemctl try-restart kubelet.service", { signal: limited }),
+      ),
+    );
+  });
+}
 
 /**
  * Deletes the leader election Leases of a snapshot. Their holders are gone, and the new instances would wait for them
@@ -55,28 +95,22 @@ export async function removeStaleNodes({
 }
 
 /**
- * Restarts kube-proxy and the CNI pods on all nodes at once. A kubelet can take a minute to watch its pods again after
- * an outage of the API, and the run's wait for these pods shows that it does. They may also point at an API server that
- * is gone, so a rolling restart would protect nothing, and those that started during the restore have read the
- * snapshot's CA, which Calico never reads again. Routes and rules stay in place during the restart.
+ * Restarts kube-proxy and the CNI pods on all nodes at once. They may point at an API server that is gone, so a rolling
+ * restart would protect nothing, and those that started during the restore have read the snapshot's CA, which Calico
+ * never reads again. Routes and rules stay in place during the restart.
  */
-export async function restartNodeDaemons(
+async function restartNodeDaemons(
   context: ControlPlaneContext,
   staleNodes: readonly string[],
 ): Promise<void> {
-  const { removed = [], hosts, cluster, identity } = context.request;
+  const { removed = [], hosts, cluster } = context.request;
   const gone = [...removed.map(({ nodeName }) => nodeName), ...staleNodes];
-  const hasOlderCa = context.snapshot?.key !== snapshotKeyOf(identity.ca.privateKey);
-  if (hasOlderCa) await waitForPublishedCa(context);
   const api = new KubeApi(context.client, context.operation.signal);
   for (const nodeName of gone) {
     if (hosts.some((host) => host.nodeName === nodeName)) continue;
     await api.deleteAll(Pod, { namespace, fields: { "spec.nodeName": nodeName }, gracePeriodSeconds: 0 });
   }
-  const apps = cluster.network.cni === "none" ? "kube-proxy" : "kube-proxy,canal";
-  const labelSelector = `k8s-app in (${apps})`;
-  await api.deleteAll(Pod, { namespace, labels: labelSelector });
-  await waitForCurrentStatus(context.operation, context.client, { cluster: cluster.name, labelSelector });
+  await api.deleteAll(Pod, nodeDaemonsOf(cluster));
 }
 
 /** Pods get the CA from a ConfigMap, which the controller manager corrects once it runs. */

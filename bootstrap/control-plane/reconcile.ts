@@ -21,8 +21,7 @@ import { warnAboutBackups, warnAboutDestinations } from "./backup-warning.ts";
 import { queryMembers } from "./wait-for-quorum.ts";
 import { deferSkippedHosts } from "./skipped-hosts.ts";
 import { WorkAhead } from "./work-ahead.ts";
-import { deleteLeaderLeases, removeStaleNodes, restartNodeDaemons } from "./after-restore.ts";
-import { releaseLostVolumes } from "./lost-volumes.ts";
+import { deleteLeaderLeases, finishRestore } from "./after-restore.ts";
 
 /** Blank hosts, and all hosts while the API is down, are changed in parallel. A control plane has at most five. */
 const maxConcurrency = 5;
@@ -107,13 +106,6 @@ function repairMembers(context: ControlPlaneContext, { drifted }: Run): Promise<
 /** An API that was down is back once its hosts are repaired. */
 async function storeConfig(context: ControlPlaneContext, { drifted }: Run): Promise<void> {
   if (context.isApiAvailable || drifted.length > 0) await updateKubeadmConfig(context);
-}
-
-async function finishRestore(context: ControlPlaneContext): Promise<void> {
-  if (context.snapshot === undefined) return;
-  const staleNodes = await removeStaleNodes(context);
-  if (!context.operation.preview) await restartNodeDaemons(context, staleNodes);
-  await releaseLostVolumes(context);
 }
 
 /**

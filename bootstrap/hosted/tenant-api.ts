@@ -8,7 +8,7 @@ import { nameOf } from "../../internal/kube/model/object.ts";
 import type { RetryPolicy } from "../../internal/kube/retry-policy.ts";
 import { waitFor } from "../../internal/waiting/wait.ts";
 import { clusterApi, updateRetries } from "../api/cluster-api.ts";
-import { deleteLeaderLeases, removeStaleNodes } from "../control-plane/after-restore.ts";
+import { deleteLeaderLeases, removeStaleNodes, restartKubelets } from "../control-plane/after-restore.ts";
 import { releaseLostVolumes } from "../control-plane/lost-volumes.ts";
 import type { Operation } from "../host/operation.ts";
 import { mintKubeconfig } from "../identity/identity.ts";
@@ -32,6 +32,7 @@ export async function prepareApi(
   const { signal, preview } = operation;
   if (preview && (!wasServing || restore !== undefined || cluster.endpoint.host === unknownEndpoint)) {
     operation.onIntent({ host: cluster.name, what: "let workers join with kubeadm" });
+    if (restore !== undefined) await restartKubelets({ operation, request });
     return;
   }
   const prepare = async (client: KubeClient): Promise<void> => {
@@ -50,6 +51,7 @@ export async function prepareApi(
     const context = { operation, request, client, api: clusterApi(client, signal) };
     await deleteLeaderLeases(context);
     await removeStaleNodes(context);
+    await restartKubelets(context);
     await releaseLostVolumes(context);
   };
   await withApi(request, prepare, updateRetries(operation, cluster.name)).catch((error: unknown) => {

@@ -87,5 +87,16 @@ async function run(
   const unattended = args.yes && !args.preview ? ["--skip-preview"] : [];
   // The program's other clusters are not in the stack either, and are refused until they are adopted or restored.
   if (unattended.length > 0 && order.recoversIdentity === true) unattended.push("--continue-on-error");
-  return openPulumi().run([...updateCommand(args), ...stackFlags, ...unattended]);
+  const exitCode = await openPulumi().run([...updateCommand(args), ...stackFlags, ...unattended]);
+  // Pulumi reads the apps before the restore, and then skips those that look unchanged. An empty stack applies them all.
+  if (exitCode === 0 && !args.preview && order.recoversIdentity !== true)
+    process.stderr.write(rewoundAppsWarning(order.cluster, stackFlags));
+  return exitCode;
+}
+
+function rewoundAppsWarning(cluster: string, stackFlags: readonly string[]): string {
+  const update = ["pulumi up --refresh", ...stackFlags].join(" ");
+  return `Warning: cluster "${cluster}" is restored, but its apps and add-ons are back at the releases in the snapshot, unless this run updated them.
+  To deploy the releases that the program declares, run \`${update}\`
+`;
 }

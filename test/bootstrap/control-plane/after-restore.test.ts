@@ -1,10 +1,12 @@
 import assert from "node:assert/strict";
 import { ownerAnnotation } from "../../../bootstrap/api/node-settings.ts";
-import { removeStaleNodes, restartNodeDaemons } from "../../../bootstrap/control-plane/after-restore.ts";
+import { finishRestore, removeStaleNodes } from "../../../bootstrap/control-plane/after-restore.ts";
 import type { ControlPlaneContext } from "../../../bootstrap/control-plane/context.ts";
 import { snapshotKeyOf } from "../../../bootstrap/identity/recovery.ts";
+import { KeelsonError } from "../../../internal/errors.ts";
 import { withTimeoutScale } from "../../../internal/waiting/timeout-scale.ts";
 import { cluster, identity, operationOn } from "../../support/bootstrap/bootstrap.ts";
+import { SimulatedHost } from "../../support/bootstrap/simulated-host.ts";
 
 /** The Nodes that are deleted from a snapshot with cp0, cp1, w1, w2 and a Node that somebody else joined. */
 async function deleted(request: object): Promise<readonly string[]> {
@@ -38,8 +40,16 @@ describe("the Nodes of a restored snapshot", () => {
 
 describe("kube-proxy and the CNI after a restore on the same hosts", () => {
   /** What is asked of an API server that publishes the current CA from the second look on. */
-  async function requests(caPrivateKey: string): Promise<readonly string[]> {
+  async function requests(caPrivateKey: string, preview = false): Promise<readonly string[]> {
     const asked: string[] = [];
+    const workers = [
+      new SimulatedHost("dead").when([
+        /^/,
+        () => Promise.reject(new KeelsonError("KEELSON_HOST_UNREACHABLE", "off")),
+      ]),
+      new SimulatedHost("w1").when([/restart kubelet/, () => String(asked.push("restart w1's kubelet"))]),
+    ];
+    const ahead = workers.map(({ host: name }) => ({ name, nodeName: name, connection: { address: name } }));
     const client = {
       find: () => {
         const isCurrent = asked.push("read the CA") > 1;
@@ -52,90 +62,122 @@ describe("kube-proxy and the CNI after a restore on the same hosts", () => {
         return Promise.resolve({ items: [] });
       },
     };
-    const [request, snapshot] = [{ cluster, identity, hosts: [] }, { key: snapshotKeyOf(caPrivateKey) }];
-    await restartNodeDaemons(
-      { ...operationOn([]), request, snapshot, client } as unknown as ControlPlaneContext,
-      [],
-    );
+    const [request, snapshot] = [
+      { cluster, identity, hosts: [], ahead },
+      { key: snapshotKeyOf(caPrivateKey) },
+    ];
+    await finishRestore({
+      ...operationOn(workers, { preview }),
+      request,
+      snapshot,
+      client,
+    } as unknown as ControlPlaneContext);
     return asked;
   }
 
-  it("restart, which shows that each kubelet acts on its pods", async () => {
-    assert.deepEqual(await requests(identity.ca.privateKey), ["DELETE k8s-app in (kube-proxy,canal)"]);
+  it("are left alone by a preview, as the kubelets are", async () => {
+    assert.deepEqual(await requests("an earlier key", true), []);
+  });
+
+  it("restart after the kubelets of the reachable workers", async () => {
+    assert.deepEqual(await requests(identity.ca.privateKey), [
+      "restart w1's kubelet",
+      "DELETE k8s-app in (kube-proxy,canal)",
+    ]);
   });
 
   it("restart once the current CA is published, if the snapshot has an earlier one", async () => {
     assert.deepEqual(await requests("an earlier key"), [
       "read the CA",
       "read the CA",
+      "restart w1's kubelet",
       "DELETE k8s-app in (kube-proxy,canal)",
     ]);
   });
 });
 
-describe("kube-proxy and the CNI after a restore that dropped a host", () => {
-  const pod = (node: string, { ready = true, terminating = false } = {}): object => ({
+describe("the system pods after a restore", () => {
+  const pod = (name: string, nodeName?: string, state = "ready") => ({
     metadata: {
-      name: `canal-${node}`,
-      labels: { "k8s-app": "canal" },
-      ...(terminating && { deletionTimestamp: "2026-01-01T00:00:00Z" }),
+      name,
+      namespace: "kube-system",
+      labels: { "k8s-app": name.startsWith("dns") ? "kube-dns" : "canal" },
+      ...(state === "terminating" && { deletionTimestamp: "2026-01-01T00:00:00Z" }),
     },
-    spec: { nodeName: node },
-    status: { conditions: [{ type: "Ready", status: ready ? "True" : "False" }] },
+    spec: { nodeName },
+    status: { conditions: [{ type: "Ready", status: state === "unready" ? "False" : "True" }] },
   });
   const nodes = Object.entries({ cp1: "True", w1: "True", dead: "Unknown" }).map(([name, status]) => ({
     metadata: { name },
     status: { conditions: [{ type: "Ready", status }] },
   }));
-  const starting = { pods: [pod("cp1", { ready: false }), pod("w1", { ready: false })], numberReady: 0 };
+  const canal = { metadata: { name: "canal" }, status: { desiredNumberScheduled: 3, numberReady: 3 } };
+  const onCp1 = [pod("canal-a", "cp1"), pod("dns-a", "cp1")];
+  const healthy = [...onCp1, pod("canal-b", "w1")];
 
-  /** Restarts the pods against an API server that goes through these states, one per poll, and stays in the last. */
-  async function restart(...states: readonly { pods: readonly object[]; numberReady: number }[]) {
-    let polls = 0;
-    const warnings: string[] = [];
-    const itemsOf = (path: string): readonly object[] => {
-      if (path.endsWith("/pods")) polls += 1;
-      const { pods, numberReady } = states[Math.min(polls, states.length) - 1]!;
-      if (path.endsWith("/daemonsets")) return [{ metadata: { name: "canal" }, status: { numberReady } }];
-      return path.endsWith("/pods") ? pods : nodes;
+  /** Finishes a restore against an API server that goes through these states, one per poll, and stays in the last. */
+  async function restore(...states: readonly (typeof healthy)[]) {
+    const seen = { polls: 0, warnings: [] as string[], replaced: [] as string[] };
+    const itemsOf = (path: string, selector = ""): readonly object[] => {
+      if (path.endsWith("/daemonsets")) return [canal];
+      if (path.endsWith("/nodes")) return nodes;
+      if (selector.includes("canal")) seen.polls += 1;
+      const pods = states[Math.min(seen.polls, states.length) - 1]!;
+      return pods.filter(({ metadata }) => selector.includes(metadata.labels["k8s-app"]));
     };
     const context = {
-      operation: {
-        ...operationOn([]).operation,
-        onWarning: ({ message }: { message: string }) => warnings.push(message),
-      },
+      ...operationOn([], { onWarning: ({ message }) => void seen.warnings.push(message) }),
       request: { cluster, identity, hosts: [] },
       snapshot: { key: snapshotKeyOf(identity.ca.privateKey) },
       client: {
-        request: ({ method, path }: { method?: string; path: string }) =>
-          Promise.resolve({ items: method === "DELETE" ? [] : itemsOf(path) }),
+        request: ({
+          method,
+          path,
+          query,
+        }: {
+          method?: string;
+          path: string;
+          query?: { labelSelector?: string };
+        }) => {
+          if (method === "DELETE") seen.replaced.push(...path.split("/pods/").slice(1));
+          return Promise.resolve({ items: method === "DELETE" ? [] : itemsOf(path, query?.labelSelector) });
+        },
       },
     };
-    await restartNodeDaemons(context as unknown as ControlPlaneContext, ["cp0"]);
-    return { polls, warnings };
+    await finishRestore(context as unknown as ControlPlaneContext);
+    return seen;
   }
 
-  it("are waited for while the DaemonSet has the snapshot's status", async () => {
-    assert.deepEqual(await restart({ pods: [], numberReady: 2 }, starting), { polls: 2, warnings: [] });
+  const awaited = {
+    "the DaemonSet has the snapshot's status, but lacks a pod": onCp1,
+    "a terminating pod counts as ready": [...onCp1, pod("canal-b", "w1", "terminating")],
+    "the CNI and CoreDNS start": [...onCp1, pod("canal-b", "w1", "unready"), pod("dns-b", "w1", "unready")],
+  };
+  for (const [title, pods] of Object.entries(awaited)) {
+    it(`are waited for while ${title}`, async () => {
+      assert.deepEqual(await restore(pods, healthy), { polls: 2, warnings: [], replaced: [] });
+    });
+  }
+
+  it("are not waited for on an unreachable node, or without a node", async () => {
+    const pods = [...healthy, pod("canal-c", "dead", "terminating"), pod("dns-b", undefined, "unready")];
+
+    assert.deepEqual(await restore(pods), { polls: 1, warnings: [], replaced: [] });
   });
 
-  it("are waited for while a terminating pod counts as ready", async () => {
-    const before = { pods: [pod("cp1"), pod("w1", { terminating: true })], numberReady: 2 };
+  it("include every CoreDNS pod, and one that is not ready is replaced once", async () => {
+    const second = [pod("dns-b", "w1", "unready"), pod("dns-c", "w1", "unready"), pod("dns-c", "w1")];
 
-    assert.deepEqual(await restart(before, starting), { polls: 2, warnings: [] });
-  });
+    const seen = await restore(...second.map((each) => [...healthy, each]));
 
-  it("are not waited for on an unreachable node", async () => {
-    const pods = [pod("cp1"), pod("dead", { ready: false, terminating: true })];
-
-    assert.deepEqual(await restart({ pods, numberReady: 1 }), { polls: 1, warnings: [] });
+    assert.deepEqual(seen, { polls: 3, warnings: [], replaced: ["dns-b"] });
   });
 
   it("do not fail the restore if a pod never stops", async () => {
-    const stuck = { pods: [pod("w1", { terminating: true })], numberReady: 1 };
+    const stuck = [pod("canal-b", "w1", "terminating")];
 
-    const { warnings } = await withTimeoutScale({ timeoutScale: 0.001 }, () => restart(stuck));
+    const { warnings } = await withTimeoutScale({ timeoutScale: 0.001 }, () => restore(stuck));
 
-    assert.match(warnings.join(), /pod canal-w1 on node w1 is terminating.*keelson doctor/);
+    assert.match(warnings.join(), /pod canal-b on node w1 is terminating.*keelson doctor/);
   });
 });

@@ -26,6 +26,7 @@ export function restoreRules(facts: DeepMutable<HostFacts>, files: Map<string, B
     return "ok";
   };
   return [
+    ["systemctl try-restart kubelet.service", ""],
     ["systemctl stop kubelet.service", ""],
     [/^find \S+\/ .*\.backup/, list],
     [/^head -c \d+ \S+\.backup /, (command) => files.get(command.split(" ")[3] ?? "")?.toString() ?? ""],

@@ -128,6 +128,7 @@ export class LifecycleStory {
         cluster.stack.keelson(["restore", "ha", name, flag], cluster.settings(), undefined, env);
     const update = await this.#run(restore("--preview"), restore("--yes"));
     this.#secrets = secrets;
+    assert.match(update.made.output, /back at the releases in the snapshot[^]*pulumi up --refresh/);
     // A restore brings back the snapshot's release, and the next update applies the program's.
     if (release !== cluster.settings().release) await this.update();
     return update;
