@@ -18,7 +18,7 @@ import { findInPodSecurity } from "./rules/pod-security-rules.ts";
 import { findInQuotas } from "./rules/quota-rules.ts";
 import { findInScale } from "./rules/scale-rules.ts";
 import { findInSizes } from "./rules/size-rules.ts";
-import { findInBackups } from "./rules/backup-rules.ts";
+import { findInBackups, findInBackupUsers } from "./rules/backup-rules.ts";
 import { findInVolumes } from "./rules/volume-rules.ts";
 import { workloadsIn } from "../capacity/workloads.ts";
 
@@ -50,6 +50,7 @@ const objectRules = [
   findInPodSecurity,
   findInVolumes,
   findInBackups,
+  findInBackupUsers,
   findInScale,
   findInInjected,
   findInLimits,

@@ -81,6 +81,7 @@ export const findingCodes = {
   "variable-unset": "warning",
   "file-as-directory": "warning",
   "root-refused": "warning",
+  "backup-user-differs": "warning",
   "large-object": "warning",
   "dollar-escape": "warning",
 } as const;
@@ -167,6 +168,7 @@ const suppressible = [
   "variable-unset",
   "file-as-directory",
   "root-refused",
+  "backup-user-differs",
   "large-object",
   "dollar-escape",
 ] as const satisfies readonly FindingCode[];

@@ -17,7 +17,7 @@ import { podSecurityViolations } from "../../constructs/checks/rules/pod-securit
 import { render, type Rendering } from "../../constructs/testing/index.ts";
 import { digest } from "../../constructs/values/digest.ts";
 import { at, listAt, type Part } from "../../constructs/values/manifest-fields.ts";
-import { restoreScript } from "../../constructs/workloads/volume-backup/scripts.ts";
+import { requireBackupScript, restoreScript } from "../../constructs/workloads/volume-backup/scripts.ts";
 import { runCommand, succeed } from "../support/harness/command.ts";
 
 const image = "ghcr.io/acme/shop:1.4.2";
@@ -191,7 +191,26 @@ describe("the restore of a Volume", () => {
 
   it("keeps its script, because a change restarts the apps that have it", () => {
     assert.equal(digest(restoreScript()), "a863c9c3");
+    assert.equal(digest(requireBackupScript()), "4524ebb3");
   });
+});
+
+describe("the user of a backup", () => {
+  for (const [user, warnings] of [
+    [1000, 2],
+    [999, 0],
+    ["root", 0],
+  ] as const) {
+    it(`gets ${warnings === 0 ? "no" : "a"} warning if it is ${user}, and the app's is 999`, () => {
+      const { findings } = render((chart) => {
+        database(chart, { backup: { ...bucket, user } });
+        const volume = new Volume(chart, "uploads", { size: "1Gi", backup: { ...bucket, user } });
+        new Worker(chart, "app", { image, user: 999, volumes: { files: { path: "/files", volume } } });
+      });
+
+      assert.equal(findings.filter(({ code }) => code === "backup-user-differs").length, warnings);
+    });
+  }
 });
 
 describe("the folders of backups", () => {

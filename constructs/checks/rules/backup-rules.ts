@@ -2,7 +2,7 @@ import type { Workload } from "../../capacity/workloads.ts";
 import { findAt } from "../../core/exceptions.ts";
 import type { Finding } from "../../core/finding.ts";
 import type { Rendered } from "../../core/rendered.ts";
-import { listAt, textAt } from "../../values/manifest-fields.ts";
+import { listAt, numberAt, textAt } from "../../values/manifest-fields.ts";
 
 /** Reports volumes whose backups go to the same repository. A new one would be restored with the other's files. */
 export function findInBackups(
@@ -20,6 +20,41 @@ export function findInBackups(
       fix: "Give each volume a backup.folder of its own",
     });
   });
+}
+
+/** Reports backups that run as another user than the app. A user that only the app's image names may be the right one. */
+export function findInBackupUsers(
+  _rendered: readonly Rendered[],
+  workloads: readonly Workload[],
+): readonly Finding[] {
+  const jobs = workloads.filter((each) => repositoriesOf(each).length > 0);
+  return jobs.flatMap((job) => {
+    const own = writersIn(job);
+    const user = own[0]?.user;
+    const writers = workloads
+      .filter((each) => each.namespace === job.namespace && !jobs.includes(each))
+      .flatMap(writersIn)
+      .filter(({ claim }) => own.some((each) => each.claim === claim));
+    if (!user || writers.length === 0 || writers.some((each) => (each.user ?? user) === user)) return [];
+    return findAt(job.rendered.object, "backup-user-differs", "backup.user", {
+      message: `the backup runs as user ${user}, but the app writes its files as user ${String(writers[0]?.user)}`,
+      fix: 'Set backup.user to the app\'s user, or to "root" if the files have several owners',
+    });
+  });
+}
+
+/** Who can write to which claim. A StatefulSet's first pod stands for all. */
+function writersIn({ name, pod }: Workload): readonly { claim: string; user: number | undefined }[] {
+  return listAt(pod, "containers").flatMap((container) =>
+    listAt(container, "volumeMounts").flatMap((mount) => {
+      const volume = listAt(pod, "volumes").find((each) => each["name"] === mount["name"]);
+      const claim = volume
+        ? textAt(volume, "persistentVolumeClaim", "claimName")
+        : `${textAt(mount, "name")}-${name}-0`;
+      const user = numberAt(container, "securityContext", "runAsUser");
+      return claim === "" || mount["readOnly"] === true ? [] : [{ claim, user }];
+    }),
+  );
 }
 
 /** Follows `open_volume` in volume-backup/repository.sh. */

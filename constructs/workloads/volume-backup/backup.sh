@@ -42,13 +42,23 @@ back_up() {
 take_snapshot() {
   result=0
   for path in lost+found $record $staging "$@"; do echo "$PWD/$path"; done |
-    restic backup --tag keelson --host "$id" --exclude-file /dev/stdin . || result=$?
+    with_messages restic backup --tag keelson --host "$id" --exclude-file /dev/stdin . || result=$?
   [ $result = 3 ] || return $result
+  if have_only_vanished; then
+    echo "The files above were renamed or deleted during the backup, which has all other files"
+    return
+  fi
   # restic has stored a snapshot without these files, which a restore would take for the latest backup.
   latest=$(latest_own)
   restic forget "$latest"
   fail "restic could not read the files above" \
     "Set backup.user to their owner or to \"root\", or list them in backup.exclude"
+}
+
+# restic has one exit code for files that it may not read and for those that are gone when their turn comes.
+have_only_vanished() {
+  errors=$(grep '^error: ' "$messages") &&
+    [ "$(printf '%s\n' "$errors" | grep -cv ': no such file or directory$')" = 0 ]
 }
 
 latest_own() {

@@ -8,3 +8,7 @@ export function backupScript(): string {
 export function restoreScript(): string {
   return shellFile(import.meta.url, "./restore.sh").script();
 }
+
+export function requireBackupScript(): string {
+  return shellFile(import.meta.url, "./require-backup.sh").script();
+}

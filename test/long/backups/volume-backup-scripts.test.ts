@@ -11,6 +11,7 @@ import { at, listAt } from "../../../constructs/values/manifest-fields.ts";
 import { type Artifact, localTarget } from "../../../internal/toolchain/artifact.ts";
 import { resolveArtifact } from "../../../internal/toolchain/resolve.ts";
 import { settings } from "../../../internal/toolchain/settings.ts";
+import { restoreAfter } from "../../support/engine/restore-history.ts";
 import { type CommandResult, type Intervention, runCommand, succeed } from "../../support/harness/command.ts";
 import { skipBecause } from "../../support/harness/skip.ts";
 import { type S3Server, startS3Server } from "../../support/s3/s3-server.ts";
@@ -351,6 +352,51 @@ for (const restic of [resticArtifact(), oldestRestic])
       succeed(await restore(target, {}, { user: "root" }));
 
       assert.equal(await listing(target), await listing(volume));
+    });
+
+    it("does not start empty after its location has changed, but accepts backups and files there", async () => {
+      const moved = await restoreAfter([{ backup: { ...backup, folder: "former" } }, { backup }]);
+      const [used, empty] = [await volumeWith("echo a >file"), await volumeWith()];
+
+      assertRefused(await run(empty, moved), /no backup, but .* backed up to \S+\/backups\/shop\/former/);
+      // This creates a repository without backups.
+      succeed(await backUp(empty));
+      assertRefused(await run(empty, moved), /no backup, but/);
+
+      succeed(await run(used, moved));
+      succeed(await backUp(used));
+      succeed(await run(empty, moved));
+      assert.equal(await text(empty), "a\n");
+    });
+
+    /** Has restic read two large files first, and runs a command while the file "c.part" waits for its turn. */
+    async function busyVolume(meanwhile: string): Promise<string> {
+      const volume = await volumeWith("truncate -s 200M a b; echo a >file; echo b >c.part");
+      const watching = `#!/bin/sh
+        [ "$1" = backup ] || exec ${root}/bin/restic "$@"
+        (until ls -l /proc/$$/fd | grep -q c.part; do kill -0 $$ || exit; done; ${meanwhile}) 2>/dev/null &
+        exec ${root}/bin/restic "$@"`;
+      await writeFile(join(volume, "../tmp/restic"), watching, { mode: 0o755 });
+      return volume;
+    }
+
+    it("keeps a backup during which a file was renamed", async () => {
+      const [volume, target] = [await busyVolume("mv c.part c.jpg"), await volumeWith()];
+
+      assert.match(succeed(await backUp(volume)).output, /c\.part: no such file/);
+
+      succeed(await restore(target, {}));
+      assert.equal(await text(target), "a\n");
+    });
+
+    it("takes the next backup after one that was cut short, and left its lock", async () => {
+      const volume = await busyVolume("kill -9 $$");
+      assert.notEqual((await backUp(volume)).exitCode, 0);
+      await sh(volume, "rm a b ../tmp/restic");
+
+      succeed(await backUp(volume));
+
+      assert.equal(await countBackups(volume), 1);
     });
 
     it("fails for files that it cannot read, or whose owner it cannot restore", async () => {

@@ -15,6 +15,7 @@ import { crdDependencies } from "../../../cluster/cluster.ts";
 import { outlivesCluster } from "../../../cluster/traits.ts";
 import { promiseOf } from "../../../pulumi-internals/promise-of.ts";
 import { accessInput, inventoryFor } from "../../../guard/access.ts";
+import { type BackupLocation, guardRestores } from "../../../guard/backup-locations.ts";
 import { reportSet } from "../../../guard/migration.ts";
 import { aliasOf, registerGuard } from "../../../guard/deletion-guard.ts";
 import type { AppliedSetInputs } from "../../../provider/apps/set-properties.ts";
@@ -41,6 +42,8 @@ export interface RegisteredSet {
   readonly offer: pulumi.Output<ClusterOffer>;
   /** Resolves once the guard has accepted the set. @default - the cluster has no set */
   readonly compared?: Promise<void>;
+  /** Resolves after the set, so that a first release with a wrong location can be corrected. @default - it has none */
+  readonly locations?: pulumi.Output<readonly BackupLocation[]> | undefined;
 }
 
 /** Registers an app on its cluster as one resource. Without a lock file, its objects are an input of that resource. */
@@ -48,11 +51,11 @@ export function registerSet(
   rendered: RenderedApp,
   { store, isOffered, releases, options }: SetRegistration,
 ): RegisteredSet {
-  const { workload, namespace, cluster, plan, late } = rendered;
+  const { workload, namespace, cluster, plan } = rendered;
   const { health = [] } = options;
   parse(list(healthRuleSchema), health, `read set.health of workload "${workload}"`);
   const objects = annotateObjects(plan, health);
-  const filled = pulumi.output(late.fill(objects) as object) as pulumi.Output<readonly KubeObject[]>;
+  const { filled, locations } = guardRestores({ ...rendered, objects });
   // The digest is not a secret, because it is computed over encrypted values. A default digestKey alone may be guessable.
   const release = pulumi.unsecret(
     isOffered
@@ -81,7 +84,12 @@ export function registerSet(
   void reportSet(rendered.parent, args);
   const { set, compared } = registerGuarded({ ...rendered, objects }, args);
   Members.current().addAppUpdate(cluster.name, set);
-  return { services: servicesOf(objects, set, rendered), offer, compared };
+  return {
+    services: servicesOf(objects, set, rendered),
+    offer,
+    compared,
+    locations: locations && set.urn.apply(() => locations),
+  };
 }
 
 /** The settings that all clusters of a workload share. */

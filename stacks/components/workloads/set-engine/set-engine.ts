@@ -69,9 +69,13 @@ function open(name: string, { set, allowRemoval, wait, formerNames }: EngineOpti
       const offered = recordOffers(name, wanted, waves, settings);
       // A refused change of the engine must not replace the outputs in which the other engine records its Jobs.
       const accepted = Promise.all(sets.flatMap(({ compared }) => compared ?? []));
+      const locations = sets.flatMap((each) => (each.locations ? [each.locations] : []));
       return {
         services: Object.fromEntries(sets.map(({ cluster, services }) => [cluster.name, services])),
-        outputs: { offered: accepted.then(() => offered) },
+        outputs: {
+          offered: accepted.then(() => offered),
+          ...(locations.length > 0 && { backupLocations: pulumi.all(locations).apply((all) => all.flat()) }),
+        },
       };
     },
   };

@@ -1,0 +1,121 @@
+// `restore: "whenEmpty"` cannot tell a mistyped location from a new one. So a Workload's outputs record where each such
+// volume was first backed up, and a volume whose location differs does not start empty. Other pods are left as they are.
+import * as pulumi from "@pulumi/pulumi";
+import { podPartsOf } from "../../constructs/values/manifest-fields.ts";
+import { requireBackupScript, restoreScript } from "../../constructs/workloads/volume-backup/scripts.ts";
+import { at, listAt, numberAt, type Part, textAt } from "../../internal/kube/model/manifest-fields.ts";
+import { keyOf } from "../../internal/kube/model/object-id.ts";
+import type { KubeObject } from "../../internal/kube/model/object.ts";
+import { stateBeforeRun } from "../sdk/stack-facts.ts";
+import type { AppDeclaration } from "./program-run.ts";
+
+/** An entry of a Workload's output `backupLocations`. */
+export interface BackupLocation {
+  readonly cluster: string;
+  /** `<namespace>/<name>`, without the ordinal of a StatefulSet's pod. */
+  readonly claim: string;
+  /** Where workloads mount it, which identifies a Volume that was renamed. */
+  readonly mounts: readonly string[];
+  readonly location: string;
+  /** For a StatefulSet's own volume: how many pods used this location. */
+  readonly pods?: number;
+}
+
+interface Guarded {
+  readonly objects: readonly KubeObject[];
+  readonly locations: readonly BackupLocation[];
+}
+
+/** Returns an app's objects with that protection, and the locations to record if it has such volumes. */
+export function guardRestores({
+  objects,
+  late,
+  cluster,
+  parent,
+}: Pick<AppDeclaration, "objects" | "late" | "cluster" | "parent">): {
+  readonly filled: pulumi.Output<readonly KubeObject[]>;
+  readonly locations?: pulumi.Output<readonly BackupLocation[]>;
+} {
+  const filled = pulumi.output(late.fill(objects) as object) as pulumi.Output<readonly KubeObject[]>;
+  if (objects.flatMap(restoresIn).length === 0) return { filled };
+  const guarded = filled.apply((known) => compareLocations(structuredClone(known), cluster.name, parent));
+  return {
+    filled: guarded.apply((each) => each.objects),
+    // A pod's variable has a secret only by reference.
+    locations: pulumi.unsecret(guarded.apply((each) => each.locations)),
+  };
+}
+
+async function compareLocations(
+  objects: readonly KubeObject[],
+  cluster: string,
+  row: pulumi.Resource,
+): Promise<Guarded> {
+  const recorded = (await stateBeforeRun())
+    .filter(({ type }) => type === "keelson:index:Workload")
+    .flatMap(({ outputs }) => (outputs["backupLocations"] ?? []) as readonly BackupLocation[])
+    .filter((each) => each.cluster === cluster);
+  const locations: BackupLocation[] = [];
+  for (const [claim, restores] of Map.groupBy(objects.flatMap(restoresIn), (each) => each.claim)) {
+    const [{ source }] = restores as [Restore];
+    const mounts = restores.map(({ mount }) => mount);
+    const former =
+      recorded.find((each) => each.claim === claim) ??
+      recorded.find((each) => each.mounts.some((mount) => mounts.includes(mount)));
+    if (former === undefined) {
+      const message = `If volume "${claim}" on cluster "${cluster}" is new, it starts empty unless ${source.location} has a backup`;
+      await pulumi.log.info(message, row);
+    }
+    const hasMoved = former !== undefined && former.location !== source.location;
+    if (hasMoved) for (const { container } of restores) requireBackup(container, former);
+    locations.push({ ...(hasMoved ? former : source), cluster, claim, mounts });
+  }
+  return { objects, locations };
+}
+
+function requireBackup(container: Part, { location, pods }: BackupLocation): void {
+  Object.assign(container, {
+    command: ["sh", "-c", requireBackupScript() + restoreScript(), "sh"],
+    env: [
+      ...listAt(container, "env"),
+      { name: "FORMER_LOCATION", value: location },
+      ...(pods === undefined ? [] : [{ name: "FORMER_PODS", value: String(pods) }]),
+    ],
+  });
+}
+
+/** An init container that fills an empty volume. */
+interface Restore {
+  readonly container: Part;
+  readonly claim: string;
+  readonly mount: string;
+  readonly source: Pick<BackupLocation, "location" | "pods">;
+}
+
+function restoresIn(object: KubeObject): readonly Restore[] {
+  return podPartsOf(object).flatMap(({ spec }) =>
+    listAt(spec, "initContainers")
+      .filter((each) => variable(each, "WHEN_EMPTY") === "true" && variable(each, "RESTIC_CACHE_DIR") !== "")
+      .map((container) => restoreOf(object, spec, container)),
+  );
+}
+
+function restoreOf(object: KubeObject, pod: Part, container: Part): Restore {
+  const { name, namespace = "" } = object.metadata;
+  const volume = variable(container, "VOLUME");
+  const mounted = listAt(pod, "volumes").find((each) => at(each, "name") === volume);
+  const location = ["ENDPOINT", "BUCKET_URL", "FOLDER"]
+    .map((part) => variable(container, part).replaceAll(/^s3:\/\/|\/$/gu, ""))
+    .join("/");
+  return {
+    container,
+    claim: `${namespace}/${mounted ? textAt(mounted, "persistentVolumeClaim", "claimName") : `${volume}-${name}`}`,
+    mount: `${keyOf(object)} ${volume}`,
+    source: { location, ...(!mounted && { pods: numberAt(object, "spec", "replicas") ?? 1 }) },
+  };
+}
+
+function variable(container: Part, name: string): string {
+  const entry = listAt(container, "env").find((each) => each["name"] === name);
+  return textAt(entry, "value");
+}
