@@ -6,6 +6,7 @@ import { referenceProblem } from "../../../delivery/store/open-store.ts";
 import { pickDefined } from "../../../internal/validation/pick-defined.ts";
 import { flag, list, number, oneOf, refine, text } from "../../../internal/validation/schema.ts";
 import { removeUnlessGone, onCluster, ownerOf } from "../apps/app-cluster.ts";
+import { isDrivenByFleet } from "../backend/watched-clusters.ts";
 import type { Call, Resource } from "../core/resource.ts";
 import { dnsLabel, nonEmptyText, resourceInputs } from "../core/schemas.ts";
 import { skippedDeleteHooks } from "../core/skipped-hooks.ts";
@@ -138,6 +139,8 @@ async function removeSet(call: Call, prior: PriorSet): Promise<void> {
       owner,
       allowRemoval: inputs.allowRemoval === true || goesWithCluster(call, prior),
       keepData: true,
+      // A fleet rolls back a first release by removing it, which must not stop its migration.
+      waitForJobs: isDrivenByFleet(),
       deployed: () => deployedReleases(call, prior),
       // A set that is replaced moves to another namespace or cluster.
       skipDeleteHooks:

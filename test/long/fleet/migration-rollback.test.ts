@@ -31,8 +31,12 @@ describeLong("keelson fleet up, with real PostgreSQL, Alembic and controllers", 
 
   after(async () => {
     prometheus.stop();
-    await cluster.stop().finally(() => shop.stop());
-    await fleet.close();
+    try {
+      await cluster.stop();
+    } finally {
+      await shop.stop();
+      await fleet.close();
+    }
   });
 
   function release(version: string): Promise<CommandResult> {
