@@ -36,6 +36,8 @@ export class AwaitedObjects implements WaitObserver {
     this.#steps = steps.filter((step) => !isFinished(step));
     this.#checksOnce = isRetry;
     const isUnrecorded = isRetry && hasUnrecordedChanges(seen);
+    // A restriction that the release deletes may be the cause of any ill health.
+    const isLeftOut = (live: KubeObject): boolean => isDegraded(live) && restrictions.length === 0;
     const hasChanges = this.#steps.some(isChanged);
     for (const step of this.#steps) {
       const { live, wanted } = step;
@@ -45,8 +47,7 @@ export class AwaitedObjects implements WaitObserver {
         // What has no spec is ready as soon as it exists.
         if ("spec" in wanted.object) this.#unverified.set(id, "changed");
       } else if (recorded === undefined) {
-        // A restriction that the release deletes may be the cause.
-        if (isDegraded(live) && restrictions.length === 0) this.#degraded.set(wanted.key, live);
+        if (isLeftOut(live)) this.#degraded.set(wanted.key, live);
       } else if (!hasChanges || statusOf(live).status !== "Current") {
         // An apply without changes leaves the inventory as it is.
         this.#unverified.set(id, recorded);

@@ -20,7 +20,7 @@ import { late, lateSecret } from "../../sdk/late.ts";
 import { trackBgpSessions } from "./bgp-sessions.ts";
 import type { PlatformArgs } from "./platform-args.ts";
 import { Workload, type WorkloadArgs } from "../workloads/workload.ts";
-import { isStoredSet, releaseAfter } from "../workloads/set-engine/node-dependencies.ts";
+import { nodesIfNew, releaseAfter } from "../workloads/set-engine/node-dependencies.ts";
 import { defaultEngine, engineNamed } from "../workloads/choose-engine.ts";
 
 /** Addresses and CIDR blocks that the load balancer must not use, by a description of their user. */
@@ -129,12 +129,8 @@ export function deployAddOns(
       ...(wait !== undefined && !engine.usesClusterProvider && { wait }),
     };
     // Without a wait for the nodes, both gateway proxies would be scheduled on the first node that is ready.
-    const isFirstRelease =
-      nodes.length > 0 &&
-      !engine.usesClusterProvider &&
-      !isStoredSet(`${cluster.name}/${cluster.name}-${name}`);
     const dependsOn = [
-      ...(isFirstRelease ? nodes : []),
+      ...(engine.usesClusterProvider ? [] : nodesIfNew(`${cluster.name}/${cluster.name}-${name}`, nodes)),
       ...(plan.dependsOn ?? []).flatMap((other) => workloads.get(other) ?? []),
     ];
     const workload = new Workload(`${cluster.name}-${name}`, args, { parent, dependsOn });

@@ -10,15 +10,20 @@ import { stateBeforeRun } from "../../../sdk/stack-facts.ts";
 const setType = "keelson:index:AppliedSet";
 const addOnNodes = new WeakMap<pulumi.Resource, readonly pulumi.Resource[]>();
 
-/** Whether the state has the set `<cluster>/<workload>`. */
-export function isStoredSet(label: string): boolean {
-  return readStackStateSync().some(({ type, name }) => type === setType && name === label);
+/** These nodes, unless the state has the set `<cluster>/<workload>`. */
+export function nodesIfNew(
+  label: string,
+  nodes: readonly pulumi.Resource[] = [],
+): readonly pulumi.Resource[] {
+  // Reading the state starts a process.
+  if (nodes.length === 0) return [];
+  return readStackStateSync().some(({ type, name }) => type === setType && name === label) ? [] : nodes;
 }
 
 /** A new set that waits for its pods could keep nodes from joining, as with `--parallel 1`, so it comes after those. */
 export function joiningNodes(cluster: Cluster, label: string): readonly pulumi.Resource[] {
-  const { nodes } = traitsOf(cluster);
-  if (nodes === undefined || isStoredSet(label)) return [];
+  const nodes = nodesIfNew(label, traitsOf(cluster).nodes);
+  if (nodes.length === 0) return [];
   const joined = readStackStateSync().filter(
     ({ outputs }) => outputs["unfinished"] === undefined || outputs["joined"] !== undefined,
   );

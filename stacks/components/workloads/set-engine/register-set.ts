@@ -133,7 +133,7 @@ function registerGuarded(
     {
       parent,
       ...rendered.timeouts,
-      dependsOn: nodes.then<pulumi.Resource[], never>((more) => [...dependencies, ...more]),
+      dependsOn: nodes.then<pulumi.Resource[]>((more) => [...dependencies, ...more]),
       ...aliasOf(previous.then(({ before }) => before?.set?.urn)),
       ...(isDeletedWith && { deletedWith: cluster.deletedWith }),
     },
