@@ -41,7 +41,12 @@ export async function unreadyPods(
   const warnings = oldestFirst(await api.list(Event, { namespace, fields: { type: "Warning" } }));
   const found = pods.map((pod) => explain(pod, namespace, warnings));
   // Pods with a failing container come first. A pending pod is more often an effect than the cause.
-  return found.toSorted((left, right) => Number(!left.container) - Number(!right.container));
+  // An evicted pod comes last, because it stays long after its node has recovered.
+  const evicted = new Set(
+    pods.filter(({ status }) => status?.reason === "Evicted").map(({ metadata }) => metadata.name),
+  );
+  const rank = ({ name, container }: UnreadyPod): number => (evicted.has(name) ? 2 : Number(!container));
+  return found.toSorted((left, right) => rank(left) - rank(right));
 }
 
 /** Descriptions for a message of one line: a large cluster may have hundreds of such pods. */

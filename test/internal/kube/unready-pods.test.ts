@@ -21,14 +21,8 @@ describe("unreadyPods", () => {
         metadata: { name: "web" },
         status: { initContainerStatuses: [{ name: "restore-data", ...state }] },
       };
-      const answer = (path: string): Promise<object> =>
-        Promise.resolve({ items: path.includes("/pods") ? [pod] : [] });
-      const client = {
-        request: ({ path }: { path: string }) => answer(path),
-        find: answer,
-      } as unknown as BorrowedClient;
 
-      const [found] = await unreadyPods(client, {});
+      const [found] = await unreadyPods(clientWith(pod), {});
 
       assert.match(
         found?.description ?? "",
@@ -36,4 +30,28 @@ describe("unreadyPods", () => {
       );
     });
   }
+
+  it("lists a pod that was evicted earlier after one that cannot start now", async () => {
+    const containerStatuses = [{ name: "app", state: { terminated } }];
+    const client = clientWith(
+      { metadata: { name: "old" }, status: { phase: "Failed", reason: "Evicted", containerStatuses } },
+      { metadata: { name: "new" }, status: { phase: "Pending" } },
+    );
+
+    const found = await unreadyPods(client, {});
+
+    assert.deepEqual(
+      found.map(({ name }) => name),
+      ["new", "old"],
+    );
+  });
 });
+
+function clientWith(...pods: readonly object[]): BorrowedClient {
+  const answer = (path: string): Promise<object> =>
+    Promise.resolve({ items: path.includes("/pods") ? pods : [] });
+  return {
+    request: ({ path }: { path: string }) => answer(path),
+    find: answer,
+  } as unknown as BorrowedClient;
+}
