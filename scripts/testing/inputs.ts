@@ -7,8 +7,8 @@ import { git, passesFile } from "./revision.ts";
 /** This test checks the model against old code. */
 const modelTest = "test/long/pulumi/model-finds-faults.test.ts";
 
-/** The gate follows the tutorials, and the package contains the other two pages. */
-const testedPages = /^docs\/(getting-started\/|errors\.md$|findings\.md$)/;
+/** The gate follows the tutorials and the troubleshooting guide, and the package contains the other two pages. */
+const testedPages = /^docs\/(getting-started\/|guides\/troubleshooting\.md$|errors\.md$|findings\.md$)/;
 
 const manifests = ["package.json", "package-lock.json", "cli/create/package.json"];
 
