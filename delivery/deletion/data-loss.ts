@@ -17,9 +17,11 @@ export interface Loss {
   readonly data: string;
   /** `whenDeleted: "Delete"` makes it "given". "missing" requires `allowRemoval`. "retained" data is never deleted. */
   readonly consent: "given" | "missing" | "retained";
+  /** The other app that the data belongs to, which makes it "retained". @default - none is known */
+  readonly owner?: string;
 }
 
-/** Whether the same run deletes a custom resource anyway, so that deleting its CRD loses nothing. */
+/** Whether the same run deletes an object anyway, so that deleting its CRD or Namespace loses nothing. */
 export type IsLeaving = (instance: KubeObject) => boolean;
 
 const claimKind = "PersistentVolumeClaim";
@@ -27,7 +29,7 @@ const claimKind = "PersistentVolumeClaim";
 /**
  * Finds the data that would be deleted with these live objects: the PVCs and PersistentVolumes among them, PVCs in
  * their Namespaces, PVCs that they own directly or indirectly, and other apps' custom resources of their CRDs. Anything
- * that RBAC hides counts as data. Both delivery engines use this check. It only reads.
+ * that RBAC hides counts as data. It only reads.
  */
 export async function findLosses(
   session: Session,
@@ -55,9 +57,8 @@ export async function findLosses(
 export async function findLossesOf(
   session: Session,
   objects: readonly KubeObject[],
-  isLeaving?: IsLeaving,
 ): Promise<readonly Loss[]> {
-  return findLosses(session, await findAllLive(session, objects), isLeaving);
+  return findLosses(session, await findAllLive(session, objects));
 }
 
 /** Follows the cascading deletion of a group of objects. */
@@ -100,7 +101,7 @@ class Deletion {
     for (const instance of instances.filter(isNotTerminating)) {
       const chain = [instance, ...(await this.#owners.of(instance))];
       if (chain.some((each) => this.#isDeleted(each) || isLeaving(each))) continue;
-      losses.push(lossOf(crd, instance, consentOf([instance], [instance, crd])));
+      losses.push(lossOfContent(crd, instance));
     }
     return losses;
   }
@@ -136,16 +137,23 @@ function lossOf(object: KubeObject, data: KubeObject, consent: Loss["consent"]):
   return { object: keyOf(object), data: keyOf(data), consent };
 }
 
+/** The loss of an object in a Namespace or of a CRD. */
+export function lossOfContent(container: KubeObject, content: KubeObject): Loss {
+  return lossOf(container, content, consentOf([content], [content, container]));
+}
+
 function unlistedClaims(object: KubeObject): Loss {
   return unlisted(object, claimKind);
 }
 
-function unlisted(object: KubeObject, kind: string): Loss {
+/** The loss that is assumed where RBAC hides a kind. */
+export function unlisted(object: KubeObject, kind: string): Loss {
   const data = `any ${kind} that it holds (RBAC does not permit listing them)`;
   return { object: keyOf(object), data, consent: consentOf([], [object]) };
 }
 
-async function listKind(
+/** Lists the objects of a kind, which the cluster need not serve. */
+export async function listKind(
   session: Session,
   { group, kind, namespace }: { group: string; kind: string; namespace: string | undefined },
 ): Promise<readonly KubeObject[] | "forbidden"> {
@@ -153,7 +161,8 @@ async function listKind(
   return resource === undefined ? [] : session.api.list(resource, { namespace }).catch(ifForbidden);
 }
 
-function ifForbidden(error: unknown): "forbidden" {
+/** Rethrows every error but a refusal by RBAC. */
+export function ifForbidden(error: unknown): "forbidden" {
   if (hasStatus(error, 403)) return "forbidden";
   throw error;
 }
@@ -181,7 +190,7 @@ function isPersistent(claim: KubeObject): boolean {
   );
 }
 
-function isNotTerminating({ metadata }: KubeObject): boolean {
+export function isNotTerminating({ metadata }: KubeObject): boolean {
   return metadata.deletionTimestamp === undefined;
 }
 

@@ -1,5 +1,7 @@
 import type { Problem } from "../../internal/errors.ts";
-import { findLosses, type IsLeaving, type Loss } from "./data-loss.ts";
+import { partOfLabel } from "../inventory/apply-set.ts";
+import { findCascade, isContainer } from "./cascade.ts";
+import type { IsLeaving, Loss } from "./data-loss.ts";
 import { annotateFix, lossProblems } from "./describe-losses.ts";
 import type { Leftover } from "./leftovers.ts";
 import { keyOf } from "../../internal/kube/model/object-id.ts";
@@ -12,14 +14,15 @@ export interface GuardOptions {
   readonly isLeaving?: IsLeaving | undefined;
 }
 
-/** Adds to each leftover the data that would be deleted with it. One that holds retained data stays in the cluster. */
+/** Adds to each leftover what would be deleted with it. One that holds retained data or another app's objects stays. */
 export async function guardLeftovers(
   session: Session,
   leftovers: readonly Leftover[],
   options: GuardOptions = {},
 ): Promise<readonly Leftover[]> {
   const deleted = leftovers.flatMap(({ object, stays }) => (stays ? [] : [object]));
-  const found = Map.groupBy(await findLosses(session, deleted, options.isLeaving), ({ object }) => object);
+  const set = deleted[0]?.metadata.labels?.[partOfLabel];
+  const found = Map.groupBy(await findCascade(session, deleted, { ...options, set }), ({ object }) => object);
   const spares = ({ consent }: Loss): boolean =>
     consent === "retained" || (consent === "missing" && options.keepData === true);
   const guarded = leftovers.map((leftover): Leftover => {
@@ -40,10 +43,8 @@ export function removalProblems(leftovers: readonly Leftover[]): readonly Proble
     if (stays) return [];
     const problems = lossProblems(losses, { allowRemoval: false, fix: () => fix });
     const where = keyOf(object);
-    if (problems.length > 0 || allowsDeletion(object) || !containers.test(where)) return problems;
+    if (problems.length > 0 || allowsDeletion(object) || !isContainer(object)) return problems;
     const message = "it would be deleted, with everything that it contains";
     return [{ code: "KEELSON_REMOVAL_REFUSED", where, message, fix }];
   });
 }
-
-const containers = /^(Namespace|apiextensions\.k8s\.io\/CustomResourceDefinition) /u;

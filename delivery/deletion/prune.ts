@@ -5,6 +5,8 @@ import { parallel } from "../../internal/waiting/parallel.ts";
 import { partOfLabel, setId } from "../inventory/apply-set.ts";
 import { digestAnnotation } from "../inventory/digest.ts";
 import { waitForDeletion, findSameObject } from "../health/wait-for-deletion.ts";
+import { isKept } from "../../internal/kube/model/retention.ts";
+import { whyKept } from "./describe-losses.ts";
 import type { Leftover } from "./leftovers.ts";
 import { describeCommand, keyOf } from "../../internal/kube/model/object-id.ts";
 import { finalizersOf } from "../../internal/kube/model/order-operators.ts";
@@ -26,7 +28,8 @@ export interface Pruned {
 
 /**
  * Deletes members of a set, dependents first, and waits until they are gone. A member that stays in the cluster is
- * detached from the set. An object is deleted only if it is still the one that was read, and still a member.
+ * detached from the set, with a warning if it holds anything.
+ * An object is deleted only if it is still the one that was read, and still a member.
  *
  * @throws KubeError if the API server rejects a request; KeelsonError KEELSON_TIMEOUT rather than delete the operator of
  * a custom resource that is still terminating
@@ -37,6 +40,7 @@ export async function prune(
   options: PruneOptions,
 ): Promise<Pruned> {
   const staying = new Set(leftovers.flatMap(({ object, stays }) => (stays ? [object] : [])));
+  for (const leftover of leftovers) warnIfLeftBehind(session, leftover);
   const objects: { object: string; action: Action }[] = [];
   const terminating: KubeObject[] = [];
   const members = leftovers.map(({ object }) => object);
@@ -65,6 +69,13 @@ export async function prune(
     }
   }
   return { objects, terminating };
+}
+
+function warnIfLeftBehind({ emit }: Session, { object, stays, losses = [] }: Leftover): void {
+  const mayHoldData = isKept(object) && ["Namespace", "PersistentVolumeClaim"].includes(object.kind);
+  if (!stays || (losses.length === 0 && !mayHoldData)) return;
+  const why = losses.length > 0 ? whyKept(losses) : "stays in the cluster, because it is retained";
+  emit({ type: "warning", object: keyOf(object), message: `it ${why}` });
 }
 
 function stillNeededError({ cluster }: Session, resource: KubeObject): KeelsonError {

@@ -210,6 +210,16 @@ export function kindsOf({ kinds }: Pick<SetRecord, "kinds">): readonly GroupKind
   return [...kinds].map(parseGroupKind);
 }
 
+/** The kinds that the parent of any tool's ApplySet records for a namespace other than its own. */
+export function kindsIn(
+  { metadata: { annotations = {} } }: KubeObject,
+  namespace: string,
+): readonly string[] {
+  return split(annotations[namespacesAnnotation]).includes(namespace)
+    ? split(annotations[kindsAnnotation])
+    : [];
+}
+
 /** The kinds and namespaces to record for these members. */
 export function scopeOf(
   inventory: Inventory,

@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { Session } from "../../delivery/api/session.ts";
 import type { IsLeaving } from "../../delivery/deletion/data-loss.ts";
-import { partOfLabel, setId } from "../../delivery/inventory/apply-set.ts";
+import { idLabel, partOfLabel, setId } from "../../delivery/inventory/apply-set.ts";
 import type { RecordedAccess } from "../../fleet/store/stack-records.ts";
 import type { Problem } from "../../internal/errors.ts";
 import { keyOf } from "../../internal/kube/model/object-id.ts";
@@ -46,12 +46,19 @@ export interface Removal {
   readonly row?: pulumi.Resource;
 }
 
-/** A custom resource that this stack manages and the program no longer declares is deleted by its own app. */
+/** An object that this stack manages and the program no longer declares is deleted by its own app. */
 export async function deletedByOwnApp({ run, app, neighbours }: Removal): Promise<IsLeaving> {
   const apps = (await run.stored).filter(({ clusterId }) => clusterId === app.clusterId);
   const keys = new Set(apps.flatMap(({ objects }) => objects.map(({ key }) => key)));
   const sets = new Set(apps.flatMap((each) => (each.set === undefined ? [] : [setId(inventoryOf(each))])));
+  const isContinued = (stored: StoredApp): boolean =>
+    neighbours.some(
+      ({ workload, formerNames = [], namespace }) =>
+        [workload, ...formerNames].includes(stored.workload) && namespace === inventoryOf(stored).namespace,
+    );
+  const inventories = new Set(apps.flatMap((each) => (isContinued(each) ? [] : [setId(inventoryOf(each))])));
   return (instance) => {
+    if (inventories.has(instance.metadata.labels?.[idLabel] ?? "")) return true;
     const key = keyOf(instance);
     const isManaged = keys.has(key) || sets.has(instance.metadata.labels?.[partOfLabel] ?? "");
     return isManaged && !isKept(instance) && !neighbours.some(({ wanted }) => wanted.has(key));

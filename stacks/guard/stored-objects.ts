@@ -1,6 +1,12 @@
 import type { Session } from "../../delivery/api/session.ts";
-import { findLossesOf, type Loss } from "../../delivery/deletion/data-loss.ts";
-import { annotateFix, describeDeleted, lossProblems } from "../../delivery/deletion/describe-losses.ts";
+import { findCascade } from "../../delivery/deletion/cascade.ts";
+import type { Loss } from "../../delivery/deletion/data-loss.ts";
+import {
+  annotateFix,
+  describeDeleted,
+  lossProblems,
+  sharedFix,
+} from "../../delivery/deletion/describe-losses.ts";
 import { findAllLive, findLive } from "../../delivery/inventory/live-state.ts";
 import type { Problem } from "../../internal/errors.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
@@ -56,8 +62,8 @@ export async function checkObjects(removal: Removal, all: readonly Deleted[]): P
   if (access === undefined) return shared;
   const isLeaving = await deletedByOwnApp(removal);
   const objects = deleted.map(({ object }) => object.live);
-  const found = await withClusterSession(access, (session) =>
-    findLossesOf(session, objects, isLeaving),
+  const found = await withClusterSession(access, async (session) =>
+    findCascade(session, await findAllLive(session, objects), { isLeaving }),
   ).catch((error: unknown) => {
     if (!deletesUnreachable()) throw withRemovalAdvice(error);
     ignoreGone(error);
@@ -65,7 +71,7 @@ export async function checkObjects(removal: Removal, all: readonly Deleted[]): P
   });
   const byKey = new Map(deleted.map((each) => [each.object.key, each]));
   const losses = found.map((loss) => withSuccessorConsent(loss, byKey.get(loss.object)?.successor));
-  const fix = (key: string): string => fixFor(removal, byKey.get(key));
+  const fix = (key: string, isShared: boolean): string => fixFor(removal, byKey.get(key), isShared);
   const problems = lossProblems(losses, { allowRemoval, fix });
   if (problems.length === 0) await warn(removal, describeDeleted(losses));
   return problems;
@@ -110,11 +116,12 @@ function withSuccessorConsent(loss: Loss, successor: KubeObject | undefined): Lo
   return allowsDeletion(successor) ? loss : { ...loss, consent: "missing" };
 }
 
-function fixFor({ consent }: Removal, deleted: Deleted | undefined): string {
+function fixFor({ consent }: Removal, deleted: Deleted | undefined, isShared: boolean): string {
   if (deleted?.successor !== undefined) {
     const keep = "Undo the change to its immutable fields, or declare a second volume and copy the data";
     return `${keep}. ${consent} to replace it with an empty one`;
   }
   const keep = `To keep it in the cluster, run \`${stateDeleteCommand([deleted?.object.urn ?? ""])}\``;
+  if (isShared) return `${sharedFix}. ${keep}`;
   return `${consent}, or ${annotateFix}, to delete data that is not retained. ${keep}`;
 }

@@ -1,7 +1,14 @@
 import assert from "node:assert/strict";
 import { findLossesOf } from "../../delivery/deletion/data-loss.ts";
 import { formatPreviews } from "../../delivery/preview/format-previews.ts";
-import { apply, type KubeObject, preview, remove, type TargetCluster } from "../../delivery/index.ts";
+import {
+  apply,
+  type DeliveryEvent,
+  type KubeObject,
+  preview,
+  remove,
+  type TargetCluster,
+} from "../../delivery/index.ts";
 import { openSession } from "../../delivery/api/session.ts";
 import { KubeError } from "../../internal/kube/errors.ts";
 import { objectPath, ResourcePaths } from "../../internal/kube/resource-paths.ts";
@@ -122,6 +129,49 @@ describe("The data that a deletion takes with it", () => {
 
     assert.deepEqual([...(await dataIn(server.client)).values()], ["shop/data", "shop/theirs"]);
     assert.deepEqual([server.names("configmaps"), server.names("secrets")], [[], []]);
+  });
+
+  const billing = { inventory: { name: "billing", namespace: "billing" } };
+  const theirs = named("apps/v1", "Deployment", "theirs");
+  const guests = {
+    "a set in the Namespace": () =>
+      apply(cluster, [configMap("theirs")], { inventory: { ...inventory, name: "billing" } }),
+    "a set of another Namespace": () => apply(cluster, [named("v1", "ConfigMap", "theirs")], billing),
+    "a set that uses the CRD": () =>
+      apply(cluster, [{ ...widget("theirs"), metadata: { name: "theirs" } }], billing),
+    "a Helm release": () => put(theirs, undefined, { "meta.helm.sh/release-name": "billing" }),
+  };
+  const hasTheirs = (): boolean => [...server.objects.keys()].some((path) => path.endsWith("/theirs"));
+
+  for (const [guest, arrive] of Object.entries(guests)) {
+    for (const how of ["release", "removal"]) {
+      it(`does not include ${guest}, even in a ${how} with allowRemoval`, async () => {
+        const warnings: string[] = [];
+        const options = { inventory: { name: "base", namespace: "default" }, allowRemoval: true };
+        const onEvent = (event: DeliveryEvent): void => {
+          if (event.type === "warning") warnings.push(event.message);
+        };
+        await apply(cluster, [namespace("shop"), widgetDefinition()], options);
+        await arrive();
+
+        if (how === "release") await apply(cluster, [namespace("store")], { ...options, onEvent });
+        else await remove(cluster, { ...options, onEvent });
+
+        assert.ok(hasTheirs());
+        assert.match(warnings.join("\n"), /^it stays in the cluster, because .*billing"$/u);
+      });
+    }
+  }
+
+  it("includes a workload of an unknown owner only with allowRemoval", async () => {
+    await put(theirs);
+
+    for (const allowRemoval of [false, true]) {
+      await apply(cluster, [namespace("shop")], { inventory });
+      await remove(cluster, { inventory, keepData: true, allowRemoval });
+
+      assert.equal(hasTheirs(), !allowRemoval);
+    }
   });
 
   it("keeps the CRD of a member that stays because of its claim", async () => {

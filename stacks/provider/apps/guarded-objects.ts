@@ -1,7 +1,8 @@
 import { setTimeout } from "node:timers/promises";
-import { partOfLabel, setId } from "../../../delivery/inventory/apply-set.ts";
-import { findLosses, type IsLeaving } from "../../../delivery/deletion/data-loss.ts";
-import { annotateFix, lossProblems } from "../../../delivery/deletion/describe-losses.ts";
+import { idLabel, type Inventory, partOfLabel, setId } from "../../../delivery/inventory/apply-set.ts";
+import { findCascade } from "../../../delivery/deletion/cascade.ts";
+import type { IsLeaving } from "../../../delivery/deletion/data-loss.ts";
+import { annotateFix, lossProblems, sharedFix } from "../../../delivery/deletion/describe-losses.ts";
 import { findAllLive } from "../../../delivery/inventory/live-state.ts";
 import { groupOf } from "../../../internal/kube/model/object-id.ts";
 import { isKept } from "../../../internal/kube/model/retention.ts";
@@ -19,6 +20,8 @@ export interface GuardedObjects {
   readonly allowRemoval: boolean;
   /** Undefined with the engine "set". */
   readonly objects?: readonly GuardedObject[];
+  /** Where the owner of an app of the engine "objects" is recorded. */
+  readonly inventory?: Inventory;
 }
 
 /** A reference to an object. */
@@ -32,8 +35,8 @@ export interface GuardedObject {
 }
 
 /**
- * Pulumi deletes independent guards in parallel. This is how long to wait for the guard of the app that owns a CRD's
- * instances.
+ * Pulumi deletes independent guards in parallel. This is how long to wait for the guard of the app that owns the
+ * contents of a CRD or Namespace.
  */
 const otherGuardsMs = 1000;
 
@@ -51,10 +54,11 @@ function neighboursOf(recorded: Call["recorded"], { clusterId }: GuardedObjects)
   const sets = recorded<AppliedSetInputs, object>({ type: "keelson:index:AppliedSet" }).filter(
     ({ inputs }) => inputs.clusterId === clusterId,
   );
-  const staying = new Set(
-    sets.filter((set) => set.isDeclared()).map(({ inputs }) => setId(inputs.inventory)),
-  );
-  const going = new Set(sets.map(({ inputs }) => setId(inputs.inventory)).filter((id) => !staying.has(id)));
+  const apps = [...sets, ...guards];
+  const idsOf = (some: typeof apps): readonly string[] =>
+    some.flatMap(({ inputs: { inventory } }) => (inventory === undefined ? [] : [setId(inventory)]));
+  const staying = new Set(idsOf(apps.filter((app) => app.isDeclared())));
+  const going = new Set(idsOf(apps).filter((id) => !staying.has(id)));
   return {
     hasMoved: (live) =>
       guards.some(({ inputs, declaredInputs: wanted }) => lists(wanted(), live) && !lists(inputs, live)),
@@ -62,7 +66,7 @@ function neighboursOf(recorded: Call["recorded"], { clusterId }: GuardedObjects)
       !isKept(live) &&
       !guards.some(({ declaredInputs: wanted }) => lists(wanted(), live)) &&
       (guards.some(({ inputs }) => lists(inputs, live)) ||
-        going.has(live.metadata.labels?.[partOfLabel] ?? "")),
+        [partOfLabel, idLabel].some((label) => going.has(live.metadata.labels?.[label] ?? ""))),
   };
 }
 
@@ -77,7 +81,7 @@ function lists(guard: GuardedObjects | undefined, { apiVersion, kind, metadata }
   );
 }
 
-/** @throws ProblemsError if deleting an app's objects would delete data without consent */
+/** @throws ProblemsError if deleting an app's objects would delete data without consent, or another app's objects */
 export async function assertNoDataLoss(
   { recorded }: Call,
   session: Session,
@@ -91,18 +95,20 @@ export async function assertNoDataLoss(
   );
   // A failed update may have removed an object's keep annotation without updating the guard.
   const toDelete = [...(others ?? []), ...(retained ?? []).filter((live) => !isKept(live))];
-  const fix = `${redeclareToAllowRemoval}, or ${annotateFix}, to delete data that is not retained. To keep the app in the cluster, remove its Workload from the state with \`pulumi state delete --target-dependents\``;
+  const consent = `${redeclareToAllowRemoval}, or ${annotateFix}, to delete data that is not retained`;
+  const fix = (_object: string, isShared: boolean): string =>
+    `${isShared ? sharedFix : consent}. To keep the app in the cluster, remove its Workload from the state with \`pulumi state delete --target-dependents\``;
   const findProblems = async (): Promise<readonly Problem[]> => {
     const { hasMoved, isLeaving } = neighboursOf(recorded, guard);
-    const losses = await findLosses(
+    const losses = await findCascade(
       session,
       toDelete.filter((live) => !hasMoved(live)),
-      isLeaving,
+      { isLeaving },
     );
-    return lossProblems(losses, { allowRemoval, fix: () => fix });
+    return lossProblems(losses, { allowRemoval, fix });
   };
   let problems = await findProblems();
-  if (problems.some(({ where }) => where.includes("CustomResourceDefinition "))) {
+  if (problems.some(({ where }) => /(^Namespace|CustomResourceDefinition) /u.test(where))) {
     await setTimeout(otherGuardsMs, undefined, signalOf(session));
     problems = await findProblems();
   }

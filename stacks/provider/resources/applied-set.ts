@@ -1,4 +1,3 @@
-import { describeKept } from "../../../delivery/deletion/describe-losses.ts";
 import type { SetHealth } from "../../../delivery/index.ts";
 import { targetOf } from "../../../delivery/api/session.ts";
 import { otherOwner } from "../../../delivery/inventory/stack-owner.ts";
@@ -151,9 +150,6 @@ async function removeSet(call: Call, prior: PriorSet): Promise<void> {
           call.backend.delivery.rollouts,
         )),
       ...pickDefined(inputs, ["timeoutSeconds"]),
-      onSpared: (losses) => {
-        describeKept(losses).forEach(call.warn);
-      },
       signal,
       onEvent: progressReporter(call, inputs),
     });

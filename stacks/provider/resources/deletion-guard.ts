@@ -25,8 +25,6 @@ export interface DeletionGuardInputs extends GuardedObjects {
   readonly machine?: KnownMachine;
   /** The project and stack. A new name updates the inventory. */
   readonly stack?: string;
-  /** Where the owner of an app of the engine "objects" is recorded. */
-  readonly inventory?: Inventory;
   /** The ID of the guarded set. When Pulumi replaces the set, it deletes the guard first because of this input. */
   readonly set?: string;
 }

@@ -41,6 +41,7 @@ export function dataScenarios(current: () => DataStack): void {
     describe(`with the engine "${engine}"`, () => {
       removals(steps, engine);
       renames(steps, engine);
+      sharedNamespaces(steps, engine);
     });
   }
   ofObjects(steps);
@@ -176,6 +177,39 @@ function renames({ up, keeps, refuses, follow, hasSettings }: Steps, engine: App
   });
 }
 
+function sharedNamespaces({ up, refuses, destroy, hasSettings }: Steps, engine: App["engine"]): void {
+  const guest: App = { name: "billing", engine, namespace: "shop", borrows: true, items: [settings] };
+  const share = async (by: App["engine"]): Promise<void> => {
+    const alone = shop({ engine: by, items: [], allowRemoval: true });
+    await up(alone);
+    await up({ ...alone, workloads: [...alone.workloads, guest] });
+  };
+
+  it("outlives the set that created its Namespace", async () => {
+    await share("set");
+
+    const output = await up({ ...nothing, workloads: [guest] });
+
+    assert.match(output, /Namespace shop: it stays in the cluster, .* of app "shop\/keelson-billing"/u);
+    assert.ok(await hasSettings());
+  });
+
+  it("lets a Workload of objects delete its Namespace only if both are removed", async () => {
+    await share("objects");
+
+    await refuses(
+      { ...nothing, workloads: [guest] },
+      /of app "shop\/keelson-billing".*\n.*first remove the other/u,
+    );
+    assert.ok(await hasSettings());
+
+    await up(nothing);
+    await share("objects");
+    await destroy();
+    assert.ok(!(await hasSettings()));
+  });
+}
+
 function ofObjects({ up, keeps, refuses, follow, destroy, data }: Steps): void {
   const engine = "objects";
 
@@ -255,7 +289,7 @@ function ofSets({ up, keeps, refuses, hasSettings, data }: Steps): void {
 
       assert.match(
         output,
-        /widgets.example.org stays in the cluster, because deleting it would delete example.org\/Widget default\/theirs/u,
+        /widgets.example.org: it stays in the cluster, because deleting it would delete example.org\/Widget default\/theirs/u,
       );
       assert.ok(!(await hasSettings()));
     });
