@@ -36,7 +36,7 @@ export async function checkMaintenance(
         where,
         message,
         fix,
-        run: [command === "reboot" ? "reboot" : "patch"],
+        run: ["kubectl", "describe", "node", where],
       },
     ];
   });
