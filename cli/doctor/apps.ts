@@ -102,7 +102,7 @@ async function readApp(
   }
   const { record, members } = await readSet(session, inventory);
   const live = [...members.values()];
-  const { objects: health, release } = evaluateSetHealth(live, record.release, new Date(), record.jobs);
+  const { objects: health, release } = evaluateSetHealth(live, record.release, undefined, record.jobs);
   return { live, health, isComplete: release === record.release };
 }
 
