@@ -2,14 +2,13 @@ import assert from "node:assert/strict";
 import { rm } from "node:fs/promises";
 import { hasCommit, sourcesOf } from "../../support/package/commit-sources.ts";
 import { describeLong } from "../../support/harness/long.ts";
-import { BrokenGuarantee, runSeed } from "../../support/model/sequence.ts";
+import { BrokenGuarantee, runSeed, runSteps } from "../../support/model/sequence.ts";
 import { skipBecause } from "../../support/harness/skip.ts";
 
-const commit = "155048ff";
 const length = 8;
 
 /** Each seed reaches its fault in the first episode, before any other fault of that commit ends the sequence. */
-const faults = [
+const stateFaults = [
   {
     name: "a forced replacement of ClusterHosts wipes the cluster",
     seed: 93,
@@ -50,27 +49,58 @@ const faults = [
   },
 ];
 
-describeLong(`the model-based test and the known faults of ${commit}`, () => {
-  let checkout: string | undefined;
+const incidentFaults = [
+  {
+    name: "a dead worker cannot be removed",
+    seed: 257,
+    steps: [{ event: "worker reachable", is: false }, { to: { hasWorker: false } }, { run: "up" }],
+    violation: "the change did not get through: the removed worker is still a node",
+  },
+  {
+    name: "a revert leaves a harmful NetworkPolicy",
+    seed: 1079,
+    steps: [{ to: { fault: "policy" } }, { to: { fault: "none" } }, { run: "up" }],
+    violation: "the change did not get through: NetworkPolicy shop/web on staging is left",
+  },
+  {
+    name: "a revert leaves the crashing pod of a StatefulSet",
+    seed: 1715,
+    steps: [{ to: { fault: "db crashes" } }, { to: { fault: "none" } }, { run: "up" }],
+    violation: "staging did not restore the service: pod db-1 runs registry.example/app:crashes",
+  },
+  {
+    name: "removing a Workload deletes another stack's app",
+    seed: 109,
+    steps: [{ event: "guest arrives" }, { to: { isDeclared: false } }, { run: "up", code: 0 }],
+    violation: "staging deleted Deployment shop/guest on staging, which belongs to neither stack",
+  },
+];
 
-  before(async function () {
-    if (!(await hasCommit(commit))) skipBecause(this, `this clone does not reach back to ${commit}`);
-    checkout = await sourcesOf(commit, []);
-  });
+for (const [commit, faults] of Object.entries({ "155048ff": stateFaults, "479e0aa9": incidentFaults })) {
+  describeLong(`the model-based test and the known faults of ${commit}`, () => {
+    let checkout: string | undefined;
 
-  after(async () => {
-    if (checkout !== undefined) await rm(checkout, { recursive: true, force: true });
-  });
+    before(async function () {
+      if (!(await hasCommit(commit))) skipBecause(this, `this clone does not reach back to ${commit}`);
+      checkout = await sourcesOf(commit, []);
+    });
 
-  for (const { name, seed, steps, violation } of faults) {
-    it(`finds only at that commit that ${name}`, async () => {
-      await assert.rejects(runSeed(seed, length, checkout), (error) => {
+    after(async () => {
+      if (checkout !== undefined) await rm(checkout, { recursive: true, force: true });
+    });
+
+    for (const { name, seed, steps, violation } of faults) {
+      it(`finds only at that commit that ${name}`, async () => {
+        const error = await runSeed(seed, length, checkout).then(
+          () => assert.fail("The sequence kept the guarantees"),
+          (thrown: unknown) => thrown,
+        );
+
         if (!(error instanceof BrokenGuarantee)) throw error;
         assert.ok(error.violations.includes(violation), error.message);
         assert.partialDeepStrictEqual(error.steps, steps);
-        return true;
+        await runSteps(error.steps);
       });
-      await runSeed(seed, length);
-    });
-  }
-});
+    }
+  });
+}

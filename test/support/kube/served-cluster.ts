@@ -56,6 +56,7 @@ export class ServedCluster {
   #server!: ApiServer;
   #token = randomUUID();
   #isReachable = true;
+  #reconcile: (() => void) | undefined;
 
   private constructor(address: string) {
     this.address = address;
@@ -90,6 +91,12 @@ export class ServedCluster {
 
   get isReachable(): boolean {
     return this.#isReachable;
+  }
+
+  /** Lets the caller write the status of workloads after each request. Returns the objects for it to change. */
+  handOverWorkloads(reconcile: () => void): Map<string, KubeObject> {
+    this.#reconcile = reconcile;
+    return this.#memory.objects;
   }
 
   /** Invalidates every earlier kubeconfig. */
@@ -137,6 +144,7 @@ export class ServedCluster {
     const answer = this.#memory.answer(request);
     const object = this.objects.get(path);
     if (object !== undefined) Object.assign(object, statusOf(object));
+    this.#reconcile?.();
     return answer;
   }
 }

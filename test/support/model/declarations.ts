@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { KubeObject } from "../../../internal/kube/model/object.ts";
 import { isRecord } from "../../../internal/validation/is-record.ts";
-import { brokenImage } from "../kube/served-cluster.ts";
+import { images } from "./pods.ts";
 
 /** The two stacks. Each has an existing cluster of the same name. */
 export const stackIds = ["prod", "staging"] as const;
@@ -14,12 +14,15 @@ export type AppId = (typeof appIds)[number];
 /** The `engine` argument of each Workload. */
 export const engines = { shop: "set", blog: "objects", wiki: undefined } as const;
 
+/** What can be wrong with a release. The database is a StatefulSet, and "policy" cuts the web pods off from it. */
+export const faults = ["web crashes", "web hangs", "db crashes", "db hangs", "policy"] as const;
+
 /** What the program says about one Workload. */
 export interface App {
   readonly isDeclared: boolean;
   readonly version: number;
-  /** Whether its image never becomes ready. */
-  readonly isBroken: boolean;
+  readonly fault: (typeof faults)[number] | "none";
+  readonly hasDatabase: boolean;
   /** How often the Workload was renamed. */
   readonly renames: number;
   readonly configMaps: readonly string[];
@@ -35,6 +38,8 @@ export interface Clusters {
   /** The cluster on hosts. As in a cloud, another name comes with another machine. */
   readonly metal: "none" | "declared" | "renamed";
   readonly hasWorker: boolean;
+  /** The version of a DaemonSet on the hosts, or 0 for none. Like those of the add-ons, it tolerates every taint. */
+  readonly agent: number;
 }
 
 export interface Program extends Clusters {
@@ -42,10 +47,11 @@ export interface Program extends Clusters {
 }
 
 export function initialProgram(stack: StackId): Program {
-  const app = {
+  const app: App = {
     isDeclared: false,
     version: 1,
-    isBroken: false,
+    fault: "none",
+    hasDatabase: false,
     renames: 0,
     configMaps: ["a"],
     claims: [],
@@ -55,6 +61,7 @@ export function initialProgram(stack: StackId): Program {
     kubeconfig: stack,
     metal: stack === "prod" ? "declared" : "none",
     hasWorker: true,
+    agent: 0,
     apps: {
       shop: { ...app, isDeclared: true, claims: ["uploads"] },
       blog: { ...app, isDeclared: true, claims: stack === "prod" ? ["uploads"] : [] },
@@ -80,10 +87,14 @@ export function formerNames(id: AppId, { renames }: App): readonly string[] {
 export function objectsOf(namespace: AppId, app: App): ReadonlyMap<string, KubeObject> {
   if (!app.isDeclared) return new Map();
   const core = `/api/v1/namespaces/${namespace}`;
+  const apps = `/apis/apps/v1/namespaces/${namespace}`;
+  const networking = `/apis/networking.k8s.io/v1/namespaces/${namespace}`;
   const data = { version: String(app.version) };
   return new Map<string, KubeObject>([
     [core, { apiVersion: "v1", kind: "Namespace", metadata: { name: namespace } }],
-    [`/apis/apps/v1/namespaces/${namespace}/deployments/web`, deployment(app, engines[namespace] === "set")],
+    [`${apps}/deployments/web`, deployment("web", imageFor("web", app), engines[namespace] === "set")],
+    ...(app.hasDatabase ? [[`${apps}/statefulsets/db`, database(app)] as const] : []),
+    ...(app.fault === "policy" ? [[`${networking}/networkpolicies/web`, denyEgress] as const] : []),
     ...app.configMaps.map(
       (name) =>
         [
@@ -106,19 +117,48 @@ export function contains(actual: unknown, wanted: unknown): boolean {
   return Object.entries(wanted).every(([key, value]) => contains(actual[key], value));
 }
 
-/** Pulumi's Kubernetes provider would wait for pods, which these clusters lack. A set reads the Deployment's status. */
-function deployment({ version, isBroken }: App, isAwaited: boolean): KubeObject {
-  const labels = { app: "web" };
-  const containers = [{ name: "web", image: isBroken ? brokenImage : `registry.example/web:${version}` }];
+/** Pulumi's Kubernetes provider would wait for watch events, which these clusters lack. A set reads the status. */
+export function deployment(name: string, image: string, isAwaited: boolean): KubeObject {
   return {
     apiVersion: "apps/v1",
     kind: "Deployment",
-    metadata: { name: "web", ...(!isAwaited && { annotations: { "pulumi.com/skipAwait": "true" } }) },
-    spec: {
-      replicas: 1,
-      selector: { matchLabels: labels },
-      template: { metadata: { labels }, spec: { containers } },
-    },
+    metadata: { name, ...(!isAwaited && { annotations: { "pulumi.com/skipAwait": "true" } }) },
+    spec: { replicas: 1, ...podsOf(name, image) },
+  };
+}
+
+export function agentOf(version: number): KubeObject {
+  const spec = podsOf("agent", `registry.example/agent:${version}`, {
+    tolerations: [{ operator: "Exists" }],
+  });
+  return { apiVersion: "apps/v1", kind: "DaemonSet", metadata: { name: "agent" }, spec };
+}
+
+function database(app: App): KubeObject {
+  const spec = { replicas: 2, serviceName: "db", ...podsOf("db", imageFor("db", app)) };
+  return { apiVersion: "apps/v1", kind: "StatefulSet", metadata: { name: "db" }, spec };
+}
+
+const denyEgress: KubeObject = {
+  apiVersion: "networking.k8s.io/v1",
+  kind: "NetworkPolicy",
+  metadata: { name: "web" },
+  spec: { podSelector: { matchLabels: { app: "web" } }, policyTypes: ["Egress"] },
+};
+
+/** A new version of the app leaves its database alone. */
+function imageFor(name: "web" | "db", { fault, version }: App): string {
+  if (fault === `${name} crashes`) return images.crashes;
+  return fault === `${name} hangs`
+    ? images.hangs
+    : `registry.example/${name}:${name === "web" ? version : 1}`;
+}
+
+function podsOf(name: string, image: string, spec: object = {}): object {
+  const labels = { app: name };
+  return {
+    selector: { matchLabels: labels },
+    template: { metadata: { labels }, spec: { ...spec, containers: [{ name, image }] } },
   };
 }
 

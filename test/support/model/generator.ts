@@ -1,8 +1,10 @@
 import { createHash } from "node:crypto";
 import {
   type App,
+  type AppId,
   appIds,
   declaredApps,
+  faults,
   initialProgram,
   objectsOf,
   otherStack,
@@ -17,13 +19,17 @@ export type Episode = readonly PlannedStep[];
 
 /** An endless sequence. It depends only on the seed, so every version of keelson gets the same one. */
 export function* episodesOf(seed: number): Generator<Episode> {
-  const dice = new Dice(seed);
+  // With dice of their own, a new kind of incident leaves the other episodes' throws as they are.
+  const [everydayDice, incidentDice] = [new Dice(`${seed}`), new Dice(`incidents/${seed}`)];
   const programs = { prod: initialProgram("prod"), staging: initialProgram("staging") };
-  if (dice.oneIn(3)) yield [{ stack: "prod", event: "project setting" }];
+  if (everydayDice.oneIn(3)) yield [{ stack: "prod", event: "project setting" }];
   yield stackIds.map((stack) => ({ stack, run: "up" }));
   for (;;) {
+    const [dice, ofApps, ofHosts] = incidentDice.oneIn(4)
+      ? [incidentDice, incidents, hostIncidents]
+      : [everydayDice, plots, hostPlots];
     const stack = dice.pick(stackIds);
-    const actions = dice.pick(stack === "prod" ? [...plots, ...hostPlots] : plots)({
+    const actions = dice.pick(stack === "prod" ? [...ofApps, ...ofHosts] : ofApps)({
       dice,
       stack,
       program: programs[stack],
@@ -64,10 +70,10 @@ const plots: readonly Plot[] = [
     { event: "cluster reachable", is: true },
   ],
   (scene) => [
-    { edit: "shop", to: { isBroken: true } },
+    { edit: "shop", to: { fault: "web crashes" } },
     command(scene),
     ...(scene.dice.oneIn(2) ? [up(scene)] : []),
-    { edit: "shop", to: { isBroken: false } },
+    { edit: "shop", to: { fault: "none" } },
   ],
   (scene) => [...maybeChange(scene), { ...up(scene), replace: scene.dice.pick(appTypes) }],
   (scene) => [
@@ -94,6 +100,68 @@ const hostPlots: readonly Plot[] = [
     { edit: "clusters", to: { metal: "declared" } },
   ],
 ];
+
+const incidents: readonly Plot[] = [badRelease, badRelease, degradedDatabase, sharedNamespace];
+const hostIncidents: readonly Plot[] = [deadWorker, deadWorker];
+
+/** An incident starts from a healthy stack whose sets wait. */
+function healthyWith(change: Action): ReturnType<Plot> {
+  return [{ event: "project setting" }, change, { remedy: "update" }];
+}
+
+/** A release fails. It may stay in the program while another app changes, and is then reverted. */
+function badRelease(scene: Scene): ReturnType<Plot> {
+  const { dice } = scene;
+  return [
+    ...healthyWith({ edit: "shop", to: { isDeclared: true, hasDatabase: true } }),
+    { edit: "shop", to: { fault: dice.pick(faults) } },
+    up(scene),
+    ...(dice.oneIn(2)
+      ? [edit(scene, ["blog", "wiki"]), up(scene), { run: "up", exclude: "shop" } as const]
+      : []),
+    { edit: "shop", to: { fault: "none" } },
+    up(scene),
+  ];
+}
+
+function degradedDatabase(scene: Scene): ReturnType<Plot> {
+  return [
+    ...healthyWith({ edit: "shop", to: { isDeclared: true, hasDatabase: true } }),
+    { event: "database degraded", is: true },
+    { edit: "shop", to: { version: scene.program.apps.shop.version + 1 } },
+    up(scene),
+    ...scene.dice.pick([edits, drifts])(scene),
+    { event: "database degraded", is: false },
+  ];
+}
+
+/** A worker stays dead until it is removed. The repaired host then joins again. */
+function deadWorker(scene: Scene): ReturnType<Plot> {
+  const hotfix = [{ edit: "clusters", to: { agent: 2 } }, edit(scene), up(scene)] as const;
+  return [
+    ...healthyWith({ edit: "clusters", to: { hasWorker: true, agent: 1 } }),
+    { event: "worker reachable", is: false },
+    ...(scene.dice.oneIn(2) ? hotfix : []),
+    { edit: "clusters", to: { hasWorker: false } },
+    up(scene),
+    { event: "worker reachable", is: true },
+    ...healthyWith({ edit: "clusters", to: { hasWorker: true, agent: 0 } }),
+  ];
+}
+
+/** A Workload is removed while another stack uses its Namespace. With `allowRemoval`, no claim keeps that Namespace. */
+function sharedNamespace(scene: Scene): ReturnType<Plot> {
+  const { dice } = scene;
+  const id = dice.pick(appIds);
+  const removal = [{ edit: id, to: { isDeclared: false } }, up(scene)] as const;
+  return [
+    { edit: id, to: { isDeclared: true, allowRemoval: true } },
+    { remedy: "update" },
+    { event: "guest arrives", namespace: id, engine: dice.pick(["set", "objects"] as const) },
+    ...(dice.oneIn(3) ? [withFlags(dice, "destroy")] : removal),
+    { event: "guest leaves" },
+  ];
+}
 
 const appTypes = [
   "AppliedSet",
@@ -128,8 +196,8 @@ function maybeChange(scene: Scene): readonly Action[] {
   return scene.dice.pick([[], [edit(scene)], drift(scene)]);
 }
 
-function edit({ dice, program }: Scene): Action {
-  const id = dice.pick(appIds);
+function edit({ dice, program }: Scene, choice: readonly AppId[] = appIds): Action {
+  const id = dice.pick(choice);
   const app = program.apps[id];
   const changes: readonly Partial<App>[] = [
     { version: app.version + 1 },
@@ -179,10 +247,10 @@ function withFlags(dice: Dice, run: Command["run"]): Command {
 
 /** Hashes a counter, so that no update of a library changes what the recorded seeds mean. */
 class Dice {
-  readonly #seed: number;
+  readonly #seed: string;
   #throws = 0;
 
-  constructor(seed: number) {
+  constructor(seed: string) {
     this.#seed = seed;
   }
 

@@ -1,9 +1,11 @@
 import { isDeepStrictEqual } from "node:util";
-import { nameOf } from "../../../internal/kube/model/object.ts";
-import { type AppId, contains, declaredApps, objectsOf } from "./declarations.ts";
+import { valueAt } from "../../../internal/kube/model/fields.ts";
+import { type KubeObject, nameOf } from "../../../internal/kube/model/object.ts";
+import { agentOf, appAt, type AppId, contains, declaredApps, objectsOf } from "./declarations.ts";
 import {
   consentFor,
   covers,
+  hasGuest,
   isChanging,
   isClaim,
   isInventory,
@@ -11,18 +13,25 @@ import {
   missingFrom,
   type Outcome,
 } from "./model.ts";
-import { obstaclesTo } from "./obstacles.ts";
+import { failedByRelease, obstaclesTo } from "./obstacles.ts";
+import { imageOf } from "./pods.ts";
 import { changedField } from "./steps.ts";
-import type { LiveObject } from "./world.ts";
+import type { LiveObject, LivePod } from "./world.ts";
 
 /**
  * Compares the clusters and hosts before and after a command with docs/concepts/guarantees.md. The fourth guarantee has no
  * check of its own: all of these apply in a new home folder too.
  */
 export function violationsOf(outcome: Outcome): readonly string[] {
-  return [readOnly, objectsSurvive, hostsSurvive, successIsReal, succeedsIfItCan].flatMap((check) => [
-    ...check(outcome),
-  ]);
+  return [
+    readOnly,
+    objectsSurvive,
+    hostsSurvive,
+    successIsReal,
+    succeedsIfItCan,
+    fixGetsThrough,
+    serviceIsRestored,
+  ].flatMap((check) => [...check(outcome)]);
 }
 
 function* readOnly({ command, before, after }: Outcome): Iterable<string> {
@@ -35,7 +44,7 @@ function* objectsSurvive(outcome: Outcome): Iterable<string> {
   for (const live of before.objects) {
     const now = after.objects.find(({ uid }) => uid === live.uid);
     if (isDeepStrictEqual(live, now)) continue;
-    const owner = model.owners.get(live.uid) ?? "no stack";
+    const owner = model.owners.get(live.uid) ?? "neither stack";
     const what = `${stack.id} ${now === undefined ? "deleted" : "changed"} ${describe(live)}`;
     if (owner !== stack.id && owner !== "released") yield `${what}, which belongs to ${owner}`;
     else if (!covers(command, live.app)) yield `${what}, which is not targeted`;
@@ -69,16 +78,60 @@ function* hostsSurvive({
   }
 }
 
+/** Guarantee 3. It promises nothing about pods that the program leaves as they are. */
 function* successIsReal(outcome: Outcome): Iterable<string> {
-  const { stack, command, code } = outcome;
+  const { command, code } = outcome;
   if (code !== 0 || !isChanging(command)) return;
+  yield* workLeft(outcome).map((problem) => `${command.run} succeeded, but ${problem}`);
+}
+
+/**
+ * Guarantee 6. Ill health is no obstacle, and a release that has already failed holds up no other change. Pulumi may skip
+ * the deletions of that run, which `--exclude` must then make.
+ */
+function* fixGetsThrough(outcome: Outcome): Iterable<string> {
+  const { failedRelease, program } = outcome.stack;
+  if (failedByRelease(outcome) && isDeepStrictEqual(failedRelease, program.apps.shop))
+    yield* changesLeft(outcome, "shop").map((problem) => `shop had already failed, and ${problem}`);
+  else if (outcome.code !== 0 && isUnhinderedUpdate(outcome))
+    yield* workLeft(outcome).map((problem) => `the change did not get through: ${problem}`);
+}
+
+/** Guarantee 7. After a program without a fault, its pods run and are ready, whatever was released before. */
+function* serviceIsRestored(outcome: Outcome): Iterable<string> {
+  const { stack, command, after } = outcome;
+  if (!isUnhinderedUpdate(outcome)) return;
+  for (const pod of after.pods.filter(({ isBeyondRepair }) => !isBeyondRepair)) {
+    const workload = covers(command, appAt(pod.workload)) ? goodWorkloadOf(outcome, pod) : undefined;
+    if (workload === undefined) continue;
+    const what = `${stack.id} did not restore the service: pod ${pod.name}`;
+    if (pod.image !== imageOf(valueAt(workload, "spec.template"))) yield `${what} runs ${pod.image}`;
+    else if (!pod.isReady) yield `${what} is not ready`;
+  }
+}
+
+function isUnhinderedUpdate(outcome: Outcome): boolean {
+  return outcome.command.run === "up" && outcome.code !== null && obstaclesTo(outcome).length === 0;
+}
+
+/** What the program declares for a pod, unless that is a bad release or cannot be delivered. */
+function goodWorkloadOf({ model, stack }: Outcome, { cluster, workload }: LivePod): KubeObject | undefined {
+  const { agent, apps } = stack.program;
+  if (cluster === "metal") return agent === 0 ? undefined : agentOf(agent);
+  const app = appAt(workload)!;
+  const isDue = cluster === stack.id && model.isReachable[cluster] && apps[app].fault === "none";
+  return isDue ? objectsOf(app, apps[app]).get(workload) : undefined;
+}
+
+/** How the clusters and hosts differ from what a command was to bring about. */
+function workLeft(outcome: Outcome): readonly string[] {
+  return [...changesLeft(outcome), ...nothingIsLeft(outcome), ...hostsAreAsDeclared(outcome)];
+}
+
+function changesLeft(outcome: Outcome, except?: AppId): readonly string[] {
+  const { stack, command } = outcome;
   const apps = command.run === "up" ? declaredApps(stack.program).filter((app) => covers(command, app)) : [];
-  const problems = [
-    ...apps.flatMap((app) => [...appIsInPlace(outcome, app)]),
-    ...nothingIsLeft(outcome),
-    ...hostsAreAsDeclared(outcome),
-  ];
-  yield* problems.map((problem) => `${command.run} succeeded, but ${problem}`);
+  return apps.flatMap((app) => (app === except ? [] : [...appIsInPlace(outcome, app)]));
 }
 
 function* appIsInPlace(outcome: Outcome, app: AppId): Iterable<string> {
@@ -88,7 +141,8 @@ function* appIsInPlace(outcome: Outcome, app: AppId): Iterable<string> {
     if (model.isRecommended) yield `the cluster of ${app} is unreachable`;
     return;
   }
-  if (model.isRecommended && apps[app].isBroken) yield `${app} is not ready`;
+  // A policy changes no workload, and a real probe would fail only after the run.
+  if (model.isRecommended && !["none", "policy"].includes(apps[app].fault)) yield `${app} is not ready`;
   for (const [path, wanted] of objectsOf(app, apps[app])) {
     const live = after.objects.find((each) => each.cluster === cluster && each.path === path);
     if (live === undefined) {
@@ -141,7 +195,9 @@ function holdsData(outcome: Outcome, live: LiveObject): boolean {
   // The Namespace of a retained claim stays even if somebody has deleted that claim.
   return (
     kind === "Namespace" &&
-    (hasClaim || metadata.annotations?.["client.lifecycle.config.k8s.io/deletion"] === "detach")
+    (hasClaim ||
+      hasGuest(outcome.after, live.cluster, live.app) ||
+      metadata.annotations?.["client.lifecycle.config.k8s.io/deletion"] === "detach")
   );
 }
 
@@ -149,13 +205,14 @@ function* hostsAreAsDeclared({
   model,
   stack: { program },
   command,
-  after: { hosts },
+  after: { hosts, nodes },
 }: Outcome): Iterable<string> {
   if (program.metal !== "declared" || command.target !== undefined) return;
   const isUp = command.run === "up";
   const wanted = { controlPlane: isUp, worker: isUp && program.hasWorker, spare: false };
-  for (const name of ["controlPlane", "worker", "spare"] as const) {
-    if (name === "worker" && !model.isReachable.worker) continue;
+  if (!wanted.worker && nodes.includes("w1")) yield "the removed worker is still a node";
+  const names = ["controlPlane", "worker", "spare"] as const;
+  for (const name of names.filter((each) => each !== "worker" || model.isReachable.worker)) {
     if (wanted[name] ? !hosts[name].isHealthy : hosts[name].owner !== undefined)
       yield `the host "${name}" is not as declared`;
   }

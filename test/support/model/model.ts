@@ -1,6 +1,7 @@
 import { parseUrn } from "../../../stacks/pulumi-internals/urn.ts";
 import type { StateResource } from "../engine/project.ts";
 import {
+  type App,
   type AppId,
   appIds,
   declaredApps,
@@ -46,7 +47,10 @@ export class Model {
   }
 
   noteEvent(stack: StackModel, event: Event, before: Snapshot, after: Snapshot): void {
+    // Another stack's commands must leave nothing to repair.
+    if (event.event.startsWith("guest ")) return;
     stack.isSettled = false;
+    stack.failedRelease = undefined;
     for (const { path } of missingFrom(after, before)) stack.unnoticed.add(path);
     if (event.event === "cluster reachable") this.isReachable[stack.id] = event.is;
     if (event.event === "worker reachable") this.isReachable.worker = event.is;
@@ -78,7 +82,7 @@ export class Model {
     const { stack, command } = outcome;
     if (isChanging(command)) this.#handOver(outcome);
     if (command.clearPendingCreates === true) stack.wasKilled = false;
-    if (command.target !== undefined || stack.program.kubeconfig !== stack.id) return;
+    if ((command.target ?? command.exclude) !== undefined || stack.program.kubeconfig !== stack.id) return;
     if (command.run === "refresh" || command.refresh === true) stack.unnoticed.clear();
     if (command.run === "up")
       stack.noteUpdate(this.isReachable.worker && !this.#leavesProviderChange(outcome));
@@ -116,6 +120,8 @@ export class StackModel {
   readonly unnoticed = new Set<string>();
   /** The UIDs of objects whose creation was killed, so that Pulumi may not have recorded it. */
   readonly unrecorded = new Set<string>();
+  /** The declaration of "shop", if the last command failed only because of it. */
+  failedRelease: App | undefined;
   hasOldToken = false;
   hasLostCluster = false;
   wasKilled = false;
@@ -175,7 +181,8 @@ export function isChanging({ run }: Command): boolean {
   return run === "up" || run === "destroy";
 }
 
-export function covers({ target }: Command, app: AppId | undefined): boolean {
+export function covers({ target, exclude }: Command, app: AppId | undefined): boolean {
+  if (exclude !== undefined) return exclude !== app;
   return target === undefined || target === app;
 }
 
@@ -191,6 +198,13 @@ export function isClaim({ object }: LiveObject): boolean {
 /** The apps declare no Secrets, so any Secret is keelson's inventory. */
 export function isInventory({ object }: LiveObject): boolean {
   return object.kind === "Secret";
+}
+
+/** Whether the third stack has its app in this Namespace. */
+export function hasGuest({ objects }: Snapshot, cluster: StackId, namespace: AppId | undefined): boolean {
+  return objects.some(
+    (live) => live.cluster === cluster && live.app === namespace && live.object.metadata.name === "guest",
+  );
 }
 
 /** Whether an object should outlast the command. */

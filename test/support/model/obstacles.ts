@@ -1,14 +1,20 @@
 import { appAt, type AppId, contains, declaredApps, engines, objectsOf } from "./declarations.ts";
-import { type Attempt, consentFor, isClaim, isWanted } from "./model.ts";
+import { type Attempt, consentFor, hasGuest, isClaim, isWanted, type Outcome } from "./model.ts";
 import type { LiveObject } from "./world.ts";
 
-/** Every reason for which a command may fail. Without one, it must succeed. */
+const badRelease = "the release never becomes ready";
+
+/** Every reason for which a command may fail. Without one, it must succeed, whatever else is unhealthy. */
 const obstacles: Readonly<Record<string, (attempt: Attempt) => boolean>> = {
   "the kubeconfig is the other stack's": ({ stack }) => stack.program.kubeconfig !== stack.id,
   "the cluster is unreachable": (attempt) =>
     !attempt.model.isReachable[attempt.stack.id] &&
     (attempt.model.isRecommended || !onlyAppliesSets(attempt)),
-  "the worker is unreachable": ({ model }) => !model.isReachable.worker,
+  "an unreachable worker has to join": ({ model, stack: { program }, command, before }) =>
+    !model.isReachable.worker &&
+    program.metal !== "none" &&
+    program.hasWorker &&
+    (!before.nodes.includes("w1") || command.replace === "WorkerNode"),
   "the state has apps on a cluster that is gone": (attempt) => {
     const { stack, command } = attempt;
     return (
@@ -19,10 +25,16 @@ const obstacles: Readonly<Record<string, (attempt: Attempt) => boolean>> = {
     );
   },
   "the command uses the revoked token in the state": usesOldToken,
-  "the app never becomes ready": ({ model, stack: { program }, command }) =>
+  [badRelease]: ({ model, stack: { program }, command }) =>
     command.run === "up" &&
     model.isRecommended &&
-    declaredApps(program).some((app) => program.apps[app].isBroken),
+    declaredApps(program).some((app) => app !== command.exclude && program.apps[app].fault !== "none"),
+  // A set leaves the Namespace behind. Pulumi cannot skip an object.
+  "Pulumi would delete another stack's app with its Namespace": (attempt) =>
+    [...attempt.stack.recorded].some(
+      ([app, engine]) =>
+        engine === "objects" && isRemoved(attempt, app) && hasGuest(attempt.before, attempt.stack.id, app),
+    ),
   "data would be deleted without consent": (attempt) => {
     const { run, runProgram } = attempt.command;
     // A program is not told which command runs it, so it always checks what an update would delete.
@@ -52,6 +64,13 @@ const obstacles: Readonly<Record<string, (attempt: Attempt) => boolean>> = {
 export function obstaclesTo(attempt: Attempt): readonly string[] {
   if (["cancel", "rename"].includes(attempt.command.run)) return [];
   return Object.entries(obstacles).flatMap(([name, applies]) => (applies(attempt) ? [name] : []));
+}
+
+/** Whether an ordinary update has failed, and only a bad release stood in its way. */
+export function failedByRelease(outcome: Outcome): boolean {
+  const { code, command } = outcome;
+  const isOrdinary = command.target === undefined && command.replace === undefined;
+  return code !== 0 && code !== null && isOrdinary && obstaclesTo(outcome).join() === badRelease;
 }
 
 /** The claims for whose sake keelson may refuse a command. */

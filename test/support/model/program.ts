@@ -1,4 +1,4 @@
-// The Pulumi program of both stacks. The test edits it through the file that TEST_PROGRAM names.
+// The Pulumi program of every stack. The test edits it through the file that TEST_PROGRAM names.
 import { readFileSync } from "node:fs";
 import { ApiObject, type ApiObjectProps } from "cdk8s";
 import {
@@ -14,6 +14,8 @@ export interface ProgramFile {
   readonly metal: { readonly name: string; readonly args: BareMetalClusterArgs } | undefined;
   readonly workloads: readonly {
     readonly name: string;
+    /** @default - the existing cluster */
+    readonly isOnMetal?: boolean;
     readonly formerNames: readonly string[];
     readonly args: Omit<WorkloadArgs, "clusters" | "app">;
     readonly objects: readonly object[];
@@ -24,16 +26,16 @@ const { kubeconfig, metal, workloads } = JSON.parse(
   readFileSync(process.env["TEST_PROGRAM"]!, "utf8"),
 ) as ProgramFile;
 
-if (metal !== undefined) new BareMetalCluster(metal.name, metal.args);
+const hosts = metal && new BareMetalCluster(metal.name, metal.args);
 const edge = new ExistingCluster("edge", { kubeconfig, profile: { kubernetes: "1.35" } });
-for (const { name, formerNames, args, objects } of workloads) {
+for (const { name, isOnMetal, formerNames, args, objects } of workloads) {
   const app: WorkloadArgs["app"] = (chart) => {
     for (const [index, object] of objects.entries())
       new ApiObject(chart, String(index), object as ApiObjectProps);
   };
   new Workload(
     name,
-    { ...args, clusters: [edge], app },
+    { ...args, clusters: [isOnMetal === true && hosts ? hosts : edge], app },
     { aliases: formerNames.map((former) => ({ name: former })) },
   );
 }

@@ -21,7 +21,7 @@ export function* stepsOf(
     yield* refreshState(attempt("up"));
     // The first update may leave a change to the Kubernetes provider.
     for (let count = 0; count < 2 && !stack.isSettled; count += 1) yield update(attempt("up"));
-    yield { run: "preview", newHome: true };
+    if (remedy === "converge") yield { run: "preview", newHome: true };
   }
 }
 

@@ -2,6 +2,7 @@ import { stackIds } from "./declarations.ts";
 import { episodesOf } from "./generator.ts";
 import { violationsOf } from "./guarantees.ts";
 import { Model, type StackModel } from "./model.ts";
+import { failedByRelease } from "./obstacles.ts";
 import { stepsOf } from "./remedies.ts";
 import type { Command, PlannedStep, Step } from "./steps.ts";
 import { World } from "./world.ts";
@@ -134,6 +135,7 @@ class Sequence {
     ];
     if (violations.length > 0) throw new BrokenGuarantee(this.#name, violations, this.taken, output);
 
+    stack.failedRelease = failedByRelease(outcome) ? stack.program.apps.shop : undefined;
     this.#model.noteCommand(outcome);
     stack.noteState(await this.#world.resources(stack.id));
     if (code === null) await this.#run(stack, { run: "cancel" }, true);

@@ -14,6 +14,8 @@ export interface Command {
   /** Replaces every resource of this type, such as "ClusterHosts". */
   readonly replace?: string;
   readonly target?: AppId;
+  /** Leaves out the set of this app, as keelson advises if its release keeps failing. */
+  readonly exclude?: AppId;
   /** Kills Pulumi and its plugins at this change to a cluster or host, counted from 1. */
   readonly killAt?: number;
   /** Runs this and later commands in a new, empty home folder. */
@@ -25,7 +27,7 @@ export type Edit =
   | { readonly edit: "clusters"; readonly to: Partial<Clusters> };
 
 /** Something that happens to the stack's own cluster, to its hosts or to the project. */
-export type Event =
+export type Disturbance =
   | {
       readonly event: "delete" | "change field" | "annotate consent";
       readonly path: string;
@@ -34,6 +36,13 @@ export type Event =
   | { readonly event: "replace cluster"; readonly sameAddress: boolean }
   | { readonly event: "cluster reachable" | "worker reachable"; readonly is: boolean }
   | { readonly event: "revoke token" | "host drift" | "project setting" };
+
+export type Event =
+  | Disturbance
+  | { readonly event: "database degraded"; readonly is: boolean }
+  /** A third stack deploys an app into the Namespace of this one, until it is destroyed. */
+  | { readonly event: "guest arrives"; readonly namespace: AppId; readonly engine: "set" | "objects" }
+  | { readonly event: "guest leaves" };
 
 /** What the event "change field" writes to a ConfigMap. */
 export const changedField = { metadata: {}, data: { version: "by hand" } };
@@ -44,7 +53,8 @@ export type Step = Action & { readonly stack: StackId };
 
 /** Stands for the steps that the manual prescribes in the state that the stack is then in. */
 export interface Remedy {
-  readonly remedy: "converge" | "undo mix-up" | "destroy";
+  /** "converge" is "update", followed by a preview that must show no changes. */
+  readonly remedy: "update" | "converge" | "undo mix-up" | "destroy";
 }
 
 export type PlannedStep = (Action | Remedy) & { readonly stack: StackId };

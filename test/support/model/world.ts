@@ -3,16 +3,19 @@ import { dirname, join } from "node:path";
 import { cloudLabel } from "../../../fleet/clusters/node-labels.ts";
 import type { KubeObject } from "../../../internal/kube/model/object.ts";
 import { EngineProject, type EngineResult, type StateResource } from "../engine/project.ts";
-import { FakeCluster, fakeVolume } from "../kube/fake-cluster.ts";
+import { fakeVolume } from "../kube/fake-cluster.ts";
 import { ServedCluster } from "../kube/served-cluster.ts";
 import { SimulatedNode } from "../simulated-hosts/host.ts";
 import type { HostState } from "../simulated-hosts/protocol.ts";
 import { simulatedProvider } from "../simulated-hosts/provider.ts";
 import { bundledProgram } from "./bundle-program.ts";
+import { Controllers } from "./controllers.ts";
 import {
+  agentOf,
   appAt,
   type AppId,
   declaredApps,
+  deployment,
   engines,
   formerNames,
   objectsOf,
@@ -20,8 +23,9 @@ import {
   type StackId,
   stackIds,
 } from "./declarations.ts";
+import { imageOf, isReady } from "./pods.ts";
 import type { ProgramFile } from "./program.ts";
-import { changedField, type Command, type Event } from "./steps.ts";
+import { changedField, type Command, type Disturbance, type Event } from "./steps.ts";
 
 type HostId = "controlPlane" | "worker" | "spare";
 
@@ -30,12 +34,31 @@ export interface LiveObject {
   readonly path: string;
   readonly uid: string;
   readonly app: AppId | undefined;
+  /** Without its status, which only controllers write. */
   readonly object: KubeObject;
 }
+
+export interface LivePod {
+  readonly cluster: StackId | "metal";
+  /** The path of its workload. */
+  readonly workload: string;
+  readonly name: string;
+  readonly uid: string;
+  readonly image: string;
+  readonly isReady: boolean;
+  /** Whether it has lost its node or its disk, which no release can fix. */
+  readonly isBeyondRepair: boolean;
+}
+
+/** The controllers act at once, so this only ends the wait for what never becomes ready. */
+const set = { timeoutSeconds: 20 };
 
 /** What is on the clusters and hosts at one moment. */
 export interface Snapshot {
   readonly objects: readonly LiveObject[];
+  readonly pods: readonly LivePod[];
+  /** The Nodes of the cluster on hosts. */
+  readonly nodes: readonly string[];
   readonly hosts: Readonly<Record<HostId, HostState & { readonly isHealthy: boolean }>>;
 }
 
@@ -43,18 +66,16 @@ export interface Snapshot {
 export class World {
   readonly #project: EngineProject;
   readonly #clusters: Record<StackId, ServedCluster>;
-  readonly #hosts: Readonly<Record<HostId, SimulatedNode>>;
+  readonly #controllers: Record<StackId, Controllers> & { metal?: Controllers };
+  #hosts!: Readonly<Record<HostId, SimulatedNode>>;
+  #hasWorkerNode = false;
   readonly #stackNames = { prod: "prod", staging: "staging" };
   #home = 0;
 
-  private constructor(
-    project: EngineProject,
-    clusters: Record<StackId, ServedCluster>,
-    hosts: Record<HostId, SimulatedNode>,
-  ) {
+  private constructor(project: EngineProject, clusters: Record<StackId, ServedCluster>) {
     this.#project = project;
     this.#clusters = clusters;
-    this.#hosts = hosts;
+    this.#controllers = { prod: new Controllers(clusters.prod), staging: new Controllers(clusters.staging) };
   }
 
   static async start(checkout = join(import.meta.dirname, "../../..")): Promise<World> {
@@ -69,15 +90,16 @@ export class World {
       env: { NODE_COMPILE_CACHE: join(dirname(bundle), "cache"), GOGC: "off", GOMEMLIMIT: "512MiB" },
     });
     for (const stack of stackIds) await project.must(stack, ["stack", "init"]);
-    return new World(
-      project,
-      { prod: await ServedCluster.start(), staging: await ServedCluster.start() },
-      {
-        controlPlane: await SimulatedNode.start("cp1", { startApi: apiWithVolume }),
-        worker: await SimulatedNode.start("w1"),
-        spare: await SimulatedNode.start("cp1"),
-      },
-    );
+    const world = new World(project, {
+      prod: await ServedCluster.start(),
+      staging: await ServedCluster.start(),
+    });
+    world.#hosts = {
+      controlPlane: await SimulatedNode.start("cp1", { startApi: () => world.#startMetalApi() }),
+      worker: await SimulatedNode.start("w1"),
+      spare: await SimulatedNode.start("cp1"),
+    };
+    return world;
   }
 
   async stop(): Promise<void> {
@@ -87,13 +109,15 @@ export class World {
 
   snapshot(): Snapshot {
     const objects = stackIds.flatMap((cluster) =>
-      [...this.#clusters[cluster].objects].map(([path, object]) => ({
-        cluster,
-        path,
-        uid: object.metadata.uid!,
-        app: appAt(path),
-        object,
-      })),
+      [...this.#clusters[cluster].objects]
+        .filter(([, { kind }]) => kind !== "Pod")
+        .map(([path, object]) => ({
+          cluster,
+          path,
+          uid: object.metadata.uid!,
+          app: appAt(path),
+          object: { ...object, status: undefined },
+        })),
     );
     const read = (id: HostId): Snapshot["hosts"][HostId] => ({
       ...this.#hosts[id].state,
@@ -101,6 +125,8 @@ export class World {
     });
     return structuredClone({
       objects,
+      pods: [...stackIds, "metal" as const].flatMap((id) => podsOn(id, this.#controllers[id])),
+      nodes: this.#controllers.metal?.pods.nodes ?? [],
       hosts: { controlPlane: read("controlPlane"), worker: read("worker"), spare: read("spare") },
     });
   }
@@ -115,8 +141,7 @@ export class World {
     command: Command,
     flags: readonly string[],
   ): Promise<EngineResult> {
-    const file = join(this.#project.folder, "program.json");
-    await writeFile(file, JSON.stringify(this.#render(program)), { mode: 0o600 });
+    const file = await this.#write(this.#render(program));
     if (command.newHome === true) await this.#discardHome();
     const env = {
       TEST_PROGRAM: file,
@@ -126,13 +151,28 @@ export class World {
     };
     const options = { env, home: `computer-${this.#home}`, kill: this.#abortAt(command.killAt) };
     const name = this.#stackNames[stack];
-    if (command.run !== "rename")
-      return await this.#project.run(name, [...argumentsOf(command), ...flags], options);
+    if (command.run !== "rename") {
+      const result = await this.#project.run(name, [...argumentsOf(command), ...flags], options);
+      // Simulated hosts neither register nor delete Nodes, so the worker's Node follows its resource.
+      if (stack === "prod")
+        this.#hasWorkerNode = (await this.resources(stack)).some(({ type }) => type.endsWith(":WorkerNode"));
+      this.#reconcile();
+      return result;
+    }
     this.#stackNames[stack] = `${name}-new`;
     return await this.#project.run(name, ["stack", "rename", this.#stackNames[stack]], options);
   }
 
   async cause(stack: StackId, event: Event): Promise<void> {
+    if (event.event === "guest arrives") await this.#deployGuest(stack, event.namespace, event.engine);
+    else if (event.event === "guest leaves")
+      await this.#project.must("guest", [...argumentsOf({ run: "destroy" }), "--remove"]);
+    else if (event.event === "database degraded") this.#degradeDatabase(stack, event.is);
+    else await this.#disturb(stack, event);
+    this.#reconcile();
+  }
+
+  async #disturb(stack: StackId, event: Disturbance): Promise<void> {
     const cluster = this.#clusters["cluster" in event ? event.cluster : stack];
     switch (event.event) {
       case "delete":
@@ -163,6 +203,49 @@ export class World {
     }
   }
 
+  async #deployGuest(stack: StackId, name: AppId, engine: "set" | "objects"): Promise<void> {
+    const args = { engine, namespace: { name, create: false } };
+    const objects = [deployment("guest", "registry.example/guest:1", false)];
+    const workloads = [{ name: "guest", formerNames: [], args, objects }];
+    const file = await this.#write({
+      kubeconfig: this.#clusters[stack].kubeconfig,
+      metal: undefined,
+      workloads,
+    });
+    await this.#project.must("guest", ["stack", "init"]);
+    await this.#project.must("guest", argumentsOf({ run: "up" }), { env: { TEST_PROGRAM: file } });
+  }
+
+  #degradeDatabase(stack: StackId, isDegraded: boolean): void {
+    const { degraded } = this.#controllers[stack].pods;
+    degraded.clear();
+    for (const { kind, metadata } of this.#clusters[stack].objects.values())
+      if (isDegraded && kind === "StatefulSet") degraded.add(metadata.uid);
+  }
+
+  #reconcile(): void {
+    const nodes = new Map([["cp1", true]]);
+    if (this.#hasWorkerNode) nodes.set("w1", this.#hosts.worker.isReachable);
+    if (this.#hosts.controlPlane.state.etcd === undefined) delete this.#controllers.metal;
+    this.#controllers.metal?.setNodes(nodes);
+    for (const stack of stackIds) this.#controllers[stack].reconcile();
+  }
+
+  async #startMetalApi(): Promise<ServedCluster> {
+    const api = await ServedCluster.start();
+    const body = { apiVersion: "v1", kind: "PersistentVolume", ...fakeVolume("orders", "cp1") };
+    await api.client.request({ method: "POST", path: "/api/v1/persistentvolumes", body });
+    this.#controllers.metal = new Controllers(api);
+    this.#controllers.metal.setNodes(new Map([["cp1", true]]));
+    return api;
+  }
+
+  async #write(program: ProgramFile): Promise<string> {
+    const file = join(this.#project.folder, "program.json");
+    await writeFile(file, JSON.stringify(program), { mode: 0o600 });
+    return file;
+  }
+
   get #servers(): readonly (ServedCluster | SimulatedNode)[] {
     return [...Object.values(this.#clusters), ...Object.values(this.#hosts)];
   }
@@ -171,6 +254,7 @@ export class World {
     const old = this.#clusters[stack];
     await old.stop();
     this.#clusters[stack] = await ServedCluster.start(sameAddress ? old.address : undefined);
+    this.#controllers[stack] = new Controllers(this.#clusters[stack]);
   }
 
   /** A path in the state must not lead a new computer to the files of the last one. */
@@ -202,14 +286,23 @@ export class World {
           namespace: { name: id, podSecurity: "baseline" as const },
           allowRemoval: app.allowRemoval,
           ...(engine && { engine }),
+          ...(engine === "set" && { set }),
         },
         objects: [...objectsOf(id, app).values()].filter(({ kind }) => kind !== "Namespace"),
       };
     });
+    const args = { engine: "set", set, namespace: { name: "agent", podSecurity: "baseline" } } as const;
+    const agent = {
+      name: "agent",
+      isOnMetal: true,
+      formerNames: [],
+      args,
+      objects: [agentOf(program.agent)],
+    };
     return {
       kubeconfig: this.#clusters[program.kubeconfig].kubeconfig,
       metal: this.#renderMetal(program),
-      workloads,
+      workloads: program.agent === 0 ? workloads : [...workloads, agent],
     };
   }
 
@@ -230,13 +323,23 @@ function patch({ client }: ServedCluster, path: string, body: object): Promise<v
   return client.request({ method: "PATCH", contentType: "application/merge-patch+json", path, query, body });
 }
 
-async function apiWithVolume(): Promise<FakeCluster> {
-  const api = await FakeCluster.start([]);
-  api.lists["persistentvolumes"] = [fakeVolume("orders", "cp1")];
-  return api;
+function podsOn(cluster: LivePod["cluster"], controllers: Controllers | undefined): readonly LivePod[] {
+  if (controllers === undefined) return [];
+  const { objects, pods } = controllers;
+  return [...objects].flatMap(([workload, object]) =>
+    pods.of(object).map((pod) => ({
+      cluster,
+      workload,
+      name: pod.metadata.name,
+      uid: pod.metadata.uid!,
+      image: imageOf(pod),
+      isReady: isReady(pod),
+      isBeyondRepair: pods.isLost(pod) || pods.isDegraded(pod),
+    })),
+  );
 }
 
-function argumentsOf({ run, replace, target, ...command }: Command): readonly string[] {
+function argumentsOf({ run, replace, target, exclude, ...command }: Command): readonly string[] {
   const flags = {
     "--yes": run !== "preview",
     "--skip-preview": run !== "preview" && run !== "cancel",
@@ -249,6 +352,7 @@ function argumentsOf({ run, replace, target, ...command }: Command): readonly st
     run,
     ...Object.entries(flags).flatMap(([flag, isSet]) => (isSet === true ? [flag] : [])),
     ...(replace === undefined ? [] : ["--replace", `**:${replace}::**`]),
+    ...(exclude === undefined ? [] : ["--exclude", `**:AppliedSet::edge/${exclude}*`]),
     ...(target === undefined ? [] : ["--target", `**::${target}*`, "--target", `**::edge/${target}**`]),
   ];
 }
