@@ -85,7 +85,6 @@ const cases: Readonly<Record<string, readonly ((Action | Remedy) & { readonly st
     { event: "guest arrives", namespace: "blog", engine: "set" },
     { run: "destroy" },
     { event: "guest leaves" },
-    { remedy: "destroy" },
   ],
 };
 

@@ -123,6 +123,11 @@ function syncStatefulSet(sync: Sync): object {
  */
 function syncDaemonSet(sync: Sync): object {
   const { workload, revision, pods } = sync;
+  // The API server counts the templates in this annotation (registry/apps/daemonset/strategy.go).
+  const { annotations, generation } = workload.metadata;
+  Object.assign(workload.metadata, {
+    annotations: { ...annotations, "deprecated.daemonset.template.generation": String(generation) },
+  });
   const all = pods.nodes.map(
     (node) => pods.find(workload, node) ?? pods.create(workload, node, revision, node),
   );

@@ -131,7 +131,14 @@ export function agentOf(version: number): KubeObject {
   const spec = podsOf("agent", `registry.example/agent:${version}`, {
     tolerations: [{ operator: "Exists" }],
   });
-  return { apiVersion: "apps/v1", kind: "DaemonSet", metadata: { name: "agent" }, spec };
+  // A real API server would fill in this default.
+  const updateStrategy = { type: "RollingUpdate", rollingUpdate: { maxUnavailable: 1 } };
+  return {
+    apiVersion: "apps/v1",
+    kind: "DaemonSet",
+    metadata: { name: "agent" },
+    spec: { ...spec, updateStrategy },
+  };
 }
 
 function database(app: App): KubeObject {
