@@ -152,7 +152,8 @@ const problemStates: ReadonlySet<Target["state"]> = new Set([
 
 function waves(rollout: RolloutState): Markup {
   const { app, phase, reason, waves: all, targets } = rollout;
-  const outcome = phase === "rolledBack" && strandedIn(rollout).length > 0 ? "rollback failed" : phases[phase];
+  const outcome =
+    phase === "rolledBack" && strandedIn(rollout).length > 0 ? "rollback failed" : phases[phase];
   const items = all.map(({ name, clusters }) => {
     const states = clusters.map((cluster) => targets[cluster]?.state ?? "waiting");
     const isDone = states.every((state) => state === "verified");

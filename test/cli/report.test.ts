@@ -80,14 +80,7 @@ describe("keelson report", () => {
   it("shows every cluster, node, app and problem in a self-contained file", () => {
     const page = reportPage(report);
 
-    for (const text of [
-      "edge",
-      ">unreachable<",
-      "NotReady",
-      "0123456789ab",
-      ">pending<",
-      "Start the host",
-    ])
+    for (const text of ["edge", ">unreachable<", "NotReady", "0123456789ab", ">pending<", "Start the host"])
       assert.ok(page.includes(text), text);
     assert.doesNotMatch(page, /(src|href)=|@import|url\(/);
   });

@@ -107,7 +107,10 @@ describeLong("Releases beside ill health on a real API server", () => {
       rules: [{ apiGroups: [""], apiVersions: ["v1"], resources: ["configmaps"], operations: ["*"] }],
     };
     const [apiVersion, kind] = ["admissionregistration.k8s.io/v1", "ValidatingWebhookConfiguration"];
-    const objects = [configMap("unchanged"), { apiVersion, kind, metadata: { name: "check" }, webhooks: [webhook] }];
+    const objects = [
+      configMap("unchanged"),
+      { apiVersion, kind, metadata: { name: "check" }, webhooks: [webhook] },
+    ];
     await app.apply(objects);
 
     const refusal = await waitFor({

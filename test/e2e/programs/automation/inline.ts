@@ -43,7 +43,10 @@ function program(): Promise<Record<string, unknown>> {
   const cluster = new ExistingCluster("kind", { kubeconfig, profile: { kubernetes: "1.35" } });
   const providers = hasProvider ? [new Provider("keelson")] : [];
   if (image !== undefined)
-    new Workload("api", { clusters: [cluster], app: (chart) => new WebService(chart, "web", { image, port: 8080 }) });
+    new Workload("api", {
+      clusters: [cluster],
+      app: (chart) => new WebService(chart, "web", { image, port: 8080 }),
+    });
   // A Workload that is declared late must not count as removed.
   cluster.urn.apply(() => {
     if (fails) throw new KeelsonError("KEELSON_INVALID_INPUT", "Cannot declare the shop");
