@@ -117,11 +117,6 @@ export function openSession(
   };
 }
 
-/** The session's cluster, for another operation. */
-export function targetOf({ target }: Session): TargetCluster {
-  return target;
-}
-
 /** The session's abort signal as a request option. */
 export function signalOf({ signal }: Session): { readonly signal?: AbortSignal } {
   return signal === undefined ? {} : { signal };

@@ -1,4 +1,4 @@
-import { type Session, targetOf } from "../../delivery/api/session.ts";
+import type { Session } from "../../delivery/api/session.ts";
 import { planRemoval } from "../../delivery/apply/remove.ts";
 import type { IsLeaving } from "../../delivery/deletion/data-loss.ts";
 import { describeDeleted, describeKept } from "../../delivery/deletion/describe-losses.ts";
@@ -128,7 +128,7 @@ async function inventoryUid(session: Session, app: StoredApp): Promise<string | 
   const found = await findApp(session, inventory);
   const isRecorded =
     isRecordedCluster(app.location, found) ??
-    (await hasSameServices(targetOf(session), { inventory }, app.set?.services ?? {}));
+    (await hasSameServices(session.target, { inventory }, app.set?.services ?? {}));
   return isRecorded === false ? undefined : found.parent?.metadata.uid;
 }
 

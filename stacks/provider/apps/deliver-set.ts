@@ -1,5 +1,5 @@
 import type { ApplyOptions, ApplyResult, DeliveryEvent, KubeObject } from "../../../delivery/index.ts";
-import { type Session, targetOf } from "../../../delivery/api/session.ts";
+import type { Session } from "../../../delivery/api/session.ts";
 import { assertOwner, recordedOwner, type StackOwner } from "../../../delivery/inventory/stack-owner.ts";
 import { isUnreachable } from "../../../delivery/api/unreachable.ts";
 import { KeelsonError } from "../../../internal/errors.ts";
@@ -92,7 +92,7 @@ async function checkDestination(
     );
   // Older keelson versions recorded neither an identity nor an owner, which leaves the addresses of the Services.
   if (before.ownerId || found.parent === undefined || recordedOwner(found.parent) !== undefined) return;
-  if ((await hasSameServices(targetOf(session), inputs, before.services ?? {})) !== false) return;
+  if ((await hasSameServices(session.target, inputs, before.services ?? {})) !== false) return;
   throw new KeelsonError(
     "KEELSON_WRONG_CLUSTER",
     `Cannot update app "${inventory.namespace}/${inventory.name}" on cluster "${cluster}": its Services have different addresses than this stack recorded, so it may be another stack's app`,
@@ -128,9 +128,8 @@ async function applyRelease(
     signal: call.operation.signal,
   };
   const done = { applied: release, objects: objects.length, pending: [] };
-  if (call.operation.preview)
-    return (await previewSet(call, targetOf(session), objects, options)) ? done : {};
-  const result = await call.backend.delivery.apply(targetOf(session), objects, options);
+  if (call.operation.preview) return (await previewSet(call, session.target, objects, options)) ? done : {};
+  const result = await call.backend.delivery.apply(session.target, objects, options);
   const services = await (inputs.awaitsAddresses === true
     ? awaitAddresses(call, session.client, objects, { ...inputs, ...addressWait(result, prior) })
     : readServices(session.client, objects, inventory.namespace));

@@ -1,5 +1,5 @@
 import { keyOf } from "../../../internal/kube/model/object-id.ts";
-import { type Session, targetOf } from "../../../delivery/api/session.ts";
+import type { Session } from "../../../delivery/api/session.ts";
 import { recordedOwner } from "../../../delivery/inventory/stack-owner.ts";
 import { illHealthWarning } from "../../../delivery/health/set-health.ts";
 import { isExemptFromWait } from "../../../delivery/health/wait-until-ready.ts";
@@ -64,7 +64,7 @@ async function findRepair(
   const { delivery } = call.backend;
   const options = { inventory: inputs.inventory, signal: call.operation.signal };
   const restore = "restore the changed or deleted objects of";
-  const health = await delivery.readHealth(targetOf(session), { ...options, release: version });
+  const health = await delivery.readHealth(session.target, { ...options, release: version });
   if (health.release !== version) return restore;
   const failedJob = health.objects.find(
     ({ object, status }) => status === "Failed" && object.startsWith("batch/Job "),
@@ -85,7 +85,7 @@ async function findRepair(
     call.operation.onWarning?.({ host: inputs.cluster, message });
   }
   if (comparesFields) {
-    const previews = await delivery.preview(targetOf(session), objects, {
+    const previews = await delivery.preview(session.target, objects, {
       ...options,
       ...pickDefined(inputs, ["ignore"]),
     });

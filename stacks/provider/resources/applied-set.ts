@@ -1,5 +1,4 @@
 import type { SetHealth } from "../../../delivery/index.ts";
-import { targetOf } from "../../../delivery/api/session.ts";
 import { otherOwner } from "../../../delivery/inventory/stack-owner.ts";
 import { referenceProblem } from "../../../delivery/store/open-store.ts";
 import { pickDefined } from "../../../internal/validation/pick-defined.ts";
@@ -129,7 +128,7 @@ async function removeSet(call: Call, prior: PriorSet): Promise<void> {
     return;
   }
   await onCluster(call, access, async (session) => {
-    const target = targetOf(session);
+    const { target } = session;
     const readHealth = (): Promise<SetHealth> => delivery.readHealth(target, { inventory, signal });
     if (!outputs.ownerId)
       await requireOwnCluster(prior, { target, openStore: () => storesOf(call)(store), readHealth });
