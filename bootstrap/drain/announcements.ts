@@ -2,11 +2,11 @@
 import { KubeApi } from "../../internal/kube/api.ts";
 import type { KubeClient } from "../../internal/kube/client.ts";
 import { Pod } from "../../internal/kube/model/kinds.ts";
+import { isServing } from "../../internal/kube/model/pod-state.ts";
 import { podsOn } from "../../internal/kube/pods-to-evict.ts";
 import { gatewayNamespace, noLoadBalancerLabel } from "../../internal/names/platform-constants.ts";
 import { clusterApi } from "../api/cluster-api.ts";
 import { excludedAnnotation } from "../api/node-settings.ts";
-import { isServing } from "./gateway-proxy.ts";
 import { listNodes } from "./nodes.ts";
 
 const nameLabel = "app.kubernetes.io/name";

@@ -3,7 +3,7 @@ import { KubeApi } from "../../internal/kube/api.ts";
 import type { KubeClient } from "../../internal/kube/client.ts";
 import { DaemonSet, type Pod } from "../../internal/kube/model/kinds.ts";
 import { selects } from "../../internal/kube/model/label-selector.ts";
-import { isConditionTrue } from "../../internal/kube/model/readiness-conditions.ts";
+import { isServing } from "../../internal/kube/model/pod-state.ts";
 import { controllerOf, podName, podsOn } from "../../internal/kube/pods-to-evict.ts";
 import { waitFor } from "../../internal/waiting/wait.ts";
 import { gatewayNamespace, noLoadBalancerLabel } from "../../internal/names/platform-constants.ts";
@@ -83,9 +83,4 @@ async function proxiesOn(client: KubeClient, nodeName: string, signal: AbortSign
   return (await podsOn(client, nodeName, signal)).filter(
     (pod) => pod.metadata.namespace === gatewayNamespace && controllerOf(pod) === "DaemonSet",
   );
-}
-
-/** Whether a pod is ready and not stopping. Pure. */
-export function isServing(pod: Pod): boolean {
-  return isConditionTrue(pod, "Ready") && pod.metadata.deletionTimestamp === undefined;
 }

@@ -2,6 +2,7 @@
 import { components } from "../../clusters/settings/control-plane.ts";
 import { KeelsonError } from "../../internal/errors.ts";
 import { Pod } from "../../internal/kube/model/kinds.ts";
+import { hasEnded } from "../../internal/kube/model/pod-state.ts";
 import { isRolledOut, rolloutOf } from "../../internal/kube/model/readiness-rollout.ts";
 import type { PodSpec } from "../../internal/kube/model/types/pods.ts";
 import { waitFor } from "../../internal/waiting/wait.ts";
@@ -106,8 +107,8 @@ async function purgeHistory(place: HostedNamespace, request: HostedRequest, memb
   await etcdctl(place, request, inOrder, ["defrag"]);
 }
 
-function isServer({ metadata, status }: Pod): boolean {
-  return metadata.labels?.[nameLabel] === api && !["Failed", "Succeeded"].includes(status?.phase ?? "");
+function isServer(pod: Pod): boolean {
+  return pod.metadata.labels?.[nameLabel] === api && !hasEnded(pod);
 }
 
 function fileOf(spec: PodSpec | undefined, flag: string): string | undefined {

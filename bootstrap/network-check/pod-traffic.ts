@@ -4,6 +4,7 @@ import type { Problem } from "../../internal/errors.ts";
 import { KubeApi } from "../../internal/kube/api.ts";
 import type { KubeClient } from "../../internal/kube/client.ts";
 import { Pod, type Service } from "../../internal/kube/model/kinds.ts";
+import { hasEnded } from "../../internal/kube/model/pod-state.ts";
 import { describePods, isUnready, unreadyPods } from "../../internal/kube/unready-pods.ts";
 import { shellFile } from "../../internal/shell/shell-file.ts";
 import { scaled } from "../../internal/waiting/timeout-scale.ts";
@@ -170,7 +171,7 @@ const systemPods = "k8s-app in (canal,kube-proxy,kube-dns)";
 async function areSystemPodsStarting({ client, signal, nodes }: Scene): Promise<boolean> {
   const all = await new KubeApi(client, signal).list(Pod, { namespace: "kube-system", labels: systemPods });
   // A graceful shutdown leaves finished pods behind.
-  const pods = all.filter(({ status }) => status?.phase !== "Failed" && status?.phase !== "Succeeded");
+  const pods = all.filter((pod) => !hasEnded(pod));
   const dns = pods.filter(({ metadata }) => metadata.labels?.["k8s-app"] === "kube-dns");
   return dns.every(isUnready) || pods.some((pod) => isUnready(pod) && nodes.has(pod.spec?.nodeName ?? ""));
 }

@@ -3,7 +3,7 @@ import { KeelsonError } from "../../internal/errors.ts";
 import { KubeApi } from "../../internal/kube/api.ts";
 import type { KubeClient } from "../../internal/kube/client.ts";
 import { DaemonSet, Pod } from "../../internal/kube/model/kinds.ts";
-import { isConditionTrue } from "../../internal/kube/model/readiness-conditions.ts";
+import { hasEnded, isServing } from "../../internal/kube/model/pod-state.ts";
 import { rolloutOf } from "../../internal/kube/model/readiness-rollout.ts";
 import { waitFor } from "../../internal/waiting/wait.ts";
 import type { Operation } from "../host/operation.ts";
@@ -90,11 +90,7 @@ async function pendingDaemons(
 function onReachableNodes(pods: readonly Pod[], lost: readonly string[]): readonly Pod[] {
   return pods
     .filter(({ spec }) => spec?.nodeName !== undefined && !lost.includes(spec.nodeName))
-    .filter(({ status }) => status?.phase !== "Failed" && status?.phase !== "Succeeded");
-}
-
-function isServing(pod: Pod): boolean {
-  return !pod.metadata.deletionTimestamp && isConditionTrue(pod, "Ready");
+    .filter((pod) => !hasEnded(pod));
 }
 
 function describe({ metadata, spec }: Pod): string {

@@ -1,9 +1,10 @@
 // Two controllers wait for the broken pods of a bad release, even after their workload has been corrected.
 import { hasStatus } from "../../internal/kube/errors.ts";
-import { conditionsOf, integer, itemsAt, text, valueAt } from "../../internal/kube/model/fields.ts";
+import { integer, itemsAt, text, valueAt } from "../../internal/kube/model/fields.ts";
 import { Job } from "../../internal/kube/model/kinds.ts";
 import { keyOf, kindOf } from "../../internal/kube/model/object-id.ts";
 import { type KubeObject, nameOf } from "../../internal/kube/model/object.ts";
+import { isConditionTrue } from "../../internal/kube/model/readiness-conditions.ts";
 import { retryOnConflict } from "../api/retry-on-conflict.ts";
 import type { Session } from "../api/session.ts";
 import { deleteObject } from "../deletion/prune.ts";
@@ -72,7 +73,9 @@ async function stuckPods(
   const revision = await updateRevisionOf(session, set, timeoutMs);
   const isUpdated = (pod: KubeObject): boolean =>
     pod.metadata.labels?.["controller-revision-hash"] === revision;
-  const unready = (await podsOf(session, set)).filter((pod) => isOwnedBy(pod, set) && !isReady(pod));
+  const unready = (await podsOf(session, set)).filter(
+    (pod) => isOwnedBy(pod, set) && !isConditionTrue(pod, "Ready"),
+  );
   // The new version may be the broken one, and must then not reach more pods.
   if (unready.some(isUpdated) && revision !== text(set, "status.currentRevision")) return [];
   const first =
@@ -119,8 +122,4 @@ function cannotRun(pod: KubeObject): boolean {
 
 function isOwnedBy(pod: KubeObject, { metadata }: KubeObject): boolean {
   return itemsAt(pod, "metadata.ownerReferences").some((owner) => text(owner, "uid") === metadata.uid);
-}
-
-function isReady(pod: KubeObject): boolean {
-  return (conditionsOf(pod) ?? []).some(({ type, status }) => type === "Ready" && status === "True");
 }

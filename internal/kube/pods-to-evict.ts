@@ -1,6 +1,7 @@
 import { KubeApi } from "./api.ts";
 import type { BorrowedClient } from "./client.ts";
 import { Pod } from "./model/kinds.ts";
+import { hasEnded } from "./model/pod-state.ts";
 
 /** The label of the network check's pods. They have no controller and expire by themselves, so a drain ignores them. */
 export const networkCheckLabel = "keelson.dev/network-check";
@@ -30,8 +31,8 @@ export function controllerOf({ metadata }: Pod): string | undefined {
 }
 
 function staysOnNode(pod: Pod): boolean {
-  const { metadata, status } = pod;
-  if (status?.phase === "Succeeded" || status?.phase === "Failed") return true;
+  const { metadata } = pod;
+  if (hasEnded(pod)) return true;
   if (metadata.annotations?.["kubernetes.io/config.mirror"] !== undefined) return true;
   return controllerOf(pod) === "DaemonSet" || metadata.labels?.[networkCheckLabel] !== undefined;
 }
