@@ -4,7 +4,7 @@ import { evaluateObjects, evaluateSetHealth, type ObjectHealth } from "../../del
 import { isExemptFromWait } from "../../delivery/health/wait-until-ready.ts";
 import { partOfLabel, readParent } from "../../delivery/inventory/apply-set.ts";
 import { findAllLive, readSet } from "../../delivery/inventory/live-state.ts";
-import { hasStatus } from "../../internal/kube/errors.ts";
+import { ifForbidden } from "../../internal/kube/errors.ts";
 import { valueAt } from "../../internal/kube/model/fields.ts";
 import { DaemonSet, Deployment } from "../../internal/kube/model/kinds.ts";
 import { selectorText } from "../../internal/kube/model/label-selector.ts";
@@ -138,14 +138,9 @@ async function unreadyPodOf(
   const { namespace } = object.metadata;
   const labelSelector = selectorText(valueAt(object, "spec.selector"));
   if (namespace === undefined || labelSelector === "") return undefined;
-  try {
-    const pods = await unreadyPods(client, { namespace, labelSelector, signal });
-    return pods.find(({ isCrashLooping }) => isCrashLooping) ?? pods[0];
-  } catch (error) {
-    // The object's own status still shows the problem.
-    if (hasStatus(error, 403)) return undefined;
-    throw error;
-  }
+  // Without the pods, the object's own status still shows the problem.
+  const pods = await unreadyPods(client, { namespace, labelSelector, signal }).catch(ifForbidden([]));
+  return pods.find(({ isCrashLooping }) => isCrashLooping) ?? pods[0];
 }
 
 /** Stateless pods fail when their database does, and turn unready when a service that they call crashes. */

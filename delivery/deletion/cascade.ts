@@ -1,4 +1,5 @@
 // Deleting a Namespace or a CRD deletes everything in it, whoever created that.
+import { ifForbidden } from "../../internal/kube/errors.ts";
 import { text } from "../../internal/kube/model/fields.ts";
 import { Secret } from "../../internal/kube/model/kinds.ts";
 import { keyOf, kindOf, parseGroupKind } from "../../internal/kube/model/object-id.ts";
@@ -9,7 +10,6 @@ import { idLabel, kindsIn } from "../inventory/apply-set.ts";
 import { hasController } from "../inventory/membership.ts";
 import {
   findLosses,
-  ifForbidden,
   type IsLeaving,
   isNotTerminating,
   listKind,
@@ -116,7 +116,7 @@ async function listInventories(
   containers: readonly KubeObject[],
 ): Promise<readonly KubeObject[]> {
   const list = (namespace?: string): Promise<readonly KubeObject[] | "forbidden"> =>
-    api.list(Secret, { namespace, labels: idLabel, metadataOnly: true }).catch(ifForbidden);
+    api.list(Secret, { namespace, labels: idLabel, metadataOnly: true }).catch(ifForbidden("forbidden"));
   const all = await list();
   if (all !== "forbidden") return all;
   const namespaces = containers.filter((each) => !isCrd(each));

@@ -1,4 +1,4 @@
-import { hasStatus } from "../../internal/kube/errors.ts";
+import { ifForbidden } from "../../internal/kube/errors.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
 import { text } from "../../internal/kube/model/fields.ts";
 import { Namespace } from "../../internal/kube/model/kinds.ts";
@@ -110,7 +110,7 @@ class Deletion {
   async #namespaceOf({ metadata: { namespace: name = "" } }: KubeObject): Promise<readonly KubeObject[]> {
     const namespace = { apiVersion: "v1", kind: "Namespace", metadata: { name } };
     if (!this.#reachesNamespaces) return [namespace];
-    const live = await this.#session.api.get(Namespace, name).catch(ifForbidden);
+    const live = await this.#session.api.get(Namespace, name).catch(ifForbidden("forbidden"));
     return typeof live === "object" ? [namespace, ...(await this.#owners.of(live))] : [namespace];
   }
 
@@ -158,13 +158,9 @@ export async function listKind(
   { group, kind, namespace }: { group: string; kind: string; namespace: string | undefined },
 ): Promise<readonly KubeObject[] | "forbidden"> {
   const resource = await session.paths.findPreferred(group, kind, session.signal);
-  return resource === undefined ? [] : session.api.list(resource, { namespace }).catch(ifForbidden);
-}
-
-/** Rethrows every error but a refusal by RBAC. */
-export function ifForbidden(error: unknown): "forbidden" {
-  if (hasStatus(error, 403)) return "forbidden";
-  throw error;
+  return resource === undefined
+    ? []
+    : session.api.list(resource, { namespace }).catch(ifForbidden("forbidden"));
 }
 
 /** The namespace in which an object can own PVCs; undefined for all namespaces. */

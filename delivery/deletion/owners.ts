@@ -1,4 +1,4 @@
-import { hasStatus } from "../../internal/kube/errors.ts";
+import { ifForbidden } from "../../internal/kube/errors.ts";
 import type { KubeObject, OwnerReference } from "../../internal/kube/model/object.ts";
 import { findLive } from "../inventory/live-state.ts";
 import type { Session } from "../api/session.ts";
@@ -36,10 +36,7 @@ export class Owners {
       this.#known.get(uid) ??
       findLive(this.#session, { apiVersion, kind, metadata }).then(
         (live) => (live?.metadata.uid === uid ? live : undefined),
-        (error: unknown) => {
-          if (hasStatus(error, 403)) return undefined;
-          throw error;
-        },
+        ifForbidden(undefined),
       );
     this.#known.set(uid, owner);
     return owner;

@@ -1,4 +1,4 @@
-import { hasStatus } from "../../internal/kube/errors.ts";
+import { ifForbidden } from "../../internal/kube/errors.ts";
 import { text, valueAt } from "../../internal/kube/model/fields.ts";
 import { resultOf } from "../../internal/kube/model/job.ts";
 import { Node, Pod } from "../../internal/kube/model/kinds.ts";
@@ -12,14 +12,14 @@ import type { Session } from "../api/session.ts";
 export async function podsOf(session: Session, workload: KubeObject): Promise<readonly KubeObject[]> {
   const labels = selectorText(valueAt(workload, "spec.selector"));
   if (labels === "") return [];
-  return session.api.list(Pod, { namespace: workload.metadata.namespace, labels }).catch(noneIfForbidden);
+  return session.api.list(Pod, { namespace: workload.metadata.namespace, labels }).catch(ifForbidden([]));
 }
 
 /** The names of the nodes whose kubelets do not report. Empty without the RBAC permission to list nodes. */
 export async function readLostNodes(session: Session): Promise<readonly string[]> {
   // A control plane without nodes, such as kcp, does not serve the kind.
   if ((await session.paths.find("v1", "Node", session.signal)) === undefined) return [];
-  const nodes = await session.api.list(Node).catch(noneIfForbidden);
+  const nodes = await session.api.list(Node).catch(ifForbidden([]));
   return nodes.filter(isLost).map(({ metadata }) => metadata.name);
 }
 
@@ -46,9 +46,4 @@ export async function waitForOldPods(
         .map((pod) => `${nameOf(pod)} is still terminating`);
     },
   });
-}
-
-function noneIfForbidden(error: unknown): readonly never[] {
-  if (hasStatus(error, 403)) return [];
-  throw error;
 }

@@ -40,6 +40,14 @@ export function hasStatus(error: unknown, status: number): error is KubeError {
   return error instanceof KubeError && error.status === status;
 }
 
+/** A handler for `catch` that returns the fallback after a refusal by RBAC, and rethrows every other error. */
+export function ifForbidden<const Fallback>(fallback: Fallback): (error: unknown) => Fallback {
+  return (error) => {
+    if (hasStatus(error, 403)) return fallback;
+    throw error;
+  };
+}
+
 /** The advice if neither the object nor RBAC is the cause. */
 function adviceFor(status: number, failure: Failure, message: string): { readonly fix: string } | undefined {
   const webhook = failedWebhookIn(message);

@@ -2,7 +2,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { findLive } from "../../../../delivery/inventory/live-state.ts";
 import { deleteAndWait, isSameRun, revisionOf } from "../../../../delivery/jobs.ts";
-import { hasStatus } from "../../../../internal/kube/errors.ts";
+import { ifForbidden } from "../../../../internal/kube/errors.ts";
 import { valueAt } from "../../../../internal/kube/model/fields.ts";
 import {
   declaredRevision,
@@ -215,13 +215,7 @@ function find({ app, object }: DeclaredJob): Promise<Found | undefined> {
       apiVersion: "v1",
       kind: "Namespace",
       metadata: { name: namespace },
-    }).then(
-      (found) => found?.metadata.creationTimestamp,
-      (error: unknown) => {
-        if (hasStatus(error, 403)) return "";
-        throw error;
-      },
-    );
+    }).then((found) => found?.metadata.creationTimestamp, ifForbidden(""));
     return {
       live,
       superseded: others.filter((each) => isSupersededBy(each, object)),
