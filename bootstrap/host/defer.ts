@@ -1,5 +1,11 @@
 // When the changes of a host that has joined can wait for a later run, so that it holds up nothing else.
-import { type ErrorCode, errorCodes, KeelsonError, ProblemsError } from "../../internal/errors.ts";
+import {
+  type ErrorCode,
+  errorCodes,
+  type KeelsonError,
+  ProblemsError,
+  problemsIn,
+} from "../../internal/errors.ts";
 import type { Operation } from "./operation.ts";
 
 /** What only the host's administrator can repair. */
@@ -11,10 +17,7 @@ export const hostFaults: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
 
 /** Whether an error names only such faults, and the run can leave work pending. */
 export function canDefer({ onDeferred }: Operation, error: unknown): error is KeelsonError {
-  if (onDeferred === undefined || !KeelsonError.is(error)) return false;
-  return (error instanceof ProblemsError ? error.problems : [error]).every(({ code }) =>
-    hostFaults.has(code),
-  );
+  return onDeferred !== undefined && problemsIn(error).every(({ code }) => hostFaults.has(code));
 }
 
 /** Reports that a host's changes stay pending, with the cause and its fix. */

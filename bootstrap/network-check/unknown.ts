@@ -1,5 +1,5 @@
 // A probe that cannot run says nothing about the network.
-import { type ErrorCode, KeelsonError, type Problem, ProblemsError } from "../../internal/errors.ts";
+import { type ErrorCode, KeelsonError, type Problem, problemsIn } from "../../internal/errors.ts";
 import type { Node, Pod } from "../../internal/kube/model/kinds.ts";
 import { conditionOf, isConditionTrue } from "../../internal/kube/model/readiness-conditions.ts";
 import { scaled } from "../../internal/waiting/timeout-scale.ts";
@@ -23,7 +23,7 @@ export async function unlessObstructed(
     return await probes;
   } catch (error) {
     if (!KeelsonError.is(error)) throw error;
-    const causes = error instanceof ProblemsError ? error.problems : [error];
+    const causes = problemsIn(error);
     if (!causes.every(({ code }) => obstacles.includes(code))) throw error;
     report(causes[0]?.message ?? error.message, causes[0]?.code === "KEELSON_API_REFUSED");
     return [];

@@ -1,4 +1,4 @@
-import { KeelsonError, ProblemsError } from "../../internal/errors.ts";
+import { KeelsonError, ProblemsError, problemsIn } from "../../internal/errors.ts";
 import type { ErrorCode } from "../../internal/errors.ts";
 import { rejectedLoginIn } from "../../internal/ssh/rejected-login.ts";
 import { canDefer, defer } from "../host/defer.ts";
@@ -53,7 +53,7 @@ export async function listPending(
 }
 
 function hostChangedIntents(error: KeelsonError, host: string): readonly Intent[] {
-  const problems = error instanceof ProblemsError ? error.problems : [{ code: error.code, where: host }];
+  const problems = problemsIn(error, host);
   return problems
     .filter(({ code }) => hostChangedCodes.has(code))
     .map(({ where, code }) => ({ host: where, what: intentByCode[code] ?? notInClusterIntent }));

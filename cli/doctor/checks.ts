@@ -1,4 +1,4 @@
-import { KeelsonError, ProblemsError } from "../../internal/errors.ts";
+import { KeelsonError, problemsIn } from "../../internal/errors.ts";
 import { hasStatus } from "../../internal/kube/errors.ts";
 import { pause } from "../../internal/waiting/pause.ts";
 import { unlessAborted } from "../../internal/waiting/unless-aborted.ts";
@@ -44,13 +44,10 @@ export class Checks {
       return found?.length === 0;
     } catch (error) {
       if (!KeelsonError.is(error) || error.code === "KEELSON_ABORTED") throw error;
-      const { code, message, fix } = error;
-      const problems =
-        error instanceof ProblemsError ? error.problems : [{ code, where: this.name, message, fix }];
       const causes: unknown[] = error.cause instanceof AggregateError ? error.cause.errors : [error];
       const refusals = causes.filter((cause) => hasStatus(cause, 403));
       if (refusals[0] && refusals.length === causes.length) this.skip(what, refusals[0].serverMessage);
-      else this.findings.push(...problems.map((problem) => ({ kind, ...problem })));
+      else this.findings.push(...problemsIn(error, this.name).map((problem) => ({ kind, ...problem })));
       return false;
     }
   }

@@ -1,12 +1,9 @@
-import { KeelsonError, ProblemsError } from "../../internal/errors.ts";
+import { type KeelsonError, problemsIn } from "../../internal/errors.ts";
 import { isOtherServer } from "../../internal/kube/tls-errors.ts";
 
 /** Whether an operation failed only because the cluster is unreachable. */
 export function isUnreachable(error: unknown): error is KeelsonError {
-  if (error instanceof ProblemsError) {
-    return error.problems.every(({ code }) => code === "KEELSON_API_UNAVAILABLE");
-  }
-  return KeelsonError.is(error) && error.code === "KEELSON_API_UNAVAILABLE";
+  return problemsIn(error).every(({ code }) => code === "KEELSON_API_UNAVAILABLE");
 }
 
 /** Whether a cluster that no longer exists would fail like this. A rejected login shows that it does exist. */

@@ -1,6 +1,5 @@
 import { pMapSettled } from "p-map";
-import { KeelsonError, messageOf, ProblemsError, throwIfAborted } from "../errors.ts";
-import type { Problem } from "../errors.ts";
+import { KeelsonError, ProblemsError, problemsIn, throwIfAborted } from "../errors.ts";
 
 export interface ParallelOptions<Item> {
   /** The overall action, for the error message: `join the workers`. */
@@ -47,15 +46,9 @@ function combined(what: string, failures: readonly { where: string; error: unkno
   if (failures.length === 1) return first?.error;
   const all = new ProblemsError(
     what,
-    failures.flatMap(({ where, error }) => problemsOf(where, error)),
+    failures.flatMap(({ where, error }) => problemsIn(error, where)),
   );
   const errors = failures.map(({ error }) => error);
   all.cause = new AggregateError(errors, `${String(errors.length)} errors`);
   return all;
-}
-
-function problemsOf(where: string, error: unknown): readonly Problem[] {
-  if (error instanceof ProblemsError) return error.problems;
-  if (KeelsonError.is(error)) return [{ code: error.code, where, message: error.message, fix: error.fix }];
-  return [{ code: "KEELSON_INTERNAL", where, message: messageOf(error) }];
 }

@@ -3,7 +3,7 @@ import type { ApplyOptions, KubeObject, TargetCluster } from "../../../delivery/
 import { missingPrerequisites } from "../../../delivery/plan/prerequisites.ts";
 import { openSession } from "../../../delivery/api/session.ts";
 import { isUnreachable } from "../../../delivery/api/unreachable.ts";
-import { messageOf, ProblemsError } from "../../../internal/errors.ts";
+import { problemsIn } from "../../../internal/errors.ts";
 import { failedWebhookIn } from "../../../internal/kube/status.ts";
 import { describeFailure } from "../core/failure.ts";
 import type { Call } from "../core/resource.ts";
@@ -41,7 +41,5 @@ export async function previewSet(
 }
 
 function isOnlyWebhookDown(error: unknown): boolean {
-  const messages =
-    error instanceof ProblemsError ? error.problems.map(({ message }) => message) : [messageOf(error)];
-  return messages.every((message) => failedWebhookIn(message) !== undefined);
+  return problemsIn(error).every(({ message }) => failedWebhookIn(message) !== undefined);
 }
