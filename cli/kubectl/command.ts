@@ -1,6 +1,6 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { KeelsonError, throwIfAborted } from "../../internal/errors.ts";
 import { resolve } from "../../internal/toolchain/resolve.ts";
 import { exitSoon } from "../exit-soon.ts";
@@ -42,8 +42,11 @@ export async function runKubectl(args: KubectlArguments, signal: AbortSignal): P
 async function kubectl(kubeconfig: string, args: readonly string[], signal: AbortSignal): Promise<number> {
   const { directory } = await resolve("kubectl", { signal, onProgress: printToStderr });
   return withSecretFile(kubeconfig, async (path) => {
-    const env = { ...process.env, KUBECONFIG: path };
+    // kubectl keeps a cache for each address, and a tunnel has a new port every time.
+    const env = { ...process.env, KUBECONFIG: path, KUBECACHEDIR: dirname(path) };
     const child = spawn(join(directory, "kubectl"), args, { env, signal, stdio: "inherit" });
+    // Closing the terminal would otherwise end this process before it has deleted the credentials.
+    process.on("SIGHUP", () => child.kill("SIGHUP"));
     await once(child, "close").catch((error: unknown) => {
       throwIfAborted(signal, "run kubectl");
       throw error;
