@@ -19,8 +19,10 @@ export function commandLine(
     ...(stack === undefined ? [] : ["--stack", stack]),
     ...withCluster(subcommand, args, cluster),
   ];
-  // Removing an escape sequence from the finished line could remove a quote with it.
-  return `${keelson} ${command`${words.map(printable)}`}`;
+  // Removing an escape sequence from the finished line could remove a quote with it, and text after a line break
+  // could pass for another command.
+  const shown = words.map((word) => printable(word).replaceAll("\n", " "));
+  return `${keelson} ${command`${shown}`}`;
 }
 
 /** What a command on this host starts with to run as root. A host that root logs in to may lack sudo. */

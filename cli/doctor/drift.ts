@@ -18,8 +18,10 @@ export async function checkDrift(
     pendingOfControlPlane(operation, known),
     pendingClusterServices(operation, { cluster: known.cluster, access }),
   ]);
+  // An update does not repair an unready service. `checkSystemServices` reports it, with its cause.
   return pending
     .flatMap((intents) => intents ?? [])
+    .filter(({ kind }) => kind !== "wait")
     .map(({ host: where, what }) => {
       const message = `differs from the program; the next update would ${what}`;
       return { code: "KEELSON_DRIFT", where, message, fix: "Run `pulumi up`", run: ["up"] };

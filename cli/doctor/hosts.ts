@@ -84,7 +84,7 @@ async function checkLogin(
       {
         ...problem,
         kind: "host-unreachable",
-        fix: `${fix}. Start the host if it is off. If it is lost, remove or replace it in the program and run \`pulumi up\``,
+        fix: `Start the host if it is off. ${fix}`,
         run: ["kubectl", "describe", "node", nodeName],
       },
     ];
