@@ -1,4 +1,5 @@
 import { KeelsonError } from "../../internal/errors.ts";
+import { listed } from "../../internal/validation/listed.ts";
 import { drainForMaintenance, returnToService } from "../drain/drain-node.ts";
 import { withHostLock } from "../lease/host-lock.ts";
 import { checkNetwork } from "../network-check/check-network.ts";
@@ -158,7 +159,6 @@ async function verify(
 }
 
 function namesOf(updates: readonly PackageUpdate[]): string {
-  const names = updates.slice(0, 5).map(({ name }) => name);
-  const more = updates.length - names.length;
-  return `${names.join(", ")}${more > 0 ? ` and ${String(more)} more` : ""}`;
+  const names = updates.map(({ name }) => name);
+  return listed(names, 5);
 }

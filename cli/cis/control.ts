@@ -42,9 +42,3 @@ export function passIf(isMet: boolean, observed: string): Verdict {
 export function manual(observed: string): Verdict {
   return { status: "manual", observed };
 }
-
-/** Joins names for a message, which stays short on a large cluster. */
-export function listed(names: readonly string[], max = 10): string {
-  const more = names.length > max ? ` and ${names.length - max} more` : "";
-  return names.slice(0, max).join(", ") + more;
-}

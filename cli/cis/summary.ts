@@ -1,5 +1,6 @@
+import { listed } from "../../internal/validation/listed.ts";
 import type { Assessment, Result } from "./assess.ts";
-import { benchmark, listed, type Observation, statuses } from "./control.ts";
+import { benchmark, type Observation, statuses } from "./control.ts";
 
 // What the text and the HTML report share.
 

@@ -1,4 +1,5 @@
 import type { Problem } from "../../internal/errors.ts";
+import { listed } from "../../internal/validation/listed.ts";
 import type { Loss } from "./data-loss.ts";
 import { whenDeletedAnnotation } from "../../internal/kube/model/retention.ts";
 
@@ -56,8 +57,6 @@ function describeData(losses: readonly Loss[]): string {
 }
 
 function listData(losses: readonly Loss[]): string {
-  const names = losses
-    .slice(0, maxListed)
-    .map(({ data, owner }) => (owner === undefined ? data : `${data} of ${owner}`));
-  return `${names.join(", ")}${losses.length > maxListed ? ` and ${losses.length - maxListed} more` : ""}`;
+  const names = losses.map(({ data, owner }) => (owner === undefined ? data : `${data} of ${owner}`));
+  return listed(names, maxListed);
 }

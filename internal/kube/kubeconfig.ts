@@ -2,6 +2,7 @@ import { sizeLimits } from "../validation/input-limits.ts";
 import { isRecord } from "../validation/is-record.ts";
 import { KeelsonError } from "../errors.ts";
 import { readInput } from "../toolchain/read-input.ts";
+import { listed } from "../validation/listed.ts";
 import {
   type Fields,
   invalidKubeconfig,
@@ -69,7 +70,7 @@ function choose(documents: readonly Fields[], { context: wanted }: ContextChoice
   if (context === undefined) {
     const which = wanted === undefined ? `the current context "${name}"` : `context "${name}"`;
     throw invalidKubeconfig(
-      `${which} does not exist (available contexts: ${listed(contexts)})`,
+      `${which} does not exist (available contexts: ${namesOf(contexts)})`,
       chooseContextFix,
     );
   }
@@ -117,17 +118,15 @@ function onlyOne(contexts: ReadonlyMap<string, Fields>): string {
   if (name === undefined) throw invalidKubeconfig("it has no contexts");
   if (others.length > 0)
     throw invalidKubeconfig(
-      `current-context is not set (available contexts: ${listed(contexts)})`,
+      `current-context is not set (available contexts: ${namesOf(contexts)})`,
       chooseContextFix,
     );
   return name;
 }
 
-function listed(contexts: ReadonlyMap<string, Fields>): string {
+function namesOf(contexts: ReadonlyMap<string, Fields>): string {
   const names = [...contexts.keys()].map((name) => `"${name}"`);
-  if (names.length === 0) return "none";
-  const rest = names.length > 10 ? ` and ${String(names.length - 10)} more` : "";
-  return `${names.slice(0, 10).join(", ")}${rest}`;
+  return names.length === 0 ? "none" : listed(names);
 }
 
 /** The entries of a kubeconfig list by name. As in kubectl, the first entry with a name wins. */

@@ -1,5 +1,6 @@
 import { isRecord } from "../../../internal/validation/is-record.ts";
-import { listed, manual, passIf, type Verdict } from "../control.ts";
+import { listed } from "../../../internal/validation/listed.ts";
+import { manual, passIf, type Verdict } from "../control.ts";
 import { at, itemsAt, type Process } from "../evidence/process.ts";
 import { MissingEvidence } from "../evidence/reading.ts";
 import { flagIs, shown } from "./flags.ts";

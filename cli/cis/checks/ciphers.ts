@@ -1,4 +1,5 @@
-import { listed, passIf, type Verdict } from "../control.ts";
+import { listed } from "../../../internal/validation/listed.ts";
+import { passIf, type Verdict } from "../control.ts";
 
 /** The TLS 1.3 suites, and those of TLS 1.2 with forward secrecy and authenticated encryption. */
 const strong =

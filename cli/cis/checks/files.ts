@@ -1,4 +1,5 @@
-import { listed, passIf, type Verdict } from "../control.ts";
+import { listed } from "../../../internal/validation/listed.ts";
+import { passIf, type Verdict } from "../control.ts";
 import type { FileGroup, FlagName, ProcessName } from "../evidence/host-script.ts";
 import { type FileMode, type Host, parseModes } from "../evidence/host.ts";
 import { MissingEvidence } from "../evidence/reading.ts";

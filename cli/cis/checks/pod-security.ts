@@ -1,5 +1,6 @@
 import type { PodSpec } from "../../../internal/kube/model/types/pods.ts";
-import { type Check, listed, manual, passIf, type Verdict } from "../control.ts";
+import { listed } from "../../../internal/validation/listed.ts";
+import { type Check, manual, passIf, type Verdict } from "../control.ts";
 import type { Evidence } from "../evidence/gather.ts";
 import type { Named } from "../evidence/objects.ts";
 import { at, itemsAt, parseConfiguration, type Process } from "../evidence/process.ts";

@@ -1,4 +1,5 @@
-import { type Check, listed, passIf, type Verdict } from "../control.ts";
+import { listed } from "../../../internal/validation/listed.ts";
+import { type Check, passIf, type Verdict } from "../control.ts";
 import type { ApiObjects } from "../evidence/api.ts";
 import type { Binding, Named, Role, Rule, Subject } from "../evidence/objects.ts";
 import { need } from "../evidence/reading.ts";

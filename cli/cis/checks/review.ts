@@ -1,5 +1,6 @@
 import type { PodSpec } from "../../../internal/kube/model/types/pods.ts";
-import { listed, manual, passIf, type Verdict } from "../control.ts";
+import { listed } from "../../../internal/validation/listed.ts";
+import { manual, passIf, type Verdict } from "../control.ts";
 import type { Evidence } from "../evidence/gather.ts";
 import type { Named } from "../evidence/objects.ts";
 import { need } from "../evidence/reading.ts";
