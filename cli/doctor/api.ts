@@ -1,4 +1,5 @@
 import type { ReachableHost } from "../../bootstrap/index.ts";
+import { openSession } from "../../delivery/api/session.ts";
 import { KubeApi } from "../../internal/kube/api.ts";
 import type { KubeClient } from "../../internal/kube/client.ts";
 import { unlessAborted } from "../../internal/waiting/unless-aborted.ts";
@@ -27,16 +28,8 @@ export async function connect(
     const ping = new KubeApi(client, signal).ping().then(() => []);
     const message = `the API server did not respond within ${String(limit.responseMs / 1000)} s`;
     const found = await unlessAborted(AbortSignal.timeout(limit.responseMs), ping, () => undefined);
-    return (
-      found ?? [
-        {
-          code: "KEELSON_API_UNAVAILABLE",
-          where,
-          message,
-          fix: "Check that it is running, and that this computer reaches it",
-        },
-      ]
-    );
+    const fix = "Check that it is running, and that this computer reaches it";
+    return found ?? [{ code: "KEELSON_API_UNAVAILABLE", where, message, fix }];
   });
   if (isUp && client) return client;
   client?.close();
@@ -56,13 +49,14 @@ export async function checkThroughApi(
 ): Promise<void> {
   const { name, signal } = checks;
   const api = new KubeApi(client, signal);
+  const session = openSession({ name, client }, [], { signal });
   await Promise.all([
-    checks.run("nodes", "node", () => checkNodes(client, hosts, signal)),
+    checks.run("nodes", "node", () => checkNodes(api, hosts)),
     checks.run("webhooks", "webhook", () => checkWebhooks(checks, api)),
     checks.run("APIServices", "api-service", () => checkApiServices(api)),
-    checks.run("kube-system", "add-on", () => checkSystemServices({ name, client }, signal)),
+    checks.run("kube-system", "add-on", () => checkSystemServices(session)),
     checks.run("volumes", "volume", () => checkVolumes(client, signal)),
     checks.run("PodDisruptionBudgets", "drain-blocked", () => checkBudgets(client, signal)),
-    checkApps(checks, { name, client }, apps),
+    checkApps(checks, session, apps),
   ]);
 }

@@ -18,10 +18,9 @@ import type { RecordedApp } from "./recorded.ts";
 /** Checks each app on its own, because the credentials may be limited to some namespaces. */
 export async function checkApps(
   checks: Checks,
-  cluster: TargetCluster,
+  session: Session,
   apps: readonly RecordedApp[],
 ): Promise<void> {
-  const session = openSession(cluster, [], { signal: checks.signal });
   await Promise.all(
     apps.map((app) => checks.run(`${app.kind} ${app.name}`, app.kind, () => checkApp(session, app))),
   );
@@ -45,11 +44,7 @@ export async function checkOtherApps(
 }
 
 /** Checks what kube-system runs besides apps and add-ons, such as DNS and the pod network. */
-export async function checkSystemServices(
-  cluster: TargetCluster,
-  signal: AbortSignal,
-): Promise<readonly Finding[]> {
-  const session = openSession(cluster, [], { signal });
+export async function checkSystemServices(session: Session): Promise<readonly Finding[]> {
   const scope = { namespace: "kube-system", labels: `!${partOfLabel}` };
   const [daemons, deployments] = await Promise.all([
     session.api.list(DaemonSet, scope),

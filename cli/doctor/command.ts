@@ -9,10 +9,6 @@ import type { DoctorArguments } from "./options.ts";
 /** `keelson doctor`: returns 0 if it finds no problems, and 2 otherwise. */
 export async function runDoctor(args: DoctorArguments, signal: AbortSignal): Promise<number> {
   if (args.cis) return (await import("../cis/command.ts")).runCis(args, signal);
-  return checkHealth(args, signal);
-}
-
-async function checkHealth(args: DoctorArguments, signal: AbortSignal): Promise<number> {
   const show = args.json ? printJson : printText;
   // A problem of this computer may be why the stack cannot be read.
   const computer = await diagnoseComputer(args);

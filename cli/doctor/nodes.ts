@@ -1,7 +1,6 @@
 import { maintenanceAnnotation } from "../../bootstrap/api/node-settings.ts";
 import type { ReachableHost } from "../../bootstrap/index.ts";
-import { KubeApi } from "../../internal/kube/api.ts";
-import type { KubeClient } from "../../internal/kube/client.ts";
+import type { KubeApi } from "../../internal/kube/api.ts";
 import { Node } from "../../internal/kube/model/kinds.ts";
 import { isConditionTrue } from "../../internal/kube/model/readiness-conditions.ts";
 import { badConditions } from "../../internal/kube/node-diagnosis.ts";
@@ -11,12 +10,8 @@ import { fullDisk } from "./warnings.ts";
 const code = "KEELSON_NODE_NOT_READY";
 
 /** Reports the Nodes that are unhealthy or cordoned, and the hosts that have none. */
-export async function checkNodes(
-  client: KubeClient,
-  hosts: readonly ReachableHost[],
-  signal: AbortSignal,
-): Promise<readonly Finding[]> {
-  const nodes = await new KubeApi(client, signal).list(Node);
+export async function checkNodes(api: KubeApi, hosts: readonly ReachableHost[]): Promise<readonly Finding[]> {
+  const nodes = await api.list(Node);
   const missing = hosts
     .filter(({ nodeName }) => !nodes.some(({ metadata }) => metadata.name === nodeName))
     .map(({ name }): Finding => {
