@@ -178,7 +178,9 @@ copy_again() {
 is_stored() { grep -qsxF "$2 $3" "$RUN_PATH/stored-$CLUSTER_ID-$1"; }
 
 # store PLACE SNAPSHOT
-store() { "$1" put "$FOLDER/$2" "$2" && read_back "$@"; }
+store() { upload "$@" && read_back "$@"; }
+
+upload() { "$1" put "$FOLDER/$2" "$2"; }
 
 store_if_missing() {
   listed=$(list_place "$1") || return

@@ -24,11 +24,15 @@ make_room() {
   [ $(($(free_space) + $(expendable_space))) -ge "$(needed_space)" ] || return 0
   for old in $(expendable); do
     if has_room; then return 0; fi
-    for_each_destination copy_to "$old"
+    for_each_destination hand_over "$old"
     place_0 drop "$old"
     echo "deleted $old from $FOLDER to make room"
   done
 }
+
+# Nothing is read back: on a full disk, ssh can truncate a download and still exit with 0, and the last copy
+# would then be deleted as damaged.
+hand_over() { copy_to "$@" upload; }
 
 # The kubelet evicts pods below 15% of free space, so old snapshots must not fill a disk that far. A folder
 # that takes less than a twentieth of the disk is not the cause.

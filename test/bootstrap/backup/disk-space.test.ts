@@ -39,6 +39,24 @@ describe("snapshots on a tight disk [needs curl and openssl]", function () {
       { numRuns: 8, examples: [[atTheReserve]], endOnFailure: true },
     );
   });
+
+  it("stay in the destination that takes them over, although a full disk truncates downloads", async () => {
+    const [host, bucket] = [new BackupHost(), new FaultyBucket()];
+    const nameOn = (day: number): string => `${identity.clusterId}-202601${day}T000000Z.backup`;
+    try {
+      for (const day of [10, 11]) host.put(`${backupFolder}/${nameOn(day)}`, "old");
+      simulate(host, needed + snapshot, 1_800_000_000);
+      bucket.faults.set("GET", [200, "o"]);
+
+      await host.snapshot({ to: await bucket.start() });
+
+      assert.ok(!host.list(backupFolder).includes(nameOn(10)));
+      assert.equal(bucket.objects.get(nameOn(10))?.toString(), "old");
+    } finally {
+      host.remove();
+      bucket.close();
+    }
+  });
 });
 
 async function check(host: BackupHost, bucket: FaultyBucket, history: History): Promise<void> {
