@@ -196,8 +196,10 @@ export class SshTransport implements Transport {
     const login = await this.#resolved();
     const { address, port } = login;
     const trust = findTrust(this.#connection, login, knownHosts);
+    // A bastion's answer also includes its DNS lookup, and queues behind the uploads to other hosts.
+    const tunnelMs = this.#isDown ? answerMs : timeoutMs;
     // Dial the bastion before taking a slot, because its own connection needs one too.
-    const stream = login.bastion && (await bastion(login.bastion).dial(address, port, answerMs));
+    const stream = login.bastion && (await bastion(login.bastion).dial(address, port, tunnelMs));
     const leave = await dials.enter(trust.pinName);
     let presented: Buffer | undefined;
     try {

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { KeelsonError } from "../../../internal/errors.ts";
+import { SshPool } from "../../../internal/ssh/pool.ts";
 import { SshHosts } from "../../support/ssh/ssh-hosts.ts";
 import { makeKey } from "../../support/ssh/ssh-server.ts";
 
@@ -21,6 +22,16 @@ describe("an SSH host behind a bastion", () => {
     assert.equal((await box.run("echo inside")).stdout, "inside\n");
     assert.deepEqual(bastion.commands, []);
   });
+
+  it("is reached if the bastion first waits five seconds for a dead name server", async () => {
+    const [bastion, inner] = [await hosts.server({ forwardMs: 5200 }), await hosts.server()];
+    const pool = new SshPool({ agent: "" });
+    hosts.atEnd(() => pool.close());
+
+    const box = pool.get("box", hosts.login(inner.port, { bastion: hosts.login(bastion.port) }));
+
+    assert.equal((await box.run("echo inside")).stdout, "inside\n");
+  }).timeout(30_000);
 
   it("shares the bastion's connection with its neighbours", async () => {
     const bastion = await hosts.server();

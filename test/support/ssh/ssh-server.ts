@@ -29,6 +29,8 @@ export interface SshServerOptions {
   readonly profile?: string;
   /** Where a forwarded connection to an address goes. Undefined refuses it. @default - to that address */
   readonly route?: (address: string) => string | undefined;
+  /** How long it takes to confirm a forwarded connection, in milliseconds. @default 0 */
+  readonly forwardMs?: number;
 }
 
 export interface SshServer {
@@ -169,7 +171,7 @@ function serve(client: ServerConnection, options: SshServerOptions, state: State
       return;
     }
     const socket = connect(info.destPort, address);
-    socket.once("connect", () => {
+    const confirm = (): void => {
       const channel = accept();
       channel.on("error", () => undefined);
       channel.pipe(socket).pipe(channel);
@@ -177,6 +179,10 @@ function serve(client: ServerConnection, options: SshServerOptions, state: State
       socket.once("close", () => {
         channel.close();
       });
+    };
+    socket.once("connect", () => {
+      if (options.forwardMs === undefined) confirm();
+      else setTimeout(confirm, options.forwardMs);
     });
     socket.once("error", () => {
       reject();
