@@ -4,6 +4,7 @@ import { needingAllHosts } from "../../../bootstrap/host/defer.ts";
 import type { HostWarning, Operation } from "../../../bootstrap/host/operation.ts";
 import { KeelsonError, ProblemsError } from "../../../internal/errors.ts";
 import { KubeError } from "../../../internal/kube/errors.ts";
+import { textAt } from "../../../internal/kube/model/manifest-fields.ts";
 import { rejectedLoginIn } from "../../../internal/ssh/rejected-login.ts";
 import { diffResource } from "../core/diff.ts";
 import { behindChangedFirewall, waitForFirewall } from "../hosts/firewall-change.ts";
@@ -25,6 +26,7 @@ type Outputs = Record<string, unknown>;
  *   is still no response, it warns and stays pending, or fails with `requireReachable`.
  * - A host that this run's read has deferred is not waited for a second time, unless the inputs differ.
  * - A change that has failed defers no host, because it may be what broke that host.
+ * - Neither does an upgrade, or a change of the endpoint's mode.
  * - If the run changes `sshFrom`, a preview uses the recorded state of what it cannot reach, and an update waits for the rule.
  */
 export function withOutageRules(resource: AnyResource): AnyResource {
@@ -112,11 +114,23 @@ function update(
     diffResource(resource, completed, toValue(wanted)).properties.length > 0;
   const hasFailedChange = (prior.failed ?? []).some(isChange);
   if (isChange(inputs)) {
-    const operation = hasFailedChange ? needingAllHosts(call.operation) : call.operation;
+    const needsAll = hasFailedChange || isClusterTransition(inputs, prior.lastCompleted);
+    const operation = needsAll ? needingAllHosts(call.operation) : call.operation;
     return resource.update({ ...call, operation }, inputs, prior);
   }
   // Only a run that succeeds may forget what a failed change has left.
   return hasFailedChange ? resource.update(call, inputs, prior) : repair(resource, call, inputs, prior);
+}
+
+/**
+ * Whether later steps rely on every host having this change: the next wave of an upgrade, or the removal of the old
+ * endpoint, which would cut off a deferred host that still runs pods. A value that a preview does not know is no change.
+ */
+function isClusterTransition(inputs: unknown, completed: unknown): boolean {
+  return [["kubernetes"], ["endpoint", "mode"]].some((path) => {
+    const wanted = textAt(inputs, "cluster", ...path);
+    return wanted !== "" && wanted !== textAt(completed, "cluster", ...path);
+  });
 }
 
 /** A repair that would cost etcd its quorum waits for the deferred host too. */

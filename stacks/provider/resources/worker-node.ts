@@ -1,4 +1,4 @@
-import { needingAllHosts, unlessDeferred } from "../../../bootstrap/host/defer.ts";
+import { unlessDeferred } from "../../../bootstrap/host/defer.ts";
 import type { WorkerRequest } from "../../../bootstrap/host/operation.ts";
 import type { HeldCluster } from "../../../bootstrap/lease/run-leases.ts";
 import type { RemovalRequest } from "../../../bootstrap/workers/remove-worker.ts";
@@ -149,17 +149,11 @@ export const workerNode: Resource<WorkerNodeInputs, WorkerNodeOutputs> = {
     const { host } = prior.lastCompleted;
     // Without a revision, later reads log in to the host, because its Node does not show all that it has missed.
     let outputs: Partial<WorkerNodeOutputs> = { pending: [], revision: "" };
-    // The next wave of an upgrade must not start before this one has finished.
-    const isUpgrade = inputs.cluster.kubernetes !== prior.lastCompleted.cluster.kubernetes;
-    await unlessDeferred(
-      isUpgrade ? needingAllHosts(call.operation) : call.operation,
-      inputs.name,
-      async (operation) => {
-        outputs = await recordingJoins({ ...call, operation }, prior.outputs, (watched) =>
-          apply(watched, inputs, host),
-        );
-      },
-    );
+    await unlessDeferred(call.operation, inputs.name, async (operation) => {
+      outputs = await recordingJoins({ ...call, operation }, prior.outputs, (watched) =>
+        apply(watched, inputs, host),
+      );
+    });
     return outputs;
   },
   async read(call, { inputs, outputs }) {

@@ -97,6 +97,19 @@ describe("an unreachable host or cluster", () => {
       assert.deepEqual(await pendingAfterUpdate("WorkerNode", failed), ["unread"]);
     });
 
+    const transitions = {
+      "an upgrade": { kubernetes: "1.36.3" },
+      "a change of the endpoint's mode": { endpoint: { mode: "external", host: "api.example", port: 6443 } },
+    };
+    for (const [title, change] of Object.entries(transitions)) {
+      it(`fails ${title}`, async () => {
+        const inputs = { ...worker(), cluster: { ...(worker()["cluster"] as ValueRecord), ...change } };
+
+        await assert.rejects(harness.update("WorkerNode", state, inputs, true), /Cannot reach/);
+        await assert.rejects(harness.update("WorkerNode", state, inputs), /Cannot reach/);
+      });
+    }
+
     it("fails if it is new", async () => {
       await assert.rejects(harness.create("WorkerNode", changed), /Cannot reach/);
     });
