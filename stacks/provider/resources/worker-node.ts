@@ -206,7 +206,7 @@ async function upToDate(call: Call, inputs: WorkerNodeInputs): Promise<Partial<W
 }
 
 /** Increment this when a release sets hosts up differently in a way that their Nodes do not show, as with firewall rules. */
-const hostSetupRevision = 2;
+const hostSetupRevision = 3;
 
 async function revisionOf({ backend }: Call, { cluster }: WorkerNodeInputs, origin: Origin): Promise<string> {
   const bundle = await backend.bundleRevision(clusterOrPlaceholder(cluster).kubernetes, origin);

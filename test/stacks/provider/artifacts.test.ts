@@ -72,4 +72,15 @@ describe("the artifacts that a stack records", () => {
 
     assert.deepEqual(asked, [undefined, true, undefined]);
   });
+
+  it("make a worker of keelson 0.4.1 be read, because its systemd units are outdated", async () => {
+    harness.world.bootstrap.pendingWorker = (_, { mayBeOutdated }) =>
+      Promise.resolve(mayBeOutdated === true ? [{ host: "w1", what: "write a unit" }] : []);
+    const state = await made("WorkerNode", worker());
+    const outputs = { artifacts: amd64, pending: [], revision: "1+2" };
+
+    const read = { ...(await harness.read("WorkerNode", { ...state, outputs })), inputs: worker() };
+
+    assert.deepEqual((await harness.diff("WorkerNode", read, worker())).properties, ["pending"]);
+  });
 });
