@@ -1,4 +1,4 @@
-import { keyOf } from "../../internal/kube/model/object-id.ts";
+import { keyOf, kindOf } from "../../internal/kube/model/object-id.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
 import { isPeer, isTrafficPolicy, restrictsRelease } from "../../internal/kube/model/restrictions.ts";
 import { isSameData } from "../../internal/validation/stable-json.ts";
@@ -7,6 +7,13 @@ import { helmReleaseIdOf } from "../hooks.ts";
 import type { Plan } from "./plan.ts";
 import type { Step } from "./step.ts";
 import type { UninstallPlan } from "./uninstall-plan.ts";
+
+/** The kinds that can enforce each other's rules, such as a NetworkPolicy and a CiliumNetworkPolicy. */
+const relatedKinds = [
+  /NetworkPolicy$/u,
+  /^Validating(?:Webhook|Admission)/u,
+  /^Mutating(?:Webhook|Admission)/u,
+];
 
 /** A dropped object that may be why the app is unhealthy. It is deleted before the release waits. */
 export interface Restriction {
@@ -34,7 +41,7 @@ export async function planRestrictions(
     .map((object) => ({
       object,
       successors: steps
-        .filter((step) => isPeer(object, step.wanted.object) && changesRules(step))
+        .filter((step) => mayReplace(object, step.wanted.object) && changesRules(step))
         .map(({ wanted }) => wanted.key),
     }));
 }
@@ -47,6 +54,11 @@ async function listPeers(session: Session, objects: readonly KubeObject[]): Prom
     peers.push(...(await session.api.list(kind, { namespace: object.metadata.namespace })));
   }
   return peers;
+}
+
+function mayReplace(dropped: KubeObject, other: KubeObject): boolean {
+  if (kindOf(dropped) === kindOf(other)) return isPeer(dropped, other);
+  return relatedKinds.some((kinds) => kinds.test(dropped.kind) && kinds.test(other.kind));
 }
 
 function changesRules({ wanted, live, isUpToDate }: Step): boolean {
