@@ -2,6 +2,7 @@ import { type KubeObject } from "../../internal/kube/model/object.ts";
 import { scopeOf, mergeRecords } from "../inventory/apply-set.ts";
 import { type DeliveryRules, prepareApply, type PreparedApply, rulesOf } from "../plan/prepare.ts";
 import { idOf } from "../../internal/kube/model/object-id.ts";
+import { withoutLostMigrations } from "../plan/job-plan.ts";
 import type { Rules } from "../plan/plan.ts";
 import { dependenciesOf, withOperators } from "../../internal/kube/model/order.ts";
 import { scheduleBatches } from "./schedule.ts";
@@ -101,7 +102,7 @@ async function applyPlan(
   await dropSkippedHooks(session, decision.uninstalls, { ...context, ...owner });
   const early = await createInventoryNamespace(session, decision, context);
   const widened = mergeRecords(
-    mergeRecords(seen.record, scope),
+    mergeRecords(withoutLostMigrations(decision), scope),
     scopeOf(inventory, rollout.temporary.map(idOf)),
   );
   const widenedParent = await writeParent(session, owner, {

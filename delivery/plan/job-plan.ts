@@ -9,10 +9,13 @@ import {
   isJob,
   isRunning,
   isSupersededBy,
+  taskOf,
   ttlField,
 } from "../../internal/kube/model/job.ts";
+import { kindOf } from "../../internal/kube/model/object-id.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
 import { dependenciesOf } from "../../internal/kube/model/order.ts";
+import type { SetRecord } from "../inventory/apply-set.ts";
 import { isEarlierRun, jobRun } from "../inventory/earlier-runs.ts";
 import type { DesiredObject, Release } from "../inventory/desired.ts";
 import { appliedDigest } from "../inventory/digest.ts";
@@ -25,6 +28,8 @@ import type { Step } from "./step.ts";
 /** Newer API servers name the pod spec of a suspended Job, and know one more field. */
 const refusedFields = [...immutableJobFields, "spec.template.spec", "spec.scheduling"];
 
+const databaseKinds = ["apps/StatefulSet", "PersistentVolumeClaim", "postgresql.cnpg.io/Cluster"];
+
 export interface JobFacts {
   readonly seen: LiveState;
   readonly release: Release;
@@ -34,6 +39,8 @@ export interface JobFacts {
   /** The members that the release deletes. */
   readonly dropped: readonly KubeObject[];
 }
+
+type ReleaseFacts = Pick<JobFacts, "seen" | "release">;
 
 /** Adjusts the step of a Job that is missing or belongs to the set. It runs once, and again if it fails or changes. */
 export async function planJob(session: Session, step: Step, facts: JobFacts): Promise<Step> {
@@ -51,7 +58,7 @@ export async function planJob(session: Session, step: Step, facts: JobFacts): Pr
     deleteFirst: again.deleteFirst.filter((each) => !isRunning(each)),
     deleteLast: again.deleteFirst.filter(isRunning),
   };
-  if (isRolledBackTo(wanted, facts)) {
+  if (isRolledBackTo(wanted, facts) && !getsNewDatabase(wanted, facts)) {
     warnOfRollback(session, wanted.key);
     return done;
   }
@@ -88,10 +95,31 @@ export function warnOfRollback(session: Session, key: string): void {
 }
 
 /** A migration tool may fail on a schema that is newer than itself, which would keep the previous pods from returning. */
-function isRolledBackTo(wanted: DesiredObject, { seen, release }: JobFacts): boolean {
+function isRolledBackTo(wanted: DesiredObject, { seen, release }: ReleaseFacts): boolean {
   return (
     isMigration(wanted, release) && isEarlierRun(seen.record, jobRun(wanted.key, revisionOf(wanted.object)))
   );
+}
+
+/** Whether the release creates a database that a Job depends on, which may then have no schema. */
+function getsNewDatabase(job: DesiredObject, { seen, release }: ReleaseFacts): boolean {
+  return release.objects
+    .filter(
+      ({ key, object }) => databaseKinds.includes(kindOf(object)) && dependenciesOf(job.object).includes(key),
+    )
+    .some(({ key }) => !seen.members.has(key) && !seen.others.has(key));
+}
+
+/** The set's record without the migrations of the databases that a rollback recreates, so that a resumed run skips none. */
+export function withoutLostMigrations(facts: ReleaseFacts): SetRecord {
+  const { record } = facts.seen;
+  const tasks = facts.release.objects
+    .filter((each) => isRolledBackTo(each, facts) && getsNewDatabase(each, facts))
+    .map(({ key }) => taskOf(key));
+  return {
+    ...record,
+    jobs: new Map([...(record.jobs ?? [])].filter(([key]) => !tasks.includes(taskOf(key)))),
+  };
 }
 
 /** Older versions of keelson recorded no Jobs, but a release that they applied in full has started its own. */

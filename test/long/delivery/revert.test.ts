@@ -2,11 +2,17 @@ import assert from "node:assert/strict";
 import { type ApplyOptions, readHealth, remove } from "../../../delivery/index.ts";
 import { formatPreviews } from "../../../delivery/preview/format-previews.ts";
 import { integer, itemsAt, text } from "../../../internal/kube/model/fields.ts";
-import { Job, NetworkPolicy, Node, Pod } from "../../../internal/kube/model/kinds.ts";
+import {
+  Job,
+  NetworkPolicy,
+  Node,
+  Pod,
+  ValidatingWebhookConfiguration,
+} from "../../../internal/kube/model/kinds.ts";
 import type { KubeObject } from "../../../internal/kube/model/object.ts";
 import { dependsOnAnnotation } from "../../../internal/kube/model/order.ts";
 import { jobRevisionAnnotation } from "../../../internal/names/platform-constants.ts";
-import { DeliveredApp } from "../../support/delivery/delivered-app.ts";
+import { DeliveredApp, refusal } from "../../support/delivery/delivered-app.ts";
 import { annotated, configMap, deployment, job } from "../../support/delivery/objects.ts";
 import { describeLong } from "../../support/harness/long.ts";
 import { ControlledCluster, type PodState } from "../../support/kube/controlled-cluster.ts";
@@ -172,6 +178,39 @@ describeLong("A bad release and its revert, with a real API server and controlle
         ["good", "good"],
       ],
     );
+  });
+
+  it("keeps a webhook while the admission policy that replaces it is refused", async () => {
+    const apiVersion = "admissionregistration.k8s.io/v1";
+    const webhook = { apiVersion, kind: "ValidatingWebhookConfiguration", metadata: { name: "check" } };
+    await release([webhook]);
+
+    await assert.rejects(
+      release([{ ...webhook, kind: "ValidatingAdmissionPolicy", spec: {} }]),
+      /matchConstraints/u,
+    );
+
+    assert.ok(await cluster.api.get(ValidatingWebhookConfiguration, webhook.metadata));
+  });
+
+  it("migrates a database that the revert recreates, even if it takes two runs", async () => {
+    const after = (dependent: KubeObject, group: string, path: string): KubeObject =>
+      annotated(dependent, { [dependsOnAnnotation]: `${group}/namespaces/${app.namespace}/${path}` });
+    const version = (number: number): readonly KubeObject[] => [
+      { ...deployment(`db${number}`, { spec: { replicas: 1 } }), kind: "StatefulSet" },
+      after(job(`migrate-0000000${number}`, `db:${number}`), "apps", `StatefulSet/db${number}`),
+      after(configMap("settings"), "batch", `Job/migrate-0000000${number}`),
+    ];
+    await release(version(1));
+    await release(version(2));
+    const withoutJobs = app.through(({ method, path }) => {
+      if (method === "PATCH" && path.includes("/jobs/")) throw refusal(403);
+    });
+    await assert.rejects(app.apply(version(1), {}, withoutJobs));
+
+    await release(version(1));
+
+    assert.deepEqual([...completed.values()], ["db:1", "db:2", "db:1"]);
   });
 
   it("keeps what the old pods may use, and names it in a timeout", async () => {
