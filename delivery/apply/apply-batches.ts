@@ -66,7 +66,11 @@ export async function applyBatches(
       applied.push(...(await applyStages(session, steps, context)));
       for (const step of batch.steps) unverified.set(step.wanted.key, step);
     } else {
-      await runHooks(session, batch, { manager: context.rules.manager, timeoutMs: context.timeoutMs });
+      await runHooks(session, batch, {
+        manager: context.rules.manager,
+        timeoutMs: context.timeoutMs,
+        isRepeated: context.awaited.isRepeated,
+      });
       for (const { key } of objects) hooked.add(key);
     }
   }

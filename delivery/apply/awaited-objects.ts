@@ -77,6 +77,11 @@ export class AwaitedObjects implements WaitObserver {
     this.#checksOnce = false;
   }
 
+  /** Whether the apply repeats one that did not succeed, and has changed nothing so far. */
+  get isRepeated(): boolean {
+    return this.#checksOnce;
+  }
+
   isCheckedOnce(object: KubeObject): boolean {
     return this.#checksOnce && this.#unverified.get(shortId(keyOf(object))) === "failed";
   }

@@ -1,6 +1,8 @@
 import { KeelsonError } from "../../internal/errors.ts";
 import { keyOf } from "../../internal/kube/model/object-id.ts";
 import { type KubeObject, nameOf } from "../../internal/kube/model/object.ts";
+import { isAdmissionRule } from "../../internal/kube/model/restrictions.ts";
+import { pause } from "../../internal/waiting/pause.ts";
 import { planTransition, type Transition } from "../../internal/kube/model/transition.ts";
 import { type Applied, type ApplyContext, applyOne } from "./apply-batches.ts";
 import { markObject } from "../inventory/desired.ts";
@@ -17,6 +19,8 @@ import type { Step } from "../plan/step.ts";
 import { waitUntilReady } from "../health/wait-until-ready.ts";
 
 const maxNamed = 10;
+/** API servers cache their admission rules, and reload the policies among them once a second. */
+const admissionLagMs = 2000;
 const none: Transition = { lifted: [], temporary: [], awaited: [], deferred: [] };
 
 /** Takes the steps before, between and after the objects of a set. Most releases have none. */
@@ -103,6 +107,8 @@ export class Rollout {
     );
     for (const { object } of due) this.#leftovers.delete(keyOf(object));
     this.#lifted.push(...(await prune(this.#session, [...due], this.#context)).objects);
+    if ([...due].some(({ object }) => isAdmissionRule(object)))
+      await pause(admissionLagMs, this.#session.signal);
   }
 
   /** Waits until the new pods have replaced the old ones, even without `wait`, and then applies the deferred steps. */

@@ -1,8 +1,9 @@
 import { KeelsonError } from "../../internal/errors.ts";
 import { type KubeObject, nameOf } from "../../internal/kube/model/object.ts";
+import { scaled } from "../../internal/waiting/timeout-scale.ts";
 import type { DesiredObject } from "../inventory/desired.ts";
 import { appliedDigest } from "../inventory/digest.ts";
-import { valueAt, without } from "../../internal/kube/model/fields.ts";
+import { text, valueAt, without } from "../../internal/kube/model/fields.ts";
 import type { HookBatch } from "../plan/hook-plan.ts";
 import { hasDeletePolicy } from "../hooks.ts";
 import { findLive } from "../inventory/live-state.ts";
@@ -17,6 +18,8 @@ export interface HookOptions {
   readonly manager: string;
   /** How long each hook may run, in milliseconds. */
   readonly timeoutMs: number;
+  /** Whether a hook that an earlier run of the release started fails at once if its time is up. @default false */
+  readonly isRepeated?: boolean;
 }
 
 /**
@@ -52,6 +55,7 @@ async function runHook(
 ): Promise<{ readonly live: KubeObject; readonly problem: string | undefined }> {
   const old = await findLive(session, object);
   if (old !== undefined && mustReplace(old, object, digest)) await deleteHook(session, old, options);
+  else if (old !== undefined && isOverdue(old, options)) throw overdueError(session, old);
   const sendOptions = { manager: options.manager, force: true, isExpected };
   if (!runsToCompletion(object))
     return { live: await sendObject(session, object, sendOptions), problem: undefined };
@@ -68,6 +72,22 @@ function mustReplace(old: KubeObject, object: KubeObject, digest: string): boole
   if (old.metadata.deletionTimestamp !== undefined) return true;
   if (!runsToCompletion(object)) return hasDeletePolicy(object, "before-hook-creation");
   return appliedDigest(old) !== digest || resultOf(old) !== undefined;
+}
+
+function isOverdue(hook: KubeObject, { isRepeated = false, timeoutMs }: HookOptions): boolean {
+  const ageMs = Date.now() - Date.parse(text(hook, "metadata.creationTimestamp"));
+  return isRepeated && runsToCompletion(hook) && ageMs > scaled(timeoutMs);
+}
+
+function overdueError({ cluster }: Session, hook: KubeObject): KeelsonError {
+  const target = `${hook.kind.toLowerCase()} ${hook.metadata.name} -n ${hook.metadata.namespace ?? ""}`;
+  return new KeelsonError(
+    "KEELSON_HOOK_FAILED",
+    `Cannot complete the release on cluster "${cluster}": its hook ${nameOf(hook)} has still not finished`,
+    {
+      fix: `Run \`kubectl describe ${target}\` to find the cause. Raise set.timeoutSeconds if it needs more time, or stop it with \`kubectl delete ${target}\`. Then run the same command again`,
+    },
+  );
 }
 
 function runsToCompletion({ apiVersion, kind }: KubeObject): boolean {

@@ -4,6 +4,7 @@ import { keyOf, kindOf } from "../../internal/kube/model/object-id.ts";
 import { type KubeObject, nameOf } from "../../internal/kube/model/object.ts";
 import {
   isReadyOnReachableNodes,
+  isStoppedByLostPods,
   type PlacedPods,
   placePods,
   stalledPods,
@@ -36,16 +37,21 @@ export async function readStatuses(
   for (const workload of unready) {
     const pods = placePods(workload, await podsOf(session, workload), lostNodes);
     if (pods.lost.length === 0) continue;
-    statuses.set(keyOf(workload), statusBesideLost(workload, pods));
+    statuses.set(keyOf(workload), statusBesideLost(workload, pods, continuesRollouts));
     if (continuesRollouts) await continueRollout(session, workload, pods);
   }
   return (object) => statuses.get(keyOf(object)) ?? statusOf(object);
 }
 
-function statusBesideLost(workload: KubeObject, pods: PlacedPods): ObjectStatus {
+function statusBesideLost(workload: KubeObject, pods: PlacedPods, isAwaited: boolean): ObjectStatus {
   const nodes = [...new Set(pods.lost.map((pod) => text(pod, "spec.nodeName")))].join(", ");
   if (isReadyOnReachableNodes(workload, pods))
     return { status: "Current", message: `it is ready, except on unreachable nodes (${nodes})` };
+  if (isAwaited && isStoppedByLostPods(workload, pods))
+    return {
+      status: "Failed",
+      message: `Kubernetes stops its rollout at its pods on unreachable nodes (${nodes}). Start those hosts, or remove them from the program. If one is powered off, \`kubectl taint node <name> node.kubernetes.io/out-of-service=:NoExecute\` releases its pods; remove that taint when it is back`,
+    };
   const { status, message } = statusOf(workload);
   return { status, message: `${message}, and it has pods on unreachable nodes (${nodes})` };
 }

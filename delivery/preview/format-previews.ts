@@ -66,6 +66,12 @@ function describeNote({ object, note }: Preview): readonly string[] {
   return note === undefined ? [] : [`! ${object}: ${note}`];
 }
 
+function whyUnverified(rejectedBy: string | undefined): string {
+  return rejectedBy === undefined
+    ? "its CRD or namespace does not exist yet"
+    : `${rejectedBy} rejects it, and is deleted first`;
+}
+
 function describe({
   object,
   action,
@@ -74,6 +80,7 @@ function describe({
   isVerified,
   hook,
   runsAgain,
+  rejectedBy,
 }: Preview): readonly string[] {
   if (hook !== undefined) return [`+ ${object} (runs as a ${hook} hook)`];
   if (runsAgain === true) return [`+ ${object} (runs again, because it has failed or changed)`];
@@ -81,6 +88,6 @@ function describe({
   const refused = conflicts.map(({ field, owner }) => `    ! ${field} is owned by field manager ${owner}`);
   if (sign === undefined) return refused.length === 0 ? [] : [`! ${object}`, ...refused];
   const fields = action === "changed" || action === "drifted" ? formatChanges(changes).split("\n") : [];
-  const note = isVerified ? "" : " (not validated by a dry run: its CRD or namespace does not exist yet)";
-  return [`${sign} ${object}${note}`, ...fields.map((field) => `    ${field}`), ...refused];
+  const caveat = isVerified ? "" : ` (not validated by a dry run: ${whyUnverified(rejectedBy)})`;
+  return [`${sign} ${object}${caveat}`, ...fields.map((field) => `    ${field}`), ...refused];
 }

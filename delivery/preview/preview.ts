@@ -1,4 +1,5 @@
-import type { KubeObject } from "../../internal/kube/model/object.ts";
+import { type KubeObject, nameOf } from "../../internal/kube/model/object.ts";
+import { hasRejected } from "../../internal/kube/model/restrictions.ts";
 import { parallel } from "../../internal/waiting/parallel.ts";
 import type { ApplyOptions } from "../apply/apply.ts";
 import type { Loss } from "../deletion/data-loss.ts";
@@ -14,6 +15,7 @@ import type { HookPhase } from "../hooks.ts";
 import { sendOver } from "../field-ownership/send-over.ts";
 import { warnOfSkippedHooks } from "../apply/uninstall.ts";
 import { type Action, openSession, type Session, signalOf, type TargetCluster } from "../api/session.ts";
+import type { Restriction } from "../plan/restriction-plan.ts";
 import type { Step } from "../plan/step.ts";
 import { isJob, isRunning } from "../../internal/kube/model/job.ts";
 import { describeUnblocking } from "../apply/unblock-workload.ts";
@@ -31,8 +33,10 @@ export interface Preview {
   readonly changes: readonly FieldChange[];
   /** Conflicts with other field managers that would make the apply fail. */
   readonly conflicts: readonly FieldConflict[];
-  /** False if no dry run was possible, because the same set first has to create the object's CRD or namespace. */
+  /** False if no dry run was possible, because the same set first has to create the object's CRD or namespace, or delete a restriction. */
   readonly isVerified: boolean;
+  /** The restriction that rejects the dry run, and that the release deletes first. @default - none */
+  readonly rejectedBy?: string;
   /** The data that is deleted with a pruned object, or because of which an object is kept. @default - none */
   readonly losses?: readonly Loss[];
   /** The phase in which the object runs as a Helm hook. Hooks get no dry run. @default - it is not a hook */
@@ -57,7 +61,7 @@ export async function preview(
 ): Promise<readonly Preview[]> {
   const session = openSession(cluster, objects, options);
   const rules = rulesOf(options);
-  const { steps, leftovers, hooks, uninstalls, release } = await prepareApply(
+  const { steps, leftovers, hooks, uninstalls, release, restrictions } = await prepareApply(
     session,
     objects,
     rules,
@@ -72,7 +76,12 @@ export async function preview(
       limit: session.limit,
       ...signalOf(session),
     },
-    async (step) => ({ ...(await previewStep(session, step, rules)), ...noteOn(step, release) }),
+    async (step) => ({
+      ...(await previewStep(session, step, rules).catch((error: unknown) =>
+        previewRejected(step, restrictions, error),
+      )),
+      ...noteOn(step, release),
+    }),
   );
   return [
     ...hooks.runs.flatMap(({ pre }) => previewHooks(pre)),
@@ -82,6 +91,22 @@ export async function preview(
     ...leftovers.map(previewLeftover),
     ...uninstalls.due.flatMap(({ post }) => previewHooks(post)),
   ];
+}
+
+/** Throws the error of a dry run, unless it comes from a restriction that the release deletes before it applies anything. */
+function previewRejected(
+  { wanted, live }: Step,
+  restrictions: readonly Restriction[],
+  error: unknown,
+): Preview {
+  if (!(error instanceof RefusedError)) throw error;
+  const cause = restrictions.find(
+    ({ object, successors }) => successors.length === 0 && hasRejected(object, error.message),
+  );
+  if (cause === undefined) throw error;
+  const rejectedBy = nameOf(cause.object);
+  const action = live === undefined ? "created" : "changed";
+  return { object: wanted.key, action, changes: [], conflicts: [], isVerified: false, rejectedBy };
 }
 
 function noteOn({ wanted, live, isUpToDate, drift }: Step, release: Release): Pick<Preview, "note"> {

@@ -240,7 +240,11 @@ function budgetReasons(pod: Pod, budgets: readonly PodDisruptionBudget[]): reado
       const required = String(status.desiredHealthy ?? 0);
       const expected = String(status.expectedPods ?? 0);
       const message = `is protected by PodDisruptionBudget ${names}, which requires ${required} of ${expected} pods to be healthy and so never allows an eviction`;
-      return [message, `Add a replica, relax the PodDisruptionBudget, or ${bypassAdvice(pod)}`, "force"];
+      return [
+        message,
+        `Add a replica, relax the PodDisruptionBudget (for a control-plane host, in a run of its own), or ${bypassAdvice(pod)}`,
+        "force",
+      ];
     });
 }
 

@@ -1,5 +1,5 @@
 // How readiness leaves out the nodes that are lost. Their pods can neither start nor stop until the node is back or removed.
-import { integer, text } from "./fields.ts";
+import { integer, text, valueAt } from "./fields.ts";
 import type { KubeObject } from "./object.ts";
 import { conditionOf, isConditionTrue } from "./readiness-conditions.ts";
 import { isRolledOut, rolloutOf } from "./readiness-rollout.ts";
@@ -61,6 +61,35 @@ export function stalledPods(workload: KubeObject, { lost, others }: PlacedPods):
   return isSteady && lost.length >= budget
     ? others.filter((pod) => isOutdated(workload, pod)).slice(0, budget)
     : [];
+}
+
+/**
+ * Whether a StatefulSet or a `Recreate` Deployment cannot go on with its rollout until its pods on lost nodes are gone.
+ * They may still run and write to their volumes, so keelson never forces that.
+ */
+export function isStoppedByLostPods(workload: KubeObject, { lost, others }: PlacedPods): boolean {
+  const { isObserved, desired, updated } = rolloutOf(workload);
+  if (!isObserved || desired === 0 || lost.length === 0) return false;
+  if (text(workload, "spec.strategy.type") === "Recreate") return updated === 0 && others.length === 0;
+  if (!replacesPodsInTurn(workload)) return false;
+  if (others.length === 0) return lost.some((pod) => isOutdated(workload, pod));
+  // A parallel StatefulSet updates from the highest ordinal down to the first unready pod. An ordered one updates none.
+  const isParallel = text(workload, "spec.podManagementPolicy") === "Parallel";
+  const stop = isParallel ? Math.max(...lost.map(ordinalOf)) : Infinity;
+  return others.some((pod) => isServing(pod) && isOutdated(workload, pod) && ordinalOf(pod) < stop);
+}
+
+function replacesPodsInTurn(workload: KubeObject): boolean {
+  return (
+    workload.kind === "StatefulSet" &&
+    text(workload, "spec.updateStrategy.type") !== "OnDelete" &&
+    (integer(workload, "spec.updateStrategy.rollingUpdate.partition") ?? 0) === 0 &&
+    (valueAt(workload, "spec.updateStrategy.rollingUpdate.maxUnavailable") ?? 1) === 1
+  );
+}
+
+function ordinalOf({ metadata }: KubeObject): number {
+  return Number(metadata.name.split("-").at(-1));
 }
 
 /** How many of the workload's desired replicas these pods on lost nodes stand for. */

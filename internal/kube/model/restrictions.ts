@@ -38,7 +38,7 @@ export function isTrafficPolicy(object: KubeObject): boolean {
  * one whose pods other policies isolate as well forbids nothing, and the old pods may still need what it allows.
  */
 export function restrictsRelease(object: KubeObject, { remaining, dropped }: Surroundings): boolean {
-  if (!isTrafficPolicy(object)) return admissionKinds.includes(kindOf(object));
+  if (!isTrafficPolicy(object)) return isAdmissionRule(object);
   const workloads = remaining.filter((each) => guards(object, each));
   if (workloads.length === 0 && dropped.some((each) => mayGuard(object, each))) return false;
   if (!isAllowList(object)) return true;
@@ -53,6 +53,23 @@ export function restrictsRelease(object: KubeObject, { remaining, dropped }: Sur
     const selectsOthers = workloads.length === 0 || requirementsOf(selectorOf(object)).length === 0;
     return selectsOthers || !workloads.every(isIsolated);
   });
+}
+
+/** Whether the API server's refusal of a request comes from this object. That of a LimitRange does not name it. */
+export function hasRejected(restriction: KubeObject, refusal: string): boolean {
+  const { name } = restriction.metadata;
+  const signsByKind: Readonly<Record<string, readonly string[]>> = {
+    ResourceQuota: [`exceeded quota: ${name},`, `failed quota: ${name}:`],
+    LimitRange: [" usage per ", " ratio per "],
+    ValidatingAdmissionPolicyBinding: [`with binding '${name}' denied`],
+  };
+  const webhooks = itemsAt(restriction, "webhooks").map((each) => `webhook "${text(each, "name")}" denied`);
+  return (signsByKind[restriction.kind] ?? webhooks).some((sign) => refusal.includes(sign));
+}
+
+/** Whether an object takes part in the API server's admission control. */
+export function isAdmissionRule(object: KubeObject): boolean {
+  return admissionKinds.includes(kindOf(object));
 }
 
 /** Whether two objects have the same kind and namespace, so that one may take the other's place. */

@@ -7,6 +7,7 @@ import { waitFor } from "../../../internal/waiting/wait.ts";
 import { describeFailure } from "../../../stacks/provider/core/failure.ts";
 import type { DeliveredApp } from "../../support/delivery/delivered-app.ts";
 import { deliveredApps } from "../../support/delivery/delivered-apps.ts";
+import { hook } from "../../support/delivery/hooks.ts";
 import { annotated, configMap, deployment, job, rolledOut } from "../../support/delivery/objects.ts";
 import { describeLong } from "../../support/harness/long.ts";
 import { withControllers } from "../../support/kube/job-controller.ts";
@@ -95,6 +96,51 @@ describeLong("Releases beside ill health on a real API server", () => {
     await assert.rejects(app.apply([db], { wait: true, onEvent, signal: cancel.signal }));
 
     await assert.rejects(app.apply([db], { ...briefly, isRetry: true }), { code: "KEELSON_TIMEOUT" });
+  });
+
+  it("does not wait again for a stuck hook, and leaves it running", async () => {
+    const objects = [configMap("settings"), hook(job("migrate"), "pre-install")];
+    await assert.rejects(app.apply(objects, briefly), { code: "KEELSON_TIMEOUT" });
+
+    await assert.rejects(app.apply(objects, { ...briefly, isRetry: true }), /has still not finished/u);
+
+    assert.ok(await app.find(job("migrate")));
+    await withControllers(app, () => app.apply(objects, { isRetry: true }));
+  });
+
+  it("previews and applies a revert that a dropped policy rejects", async () => {
+    const common = { apiVersion: "admissionregistration.k8s.io/v1", metadata: { name: "frozen" } };
+    const matchConstraints = {
+      namespaceSelector: { matchLabels: { "kubernetes.io/metadata.name": app.namespace } },
+      resourceRules: [
+        { apiGroups: [""], apiVersions: ["v1"], resources: ["configmaps"], operations: ["UPDATE"] },
+      ],
+    };
+    const policy = [
+      {
+        ...common,
+        kind: "ValidatingAdmissionPolicy",
+        spec: { matchConstraints, validations: [{ expression: "false" }] },
+      },
+      {
+        ...common,
+        kind: "ValidatingAdmissionPolicyBinding",
+        spec: { policyName: "frozen", validationActions: ["Deny"] },
+      },
+    ];
+    const good = configMap("settings", { version: "1" });
+    await app.apply([configMap("settings", { version: "2" }), ...policy]);
+    await waitFor({
+      what: "the policy to reject a release that keeps it",
+      deadlineMs: 60_000,
+      probe: () => app.preview([good, ...policy]).then(() => undefined, describeFailure),
+    });
+
+    const [previewed] = await app.preview([good]);
+    await app.apply([good]);
+
+    assert.match(previewed?.rejectedBy ?? "", /Binding frozen/u);
+    assert.deepEqual((await app.find(good))?.["data"], { version: "1" });
   });
 
   it("names a webhook that is down, and applies what it does not intercept", async () => {

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import type { KubeObject } from "../../../../internal/kube/model/object.ts";
 import {
   isReadyOnReachableNodes,
+  isStoppedByLostPods,
   placePods,
   stalledPods,
 } from "../../../../internal/kube/model/readiness-nodes.ts";
@@ -92,6 +93,25 @@ describe("Readiness beside a lost node", () => {
         next.map(({ metadata }) => metadata.name),
         names,
       );
+    });
+  }
+
+  const [below, above] = [pod("w1", { ...old, name: "web-0" }), pod("w1", { ...old, name: "web-2" })];
+  const [parallel, recreate] = [{ podManagementPolicy: "Parallel" }, { strategy: { type: "Recreate" } }];
+  for (const [title, kind, spec, others, isStopped] of [
+    ["an ordered StatefulSet", "StatefulSet", {}, [above], true],
+    ["a StatefulSet's only pod", "StatefulSet", {}, [], true],
+    ["an updated StatefulSet", "StatefulSet", {}, [pod("w1", { name: "web-0" })], false],
+    ["parallel pods before the lost one", "StatefulSet", parallel, [above], false],
+    ["parallel pods after the lost one", "StatefulSet", parallel, [below], true],
+    ["an OnDelete StatefulSet", "StatefulSet", { updateStrategy: { type: "OnDelete" } }, [below], false],
+    ["a Recreate Deployment", "Deployment", recreate, [], true],
+    ["a rolling Deployment", "Deployment", {}, [], false],
+  ] as const) {
+    it(`${isStopped ? "gives up" : "waits for"} the rollout of ${title}`, () => {
+      const lost = [pod("lost", { ...old, name: "web-1" })];
+
+      assert.equal(isStoppedByLostPods({ ...replicated(kind, 0), spec }, { lost, others }), isStopped);
     });
   }
 });
