@@ -35,7 +35,7 @@ export class AwaitedObjects implements WaitObserver {
     this.#session = session;
     this.#steps = steps.filter((step) => !isFinished(step));
     this.#checksOnce = isRetry;
-    const isUnrecorded = isRetry && hasUnrecordedChanges(seen);
+    const isUnrecorded = hasUnrecordedChanges(seen);
     // A restriction that the release deletes may be the cause of any ill health.
     const isLeftOut = (live: KubeObject): boolean => isDegraded(live) && restrictions.length === 0;
     const hasChanges = this.#steps.some(isChanged);

@@ -88,6 +88,16 @@ describeLong("Releases beside ill health on a real API server", () => {
     await app.apply(objects, retry);
   });
 
+  it("waits for what a failed release of keelson 0.4 has changed, also in a different release", async () => {
+    await releaseDb();
+    const broken = deployment("db", { spec: { replicas: 3 } });
+    await assert.rejects(app.apply([broken], briefly), { code: "KEELSON_TIMEOUT" });
+    const inventory = { apiVersion: "v1", kind: "Secret", metadata: app.inventory };
+    await app.patchAs("test", inventory, { metadata: { annotations: { "keelson.dev/unverified": null } } });
+
+    await assert.rejects(app.apply([broken, configMap("other")], briefly), { code: "KEELSON_TIMEOUT" });
+  });
+
   it("resumes the wait of an interrupted release", async () => {
     const cancel = new AbortController();
     const onEvent = ({ type }: DeliveryEvent): void => {
