@@ -1,5 +1,7 @@
-import { text } from "../../internal/kube/model/fields.ts";
+import { ifForbidden } from "../../internal/kube/errors.ts";
+import { integer, text, valueAt } from "../../internal/kube/model/fields.ts";
 import { Pod } from "../../internal/kube/model/kinds.ts";
+import { selectorText } from "../../internal/kube/model/label-selector.ts";
 import { keyOf, kindOf } from "../../internal/kube/model/object-id.ts";
 import { type KubeObject, nameOf } from "../../internal/kube/model/object.ts";
 import {
@@ -35,12 +37,29 @@ export async function readStatuses(
   if (lostNodes.length === 0) return statusOf;
   const statuses = new Map<string, ObjectStatus>();
   for (const workload of unready) {
-    const pods = placePods(workload, await podsOf(session, workload), lostNodes);
-    if (pods.lost.length === 0) continue;
+    const placed = placePods(workload, await podsOf(session, workload), lostNodes);
+    if (placed.lost.length === 0) continue;
+    const pods = { ...placed, revision: await latestRevision(session, workload) };
     statuses.set(keyOf(workload), statusBesideLost(workload, pods, continuesRollouts));
     if (continuesRollouts) await continueRollout(session, workload, pods);
   }
   return (object) => statuses.get(keyOf(object)) ?? statusOf(object);
+}
+
+/** Unlike a StatefulSet, a DaemonSet does not have it in its status. */
+async function latestRevision(session: Session, workload: KubeObject): Promise<string | undefined> {
+  if (workload.kind !== "DaemonSet") return undefined;
+  const kind = await session.paths.find("apps/v1", "ControllerRevision", session.signal);
+  if (kind === undefined) return undefined;
+  const { namespace, uid } = workload.metadata;
+  const labels = selectorText(valueAt(workload, "spec.selector"));
+  const revisions: readonly KubeObject[] = await session.api
+    .list(kind, { namespace, labels })
+    .catch(ifForbidden([]));
+  const [latest] = revisions
+    .filter(({ metadata }) => metadata.ownerReferences?.[0]?.uid === uid)
+    .sort((left, right) => (integer(right, "revision") ?? 0) - (integer(left, "revision") ?? 0));
+  return latest?.metadata.labels?.["controller-revision-hash"];
 }
 
 function statusBesideLost(workload: KubeObject, pods: PlacedPods, isAwaited: boolean): ObjectStatus {

@@ -9,6 +9,8 @@ export interface PlacedPods {
   readonly lost: readonly KubeObject[];
   /** Those on reachable nodes, and those without a node. */
   readonly others: readonly KubeObject[];
+  /** The hash of a DaemonSet's latest template. After a revert, pods of an earlier generation have it too. @default - unknown */
+  readonly revision?: string | undefined;
 }
 
 /** A running kubelet without a CNI reports Ready=False. The node controller sets Unknown for an unreachable one. */
@@ -39,7 +41,7 @@ export function isReadyOnReachableNodes(workload: KubeObject, pods: PlacedPods):
   return (
     lost > 0 &&
     isRolledOut(workload, lost) &&
-    pods.others.every((pod) => isServing(pod) && !isOutdated(workload, pod))
+    pods.others.every((pod) => isServing(pod) && !isOutdated(workload, pod, pods.revision))
   );
 }
 
@@ -47,8 +49,14 @@ export function isReadyOnReachableNodes(workload: KubeObject, pods: PlacedPods):
  * The next pods to delete for a DaemonSet's rollout that lost nodes have stopped. Its controller counts their pods
  * against `maxUnavailable` (pkg/controller/daemon/update.go), which here applies to the reachable nodes instead.
  */
-export function stalledPods(workload: KubeObject, { lost, others }: PlacedPods): readonly KubeObject[] {
+export function stalledPods(
+  workload: KubeObject,
+  { lost, others, revision }: PlacedPods,
+): readonly KubeObject[] {
   if (workload.kind !== "DaemonSet" || text(workload, "spec.updateStrategy.type") !== "RollingUpdate")
+    return [];
+  // The new version may be why its node is lost, and would then take down one node after another.
+  if (lost.some((pod) => hasLatestGeneration(workload, pod) && text(pod, "status.startTime") !== ""))
     return [];
   const { isObserved, desired, available } = rolloutOf(workload);
   const field = "spec.updateStrategy.rollingUpdate.maxUnavailable";
@@ -59,7 +67,7 @@ export function stalledPods(workload: KubeObject, { lost, others }: PlacedPods):
     others.every(isServing) &&
     Math.min(others.length, available) >= desired - countedAsDesired(workload, lost);
   return isSteady && lost.length >= budget
-    ? others.filter((pod) => isOutdated(workload, pod)).slice(0, budget)
+    ? others.filter((pod) => isOutdated(workload, pod, revision)).slice(0, budget)
     : [];
 }
 
@@ -108,11 +116,15 @@ function isServing(pod: KubeObject): boolean {
 }
 
 /** The count of updated pods does not tell, because it may include pods that wait on a lost node. */
-function isOutdated(workload: KubeObject, { metadata: { labels = {} } }: KubeObject): boolean {
-  if (workload.kind === "StatefulSet")
-    return labels["controller-revision-hash"] !== text(workload, "status.updateRevision");
+function isOutdated(workload: KubeObject, pod: KubeObject, revision?: string): boolean {
+  const hash = pod.metadata.labels?.["controller-revision-hash"] ?? "";
+  if (workload.kind === "StatefulSet") return hash !== text(workload, "status.updateRevision");
   const { existing, updated } = rolloutOf(workload);
   if (updated >= existing) return false;
-  const latest = workload.metadata.annotations?.["deprecated.daemonset.template.generation"];
-  return workload.kind === "Deployment" || labels["pod-template-generation"] !== latest;
+  return workload.kind === "Deployment" || (hash !== revision && !hasLatestGeneration(workload, pod));
+}
+
+function hasLatestGeneration(daemonSet: KubeObject, pod: KubeObject): boolean {
+  const latest = daemonSet.metadata.annotations?.["deprecated.daemonset.template.generation"];
+  return pod.metadata.labels?.["pod-template-generation"] === latest;
 }

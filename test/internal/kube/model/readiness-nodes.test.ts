@@ -81,6 +81,18 @@ describe("Readiness beside a lost node", () => {
   for (const [title, workload, pods, names] of [
     ["replaces as many pods as maxUnavailable allows", daemonSet({}, "10%"), [pod("w2", old)], ["w1"]],
     ["replaces no pod while a new one is unready", daemonSet(), [pod("w2", {}, false)], []],
+    [
+      "goes on beside a new pod that never started on a lost node",
+      daemonSet(),
+      [pod("w2"), pod("lost")],
+      ["w1"],
+    ],
+    [
+      "replaces no pod once a new one has lost its node",
+      daemonSet(),
+      [pod("w2"), { ...pod("lost"), status: { startTime: "2026-01-01T00:00:00Z" } }],
+      [],
+    ],
     ["replaces no pod while another is missing", daemonSet(), [], []],
     ["replaces no pod before minReadySeconds", daemonSet({ numberAvailable: 1 }), [pod("w2")], []],
     ["replaces no pod while the controller can", daemonSet({}, 2), [pod("w2")], []],
