@@ -7,6 +7,8 @@ const internal = [
   "manifests/readers",
   "core/patch/merge-patch",
   "core/workload-namespace",
+  "values/manifest-fields",
+  "workloads/volume-backup/scripts",
   "networking/cluster-set/names",
 ];
 
