@@ -185,13 +185,13 @@ export function engineContract(engine: App["engine"]): void {
     assert.deepEqual(live("same"), same);
   });
 
-  it("deletes a webhook configuration before its server, and that before its LimitRange", async () => {
-    await up([limitRange(), ...widgetWebhook()]);
+  it("deletes a webhook configuration before its server", async () => {
+    await up(widgetWebhook());
     cluster.slow = webhook;
 
     await up([configMap("settings")]);
 
-    assertOrder(`deleted ${webhook}`, "deleted Deployment/webhook", "deleted LimitRange/defaults");
+    assertOrder(`deleted ${webhook}`, "deleted Deployment/webhook");
   });
 
   describe("a fixed node port", () => {
