@@ -68,7 +68,11 @@ describe("keelson doctor with a real API server", function () {
     project = await EngineProject.create({ program, env });
     await project.must(undefined, ["stack", "init", "dev"]);
     await project.must("dev", ["up", "--yes", "--skip-preview"]);
-    npx = await stubBinaries({ npx: `shift; exec '${process.execPath}' '${resolve("cli/main.ts")}' "$@"` });
+    npx = await stubBinaries({
+      // A plugin replaces kubectl's process, so its parent is keelson.
+      "kubectl-hangup": 'ls "$KUBECONFIG"; kill -HUP "$PPID"; exec sleep 10',
+      npx: `shift; exec '${process.execPath}' '${resolve("cli/main.ts")}' "$@"`,
+    });
   });
 
   after(async () => {
@@ -124,6 +128,15 @@ describe("keelson doctor with a real API server", function () {
     assert.partialDeepStrictEqual(await api.read(kinds.PodDisruptionBudget, { namespace, name: "strict" }), {
       spec: { maxUnavailable: 1 },
     });
+  });
+
+  it("deletes kubectl's credentials if the terminal is closed", async () => {
+    const { stdout, output } = await shell(
+      `npx keelson kubectl --cwd ${project.folder} --stack dev dev hangup`,
+    );
+
+    assert.match(stdout, /keelson-secret-/, output);
+    await assert.rejects(readFile(stdout.trim()), { code: "ENOENT" });
   });
 
   it("reports what limited credentials cannot read as not checked, and checks the rest", async () => {
