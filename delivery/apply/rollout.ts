@@ -2,6 +2,7 @@ import { KeelsonError } from "../../internal/errors.ts";
 import { keyOf } from "../../internal/kube/model/object-id.ts";
 import { type KubeObject, nameOf } from "../../internal/kube/model/object.ts";
 import { isAdmissionRule } from "../../internal/kube/model/restrictions.ts";
+import { listed } from "../../internal/validation/listed.ts";
 import { pause } from "../../internal/waiting/pause.ts";
 import { planTransition, type Transition } from "../../internal/kube/model/transition.ts";
 import { type Applied, type ApplyContext, applyOne } from "./apply-batches.ts";
@@ -18,7 +19,6 @@ import type { Session } from "../api/session.ts";
 import type { Step } from "../plan/step.ts";
 import { waitUntilReady } from "../health/wait-until-ready.ts";
 
-const maxNamed = 10;
 /** API servers cache their admission rules, and reload the policies among them once a second. */
 const admissionLagMs = 2000;
 const none: Transition = { lifted: [], temporary: [], awaited: [], deferred: [] };
@@ -142,10 +142,9 @@ export class Rollout {
         stays || begun.includes(object) ? [] : [nameOf(object)],
       );
       if (!KeelsonError.is(error) || error.code !== "KEELSON_TIMEOUT" || names.length === 0) throw error;
-      const more = names.length > maxNamed ? ` and ${names.length - maxNamed} more` : "";
       throw new KeelsonError(
         error.code,
-        `${error.message}. These objects are deleted only after the wait: ${names.slice(0, maxNamed).join(", ")}${more}`,
+        `${error.message}. These objects are deleted only after the wait: ${listed(names)}`,
         {
           fix: `${error.fix}. If one of those objects is the cause, delete it with \`kubectl delete\``,
           cause: error,

@@ -1,7 +1,8 @@
 // How readiness leaves out the nodes that are lost. Their pods can neither start nor stop until the node is back or removed.
 import { integer, text, valueAt } from "./fields.ts";
 import type { KubeObject } from "./object.ts";
-import { conditionOf, isConditionTrue } from "./readiness-conditions.ts";
+import { hasEnded, isServing } from "./pod-state.ts";
+import { conditionOf } from "./readiness-conditions.ts";
 import { isRolledOut, rolloutOf } from "./readiness-rollout.ts";
 
 /** A workload's pods, by whether their node is lost. */
@@ -29,7 +30,7 @@ export function placePods(
       workload.kind === "Deployment" ? kind === "ReplicaSet" : uid === workload.metadata.uid,
     );
   const { lost = [], others = [] } = Object.groupBy(
-    selected.filter((pod) => isOwn(pod) && !["Failed", "Succeeded"].includes(text(pod, "status.phase"))),
+    selected.filter((pod) => isOwn(pod) && !hasEnded(pod)),
     (pod) => (lostNodes.includes(text(pod, "spec.nodeName")) ? "lost" : "others"),
   );
   return { lost, others };
@@ -109,10 +110,6 @@ function countedAsDesired(workload: KubeObject, lost: readonly KubeObject[]): nu
   // A DaemonSet that does not tolerate a lost node's taint no longer wants the pod that it has there.
   const nodes = new Set(lost.map((pod) => text(pod, "spec.nodeName")));
   return Math.max(0, nodes.size - (integer(workload, "status.numberMisscheduled") ?? 0));
-}
-
-function isServing(pod: KubeObject): boolean {
-  return pod.metadata.deletionTimestamp === undefined && isConditionTrue(pod, "Ready");
 }
 
 /** The count of updated pods does not tell, because it may include pods that wait on a lost node. */
