@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { needingAllHosts } from "../../../bootstrap/host/defer.ts";
 import type { HostWarning, Operation } from "../../../bootstrap/host/operation.ts";
-import { KeelsonError, ProblemsError } from "../../../internal/errors.ts";
+import { KeelsonError, problemsIn } from "../../../internal/errors.ts";
 import { KubeError } from "../../../internal/kube/errors.ts";
 import { textAt } from "../../../internal/kube/model/manifest-fields.ts";
 import { rejectedLoginIn } from "../../../internal/ssh/rejected-login.ts";
@@ -62,7 +62,7 @@ export function withOutageRules(resource: AnyResource): AnyResource {
 /** Whether an error only says that hosts or an API did not respond. A rejected login is a response. */
 export function isOutage(error: unknown): error is KeelsonError {
   if (!KeelsonError.is(error) || rejectedLoginIn(error) !== undefined) return false;
-  return (error instanceof ProblemsError ? error.problems : [error]).every(
+  return problemsIn(error).every(
     ({ code }) => code === "KEELSON_HOST_UNREACHABLE" || code === "KEELSON_API_UNAVAILABLE",
   );
 }
