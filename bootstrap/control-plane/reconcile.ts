@@ -19,7 +19,7 @@ import { plannedChanges, runPlan } from "../plan/run-plan.ts";
 import type { PlanTarget, Step } from "../plan/run-plan.ts";
 import { warnAboutBackups, warnAboutDestinations } from "./backup-warning.ts";
 import { queryMembers } from "./wait-for-quorum.ts";
-import { deferSkippedHosts } from "./skipped-hosts.ts";
+import { deferSkippedHosts, hasMajority } from "./skipped-hosts.ts";
 import { WorkAhead } from "./work-ahead.ts";
 import { deleteLeaderLeases, finishRestore } from "./after-restore.ts";
 
@@ -35,6 +35,8 @@ const maxConcurrency = 5;
 export async function reconcileControlPlane(context: ControlPlaneContext): Promise<readonly string[]> {
   const mode = context.operation.preview ? "preview" : "update";
   const failure = await deferSkippedHosts(context);
+  // Each step of an update would wait for the quorum in vain.
+  if (failure && mode === "update" && cannotRegainQuorum(context)) throw failure;
   const run = await startRun(context);
   try {
     for (const step of controlPlaneSteps) await step[mode]?.(context, run);
@@ -44,6 +46,10 @@ export async function reconcileControlPlane(context: ControlPlaneContext): Promi
   }
   if (failure) throw failure;
   return run.left;
+}
+
+function cannotRegainQuorum({ request, initHost, isApiAvailable, hosts }: ControlPlaneContext): boolean {
+  return request.exists === true && initHost === undefined && !isApiAvailable && !hasMajority(hosts);
 }
 
 /** What the steps share. */

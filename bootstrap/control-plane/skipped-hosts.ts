@@ -41,7 +41,8 @@ export async function deferSkippedHosts(context: ControlPlaneContext): Promise<K
   return undefined;
 }
 
-function hasMajority(hosts: readonly ControlPlaneHost[]): boolean {
+/** Whether most of these hosts are usable. */
+export function hasMajority(hosts: readonly ControlPlaneHost[]): boolean {
   return hosts.filter(({ view }) => view !== undefined).length > hosts.length / 2;
 }
 

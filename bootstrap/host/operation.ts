@@ -43,6 +43,8 @@ export interface Operation {
   readonly signal: AbortSignal;
   /** If true, the run gathers facts, validates and reports intents, but changes nothing. */
   readonly preview: boolean;
+  /** Whether the same update has already timed out, so that it waits only briefly for readiness. @default false */
+  readonly isRetry?: boolean;
   /** Receives a progress line with the name of its host or cluster. The caller must mask secrets. */
   readonly log: (host: string, line: string) => void;
   /** Called before each change starts or, in a preview, instead of the change. */

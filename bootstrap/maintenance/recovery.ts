@@ -1,6 +1,7 @@
+import { KeelsonError } from "../../internal/errors.ts";
 import { KubeApi } from "../../internal/kube/api.ts";
 import { namespacedKind, Node, Pod, StatefulSet } from "../../internal/kube/model/kinds.ts";
-import { isConditionTrue } from "../../internal/kube/model/readiness-conditions.ts";
+import { conditionOf, isConditionTrue } from "../../internal/kube/model/readiness-conditions.ts";
 import { diagnoseNode } from "../../internal/kube/node-diagnosis.ts";
 import { command } from "../../internal/shell/quote.ts";
 import { waitFor } from "../../internal/waiting/wait.ts";
@@ -71,7 +72,7 @@ export function unreadyDaemons(
 /**
  * Waits until the workloads that were evicted from a node have as many Ready pods as before, or as they want now.
  *
- * @throws KeelsonError KEELSON_TIMEOUT
+ * @throws KeelsonError KEELSON_TIMEOUT, or KEELSON_DRAIN_BLOCKED if a cordon keeps a pod from its volume
  */
 export function waitForWorkloads(
   maintenance: Maintenance,
@@ -87,10 +88,32 @@ export function waitForWorkloads(
       const ready = pods.filter(isReady).length;
       if (ready >= before) continue;
       const wanted = Math.min(before, (await replicasOf(maintenance, key, signal)) ?? pods.length);
-      if (ready < wanted) behind.push(`${key} has ${String(ready)} of ${String(wanted)} pods Ready`);
+      if (ready >= wanted) continue;
+      if (pods.some(isUnschedulableWithVolume)) await requireUncordoned(maintenance, host, key);
+      behind.push(`${key} has ${String(ready)} of ${String(wanted)} pods Ready`);
     }
     return behind;
   });
+}
+
+function isUnschedulableWithVolume(pod: Pod): boolean {
+  const hasClaim = (pod.spec?.volumes ?? []).some((volume) => "persistentVolumeClaim" in volume);
+  return hasClaim && conditionOf(pod, "PodScheduled")?.["reason"] === "Unschedulable";
+}
+
+/** keelson leaves a user's cordon in place, and must not drain the next node while an app lacks a replica. */
+async function requireUncordoned(
+  { client, operation }: Maintenance,
+  { nodeName }: MaintainedHost,
+  key: string,
+): Promise<void> {
+  const node = await new KubeApi(client, operation.signal).read(Node, nodeName);
+  if (node.spec?.unschedulable !== true) return;
+  throw new KeelsonError(
+    "KEELSON_DRAIN_BLOCKED",
+    `Cannot return node "${nodeName}" to service: it was cordoned by hand, and ${key} has a pod with a volume that no other node can run`,
+    { fix: `Run \`kubectl uncordon ${nodeName}\`, then run the same command again` },
+  );
 }
 
 /** Waits until `obstacles` returns none, and reports them meanwhile. */

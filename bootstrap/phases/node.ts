@@ -8,13 +8,13 @@ import type { Joins } from "../drain/joins.ts";
 import type { NodeFacts } from "../host/node-facts.ts";
 import { tcpProbe } from "../host/tcp-probe.ts";
 import { dedication, nodePatch, servingAnnotationValue, wantedNode } from "../api/node-settings.ts";
-import type { Soak } from "../host/operation.ts";
+import type { Operation, Soak } from "../host/operation.ts";
 import type { ChangeContext, ControlPlaneView, HostView, Phase } from "../host/view.ts";
 import type { MaintenanceWindow } from "../../clusters/maintenance-window.ts";
 import { diagnoseKubelet } from "../host/diagnose-kubelet.ts";
 
 /** A view whose phases talk to the cluster's API. */
-export interface NodeView extends HostView {
+export interface NodeView extends HostView, Pick<Operation, "isRetry"> {
   /** Undefined in the preview of a cluster that does not exist yet. */
   readonly api: ClusterApi | undefined;
   /** The client for drains. Undefined whenever `api` is. */
@@ -100,7 +100,7 @@ export const nodeReady: Phase<NodeView> = {
         work: async (context) => {
           await waitFor({
             what: `Node "${view.host.nodeName}" to be Ready`,
-            deadlineMs: 180_000,
+            deadlineMs: view.isRetry === true ? 30_000 : 180_000,
             longestPauseMs: 500,
             signal: context.signal,
             probe: async () => isReady(view, await apiOf(view).node(view.host.nodeName)) || undefined,

@@ -147,10 +147,11 @@ async function applyAndWait(operation: Operation, client: KubeClient, { plans, n
   await restartCrashed(client, signal);
   const gates = plans.flatMap(({ service }) => service.gates);
   const current = plans.flatMap((each) => each.current);
+  const isRepeated = operation.isRetry === true && plans.every(({ changed }) => changed.length === 0);
   const budget = new RolloutBudget(client, { fieldManager, signal });
   await waitFor({
     what: `the system workloads of cluster "${name}" to be ready`,
-    deadlineMs: 240_000,
+    deadlineMs: isRepeated ? 30_000 : 240_000,
     longestPauseMs: 500,
     signal,
     probe: async () => {

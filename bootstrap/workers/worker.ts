@@ -191,6 +191,7 @@ async function targetOf(
     ...(drain && { drain }),
     ...(soak && { soak }),
     windows,
+    isRetry: operation.isRetry === true,
     maxUnavailable,
     joins: joinsOf(operation, clusterId),
   };

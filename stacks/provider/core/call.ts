@@ -104,6 +104,7 @@ export function openCall(
   });
   return {
     mode,
+    urn: target.urn,
     backend: context.backend,
     declares: context.declares,
     currentAccess: (clusterId) => context.currentAccess.of(clusterId),

@@ -12,6 +12,7 @@ export type CallMode = "work" | "preview" | "read";
 /** The context of one request from Pulumi. */
 export interface Call {
   readonly mode: CallMode;
+  readonly urn: string;
   /** For bootstrap: the runners, the signal, whether this is a preview, and where progress goes. */
   readonly operation: Operation;
   readonly backend: ProviderBackend;

@@ -1,4 +1,5 @@
 import { savingPins } from "../hosts/host-key-pins.ts";
+import { withQuickRetry } from "../clusters/failed-updates.ts";
 import { withOutageRules } from "../clusters/outages.ts";
 import { type AnyResource, anyResource, type Resource } from "../core/resource.ts";
 import { adminAccess } from "./admin-access.ts";
@@ -35,8 +36,8 @@ export const resources: readonly AnyResource[] = [
   anyResource(clusterIdentity),
   remote(clusterHosts),
   remote(controlPlane),
-  remote(clusterServices),
-  remote(workerNode),
+  withQuickRetry(remote(clusterServices)),
+  withQuickRetry(remote(workerNode)),
   remote(networkCheck),
   remote(loadedImage),
   remote(clusterEndpoint),

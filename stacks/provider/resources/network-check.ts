@@ -1,5 +1,6 @@
 import type { NetworkCheckRequest } from "../../../bootstrap/network-check/check-network.ts";
 import { KeelsonError } from "../../../internal/errors.ts";
+import { text } from "../../../internal/kube/model/fields.ts";
 import { anyText, record } from "../../../internal/validation/schema.ts";
 import { type Change, changesBetween } from "../core/changes.ts";
 import { isRestoreFinished } from "../hosts/diff-rules.ts";
@@ -57,6 +58,8 @@ export const networkCheck: Resource<NetworkCheckInputs, Drifting> = {
       call.warn(
         "The network check has not passed since the cluster was created or upgraded. While it fails, Pulumi deletes nothing. To go on without it, set network.check to false",
       );
+      // A brief check finds a lasting fault sooner. It skips nodes that are starting, so only the full one can pass.
+      if (changes.length === 0 && hasFailed(call, outputs)) await check(call, inputs, { waits: false });
       return check(call, inputs);
     }
     if (changes.some(({ parts, kind }) => affectsAllHosts(parts, kind))) return check(call, inputs);
@@ -66,6 +69,11 @@ export const networkCheck: Resource<NetworkCheckInputs, Drifting> = {
   read: () => Promise.resolve("unchanged"),
   delete: () => Promise.resolve(),
 };
+
+/** Whether this update follows a check that ran to its end. */
+function hasFailed({ operation }: Call, outputs: object): boolean {
+  return !operation.preview && !text(outputs, `${unfinishedKey}.reason`).includes("KEELSON_ABORTED");
+}
 
 /** `extraImages` tells whether MetalLB needs its ports. */
 function affectsAllHosts(parts: Change["parts"], kind: Change["kind"]): boolean {

@@ -86,5 +86,8 @@ describe("a control plane with a broken host", () => {
     plane.dead.add("cp1").add("cp2");
 
     await assert.rejects(run(three, true), { message: /"cp1", "cp2"/, fix: /keelson restore/ });
+    plane.host("cp3").changeOutOfBand({ apiReady: false });
+    plane.settings = changed;
+    await assert.rejects(run(), { fix: /keelson restore/ });
   });
 });

@@ -226,4 +226,30 @@ describe("keelson reboot on three control plane hosts that run apps", () => {
     assert.deepEqual(reboots, []);
     assert.equal(machines.get("cp1")?.runsKeepalived, true);
   });
+
+  it("stops if a user's cordon keeps a pod from its volume, and resumes after the uncordon", async () => {
+    const cordon = (unschedulable: boolean) =>
+      api.nodes.set("cp1", { ...api.nodes.get("cp1")!, spec: { unschedulable } });
+    cordon(true);
+    const volumes = [{ name: "data", persistentVolumeClaim: { claimName: "data" } }];
+    const addPod = (name: string, nodeName: string, condition: object): void => {
+      const ownerReferences = [{ kind: "Cluster", name: "db", controller: true }];
+      const pod = {
+        ...fakePod(name, nodeName, { ownerReferences }),
+        spec: { nodeName, ...(nodeName === "" && { volumes }) },
+        status: { conditions: [condition] },
+      };
+      api.pods.set(name, pod);
+    };
+    addPod("db-1", "cp1", { type: "Ready", status: "True" });
+    addPod("db-2", "", { type: "PodScheduled", status: "False", reason: "Unschedulable" });
+
+    await assert.rejects(run(), { fix: /kubectl uncordon cp1/ });
+
+    assert.deepEqual(boots(), [1, 0, 0]);
+    cordon(false);
+    addPod("db-2", "cp1", { type: "Ready", status: "True" });
+    await run();
+    assertFinished();
+  });
 });

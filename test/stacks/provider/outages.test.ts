@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
 import { KeelsonError } from "../../../internal/errors.ts";
+import { waitFor } from "../../../internal/waiting/wait.ts";
 import { buildKubeconfig } from "../../../stacks/provider/clusters/managed-kubeconfig.ts";
 import type { ValueRecord } from "../../../stacks/provider/core/values.ts";
-import { Harness, type State } from "./support/harness.ts";
+import { Harness, InitFailed, type State } from "./support/harness.ts";
 import { clusterHosts, services, worker } from "./support/inputs.ts";
 
 describe("an unreachable host or cluster", () => {
@@ -109,6 +110,31 @@ describe("an unreachable host or cluster", () => {
         await assert.rejects(harness.update("WorkerNode", state, inputs), /Cannot reach/);
       });
     }
+
+    it("waits briefly once the same repair has timed out, and names the command that skips it", async () => {
+      const retries: unknown[] = [];
+      harness.world.bootstrap.applyWorker = async ({ onIntent, isRetry }) => {
+        retries.push(isRetry);
+        onIntent({ host: "w1", what: "start the kubelet" });
+        await waitFor({
+          what: 'Node "w1" to be Ready',
+          deadlineMs: 1,
+          probe: () => Promise.resolve(undefined),
+        });
+      };
+
+      for (const inputs of [worker(), worker(), changed]) {
+        const failure = await harness.update("WorkerNode", state, inputs).catch((error: unknown) => error);
+        assert.ok(failure instanceof InitFailed);
+        state = { ...state, outputs: failure.answer.outputs };
+      }
+
+      assert.deepEqual(retries, [false, true, false]);
+      assert.match(
+        harness.notes.join(),
+        /pulumi up --exclude '?urn:pulumi:\S+WorkerNode::.*--exclude.*--target/s,
+      );
+    });
 
     it("fails if it is new", async () => {
       await assert.rejects(harness.create("WorkerNode", changed), /Cannot reach/);

@@ -1,5 +1,5 @@
 // Which nodes a set comes after. Each one can hold it up, as with a drain that is waiting for this very release.
-import type * as pulumi from "@pulumi/pulumi";
+import * as pulumi from "@pulumi/pulumi";
 import { itemsAt, text } from "../../../../internal/kube/model/fields.ts";
 import type { Cluster } from "../../../cluster/cluster.ts";
 import { traitsOf } from "../../../cluster/traits.ts";
@@ -50,5 +50,13 @@ export async function nodesBeforeRelease(
     text(outputs, "unfinished.inputs.release"),
     ...itemsAt(outputs, "pending").map((change) => text(change, "release")),
   ];
-  return release !== undefined && known.includes(release) ? [] : nodes;
+  if (release === undefined) return nodes;
+  if (known.includes(release)) return [];
+  // The dependency that deletes an app before its CRDs also orders their updates. Pulumi has no other kind.
+  if (outputs !== undefined)
+    await pulumi.log.info(
+      `Apps that use CRDs of this add-on wait for its update. To update them first, run \`pulumi up --exclude '**:AppliedSet::${label}'\``,
+      workload,
+    );
+  return nodes;
 }

@@ -129,4 +129,18 @@ describe("NetworkCheck", () => {
 
     assert.equal(harness.world.changes.at(-1), "w1: checkNetwork");
   });
+
+  it("checks a failed upgrade briefly first, and passes it only in full", async () => {
+    const upgrade = inputsWith({}, { kubernetes: "1.36.1" });
+    const failed = await failedAt(upgrade);
+    const waited: boolean[] = [];
+    harness.world.bootstrap.checkNetwork = (_, { waits = true }) => {
+      waited.push(waits);
+      return Promise.resolve();
+    };
+
+    await harness.update(type, failed, upgrade);
+
+    assert.deepEqual(waited, [false, true]);
+  });
 });
