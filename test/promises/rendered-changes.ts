@@ -18,4 +18,17 @@ export const renderedChanges: readonly { readonly at: RegExp; readonly reason: s
     at: / video\/unknown-keys(-tmp-env added|\.spec\.template\.spec\.containers\.0\.envFrom changed)$/,
     reason: "Beside a Secret with unknown keys, TMPDIR is a default from a ConfigMap",
   },
+  {
+    at: / CronJob \S+-backup(-0)?\.spec\.jobTemplate\.\S+\.command\.2 changed$/,
+    reason:
+      "A file that is renamed during a backup no longer fails it. Only the next Job gets the new script",
+  },
+  {
+    at: / Secret keelson-postgres\/plugin-barman-cloud-values\.data\.values changed$/,
+    reason: "A failover needs the backup plugin, so its pod leaves a lost node sooner. No database restarts",
+  },
+  {
+    at: / Cluster shop\/db\.spec\.storage\.resizeInUseVolumes added$/,
+    reason: "The operator stopped at a claim that cannot expand. No pod restarts",
+  },
 ];
