@@ -142,7 +142,7 @@ async function waitUntilCurrent(session: Session, object: KubeObject, context: A
       const { status, message } = statusOfLive(live);
       context.awaited.observe(object, { status, message });
       if (status === "Failed" && context.waits) throw releaseFailedError(session, object, message);
-      return status === "Current" ? [] : [`${nameOf(object)}: ${message}`];
+      return status === "Current" ? [] : [{ object, why: message }];
     },
   });
 }

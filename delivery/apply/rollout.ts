@@ -1,4 +1,5 @@
 import { KeelsonError } from "../../internal/errors.ts";
+import { isJob, resultOf } from "../../internal/kube/model/job.ts";
 import { keyOf } from "../../internal/kube/model/object-id.ts";
 import { type KubeObject, nameOf } from "../../internal/kube/model/object.ts";
 import { isAdmissionRule } from "../../internal/kube/model/restrictions.ts";
@@ -132,14 +133,16 @@ export class Rollout {
       if (!stays) await waitUntilIdle(this.#session, object, timeoutMs);
   }
 
-  /** Runs a part of the release. A timeout names what has not been deleted yet, because that may be its cause. */
+  /** Runs a part of the release. A timeout names the leftovers that may be its cause, which a finished Job is not. */
   async explainingTimeout<Result>(work: () => Promise<Result>): Promise<Result> {
     try {
       return await work();
     } catch (error) {
       const begun = this.#steps.flatMap(({ deleteFirst }) => deleteFirst);
       const names = this.leftovers.flatMap(({ object, stays }) =>
-        stays || begun.includes(object) ? [] : [nameOf(object)],
+        stays || begun.includes(object) || (isJob(object) && resultOf(object) !== undefined)
+          ? []
+          : [nameOf(object)],
       );
       if (!KeelsonError.is(error) || error.code !== "KEELSON_TIMEOUT" || names.length === 0) throw error;
       throw new KeelsonError(

@@ -224,6 +224,20 @@ describeLong("A bad release and its revert, with a real API server and controlle
     assert.equal((await cluster.api.list(NetworkPolicy, { namespace: app.namespace })).length, 2);
   });
 
+  it("blames the pod of a dependency for a timeout, and not a finished Job", async () => {
+    await release([job("earlier", "good")]);
+    const database = workload("StatefulSet", "missing");
+    const migration = annotated(job("migrate", "good"), {
+      [dependsOnAnnotation]: `apps/namespaces/${app.namespace}/StatefulSet/web`,
+    });
+
+    await assert.rejects(release([database, migration], { timeoutSeconds: 20 }), ({ message }: Error) => {
+      assert.match(message, /other objects depend on it.*web-0.*ImagePullBackOff/u);
+      assert.doesNotMatch(message, /earlier/u);
+      return true;
+    });
+  });
+
   // A Job keeps its name if only a late value changes, such as an image that the program builds.
   for (const hasOneName of [false, true]) {
     const version = (number: number, image = `db:${number}`): readonly KubeObject[] => {
