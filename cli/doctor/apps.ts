@@ -75,7 +75,8 @@ async function checkApp(session: Session, app: RecordedApp): Promise<readonly Fi
   }));
   if (isComplete) return found;
   const message = "some objects are missing or belong to another release";
-  const fix = "Unless a release is in progress, update the stack";
+  const fix =
+    "If a release has failed, fix or revert it first. Then update the stack, unless an update is running";
   return [
     ...found,
     { code: "KEELSON_DRIFT", kind: "pending", where, message, fix, run: ["up", "--", "--refresh"] },

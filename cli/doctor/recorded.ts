@@ -47,7 +47,8 @@ function workOf(resource: ExportedResource): readonly Finding[] {
     run: [text(inputs, "store") === "" ? "up" : "fleet up"],
   } as const;
   const where = app ?? parseUrn(urn).name;
-  const failure = text(outputs, "unfinished.reason") || initErrors[0];
+  // A finding is printed with its own code.
+  const failure = (text(outputs, "unfinished.reason") || initErrors[0])?.replace(/ \[KEELSON_\w+\]$/u, "");
   if (failure !== undefined) return [{ ...common, where, message: `its last update failed: ${failure}` }];
   const unread = text(outputs, "unread");
   if (unread !== "") return [{ ...common, where, message: `the last update has skipped it: ${unread}` }];
