@@ -12,8 +12,8 @@ describe("a cluster in one incident after another", () => {
   goThrough("all-incidents", [
     deadWorker,
     crashingApp,
-    fullDisk,
     deadControlPlane,
+    fullDisk,
     deadWebhook,
     blockedDrain,
     degradedDependency,
