@@ -41,7 +41,7 @@ export class IncidentLab {
   async create(): Promise<void> {
     await this.stack.boot(...this.program.servers, this.program.worker);
     await this.stack.run(smallDisk.host, mountSmallDisk);
-    succeed(await this.type("pulumi up --yes", 840));
+    succeed(await this.type("pulumi up --yes --skip-preview", 840));
   }
 
   /** Runs a user's command. The default deadline ends a run that sits out one of keelson's ten-minute waits. */
@@ -105,6 +105,7 @@ export class IncidentLab {
   /** Every node takes pods, every workload has all of its pods, and both apps answer. */
   async assertHealthy(): Promise<void> {
     await this.assertNodes();
+    // A controller whose pods were refused backs off for about as long as the refusals have lasted.
     await eventually(async () => {
       assert.equal(await this.kubectl("get nodes -o 'jsonpath={.items[*].spec.taints}'"), "");
       assert.doesNotMatch(await this.kubectl("get deployments,statefulsets -A"), / (\d)\/(?!\1)\d /);
@@ -113,7 +114,7 @@ export class IncidentLab {
         "",
       );
       await this.#get("billing");
-    }, 180);
+    }, 360);
     await this.assertShopAnswers();
   }
 
