@@ -4,10 +4,11 @@ import type { Totals } from "./totals.ts";
 
 /** The static checks, each with its arguments for Node. The slowest come first. */
 export const staticChecks: Readonly<Record<string, readonly string[]>> = {
-  types: ["node_modules/typescript/bin/tsc", "-p", "."],
   docs: ["scripts/check-docs.ts"],
   unused: ["node_modules/knip/bin/knip.js"],
   lint: ["scripts/on-sources.ts", "oxlint", "--max-warnings=0"],
+  // TypeScript 7 needs a third of the time. The build and the docs still use the API of TypeScript 6.
+  types: ["node_modules/typescript-native/bin/tsc", "-p", "."],
   format: ["scripts/on-sources.ts", "oxfmt", "--check"],
   shell: ["scripts/check-shell.ts"],
   imports: ["scripts/check-imports.ts"],

@@ -7,7 +7,6 @@ import {
   useProfile,
   Volume,
   Worker,
-  type WorkerProps,
 } from "../../../constructs/index.ts";
 import type { BadPairs } from "./between.ts";
 
@@ -147,7 +146,7 @@ function shop(app: App, namespace = "shop"): Chart {
   return new Chart(app, namespace, { namespace });
 }
 
-function worker(app: App, props: Partial<WorkerProps>): App {
+function worker(app: App, props: object): App {
   new Worker(shop(app), "app", { image, ...props });
   return app;
 }
