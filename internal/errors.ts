@@ -175,13 +175,6 @@ export class ProblemsError extends KeelsonError {
 /** Keeps the message readable. `problems` has all of them. */
 const shownProblems = 100;
 
-/** The problems of a ProblemsError, or any other error as one problem at `where`. */
-export function problemsIn(error: unknown, where = ""): readonly Problem[] {
-  if (error instanceof ProblemsError) return error.problems;
-  if (KeelsonError.is(error)) return [{ code: error.code, where, message: error.message, fix: error.fix }];
-  return [{ code: "KEELSON_INTERNAL", where, message: messageOf(error) }];
-}
-
 /** Throws a KEELSON_ABORTED error if the signal has been aborted. */
 export function throwIfAborted(signal: AbortSignal | undefined, what: string): void {
   if (signal?.aborted === true)

@@ -1,11 +1,6 @@
 // When the changes of a host that has joined can wait for a later run, so that it holds up nothing else.
-import {
-  type ErrorCode,
-  errorCodes,
-  type KeelsonError,
-  ProblemsError,
-  problemsIn,
-} from "../../internal/errors.ts";
+import { type ErrorCode, errorCodes, type KeelsonError, ProblemsError } from "../../internal/errors.ts";
+import { problemsIn } from "../../internal/validation/problems-in.ts";
 import type { Operation } from "./operation.ts";
 
 /** What only the host's administrator can repair. */

@@ -1,5 +1,6 @@
 // A probe that cannot run says nothing about the network.
-import { type ErrorCode, KeelsonError, type Problem, problemsIn } from "../../internal/errors.ts";
+import { type ErrorCode, KeelsonError, type Problem } from "../../internal/errors.ts";
+import { problemsIn } from "../../internal/validation/problems-in.ts";
 import type { Node, Pod } from "../../internal/kube/model/kinds.ts";
 import { conditionOf, isConditionTrue } from "../../internal/kube/model/readiness-conditions.ts";
 import { scaled } from "../../internal/waiting/timeout-scale.ts";

@@ -1,4 +1,5 @@
-import { KeelsonError, ProblemsError, problemsIn } from "../../internal/errors.ts";
+import { KeelsonError, ProblemsError } from "../../internal/errors.ts";
+import { problemsIn } from "../../internal/validation/problems-in.ts";
 import type { ErrorCode } from "../../internal/errors.ts";
 import { rejectedLoginIn } from "../../internal/ssh/rejected-login.ts";
 import { canDefer, defer } from "../host/defer.ts";

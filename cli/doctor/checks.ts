@@ -1,4 +1,5 @@
-import { KeelsonError, problemsIn } from "../../internal/errors.ts";
+import { KeelsonError } from "../../internal/errors.ts";
+import { problemsIn } from "../../internal/validation/problems-in.ts";
 import { hasStatus } from "../../internal/kube/errors.ts";
 import { pause } from "../../internal/waiting/pause.ts";
 import { unlessAborted } from "../../internal/waiting/unless-aborted.ts";

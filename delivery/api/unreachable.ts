@@ -1,4 +1,5 @@
-import { type KeelsonError, problemsIn } from "../../internal/errors.ts";
+import type { KeelsonError } from "../../internal/errors.ts";
+import { problemsIn } from "../../internal/validation/problems-in.ts";
 import { isOtherServer } from "../../internal/kube/tls-errors.ts";
 
 /** Whether an operation failed only because the cluster is unreachable. */

@@ -1,5 +1,6 @@
 import { pMapSettled } from "p-map";
-import { KeelsonError, ProblemsError, problemsIn, throwIfAborted } from "../errors.ts";
+import { KeelsonError, ProblemsError, throwIfAborted } from "../errors.ts";
+import { problemsIn } from "../validation/problems-in.ts";
 
 export interface ParallelOptions<Item> {
   /** The overall action, for the error message: `join the workers`. */

@@ -3,7 +3,7 @@ import type { ApplyOptions, KubeObject, TargetCluster } from "../../../delivery/
 import { missingPrerequisites } from "../../../delivery/plan/prerequisites.ts";
 import { openSession } from "../../../delivery/api/session.ts";
 import { isUnreachable } from "../../../delivery/api/unreachable.ts";
-import { problemsIn } from "../../../internal/errors.ts";
+import { problemsIn } from "../../../internal/validation/problems-in.ts";
 import { failedWebhookIn } from "../../../internal/kube/status.ts";
 import { describeFailure } from "../core/failure.ts";
 import type { Call } from "../core/resource.ts";

@@ -2,7 +2,8 @@
 import { isDeepStrictEqual } from "node:util";
 import { needingAllHosts } from "../../../bootstrap/host/defer.ts";
 import type { HostWarning, Operation } from "../../../bootstrap/host/operation.ts";
-import { KeelsonError, problemsIn } from "../../../internal/errors.ts";
+import { KeelsonError } from "../../../internal/errors.ts";
+import { problemsIn } from "../../../internal/validation/problems-in.ts";
 import { KubeError } from "../../../internal/kube/errors.ts";
 import { textAt } from "../../../internal/kube/model/manifest-fields.ts";
 import { rejectedLoginIn } from "../../../internal/ssh/rejected-login.ts";
