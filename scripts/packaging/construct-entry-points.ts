@@ -7,8 +7,7 @@ const internal = [
   "manifests/readers",
   "core/patch/merge-patch",
   "core/workload-namespace",
-  "values/manifest-fields",
-  "workloads/volume-backup/scripts",
+  "restore-guard",
   "networking/cluster-set/names",
 ];
 

@@ -1,8 +1,7 @@
 // `restore: "whenEmpty"` cannot tell a mistyped location from a new one. So a Workload's outputs record where each such
 // volume was first backed up, and a volume whose location differs does not start empty. Other pods are left as they are.
 import * as pulumi from "@pulumi/pulumi";
-import { podPartsOf } from "../../constructs/values/manifest-fields.ts";
-import { requireBackupScript, restoreScript } from "../../constructs/workloads/volume-backup/scripts.ts";
+import { podPartsOf, requireBackupScript, restoreScript } from "../../constructs/restore-guard.ts";
 import { at, listAt, numberAt, type Part, textAt } from "../../internal/kube/model/manifest-fields.ts";
 import { keyOf } from "../../internal/kube/model/object-id.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
