@@ -87,6 +87,20 @@ export function secretsIn(object: KubeObject): readonly string[] {
   ];
 }
 
+/** Whether a top-level field of an object holds the values of a Secret. */
+export function isSecretData(object: KubeObject | undefined, field: string): boolean {
+  return object !== undefined && isSecret(object) && (field === "data" || field === "stringData");
+}
+
+/** The strings, numbers and other simple values in JSON data, each with its path. */
+export function leavesOf(
+  value: unknown,
+  path: readonly string[] = [],
+): readonly { readonly path: readonly string[]; readonly value: unknown }[] {
+  if (typeof value !== "object" || value === null) return [{ path, value }];
+  return Object.entries(value).flatMap(([key, inner]) => leavesOf(inner, [...path, key]));
+}
+
 function* changes(before: unknown, after: unknown, path: readonly string[]): Generator<FieldChange> {
   if (isSameData(before, after)) return;
   const parts = partsOf(before, after);

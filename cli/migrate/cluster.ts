@@ -6,15 +6,16 @@ import type { DeclaredSet } from "../../stacks/guard/migration.ts";
 import type { StoredApp } from "../../stacks/guard/stored-apps.ts";
 import { fieldManagerOutput } from "../../stacks/pulumi-internals/kubernetes-state.ts";
 import { unpackAccess } from "../../stacks/state/app-location.ts";
-import { unpackManifests } from "../../stacks/state/manifests.ts";
+import { objectsInState } from "../../stacks/state/set-inputs.ts";
 
 /** Connects to a set's cluster with the program's credentials. The session masks the values of the set's Secrets. */
 export function onCluster<Result>(
-  { access = "", manifests, cluster }: DeclaredSet,
+  set: DeclaredSet,
   signal: AbortSignal,
   work: (session: Session) => Promise<Result>,
 ): Promise<Result> {
-  const objects = manifests === undefined ? [] : unpackManifests(manifests);
+  const { access = "", cluster } = set;
+  const objects = objectsInState(set) ?? [];
   return withClusterSession(unpackAccess(access), (plain) =>
     work(openSession(plain.target, objects, { signal })),
   ).catch((error: unknown) => {

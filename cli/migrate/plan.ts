@@ -17,7 +17,7 @@ import { type Preview, previewHooks, previewLeftover, previewStep } from "../../
 import { KeelsonError, type Problem, ProblemsError } from "../../internal/errors.ts";
 import { idOf, keyOf } from "../../internal/kube/model/object-id.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
-import { unpackManifests } from "../../stacks/state/manifests.ts";
+import { objectsInState } from "../../stacks/state/set-inputs.ts";
 import { isChartUnchanged, withoutEngineMarks } from "./changes.ts";
 import { onCluster, pulumiManagerOf } from "./cluster.ts";
 import type { Move } from "./select.ts";
@@ -48,9 +48,10 @@ export function planHandover(move: Move, signal: AbortSignal): Promise<Handover>
     );
     const jobs = new Map([...app.finishedJobs].map(([key, revision]) => [key, { revision, digest: "" }]));
     const record = { ...scopeOf(set.inventory, stored.map(idOf)), release: "", jobs };
-    if (set.manifests === undefined) return { ...move, record, previews: undefined };
+    const objects = objectsInState(set);
+    if (objects === undefined) return { ...move, record, previews: undefined };
     const members = new Map(live.map((object) => [keyOf(object), asMember(object, move)]));
-    return planRelease(session, move, unpackManifests(set.manifests), { parent, record, members });
+    return planRelease(session, move, objects, { parent, record, members });
   });
 }
 

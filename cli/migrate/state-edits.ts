@@ -57,7 +57,7 @@ function emptySet(app: StoredApp, guard: ExportedResource, resources: Resources)
     urn: setUrn(app),
     type: setType,
     id: [clusterId, inventory?.namespace, inventory?.name].join("/"),
-    inputs: { ...target, cluster, workload, access, stack, manifests: packManifests([]) },
+    inputs: { ...target, cluster, workload, access, stack, ...packManifests([]) },
     outputs: { ...location, target, access, pending: [] },
   };
 }

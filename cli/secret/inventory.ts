@@ -2,7 +2,7 @@ import { isRecord } from "../../internal/validation/is-record.ts";
 import { generatedSecrets } from "../../stacks/provider/clusters/generated-secrets.ts";
 import { type ExportedResource, parseExport } from "../../stacks/pulumi-internals/stack-export.ts";
 import { parseUrn } from "../../stacks/pulumi-internals/urn.ts";
-import { unpackManifests } from "../../stacks/state/manifests.ts";
+import { objectsInState } from "../../stacks/state/set-inputs.ts";
 
 /** A secret that a copy of the state reveals. It never has the value. */
 export interface ListedSecret {
@@ -101,10 +101,8 @@ const byType: Readonly<Record<string, (resource: Resource) => readonly Finding[]
     ["kubeconfig", "Run `az aks rotate-certs`, and then `pulumi up --refresh`"],
   ],
   "kubernetes:core/v1:Secret": ({ inputs = {} }) => [secretObject(inputs)],
-  "keelson:index:AppliedSet": ({ inputs: { manifests } = {} }) =>
-    (typeof manifests === "string" ? unpackManifests(manifests) : [])
-      .filter(({ kind }) => kind === "Secret")
-      .map(secretObject),
+  "keelson:index:AppliedSet": ({ inputs = {} }) =>
+    (objectsInState(inputs) ?? []).filter(({ kind }) => kind === "Secret").map(secretObject),
   "keelson:index:GeneratedSecrets": ({ outputs: { kept } = {} }) =>
     chartFields(kept).map((id) => [
       `generated value ${id}`,

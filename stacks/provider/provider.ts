@@ -20,6 +20,7 @@ import type { AnyResource, CallMode, Prior } from "./core/resource.ts";
 import { mergeOutputs, type ResourceState, markedValues } from "./core/state.ts";
 import { hasUnknown, isValueRecord, unwrapSecret, reveal, type Value } from "./core/values.ts";
 import type { ProviderBackend } from "./core/backend.ts";
+import { restoreInputs, withholdInputs } from "./core/unplanned-inputs.ts";
 import { withClusterTimeouts } from "./core/cluster-timeouts.ts";
 import { assertPinsHold, holdPins } from "./apps/pinned-objects.ts";
 
@@ -93,9 +94,15 @@ export class Provider {
     return this.#stack.takeFacts(urn, inputs);
   }
 
-  /** The inputs in the form that Pulumi stores. */
+  /** The inputs in the form that Pulumi stores, or records in an update plan. */
   toStore(urn: string, inputs: Value): Value {
-    return withFormatVersion(this.#resource(urn), inputs);
+    const resource = this.#resource(urn);
+    return withFormatVersion(resource, withholdInputs(resource, inputs));
+  }
+
+  /** The inputs that Pulumi passes back, with what `toStore` has withheld. */
+  fromEngine(urn: string, inputs: Value): Value {
+    return restoreInputs(this.#resource(urn), inputs, this.#declared.get(urn));
   }
 
   /** Validates the inputs, without I/O. */

@@ -11,7 +11,9 @@ import {
   lateTokenStart,
   lateValue,
 } from "../../constructs/values/late.ts";
+import { isSecretData } from "../../delivery/diff.ts";
 import { KeelsonError } from "../../internal/errors.ts";
+import type { KubeObject } from "../../internal/kube/model/object.ts";
 
 /**
  * Carries late values through cdk8s: a token stands for each of them while cdk8s renders, and the Output takes
@@ -58,6 +60,16 @@ export class LateValues implements IResolver {
     return Object.entries(rendered).flatMap(([key, inner]) =>
       this.find(inner, path ? `${path}.${key}` : key),
     );
+  }
+
+  /** The secret late values that these objects have outside the data of Secrets. */
+  concealedIn(objects: readonly KubeObject[]): readonly pulumi.Output<unknown>[] {
+    return objects
+      .flatMap((object) =>
+        this.find(object).filter(([path]) => !isSecretData(object, path.split(".")[0] ?? "")),
+      )
+      .filter(([, value]) => value.secret || this.#concealed.has(value))
+      .map(([, value]) => this.outputOf(value));
   }
 
   /** The rendered object with Outputs in place of the tokens. */

@@ -2,10 +2,10 @@ import type { KubeObject, ReleaseStore } from "../../delivery/index.ts";
 import { KeelsonError } from "../../internal/errors.ts";
 import { readAccess, type RecordedAccess } from "../../fleet/store/stack-records.ts";
 import { unpackAccess } from "./app-location.ts";
-import { unpackManifests } from "./manifests.ts";
+import { type PackedObjects, unpackManifests } from "./manifests.ts";
 
-/** The inputs of an AppliedSet that lead to its cluster and its objects. */
-export interface SetSources {
+/** The inputs of an AppliedSet that lead to its cluster and its objects. Without `manifests`, those are in the release store. */
+export interface SetSources extends Partial<PackedObjects> {
   /** The cluster's name, for messages. */
   readonly cluster: string;
   /** The cluster's permanent ID in the program. Unknown in the preview of a new cluster. */
@@ -14,8 +14,6 @@ export interface SetSources {
   readonly access?: string;
   /** The digest of the desired release. Unknown in a preview if any of its values is unknown. */
   readonly release?: string;
-  /** The release's objects, from `packManifests`. A secret. @default - they are in the release store */
-  readonly manifests?: string;
   /** The URL of the release store, for an app with a lock file. It contains no secrets. */
   readonly store?: string;
   /** The project and stack, such as `shop/prod`. The first keelson version did not record it. */
@@ -27,8 +25,16 @@ export type OpenStore = (reference: string) => Promise<Pick<ReleaseStore, "get" 
 
 /** The objects of a set's desired release. */
 export async function objectsOfSet(set: SetSources, open: OpenStore): Promise<readonly KubeObject[]> {
-  const { manifests, store = "", release = "" } = set;
-  return manifests === undefined ? (await open(store)).get(release) : unpackManifests(manifests);
+  const { store = "", release = "" } = set;
+  return objectsInState(set) ?? (await open(store)).get(release);
+}
+
+/** The objects among a set's inputs. Undefined if they are in the release store. */
+export function objectsInState({
+  manifests,
+  secretValues,
+}: Partial<PackedObjects>): KubeObject[] | undefined {
+  return manifests === undefined ? undefined : unpackManifests({ manifests, secretValues });
 }
 
 /**

@@ -4,7 +4,7 @@ import type { KubeObject } from "../../internal/kube/model/object.ts";
 import { compareStrings } from "../../internal/validation/stable-json.ts";
 import { promiseOf } from "../pulumi-internals/promise-of.ts";
 import { plainInputs, runIsolated } from "../pulumi-internals/run-mocked.ts";
-import { unpackManifests } from "../state/manifests.ts";
+import { objectsInState } from "../state/set-inputs.ts";
 import { placeholderOutputs } from "./placeholders.ts";
 
 /** A resource as the program declared it. */
@@ -96,8 +96,8 @@ function configOf(project: string, config: Readonly<Record<string, unknown>>): R
 
 function objectsOf(resources: readonly MockedResource[], label: string): readonly KubeObject[] {
   const set = resources.find(({ type, name }) => type === "keelson:index:AppliedSet" && name === label);
-  const manifests = set?.inputs["manifests"];
-  if (typeof manifests === "string") return unpackManifests(manifests);
+  const objects = objectsInState(set?.inputs ?? {});
+  if (objects !== undefined) return objects;
   const own = resources.filter(
     ({ type, name }) => type.startsWith("kubernetes:") && name.startsWith(`${label}/`),
   );

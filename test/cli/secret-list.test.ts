@@ -50,7 +50,8 @@ describe("keelson secret list", () => {
       host: { connection: { privateKey: secret("generated"), bastion: { privateKey: secret("hidden") } } },
     }),
     resource("keelson:index:Workload$keelson:index:AppliedSet", "edge/shop", {
-      manifests: secret(packManifests([app])),
+      manifests: secret(packManifests([app]).manifests),
+      secretValues: secret(packManifests([app]).secretValues),
     }),
     resource(
       "keelson:index:Workload$keelson:index:GeneratedSecrets",

@@ -93,7 +93,7 @@ describe("keelson fleet", () => {
       ["us1/shop", set(digestOf("2"))],
       [
         "eu1/blog",
-        { inputs: { ...set(digestOf("5")).inputs, manifests: packManifests([configMap("a")]) }, outputs: {} },
+        { inputs: { ...set(digestOf("5")).inputs, ...packManifests([configMap("a")]) }, outputs: {} },
       ],
       ["eu1/docs", set(digestOf("3"))],
     ]);

@@ -9,7 +9,7 @@ import { messageOf } from "../../internal/errors.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
 import { isRunnable, runSnippet, type SnippetResult } from "../../scripts/gates/programs/run-snippet.ts";
 import { findSnippets } from "../../scripts/gates/snippets.ts";
-import { unpackManifests } from "../../stacks/state/manifests.ts";
+import { objectsInState } from "../../stacks/state/set-inputs.ts";
 
 const [version = "", file = ""] = process.argv.slice(2);
 const folder = join(import.meta.dirname, version);
@@ -41,7 +41,8 @@ function objectsOf({ stack, apps }: SnippetResult): (readonly [string, KubeObjec
   return [
     ...apps.flatMap(({ charts }) => charts).flatMap((chart) => named(chart.node.path, chart.toJson())),
     ...stack.resources.flatMap(({ type, name, inputs }) => {
-      if (typeof inputs["manifests"] === "string") return named(name, unpackManifests(inputs["manifests"]));
+      const objects = objectsInState(inputs);
+      if (objects !== undefined) return named(name, objects);
       return type.startsWith("kubernetes:") ? [[name, inputs as KubeObject] as const] : [];
     }),
   ];

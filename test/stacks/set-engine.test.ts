@@ -21,7 +21,6 @@ import { lateSecret } from "../../stacks/sdk/late.ts";
 import { type MockedEngine, mockEngine } from "../support/engine/mocked-engine.ts";
 import { addWeb, web } from "../support/engine/mocked-workload.ts";
 import { treatMocksAsEngine } from "../../stacks/pulumi-internals/current-run.ts";
-import { unpackManifests } from "../../stacks/state/manifests.ts";
 
 const key = "0f".repeat(32);
 const password = "correct horse battery staple";
@@ -82,6 +81,7 @@ describe("Workload on the engine of sets", () => {
       "manifests",
       "maxUnreachable",
       "release",
+      "secretValues",
       "stack",
       "wait",
       "workload",
@@ -155,9 +155,11 @@ describe("Workload on the engine of sets", () => {
     assert.ok(
       JSON.stringify(secret).includes(password) || JSON.stringify(secret).includes(encoded(password)),
     );
-    assert.doesNotMatch(JSON.stringify(engine.registered), new RegExp(password));
-    for (const name of ["access", "manifests"])
-      assert.ok(pulumi.runtime.isRpcSecret(engine.find("edge/shop").inputs[name]), name);
+    const { inputs } = engine.find("edge/shop");
+    assert.deepEqual(pulumi.runtime.unwrapRpcSecret(inputs["secretValues"]), [password]);
+    assert.equal(JSON.stringify(engine.registered).split(password).length, 2);
+    for (const name of ["access", "manifests", "secretValues"])
+      assert.ok(pulumi.runtime.isRpcSecret(inputs[name]), name);
   });
 
   it("keeps the order that the program asks for, and what must stay", async () => {
@@ -345,7 +347,7 @@ describe("Workload on the engine of sets", () => {
   }
 
   function released(name: string): readonly KubeObject[] {
-    return unpackManifests(pulumi.runtime.unwrapRpcSecret(engine.find(name).inputs["manifests"]) as string);
+    return engine.manifests(name);
   }
 });
 

@@ -4,7 +4,6 @@ import { registerHooks } from "node:module";
 import * as pulumi from "@pulumi/pulumi";
 import { at, listAt } from "../../constructs/values/manifest-fields.ts";
 import type { KubeObject } from "../../delivery/index.ts";
-import { unpackManifests } from "../../stacks/state/manifests.ts";
 import { type MockedEngine, mockEngine } from "../support/engine/mocked-engine.ts";
 
 const file = new URL("../../examples/whole-system/index.ts", import.meta.url);
@@ -25,8 +24,7 @@ describe("The example of a whole system", () => {
     try {
       await import(file.href);
       await pulumi.runtime.disconnect();
-      const { manifests } = engine.find("edge/shop").inputs;
-      objects = unpackManifests(String(pulumi.runtime.unwrapRpcSecret(manifests)));
+      objects = engine.manifests("edge/shop");
     } finally {
       hooks.deregister();
       engine.close();

@@ -3,7 +3,7 @@ import type { AppliedSetInputs, AppliedSetOutputs } from "../../../stacks/provid
 import type { ReleaseStore } from "../../../delivery/index.ts";
 import { parseExport } from "../../../stacks/pulumi-internals/stack-export.ts";
 import { parseUrn } from "../../../stacks/pulumi-internals/urn.ts";
-import { unpackManifests } from "../../../stacks/state/manifests.ts";
+import { objectsInState } from "../../../stacks/state/set-inputs.ts";
 import { pickDefined } from "../../../internal/validation/pick-defined.ts";
 
 export const setType = "keelson:index:AppliedSet";
@@ -39,9 +39,8 @@ export async function withRunning(
   for (const [name, { inputs, outputs }] of sets) {
     const [cluster = "", app = ""] = name.split("/");
     if (known.has(app)) continue;
-    const { manifests, release } = inputs;
-    const digest =
-      manifests === undefined ? (outputs.applied ?? release) : await store.put(unpackManifests(manifests));
+    const objects = objectsInState(inputs);
+    const digest = objects === undefined ? (outputs.applied ?? inputs.release) : await store.put(objects);
     if (digest !== undefined) running.set(app, Object.assign(running.get(app) ?? {}, { [cluster]: digest }));
   }
   let complete = lock;

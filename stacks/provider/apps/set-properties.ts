@@ -25,6 +25,8 @@ export interface AppliedSetInputs extends SetSources {
   readonly movedReleases?: readonly string[];
   /** A set that this one depends on, and whose release has failed in this run. */
   readonly failedDependency?: string;
+  /** Set in a preview, and never stored. */
+  readonly preview?: object;
 }
 
 /**

@@ -125,6 +125,11 @@ export interface Resource<Inputs, Outputs> {
    * []
    */
   readonly migrations?: readonly Migration[];
+  /**
+   * Secret inputs that a preview reports to Pulumi as unknown. An update plan then accepts any value, because Pulumi would
+   * print one that it refuses. The program marks a preview with the input `preview`. @default []
+   */
+  readonly unplannedInputs?: readonly string[];
   /** The schema that Check validates the inputs with. */
   readonly inputs: Schema;
   /** The resource's ID, which must be known before anything is changed. */

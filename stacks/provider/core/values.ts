@@ -138,7 +138,10 @@ function texts(value: Value, isSecret = false): [string, boolean][] {
   if (value instanceof Secret) return texts(value.value, true);
   if (typeof value === "string") return value === "" ? [] : [[value, isSecret]];
   if (value === null || typeof value !== "object" || value instanceof Unknown) return [];
-  return Object.values(value).flatMap((item: Value) => texts(item, isSecret));
+  // An app's Secrets hold words such as "postgres", which would vanish from all output. `delivery/` masks them itself.
+  return Object.entries(value).flatMap(([key, item]: [string, Value]) =>
+    key === "secretValues" && Array.isArray(unwrapSecret(item)) ? [] : texts(item, isSecret),
+  );
 }
 
 function mapRecord<From, To>(

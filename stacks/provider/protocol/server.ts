@@ -118,7 +118,7 @@ function validationHandlers(provider: Provider): object {
       const outputs = fromStruct(request.getOlds());
       const inputs = request.hasOldInputs() ? fromStruct(request.getOldInputs()) : outputs;
       const stored = { id: request.getId(), inputs, outputs };
-      const news = fromStruct(request.getNews());
+      const news = provider.fromEngine(request.getUrn(), fromStruct(request.getNews()));
       await provider.ensureRead(request.getUrn(), stored, news);
       return toDiffResponse(provider.diff(request.getUrn(), stored, news));
     }),
@@ -129,7 +129,7 @@ function validationHandlers(provider: Provider): object {
 function lifecycleHandlers(provider: Provider): object {
   return {
     create: unaryHandler<pb.CreateRequest>(async (request) => {
-      const inputs = fromStruct(request.getProperties());
+      const inputs = provider.fromEngine(request.getUrn(), fromStruct(request.getProperties()));
       const outcome = await provider.create(targetOf(request), inputs, request.getPreview());
       const response = new messages.CreateResponse();
       response.setId(outcome.id);
@@ -137,7 +137,7 @@ function lifecycleHandlers(provider: Provider): object {
     }),
     update: unaryHandler<pb.UpdateRequest>(async (request) => {
       const stored = storedOf(request.getId(), request.getOldInputs(), request.getOlds());
-      const inputs = fromStruct(request.getNews());
+      const inputs = provider.fromEngine(request.getUrn(), fromStruct(request.getNews()));
       const outcome = await provider.update(targetOf(request), stored, inputs, request.getPreview());
       return fill(new messages.UpdateResponse(), outcome);
     }),

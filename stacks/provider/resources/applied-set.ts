@@ -14,11 +14,13 @@ import { locateSet, readPending, storesOf } from "../apps/read-set.ts";
 import { bulkVariable } from "../apps/pending-changes.ts";
 import type { AppliedSetInputs, AppliedSetOutputs, PriorSet, SetTarget } from "../apps/set-properties.ts";
 
-/** These only affect how the set is applied, so changing them needs no update. `release` stands for `manifests`. */
+/** These only affect how the set is applied, so changing them needs no update. `release` stands for the objects. */
 const ignoredInputs = new Set([
   "cluster",
   "store",
   "manifests",
+  "secretValues",
+  "preview",
   "workload",
   "adopt",
   "drift",
@@ -45,7 +47,10 @@ export const appliedSet: Resource<AppliedSetInputs, AppliedSetOutputs> = {
   ],
   secretOutputs: ["access"],
   // Format 2 has the credentials in the state. An older keelson would use stale ones from the release store.
-  migrations: [{}],
+  // Format 3 has the secret values beside `manifests`. An older keelson would not find them.
+  migrations: [{}, {}],
+  // `release` ties an update plan to the objects, and the guards tie the credentials to the cluster.
+  unplannedInputs: ["access", "manifests", "secretValues"],
   refreshBeforeUpdate: true,
   diff: {
     ignores: ([head]) => ignoredInputs.has(String(head)),
@@ -65,6 +70,7 @@ export const appliedSet: Resource<AppliedSetInputs, AppliedSetOutputs> = {
       }),
       access: nonEmptyText,
       manifests: nonEmptyText,
+      secretValues: list(nonEmptyText),
       stack: nonEmptyText,
       maxUnreachable: number({ min: 0, whole: true }),
       adopt: oneOf("always", "ifNoDiff", "never"),

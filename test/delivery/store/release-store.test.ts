@@ -119,7 +119,7 @@ describe("The release store", () => {
     await writeFile(fileOf(digest), packed);
 
     await assert.rejects(store.get(digest), /more than 256 MiB/);
-    assert.throws(() => unpackManifests(packed.toString("base64")), /more than 256 MiB/);
+    assert.throws(() => unpackManifests({ manifests: packed.toString("base64") }), /more than 256 MiB/);
   });
 
   it("is not opened with another key", async () => {

@@ -55,7 +55,10 @@ export class MockedEngine {
       .flatMap(({ type, inputs }): readonly KubeObject[] => {
         if (type.startsWith("kubernetes:")) return [inputs as KubeObject];
         if (type !== "keelson:index:AppliedSet") return [];
-        return unpackManifests(String(pulumi.runtime.unwrapRpcSecret(inputs["manifests"])));
+        return unpackManifests({
+          manifests: String(pulumi.runtime.unwrapRpcSecret(inputs["manifests"])),
+          secretValues: pulumi.runtime.unwrapRpcSecret(inputs["secretValues"]) as string[],
+        });
       });
   }
 

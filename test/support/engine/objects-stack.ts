@@ -118,7 +118,7 @@ export class ObjectsStack implements MigratedStack {
 
   async #preview(): Promise<void> {
     const { file } = JSON.parse(process.env[migrationVariable] ?? "") as MigrationRequest;
-    const shared = { scope, workload: "shop", inventory, manifests: packManifests(this.objects) };
+    const shared = { scope, workload: "shop", inventory, ...packManifests(this.objects) };
     const sets = [...this.clusters].flatMap(([name, { server }]) =>
       this.setsFor({ ...shared, cluster: name, access: packAccess({ name, kubeconfig: server.kubeconfig }) }),
     );

@@ -23,7 +23,7 @@ import { serviceAddress, type Services, type ServiceSpec } from "../../../render
 import { markKept } from "../../../rendering/keep.ts";
 import type { Plan } from "../../../rendering/plan.ts";
 import { currentStackId } from "../../../sdk/current-stack.ts";
-import { digestOfManifests, packManifests } from "../../../state/manifests.ts";
+import { digestOfManifests } from "../../../state/manifests.ts";
 import { openReleases } from "../../../state/releases.ts";
 import { imageDependencies } from "../../air-gap.ts";
 import { Members } from "../../rollout/members.ts";
@@ -33,6 +33,7 @@ import { AppliedSet, type AppliedSetArgs } from "./applied-set.ts";
 import { compareSet } from "./compare-set.ts";
 import { registerDeleteHooks } from "./delete-hooks.ts";
 import { failedDependency, reportFailure } from "./failed-releases.ts";
+import { objectInputs } from "./object-inputs.ts";
 import { joiningNodes, nodesBeforeRelease } from "./node-dependencies.ts";
 
 /** What is known of a set once it is registered. */
@@ -77,8 +78,7 @@ export function registerSet(
   const awaitsAddresses =
     cluster.profile.lacks?.includes("loadBalancer") === false && objects.some(isLoadBalancerService);
   const rules = { ...pickDefined(options, applyOptions), ...(awaitsAddresses && { awaitsAddresses }) };
-  const source =
-    releases === undefined ? { manifests: pulumi.secret(filled.apply(packManifests)) } : { store };
+  const source = objectInputs({ ...rendered, objects, filled }, releases && store);
   const place = { cluster: cluster.name, clusterId, access: accessInput(rendered), stack: currentStackId() };
   const args = { ...place, ...source, workload, release: wanted, inventory, ...rules };
   void reportSet(rendered.parent, args);

@@ -38,7 +38,7 @@ describe("An applied set", () => {
     const { ownerId, ...others } = outputs as ValueRecord;
     assert.match(ownerId as string, /^[0-9a-f-]{36}$/u);
     assert.deepEqual(others, {
-      keelsonFormat: 2,
+      keelsonFormat: 3,
       access,
       clusterUid: "",
       applied: first,
@@ -191,7 +191,7 @@ describe("An applied set", () => {
       assert.deepEqual(outputs, {
         pending: [{ host: "edge", what: `apply release ${first}`, kind: "postponed", release: first }],
         target,
-        keelsonFormat: 2,
+        keelsonFormat: 3,
       });
       assert.match(harness.notes.join("\n"), /"edge" is unreachable, so the next run will apply its release/);
       assert.deepEqual((await harness.diff(type, state, inputs())).properties, ["pending"]);
