@@ -96,10 +96,7 @@ async function findProblems(
   const { cluster, hosts, only, warn, waits = true } = request;
   const { signal } = operation;
   const isChecked = ({ name }: { readonly name: string }): boolean => only?.includes(name) ?? true;
-  const [ring, bundle] = await Promise.all([
-    findRing(operation, client, request, isChecked),
-    operation.bundle(cluster.kubernetes, { cluster }),
-  ]);
+  const ring = await findRing(operation, client, request, isChecked);
   for (const { name, obstacle } of ring.filter(isChecked)) {
     // An update expects NotReady nodes if the program installs the CNI plugin.
     if (obstacle !== undefined && (cluster.network.cni === "canal" || !waits))
@@ -113,6 +110,7 @@ async function findProblems(
     ),
   ]);
   try {
+    const bundle = await operation.bundle(cluster.kubernetes, { cluster });
     // An allowlist learns the nodes from Canal, and adds the rules for one after the other.
     const allowlist = cluster.network.cni === "canal" && { allowlistMs: 25_000 + 2000 * hosts.length };
     const links = linksIn(ring, isChecked);

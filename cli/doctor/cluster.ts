@@ -16,7 +16,7 @@ import { checkOtherApps } from "./apps.ts";
 import type { Checks } from "./checks.ts";
 import { checkDrift } from "./drift.ts";
 import type { Finding } from "./finding.ts";
-import { checkFacts, checkHost } from "./hosts.ts";
+import { checkFacts, checkHost, logIn } from "./hosts.ts";
 import { checkPacketFlow } from "./network.ts";
 import { checkIssuers } from "./oidc.ts";
 import { checkMaintenance } from "./reboots.ts";
@@ -74,14 +74,15 @@ export async function checkOwnCluster(
     checks,
     async () => access && (await openClient(operation, access, { maxWaiting })),
   );
-  const checkingHosts = checkHosts(context, hosts);
+  const { loggingIn, checkingHosts } = checkHosts(context, hosts);
   await Promise.all([
     connecting.then((client) => client && checkObjects(context, client, apps)),
-    checkingHosts.then((reachable) =>
-      checks.run("disks and host settings", "host", () => checkFacts(operation, known, reachable)),
-    ),
-    Promise.all([connecting, checkingHosts]).then(([client, reachable]) =>
-      checkNetworkAndDrift(context, client && access, reachable),
+    checkingHosts.then(async () => {
+      const reachable = await loggingIn;
+      await checks.run("disks and host settings", "host", () => checkFacts(operation, known, reachable));
+    }),
+    Promise.all([connecting, loggingIn]).then(([client, reachable]) =>
+      checkNetworkAndDrift(context, client && access, reachable, checkingHosts),
     ),
   ]);
 }
@@ -100,16 +101,22 @@ interface Context {
   readonly known: StackCluster;
 }
 
-/** Resolves with the hosts that accept a login. */
-async function checkHosts(
+/** `loggingIn` resolves with the hosts that accept a login, and `checkingHosts` with whether the control plane is healthy. */
+function checkHosts(
   { checks, operation, known }: Context,
   hosts: readonly ReachableHost[],
-): Promise<readonly ReachableHost[]> {
-  const [logins] = await Promise.all([
-    Promise.all(hosts.map((host) => checkHost(checks, operation, host))),
-    checks.run("the control plane", "control-plane", () => checkHostedPods(operation, known)),
-  ]);
-  return hosts.filter((_, index) => logins[index]);
+): { loggingIn: Promise<readonly ReachableHost[]>; checkingHosts: Promise<boolean> } {
+  const logins = hosts.map((host) => logIn(checks, operation, host));
+  const running = hosts.map(async (host, index) => {
+    const runner = await logins[index];
+    if (runner) await checkHost(checks, host, runner);
+  });
+  const hosted = checks.run("the control plane", "control-plane", () => checkHostedPods(operation, known));
+  const isHealthy = (): boolean => !checks.findings.some(({ kind }) => kind === "control-plane");
+  return {
+    loggingIn: Promise.all(logins).then((runners) => hosts.filter((_, index) => runners[index])),
+    checkingHosts: Promise.all([hosted, ...running]).then(isHealthy),
+  };
 }
 
 async function checkObjects(
@@ -135,18 +142,23 @@ async function checkNetworkAndDrift(
   { checks, operation, known }: Context,
   access: ClusterAccess | undefined,
   reachable: readonly ReachableHost[],
+  isHealthy: Promise<boolean>,
 ): Promise<void> {
-  if (access === undefined || checks.findings.some(({ kind }) => kind === "control-plane")) {
-    checks.skip("network and drift", "they need a healthy control plane");
-    return;
-  }
   const controlPlane = known.hosts.filter((host) => reachable.includes(host));
-  const request = { cluster: known.cluster, access: { ...access, controlPlane }, hosts: reachable };
-  const running = [checks.run("network", "network", () => checkPacketFlow(checks, operation, request))];
-  if (reachable.length < known.hosts.length + known.workers.length)
-    checks.skip("drift", "it needs every host");
-  else running.push(checks.run("drift", "pending", () => checkDrift(operation, known, access)));
-  await Promise.all(running);
+  // The network check takes the longest, because its pods must start. So it does not wait for the other checks.
+  const network =
+    access &&
+    checks.run("network", "network", () => {
+      const request = { cluster: known.cluster, access: { ...access, controlPlane }, hosts: reachable };
+      return checkPacketFlow(checks, operation, request, isHealthy);
+    });
+  const drift = isHealthy.then(async (isUp) => {
+    if (access === undefined || !isUp) checks.skip("network and drift", "they need a healthy control plane");
+    else if (reachable.length < known.hosts.length + known.workers.length)
+      checks.skip("drift", "it needs every host");
+    else await checks.run("drift", "pending", () => checkDrift(operation, known, access));
+  });
+  await Promise.all([network, drift]);
 }
 
 /** The pods of a hosted control plane, as the host cluster sees them. */

@@ -22,6 +22,9 @@ export async function runDoctor(args: DoctorArguments, signal: AbortSignal): Pro
       (args.json ? printToStderr : print)(
         `No cluster was checked: the stack has no cluster. ${noClusterFix}`,
       );
+    const skipped = new Set(found.flatMap(({ notChecked }) => notChecked.map(({ what }) => what)));
+    if (skipped.size > 0 && !args.json)
+      print(indented(`The result is incomplete. Doctor did not check: ${[...skipped].join("; ")}`));
     const exitCode = [computer, ...found].some(({ problems }) => problems.length > 0) ? 2 : 0;
     exitSoon(exitCode);
     return exitCode;

@@ -9,19 +9,27 @@ import { checkReboot } from "./reboots.ts";
 import { checkRenewal } from "./renewals.ts";
 import { fullDisk } from "./warnings.ts";
 
-/** Runs the checks that need only this host. Resolves with whether it accepts a login. */
-export async function checkHost(
+/** Resolves with the host's runner if it accepts a login, and records why not otherwise. */
+export async function logIn(
   checks: Checks,
   { pool, signal }: Operation,
   host: ReachableHost,
-): Promise<boolean> {
-  const { name, role, connection } = host;
+): Promise<Runner | undefined> {
+  const { name, connection } = host;
   if (connection === undefined) {
     checks.skip(`host ${name}`, "it has no address yet");
-    return false;
+    return undefined;
   }
   const runner = pool.get(name, connection);
-  if (!(await checks.run(`host ${name}`, "host", () => checkLogin(host, runner, signal)))) return false;
+  return (await checks.run(`host ${name}`, "host", () => checkLogin(host, runner, signal)))
+    ? runner
+    : undefined;
+}
+
+/** Runs the checks that need only this host. */
+export async function checkHost(checks: Checks, host: ReachableHost, runner: Runner): Promise<void> {
+  const { name, role } = host;
+  const { signal } = checks;
   const running = [
     checks.run(`pending reboots of ${name}`, "warning", () => checkReboot(name, runner, signal)),
     checks.run(`certificate renewal on ${name}`, "warning", () => checkRenewal(name, runner, signal)),
@@ -31,7 +39,6 @@ export async function checkHost(
       checks.run(`the components on ${name}`, "control-plane", () => checkComponents(host, runner, signal)),
     );
   await Promise.all(running);
-  return true;
 }
 
 /** Runs the preflight checks of an update on the reachable hosts. */

@@ -4,13 +4,27 @@ import { networkCheckLabel } from "../../internal/kube/pods-to-evict.ts";
 import type { Checks } from "./checks.ts";
 import type { Finding } from "./finding.ts";
 
-/** Runs the network check of an update. Its pods exist only while it runs. */
+/**
+ * Runs the network check of an update. Its pods exist only while it runs.
+ *
+ * @param isWanted if it resolves with false, the check stops and reports nothing
+ */
 export async function checkPacketFlow(
   checks: Checks,
   operation: Operation,
   request: NetworkCheckRequest,
+  isWanted: Promise<boolean>,
 ): Promise<readonly Finding[]> {
-  const { problems, unknown } = await inspectNetwork(operation, { ...request, waits: false });
+  const stop = new AbortController();
+  const signal = AbortSignal.any([operation.signal, stop.signal]);
+  const probing = inspectNetwork({ ...operation, signal }, { ...request, waits: false });
+  const ended = Promise.allSettled([probing]);
+  if (!(await isWanted)) {
+    stop.abort();
+    await ended;
+    return [];
+  }
+  const { problems, unknown } = await probing;
   const found: Finding[] = [...problems];
   for (const { where, reason, isRefused } of unknown) {
     if (isRefused === true) found.push(rejected(where, reason));
