@@ -8,8 +8,15 @@ import { ifForbidden } from "../../internal/kube/errors.ts";
 import { valueAt } from "../../internal/kube/model/fields.ts";
 import { DaemonSet, Deployment } from "../../internal/kube/model/kinds.ts";
 import { selectorText } from "../../internal/kube/model/label-selector.ts";
-import { groupKindText, idOf, isCustomResource, keyOf } from "../../internal/kube/model/object-id.ts";
+import {
+  groupKindText,
+  groupOf,
+  idOf,
+  isCustomResource,
+  keyOf,
+} from "../../internal/kube/model/object-id.ts";
 import { type KubeObject, nameOf } from "../../internal/kube/model/object.ts";
+import { rolloutOf } from "../../internal/kube/model/readiness-rollout.ts";
 import { type UnreadyPod, unreadyPods } from "../../internal/kube/unready-pods.ts";
 import type { Checks } from "./checks.ts";
 import type { Finding } from "./finding.ts";
@@ -155,6 +162,34 @@ function findingOf({ mask }: Session, where: string, unhealthy: Unhealthy): Find
     message: mask(`${nameOf(object)} is not ready: ${why}${pod ? `; ${pod.description}` : ""}`),
     fix: "Fix the cause that the command shows. If a release caused it, deploy a corrected or the previous version",
     run: ["kubectl", ...showCause(unhealthy), ...(namespace === undefined ? [] : ["-n", namespace])],
+    ...nextStep(unhealthy),
+  };
+}
+
+/** Kubernetes never replaces an unready pod, and retries a refused or evicted one only after a growing backoff. */
+function nextStep({ object, pod }: Unhealthy): Pick<Finding, "next"> {
+  const { name, namespace = "" } = object.metadata;
+  // Deleting a Job's pod could interrupt a migration.
+  if (groupOf(object.apiVersion) !== "apps") return {};
+  const { existing, desired } = rolloutOf(object);
+  // A StatefulSet creates no further pod while one is unready.
+  if (existing < desired && (pod === undefined || object.kind !== "StatefulSet")) {
+    const advice = "If its pods were refused, Kubernetes can take 17 minutes to try again. To retry now, run";
+    const change = ["--overwrite", `keelson.dev/retried-at=${new Date().toISOString()}`];
+    const run = [
+      "kubectl",
+      "annotate",
+      `${object.kind.toLowerCase()}/${name}`,
+      ...change,
+      "-n",
+      namespace,
+    ] as const;
+    return { next: { advice, run } };
+  }
+  if (pod === undefined) return {};
+  const advice = "If the pod does not recover, replace it. The new pod gets the same PersistentVolumeClaims:";
+  return {
+    next: { advice, run: ["kubectl", "delete", `pod/${pod.name}`, "--ignore-not-found", "-n", namespace] },
   };
 }
 

@@ -120,12 +120,12 @@ function complete(
   return [...distinct.values()]
     .flatMap((same) => same.slice(0, 1))
     .map((finding) => {
-      const { code, where, message, fix = errorCodes[code], kind = "warning" } = finding;
+      const { code, where, message, fix = errorCodes[code], kind = "warning", next } = finding;
       return {
         code,
         where,
         message,
-        fix,
+        fix: next ? `${fix}. ${next.advice} \`${commandLine(next.run, cluster, args)}\`` : fix,
         kind,
         command: commandLine(usableCommand(finding, findings), cluster, args),
       };

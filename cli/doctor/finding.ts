@@ -33,6 +33,8 @@ export interface Finding extends Problem {
   readonly before?: ProblemKind;
   /** The command that fixes it or shows its cause. @default - the command that explains its code */
   readonly run?: Command;
+  /** A step that may be needed afterwards. `advice` leads up to its command. @default - none */
+  readonly next?: { readonly advice: string; readonly run: Command };
 }
 
 /** A keelson command without the stack and the cluster, such as `["kubectl", "uncordon", "w1"]`. */

@@ -1,6 +1,7 @@
 import type { Inventory } from "../../delivery/index.ts";
 import { itemsAt, text } from "../../internal/kube/model/fields.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
+import type { ClusterHostsInputs } from "../../stacks/provider/clusters/cluster-hosts-inputs.ts";
 import { type ExportedResource, parseExport } from "../../stacks/pulumi-internals/stack-export.ts";
 import { parseUrn } from "../../stacks/pulumi-internals/urn.ts";
 import { setType } from "../fleet/pulumi/stack-state.ts";
@@ -32,7 +33,27 @@ export function recordedApps(exported: string): ReadonlyMap<string, readonly Rec
 
 /** The work that earlier updates have postponed or not finished, by cluster. */
 export function recordedWork(exported: string): ReadonlyMap<string, readonly Finding[]> {
-  return byCluster(exported, (resources) => resources.flatMap(workOf));
+  return byCluster(exported, (resources) => [...resources.flatMap(workOf), ...removalsIn(resources)]);
+}
+
+const unfinished = {
+  code: "KEELSON_DRIFT",
+  kind: "pending",
+  fix: "Fix the problems that are listed before this one, then update the stack",
+  run: ["up"],
+} as const;
+
+/** Pulumi records no failed or skipped deletion. But ClusterHosts is updated first, and then lacks the worker. */
+function removalsIn(resources: readonly ExportedResource[]): readonly Finding[] {
+  const preflight = resources.find(({ type }) => type === "keelson:index:ClusterHosts");
+  if (preflight === undefined) return [];
+  const { hosts, joining = [] } = preflight.inputs as unknown as ClusterHostsInputs;
+  const message = "the program no longer declares this worker, but no update has finished removing it";
+  return resources
+    .filter(({ type }) => type === "keelson:index:WorkerNode")
+    .map(({ inputs }) => text(inputs, "name"))
+    .filter((name) => !Object.hasOwn(hosts, name) && !joining.includes(name))
+    .map((where) => ({ ...unfinished, where, message }));
 }
 
 function workOf(resource: ExportedResource): readonly Finding[] {
@@ -40,12 +61,7 @@ function workOf(resource: ExportedResource): readonly Finding[] {
   const app = isOfApp(resource)
     ? `${isOfAddOn(resource) ? "add-on" : "app"} ${appNameOf(resource)}`
     : undefined;
-  const common = {
-    code: "KEELSON_DRIFT",
-    kind: "pending",
-    fix: "Fix the problems that are listed before this one, then update the stack",
-    run: [text(inputs, "store") === "" ? "up" : "fleet up"],
-  } as const;
+  const common = { ...unfinished, run: [text(inputs, "store") === "" ? "up" : "fleet up"] } as const;
   const where = app ?? parseUrn(urn).name;
   // A finding is printed with its own code.
   const failure = (text(outputs, "unfinished.reason") || initErrors[0])?.replace(/ \[KEELSON_\w+\]$/u, "");

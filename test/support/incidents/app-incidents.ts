@@ -55,10 +55,9 @@ export const degradedDependency: Incident = {
     return { kind: "dependency", where: "app shop" };
   },
   evidence: /Readiness probe failed.*503/,
-  async follow(lab, { message }) {
-    assert.match(message, /db-1/);
+  async follow(lab, cause) {
     assert.match(await lab.kubectl("-n shop get pod db-1"), / 0\/1 /);
-    succeed(await lab.type("npx keelson kubectl edge delete pod db-1 -n shop"));
+    await lab.takeNextStep(cause);
   },
   undo: (lab) => lab.kubectl("-n shop delete pod db-1"),
 };

@@ -52,6 +52,8 @@ export const fullDisk: Incident = {
   async follow(lab, { fix }) {
     assert.match(fix, /Free disk space/);
     succeed(await lab.type(`npx keelson ssh edge/${smallDisk.host} 'rm ${filler}'`));
+    await waitForTaint(lab, smallDisk.host, /^$/);
+    await lab.skipBackoff();
   },
   undo: (lab) => lab.stack.run(smallDisk.host, `rm -f ${filler}`),
 };

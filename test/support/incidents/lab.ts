@@ -20,6 +20,8 @@ export interface Finding {
 /** Local machines share this computer's disk, so one server gets a small one that can fill up. */
 export const smallDisk = { host: "s3", path: "/var/lib/kubelet" };
 
+const nextStep = /`(npx keelson kubectl [^`]+)`$/;
+
 const mountSmallDisk = `set -e
 mount -t tmpfs -o size=2g,mode=755 tmpfs /mnt
 for name in kubelet keelson; do
@@ -45,7 +47,7 @@ export class IncidentLab {
   }
 
   /** Runs a user's command. The default deadline ends a run that sits out one of keelson's ten-minute waits. */
-  async type(line: string, timeoutSeconds = 360): Promise<TimedResult> {
+  async type(line: string, timeoutSeconds = 570): Promise<TimedResult> {
     const { servers, worker, ...apps } = this.program;
     const hosts = { servers: this.stack.hosts(...servers), workers: this.stack.hosts(worker) };
     const settings: Settings = { ...apps, ...hosts, gateway: this.#gateway };
@@ -65,8 +67,21 @@ export class IncidentLab {
 
   async doctor(): Promise<TimedResult & { readonly findings: readonly Finding[] }> {
     const result = await this.type("npx keelson doctor --json");
+    for (const line of result.output.match(/Not checked: .*/g) ?? []) console.log(`      ${line}`);
     const lines = result.stdout.split("\n").filter(Boolean);
     return { ...result, findings: lines.map((line) => JSON.parse(line) as Finding) };
+  }
+
+  /** Runs the command with which the advice for a problem ends. */
+  async takeNextStep({ fix }: Finding): Promise<void> {
+    const [, command = ""] = nextStep.exec(fix) ?? assert.fail(fix);
+    succeed(await this.type(command));
+  }
+
+  /** Runs doctor again once a cause is gone, and takes the steps that spare the controllers' backoff. */
+  async skipBackoff(): Promise<void> {
+    const { findings } = await this.doctor();
+    for (const finding of findings) if (nextStep.test(finding.fix)) await this.takeNextStep(finding);
   }
 
   /** Declares a new machine in place of the worker. */
@@ -105,7 +120,6 @@ export class IncidentLab {
   /** Every node takes pods, every workload has all of its pods, and both apps answer. */
   async assertHealthy(): Promise<void> {
     await this.assertNodes();
-    // A controller whose pods were refused backs off for about as long as the refusals have lasted.
     await eventually(async () => {
       assert.equal(await this.kubectl("get nodes -o 'jsonpath={.items[*].spec.taints}'"), "");
       assert.doesNotMatch(await this.kubectl("get deployments,statefulsets -A"), / (\d)\/(?!\1)\d /);

@@ -46,6 +46,7 @@ export const deadWebhook: Incident = {
   async follow(lab, { fix }) {
     const [words] = /delete \w+ "[^"]+"/.exec(fix) ?? assert.fail(fix);
     succeed(await lab.type(`npx keelson kubectl edge ${words}`));
+    await lab.skipBackoff();
   },
   undo: (lab) => lab.kubectl("delete validatingwebhookconfiguration scanner --ignore-not-found"),
 };
@@ -89,6 +90,11 @@ export const blockedDrain: Incident = {
   async afterSwap(lab, { output }, previous) {
     assert.match(output, /Cannot drain node[^]*"frozen"[^]*kubectl delete pod/);
     await lab.assertNodes(previous);
+    const { findings, output: printed } = await lab.doctor();
+    assert.ok(
+      findings.some(({ kind, where }) => kind === "pending" && where === previous),
+      printed,
+    );
   },
   async follow(lab, { command }) {
     succeed(await lab.type(command));

@@ -61,7 +61,9 @@ export function goThrough(fleet: string, incidents: readonly Incident[]): void {
   });
 
   for (const incident of incidents)
-    describe(`with ${incident.title}`, () => {
+    describe(`with ${incident.title}`, function () {
+      // A test may replace a server, and then wait for the pods that ran there.
+      this.timeout(1_500_000);
       declareTests(story, incident);
     });
 }
@@ -117,7 +119,14 @@ function declareTests(story: Story, incident: Incident): void {
 
     await story.lab.assertHealthy();
     hasEnded = true;
-    succeed(await story.lab.doctor());
+    const doctor = await story.lab.doctor();
+    // The guide's last step makes the changes that the incident has postponed.
+    const isPending = doctor.findings.length > 0 && doctor.findings.every(({ kind }) => kind === "pending");
+    if (isPending) {
+      console.log(doctor.stdout);
+      succeed(await story.lab.up());
+    }
+    succeed(isPending ? await story.lab.doctor() : doctor);
   });
 }
 
