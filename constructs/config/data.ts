@@ -5,7 +5,7 @@ import { sizeLimits } from "../../internal/validation/input-limits.ts";
 import { satisfying } from "../../internal/validation/schema.ts";
 import { check, checkIsObject, show } from "../core/check.ts";
 import type { Draft } from "../core/draft.ts";
-import { readText } from "../core/files.ts";
+import { readSettings } from "../core/files.ts";
 import { findUnresolvable } from "../core/late-findings.ts";
 import { checkDataKey } from "../core/names.ts";
 import { dataLimit, describeOversize } from "../core/size-limits.ts";
@@ -119,7 +119,8 @@ function readEnvFiles(draft: Draft, files: EnvFiles, supplied: readonly string[]
   try {
     for (const file of [files].flat()) {
       const path = typeof file === "string" ? file : fileURLToPath(file.href);
-      earlier = parseEnvFile(readText(path, sizeLimits.envFile), `"${path}"`, { earlier, supplied });
+      const text = readSettings(draft, "envFile", path, sizeLimits.envFile);
+      earlier = parseEnvFile(text, `"${path}"`, { earlier, supplied });
     }
   } catch (error) {
     if (!KeelsonError.is(error)) throw error;

@@ -2,6 +2,7 @@ import { type Dirent, readdirSync, readFileSync, statSync } from "node:fs";
 import { isAbsolute } from "node:path";
 import { KeelsonError } from "../../internal/errors.ts";
 import { checkSize, sizeLimits } from "../../internal/validation/input-limits.ts";
+import type { Draft } from "./draft.ts";
 import { lineFinder, unreadable } from "./source.ts";
 
 /** @throws KeelsonError KEELSON_INVALID_INPUT if the path does not exist */
@@ -36,6 +37,17 @@ export function readText(path: string, limit = sizeLimits.manifests): string {
       "Save the file as UTF-8",
     );
   }
+}
+
+/** Reads a file of settings. An empty one is valid, but is also what a failed export or decryption leaves. */
+export function readSettings(draft: Draft, fieldPath: string, path: string, limit?: number): string {
+  const text = readText(path, limit);
+  if (text.trim() === "")
+    draft.report("file-empty", fieldPath, {
+      message: `"${path}" is empty, so the app is deployed without any settings that it contained before`,
+      fix: "Restore its content. If it is meant to be empty, write a comment into it",
+    });
+  return text;
 }
 
 function attempt<T>(path: string, read: () => T): T {

@@ -84,6 +84,7 @@ export const findingCodes = {
   "backup-user-differs": "warning",
   "large-object": "warning",
   "dollar-escape": "warning",
+  "file-empty": "warning",
 } as const;
 
 /** The stable identifier of a kind of finding. */
@@ -171,6 +172,7 @@ const suppressible = [
   "backup-user-differs",
   "large-object",
   "dollar-escape",
+  "file-empty",
 ] as const satisfies readonly FindingCode[];
 
 /** Errors about a design that Kubernetes accepts. In other people's manifests and charts they are only warnings. */

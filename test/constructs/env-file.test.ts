@@ -125,6 +125,13 @@ describe("The data of a Config or Secret", () => {
     });
   }
 
+  it("warns of an empty file, but not of one with only a comment", () => {
+    const secret = (text: string) => render((chart) => new Secret(chart, "env", { envFile: file(text) }));
+
+    for (const empty of ["", "\uFEFF\r\n"]) secret(empty).expectFindings("file-empty");
+    secret("# Nothing yet\n").expectFindings();
+  });
+
   it("reports a missing file, a file's text instead of its path, and a password in a Config", () => {
     assert.match(problemsOf({ envFile: join(folder, "missing") }), /does not exist/);
     assert.doesNotMatch(problemsOf({ envFile: "A=hunter2" }), /^$|hunter2/);

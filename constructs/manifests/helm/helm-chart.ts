@@ -70,7 +70,7 @@ export class HelmChart extends Construct {
     if (draft.hasErrors) return;
     // The program may change its object before the last render.
     const inputs = { values: copyValues(values), regenerate, late };
-    const release = this.#release(props, engine);
+    const release = this.#release(draft, props, engine);
     const { offline, lookups } = analyseOffline(release, inputs, engine);
     if (engine?.defer !== undefined && lookups.length > 0)
       engine.defer(this.#pending({ release, inputs, offline }, lookups, engine));
@@ -120,7 +120,7 @@ export class HelmChart extends Construct {
     );
   }
 
-  #release(props: HelmChartProps, engine: ChartEngine | undefined): Release {
+  #release(draft: Draft, props: HelmChartProps, engine: ChartEngine | undefined): Release {
     const helm = findHelm(engine);
     return {
       helm,
@@ -130,7 +130,7 @@ export class HelmChart extends Construct {
       namespace: props.namespace ?? Chart.of(this).namespace ?? "default",
       kubernetes: profileOf(this).kubernetes,
       apiVersions: [...new Set([...apiVersionsAt(this), ...(props.apiVersions ?? [])])],
-      valuesFiles: (props.valuesFiles ?? []).map(readValuesFile),
+      valuesFiles: (props.valuesFiles ?? []).map((path) => readValuesFile(draft, path)),
       skipCrds: props.skipCrds ?? false,
       isRunByPhase: engine?.runsHooksByPhase ?? false,
       upgradeHooks: [],

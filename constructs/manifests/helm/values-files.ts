@@ -2,7 +2,8 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { KeelsonError } from "../../../internal/errors.ts";
-import { readText } from "../../core/files.ts";
+import type { Draft } from "../../core/draft.ts";
+import { readSettings } from "../../core/files.ts";
 import { withTemporaryFolder } from "./run-helm.ts";
 
 /** A values file. It is read once, so that all renders of a chart agree. */
@@ -12,8 +13,8 @@ export interface ValuesFile {
 }
 
 /** @throws KeelsonError KEELSON_INVALID_INPUT if the file is missing, is not text, or is encrypted */
-export function readValuesFile(path: string): ValuesFile {
-  const text = readText(path);
+export function readValuesFile(draft: Draft, path: string): ValuesFile {
+  const text = readSettings(draft, "valuesFiles", path);
   // Helm would deploy the ciphertext.
   if (!/^[ \t]*"?mac"?: "?ENC\[AES256_GCM,/mu.test(text)) return { path, text };
   throw new KeelsonError("KEELSON_INVALID_INPUT", `Cannot read "${path}": it is encrypted with SOPS`, {

@@ -7,6 +7,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pipeline } from "node:stream";
 import { inspect } from "node:util";
+import { App } from "cdk8s";
+import { Draft } from "../../../constructs/core/draft.ts";
 import { readValuesFile } from "../../../constructs/manifests/helm/values-files.ts";
 import { s3Blobs } from "../../../delivery/store/s3-blobs.ts";
 import { readLockFile } from "../../../fleet/lock/lock-file.ts";
@@ -79,7 +81,9 @@ describe("a file that users bring", () => {
   it("is read if it is a values file of a million blank lines", () => {
     const text = "\n".repeat(1e6);
 
-    assert.equal(readValuesFile(join(tree({ "values.yaml": text }), "values.yaml")).text, text);
+    const path = join(tree({ "values.yaml": text }), "values.yaml");
+
+    assert.equal(readValuesFile(new Draft(new App()), path).text, text);
   });
 
   for (const unit of ["BEGIN ", "-----BEGIN PRIVATE KEY-----"]) {

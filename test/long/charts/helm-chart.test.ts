@@ -198,6 +198,14 @@ describeLong("HelmChart, with the real helm", () => {
       assert.match(JSON.stringify(values), /"use":.*"enabled":false,"mode":288,.*"x":"b","z":"values"/u);
     });
 
+    it("warns of an empty file", () => {
+      const chart = new Chart(new App(), "shop");
+
+      new HelmChart(chart, "db", { chart: writeChart(folder, all), valuesFiles: [save("empty.yaml", "")] });
+
+      assert.match(describeFindings(findingsOf(chart)), /^warning .*empty\.yaml" is empty.*\[file-empty\]/u);
+    });
+
     it("reads UTF-16, any file name, and a last line that fills Helm's read buffer", () => {
       const valuesFiles = [
         save("a, 100%.yaml", Buffer.from("\uFEFFa: é\r\n", "utf16le")),
