@@ -2,6 +2,8 @@ import { ApiObject, App, Chart } from "cdk8s";
 import type { IConstruct } from "constructs";
 import type { Profile } from "../../clusters/profile.ts";
 import { KeelsonError } from "../../internal/errors.ts";
+import { protectRetained } from "../core/protect-retained.ts";
+import { renderScope } from "../core/rendered.ts";
 import { describeFindings, type Finding, type FindingCode, findingsOf, useProfile } from "../index.ts";
 import { type Expected, mismatches } from "./mismatches.ts";
 
@@ -49,6 +51,7 @@ export class Rendering {
 
   constructor(app: IConstruct) {
     this.findings = findingsOf(app);
+    protectRetained(renderScope(app));
     this.objects = app.node
       .findAll()
       .filter((construct) => ApiObject.isApiObject(construct))

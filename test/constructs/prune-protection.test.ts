@@ -10,6 +10,7 @@ import {
   Volume,
   Worker,
 } from "../../constructs/index.ts";
+import { render } from "../../constructs/testing/index.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
 
 const image = "ghcr.io/acme/shop:1.4.2";
@@ -42,6 +43,7 @@ describe("prune protection in synthesized manifests", () => {
     "cdk8s' App": [StockApp, (chart: Chart) => fromYaml(StockApp.of(chart).synthYaml())],
     "keelson's App": [App, (chart: Chart) => fromYaml(App.of(chart).synthYaml())],
     "Testing.synth": [StockApp, (chart: Chart) => Testing.synth(chart) as KubeObject[]],
+    "the test kit's render": [StockApp, (chart: Chart) => render(chart).objects as KubeObject[]],
   } as const;
   for (const [name, [AppClass, synth]] of Object.entries(ways)) {
     it(`marks retained claims and their Namespace with ${name}`, () => {
