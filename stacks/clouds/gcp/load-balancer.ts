@@ -57,11 +57,9 @@ function proxyBalancer({ name, listeners }: LoadBalancerPlan, place: Place): Clo
         timeoutSec: 600,
         connectionDrainingTimeoutSec: 30,
         // The mode requires a target, which only weighs the zones and rejects no connection.
-        backends: groups.map((group) => ({
-          group,
-          balancingMode: "CONNECTION",
-          maxConnectionsPerEndpoint: 10_000,
-        })),
+        backends: groups.apply((ids) =>
+          ids.map((group) => ({ group, balancingMode: "CONNECTION", maxConnectionsPerEndpoint: 10_000 })),
+        ),
       },
       options,
     );
@@ -101,7 +99,7 @@ function apiBalancer(name: string, requestPath: string, place: Place): CloudLoad
     { parent },
   );
   const { groups, add } = endpointGroups(name, { port }, place);
-  const backends = groups.map((group) => ({ group, balancingMode: "CONNECTION" }));
+  const backends = groups.apply((ids) => ids.map((group) => ({ group, balancingMode: "CONNECTION" })));
   const service = new RegionBackendService(
     own,
     { ...shared, protocol: "TCP", healthChecks: check.id, backends },

@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
+import * as pulumi from "@pulumi/pulumi";
 import { aws } from "../../../stacks/clouds/aws/index.ts";
 import { azure } from "../../../stacks/clouds/azure/index.ts";
+import { shapeDigest } from "../../../stacks/clouds/common.ts";
 import { gcp } from "../../../stacks/clouds/gcp/index.ts";
 import { hetzner } from "../../../stacks/clouds/hetzner/index.ts";
 import { openstack } from "../../../stacks/clouds/openstack/index.ts";
@@ -28,10 +30,10 @@ const names = (run: MockedRun, type: string): string[] => run.all(type).map(({ n
 
 describe("a pool that moves on Google Cloud", () => {
   const backends = (run: MockedRun): string[] =>
-    (run.all("BackendService")[0]!.inputs["backends"] as { group: string }[]).map(({ group }) =>
-      group.replace(/^edge-general-80-europe-west3-(.*)-id$/, "$1"),
-    );
-  const network = (subnet: string) => ({ network: { id: "vpc", cidr: "10.1.0.0/16", subnet } });
+    (
+      pulumi.runtime.unwrapRpcSecret(run.all("BackendService")[0]!.inputs["backends"]) as { group: string }[]
+    ).map(({ group }) => group.replace(/^edge-general-80-europe-west3-(.*)-id$/, "$1"));
+  const network = (subnet: pulumi.Input<string>) => ({ network: { id: "vpc", cidr: "10.1.0.0/16", subnet } });
 
   it("keeps its former zone as a backend until a later run finds that zone empty", async () => {
     const state = await stateAfter(cluster(onGcp("a"), onGcp("a", balanced)));
@@ -45,19 +47,40 @@ describe("a pool that moves on Google Cloud", () => {
     assert.deepEqual(names(later, "NetworkEndpointGroup"), ["edge-general-80-europe-west3-b"]);
   });
 
-  it("keeps the group of its former subnetwork, and then the name of the new one", async () => {
-    const inSubnet = (name: string) =>
-      cluster(onGcp("a", network("one")), onGcp("a", { ...balanced, ...network(name) }));
-    const state = await stateAfter(inSubnet("one"));
+  const forms: Readonly<Record<string, (name: string) => pulumi.Input<string>>> = {
+    "a string": (name) => name,
+    "an Output": (name) => pulumi.output(`projects/p/regions/europe-west3/subnetworks/${name}`),
+    "a secret": (name) => pulumi.secret(name),
+  };
+  for (const [form, inputOf] of Object.entries(forms))
+    it(`keeps the group of its former subnetwork, and then the name of the new one, given as ${form}`, async () => {
+      const inSubnet = (name: string) =>
+        cluster(onGcp("a", network("one")), onGcp("a", { ...balanced, ...network(inputOf(name)) }));
+      const state = await stateAfter(inSubnet("one"));
 
-    const first = await mockedRun(inSubnet("two"), { state });
-    const later = await mockedRun(inSubnet("two"), { state: first.state });
-    const last = await mockedRun(inSubnet("two"), { state: later.state });
+      const first = await mockedRun(inSubnet("two"), { state });
+      const later = await mockedRun(inSubnet("two"), { state: first.state });
+      const last = await mockedRun(inSubnet("two"), { state: later.state });
 
-    const [next = "", former] = backends(first);
-    assert.match(next, /^a-[\da-f]{5}$/);
-    assert.deepEqual([former, backends(later), backends(last)], ["a", [next], [next]]);
-    assert.deepEqual(first.all("NetworkEndpointGroup")[0]?.ignored, ["subnetwork"]);
+      const [next = "", former] = backends(first);
+      assert.match(next, /^a-[\da-f]{5}$/);
+      assert.deepEqual([former, backends(later), backends(last)], ["a", [next], [next]]);
+      assert.deepEqual(first.all("NetworkEndpointGroup")[0]?.ignored, ["subnetwork"]);
+      for (const type of ["NetworkEndpoint", "BackendService"])
+        assert.ok(first.all(type)[0]?.dependsOn.includes(`edge-general-80-europe-west3-${next}`), type);
+    });
+
+  it("keeps a group that an earlier version has named after its subnetwork", async () => {
+    const program = cluster(onGcp("a", network("one")), onGcp("a", { ...balanced, ...network("two") }));
+    const own = `a-${shapeDigest({ subnetwork: "two" })}`;
+    const state = JSON.stringify(await stateAfter(program)).replaceAll(
+      "80-europe-west3-a",
+      `80-europe-west3-${own}`,
+    );
+
+    const run = await mockedRun(program, { state: JSON.parse(state) as MockedRun["state"] });
+
+    assert.deepEqual(backends(run), [own]);
   });
 
   it("needs no subnetwork for the zone that it leaves", async () => {
