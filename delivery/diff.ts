@@ -14,7 +14,10 @@ export interface FieldChange {
   readonly after?: unknown;
 }
 
-const masked = "[secret]";
+/** Stands for a value that is known only during the update. */
+export const unknownValue = "[unknown]";
+/** Stands for a secret value. */
+export const masked = "[secret]";
 const maskedBefore = "[secret, before]";
 const maskedAfter = "[secret, after]";
 const lastApplied = "kubectl.kubernetes.io/last-applied-configuration";
@@ -87,6 +90,20 @@ export function secretsIn(object: KubeObject): readonly string[] {
   ];
 }
 
+/** Masks the values that `isHidden` picks. The other side of such a change may be an earlier secret, and is masked too. */
+export function maskValues(change: FieldChange, isHidden: (value: unknown) => boolean): FieldChange {
+  const { before, after } = change;
+  if (!leavesOf([before, after]).some(({ value }) => isHidden(value))) return change;
+  if (before !== undefined && after !== undefined) return maskedChange(change);
+  const side = before === undefined ? "after" : "before";
+  return { ...change, [side]: replaceValues(change[side], isHidden, masked) };
+}
+
+/** A copy of JSON data with `mark` in place of the values that `isPicked` picks. */
+export function replaceValues<Data>(data: Data, isPicked: (value: unknown) => boolean, mark: string): Data {
+  return JSON.parse(JSON.stringify(data, (_, value: unknown) => (isPicked(value) ? mark : value))) as Data;
+}
+
 /** Whether a top-level field of an object holds the values of a Secret. */
 export function isSecretData(object: KubeObject | undefined, field: string): boolean {
   return object !== undefined && isSecret(object) && (field === "data" || field === "stringData");
@@ -119,7 +136,7 @@ function* changes(before: unknown, after: unknown, path: readonly string[]): Gen
 
 /** Splits two values into fields or keyed list items. Returns undefined if they must be compared as a whole. */
 function partsOf(before: unknown, after: unknown): Parts | undefined {
-  if (Array.isArray(before) && Array.isArray(after)) return keyed(before, after);
+  if (Array.isArray(before) && Array.isArray(after)) return itemsOf(before, after);
   // An added or removed object is listed field by field, so that each value can be masked or ignored by its path.
   const [left, right] = [before ?? {}, after ?? {}];
   if (!isRecord(left) || !isRecord(right)) return undefined;
@@ -132,17 +149,20 @@ interface Parts {
   readonly after: ReadonlyMap<string, unknown>;
 }
 
-/** Indexes both lists by their items' keys. Returns undefined if a key is missing or repeated. */
-function keyed(before: readonly unknown[], after: readonly unknown[]): Parts | undefined {
+/** Indexes two lists of objects by their items' keys, or else by position. Returns undefined if items cannot be matched. */
+function itemsOf(before: readonly unknown[], after: readonly unknown[]): Parts | undefined {
   for (const names of itemKeys) {
     const [left, right] = [byKeys(before, names), byKeys(after, names)];
-    // Lists that differ only in order are reported as a whole.
     if (left === undefined || right === undefined) continue;
-    return isSameData([...left.values()].sort(byJson), [...right.values()].sort(byJson))
-      ? undefined
-      : { before: left, after: right };
+    // The order matters, as that of init containers does, and only the whole list shows it.
+    const common = (own: typeof left, other: typeof left): string[] =>
+      [...own.keys()].filter((key) => other.has(key));
+    return isSameData(common(left, right), common(right, left)) ? { before: left, after: right } : undefined;
   }
-  return undefined;
+  if (before.length !== after.length || ![...before, ...after].every(isRecord)) return undefined;
+  const byPosition = (items: readonly unknown[]): Parts["before"] =>
+    new Map(items.map((item, index) => [`[${index}]`, item]));
+  return { before: byPosition(before), after: byPosition(after) };
 }
 
 function byKeys(
@@ -161,10 +181,6 @@ function byKeys(
     );
   }
   return map.size === items.length ? map : undefined;
-}
-
-function byJson(left: unknown, right: unknown): number {
-  return compareStrings(JSON.stringify(left), JSON.stringify(right));
 }
 
 function pathText(path: readonly string[]): string {
@@ -212,7 +228,7 @@ function maskedData(data: unknown, other: unknown, changed: string): unknown {
   return Object.fromEntries(
     Object.entries(data).map(([key, value]) => [
       key,
-      key in others && others[key] !== value ? changed : masked,
+      value === unknownValue ? value : key in others && others[key] !== value ? changed : masked,
     ]),
   );
 }

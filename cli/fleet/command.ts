@@ -180,8 +180,10 @@ async function drift({ args, fleet, signal }: Session): Promise<number> {
     text: await driftOf(fleet, inputs, signal),
   }));
   const drifted = found.filter(({ text }) => text !== undefined);
-  for (const { name, text } of drifted)
-    print(args.json ? JSON.stringify({ name, drift: text }) : `${name}: ${text ?? ""}`);
+  if (args.json) for (const { name, text } of drifted) print(JSON.stringify({ name, drift: text }));
+  else
+    for (const [text = "", same] of Map.groupBy(drifted, (each) => each.text))
+      print(`${same.map(({ name }) => name).join(", ")}: ${text}`);
   if (drifted.length === 0 && !args.json) print("No drift");
   return drifted.length === 0 ? 0 : 2;
 }

@@ -4,11 +4,11 @@ import { parallel } from "../../internal/waiting/parallel.ts";
 import type { ApplyOptions } from "../apply/apply.ts";
 import type { Loss } from "../deletion/data-loss.ts";
 import { prepareApply, rulesOf } from "../plan/prepare.ts";
-import { diffObjects, type FieldChange } from "../diff.ts";
+import { diffObjects, leavesOf, replaceValues, unknownValue } from "../diff.ts";
 import { preserveIgnoredFields } from "../plan/ignored-fields.ts";
 import { ownMetadataPaths, type Rules } from "../plan/plan.ts";
 import type { Leftover } from "../deletion/leftovers.ts";
-import { keyOf } from "../../internal/kube/model/object-id.ts";
+import { keyOf, kindOf } from "../../internal/kube/model/object-id.ts";
 import { ConflictError, type FieldConflict, RefusedError } from "../api/send.ts";
 import type { HookBatch } from "../plan/hook-plan.ts";
 import type { HookPhase } from "../hooks.ts";
@@ -21,16 +21,16 @@ import { isJob, isRunning } from "../../internal/kube/model/job.ts";
 import { describeUnblocking } from "../apply/unblock-workload.ts";
 import type { Release } from "../inventory/desired.ts";
 import { isMigration } from "../plan/job-plan.ts";
+import { type Difference, differenceOf } from "./effects.ts";
+import { itemsAt, valueAt } from "../../internal/kube/model/fields.ts";
 
 const irreversible = { note: "a rollback does not undo what this Job changes" };
 
 /** What applying would do with an object. */
-export interface Preview {
+export interface Preview extends Difference {
   /** The object's group, kind, namespace and name, such as `apps/Deployment shop/web`. */
   readonly object: string;
   readonly action: Action;
-  /** The fields that would change, according to a server-side dry run. Values of Secrets are masked. */
-  readonly changes: readonly FieldChange[];
   /** Conflicts with other field managers that would make the apply fail. */
   readonly conflicts: readonly FieldConflict[];
   /** False if no dry run was possible, because the same set first has to create the object's CRD or namespace, or delete a restriction. */
@@ -68,6 +68,7 @@ export async function preview(
     options,
   );
   warnOfSkippedHooks(session, uninstalls);
+  const dropped = leftovers.map(({ object }) => object);
   const previews = await parallel(
     steps,
     {
@@ -77,7 +78,7 @@ export async function preview(
       ...signalOf(session),
     },
     async (step) => ({
-      ...(await previewStep(session, step, rules).catch((error: unknown) =>
+      ...(await previewStep(session, step, rules, dropped).catch((error: unknown) =>
         previewRejected(step, restrictions, error),
       )),
       ...noteOn(step, release),
@@ -106,7 +107,10 @@ function previewRejected(
   if (cause === undefined) throw error;
   const rejectedBy = nameOf(cause.object);
   const action = live === undefined ? "created" : "changed";
-  return { object: wanted.key, action, changes: [], conflicts: [], isVerified: false, rejectedBy };
+  const difference = differenceOf(live, wanted.object);
+  // Without a dry run, the API server's defaults would look like removed fields.
+  const changes = difference.changes.filter(({ after }) => after !== undefined);
+  return { object: wanted.key, action, ...difference, changes, conflicts: [], isVerified: false, rejectedBy };
 }
 
 function noteOn({ wanted, live, isUpToDate, drift }: Step, release: Release): Pick<Preview, "note"> {
@@ -117,29 +121,53 @@ function noteOn({ wanted, live, isUpToDate, drift }: Step, release: Release): Pi
 }
 
 export function previewHooks({ phase, hooks }: HookBatch): readonly Preview[] {
-  return hooks.map(({ key, object }) => ({
-    object: key,
+  return hooks.map(({ object }) => previewHook(object, phase));
+}
+
+export function previewHook(object: KubeObject, phase: HookPhase): Preview {
+  return {
+    object: keyOf(object),
     action: "created",
-    changes: [],
+    ...differenceOf(undefined, object),
     conflicts: [],
     isVerified: false,
     hook: phase,
     ...(phase.endsWith("-upgrade") && isJob(object) && irreversible),
-  }));
+  };
 }
 
-export async function previewStep(session: Session, step: Step, rules: Rules): Promise<Preview> {
+/** @param dropped - The members that are no longer in the release. */
+export async function previewStep(
+  session: Session,
+  step: Step,
+  rules: Rules,
+  dropped: readonly KubeObject[] = [],
+): Promise<Preview> {
   const { wanted, live } = step;
   const outcome = { object: wanted.key, conflicts: [], isVerified: true };
   if (step.drift !== undefined) return { ...outcome, action: "drifted", changes: step.drift };
   if (step.isUpToDate) return { ...outcome, action: "unchanged", changes: [] };
-  if (step.deleteFirst.some((each) => keyOf(each) === wanted.key))
-    return { ...outcome, action: "created", changes: [], isVerified: false, runsAgain: true };
+  if (step.deleteFirst.some((each) => keyOf(each) === wanted.key)) {
+    const difference = differenceOf(undefined, wanted.object);
+    return { ...outcome, action: "created", ...difference, isVerified: false, runsAgain: true };
+  }
   const { after, conflicts, isVerified } = await dryRunStep(session, step, rules);
-  const changes = diffObjects(live, after, { ignore: ownMetadataPaths });
-  if (live === undefined) return { ...outcome, action: "created", changes, conflicts, isVerified };
-  const action = changes.length === 0 ? "unchanged" : "changed";
-  return { ...outcome, action, changes, conflicts, isVerified };
+  const difference = differenceOf(live, withoutAllocations(after, step), dropped);
+  const action = live === undefined ? "created" : difference.changes.length === 0 ? "unchanged" : "changed";
+  return { ...outcome, action, ...difference, conflicts, isVerified };
+}
+
+/** A dry run makes up the UID of a new Job, which its selector repeats, and the addresses and node ports of a Service. */
+function withoutAllocations(after: KubeObject, { wanted, live }: Step): KubeObject {
+  if (!isJob(after) && kindOf(after) !== "Service") return after;
+  const allocated = new Set([
+    after.metadata.uid,
+    valueAt(after, "spec.healthCheckNodePort"),
+    ...itemsAt(after, "spec.clusterIPs"),
+    ...itemsAt(after, "spec.ports").map((port) => valueAt(port, "nodePort")),
+  ]);
+  for (const { value } of leavesOf([wanted.object, live])) allocated.delete(value);
+  return replaceValues(after, (value) => value !== undefined && allocated.has(value), unknownValue);
 }
 
 interface DryRunResult {

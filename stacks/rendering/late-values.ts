@@ -72,13 +72,15 @@ export class LateValues implements IResolver {
       .map(([, value]) => this.outputOf(value));
   }
 
-  /** The rendered object with Outputs in place of the tokens. */
-  fill(rendered: unknown): unknown {
+  /** The rendered object with Outputs in place of the tokens, or with what `convert` makes of them. */
+  fill(rendered: unknown, convert = (output: pulumi.Output<unknown>): unknown => output): unknown {
     const own = this.#valueOf(rendered);
-    if (own !== undefined) return this.outputOf(own);
-    if (Array.isArray(rendered)) return rendered.map((item) => this.fill(item));
+    if (own !== undefined) return convert(this.outputOf(own));
+    if (Array.isArray(rendered)) return rendered.map((item) => this.fill(item, convert));
     if (typeof rendered !== "object" || rendered === null) return rendered;
-    return Object.fromEntries(Object.entries(rendered).map(([key, inner]) => [key, this.fill(inner)]));
+    return Object.fromEntries(
+      Object.entries(rendered).map(([key, inner]) => [key, this.fill(inner, convert)]),
+    );
   }
 
   /** Calls `check` once the value behind a token is known. If it throws, no object gets the value. */

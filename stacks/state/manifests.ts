@@ -68,6 +68,13 @@ export function unpackManifests({ manifests, secretValues = [] }: PackedObjects)
   return objects;
 }
 
+/** The secret values that the objects have outside the data of Secrets. */
+export function concealedValues({ manifests, secretValues = [] }: Partial<PackedObjects>): readonly string[] {
+  if (manifests === undefined || secretValues.length === 0) return [];
+  const { places } = readPayload(manifests);
+  return secretValues.filter((_, index) => places[index]?.kind === "concealed");
+}
+
 /** The digest of an app's objects. It is not a secret, because the values of Secrets cannot be guessed without the key. */
 export function digestOfManifests(objects: readonly KubeObject[], digestKey: string): string {
   return digestOfRelease(objects, new Seal(createHash("sha256").update(digestKey).digest("hex")));
@@ -95,8 +102,6 @@ function unreadable(why: string): KeelsonError {
 }
 
 function setValue(objects: readonly KubeObject[], path: Place["path"], value: string): void {
-  const parent = path
-    .slice(0, -1)
-    .reduce((outer, key) => Reflect.get(outer, key) as object, objects as object);
+  const parent = path.slice(0, -1).reduce<object>((outer, key) => Reflect.get(outer, key) as object, objects);
   Object.defineProperty(parent, path.at(-1) ?? "", { value });
 }

@@ -56,7 +56,6 @@ describe("The data that a deletion takes with it", () => {
 
     const shown = formatPreviews(
       await preview(cluster, [database("orders")], { inventory, allowRemoval: true }),
-      { lines: 2 },
     );
     assert.match(
       shown,

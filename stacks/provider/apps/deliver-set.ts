@@ -1,4 +1,4 @@
-import type { ApplyOptions, ApplyResult, DeliveryEvent, KubeObject } from "../../../delivery/index.ts";
+import type { ApplyOptions, ApplyResult, DeliveryEvent } from "../../../delivery/index.ts";
 import type { Session } from "../../../delivery/api/session.ts";
 import { assertOwner, recordedOwner, type StackOwner } from "../../../delivery/inventory/stack-owner.ts";
 import { isUnreachable } from "../../../delivery/api/unreachable.ts";
@@ -7,15 +7,14 @@ import { pickDefined } from "../../../internal/validation/pick-defined.ts";
 import { findApp, type FoundApp, isRecordedCluster } from "../../state/app-location.ts";
 import { objectsOfSet } from "../../state/set-inputs.ts";
 import { onCluster, ownerOf } from "./app-cluster.ts";
-import { possibleInputs } from "../core/prior.ts";
 import type { Call } from "../core/resource.ts";
 import { skippedDeleteHooks } from "../core/skipped-hooks.ts";
 import { unfinishedKey } from "../core/state.ts";
 import { isDrivenByFleet } from "../backend/watched-clusters.ts";
 import { deferFailure, hasFailedAgain, isRetry, leaveFailed } from "./failed-release.ts";
 import { hasSameServices } from "./own-cluster.ts";
-import { previewSet } from "./preview-set.ts";
-import { storesOf } from "./read-set.ts";
+import { previewFromState, previewSet, previewWithoutCluster } from "./preview-set.ts";
+import { deployedReleases, lastObjects, storesOf } from "./read-set.ts";
 import { pendingChanges, reservedOutputs } from "./pending-changes.ts";
 import type { AppliedSetInputs, AppliedSetOutputs, PriorSet } from "./set-properties.ts";
 import { awaitAddresses, readServices } from "./set-services.ts";
@@ -34,9 +33,7 @@ export async function deliver(
 ): Promise<Outputs> {
   const { release, cluster, access } = inputs;
   if (release === undefined || access === undefined) {
-    call.inform(
-      `${cluster}: cannot preview the app's changes until the cluster exists and all its values are known`,
-    );
+    await previewFromState(call, { inputs, prior }, "some values are known only during the update");
     return {};
   }
   const progress = { hasBegun: false };
@@ -65,6 +62,7 @@ export async function deliver(
       return { ...applied, ...location };
     });
   } catch (error) {
+    if (call.operation.preview) return previewWithoutCluster(call, { inputs, prior }, error).then(() => ({}));
     // The release may be why the cluster has stopped responding, and `wait` promises that the app is ready.
     if (!isUnreachable(error) || (inputs.wait === true && progress.hasBegun)) throw error;
     return postpone(call, inputs, error);
@@ -128,7 +126,8 @@ async function applyRelease(
     signal: call.operation.signal,
   };
   const done = { applied: release, objects: objects.length, pending: [] };
-  if (call.operation.preview) return (await previewSet(call, session.target, objects, options)) ? done : {};
+  if (call.operation.preview)
+    return (await previewSet(call, { inputs, prior }, { ...session, objects }, options)) ? done : {};
   const result = await call.backend.delivery.apply(session.target, objects, options);
   const services = await (inputs.awaitsAddresses === true
     ? awaitAddresses(call, session.client, objects, { ...inputs, ...addressWait(result, prior) })
@@ -148,41 +147,10 @@ function addressWait(
   return { timeoutSeconds: 5, ...(!hasFailedAgain(prior.outputs) && { wait: false }) };
 }
 
-/** The releases that may be on the cluster. They differ after a failed run, and while the cluster is unreachable. */
-export async function deployedReleases(
-  call: Call,
-  prior: PriorSet | undefined,
-): Promise<readonly (readonly KubeObject[])[]> {
-  if (prior === undefined) return [];
-  const { lastCompleted, outputs } = prior;
-  const applied = outputs.applied === undefined ? [] : [{ ...lastCompleted, release: outputs.applied }];
-  const newestFirst = [...possibleInputs(prior).toReversed(), ...applied];
-  const found = await Promise.all(newestFirst.map((each) => lastObjects(call, each)));
-  return found.filter((objects) => objects !== undefined);
-}
-
-/** The first versions of keelson kept the objects in a release store, which may be on another computer. */
-async function lastObjects(
-  call: Call,
-  previous: AppliedSetInputs | undefined,
-): Promise<readonly KubeObject[] | undefined> {
-  try {
-    return previous && (await objectsOfSet(previous, storesOf(call)));
-  } catch (error) {
-    if (KeelsonError.is(error) && error.code === "KEELSON_RELEASE_MISSING") return undefined;
-    throw error;
-  }
-}
-
 /** Leaves the release of an unreachable cluster pending, if the program tolerates that many. */
 function postpone(call: Call, inputs: AppliedSetInputs, cause: KeelsonError): Outputs {
   const { cluster, release = "", inventory, workload = inventory.name, maxUnreachable = Infinity } = inputs;
   const [why = ""] = cause.message.split("\n");
-  // The update may first start a machine or open a firewall, so a preview does not fail.
-  if (call.operation.preview) {
-    call.warn(`Cluster "${cluster}" is unreachable, so its changes cannot be previewed: ${why}`);
-    return {};
-  }
   const app = `${inventory.namespace}/${workload}`;
   const { skippedClusters } = call.backend.delivery;
   const skipped = (skippedClusters.get(app) ?? new Set()).add(cluster);

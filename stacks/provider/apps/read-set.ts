@@ -1,4 +1,6 @@
 import { keyOf } from "../../../internal/kube/model/object-id.ts";
+import { KeelsonError } from "../../../internal/errors.ts";
+import type { KubeObject } from "../../../internal/kube/model/object.ts";
 import type { Session } from "../../../delivery/api/session.ts";
 import { recordedOwner } from "../../../delivery/inventory/stack-owner.ts";
 import { illHealthWarning } from "../../../delivery/health/set-health.ts";
@@ -9,7 +11,8 @@ import { accessOfSet, objectsOfSet } from "../../state/set-inputs.ts";
 import { locateApp, type LocatedApp, onCluster } from "./app-cluster.ts";
 import type { Call } from "../core/resource.ts";
 import { type PendingChanges, pendingChanges } from "./pending-changes.ts";
-import type { PriorSet } from "./set-properties.ts";
+import { possibleInputs } from "../core/prior.ts";
+import type { AppliedSetInputs, PriorSet } from "./set-properties.ts";
 import { hasNewAddress } from "./set-services.ts";
 
 type OpenStore = (reference: string) => ReturnType<Call["backend"]["delivery"]["openStore"]>;
@@ -17,6 +20,32 @@ type OpenStore = (reference: string) => ReturnType<Call["backend"]["delivery"]["
 /** Opens release stores for a call. */
 export function storesOf({ backend, operation: { signal } }: Call): OpenStore {
   return (reference) => backend.delivery.openStore(reference, { signal });
+}
+
+/** The releases that may be on the cluster. They differ after a failed run, and while the cluster is unreachable. */
+export async function deployedReleases(
+  call: Call,
+  prior: PriorSet | undefined,
+): Promise<readonly (readonly KubeObject[])[]> {
+  if (prior === undefined) return [];
+  const { lastCompleted, outputs } = prior;
+  const applied = outputs.applied === undefined ? [] : [{ ...lastCompleted, release: outputs.applied }];
+  const newestFirst = [...possibleInputs(prior).toReversed(), ...applied];
+  const found = await Promise.all(newestFirst.map((each) => lastObjects(call, each)));
+  return found.filter((objects) => objects !== undefined);
+}
+
+/** The first versions of keelson kept the objects in a release store, which may be on another computer. */
+export async function lastObjects(
+  call: Call,
+  previous: AppliedSetInputs | undefined,
+): Promise<readonly KubeObject[] | undefined> {
+  try {
+    return previous && (await objectsOfSet(previous, storesOf(call)));
+  } catch (error) {
+    if (KeelsonError.is(error) && error.code === "KEELSON_RELEASE_MISSING") return undefined;
+    throw error;
+  }
 }
 
 /** Finds the cluster to which a set was applied. */

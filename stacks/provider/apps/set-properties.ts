@@ -1,5 +1,6 @@
 import type { Adoption, DriftRule, IgnoredField, Inventory } from "../../../delivery/index.ts";
 import type { AppLocation } from "../../state/app-location.ts";
+import type { PackedObjects } from "../../state/manifests.ts";
 import type { SetSources } from "../../state/set-inputs.ts";
 import type { Prior } from "../core/resource.ts";
 import type { PendingChanges } from "./pending-changes.ts";
@@ -25,8 +26,8 @@ export interface AppliedSetInputs extends SetSources {
   readonly movedReleases?: readonly string[];
   /** A set that this one depends on, and whose release has failed in this run. */
   readonly failedDependency?: string;
-  /** Set in a preview, and never stored. */
-  readonly preview?: object;
+  /** Set in a preview, and never stored. If some values are unknown, it has the objects with marks in their place. */
+  readonly preview?: Partial<PackedObjects>;
 }
 
 /**

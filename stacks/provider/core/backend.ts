@@ -71,6 +71,8 @@ export interface DeliveryMemory {
   readonly unreachableClusters: Map<string, KeelsonError>;
   /** The clusters that did not get their release, by app. */
   readonly skippedClusters: Map<string, Set<string>>;
+  /** The first cluster for which a preview has shown an app's changes, by their digest. */
+  readonly shownPreviews: Map<string, string>;
   /** The IDs of the sets whose DeletionGuard was deleted. */
   readonly unguardedSets: Set<string>;
   readonly rollouts: KnownRollouts;
@@ -81,6 +83,7 @@ export function deliveryMemory(): DeliveryMemory {
   return {
     unreachableClusters: new Map(),
     skippedClusters: new Map(),
+    shownPreviews: new Map(),
     unguardedSets: new Set(),
     rollouts: new Map(),
   };

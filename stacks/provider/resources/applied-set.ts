@@ -8,9 +8,9 @@ import { isDrivenByFleet } from "../backend/watched-clusters.ts";
 import type { Call, Resource } from "../core/resource.ts";
 import { dnsLabel, nonEmptyText, resourceInputs } from "../core/schemas.ts";
 import { skippedDeleteHooks } from "../core/skipped-hooks.ts";
-import { deliver, deployedReleases, isOnlyPending, progressReporter } from "../apps/deliver-set.ts";
+import { deliver, isOnlyPending, progressReporter } from "../apps/deliver-set.ts";
 import { requireOwnCluster } from "../apps/own-cluster.ts";
-import { locateSet, readPending, storesOf } from "../apps/read-set.ts";
+import { deployedReleases, locateSet, readPending, storesOf } from "../apps/read-set.ts";
 import { bulkVariable } from "../apps/pending-changes.ts";
 import type { AppliedSetInputs, AppliedSetOutputs, PriorSet, SetTarget } from "../apps/set-properties.ts";
 

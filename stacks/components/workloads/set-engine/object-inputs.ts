@@ -1,7 +1,9 @@
 import * as pulumi from "@pulumi/pulumi";
+import { unknownValue } from "../../../../delivery/diff.ts";
 import type { KubeObject } from "../../../../internal/kube/model/object.ts";
 import type { LateValues } from "../../../rendering/late-values.ts";
-import { packManifests } from "../../../state/manifests.ts";
+import { promiseOf } from "../../../pulumi-internals/promise-of.ts";
+import { type PackedObjects, packManifests } from "../../../state/manifests.ts";
 import type { AppliedSetArgs } from "./applied-set.ts";
 
 interface Declared {
@@ -13,10 +15,13 @@ interface Declared {
 
 /** The inputs that lead a set to its objects. `store` is set if a lock file selects them from that release store. */
 export function objectInputs(
-  { objects, filled, late }: Declared,
+  declared: Declared,
   store: string | undefined,
 ): Pick<AppliedSetArgs, "manifests" | "secretValues" | "store" | "preview"> {
-  const preview = pulumi.runtime.isDryRun() && { preview: {} };
+  const { objects, filled, late } = declared;
+  const preview = pulumi.runtime.isDryRun() && {
+    preview: pulumi.secret(draftOf(declared, store !== undefined)),
+  };
   if (store !== undefined) return { store, ...preview };
   const concealed = pulumi.all([...late.concealedIn(objects)]);
   // Unlike pulumi.all, this does not copy the objects.
@@ -24,4 +29,25 @@ export function objectInputs(
     filled.apply((all) => concealed.apply((values) => packManifests(all, values))),
   );
   return { manifests: packed.manifests, secretValues: packed.secretValues, ...preview };
+}
+
+/** The objects as far as a preview knows them. Empty if the other inputs have them, and tell which values to mask. */
+async function draftOf(
+  { objects, filled, late }: Declared,
+  isInStore: boolean,
+): Promise<Partial<PackedObjects>> {
+  const concealed = late.concealedIn(objects);
+  const isNeeded = isInStore ? concealed.length > 0 : !(await promiseOf(filled.apply(() => true)));
+  if (!isNeeded) return {};
+  const draft = await promiseOf(pulumi.output(late.fill(objects, valueOrMark) as object));
+  const values = await Promise.all(concealed.map(valueOrMark));
+  return packManifests(
+    draft as readonly KubeObject[],
+    values.filter((value) => value !== unknownValue),
+  );
+}
+
+async function valueOrMark(output: pulumi.Output<unknown>): Promise<unknown> {
+  const known = await promiseOf(output.apply((value) => ({ value })));
+  return known === undefined ? unknownValue : known.value;
 }

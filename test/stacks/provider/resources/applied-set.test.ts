@@ -146,12 +146,28 @@ describe("An applied set", () => {
     assert.equal(harness.world.delivery.live.get("edge"), "version of one,web");
   });
 
+  it("shows the same changes only for the first cluster that has them", async () => {
+    const pruned = { object: "Service shop/web", action: "pruned", conflicts: [], isVerified: true } as const;
+
+    for (const cluster of ["edge", "cloud"]) {
+      harness.world.delivery.previews = [
+        { ...pruned, changes: [{ path: "spec.clusterIP", before: cluster }] },
+      ];
+      await harness.create(type, { ...inputs(), cluster }, { preview: true });
+    }
+
+    assert.deepEqual(harness.notes, [
+      "edge: 1 to delete\nDeletes Service shop/web\n- Service shop/web",
+      'cloud: 1 to delete: the same changes as on cluster "edge"',
+    ]);
+  });
+
   it("says in a preview that values are not known yet", async () => {
     const known = Object.entries(inputs()).filter(([name]) => name !== "release");
 
     await harness.create(type, Object.fromEntries(known), { preview: true });
 
-    assert.match(harness.notes.join("\n"), /edge: cannot preview the app's changes until/);
+    assert.match(harness.notes.join("\n"), /edge: cannot preview the app's changes, because some values/);
     assert.deepEqual(harness.world.delivery.calls, []);
   });
 

@@ -24,6 +24,7 @@ export class FakeDelivery implements Delivery {
   onChange: (cluster: string) => void = () => undefined;
   previews: readonly Preview[] = [];
   readonly unreachableClusters = new Map<string, KeelsonError>();
+  readonly shownPreviews = new Map<string, string>();
   readonly skippedClusters = new Map<string, Set<string>>();
   readonly unguardedSets = new Set<string>();
   readonly rollouts = new Map();
