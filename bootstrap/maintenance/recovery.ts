@@ -1,6 +1,7 @@
 import { KeelsonError } from "../../internal/errors.ts";
 import { KubeApi } from "../../internal/kube/api.ts";
 import { namespacedKind, Node, Pod, StatefulSet } from "../../internal/kube/model/kinds.ts";
+import { hasEnded } from "../../internal/kube/model/pod-state.ts";
 import { conditionOf, isConditionTrue } from "../../internal/kube/model/readiness-conditions.ts";
 import { diagnoseNode } from "../../internal/kube/node-diagnosis.ts";
 import { command } from "../../internal/shell/quote.ts";
@@ -180,10 +181,8 @@ function isDaemon(pod: Pod): boolean {
   );
 }
 
-function isActive({ metadata, status }: Pod): boolean {
-  return (
-    metadata.deletionTimestamp === undefined && status?.phase !== "Succeeded" && status?.phase !== "Failed"
-  );
+function isActive(pod: Pod): boolean {
+  return pod.metadata.deletionTimestamp === undefined && !hasEnded(pod);
 }
 
 function isReady(pod: Pod): boolean {

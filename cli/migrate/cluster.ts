@@ -1,4 +1,4 @@
-import { openSession, type Session } from "../../delivery/api/session.ts";
+import type { Session } from "../../delivery/api/session.ts";
 import { KeelsonError, ProblemsError } from "../../internal/errors.ts";
 import { text } from "../../internal/kube/model/fields.ts";
 import { withClusterSession } from "../../stacks/guard/access.ts";
@@ -15,10 +15,11 @@ export function onCluster<Result>(
   work: (session: Session) => Promise<Result>,
 ): Promise<Result> {
   const { access = "", cluster } = set;
-  const objects = objectsInState(set) ?? [];
-  return withClusterSession(unpackAccess(access), (plain) =>
-    work(openSession(plain.target, objects, { signal })),
-  ).catch((error: unknown) => {
+  const masked = (session: Session): Promise<Result> => {
+    session.addSecrets(objectsInState(set) ?? []);
+    return work(session);
+  };
+  return withClusterSession(unpackAccess(access), masked, { signal }).catch((error: unknown) => {
     if (!KeelsonError.is(error) || error.code !== "KEELSON_API_UNAVAILABLE") throw error;
     const { code, message, fix } = error;
     throw new ProblemsError("migrate the stack", [{ code, where: `cluster "${cluster}"`, message, fix }]);

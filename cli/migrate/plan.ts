@@ -66,7 +66,7 @@ async function planRelease(
   const { parent, members } = handedOver;
   const rules = rulesOf(set);
   const release = await resolveRelease(session, objects, rules);
-  const now = await readLiveState(session, { inventory, parent, wanted: release.objects });
+  const now = await readLiveState(session, { inventory, parent, members, wanted: release.objects });
   const others = [...now.others].map(
     ([key, each]) => [key, members.has(key) ? asMember(each, move) : each] as const,
   );

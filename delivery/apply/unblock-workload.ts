@@ -8,7 +8,7 @@ import { isConditionTrue } from "../../internal/kube/model/readiness-conditions.
 import { retryOnConflict } from "../api/retry-on-conflict.ts";
 import type { Session } from "../api/session.ts";
 import { deleteObject } from "../deletion/prune.ts";
-import { podsOf } from "../health/pods.ts";
+import { isOwnedBy, podsOf } from "../health/pods.ts";
 import { poll } from "../health/poll.ts";
 import { findSameObject } from "../health/wait-for-deletion.ts";
 import { containsValue } from "../plan/up-to-date.ts";
@@ -118,8 +118,4 @@ function cannotRun(pod: KubeObject): boolean {
     containers.every((each) => valueAt(each, "state.running") === undefined) &&
     all.some((each) => hopeless.includes(text(each, "state.waiting.reason")))
   );
-}
-
-function isOwnedBy(pod: KubeObject, { metadata }: KubeObject): boolean {
-  return itemsAt(pod, "metadata.ownerReferences").some((owner) => text(owner, "uid") === metadata.uid);
 }

@@ -14,7 +14,7 @@ import {
 import type { ObjectStatus } from "../../internal/kube/model/readiness-rules.ts";
 import { statusOf } from "../../internal/kube/model/readiness.ts";
 import type { Session } from "../api/session.ts";
-import { podsOf, readLostNodes } from "./pods.ts";
+import { isOwnedBy, podsOf, readLostNodes } from "./pods.ts";
 
 /** Computes the status of a live object. */
 export type StatusOf = (live: KubeObject) => ObjectStatus;
@@ -51,13 +51,13 @@ async function latestRevision(session: Session, workload: KubeObject): Promise<s
   if (workload.kind !== "DaemonSet") return undefined;
   const kind = await session.paths.find("apps/v1", "ControllerRevision", session.signal);
   if (kind === undefined) return undefined;
-  const { namespace, uid } = workload.metadata;
+  const { namespace } = workload.metadata;
   const labels = selectorText(valueAt(workload, "spec.selector"));
   const revisions: readonly KubeObject[] = await session.api
     .list(kind, { namespace, labels })
     .catch(ifForbidden([]));
   const [latest] = revisions
-    .filter(({ metadata }) => metadata.ownerReferences?.[0]?.uid === uid)
+    .filter((each) => isOwnedBy(each, workload))
     .sort((left, right) => (integer(right, "revision") ?? 0) - (integer(left, "revision") ?? 0));
   return latest?.metadata.labels?.["controller-revision-hash"];
 }

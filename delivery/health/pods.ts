@@ -15,6 +15,11 @@ export async function podsOf(session: Session, workload: KubeObject): Promise<re
   return session.api.list(Pod, { namespace: workload.metadata.namespace, labels }).catch(ifForbidden([]));
 }
 
+/** Whether a workload is among the owners of a pod or a ControllerRevision. */
+export function isOwnedBy({ metadata }: KubeObject, workload: KubeObject): boolean {
+  return (metadata.ownerReferences ?? []).some(({ uid }) => uid === workload.metadata.uid);
+}
+
 /** The names of the nodes whose kubelets do not report. Empty without the RBAC permission to list nodes. */
 export async function readLostNodes(session: Session): Promise<readonly string[]> {
   // A control plane without nodes, such as kcp, does not serve the kind.

@@ -63,16 +63,18 @@ interface LiveStateRequest {
   readonly inventory: Inventory;
   readonly parent: KubeObject | undefined;
   readonly wanted: readonly DesiredObject[];
+  /** @default - they are listed */
+  readonly members?: LiveState["members"];
 }
 
 /** Reads everything that is needed to plan the apply of these objects. */
 export async function readLiveState(
   session: Session,
-  { inventory, parent, wanted }: LiveStateRequest,
+  { inventory, parent, wanted, members: known }: LiveStateRequest,
 ): Promise<LiveState> {
   const record = readParent(inventory, parent);
   const objects = wanted.map(({ object }) => object);
-  const members = await listMembers(session, inventory, { record, parent, wanted: objects });
+  const members = known ?? (await listMembers(session, inventory, { record, parent, wanted: objects }));
   // Each kind is listed in one API version. Objects that are declared in another version are read individually.
   const unknown = wanted.filter(({ key, object }) => members.get(key)?.apiVersion !== object.apiVersion);
   const [others, scalers] = await Promise.all([readOthers(session, unknown), readScalers(session, wanted)]);

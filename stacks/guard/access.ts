@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import * as pulumi from "@pulumi/pulumi";
-import { openSession, type Session } from "../../delivery/api/session.ts";
+import { type DeliveryOptions, openSession, type Session } from "../../delivery/api/session.ts";
 import { isGone, isUnreachable } from "../../delivery/api/unreachable.ts";
 import type { Inventory } from "../../delivery/inventory/apply-set.ts";
 import { readAccess, type RecordedAccess } from "../../fleet/store/stack-records.ts";
@@ -62,13 +62,14 @@ export function inventoryOf({ inventory, workload }: StoredApp, namespace = work
 export async function withClusterSession<Result>(
   access: RecordedAccess,
   work: (session: Session) => Promise<Result>,
+  options: DeliveryOptions = {},
 ): Promise<Result> {
   // Most runs delete nothing, and need not load the Kubernetes client.
   const { connectRecorded } = await import("../state/connect-recorded.ts");
   await assertApiMachineRunning(access);
   const client = await connectRecorded(access);
   try {
-    return await work(openSession({ name: access.name, client }, [], {}));
+    return await work(openSession({ name: access.name, client }, [], options));
   } finally {
     client.close();
   }
