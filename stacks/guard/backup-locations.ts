@@ -20,24 +20,22 @@ export interface BackupLocation {
   readonly pods?: number;
 }
 
+type App = Pick<AppDeclaration, "objects" | "late" | "cluster" | "parent" | "workload" | "formerNames">;
+
 interface Guarded {
   readonly objects: readonly KubeObject[];
   readonly locations: readonly BackupLocation[];
 }
 
 /** Returns an app's objects with that protection, and the locations to record if it has such volumes. */
-export function guardRestores({
-  objects,
-  late,
-  cluster,
-  parent,
-}: Pick<AppDeclaration, "objects" | "late" | "cluster" | "parent">): {
+export function guardRestores(app: App): {
   readonly filled: pulumi.Output<readonly KubeObject[]>;
   readonly locations?: pulumi.Output<readonly BackupLocation[]>;
 } {
+  const { objects, late } = app;
   const filled = pulumi.output(late.fill(objects) as object) as pulumi.Output<readonly KubeObject[]>;
   if (objects.flatMap(restoresIn).length === 0) return { filled };
-  const guarded = filled.apply((known) => compareLocations(structuredClone(known), cluster.name, parent));
+  const guarded = filled.apply((known) => compareLocations(structuredClone(known), app));
   return {
     filled: guarded.apply((each) => each.objects),
     // A pod's variable has a secret only by reference.
@@ -47,29 +45,46 @@ export function guardRestores({
 
 async function compareLocations(
   objects: readonly KubeObject[],
-  cluster: string,
-  row: pulumi.Resource,
+  { cluster: { name: cluster }, parent, workload, formerNames = [] }: App,
 ): Promise<Guarded> {
-  const recorded = (await stateBeforeRun())
-    .filter(({ type }) => type === "keelson:index:Workload")
-    .flatMap(({ outputs }) => (outputs["backupLocations"] ?? []) as readonly BackupLocation[])
-    .filter((each) => each.cluster === cluster);
+  const workloads = (await stateBeforeRun()).filter(({ type }) => type === "keelson:index:Workload");
+  const recordsOf = (stored: typeof workloads): readonly BackupLocation[] =>
+    stored
+      .flatMap(({ outputs }) => (outputs["backupLocations"] ?? []) as readonly BackupLocation[])
+      .filter((each) => each.cluster === cluster);
+  const recorded = recordsOf(workloads);
+  const own = recordsOf(workloads.filter(({ name }) => [workload, ...formerNames].includes(name)));
   const locations: BackupLocation[] = [];
   for (const [claim, restores] of Map.groupBy(objects.flatMap(restoresIn), (each) => each.claim)) {
-    const [{ source }] = restores as [Restore];
+    const [first] = restores as [Restore];
+    const { source } = first;
     const mounts = restores.map(({ mount }) => mount);
     const former =
       recorded.find((each) => each.claim === claim) ??
-      recorded.find((each) => each.mounts.some((mount) => mounts.includes(mount)));
+      recorded.find((each) => each.mounts.some((mount) => mounts.includes(mount))) ??
+      predecessorOf(first, own, objects);
     if (former === undefined) {
       const message = `If volume "${claim}" on cluster "${cluster}" is new, it starts empty unless ${source.location} has a backup`;
-      await pulumi.log.info(message, row);
+      await pulumi.log.info(message, parent);
     }
     const hasMoved = former !== undefined && former.location !== source.location;
     if (hasMoved) for (const { container } of restores) requireBackup(container, former);
     locations.push({ ...(hasMoved ? former : source), cluster, claim, mounts });
   }
   return { objects, locations };
+}
+
+/** A renamed StatefulSet shares no name with its record. But the app has just lost one that had a volume of the same name. */
+function predecessorOf(
+  { volume, source }: Restore,
+  recorded: readonly BackupLocation[],
+  objects: readonly KubeObject[],
+): BackupLocation | undefined {
+  if (source.pods === undefined) return undefined;
+  const isGone = (mount: string): boolean =>
+    mount.endsWith(` ${volume}`) && !objects.some((object) => mount === `${keyOf(object)} ${volume}`);
+  const gone = recorded.filter(({ pods, mounts }) => pods !== undefined && mounts.some(isGone));
+  return gone.find(({ location }) => location === source.location) ?? gone[0];
 }
 
 function requireBackup(container: Part, { location, pods }: BackupLocation): void {
@@ -86,6 +101,7 @@ function requireBackup(container: Part, { location, pods }: BackupLocation): voi
 /** An init container that fills an empty volume. */
 interface Restore {
   readonly container: Part;
+  readonly volume: string;
   readonly claim: string;
   readonly mount: string;
   readonly source: Pick<BackupLocation, "location" | "pods">;
@@ -108,6 +124,7 @@ function restoreOf(object: KubeObject, pod: Part, container: Part): Restore {
     .join("/");
   return {
     container,
+    volume,
     claim: `${namespace}/${mounted ? textAt(mounted, "persistentVolumeClaim", "claimName") : `${volume}-${name}`}`,
     mount: `${keyOf(object)} ${volume}`,
     source: { location, ...(!mounted && { pods: numberAt(object, "spec", "replicas") ?? 1 }) },

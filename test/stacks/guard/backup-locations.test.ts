@@ -11,6 +11,14 @@ describe('a volume with restore: "whenEmpty"', () => {
     "is new": [{}],
     "keeps its location": [{}, { backup: { to: "s3://backups/shop/" }, isLate: true }],
     "returns to its first location": [{}, typo, {}],
+    "belongs to a renamed StatefulService that keeps its folder": [
+      { replicas: 1 },
+      { replicas: 1, name: "files", backup: { folder: "uploads" } },
+    ],
+    "belongs to a StatefulService that is added beside another": [
+      { replicas: 1 },
+      { replicas: 1, name: "files", beside: "uploads" },
+    ],
     "was deployed once without restore": [{}, { ...typo, isRestored: false }, typo],
   };
   for (const [title, releases] of Object.entries(mayStartEmpty)) {
@@ -35,6 +43,15 @@ describe('a volume with restore: "whenEmpty"', () => {
       assert.deepEqual(addedTo(await restoreAfter(releases)), [former]);
     });
   }
+
+  it("requires one in every later release if its StatefulService is renamed", async () => {
+    const renamed = { replicas: 2, name: "files" };
+
+    assert.deepEqual(addedTo(await restoreAfter([{ replicas: 2 }, renamed, renamed])), [
+      former,
+      "FORMER_PODS=2",
+    ]);
+  });
 
   it("requires one only for the pods that a StatefulService had before", async () => {
     const container = await restoreAfter([{ replicas: 1 }, { replicas: 2 }, { ...typo, replicas: 3 }]);

@@ -16,6 +16,8 @@ export interface Release {
   readonly isRestored?: boolean;
   /** Makes it a StatefulService. */
   readonly replicas?: number;
+  /** The name of a second StatefulService like it. */
+  readonly beside?: string;
 }
 
 /** Deploys each release with the state that the one before has left, and returns the last one's restore container. */
@@ -36,13 +38,16 @@ export async function restoreAfter(releases: readonly Release[]): Promise<Part |
         clusters: [mockedCluster("edge")],
         app: (chart) => {
           declare(chart, release);
+          if (release.beside !== undefined) declare(chart, { ...release, name: release.beside });
         },
       });
       await pulumi.runtime.disconnect();
     } finally {
       engine.close();
     }
-    const workload = engine.manifest(release.replicas === undefined ? "Deployment" : "StatefulSet");
+    const { replicas, name = "uploads" } = release;
+    const [kind, wanted] = replicas === undefined ? ["Deployment", "app"] : ["StatefulSet", name];
+    const workload = engine.manifests().find((each) => each.kind === kind && each.metadata.name === wanted);
     [container] = listAt(workload, "spec", "template", "spec", "initContainers");
   }
   return container;
