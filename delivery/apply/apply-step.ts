@@ -8,7 +8,7 @@ import { preserveIgnoredFields } from "../plan/ignored-fields.ts";
 import { ownMetadataPaths, type Rules } from "../plan/plan.ts";
 import { retry } from "../../internal/waiting/retry.ts";
 import { findLive } from "../inventory/live-state.ts";
-import { dropManagers, installers } from "../field-ownership/field-managers.ts";
+import { dropManagers, installers, renameManager } from "../field-ownership/field-managers.ts";
 import { formerSetManagers } from "../field-ownership/former-sets.ts";
 import { ConflictError } from "../api/send.ts";
 import { sendOver } from "../field-ownership/send-over.ts";
@@ -46,6 +46,8 @@ export async function applyStep(session: Session, step: Step, options: StepOptio
   }
   const current = await waitIfTerminating(session, step, options.briefTimeoutMs);
   const { live, after } = await sendStep(session, current, options.rules);
+  if (step.manager !== options.rules.manager)
+    await renameManager(session, after, step.manager, options.rules.manager);
   if (step.isAdopted && live !== undefined)
     await dropManagers(session, after, [...installers, ...formerSetManagers(live, options.rules.manager)]);
   await options.onApplied?.(wanted.key);
@@ -83,8 +85,8 @@ interface Sent {
  * An ignored field is sent with its live value as long as keelson is its only manager. If the value changes in the
  * meantime, the apply conflicts: the object is then read again, and the field is left to its new manager.
  */
-function sendStep(session: Session, step: Step, { manager, revertsEdits }: Rules): Promise<Sent> {
-  const { wanted, ignoredPaths, force } = step;
+function sendStep(session: Session, step: Step, { revertsEdits }: Rules): Promise<Sent> {
+  const { wanted, ignoredPaths, force, manager } = step;
   let { live } = step;
   let [isHeld, takesOver] = [false, false];
   return retry({

@@ -131,8 +131,9 @@ async function applyPlan(
     { ...decision, leftovers: rollout.leftovers },
     { ...context, ...owner },
   );
-  // Terminating objects stay in the inventory, so that the next run finds them.
-  const left = scopeOf(inventory, pruned.terminating.map(idOf));
+  // Objects that are terminating or move to another set stay in the inventory, so that the next run finds them.
+  const moving = decision.leftovers.flatMap(({ object, movesTo }) => (movesTo === undefined ? [] : [object]));
+  const left = scopeOf(inventory, [...pruned.terminating, ...moving].map(idOf));
   await writeParent(session, owner, {
     record: {
       ...mergeRecords({ ...scope, release: release.digest }, left),

@@ -2,7 +2,7 @@ import { KeelsonError } from "../../internal/errors.ts";
 import { hasStatus } from "../../internal/kube/errors.ts";
 import { type KubeObject, nameOf } from "../../internal/kube/model/object.ts";
 import { parallel } from "../../internal/waiting/parallel.ts";
-import { partOfLabel, setId } from "../inventory/apply-set.ts";
+import { partOfLabel, setId, updateManager } from "../inventory/apply-set.ts";
 import { digestAnnotation } from "../inventory/digest.ts";
 import { waitForDeletion, findSameObject } from "../health/wait-for-deletion.ts";
 import { isKept } from "../../internal/kube/model/retention.ts";
@@ -11,6 +11,7 @@ import type { Leftover } from "./leftovers.ts";
 import { describeCommand, keyOf } from "../../internal/kube/model/object-id.ts";
 import { finalizersOf } from "../../internal/kube/model/order-operators.ts";
 import { deletionOrder } from "../../internal/kube/model/order.ts";
+import { isLeaving, leaving } from "../inventory/siblings.ts";
 import type { SetOwner } from "../inventory/parent.ts";
 import { retryOnConflict } from "../api/retry-on-conflict.ts";
 import { type Action, type Session, signalOf } from "../api/session.ts";
@@ -28,7 +29,7 @@ export interface Pruned {
 
 /**
  * Deletes members of a set, dependents first, and waits until they are gone. A member that stays in the cluster is
- * detached from the set, with a warning if it holds anything.
+ * detached from the set, with a warning if it is retained or holds anything.
  * An object is deleted only if it is still the one that was read, and still a member.
  *
  * @throws KubeError if the API server rejects a request; KeelsonError KEELSON_TIMEOUT rather than delete the operator of
@@ -40,6 +41,9 @@ export async function prune(
   options: PruneOptions,
 ): Promise<Pruned> {
   const staying = new Set(leftovers.flatMap(({ object, stays }) => (stays ? [object] : [])));
+  const moving = new Set(leftovers.flatMap(({ object, movesTo }) => (movesTo === undefined ? [] : [object])));
+  const stepFor = (member: KubeObject): typeof pruneOne =>
+    moving.has(member) ? markAsLeaving : staying.has(member) ? detach : pruneOne;
   for (const leftover of leftovers) warnIfLeftBehind(session, leftover);
   const objects: { object: string; action: Action }[] = [];
   const terminating: KubeObject[] = [];
@@ -57,10 +61,7 @@ export async function prune(
         limit: session.limit,
         ...signalOf(session),
       },
-      async (member) => ({
-        member,
-        action: await (staying.has(member) ? detach : pruneOne)(session, member, options),
-      }),
+      async (member) => ({ member, action: await stepFor(member)(session, member, options) }),
     );
     for (const { member, action } of results) {
       objects.push({ object: keyOf(member), action });
@@ -71,9 +72,8 @@ export async function prune(
   return { objects, terminating };
 }
 
-function warnIfLeftBehind({ emit }: Session, { object, stays, losses = [] }: Leftover): void {
-  const mayHoldData = isKept(object) && ["Namespace", "PersistentVolumeClaim"].includes(object.kind);
-  if (!stays || (losses.length === 0 && !mayHoldData)) return;
+function warnIfLeftBehind({ emit }: Session, { object, stays, movesTo, losses = [] }: Leftover): void {
+  if (!stays || movesTo !== undefined || (losses.length === 0 && !isKept(object))) return;
   const why = losses.length > 0 ? whyKept(losses) : "stays in the cluster, because it is retained";
   emit({ type: "warning", object: keyOf(object), message: `it ${why}` });
 }
@@ -116,6 +116,19 @@ export async function deleteObject({ api, paths, signal }: Session, object: Kube
     propagationPolicy: "Background",
     preconditions: { uid, resourceVersion },
   });
+}
+
+/** Takes a member out of the set's release, unless the set that it moves to has already applied it. */
+async function markAsLeaving(session: Session, member: KubeObject, { inventory }: SetOwner): Promise<Action> {
+  await retryOnConflict(session, `hand over ${nameOf(member)}`, async () => {
+    const live = await findSameObject(session, member);
+    if (live?.metadata.labels?.[partOfLabel] !== setId(inventory) || isLeaving(live)) return;
+    const { resourceVersion } = live.metadata;
+    const metadata = { resourceVersion, annotations: { [digestAnnotation]: leaving } };
+    const kind = await session.paths.resourceOf(live, session.signal);
+    await session.api.patch(kind, live.metadata, { metadata }, { fieldManager: updateManager });
+  });
+  return "kept";
 }
 
 /** Removes the set's label and the digest annotation from an object that stays in the cluster. */

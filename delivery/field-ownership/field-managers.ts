@@ -25,12 +25,30 @@ export async function dropManagers(
   const isDropped = ({ manager, subresource = "" }: ManagedFields): boolean =>
     subresource === ofSubresource && names.includes(manager);
   if (!(object.metadata.managedFields ?? []).some(isDropped)) return;
+  await editManagers(session, object, (entries) => entries.filter((each) => !isDropped(each)));
+}
+
+/** Gives the fields that one manager has applied to another one, without changing any value. */
+export function renameManager(session: Session, object: KubeObject, from: string, to: string): Promise<void> {
+  const isRenamed = ({ manager, operation }: ManagedFields): boolean =>
+    manager === from && operation === "Apply";
+  return editManagers(session, object, (entries) =>
+    entries.map((each) => (isRenamed(each) ? { ...each, manager: to } : each)),
+  );
+}
+
+/** Replaces the `managedFields` of an object, if it still exists. */
+export async function editManagers(
+  session: Session,
+  object: KubeObject,
+  edit: (entries: readonly ManagedFields[]) => readonly ManagedFields[],
+): Promise<void> {
   await retryOnConflict(session, `take over the fields of ${nameOf(object)}`, async () => {
     const live = await findSameObject(session, object);
     if (live === undefined) return;
     const { resourceVersion, managedFields = [] } = live.metadata;
     await session.api.patch(await session.paths.resourceOf(live, session.signal), live.metadata, {
-      metadata: { resourceVersion, managedFields: managedFields.filter((each) => !isDropped(each)) },
+      metadata: { resourceVersion, managedFields: edit(managedFields) },
     });
   });
 }

@@ -1,4 +1,5 @@
 import type { KubeObject } from "../../internal/kube/model/object.ts";
+import { isAppliedBy } from "../inventory/membership.ts";
 
 /** The form of `defaultManager`. */
 const setManager = /^keelson\/[^/]+\/[^/]+$/u;
@@ -10,4 +11,13 @@ const setManager = /^keelson\/[^/]+\/[^/]+$/u;
 export function formerSetManagers({ metadata }: KubeObject, manager: string): readonly string[] {
   const managers = (metadata.managedFields ?? []).map((each) => each.manager);
   return managers.filter((other) => other !== manager && setManager.test(other));
+}
+
+/**
+ * The manager as which a set applies one of its objects. One that comes from another set is first applied as that set,
+ * because only the manager of a field can remove it.
+ */
+export function applierOf(live: KubeObject, manager: string): string {
+  const appliers = [manager, ...formerSetManagers(live, manager)];
+  return appliers.find((each) => isAppliedBy(live, new Set([each]))) ?? manager;
 }

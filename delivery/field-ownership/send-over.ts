@@ -12,10 +12,10 @@ import {
   sendObject,
   type SendOptions,
 } from "../api/send.ts";
+import { updateManager } from "../inventory/apply-set.ts";
 import type { Session } from "../api/session.ts";
 import { findSameObject } from "../health/wait-for-deletion.ts";
 
-const updateManager = "keelson-update";
 /** These own fields of a set's object only if an older keelson adopted it, or if a run was interrupted. */
 const formerManagers = ["helm", updateManager];
 const strategies = ["spec.strategy.rollingUpdate", "spec.updateStrategy.rollingUpdate"];

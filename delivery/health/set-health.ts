@@ -2,6 +2,7 @@ import type { KubeObject } from "../../internal/kube/model/object.ts";
 import { compareStrings } from "../../internal/validation/stable-json.ts";
 import type { SetRecord } from "../inventory/apply-set.ts";
 import { appliedDigest, releaseDigest } from "../inventory/digest.ts";
+import { isLeaving } from "../inventory/siblings.ts";
 import { valueAt } from "../../internal/kube/model/fields.ts";
 import type { Service } from "../../internal/kube/model/kinds.ts";
 import { isLoadBalancerService, loadBalancerAddressOf } from "./load-balancer.ts";
@@ -29,6 +30,8 @@ export interface SetHealth {
   /** Why the set is not healthy. */
   readonly reasons: readonly string[];
   readonly objects: readonly ObjectHealth[];
+  /** The members that wait for another set to apply them. They do not count. @default - none */
+  readonly leaving?: readonly string[];
 }
 
 /**
@@ -46,7 +49,10 @@ export function evaluateSetHealth(
   const hasOldHooks = members.some(isHook) && releaseDigest(members.map(appliedDigest)) === wantedRelease;
   const isExpiring = (member: KubeObject): boolean =>
     member.metadata.deletionTimestamp !== undefined && finishedJobs.has(keyOf(member));
-  const counted = members.filter((member) => (hasOldHooks || !isHook(member)) && !isExpiring(member));
+  const leaving = members.filter(isLeaving).map(keyOf);
+  const counted = members.filter(
+    (member) => (hasOldHooks || !isHook(member)) && !isExpiring(member) && !isLeaving(member),
+  );
   const present = new Set(counted.map(keyOf));
   const expired = [...finishedJobs].flatMap(([key, { digest }]) => (present.has(key) ? [] : [digest]));
   const release = releaseDigest([...counted.map(appliedDigest), ...expired]);
@@ -54,7 +60,11 @@ export function evaluateSetHealth(
     ...(members.length + expired.length === 0 ? ["the app has no objects in the cluster"] : []),
     ...(release === wantedRelease ? [] : ["some objects are missing or belong to another release"]),
   ];
-  return { ...evaluateObjects(counted, statusOfLive, problems), release };
+  return {
+    ...evaluateObjects(counted, statusOfLive, problems),
+    release,
+    ...(leaving.length > 0 && { leaving }),
+  };
 }
 
 /** The health of some live objects. `problems` are further reasons why they are not healthy. */

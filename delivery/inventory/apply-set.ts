@@ -73,6 +73,9 @@ export function defaultManager({ namespace, name }: Inventory): string {
   return `keelson/${namespace}/${name}`.slice(0, 128);
 }
 
+/** The field manager of keelson's writes that are no apply. A set's apply may overwrite its fields. */
+export const updateManager = "keelson-update";
+
 /** Metadata that is written to the parent together with the record. */
 export interface ParentWrite {
   /** For optimistic locking: the API server rejects the write if another run has changed the parent. */

@@ -1,4 +1,3 @@
-import { isDeepStrictEqual } from "node:util";
 import { KeelsonError } from "../../internal/errors.ts";
 import { hasStatus } from "../../internal/kube/errors.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
@@ -62,7 +61,8 @@ function hasRecord(
   parent: KubeObject | undefined,
   { record }: ParentUpdate,
 ): parent is KubeObject {
-  if (stack !== undefined && !isDeepStrictEqual(recordedOwner(parent), stack)) return false;
+  const recorded = recordedOwner(parent);
+  if (stack !== undefined && (recorded?.stack !== stack.stack || recorded.id !== stack.id)) return false;
   return parent !== undefined && isSameRecord(readParent(inventory, parent), record);
 }
 

@@ -6,11 +6,16 @@ const idAnnotation = "keelson.dev/owner-id";
 
 /** The stack that an app belongs to. Both its inventory and the stack's state record it. */
 export interface StackOwner {
-  /** The project and stack, such as `shop/prod`. A stack that has lost its state is recognized by this. */
+  /** The project and stack, such as `shop/prod`. */
   readonly stack: string;
   /** A random ID. A stack that was renamed, or to which the state was moved, is recognized by this. */
   readonly id: string;
+  /** Whether an inventory with the same `stack` and another `id` has another owner. @default false */
+  readonly needsSameId?: boolean;
 }
+
+/** Set to "true" to take over the apps of a stack with the same name, whose state was lost. */
+export const takeOverVariable = "KEELSON_TAKE_OVER";
 
 /** The owner that an inventory records, if any. */
 export function recordedOwner(parent: KubeObject | undefined): StackOwner | undefined {
@@ -26,8 +31,9 @@ export function ownerAnnotations(owner: StackOwner | undefined): Readonly<Record
 /** The name of the stack that owns an inventory, if that is not `own`. */
 export function otherOwner(parent: KubeObject | undefined, own: StackOwner): string | undefined {
   const found = recordedOwner(parent);
-  const isOwn = found?.stack === own.stack || (own.id !== "" && found?.id === own.id);
-  return isOwn ? undefined : found?.stack;
+  if (found === undefined || (own.id !== "" && found.id === own.id)) return undefined;
+  // Users name the owner of an app that has none with kubectl, which leaves the ID empty.
+  return found.stack === own.stack && (own.needsSameId !== true || found.id === "") ? undefined : found.stack;
 }
 
 /**
@@ -41,13 +47,24 @@ export function assertOwner(
   own: StackOwner | undefined,
 ): void {
   const other = own && otherOwner(parent, own);
-  if (parent === undefined || other === undefined) return;
+  if (parent === undefined || own === undefined || other === undefined) return;
   const { name, namespace = "" } = parent.metadata;
+  const takeOver =
+    other === own.stack
+      ? `If this stack has lost its state, take its apps over with \`${takeOverVariable}=true pulumi up\``
+      : `To take the app over, run \`kubectl annotate secret ${name} --namespace ${namespace} ${stackAnnotation}-\`, then \`pulumi up\``;
   throw new KeelsonError(
     "KEELSON_APP_OWNED",
-    `Cannot change app "${namespace}/${name}" on cluster "${cluster}": it belongs to stack "${other}"`,
+    `Cannot change app "${namespace}/${name}" on cluster "${cluster}": ${belongsToOther(other, own)}`,
     {
-      fix: `Check that the kubeconfig is that of this stack's cluster, or use another namespace. To take the app over, run \`kubectl annotate secret ${name} --namespace ${namespace} ${stackAnnotation}-\`, then \`pulumi up\``,
+      fix: `Check that the kubeconfig is that of this stack's cluster, or use another namespace. ${takeOver}`,
     },
   );
+}
+
+/** Says whose an app is, for messages. `other` comes from `otherOwner`. */
+export function belongsToOther(other: string, own: StackOwner): string {
+  return other === own.stack
+    ? `it belongs to another stack that is also named "${other}"`
+    : `it belongs to stack "${other}"`;
 }

@@ -15,6 +15,9 @@ import { isObjectUpToDate } from "./up-to-date.ts";
 import { isAppliedBy, isMember } from "../inventory/membership.ts";
 import type { Release, DesiredObject } from "../inventory/desired.ts";
 import type { StackOwner } from "../inventory/stack-owner.ts";
+import { declaredBy, findHolders, type Sibling } from "../inventory/siblings.ts";
+import { applierOf } from "../field-ownership/former-sets.ts";
+import { giverOf, type SiblingFacts, whyNotGiven } from "./handover-plan.ts";
 import type { Step } from "./step.ts";
 import {
   isStartedByAutoscaling,
@@ -52,6 +55,7 @@ export interface Rules {
   readonly ignore: readonly IgnoredField[];
   readonly allowRemoval: boolean;
   readonly skipDeleteHooks: boolean | readonly string[];
+  readonly siblings: readonly Sibling[];
 }
 
 export interface Plan {
@@ -74,10 +78,12 @@ export const ownMetadataPaths: readonly (readonly string[])[] = [
 export async function planApply(session: Session, input: PlanInput): Promise<Plan> {
   const { release, seen, rules } = input;
   const wantedObjects = [...release.objects, ...release.hooks].map(({ object }) => object);
-  const unwanted = leftoversOf([...seen.members.values()], wantedObjects, rules.inventory);
+  const declared = declaredBy(rules.siblings);
+  const unwanted = leftoversOf([...seen.members.values()], wantedObjects, rules.inventory, declared);
   const leftovers = await guardLeftovers(session, unwanted);
   const dropped = leftovers.flatMap(({ object, stays }) => (stays ? [] : [object]));
-  const facts = { ...input, dropped, autoscalers: wantedObjects.filter(isAutoscaler) };
+  const holders = await findHolders(session, [...seen.others.values()], rules.siblings);
+  const facts = { ...input, dropped, declared, holders, autoscalers: wantedObjects.filter(isAutoscaler) };
   const planned = await parallel(
     release.objects,
     {
@@ -105,7 +111,7 @@ export interface PlanInput {
   readonly previous: Release | undefined;
 }
 
-interface Facts extends PlanInput {
+interface Facts extends PlanInput, SiblingFacts {
   /** The members that the release deletes. */
   readonly dropped: readonly KubeObject[];
   /** The autoscalers of the release. */
@@ -122,20 +128,23 @@ function stepFor(declared: DesiredObject, facts: Facts): Step {
   const wanted = { ...declared, object: withInitialReplicas(declared.object, autoscalers) };
   const live = seen.others.get(wanted.key) ?? seen.members.get(wanted.key);
   const isOurs = live !== undefined && belongsTo(live, rules);
+  const comesFrom = live === undefined || isOurs ? undefined : giverOf(live, facts)?.name;
+  const isAdopted = live !== undefined && !isOurs && comesFrom === undefined;
   // If this manifest was already applied, any difference is drift.
   const isApplied = isOurs && appliedDigest(live) === wanted.digest;
-  const isTakenOver = live !== undefined && !isOurs && rules.adopt === "always";
+  const manager = live === undefined || isAdopted ? rules.manager : applierOf(live, rules.manager);
   const ignoredPaths = [
-    ...new Set([...ignoredIn(wanted.object, rules.ignore), ...scaledPaths(wanted, live, facts)]),
+    ...new Set([...ignoredIn(wanted.object, rules.ignore), ...scaledPaths({ wanted, live, manager }, facts)]),
   ];
-  const { manager } = rules;
   const sent = preserveIgnoredFields(wanted.object, live, { paths: ignoredPaths, manager });
   return {
     wanted,
     live,
-    isUpToDate: isApplied && isObjectUpToDate(live, sent, manager),
-    force: rules.force || (isApplied && rules.drift === "correct") || isTakenOver,
-    isAdopted: live !== undefined && !isOurs,
+    manager,
+    ...(comesFrom !== undefined && { comesFrom }),
+    isUpToDate: isApplied && isObjectUpToDate(live, sent, rules.manager),
+    force: rules.force || (isApplied && rules.drift === "correct") || (isAdopted && rules.adopt === "always"),
+    isAdopted,
     ignoredPaths,
     deleteFirst: autoscalersOf(wanted.object, dropped),
     drift: undefined,
@@ -143,29 +152,27 @@ function stepFor(declared: DesiredObject, facts: Facts): Step {
 }
 
 function scaledPaths(
-  { object }: DesiredObject,
-  live: KubeObject | undefined,
-  { seen, autoscalers, rules }: Facts,
+  { wanted: { object }, live, manager }: Pick<Step, "wanted" | "live" | "manager">,
+  { seen, autoscalers }: Facts,
 ): readonly string[] {
   const exists = (scaler: KubeObject): boolean =>
     !autoscalers.includes(scaler) || seen.members.has(keyOf(scaler)) || seen.others.has(keyOf(scaler));
   // Many charts declare replicas beside an autoscaler, and would undo its work with each release.
   const scalers = autoscalersOf(object, seen.autoscalers);
   const isScaled = scalers.length > 0 && !isStartedByAutoscaling(live, scalers.some(exists));
-  return isScaled || dropsReplicas(object, live, rules.manager) ? [replicasField] : [];
+  return isScaled || dropsReplicas(object, live, manager) ? [replicasField] : [];
 }
 
 async function planStep(session: Session, step: Step, facts: Facts): Promise<PlannedStep> {
-  const { wanted, live } = step;
-  const { rules } = facts;
-  const isOwn = live === undefined || belongsTo(live, rules);
-  if (isOwn && isJob(wanted.object)) {
-    const job = await planJob(session, step, { ...facts, manager: rules.manager });
+  const { wanted, live, manager } = step;
+  if (step.isAdopted) return planAdoption(session, step, facts);
+  if (isJob(wanted.object)) {
+    const job = await planJob(session, step, { ...facts, manager });
     // A Job that has expired, that is replaced, or whose TTL a failed run has withheld has not drifted.
     const isDecided = job.live === undefined ? job.isUpToDate || live !== undefined : lacksExpiry(job);
     return isDecided ? { step: job } : planObject(session, job, facts);
   }
-  const problem = isOwn ? await forbiddenChange(session, step, rules.manager) : undefined;
+  const problem = await forbiddenChange(session, step, manager);
   return problem === undefined ? planObject(session, step, facts) : { step, problem };
 }
 
@@ -176,10 +183,9 @@ async function planObject(session: Session, step: Step, input: PlanInput): Promi
     const isMissing = seen.record.release === release.digest;
     return isMissing ? planDrift(step, rules, [{ path: "", after: "the object itself" }]) : { step };
   }
-  if (step.isUpToDate) return { step };
-  if (!belongsTo(live, rules)) return planAdoption(session, step, rules);
+  if (step.isUpToDate || step.comesFrom !== undefined) return { step };
   if (rules.drift === "correct" || appliedDigest(live) !== wanted.digest) return { step };
-  return planDrift(step, rules, await wouldChange(session, step, rules));
+  return planDrift(step, rules, await wouldChange(session, step));
 }
 
 function planDrift(step: Step, { drift }: Rules, changes: readonly FieldChange[]): PlannedStep {
@@ -191,8 +197,9 @@ function planDrift(step: Step, { drift }: Rules, changes: readonly FieldChange[]
   return { step, problem: { code: "KEELSON_DRIFT", where: step.wanted.key, message } };
 }
 
-async function planAdoption(session: Session, step: Step, rules: Rules): Promise<PlannedStep> {
+async function planAdoption(session: Session, step: Step, facts: Facts): Promise<PlannedStep> {
   const { wanted, live } = step;
+  const { rules } = facts;
   const other = live?.metadata.labels?.[partOfLabel];
   const foreign = (message: string, fix?: string): PlannedStep => ({
     step,
@@ -206,13 +213,12 @@ async function planAdoption(session: Session, step: Step, rules: Rules): Promise
   if (rules.adopt === "always") return { step };
   if (other === setId(rules.inventory)) return foreign("it was created by a controller, which manages it");
   if (other !== undefined) {
-    const fix =
-      'If you renamed the Workload, add its former name to the resource option aliases. If you moved the object, or an update has already run with the new name, set adopt: "always" for one run. Otherwise give the object another name';
-    return foreign(`it belongs to another app (ApplySet "${other}")`, fix);
+    const { message, fix } = whyNotGiven(wanted.key, other, facts);
+    return foreign(message, fix);
   }
   if (rules.adopt === "never")
     return foreign('it already exists, was not applied by this app, and adopt is "never"');
-  const changes = await wouldChange(session, step, rules, addedChartMarks(wanted.object, live));
+  const changes = await wouldChange(session, step, addedChartMarks(wanted.object, live));
   if (changes.length === 0) return { step };
   const fields = changes.map(({ path }) => path).join(", ");
   return foreign(
@@ -224,8 +230,7 @@ async function planAdoption(session: Session, step: Step, rules: Rules): Promise
 /** What applying would change in a live object, apart from keelson's own label and annotation, and from `ignore`. */
 async function wouldChange(
   session: Session,
-  { wanted, live, ignoredPaths }: Step,
-  { manager }: Rules,
+  { wanted, live, ignoredPaths, manager }: Step,
   ignore: typeof ownMetadataPaths = [],
 ): Promise<readonly FieldChange[]> {
   const sent = preserveIgnoredFields(wanted.object, live, { paths: ignoredPaths, manager });

@@ -10,6 +10,8 @@ import { planRestrictions, type Restriction } from "./restriction-plan.ts";
 import { planUninstalls, type UninstallOptions, type UninstallPlan } from "./uninstall-plan.ts";
 import { type Release, resolveRelease } from "../inventory/desired.ts";
 import { assertOwner, type StackOwner } from "../inventory/stack-owner.ts";
+import type { Sibling } from "../inventory/siblings.ts";
+import { keyOf } from "../../internal/kube/model/object-id.ts";
 import { isJob } from "../../internal/kube/model/job.ts";
 
 /** Controls how an app's objects are applied. */
@@ -36,6 +38,8 @@ export interface DeliveryRules extends Pick<UninstallOptions, "deployed"> {
   readonly allowRemoval?: boolean;
   /** Prunes all Helm releases, or those with these names, without running their delete hooks. @default false */
   readonly skipDeleteHooks?: boolean | readonly string[];
+  /** The owner's other sets on the cluster. An object that moves between them is handed over. @default [] */
+  readonly siblings?: readonly Sibling[];
   /**
    * The objects of the last release. Older versions of keelson did not record which Jobs have run, so without them, a Job
    * that has expired runs again in the first release that changes.
@@ -58,7 +62,7 @@ export function rulesOf(options: DeliveryRules): Rules {
   const { inventory, adopt = "ifNoDiff", drift = "correct", force = false, ignore = [] } = options;
   const { fieldManager, namespace = inventory.namespace, allowRemoval = false } = options;
   const manager = fieldManager ?? defaultManager(inventory);
-  const { skipDeleteHooks = false, owner } = options;
+  const { skipDeleteHooks = false, owner, siblings = [] } = options;
   const revertsEdits = options.drift === "correct";
   return {
     inventory,
@@ -72,6 +76,7 @@ export function rulesOf(options: DeliveryRules): Rules {
     ignore,
     allowRemoval,
     skipDeleteHooks,
+    siblings,
   };
 }
 
@@ -93,11 +98,13 @@ export async function prepareApply(
   const plan = await planApply(session, { release, previous, seen, rules });
   const hooks = await planHooks(session, { release, seen, inventory: rules.inventory });
   const wanted = [...release.objects, ...release.hooks].map(({ object }) => object);
+  const moving = new Set(plan.leftovers.flatMap(({ object, movesTo }) => (movesTo ? [keyOf(object)] : [])));
   const uninstalls = await planUninstalls(session, {
     ...rules,
     deployed,
     seen,
     leftovers: plan.leftovers,
+    isTakenOver: (object) => moving.has(keyOf(object)),
     wanted,
   });
   if (uninstalls.problems.length > 0)

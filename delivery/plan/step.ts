@@ -6,6 +6,10 @@ import type { FieldChange } from "../diff.ts";
 export interface Step {
   readonly wanted: DesiredObject;
   readonly live: KubeObject | undefined;
+  /** The field manager to apply it as. It is another set's if the object comes from that set. */
+  readonly manager: string;
+  /** The Workload that hands the object over. @default - none */
+  readonly comesFrom?: string;
   /** Whether to force conflicts with other field managers. */
   readonly force: boolean;
   /** Whether the object exists, but is not in the set yet. */

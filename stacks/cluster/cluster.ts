@@ -56,3 +56,8 @@ export interface Cluster {
    */
   readonly digestKey: pulumi.Output<string>;
 }
+
+/** Whether this stack creates and destroys a cluster. */
+export function createsCluster({ deletedWith, destroyedWith }: Cluster): boolean {
+  return (deletedWith ?? destroyedWith) !== undefined;
+}

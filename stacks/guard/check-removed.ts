@@ -3,6 +3,7 @@ import { findLossesOf } from "../../delivery/deletion/data-loss.ts";
 import { lossProblems } from "../../delivery/deletion/describe-losses.ts";
 import type { Problem } from "../../internal/errors.ts";
 import { parallel } from "../../internal/waiting/parallel.ts";
+import { createsCluster } from "../cluster/cluster.ts";
 import { redeclareToAllowRemoval } from "../provider/core/consent.ts";
 import { afterProgram } from "../pulumi-internals/after-program.ts";
 import { promiseOf } from "../pulumi-internals/promise-of.ts";
@@ -68,9 +69,7 @@ async function checkRemoved(
  */
 async function checkDestroyed(run: ProgramRun, app: StoredApp): Promise<readonly Problem[]> {
   const known = new Set((await run.stored).map(({ cluster }) => cluster));
-  const added = run.declared.find(
-    ({ cluster }) => !known.has(cluster.name) && (cluster.deletedWith ?? cluster.destroyedWith) !== undefined,
-  );
+  const added = run.declared.find(({ cluster }) => !known.has(cluster.name) && createsCluster(cluster));
   if (added === undefined || app.allowRemoval) return [];
   const fix =
     `Cluster "${app.cluster}" would be destroyed and "${added.cluster.name}" created empty. If you renamed it, restore its name. ` +

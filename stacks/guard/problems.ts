@@ -77,6 +77,16 @@ export function stillDeclared(key: string, by: DeclaredApp, command: string): Pr
   };
 }
 
+/** An object that a set would take with it before the set that declares it now has applied it. */
+export function notHandedOver(key: string, from: StoredApp, to: DeclaredApp): Problem {
+  return {
+    code,
+    where: key,
+    message: `this object has moved to workload "${to.workload}", which has not applied it yet`,
+    fix: `Deploy workload "${to.workload}" first. Remove workload "${from.workload}", or change its namespace, in a later run`,
+  };
+}
+
 /** @throws ProblemsError if there are any */
 export function throwIfProblems(what: string, problems: readonly Problem[]): void {
   if (problems.length > 0) throw new ProblemsError(what, problems);

@@ -33,6 +33,8 @@ export interface AppDeclaration {
   readonly complete?: Promise<void>;
   readonly allowRemoval: boolean;
   readonly engine: GuardedEngine;
+  /** Whether a lock file decides which release it runs. @default false */
+  readonly isLocked?: boolean;
   /** Set if the app is declared again once its charts have read the cluster. @default - this declaration is final */
   readonly provisional?: {
     /** The charts that cannot be rendered until then, so that `objects` lacks theirs. */
@@ -59,6 +61,8 @@ export class ProgramRun {
   }));
   readonly stored: Promise<readonly StoredApp[]> = this.#state.then(({ apps }) => apps);
   readonly declared: DeclaredApp[] = [];
+  /** The apps that the program renders for a cluster, but that their lock file does not list there yet. */
+  readonly unreleased: DeclaredApp[] = [];
   /** The hosted clusters that the program declares, by name. */
   readonly hosted = new Map<string, Hosting>();
   /** Stored apps that match a declared app, whose check covers the objects that they lose. */
@@ -79,13 +83,17 @@ export class ProgramRun {
   }
 
   declare(declaration: AppDeclaration): DeclaredApp {
-    const wanted = new Map(declaration.objects.flatMap((each) => keysOf(each).map((key) => [key, each])));
-    const app = { ...declaration, label: `${declaration.cluster.name}/${declaration.workload}`, wanted };
+    const app = declaredApp(declaration);
     const former = this.declaredAs(app.label).find((each) => each.provisional && each.parent === app.parent);
     if (former === undefined) this.declared.push(app);
     else this.declared[this.declared.indexOf(former)] = app;
     this.#byLabel.set(app.label, [...this.declaredAs(app.label).filter((each) => each !== former), app]);
     return app;
+  }
+
+  /** Notes an app that gets no resources in this run, so that no other app deletes the objects that move to it. */
+  declareUnreleased(declaration: AppDeclaration): void {
+    this.unreleased.push(declaredApp(declaration));
   }
 
   /** The names of the state's hosted clusters that the program has not declared. */
@@ -102,6 +110,11 @@ export class ProgramRun {
     this.#storedByLabel ??= this.stored.then((apps) => Map.groupBy(apps, (app) => app.label));
     return (await this.#storedByLabel).get(label) ?? [];
   }
+}
+
+function declaredApp(declaration: AppDeclaration): DeclaredApp {
+  const wanted = new Map(declaration.objects.flatMap((each) => keysOf(each).map((key) => [key, each])));
+  return { ...declaration, label: `${declaration.cluster.name}/${declaration.workload}`, wanted };
 }
 
 /** A chart gives its namespace to cluster-scoped objects too, and only the cluster knows which those are. */

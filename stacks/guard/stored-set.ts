@@ -1,7 +1,8 @@
+import * as pulumi from "@pulumi/pulumi";
 import type { Session } from "../../delivery/api/session.ts";
 import { planRemoval } from "../../delivery/apply/remove.ts";
-import type { IsLeaving } from "../../delivery/deletion/data-loss.ts";
 import { describeDeleted, describeKept } from "../../delivery/deletion/describe-losses.ts";
+import { isHook } from "../../delivery/hooks.ts";
 import { readParentOf, readSet } from "../../delivery/inventory/live-state.ts";
 import type { UninstallPlan } from "../../delivery/plan/uninstall-plan.ts";
 import type { RecordedAccess } from "../../fleet/store/stack-records.ts";
@@ -23,7 +24,7 @@ import {
   wrongCluster,
 } from "./access.ts";
 import { movedReleases } from "./moved-charts.ts";
-import { stateDeleteAppCommand, stillDeclared } from "./problems.ts";
+import { notHandedOver, stateDeleteAppCommand, stillDeclared } from "./problems.ts";
 import type { DeclaredApp } from "./program-run.ts";
 import { deletedByOwnApp, type Removal, type StoredChecks, type UidOf, warn } from "./removals.ts";
 import type { StoredApp } from "./stored-apps.ts";
@@ -38,18 +39,25 @@ export const storedSet: StoredChecks = {
   // The state may also have objects from before the set, which Pulumi deletes too.
   checkRemoved: async (removal) => [
     ...(await storedObjects.checkRemoved(removal)),
-    ...(await checkSet(removal)),
+    // The update checks this after the other sets have been applied, so what they declare has left this one by then.
+    ...(await checkSet(removal, { isBeforeHandover: pulumi.runtime.isDryRun() })),
   ],
   checkMovedAway: (removal, namespace) =>
-    checkSet({ ...removal, allowRemoval: removal.app.allowRemoval }, namespace),
+    checkSet({ ...removal, allowRemoval: removal.app.allowRemoval }, { namespace }),
 };
 
-/**
- * Warns about the data that removing a set deletes or keeps, and returns problems for members that another engine
- * needs.
- */
-async function checkSet(removal: Removal, namespace?: string): Promise<readonly Problem[]> {
-  const { app, neighbours, allowRemoval } = removal;
+interface SetCheck {
+  readonly namespace?: string | undefined;
+  /** Whether the other sets have yet to take the members that they declare. @default false */
+  readonly isBeforeHandover?: boolean;
+}
+
+/** Warns about the data that removing a set deletes or keeps, and returns problems for members that another app declares. */
+async function checkSet(
+  removal: Removal,
+  { namespace, isBeforeHandover }: SetCheck,
+): Promise<readonly Problem[]> {
+  const { run, app, neighbours, allowRemoval } = removal;
   const access = await removal.access();
   if (access === undefined) return [];
   const wantedBy = (key: string): readonly DeclaredApp[] =>
@@ -59,7 +67,8 @@ async function checkSet(removal: Removal, namespace?: string): Promise<readonly 
     allowRemoval,
     skipDeleteHooks: await skippedHooksOf(removal),
     isLeaving: await deletedByOwnApp(removal),
-    isTakenOver: (member: Parameters<IsLeaving>[0]) =>
+    isTakenOver: (member: KubeObject) =>
+      (isBeforeHandover === true || isHook(member)) &&
       wantedBy(keyOf(member)).some(({ engine }) => engine.name === "set"),
   };
   // An unreachable cluster is left to the provider, which reports it and checks again before it deletes.
@@ -67,9 +76,14 @@ async function checkSet(removal: Removal, namespace?: string): Promise<readonly 
     (await withClusterSession(access, (session) =>
       planRemoval(session, inventoryOf(app, namespace), options),
     ).catch(ignoreGone)) ?? {};
+  const unreleased = run.unreleased.filter(({ cluster }) => cluster.name === app.cluster);
   const problems = leftovers.flatMap(({ object, stays }) => {
-    const [other] = stays ? [] : wantedBy(keyOf(object));
-    return other === undefined ? [] : [stillDeclared(keyOf(object), other, stateDeleteAppCommand(app))];
+    const key = keyOf(object);
+    const other = stays ? undefined : [...neighbours, ...unreleased].find(({ wanted }) => wanted.has(key));
+    if (other === undefined) return [];
+    return other.engine.name === "set"
+      ? [notHandedOver(key, app, other)]
+      : [stillDeclared(key, other, stateDeleteAppCommand(app))];
   });
   problems.push(...(uninstalls?.problems ?? []));
   const lines = leftovers.flatMap(({ stays, losses = [] }) =>

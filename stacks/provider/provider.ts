@@ -55,6 +55,7 @@ export class Provider {
   /** The results of the reads that the engine skipped. It does not store them, so they wait here for Update. */
   readonly #found = new Map<string, LiveState>();
   readonly #artifactProgress = { at: 0 };
+  #id: string | undefined;
   #pool: RunnerPool | undefined;
   readonly #inFlight = new InFlight();
   #leasesReleased = Promise.resolve();
@@ -72,7 +73,8 @@ export class Provider {
    * Applies the provider's configuration. `apiProxy` starts a proxy to a cluster's API that runs until the provider
    * exits.
    */
-  async configure(config: Value): Promise<void> {
+  async configure(config: Value, id?: string): Promise<void> {
+    this.#id = id;
     const text = unwrapSecret(isValueRecord(config) ? config["apiProxy"] : undefined);
     if (typeof text !== "string") return;
     const settings = JSON.parse(text) as ApiProxySettings;
@@ -324,6 +326,7 @@ export class Provider {
     this.#inFlight.begin();
     const context = {
       backend: world,
+      providerId: this.#id,
       engine,
       masker: this.#masker,
       pool: this.#openPool(),

@@ -1,6 +1,4 @@
-import { randomUUID } from "node:crypto";
 import { openSession, type Session } from "../../../delivery/api/session.ts";
-import type { StackOwner } from "../../../delivery/inventory/stack-owner.ts";
 import { isUnreachable } from "../../../delivery/api/unreachable.ts";
 import { KeelsonError } from "../../../internal/errors.ts";
 import { assertApiMachineRunning } from "../../state/absent-machines.ts";
@@ -13,12 +11,6 @@ import {
 import { withRemovalAdvice } from "../core/consent.ts";
 import { deleteUnlessGone } from "./gone-cluster.ts";
 import type { Call } from "../core/resource.ts";
-
-/** The stack of this run as an app's owner. An app that the state does not know gets a new ID. */
-export function ownerOf({ operation }: Call, { ownerId }: Partial<AppLocation>): StackOwner {
-  const { project = "", stack = "" } = operation.owner ?? {};
-  return { stack: `${project}/${stack}`, id: ownerId || randomUUID() };
-}
 
 /** Connects to a cluster for the duration of `work`. */
 export async function onCluster<Result>(

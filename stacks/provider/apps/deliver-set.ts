@@ -6,7 +6,8 @@ import { KeelsonError } from "../../../internal/errors.ts";
 import { pickDefined } from "../../../internal/validation/pick-defined.ts";
 import { findApp, type FoundApp, isRecordedCluster } from "../../state/app-location.ts";
 import { objectsOfSet } from "../../state/set-inputs.ts";
-import { onCluster, ownerOf } from "./app-cluster.ts";
+import { onCluster } from "./app-cluster.ts";
+import { deployingOwner, siblingsOf } from "./stack-owner.ts";
 import type { Call } from "../core/resource.ts";
 import { skippedDeleteHooks } from "../core/skipped-hooks.ts";
 import { unfinishedKey } from "../core/state.ts";
@@ -42,10 +43,10 @@ export async function deliver(
     progress.hasBegun ||= event.type === "begins";
     report(event);
   };
-  const owner = ownerOf(call, before);
   try {
     return await onCluster(call, access, async (session) => {
       const found = await findApp(session, inputs.inventory);
+      const owner = deployingOwner(call, before, found.parent);
       await checkDestination(call, session, { inputs, before, found, owner });
       const location = !call.operation.preview && { access, clusterUid: found.clusterUid, ownerId: owner.id };
       // A reserved set may be deleted by a rollback, so it must be new, and its cluster must grant access.
@@ -122,6 +123,7 @@ async function applyRelease(
     isRetry: isRetry(inputs, prior),
     ...pickDefined(inputs, ["adopt", "drift", "force", "ignore", "allowRemoval", "wait", "timeoutSeconds"]),
     inventory,
+    siblings: siblingsOf(call),
     skipDeleteHooks: skipped === true || [...skipped, ...movedReleases],
     signal: call.operation.signal,
   };

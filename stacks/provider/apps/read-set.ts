@@ -95,6 +95,8 @@ async function findRepair(
   const restore = "restore the changed or deleted objects of";
   const health = await delivery.readHealth(session.target, { ...options, release: version });
   if (health.release !== version) return restore;
+  // Only an update learns whether the program still declares them.
+  if (health.leaving !== undefined) return "finish moving objects out of";
   const failedJob = health.objects.find(
     ({ object, status }) => status === "Failed" && object.startsWith("batch/Job "),
   );

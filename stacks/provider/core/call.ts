@@ -36,6 +36,7 @@ function ownerOf(urn: string): { readonly owner: { readonly project: string; rea
 /** What all calls of one provider share. */
 export interface ProviderContext {
   readonly backend: ProviderBackend;
+  readonly providerId: Call["providerId"];
   readonly engine: EngineLog;
   readonly masker: Masker;
   readonly pool: RunnerPool;
@@ -106,6 +107,7 @@ export function openCall(
     mode,
     urn: target.urn,
     backend: context.backend,
+    providerId: context.providerId,
     declares: context.declares,
     currentAccess: (clusterId) => context.currentAccess.of(clusterId),
     usedArtifacts: () => bundles.used,

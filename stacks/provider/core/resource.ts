@@ -2,7 +2,7 @@ import type { Intent, Operation } from "../../../bootstrap/host/operation.ts";
 import type { ArtifactRecord } from "../../../internal/toolchain/bundle/bundle.ts";
 import type { Schema } from "../../../internal/validation/schema.ts";
 import type { Change } from "./changes.ts";
-import type { StoredFacts } from "./stack-facts.ts";
+import type { AppFacts, StoredFacts } from "./stack-facts.ts";
 import type { Value, ValueRecord } from "./values.ts";
 import type { ProviderBackend } from "./backend.ts";
 
@@ -16,6 +16,8 @@ export interface Call {
   /** For bootstrap: the runners, the signal, whether this is a preview, and where progress goes. */
   readonly operation: Operation;
   readonly backend: ProviderBackend;
+  /** The ID of this provider in the state. The preview of a new provider has a placeholder. @default - Pulumi sent none */
+  readonly providerId?: string | undefined;
   /** The credentials that this run's program has passed for a cluster, as JSON. They are newer than the stored ones. */
   readonly currentAccess: (clusterId: string) => string | undefined;
   /** The resource's previous state. If it is set during `create`, the resource is being replaced. */
@@ -24,11 +26,13 @@ export interface Call {
   readonly declared: unknown;
   /**
    * The state before this run, whatever flags the run has. It comes from the program, so `read` and `delete` cannot use
-   * it, and it has only the types that stack-facts.ts lists for this resource. Without it, both functions throw.
+   * it, and it has only the types that stack-facts.ts lists for this resource. Without it, `own` and `ofType` throw.
    */
   readonly stored: {
     readonly own: () => Stored<unknown> | undefined;
     readonly ofType: <Inputs>(type: string) => readonly Stored<Inputs>[];
+    /** Undefined if the program has nothing to tell. */
+    readonly app: () => AppFacts | undefined;
   };
   /**
    * The resources of a type that the engine has shown to the provider so far. With --target or --run-program, some are

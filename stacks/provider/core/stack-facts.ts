@@ -1,6 +1,7 @@
 // Which resources the engine reads or diffs depends on its flags, so the provider cannot learn the state from its calls.
 // The program reads the state instead, and adds what a resource's guards need to its inputs. Check removes that input
 // again, so Pulumi neither stores nor compares it.
+import type { Sibling } from "../../../delivery/inventory/siblings.ts";
 
 /** The input that holds a resource's `StackFacts`, as secret JSON. */
 export const factsKey = "stackFacts";
@@ -14,6 +15,16 @@ export interface StackFacts {
   readonly own?: StoredFacts;
   /** The resources of the types that it consults. */
   readonly others: readonly StoredFacts[];
+  /** Only an AppliedSet has this. */
+  readonly app?: AppFacts;
+}
+
+/** What the program knows about the surroundings of a set. */
+export interface AppFacts {
+  /** Whether this stack creates and destroys the set's cluster. */
+  readonly ownsCluster: boolean;
+  /** The stack's other sets on that cluster, each with the owner ID that the state has for it. */
+  readonly siblings: readonly (Omit<Sibling, "owner"> & { readonly ownerId: string })[];
 }
 
 /** One resource of the state. */

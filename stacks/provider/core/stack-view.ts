@@ -42,6 +42,7 @@ export class StackView {
         this.#factsOf(urn)
           .others.filter((each) => each.type === type && !this.#gone.has(each.urn))
           .map((each) => this.#withInputs(each) as Stored<Inputs>),
+      app: () => this.#facts.get(urn)?.app,
     };
   }
 

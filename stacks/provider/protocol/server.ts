@@ -79,7 +79,7 @@ function providerHandlers(provider: Provider, engine: EngineConnection): object 
     configure: unaryHandler<pb.ConfigureRequest>(async (request) => {
       const config = fromStruct(request.getArgs());
       configureStore(() => ({ storeKey: settingOf(config, "storeKey") }));
-      await provider.configure(config);
+      await provider.configure(config, request.getId() || undefined);
       const response = new messages.ConfigureResponse();
       response.setAcceptsecrets(true);
       response.setSupportspreview(true);

@@ -1,9 +1,10 @@
 import type { SetHealth } from "../../../delivery/index.ts";
-import { otherOwner } from "../../../delivery/inventory/stack-owner.ts";
+import { belongsToOther, otherOwner } from "../../../delivery/inventory/stack-owner.ts";
 import { referenceProblem } from "../../../delivery/store/open-store.ts";
 import { pickDefined } from "../../../internal/validation/pick-defined.ts";
 import { flag, list, number, oneOf, refine, text } from "../../../internal/validation/schema.ts";
-import { removeUnlessGone, onCluster, ownerOf } from "../apps/app-cluster.ts";
+import { removeUnlessGone, onCluster } from "../apps/app-cluster.ts";
+import { storedOwner } from "../apps/stack-owner.ts";
 import { isDrivenByFleet } from "../backend/watched-clusters.ts";
 import type { Call, Resource } from "../core/resource.ts";
 import { dnsLabel, nonEmptyText, resourceInputs } from "../core/schemas.ts";
@@ -122,12 +123,12 @@ async function removeSet(call: Call, prior: PriorSet): Promise<void> {
   const { delivery } = call.backend;
   const { signal } = call.operation;
   const { access, parent, isReplaced } = await locateSet(call, prior);
-  const owner = ownerOf(call, outputs);
+  const owner = storedOwner(call, outputs, parent);
   const other = otherOwner(parent, owner);
   if (isReplaced || (other !== undefined && inputs.access !== undefined)) {
     const why = isReplaced
       ? "the cluster was replaced since the app was deployed"
-      : `it belongs to stack "${other ?? ""}"`;
+      : belongsToOther(other ?? "", owner);
     call.warn(
       `App "${inventory.namespace}/${inventory.name}" is dropped from the state, and nothing is deleted on cluster "${cluster}": ${why}`,
     );

@@ -1,11 +1,12 @@
 import type * as pulumi from "@pulumi/pulumi";
 import type { PendingChange } from "../../../provider/apps/pending-changes.ts";
 import type { AppliedSetInputs, SetServices } from "../../../provider/apps/set-properties.ts";
+import type { factsKey } from "../../../provider/core/stack-facts.ts";
 import { KeelsonResource, withOutputs } from "../../../sdk/keelson-resource.ts";
 
 export type AppliedSetArgs = {
   readonly [Name in keyof AppliedSetInputs]: pulumi.Input<AppliedSetInputs[Name]>;
-};
+} & { readonly [factsKey]?: Promise<string | undefined> };
 
 /** One app on one cluster. */
 export class AppliedSet extends KeelsonResource {

@@ -28,6 +28,7 @@ import {
 import type { AppDeclaration, DeclaredApp, ProgramRun } from "../../../guard/program-run.ts";
 import type { StoredApp } from "../../../guard/stored-apps.ts";
 import { storedSet } from "../../../guard/stored-set.ts";
+import { factsAbout } from "./app-facts.ts";
 
 /** What the state has of a set. */
 interface PreviousSet {
@@ -37,6 +38,8 @@ interface PreviousSet {
   readonly inventory: Inventory;
   /** The Helm releases that the app loses to another one. */
   readonly moved: readonly string[];
+  /** From `factsAbout`. */
+  readonly facts: string | undefined;
 }
 
 /** Compares an app with the stack's state before its set is registered. The provider checks its owner and its pruning. */
@@ -55,7 +58,8 @@ export async function compareSet(declaration: AppDeclaration, wanted: Inventory)
   throwIfAppProblems(app, checkJoiningSet(comparison));
   await checkFreedNodePorts(comparison, before);
   await dropMovedHooks(run, app, own === undefined ? others : [own, ...beside]);
-  return { before, inventory, moved: own === undefined ? [] : await movedReleases(run, own) };
+  const moved = own === undefined ? [] : await movedReleases(run, own);
+  return { before, inventory, moved, facts: factsAbout(comparison) };
 }
 
 async function checkChange(
@@ -68,7 +72,8 @@ async function checkChange(
   if (namespace === app.namespace) return checkLeavingSet(run, app, inventory);
   if (before.workload !== app.workload) return [aliasMovesApp(before, namespace)];
   // A set in another namespace replaces the old one, which is deleted first.
-  return storedSet.checkMovedAway(removalOf(run, app, before));
+  const neighbours = run.declared.filter((each) => each !== app && each.cluster.name === app.cluster.name);
+  return storedSet.checkMovedAway({ ...removalOf(run, app, before), neighbours });
 }
 
 /** Reports objects that a set would adopt while Pulumi deletes them from Workloads with the engine "objects". */

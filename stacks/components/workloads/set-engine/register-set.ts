@@ -11,13 +11,15 @@ import {
 import { pickDefined } from "../../../../internal/validation/pick-defined.ts";
 import { list } from "../../../../internal/validation/schema.ts";
 import { parse } from "../../../../internal/validation/validate.ts";
-import { crdDependencies } from "../../../cluster/cluster.ts";
+import { crdDependencies, createsCluster } from "../../../cluster/cluster.ts";
 import { outlivesCluster } from "../../../cluster/traits.ts";
 import { promiseOf } from "../../../pulumi-internals/promise-of.ts";
 import { accessInput, inventoryFor } from "../../../guard/access.ts";
 import { type BackupLocation, guardRestores } from "../../../guard/backup-locations.ts";
 import { reportSet } from "../../../guard/migration.ts";
 import { aliasOf, registerGuard } from "../../../guard/deletion-guard.ts";
+import { type AppDeclaration, ProgramRun } from "../../../guard/program-run.ts";
+import { factsKey } from "../../../provider/core/stack-facts.ts";
 import type { AppliedSetInputs } from "../../../provider/apps/set-properties.ts";
 import { serviceAddress, type Services, type ServiceSpec } from "../../../rendering/addresses.ts";
 import { markKept } from "../../../rendering/keep.ts";
@@ -73,7 +75,11 @@ export function registerSet(
     inventory,
   }));
   const wanted = releases === undefined ? release : releases[cluster.name];
-  if (wanted === undefined) return { services: {}, offer };
+  const declaration = { ...rendered, objects, isLocked: releases !== undefined };
+  if (wanted === undefined) {
+    ProgramRun.current().declareUnreleased(declaration);
+    return { services: {}, offer };
+  }
   // Without a known load balancer implementation, a Service may never get an address.
   const awaitsAddresses =
     cluster.profile.lacks?.includes("loadBalancer") === false && objects.some(isLoadBalancerService);
@@ -82,7 +88,7 @@ export function registerSet(
   const place = { cluster: cluster.name, clusterId, access: accessInput(rendered), stack: currentStackId() };
   const args = { ...place, ...source, workload, release: wanted, inventory, ...rules };
   void reportSet(rendered.parent, args);
-  const { set, compared } = registerGuarded({ ...rendered, objects }, args);
+  const { set, compared } = registerGuarded(declaration, args);
   Members.current().addAppUpdate(cluster.name, set);
   return {
     services: servicesOf(objects, set, rendered),
@@ -103,7 +109,7 @@ export interface SetRegistration {
 }
 
 function registerGuarded(
-  rendered: RenderedApp & { readonly objects: readonly KubeObject[] },
+  rendered: RenderedApp & AppDeclaration,
   args: AppliedSetArgs & Pick<AppliedSetInputs, "inventory" | "allowRemoval">,
 ): { readonly set: AppliedSet; readonly compared: Promise<void> } {
   const { workload, cluster, objects, parent } = rendered;
@@ -113,9 +119,10 @@ function registerGuarded(
   const isDeletedWith =
     cluster.deletedWith !== undefined && !objects.some((object) => outlivesCluster(object, cluster));
   // A set that is deleted before its cluster cannot tell whether the cluster follows. Its guard can.
-  const guarded = !isDeletedWith && (cluster.deletedWith ?? cluster.destroyedWith) !== undefined;
+  const guarded = !isDeletedWith && createsCluster(cluster);
   const label = `${cluster.name}/${workload}`;
   const movedReleases = previous.then(({ moved }) => (moved.length === 0 ? undefined : moved));
+  const facts = previous.then((found) => found.facts);
   registerDeleteHooks(label, objects, { parent, ...aliasOf(previous.then(() => undefined)) });
   const dependencies = [
     ...crdDependencies(cluster, objects),
@@ -129,7 +136,7 @@ function registerGuarded(
   const failed = promiseOf(parent.urn).then(() => failedDependency(rendered.dependsOn));
   const set = new AppliedSet(
     label,
-    { ...args, inventory, movedReleases, failedDependency: failed },
+    { ...args, inventory, movedReleases, failedDependency: failed, [factsKey]: facts },
     {
       parent,
       ...rendered.timeouts,

@@ -1,0 +1,45 @@
+import { isHook } from "../../../../delivery/hooks.ts";
+import { createsCluster } from "../../../cluster/cluster.ts";
+import { inventoryFor, inventoryOf } from "../../../guard/access.ts";
+import type { Comparison } from "../../../guard/check-app.ts";
+import type { DeclaredApp } from "../../../guard/program-run.ts";
+import type { AppFacts, StackFacts } from "../../../provider/core/stack-facts.ts";
+import { hasEngine } from "../../../pulumi-internals/current-run.ts";
+
+/** What only the program can tell the provider about a set, as its input `stackFacts`. Undefined if there is nothing. */
+export function factsAbout(comparison: Comparison): string | undefined {
+  const app: AppFacts = {
+    ownsCluster: createsCluster(comparison.app.cluster),
+    siblings: [...storedSiblings(comparison), ...declaredSiblings(comparison)],
+  };
+  if (!hasEngine() || (!app.ownsCluster && app.siblings.length === 0)) return undefined;
+  return JSON.stringify({ others: [], app } satisfies StackFacts);
+}
+
+/** These may have been removed from the program, or have an inventory from before a rename. */
+function storedSiblings({ run, beside }: Comparison): AppFacts["siblings"] {
+  return beside
+    .filter(({ set }) => set !== undefined)
+    .map((stored) => ({
+      name: stored.workload,
+      inventory: inventoryOf(stored),
+      ownerId: stored.location.ownerId ?? "",
+      objects: [],
+      isLocked: run.declaredAs(stored.label).some(({ isLocked }) => isLocked),
+    }));
+}
+
+function declaredSiblings({ run, app }: Comparison): AppFacts["siblings"] {
+  const isSibling = ({ parent, cluster, engine }: DeclaredApp): boolean =>
+    cluster.name === app.cluster.name && parent !== app.parent && engine === app.engine;
+  return [...run.declared, ...run.unreleased]
+    .filter(isSibling)
+    .map(({ workload, namespace, wanted, isLocked = false }) => ({
+      name: workload,
+      inventory: inventoryFor(workload, namespace),
+      ownerId: "",
+      // A set creates its Helm hooks only when they are due, so it would never take those over.
+      objects: [...wanted].flatMap(([key, object]) => (isHook(object) ? [] : [key])),
+      isLocked,
+    }));
+}
