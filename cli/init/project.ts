@@ -160,6 +160,8 @@ main: index.ts
 config:
   # keelson applies each app itself, waits until it is ready, and fails if a cluster is unreachable.
   keelson:defaults: recommended
+  # \`pulumi up\` removes the fields that were added to an app's objects with kubectl.
+  keelson:addedFields: remove
 plugins:
   providers:
     - name: keelson

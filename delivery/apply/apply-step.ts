@@ -86,7 +86,7 @@ interface Sent {
  * meantime, the apply conflicts: the object is then read again, and the field is left to its new manager.
  */
 function sendStep(session: Session, step: Step, { revertsEdits }: Rules): Promise<Sent> {
-  const { wanted, ignoredPaths, force, manager } = step;
+  const { wanted, ignoredPaths, force, manager, added } = step;
   let { live } = step;
   let [isHeld, takesOver] = [false, false];
   return retry({
@@ -97,7 +97,7 @@ function sendStep(session: Session, step: Step, { revertsEdits }: Rules): Promis
       isHeld =
         !takesOver && live !== undefined && ignoredPaths.some((path) => valueAt(object, path) !== undefined);
       const options = { manager, revertsEdits, force: force && !isHeld, isExpected: wanted.isExpected };
-      return { live, after: await sendOver(session, { object, live }, options) };
+      return { live, after: await sendOver(session, { object, live, added }, options) };
     },
     pauseAfter: async (error, attempts) => {
       if (!(error instanceof ConflictError) || !isHeld || attempts > maxRereads) return undefined;

@@ -12,6 +12,11 @@ export const installers: readonly string[] = [
   "kubectl-create",
 ];
 
+/** Whether a field manager is one of kubectl's commands. */
+export function isKubectl(manager: string): boolean {
+  return /^kubectl(?:-|$)/u.test(manager);
+}
+
 /**
  * Removes field managers from an object without changing any value. The fields that they shared with the set then belong
  * to the set alone, so that it can change and remove them. Their other fields stay, without an owner.

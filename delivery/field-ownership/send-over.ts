@@ -1,8 +1,9 @@
 import { hasStatus } from "../../internal/kube/errors.ts";
 import { type KubeObject, nameOf } from "../../internal/kube/model/object.ts";
 import { isRecord } from "../../internal/validation/is-record.ts";
-import { dropManagers } from "./field-managers.ts";
-import { text, valueAt, without } from "../../internal/kube/model/fields.ts";
+import { takeAddedFields, withoutAddedFields } from "./added-fields.ts";
+import { dropManagers, isKubectl } from "./field-managers.ts";
+import { type Field, text, valueAt, without } from "../../internal/kube/model/fields.ts";
 import { formerSetManagers } from "./former-sets.ts";
 import { retryOnConflict } from "../api/retry-on-conflict.ts";
 import {
@@ -20,6 +21,14 @@ import { findSameObject } from "../health/wait-for-deletion.ts";
 const formerManagers = ["helm", updateManager];
 const strategies = ["spec.strategy.rollingUpdate", "spec.updateStrategy.rollingUpdate"];
 
+/** A manifest, and what it is applied over. */
+interface Change {
+  readonly object: KubeObject;
+  readonly live: KubeObject | undefined;
+  /** The fields to remove, from `findAddedFields`. @default - none */
+  readonly added?: Field | undefined;
+}
+
 /**
  * Applies a manifest over a live object. Server-side apply cannot remove what the set does not own: the defaults of a
  * former update strategy, or a port whose number was edited by hand. If the API server rejects the result for that
@@ -29,9 +38,14 @@ const strategies = ["spec.strategy.rollingUpdate", "spec.updateStrategy.rollingU
  */
 export async function sendOver(
   session: Session,
-  { object, live }: { readonly object: KubeObject; readonly live: KubeObject | undefined },
+  { object, live, added }: Change,
   options: SendOptions,
 ): Promise<KubeObject> {
+  if (live !== undefined && added !== undefined) {
+    if (options.dryRun === true)
+      return withoutAddedFields(await sendOver(session, { object, live }, options), added);
+    await takeAddedFields(session, live, added, options.manager);
+  }
   try {
     return await sendObject(session, object, options);
   } catch (error) {
@@ -57,7 +71,7 @@ function isSettledByForce(
   const yields = ({ field, owner }: FieldConflict): boolean =>
     former.includes(owner) ||
     (field === ".spec.replicas" && scalers.includes(owner)) ||
-    (revertsEdits && /^kubectl(?:-|$)/u.test(owner));
+    (revertsEdits && isKubectl(owner));
   return error instanceof ConflictError && error.conflicts.every(yields);
 }
 

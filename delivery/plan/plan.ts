@@ -16,6 +16,12 @@ import { isAppliedBy, isMember } from "../inventory/membership.ts";
 import type { Release, DesiredObject } from "../inventory/desired.ts";
 import type { StackOwner } from "../inventory/stack-owner.ts";
 import { declaredBy, findHolders, type Sibling } from "../inventory/siblings.ts";
+import { listed } from "../../internal/validation/listed.ts";
+import {
+  type AddedFieldsRule,
+  findAddedFields,
+  withoutAddedFields,
+} from "../field-ownership/added-fields.ts";
 import { applierOf } from "../field-ownership/former-sets.ts";
 import { giverOf, type SiblingFacts, whyNotGiven } from "./handover-plan.ts";
 import type { Step } from "./step.ts";
@@ -49,6 +55,7 @@ export interface Rules {
   readonly manager: string;
   readonly adopt: Adoption;
   readonly drift: DriftRule;
+  readonly addedFields: AddedFieldsRule;
   readonly force: boolean;
   /** Whether a new release also overwrites changes that were made with kubectl. */
   readonly revertsEdits: boolean;
@@ -92,7 +99,7 @@ export async function planApply(session: Session, input: PlanInput): Promise<Pla
       limit: session.limit,
       ...signalOf(session),
     },
-    async (wanted) => planStep(session, stepFor(wanted, facts), facts),
+    async (wanted) => planStep(session, checkAddedFields(session, stepFor(wanted, facts), rules), facts),
   );
   const problems = [
     ...planned.flatMap(({ problem }) => problem ?? []),
@@ -163,6 +170,18 @@ function scaledPaths(
   return isScaled || dropsReplicas(object, live, manager) ? [replicasField] : [];
 }
 
+/** Has a step remove the fields that were added with kubectl, or else names them in a warning. */
+function checkAddedFields({ emit }: Session, step: Step, { addedFields }: Rules): Step {
+  const { wanted, live, isAdopted } = step;
+  const added = live === undefined || isAdopted ? undefined : findAddedFields(live, wanted.object, step);
+  if (live === undefined || added === undefined) return step;
+  if (addedFields === "remove") return { ...step, added, isUpToDate: false };
+  const paths = diffObjects(live, withoutAddedFields(live, added)).map(({ path }) => path);
+  const message = `it has fields that were added with kubectl: ${listed(paths)}. Declare them, or remove them with addedFields: "remove"`;
+  if (paths.length > 0) emit({ type: "warning", object: wanted.key, message });
+  return step;
+}
+
 async function planStep(session: Session, step: Step, facts: Facts): Promise<PlannedStep> {
   const { wanted, live, manager } = step;
   if (step.isAdopted) return planAdoption(session, step, facts);
@@ -230,11 +249,15 @@ async function planAdoption(session: Session, step: Step, facts: Facts): Promise
 /** What applying would change in a live object, apart from keelson's own label and annotation, and from `ignore`. */
 async function wouldChange(
   session: Session,
-  { wanted, live, ignoredPaths, manager }: Step,
+  { wanted, live, ignoredPaths, manager, added }: Step,
   ignore: typeof ownMetadataPaths = [],
 ): Promise<readonly FieldChange[]> {
   const sent = preserveIgnoredFields(wanted.object, live, { paths: ignoredPaths, manager });
-  const after = await sendOver(session, { object: sent, live }, { manager, force: true, dryRun: true });
+  const after = await sendOver(
+    session,
+    { object: sent, live, added },
+    { manager, force: true, dryRun: true },
+  );
   return diffObjects(live, after, { ignore: [...ownMetadataPaths, ...ignore] });
 }
 

@@ -1,6 +1,7 @@
 import { ProblemsError } from "../../internal/errors.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
 import { defaultManager, type Inventory } from "../inventory/apply-set.ts";
+import type { AddedFieldsRule } from "../field-ownership/added-fields.ts";
 import { type HookPlan, planHooks } from "./hook-plan.ts";
 import type { IgnoredField } from "./ignored-fields.ts";
 import { type Adoption, type DriftRule, planApply, type Plan, type Rules } from "./plan.ts";
@@ -30,6 +31,8 @@ export interface DeliveryRules extends Pick<UninstallOptions, "deployed"> {
   readonly adopt?: Adoption;
   /** What to do with objects that were changed outside keelson since they were applied. @default "correct" */
   readonly drift?: DriftRule;
+  /** Whether fields that were added with kubectl count as such a change, or only cause a warning. @default "keep" */
+  readonly addedFields?: AddedFieldsRule;
   /** Takes over conflicting fields from other field managers, like `kubectl apply --force-conflicts`. @default false */
   readonly force?: boolean;
   /** Fields that keep their live values. The replicas of a HorizontalPodAutoscaler's target always do. @default [] */
@@ -62,7 +65,7 @@ export function rulesOf(options: DeliveryRules): Rules {
   const { inventory, adopt = "ifNoDiff", drift = "correct", force = false, ignore = [] } = options;
   const { fieldManager, namespace = inventory.namespace, allowRemoval = false } = options;
   const manager = fieldManager ?? defaultManager(inventory);
-  const { skipDeleteHooks = false, owner, siblings = [] } = options;
+  const { skipDeleteHooks = false, owner, siblings = [], addedFields = "keep" } = options;
   const revertsEdits = options.drift === "correct";
   return {
     inventory,
@@ -72,6 +75,7 @@ export function rulesOf(options: DeliveryRules): Rules {
     manager,
     adopt,
     drift,
+    addedFields,
     force,
     ignore,
     allowRemoval,

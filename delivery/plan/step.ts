@@ -1,3 +1,4 @@
+import type { Field } from "../../internal/kube/model/fields.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
 import type { DesiredObject } from "../inventory/desired.ts";
 import type { FieldChange } from "../diff.ts";
@@ -16,6 +17,8 @@ export interface Step {
   readonly isAdopted: boolean;
   /** The fields that keep their live values. */
   readonly ignoredPaths: readonly string[];
+  /** The fields that were added with kubectl, and that the step removes. @default - none */
+  readonly added?: Field;
   /** Whether the live object shows that applying it would change nothing, so that no request is needed. */
   readonly isUpToDate: boolean;
   /** Live objects that must be gone first: an earlier run of a Job, or an autoscaler that would undo the change. */

@@ -3,6 +3,7 @@ import { stableJson } from "../../internal/validation/stable-json.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
 import { isRecord } from "../../internal/validation/is-record.ts";
 import { type Field, without } from "../../internal/kube/model/fields.ts";
+import { keyDefaults } from "../field-ownership/added-fields.ts";
 
 /**
  * Whether applying a manifest again would change nothing, as far as the live object shows.
@@ -80,9 +81,6 @@ interface ManagedItems {
   readonly parts: ReadonlyMap<string, unknown>;
   readonly keyOf: (item: unknown) => string;
 }
-
-/** The defaults of list keys, for all built-in kinds. */
-const keyDefaults: Field = { protocol: "TCP" };
 
 /** Parses the entries of list items: `k:{"name":"web"}` for an item with keys, `v:"text"` for a scalar. */
 function readItems(managed: Field): ManagedItems {

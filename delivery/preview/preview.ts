@@ -176,15 +176,11 @@ interface DryRunResult {
   readonly isVerified: boolean;
 }
 
-async function dryRunStep(
-  session: Session,
-  step: Step,
-  { manager, revertsEdits }: Rules,
-): Promise<DryRunResult> {
-  const { wanted, live, ignoredPaths, force } = step;
+async function dryRunStep(session: Session, step: Step, { revertsEdits }: Rules): Promise<DryRunResult> {
+  const { wanted, live, ignoredPaths, force, manager, added } = step;
   const object = preserveIgnoredFields(wanted.object, live, { paths: ignoredPaths, manager });
   const ask = async (forced: boolean): Promise<KubeObject> =>
-    sendOver(session, { object, live }, { manager, revertsEdits, force: forced, dryRun: true });
+    sendOver(session, { object, live, added }, { manager, revertsEdits, force: forced, dryRun: true });
   try {
     return { after: await ask(force), conflicts: [], isVerified: true };
   } catch (error) {

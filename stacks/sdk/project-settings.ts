@@ -7,11 +7,24 @@ import { KeelsonError } from "../../internal/errors.ts";
  * @throws KeelsonError KEELSON_INVALID_INPUT for any other value
  */
 export function usesRecommendedDefaults(): boolean {
-  const value = new pulumi.Config("keelson").get("defaults") ?? "compatible";
-  if (value === "recommended" || value === "compatible") return value === "recommended";
+  return readChoice("defaults", "recommended", "compatible") === "recommended";
+}
+
+/**
+ * The setting `keelson:addedFields`, which is the default of a Workload's `set.addedFields`.
+ *
+ * @throws KeelsonError KEELSON_INVALID_INPUT
+ */
+export function addedFieldsSetting(): "keep" | "remove" | undefined {
+  return readChoice("addedFields", "remove", "keep");
+}
+
+function readChoice<Choice extends string>(name: string, first: Choice, second: Choice): Choice | undefined {
+  const value = new pulumi.Config("keelson").get(name);
+  if (value === undefined || value === first || value === second) return value as Choice | undefined;
   throw new KeelsonError(
     "KEELSON_INVALID_INPUT",
-    `Cannot read the setting keelson:defaults: "${value}" is neither "recommended" nor "compatible"`,
+    `Cannot read the setting keelson:${name}: "${value}" is neither "${first}" nor "${second}"`,
     { fix: "Correct it under `config` in Pulumi.yaml, or in the stack's configuration" },
   );
 }

@@ -30,6 +30,11 @@ export function isKept(object: object, marks: Readonly<Record<string, string>> =
   });
 }
 
+/** Whether an annotation with this name can retain an object, for keelson or for another tool. */
+export function isRetentionAnnotation(name: string): boolean {
+  return Object.hasOwn({ ...keepAnnotations, ...pruneProtection({}) }, name);
+}
+
 /** Whether an object itself consents to the deletion of its data. */
 export function allowsDeletion(object: object): boolean {
   if (annotationOf(object, whenDeletedAnnotation) === "Delete") return true;

@@ -96,6 +96,12 @@ export interface SetOptions {
    * @default - "correct" with the recommended defaults. Otherwise changed fields are corrected by the next release
    */
   readonly drift?: DriftRule;
+  /**
+   * What to do with fields that were added with kubectl. With "remove" they are drift, and with "keep" they cause a warning.
+   * Annotations for restarts, consent, retention and ownership always stay, as does `spec.replicas`.
+   * @default - the setting `keelson:addedFields`, or else "keep"
+   */
+  readonly addedFields?: "keep" | "remove";
   /** Takes over conflicting fields from other field managers, like `kubectl apply --force-conflicts`. @default false */
   readonly force?: boolean;
   /** Fields that keep their live values. The replicas of a HorizontalPodAutoscaler's target always do. @default [] */
@@ -130,6 +136,7 @@ export const workloadSchema = properties<WorkloadArgs>({
     rollout: true,
     adopt: true,
     drift: true,
+    addedFields: true,
     force: true,
     ignore: true,
     wait: true,

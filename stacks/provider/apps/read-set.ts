@@ -110,15 +110,19 @@ async function findRepair(
   const objects = await objectsOfSet(inputs, storesOf(call));
   const exempt = new Set(objects.filter(isExemptFromWait).map(keyOf));
   const warning = illHealthWarning(unready.filter(({ object }) => !exempt.has(object)));
+  const warn = (object: string, message: string): void =>
+    call.operation.onWarning?.({ host: inputs.cluster, message: `${object}: ${message}` });
   if (warning !== undefined) {
     session.addSecrets(objects);
-    const message = `${warning.object}: ${session.mask(warning.message)}`;
-    call.operation.onWarning?.({ host: inputs.cluster, message });
+    warn(warning.object, session.mask(warning.message));
   }
   if (comparesFields) {
     const previews = await delivery.preview(session.target, objects, {
       ...options,
-      ...pickDefined(inputs, ["ignore"]),
+      ...pickDefined(inputs, ["ignore", "addedFields"]),
+      onEvent: (event) => {
+        if (event.type === "warning") warn(event.object, event.message);
+      },
     });
     if (previews.some(({ action }) => action === "changed")) return restore;
   }

@@ -1,4 +1,4 @@
-import type { Adoption, DriftRule, IgnoredField, Inventory } from "../../../delivery/index.ts";
+import type { Adoption, ApplyOptions, DriftRule, IgnoredField, Inventory } from "../../../delivery/index.ts";
 import type { AppLocation } from "../../state/app-location.ts";
 import type { PackedObjects } from "../../state/manifests.ts";
 import type { SetSources } from "../../state/set-inputs.ts";
@@ -11,6 +11,7 @@ export interface AppliedSetInputs extends SetSources {
   readonly workload?: string;
   readonly adopt?: Adoption;
   readonly drift?: DriftRule;
+  readonly addedFields?: NonNullable<ApplyOptions["addedFields"]>;
   readonly force?: boolean;
   readonly ignore?: readonly IgnoredField[];
   /** Whether Namespaces, CRDs and objects that hold data may be deleted, by a new release or with the set. */

@@ -76,6 +76,7 @@ export const appliedSet: Resource<AppliedSetInputs, AppliedSetOutputs> = {
       maxUnreachable: number({ min: 0, whole: true }),
       adopt: oneOf("always", "ifNoDiff", "never"),
       drift: oneOf("correct", "report", "halt"),
+      addedFields: oneOf("keep", "remove"),
       force: flag,
       allowRemoval: flag,
       awaitsAddresses: flag,

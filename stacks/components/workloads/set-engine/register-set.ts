@@ -159,6 +159,7 @@ function registerGuarded(
 const applyOptions = [
   "adopt",
   "drift",
+  "addedFields",
   "force",
   "ignore",
   "allowRemoval",

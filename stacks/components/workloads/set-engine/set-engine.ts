@@ -14,7 +14,7 @@ import { isDrivenByFleet } from "../../../provider/backend/watched-clusters.ts";
 import { isMocked } from "../../../pulumi-internals/current-run.ts";
 import { runEnvironment } from "../../../pulumi-internals/workspace.ts";
 import { currentStackId } from "../../../sdk/current-stack.ts";
-import { usesRecommendedDefaults } from "../../../sdk/project-settings.ts";
+import { addedFieldsSetting, usesRecommendedDefaults } from "../../../sdk/project-settings.ts";
 import { openReleases, storeReference } from "../../../state/releases.ts";
 import { Members } from "../../rollout/members.ts";
 import type { Deployer, Engine, EngineOptions, RenderedApp } from "../engine.ts";
@@ -137,7 +137,8 @@ function readLock(path: string): FleetLock {
 
 /** Completes the options of the "set" engine with the Workload's `wait` and the project's defaults. */
 function withSetDefaults(options: SetOptions, wait: boolean | undefined): SetOptions {
-  const given = { ...options, ...(wait !== undefined && { wait }) };
+  const { addedFields = addedFieldsSetting() } = options;
+  const given = { ...options, ...(wait !== undefined && { wait }), ...(addedFields && { addedFields }) };
   if (!usesRecommendedDefaults()) return given;
   const { maxUnreachable = 0, drift = "correct" } = options;
   // With a lock file, the health gate of `keelson fleet up` waits, and rolls back.
