@@ -6,6 +6,9 @@ import { defaultManager, type Inventory } from "../inventory/apply-set.ts";
 import type { Applied } from "./apply-batches.ts";
 import type { Loss } from "../deletion/data-loss.ts";
 import { type GuardOptions, guardLeftovers, removalProblems } from "../deletion/guard-leftovers.ts";
+import { isRetained } from "../deletion/describe-losses.ts";
+import { addClaims, findUnlistedClaims } from "../deletion/unlisted-claims.ts";
+import { hasController } from "../inventory/membership.ts";
 import { helmReleaseOf } from "../hooks.ts";
 import { waitUntilIdle } from "../jobs.ts";
 import { leftoversOf } from "../deletion/leftovers.ts";
@@ -32,6 +35,12 @@ export interface RemoveOptions extends DeliveryOptions, UninstallOptions {
    * @default false
    */
   readonly keepData?: boolean;
+  /**
+   * Also deletes the app's retained objects and the claims of its StatefulSets. Other apps' objects are still protected.
+   * It needs `allowRemoval`.
+   * @default false
+   */
+  readonly deleteRetained?: boolean;
   /** Called before anything is deleted, with the data because of which objects stay in the cluster. */
   readonly onSpared?: (losses: readonly Loss[]) => void;
   /** How long to wait for each group of objects to be gone, in milliseconds. @default 60000 */
@@ -45,6 +54,8 @@ export interface RemoveOptions extends DeliveryOptions, UninstallOptions {
 /** What removing a set would do. */
 export interface RemovalPlan extends Pruning {
   readonly parent: KubeObject | undefined;
+  /** From `findUnlistedClaims`, without those that are deleted with their Namespace. With `deleteRetained`, all of them. */
+  readonly claims: readonly KubeObject[];
 }
 
 /**
@@ -59,9 +70,10 @@ export async function remove(cluster: TargetCluster, options: RemoveOptions): Pr
   const { inventory, patienceMs: briefTimeoutMs = 60_000, timeoutSeconds = defaultTimeoutSeconds } = options;
   const manager = options.fieldManager ?? defaultManager(inventory);
   const session = openSession(cluster, [], options, ["etcd"]);
-  const { parent, leftovers: all, uninstalls } = await planAllowed(session, options);
-  if (parent === undefined && all.length === 0) return [];
+  const first = await planAllowed(session, options);
+  if (first.parent === undefined && first.leftovers.length === 0) return [];
   session.emit({ type: "begins" });
+  const { parent, leftovers: all, uninstalls } = await settleClaims(session, first, { ...options, manager });
   const home = all.filter(({ object }) => keyOf(object) === `Namespace ${inventory.namespace}`);
   const objects: Applied[] = [];
   const owner = { inventory, manager, briefTimeoutMs, timeoutMs: 1000 * timeoutSeconds };
@@ -87,9 +99,18 @@ export async function planRemoval(
 ): Promise<RemovalPlan> {
   const seen = await readRemainingMembers(session, inventory);
   const remaining = [...seen.members.values()].filter((member) => options.isTakenOver?.(member) !== true);
-  const leftovers = await guardLeftovers(session, leftoversOf(remaining, []), options);
+  const unlisted = await findUnlistedClaims(session, inventory, seen.parent, remaining);
+  const unwanted =
+    options.deleteRetained === true
+      ? [...remaining, ...unlisted].map((object) => ({ object, stays: hasController(object) }))
+      : leftoversOf(remaining, []);
+  const leftovers = await guardLeftovers(session, unwanted, options);
   const uninstalls = await planUninstalls(session, { ...options, inventory, seen, leftovers, wanted: [] });
-  return { parent: seen.parent, leftovers, uninstalls };
+  const lost = new Set(
+    leftovers.flatMap(({ stays, losses = [] }) => (stays ? [] : losses.map(({ data }) => data))),
+  );
+  const claims = unlisted.filter((claim) => options.deleteRetained === true || !lost.has(keyOf(claim)));
+  return { parent: seen.parent, leftovers, uninstalls, claims };
 }
 
 /** Makes sure that the delete hooks of these Helm releases never run. Returns a warning for each. */
@@ -117,6 +138,22 @@ async function planAllowed(session: Session, options: RemoveOptions): Promise<Re
   if (problems.length > 0)
     throw new ProblemsError(`remove the app from cluster "${session.cluster}"`, problems);
   onSpared?.(plan.leftovers.flatMap(({ stays, losses = [] }) => (stays ? losses : [])));
+  return plan;
+}
+
+/** Names the claims that stay. With `deleteRetained`, it makes them members instead, and plans again. */
+async function settleClaims(
+  session: Session,
+  plan: RemovalPlan,
+  options: RemoveOptions & { readonly manager: string },
+): Promise<RemovalPlan> {
+  const { parent, claims } = plan;
+  if (options.deleteRetained === true && parent !== undefined && claims.length > 0) {
+    await addClaims(session, options, parent, claims);
+    return planAllowed(session, options);
+  }
+  for (const claim of claims)
+    session.emit({ type: "warning", object: keyOf(claim), message: `it ${isRetained}` });
   return plan;
 }
 

@@ -9,6 +9,9 @@ export const annotateFix = `annotate the object with ${whenDeletedAnnotation}=De
 /** The only way to have a Namespace or CRD deleted that another app uses. */
 export const sharedFix = "To delete it, first remove the other app's objects";
 
+/** The rest of a sentence about an object that its app does not take with it. */
+export const isRetained = "stays in the cluster, because it is retained";
+
 /** The caller supplies the fix, because only it knows how its objects can be kept. */
 export interface LossOptions {
   readonly allowRemoval: boolean;

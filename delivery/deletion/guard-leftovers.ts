@@ -11,6 +11,8 @@ import type { Session } from "../api/session.ts";
 export interface GuardOptions {
   /** Keeps an object in the cluster if consent to delete its data is missing. @default false */
   readonly keepData?: boolean;
+  /** Whether the retained data among the leftovers may be deleted. @default false */
+  readonly deleteRetained?: boolean;
   readonly isLeaving?: IsLeaving | undefined;
 }
 
@@ -22,7 +24,11 @@ export async function guardLeftovers(
 ): Promise<readonly Leftover[]> {
   const deleted = leftovers.flatMap(({ object, stays }) => (stays ? [] : [object]));
   const set = deleted[0]?.metadata.labels?.[partOfLabel];
-  const found = Map.groupBy(await findCascade(session, deleted, { ...options, set }), ({ object }) => object);
+  const consented = new Set(options.deleteRetained === true ? deleted.map(keyOf) : []);
+  const cascade = (await findCascade(session, deleted, { ...options, set })).map((loss): Loss =>
+    consented.has(loss.data) ? { ...loss, consent: "given" } : loss,
+  );
+  const found = Map.groupBy(cascade, ({ object }) => object);
   const spares = ({ consent }: Loss): boolean =>
     consent === "retained" || (consent === "missing" && options.keepData === true);
   const guarded = leftovers.map((leftover): Leftover => {

@@ -6,7 +6,7 @@ import { partOfLabel, setId, updateManager } from "../inventory/apply-set.ts";
 import { digestAnnotation } from "../inventory/digest.ts";
 import { waitForDeletion, findSameObject } from "../health/wait-for-deletion.ts";
 import { isKept } from "../../internal/kube/model/retention.ts";
-import { whyKept } from "./describe-losses.ts";
+import { isRetained, whyKept } from "./describe-losses.ts";
 import type { Leftover } from "./leftovers.ts";
 import { describeCommand, keyOf } from "../../internal/kube/model/object-id.ts";
 import { finalizersOf } from "../../internal/kube/model/order-operators.ts";
@@ -74,7 +74,7 @@ export async function prune(
 
 function warnIfLeftBehind({ emit }: Session, { object, stays, movesTo, losses = [] }: Leftover): void {
   if (!stays || movesTo !== undefined || (losses.length === 0 && !isKept(object))) return;
-  const why = losses.length > 0 ? whyKept(losses) : "stays in the cluster, because it is retained";
+  const why = losses.length > 0 ? whyKept(losses) : isRetained;
   emit({ type: "warning", object: keyOf(object), message: `it ${why}` });
 }
 

@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { Session } from "../../delivery/api/session.ts";
 import { planRemoval } from "../../delivery/apply/remove.ts";
-import { describeDeleted, describeKept } from "../../delivery/deletion/describe-losses.ts";
+import { describeDeleted, describeKept, isRetained } from "../../delivery/deletion/describe-losses.ts";
 import { isHook } from "../../delivery/hooks.ts";
 import { readParentOf, readSet } from "../../delivery/inventory/live-state.ts";
 import type { UninstallPlan } from "../../delivery/plan/uninstall-plan.ts";
@@ -9,6 +9,7 @@ import type { RecordedAccess } from "../../fleet/store/stack-records.ts";
 import type { Problem } from "../../internal/errors.ts";
 import { keyOf } from "../../internal/kube/model/object-id.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
+import { isKept } from "../../internal/kube/model/retention.ts";
 import { hasSameServices } from "../provider/apps/own-cluster.ts";
 import { skippedDeleteHooks } from "../provider/core/skipped-hooks.ts";
 import { currentStackId } from "../sdk/current-stack.ts";
@@ -57,7 +58,9 @@ async function checkSet(
   removal: Removal,
   { namespace, isBeforeHandover }: SetCheck,
 ): Promise<readonly Problem[]> {
-  const { run, app, neighbours, allowRemoval } = removal;
+  const { run, app, neighbours } = removal;
+  const deleteRetained = app.set?.target?.whenDeleted === "Delete";
+  const allowRemoval = removal.allowRemoval || deleteRetained;
   const access = await removal.access();
   if (access === undefined) return [];
   const wantedBy = (key: string): readonly DeclaredApp[] =>
@@ -65,6 +68,7 @@ async function checkSet(
   const options = {
     keepData: !allowRemoval,
     allowRemoval,
+    deleteRetained,
     skipDeleteHooks: await skippedHooksOf(removal),
     isLeaving: await deletedByOwnApp(removal),
     isTakenOver: (member: KubeObject) =>
@@ -72,10 +76,13 @@ async function checkSet(
       wantedBy(keyOf(member)).some(({ engine }) => engine.name === "set"),
   };
   // An unreachable cluster is left to the provider, which reports it and checks again before it deletes.
-  const { leftovers = [], uninstalls } =
-    (await withClusterSession(access, (session) =>
-      planRemoval(session, inventoryOf(app, namespace), options),
-    ).catch(ignoreGone)) ?? {};
+  const {
+    leftovers = [],
+    claims = [],
+    uninstalls,
+  } = (await withClusterSession(access, (session) =>
+    planRemoval(session, inventoryOf(app, namespace), options),
+  ).catch(ignoreGone)) ?? {};
   const unreleased = run.unreleased.filter(({ cluster }) => cluster.name === app.cluster);
   const problems = leftovers.flatMap(({ object, stays }) => {
     const key = keyOf(object);
@@ -89,7 +96,16 @@ async function checkSet(
   const lines = leftovers.flatMap(({ stays, losses = [] }) =>
     (stays ? describeKept : describeDeleted)(losses),
   );
-  if (problems.length === 0) await warn(removal, [...lines, ...describeHooks(uninstalls)]);
+  const retained = [
+    ...leftovers
+      .filter(({ stays }) => stays)
+      .map(({ object }) => object)
+      .filter((object) => isKept(object)),
+    ...(deleteRetained ? [] : claims),
+  ];
+  // The provider names these when it removes the app.
+  const kept = pulumi.runtime.isDryRun() ? retained.map((object) => `${keyOf(object)} ${isRetained}`) : [];
+  if (problems.length === 0) await warn(removal, [...lines, ...kept, ...describeHooks(uninstalls)]);
   return problems;
 }
 

@@ -106,6 +106,12 @@ export interface SetOptions {
   readonly force?: boolean;
   /** Fields that keep their live values. The replicas of a HorizontalPodAutoscaler's target always do. @default [] */
   readonly ignore?: readonly IgnoredField[];
+  /**
+   * With "Delete", removing the Workload or destroying the stack deletes all of the app's data, also what is retained.
+   * This is meant for short-lived stacks, such as that of a pull request. Releases are not affected.
+   * @default "Retain"
+   */
+  readonly whenDeleted?: "Retain" | "Delete";
   /** @deprecated Use the Workload's `allowRemoval`. */
   readonly allowRemoval?: boolean;
   /** @deprecated Use the Workload's `wait`. */
@@ -139,6 +145,7 @@ export const workloadSchema = properties<WorkloadArgs>({
     addedFields: true,
     force: true,
     ignore: true,
+    whenDeleted: true,
     wait: true,
     maxUnreachable: true,
     timeoutSeconds: true,

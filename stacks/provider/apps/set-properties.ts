@@ -16,6 +16,8 @@ export interface AppliedSetInputs extends SetSources {
   readonly ignore?: readonly IgnoredField[];
   /** Whether Namespaces, CRDs and objects that hold data may be deleted, by a new release or with the set. */
   readonly allowRemoval?: boolean;
+  /** With "Delete", removing the set also deletes its retained objects and data. */
+  readonly whenDeleted?: "Retain" | "Delete";
   /** Whether to wait until its objects are ready. */
   readonly wait?: boolean;
   readonly timeoutSeconds?: number;
@@ -35,7 +37,10 @@ export interface AppliedSetInputs extends SetSources {
  * The inputs that a program needs to check a set that it no longer declares. They are outputs too, since it cannot read
  * inputs.
  */
-export type SetTarget = Pick<AppliedSetInputs, "clusterId" | "store" | "inventory" | "allowRemoval">;
+export type SetTarget = Pick<
+  AppliedSetInputs,
+  "clusterId" | "store" | "inventory" | "allowRemoval" | "whenDeleted"
+>;
 
 /** The addresses of a set's Services, by name. */
 export type SetServices = Readonly<

@@ -79,6 +79,7 @@ export const appliedSet: Resource<AppliedSetInputs, AppliedSetOutputs> = {
       addedFields: oneOf("keep", "remove"),
       force: flag,
       allowRemoval: flag,
+      whenDeleted: oneOf("Retain", "Delete"),
       awaitsAddresses: flag,
       wait: flag,
       failedDependency: nonEmptyText,
@@ -114,7 +115,10 @@ export const appliedSet: Resource<AppliedSetInputs, AppliedSetOutputs> = {
 };
 
 function setTarget(inputs: AppliedSetInputs): SetTarget {
-  return { ...pickDefined(inputs, ["clusterId", "allowRemoval", "store"]), inventory: inputs.inventory };
+  return {
+    ...pickDefined(inputs, ["clusterId", "allowRemoval", "whenDeleted", "store"]),
+    inventory: inputs.inventory,
+  };
 }
 
 /** Removes the app, if this stack has deployed it to this cluster and still owns it. */
@@ -140,10 +144,12 @@ async function removeSet(call: Call, prior: PriorSet): Promise<void> {
     const readHealth = (): Promise<SetHealth> => delivery.readHealth(target, { inventory, signal });
     if (!outputs.ownerId)
       await requireOwnCluster(prior, { target, openStore: () => storesOf(call)(store), readHealth });
+    const deleteRetained = inputs.whenDeleted === "Delete";
     await delivery.remove(target, {
       inventory,
       owner,
-      allowRemoval: inputs.allowRemoval === true || goesWithCluster(call, prior),
+      allowRemoval: inputs.allowRemoval === true || deleteRetained || goesWithCluster(call, prior),
+      ...(deleteRetained && { deleteRetained }),
       keepData: true,
       // A fleet rolls back a first release by removing it, which must not stop its migration.
       waitForJobs: isDrivenByFleet(),

@@ -163,6 +163,7 @@ const applyOptions = [
   "force",
   "ignore",
   "allowRemoval",
+  "whenDeleted",
   "wait",
   "timeoutSeconds",
   "maxUnreachable",
