@@ -155,4 +155,102 @@ describe("Delivery of objects that others also manage", function () {
       ),
     );
   });
+
+  describe("with fields that kubectl has added", () => {
+    const remove = { addedFields: "remove" } as const;
+    const container = { name: "web", image: "ghcr.io/acme/web:1" };
+    const template = (containers: readonly object[], annotations = {}): object => ({
+      spec: { template: { metadata: { annotations }, spec: { containers } } },
+    });
+
+    it("only names them by default, without their values", async () => {
+      const app = await newApp();
+      await app.apply([configMap("settings")]);
+      await app.patchAs("kubectl-edit", configMap("settings"), { data: { extra: "private" } });
+      const events: DeliveryEvent[] = [];
+
+      await app.apply([configMap("settings", { mode: "loose" })], { onEvent: (event) => events.push(event) });
+
+      assert.deepEqual((await app.find(configMap("settings")))?.["data"], {
+        mode: "loose",
+        extra: "private",
+      });
+      const warnings = JSON.stringify(events.filter(({ type }) => type === "warning"));
+      assert.match(warnings, /added with kubectl: data\.extra\./);
+      assert.doesNotMatch(warnings, /private/);
+    });
+
+    it("removes them with the release's own changes, in one rollout", async () => {
+      const app = await newApp();
+      await app.apply([deployment("web")]);
+      const declared = await app.spec(deployment("web"));
+      const probe = { httpGet: { port: 80 } };
+      const edited = {
+        ...container,
+        args: ["--debug"],
+        env: [{ name: "A", value: "b" }],
+        livenessProbe: probe,
+      };
+      await app.patchAs(
+        "kubectl-edit",
+        deployment("web"),
+        template([edited, { name: "shell", image: "sh" }]),
+      );
+      await app.patchAs("kubectl", deployment("web"), { spec: { paused: true, revisionHistoryLimit: 1 } });
+      const before = await app.find(deployment("web"));
+      const next = [deployment("web", { spec: { minReadySeconds: 5 } })];
+
+      await app.apply(next, remove);
+
+      assert.deepEqual(await app.spec(deployment("web")), { ...declared, minReadySeconds: 5 });
+      assert.equal(
+        (await app.find(deployment("web")))?.metadata.generation,
+        (before?.metadata.generation ?? 0) + 1,
+      );
+      assert.deepEqual(actions(await app.apply(next, remove)), { unchanged: 1 });
+    });
+
+    it("keeps restarts, consent, retention, replicas, ignored fields, and what others manage", async () => {
+      const app = await newApp();
+      const web = deployment("web", { spec: { replicas: undefined } });
+      const options = {
+        ...remove,
+        ignore: [{ group: "apps", kind: "Deployment", path: "spec.minReadySeconds" }],
+      };
+      await app.apply([web]);
+      const marks = { "keelson.dev/when-deleted": "Delete", "helm.sh/resource-policy": "keep" };
+      const restart = { "kubectl.kubernetes.io/restartedAt": "2027-01-01T00:00:00Z" };
+      await app.patchAs("kubectl-rollout", web, template([container], restart));
+      await app.patchAs("injector", web, template([container, { name: "proxy", image: "proxy:1" }]));
+      await app.patchAs("kubectl-edit", web, {
+        metadata: { annotations: marks },
+        ...template([container, { name: "proxy", image: "proxy:2" }]),
+      });
+      await app.patchAs("kubectl-patch", web, { spec: { replicas: 4, minReadySeconds: 3 } });
+      const before = await app.find(web);
+      await app.patchAs(
+        "kubectl-annotate",
+        web,
+        template([container, { name: "proxy", image: "proxy:2" }], { note: "x" }),
+      );
+
+      await app.apply([web], options);
+
+      const after = await app.find(web);
+      assert.deepEqual(after?.["spec"], before?.["spec"]);
+      assert.partialDeepStrictEqual(after?.metadata.annotations, marks);
+    });
+
+    it("treats them as drift that can halt a run", async () => {
+      const app = await newApp();
+      await app.apply([configMap("settings")]);
+      await app.patchAs("kubectl-label", configMap("settings"), { metadata: { labels: { team: "a" } } });
+
+      await assert.rejects(app.apply([configMap("settings")], { ...remove, drift: "halt" }), {
+        message: /changed outside keelson: metadata.labels.team/,
+      });
+
+      assert.equal((await app.find(configMap("settings")))?.metadata.labels?.["team"], "a");
+    });
+  });
 });

@@ -60,11 +60,12 @@ for (const engine of ["set", "objects"]) {
       await project.remove();
     });
 
-    it("is recovered by a stack of the same name that has lost its state", async () => {
+    it("is recovered in one explicit step by a stack of the same name that has lost its state", async () => {
       await must("first", "stack rm --yes --force");
       await must("first", "stack init");
 
-      await must("first", up, { ALLOW: "true" });
+      await refuses(/also named "platform\/first"[^]*KEELSON_TAKE_OVER=true/, "first", up);
+      await must("first", up, { ALLOW: "true", KEELSON_TAKE_OVER: "true" });
 
       assert.deepEqual(uids(), original);
     });
