@@ -79,7 +79,7 @@ async function planRelease(
     const former = pulumiManagerOf(app, step.wanted.key);
     const manager =
       step.live !== undefined && isAppliedBy(step.live, new Set([former])) ? former : rules.manager;
-    changes.push(withoutEngineMarks(await previewStep(session, step, { ...rules, manager })));
+    changes.push(withoutEngineMarks(await previewStep(session, { ...step, manager }, rules)));
   }
   refuse(move, changes.flatMap(conflictProblems));
 

@@ -134,12 +134,10 @@ function stepFor(declared: DesiredObject, facts: Facts): Step {
   const { seen, rules, dropped, autoscalers } = facts;
   const wanted = { ...declared, object: withInitialReplicas(declared.object, autoscalers) };
   const live = seen.others.get(wanted.key) ?? seen.members.get(wanted.key);
-  const isOurs = live !== undefined && belongsTo(live, rules);
-  const comesFrom = live === undefined || isOurs ? undefined : giverOf(live, facts)?.name;
-  const isAdopted = live !== undefined && !isOurs && comesFrom === undefined;
+  const origin = originOf(live, facts);
+  const { manager, isAdopted } = origin;
   // If this manifest was already applied, any difference is drift.
-  const isApplied = isOurs && appliedDigest(live) === wanted.digest;
-  const manager = live === undefined || isAdopted ? rules.manager : applierOf(live, rules.manager);
+  const isApplied = live !== undefined && belongsTo(live, rules) && appliedDigest(live) === wanted.digest;
   const ignoredPaths = [
     ...new Set([...ignoredIn(wanted.object, rules.ignore), ...scaledPaths({ wanted, live, manager }, facts)]),
   ];
@@ -147,15 +145,28 @@ function stepFor(declared: DesiredObject, facts: Facts): Step {
   return {
     wanted,
     live,
-    manager,
-    ...(comesFrom !== undefined && { comesFrom }),
+    ...origin,
     isUpToDate: isApplied && isObjectUpToDate(live, sent, rules.manager),
     force: rules.force || (isApplied && rules.drift === "correct") || (isAdopted && rules.adopt === "always"),
-    isAdopted,
     ignoredPaths,
     deleteFirst: autoscalersOf(wanted.object, dropped),
     drift: undefined,
   };
+}
+
+/** Whether an object is the set's own, is handed over by a sibling, or is adopted. */
+function originOf(
+  live: KubeObject | undefined,
+  facts: Facts,
+): Pick<Step, "manager" | "isAdopted" | "comesFrom"> {
+  const { rules } = facts;
+  if (live === undefined) return { manager: rules.manager, isAdopted: false };
+  const own = { manager: applierOf(live, rules.manager), isAdopted: false };
+  if (belongsTo(live, rules)) return own;
+  const giver = giverOf(live, facts);
+  return giver === undefined
+    ? { manager: rules.manager, isAdopted: true }
+    : { ...own, comesFrom: giver.name };
 }
 
 function scaledPaths(

@@ -11,11 +11,12 @@ const signs: Readonly<Partial<Record<Preview["action"], string>>> = {
   kept: "=",
 };
 
-const countLabels: Readonly<Partial<Record<Preview["action"], string>>> = {
+const countLabels: Readonly<Partial<Record<Preview["action"] | "moved", string>>> = {
   created: "to create",
   changed: "to change",
   drifted: "drifted (not corrected)",
   pruned: "to delete",
+  moved: "to hand over",
   kept: "to keep in the cluster unmanaged",
   unchanged: "unchanged",
 };
@@ -63,7 +64,9 @@ export function formatPreviews(all: readonly Preview[], { secrets, limit }: Form
 /** The first line of a preview. */
 export function summaryOf(previews: readonly Preview[]): string {
   const parts = Object.entries(countLabels).flatMap(([action, word]) => {
-    const count = previews.filter((preview) => preview.action === action).length;
+    const count = previews.filter(
+      (each) => (each.movesTo === undefined ? each.action : "moved") === action,
+    ).length;
     return count === 0 ? [] : [`${count} ${word}`];
   });
   return parts.length === 0 ? "no objects" : parts.join(", ");
@@ -153,7 +156,10 @@ function describe(preview: Preview, fields: readonly string[]): readonly string[
   return [heading, ...fields.map((field) => `    ${field}`), ...refused];
 }
 
-function remarkOn({ hook, runsAgain, isVerified, rejectedBy, replaces }: Preview): string | undefined {
+function remarkOn(preview: Preview): string | undefined {
+  const { hook, runsAgain, isVerified, rejectedBy, replaces, movesTo, comesFrom } = preview;
+  if (movesTo !== undefined) return `moves to workload "${movesTo}"`;
+  if (comesFrom !== undefined) return `moves here from workload "${comesFrom}"`;
   if (hook !== undefined) return `runs as a ${hook} hook`;
   if (runsAgain === true) return "runs again, because it has failed or changed";
   if (!isVerified) return `not validated by a dry run: ${whyUnverified(rejectedBy)}`;

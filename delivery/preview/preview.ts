@@ -43,6 +43,10 @@ export interface Preview extends Difference {
   readonly hook?: HookPhase;
   /** Whether a Job that has failed or changed is deleted and created again. It gets no dry run. @default false */
   readonly runsAgain?: boolean;
+  /** The Workload that a kept object moves to. @default - none */
+  readonly movesTo?: string;
+  /** The Workload that the object comes from. @default - none */
+  readonly comesFrom?: string;
   /** What else the change involves, such as that it cannot be undone. For people to read. @default - nothing */
   readonly note?: string;
 }
@@ -82,6 +86,7 @@ export async function preview(
         previewRejected(step, restrictions, error),
       )),
       ...noteOn(step, release),
+      ...(step.comesFrom !== undefined && { action: "changed" as const, comesFrom: step.comesFrom }),
     }),
   );
   return [
@@ -197,7 +202,7 @@ function isMissing(error: unknown): boolean {
   return error instanceof RefusedError && (error.status === 404 || error.status === undefined);
 }
 
-export function previewLeftover({ object, stays, losses = [] }: Leftover): Preview {
+export function previewLeftover({ object, stays, movesTo, losses = [] }: Leftover): Preview {
   return {
     object: keyOf(object),
     action: stays ? "kept" : "pruned",
@@ -205,6 +210,7 @@ export function previewLeftover({ object, stays, losses = [] }: Leftover): Previ
     conflicts: [],
     isVerified: true,
     ...(!stays && isRunning(object) && { note: "it is running, and is deleted once it has finished" }),
+    ...(movesTo !== undefined && { movesTo }),
     ...(losses.length > 0 && { losses }),
   };
 }

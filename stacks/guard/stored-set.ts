@@ -1,6 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { Session } from "../../delivery/api/session.ts";
-import { planRemoval } from "../../delivery/apply/remove.ts";
+import { planRemoval, type RemovalPlan } from "../../delivery/apply/remove.ts";
 import { describeDeleted, describeKept, isRetained } from "../../delivery/deletion/describe-losses.ts";
 import { isHook } from "../../delivery/hooks.ts";
 import { readParentOf, readSet } from "../../delivery/inventory/live-state.ts";
@@ -58,7 +58,7 @@ async function checkSet(
   removal: Removal,
   { namespace, isBeforeHandover }: SetCheck,
 ): Promise<readonly Problem[]> {
-  const { run, app, neighbours } = removal;
+  const { app, neighbours } = removal;
   const deleteRetained = app.set?.target?.whenDeleted === "Delete";
   const allowRemoval = removal.allowRemoval || deleteRetained;
   const access = await removal.access();
@@ -76,37 +76,38 @@ async function checkSet(
       wantedBy(keyOf(member)).some(({ engine }) => engine.name === "set"),
   };
   // An unreachable cluster is left to the provider, which reports it and checks again before it deletes.
-  const {
-    leftovers = [],
-    claims = [],
-    uninstalls,
-  } = (await withClusterSession(access, (session) =>
+  const plan = await withClusterSession(access, (session) =>
     planRemoval(session, inventoryOf(app, namespace), options),
-  ).catch(ignoreGone)) ?? {};
-  const unreleased = run.unreleased.filter(({ cluster }) => cluster.name === app.cluster);
-  const problems = leftovers.flatMap(({ object, stays }) => {
+  ).catch(ignoreGone);
+  if (plan === undefined) return [];
+  const problems = [...declaredElsewhere(removal, plan), ...plan.uninstalls.problems];
+  const lines = plan.leftovers.flatMap(({ stays, losses = [] }) =>
+    (stays ? describeKept : describeDeleted)(losses),
+  );
+  // In an update, the provider names these when it removes the app.
+  const retained = pulumi.runtime.isDryRun() && !deleteRetained ? describeRetained(plan) : [];
+  if (problems.length === 0) await warn(removal, [...lines, ...retained, ...describeHooks(plan.uninstalls)]);
+  return problems;
+}
+
+function declaredElsewhere(
+  { run, app, neighbours }: Removal,
+  { leftovers }: RemovalPlan,
+): readonly Problem[] {
+  const others = [...neighbours, ...run.unreleased.filter(({ cluster }) => cluster.name === app.cluster)];
+  return leftovers.flatMap(({ object, stays }) => {
     const key = keyOf(object);
-    const other = stays ? undefined : [...neighbours, ...unreleased].find(({ wanted }) => wanted.has(key));
+    const other = stays ? undefined : others.find(({ wanted }) => wanted.has(key));
     if (other === undefined) return [];
     return other.engine.name === "set"
       ? [notHandedOver(key, app, other)]
       : [stillDeclared(key, other, stateDeleteAppCommand(app))];
   });
-  problems.push(...(uninstalls?.problems ?? []));
-  const lines = leftovers.flatMap(({ stays, losses = [] }) =>
-    (stays ? describeKept : describeDeleted)(losses),
-  );
-  const retained = [
-    ...leftovers
-      .filter(({ stays }) => stays)
-      .map(({ object }) => object)
-      .filter((object) => isKept(object)),
-    ...(deleteRetained ? [] : claims),
-  ];
-  // The provider names these when it removes the app.
-  const kept = pulumi.runtime.isDryRun() ? retained.map((object) => `${keyOf(object)} ${isRetained}`) : [];
-  if (problems.length === 0) await warn(removal, [...lines, ...kept, ...describeHooks(uninstalls)]);
-  return problems;
+}
+
+function describeRetained({ leftovers, claims }: RemovalPlan): readonly string[] {
+  const kept = leftovers.map(({ object }) => object).filter((object) => isKept(object));
+  return [...kept, ...claims].map((object) => `${keyOf(object)} ${isRetained}`);
 }
 
 /** An app that the program continues is replaced, not removed. */
@@ -124,11 +125,11 @@ async function skippedHooksOf({ run, app }: Removal): ReturnType<typeof skippedD
   return skipped === true || [...skipped, ...(await movedReleases(run, app))];
 }
 
-function describeHooks(plan: UninstallPlan | undefined): readonly string[] {
-  const batches = (plan?.due ?? []).flatMap(({ pre, post }) => [pre, post]);
+function describeHooks({ due, skipped }: UninstallPlan): readonly string[] {
+  const batches = due.flatMap(({ pre, post }) => [pre, post]);
   return [
     ...batches.flatMap(({ phase, hooks }) => hooks.map(({ key }) => `${key} runs as a ${phase} hook`)),
-    ...(plan?.skipped ?? []).map(({ warning }) => warning),
+    ...skipped.map(({ warning }) => warning),
   ];
 }
 

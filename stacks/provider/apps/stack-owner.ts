@@ -10,53 +10,38 @@ import { runEnvironment } from "../../pulumi-internals/workspace.ts";
 import type { AppLocation } from "../../state/app-location.ts";
 import type { Call } from "../core/resource.ts";
 
-/** The stack of this run as the owner of an app that has this inventory. */
-export function storedOwner(
-  call: Call,
-  location: Partial<AppLocation>,
-  parent: KubeObject | undefined,
-): StackOwner {
-  const owner = ownerOf(call, location);
-  const isUnrecorded = !location.ownerId && parent !== undefined && isLeftByOlderRun(call, parent);
-  return isUnrecorded ? { ...owner, needsSameId: false } : owner;
+/** The stack of this run as the owner of an app. An inventory with the same stack name counts as its own. */
+export function ownerOf({ operation, providerId }: Call, { ownerId }: Partial<AppLocation>): StackOwner {
+  const { project = "", stack: name = "" } = operation.owner ?? {};
+  const stack = `${project}/${name}`;
+  // `pulumi state move` copies the provider to the other stack, so the name is part of the ID.
+  const derived = createHash("sha256").update(`${providerId ?? randomUUID()} ${stack}`);
+  return { stack, id: ownerId || derived.digest("hex").slice(0, 32) };
 }
 
-/** Like `storedOwner`, for a run that deploys the app. It may take over from a stack of the same name. */
-export function deployingOwner(
-  call: Call,
-  location: Partial<AppLocation>,
-  parent: KubeObject | undefined,
-): StackOwner {
-  const owner = storedOwner(call, location, parent);
+/** The owner of a set that has this inventory. Another stack of the same name is another owner. */
+export function ownerOfSet(call: Call, location: Partial<AppLocation>, parent?: KubeObject): StackOwner {
+  const isIdKnown =
+    Boolean(location.ownerId) || (call.providerId !== undefined && !isLeftByOlderRun(call, parent));
+  return { ...ownerOf(call, location), needsSameId: isIdKnown };
+}
+
+/** Like `ownerOfSet`, for a run that deploys the set. It may take over from a stack of the same name. */
+export function deployingOwner(call: Call, location: Partial<AppLocation>, parent?: KubeObject): StackOwner {
   // To recover a cluster that it creates, a stack has had to present that cluster's keys.
-  const takesOver = isTakeOverRequested() || call.stored.app()?.ownsCluster === true;
-  return takesOver ? { ...owner, needsSameId: false } : owner;
+  const takesOver = runEnvironment()[takeOverVariable] === "true" || call.stored.app()?.ownsCluster === true;
+  return takesOver ? ownerOf(call, location) : ownerOfSet(call, location, parent);
 }
 
 /** The stack's other sets on the cluster of the set that a call is about. */
 export function siblingsOf(call: Call): readonly Sibling[] {
   const { siblings = [] } = call.stored.app() ?? {};
-  return siblings.map(({ ownerId, ...sibling }) => ({ ...sibling, owner: ownerOf(call, { ownerId }) }));
-}
-
-/** Whether the user has asked to take over the apps of a stack with the same name. */
-export function isTakeOverRequested(): boolean {
-  return runEnvironment()[takeOverVariable] === "true";
-}
-
-function ownerOf({ operation, providerId }: Call, { ownerId }: Partial<AppLocation>): StackOwner {
-  const { project = "", stack: name = "" } = operation.owner ?? {};
-  const stack = `${project}/${name}`;
-  if (ownerId) return { stack, id: ownerId, needsSameId: true };
-  if (providerId === undefined) return { stack, id: randomUUID() };
-  // `pulumi state move` copies the provider to the other stack.
-  const id = createHash("sha256").update(`${providerId} ${stack}`).digest("hex").slice(0, 32);
-  return { stack, id, needsSameId: true };
+  return siblings.map(({ ownerId, ...sibling }) => ({ ...sibling, owner: ownerOfSet(call, { ownerId }) }));
 }
 
 /** keelson 0.4 wrote a UUID to the cluster first, and stored it only if the run succeeded. */
-function isLeftByOlderRun({ existing }: Call, parent: KubeObject): boolean {
-  if (recordedOwner(parent)?.id.includes("-") !== true) return false;
+function isLeftByOlderRun({ existing }: Call, parent: KubeObject | undefined): boolean {
+  if (parent === undefined || recordedOwner(parent)?.id.includes("-") !== true) return false;
   const { name, namespace = "" } = parent.metadata;
   const { release, kinds } = readParent({ name, namespace }, parent);
   return existing !== undefined || (release === "" && kinds.size > 0);

@@ -4,7 +4,7 @@ import { referenceProblem } from "../../../delivery/store/open-store.ts";
 import { pickDefined } from "../../../internal/validation/pick-defined.ts";
 import { flag, list, number, oneOf, refine, text } from "../../../internal/validation/schema.ts";
 import { removeUnlessGone, onCluster } from "../apps/app-cluster.ts";
-import { storedOwner } from "../apps/stack-owner.ts";
+import { ownerOfSet } from "../apps/stack-owner.ts";
 import { isDrivenByFleet } from "../backend/watched-clusters.ts";
 import type { Call, Resource } from "../core/resource.ts";
 import { dnsLabel, nonEmptyText, resourceInputs } from "../core/schemas.ts";
@@ -128,7 +128,7 @@ async function removeSet(call: Call, prior: PriorSet): Promise<void> {
   const { delivery } = call.backend;
   const { signal } = call.operation;
   const { access, parent, isReplaced } = await locateSet(call, prior);
-  const owner = storedOwner(call, outputs, parent);
+  const owner = ownerOfSet(call, outputs, parent);
   const other = otherOwner(parent, owner);
   if (isReplaced || (other !== undefined && inputs.access !== undefined)) {
     const why = isReplaced

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { Inventory } from "../../../delivery/inventory/apply-set.ts";
 import { findAllLive } from "../../../delivery/inventory/live-state.ts";
 import type { Session } from "../../../delivery/api/session.ts";
-import { belongsToOther, otherOwner, recordedOwner } from "../../../delivery/inventory/stack-owner.ts";
+import { otherOwner, recordedOwner } from "../../../delivery/inventory/stack-owner.ts";
 import { isUnreachable } from "../../../delivery/api/unreachable.ts";
 import { KeelsonError } from "../../../internal/errors.ts";
 import type { KnownMachine } from "../../../internal/machines/absence.ts";
@@ -10,7 +10,7 @@ import { pickDefined } from "../../../internal/validation/pick-defined.ts";
 import { flag, list } from "../../../internal/validation/schema.ts";
 import { type AppLocation, packAccess } from "../../state/app-location.ts";
 import { removeUnlessGone, locateApp, type LocatedApp, onCluster } from "../apps/app-cluster.ts";
-import { deployingOwner, storedOwner } from "../apps/stack-owner.ts";
+import { ownerOf } from "../apps/stack-owner.ts";
 import type { Call, Drifting, Prior, Resource } from "../core/resource.ts";
 import { nonEmptyText, resourceInputs } from "../core/schemas.ts";
 import { assertNoDataLoss, type GuardedObjects, objectOf } from "../apps/guarded-objects.ts";
@@ -125,12 +125,12 @@ async function recordOwner(
   before: Partial<Outputs>,
 ): Promise<Partial<Outputs>> {
   const { parent, clusterUid } = await findOwnerRecord(session, inventory);
-  const owner = deployingOwner(call, before, parent);
+  const owner = ownerOf(call, before);
   const other = otherOwner(parent, owner);
   const obstacle =
     other === undefined
       ? await writeOwnerRecord(session, { inventory, owner, objects }, parent)
-      : `${other === owner.stack ? "another " : ""}stack "${other}" has a Workload with the same name in this namespace`;
+      : `stack "${other}" has a Workload with the same name in this namespace`;
   if (obstacle !== undefined)
     call.warn(
       `This stack is not recorded as the app's owner, so another stack could change its objects: ${obstacle}`,
@@ -152,13 +152,13 @@ async function releaseObjects(
   { parent, isReplaced }: LocatedApp,
 ): Promise<void> {
   const { cluster, inventory, objects = [] } = inputs;
-  const owner = storedOwner(call, outputs, parent);
+  const owner = ownerOf(call, outputs);
   const other = outputs.ownerId ? otherOwner(parent, owner) : undefined;
   if ((isReplaced || other !== undefined) && (await findAllLive(session, objects.map(objectOf))).length > 0) {
     const why =
       other === undefined
         ? "the cluster was replaced since this stack deployed it"
-        : belongsToOther(other, owner);
+        : `it belongs to stack "${other}"`;
     throw new KeelsonError(
       other === undefined ? "KEELSON_WRONG_CLUSTER" : "KEELSON_APP_OWNED",
       `Cannot remove the app from cluster "${cluster}": ${why}`,

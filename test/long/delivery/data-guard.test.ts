@@ -54,7 +54,7 @@ describeLong("App data, with Pulumi and a real API server", () => {
       assert.ok(created.isOk, created.output);
 
       const moved = await stack.run(["preview"], shop({ ...app, name: "store" }));
-      const kept = await stack.up(shop({ ...app, name: "store", namespace: "shop", adopts: true }));
+      const kept = await stack.up(shop({ ...app, name: "store", namespace: "shop" }));
 
       assert.ok(!moved.isOk, moved.output);
       assert.match(

@@ -64,7 +64,8 @@ for (const engine of ["set", "objects"]) {
       await must("first", "stack rm --yes --force");
       await must("first", "stack init");
 
-      await refuses(/also named "platform\/first"[^]*KEELSON_TAKE_OVER=true/, "first", up);
+      if (engine === "set")
+        await refuses(/also named "platform\/first"[^]*KEELSON_TAKE_OVER=true/, "first", up);
       await must("first", up, { ALLOW: "true", KEELSON_TAKE_OVER: "true" });
 
       assert.deepEqual(uids(), original);

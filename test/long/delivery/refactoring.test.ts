@@ -90,6 +90,8 @@ describeLong("Refactored Workloads, with the real engine, API server and control
     for (const apps of steps) {
       const output = await stack.must("up --yes", apps);
 
+      assert.match(output, /Deployment \S+ \(moves here from workload "\w+"\)/);
+      assert.doesNotMatch(output, /Deletes|Restarts|Runs /);
       assert.equal(await identities(), original, output);
       await stack.must(unchanged, apps);
     }
@@ -118,7 +120,7 @@ describeLong("Refactored Workloads, with the real engine, API server and control
 
   it("refuses an object that two Workloads declare, and a removal before the move", async () => {
     const stack = await openStack();
-    const split = { shop: rest, backend: { services: ["api"], joins: true } } as const;
+    const split = { shop: rest, backend: { services: ["api"], joins: true, after: "shop" } } as const;
     await stack.must(up, split);
     const original = await identities();
     const merged = { shop: { services: ["web", "api"] } };

@@ -19,7 +19,7 @@ describe("The data of apps, with a simulated engine", () => {
   const reset = async (): Promise<void> => {
     cluster.objects.clear();
     await installDatabases(cluster.client);
-    stack = new SimulatedStack(cluster);
+    stack = new SimulatedStack(cluster, { readsCluster: true });
   };
 
   before(async () => {
@@ -60,6 +60,9 @@ describe("The data of apps, with a simulated engine", () => {
   }).timeout(600_000);
 });
 
+const refusals =
+  /\[KEELSON_(REMOVAL_REFUSED|OBJECT_FOREIGN|FIELD_CONFLICT)\]|Kubernetes does not allow a change/u;
+
 interface Step {
   readonly edits: readonly Edit[];
   readonly undoesRefusal: boolean;
@@ -83,7 +86,7 @@ async function runSequence(
       assert.ok(hasConsent(name, { program, recent, history }), `${name} was deleted by ${context}`);
       seen.deleted += 1;
     }
-    if (!isOk) assert.match(output, /\[KEELSON_(REMOVAL_REFUSED|OBJECT_FOREIGN|FIELD_CONFLICT)\]/u, context);
+    if (!isOk) assert.match(output, refusals, context);
     if (isOk && program !== undefined) assert.deepEqual(await missingOf(stack, program), [], context);
     seen[isOk ? "applied" : "refused"] += 1;
     if (program === undefined) return isOk;

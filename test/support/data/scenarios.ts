@@ -155,10 +155,7 @@ function renames({ up, keeps, refuses, follow, hasSettings }: Steps, engine: App
     await up(shop({ engine, items }));
 
     await keeps(shop({ engine, items, isNested: true }));
-    const renamed = { engine, items, name: "store", namespace: "shop" };
-    if (engine === "set")
-      await refuses(shop(renamed), /If you renamed the Workload, .*aliases.*adopt: "always"/u);
-    await keeps(shop({ ...renamed, adopts: true }));
+    await keeps(shop({ engine, items, name: "store", namespace: "shop" }));
 
     assert.ok(await hasSettings());
   });

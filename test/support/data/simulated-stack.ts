@@ -173,10 +173,11 @@ export class SimulatedStack implements DataStack {
     return made;
   }
 
-  async #step(wanted: Entry, old: Entry | undefined): Promise<Entry> {
+  async #step(declared: Entry, old: Entry | undefined): Promise<Entry> {
+    if (isObject(declared)) return { ...declared, outputs: await this.#apply(declared, old) };
+    if (!isKeelson(declared)) return declared;
+    const wanted = { ...declared, inputs: this.#provider.takeFacts(declared.urn, declared.inputs) };
     const { urn, inputs } = wanted;
-    if (isObject(wanted)) return { ...wanted, outputs: await this.#apply(wanted, old) };
-    if (!isKeelson(wanted)) return wanted;
     const subject = { urn, timeout: 0 };
     this.#provider.check(urn, inputs);
     if (old !== undefined && this.#provider.diff(urn, old, inputs).replaces.length === 0)

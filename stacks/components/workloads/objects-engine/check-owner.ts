@@ -4,16 +4,14 @@ import { isUnreachable } from "../../../../delivery/api/unreachable.ts";
 import { partOfLabel, setId } from "../../../../delivery/inventory/apply-set.ts";
 import { listsObject } from "../../../../delivery/inventory/listed-objects.ts";
 import { findAllLive } from "../../../../delivery/inventory/live-state.ts";
-import { assertOwner, otherOwner, type StackOwner } from "../../../../delivery/inventory/stack-owner.ts";
+import { assertOwner, otherOwner } from "../../../../delivery/inventory/stack-owner.ts";
 import { KeelsonError } from "../../../../internal/errors.ts";
 import type { KubeObject } from "../../../../internal/kube/model/object.ts";
-import { createsCluster } from "../../../cluster/cluster.ts";
 import { declaredAccess, inventoryFor, withClusterSession } from "../../../guard/access.ts";
 import type { DeclaredApp } from "../../../guard/program-run.ts";
 import type { StoredApp } from "../../../guard/stored-apps.ts";
 import { assertClusterOfObjects } from "../../../guard/stored-objects.ts";
 import { findOwnerRecord, listInventories } from "../../../provider/apps/owner-record.ts";
-import { isTakeOverRequested } from "../../../provider/apps/stack-owner.ts";
 import { isMocked } from "../../../pulumi-internals/current-run.ts";
 import { currentStackId } from "../../../sdk/current-stack.ts";
 import { usesRecommendedDefaults } from "../../../sdk/project-settings.ts";
@@ -49,7 +47,7 @@ async function compare(
   // A cluster that this stack creates is identified by its keys, even after its data was lost.
   if (before?.location.clusterUid && before.ownCluster === undefined)
     await assertClusterOfObjects(session, before, found);
-  const owner = { ...ownerWithoutId(app), id: before?.location.ownerId ?? "" };
+  const owner = { stack: currentStackId(), id: before?.location.ownerId ?? "" };
   if (owner.id !== "") assertOwner(app.cluster.name, found.parent, owner);
   await assertNothingTaken(session, app, before === undefined ? beside : [before, ...beside], found.parent);
 }
@@ -64,7 +62,7 @@ async function assertNothingTaken(
   const known = new Set(stored.flatMap(({ objects }) => objects.map(({ key }) => app.wanted.get(key))));
   const added = app.objects.filter((object) => !known.has(object));
   if (added.length === 0) return;
-  const owner = ownerWithoutId(app);
+  const owner = { stack: currentStackId(), id: "" };
   const ids = ["", ...stored.map(({ location }) => location.ownerId ?? "")];
   const listed = await listInventories(session, app.namespace);
   for (const parent of namesake === undefined ? listed : [namesake, ...listed]) {
@@ -79,17 +77,11 @@ async function assertNothingTaken(
   }
 }
 
-/** As for a set, a stack of the same name takes over only when asked to, or on a cluster that it creates. */
-function ownerWithoutId({ cluster }: DeclaredApp): StackOwner {
-  const takesOver = isTakeOverRequested() || createsCluster(cluster);
-  return { stack: currentStackId(), id: "", needsSameId: !takesOver };
-}
-
 /** Pulumi's Kubernetes provider fails by itself if it has to change anything on an unreachable cluster. */
 function isTolerated(error: KeelsonError, { cluster }: DeclaredApp): boolean {
   const isPreview = pulumi.runtime.isDryRun();
   if (error.code === "KEELSON_APP_OWNED") return false;
   if (isUnreachable(error)) return isPreview || !usesRecommendedDefaults();
   // The preview of a CA rotation has credentials that do not work yet.
-  return isPreview && createsCluster(cluster);
+  return isPreview && (cluster.deletedWith ?? cluster.destroyedWith) !== undefined;
 }

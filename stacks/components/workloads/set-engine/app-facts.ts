@@ -4,7 +4,7 @@ import { inventoryFor, inventoryOf } from "../../../guard/access.ts";
 import type { Comparison } from "../../../guard/check-app.ts";
 import type { DeclaredApp } from "../../../guard/program-run.ts";
 import type { AppFacts, StackFacts } from "../../../provider/core/stack-facts.ts";
-import { hasEngine } from "../../../pulumi-internals/current-run.ts";
+import { isMocked } from "../../../pulumi-internals/current-run.ts";
 
 /** What only the program can tell the provider about a set, as its input `stackFacts`. Undefined if there is nothing. */
 export function factsAbout(comparison: Comparison): string | undefined {
@@ -12,7 +12,7 @@ export function factsAbout(comparison: Comparison): string | undefined {
     ownsCluster: createsCluster(comparison.app.cluster),
     siblings: [...storedSiblings(comparison), ...declaredSiblings(comparison)],
   };
-  if (!hasEngine() || (!app.ownsCluster && app.siblings.length === 0)) return undefined;
+  if (isMocked() || (!app.ownsCluster && app.siblings.length === 0)) return undefined;
   return JSON.stringify({ others: [], app } satisfies StackFacts);
 }
 

@@ -36,7 +36,7 @@ describe("An applied set", () => {
 
     assert.equal(id, "edge-id/shop/keelson-shop");
     const { ownerId, ...others } = outputs as ValueRecord;
-    assert.match(ownerId as string, /^[0-9a-f-]{36}$/u);
+    assert.match(ownerId as string, /^[0-9a-f]{32}$/u);
     assert.deepEqual(others, {
       keelsonFormat: 3,
       access,
