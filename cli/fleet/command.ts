@@ -5,7 +5,9 @@ import { serializeLock } from "../../fleet/lock/lock.ts";
 import type { RolloutWave } from "../../fleet/waves/rollout.ts";
 import { describeWindow } from "../../clusters/maintenance-window.ts";
 import { formatPreviews } from "../../delivery/preview/format-previews.ts";
-import { preview } from "../../delivery/index.ts";
+import { type DeliveryEvent, preview } from "../../delivery/index.ts";
+import { leaving } from "../../delivery/inventory/siblings.ts";
+import { pickDefined } from "../../internal/validation/pick-defined.ts";
 import { KeelsonError } from "../../internal/errors.ts";
 import { withTemporaryFolder } from "../../internal/toolchain/with-temporary-folder.ts";
 import { parallel } from "../../internal/waiting/parallel.ts";
@@ -196,9 +198,16 @@ async function driftOf(
   const { inventory } = inputs;
   try {
     const objects = await objectsOfSet(inputs, () => Promise.resolve(fleet.store));
-    const previews = await fleet.onCluster(inputs, (target) =>
-      preview(target, objects, { inventory, allowRemoval: true, signal }),
+    const onEvent = (event: DeliveryEvent): void => {
+      if (event.type === "warning")
+        process.stderr.write(`${inputs.cluster}: ${event.object}: ${event.message}\n`);
+    };
+    const rules = { ...pickDefined(inputs, ["addedFields", "ignore"]), inventory, allowRemoval: true };
+    const found = await fleet.onCluster(inputs, (target) =>
+      preview(target, objects, { ...rules, signal, onEvent }),
     );
+    // A member that waits for another Workload has not drifted.
+    const previews = found.filter(({ changes }) => !changes.some(({ before }) => before === leaving));
     const isDifferent = previews.some(({ action }) => action !== "unchanged");
     return isDifferent ? formatPreviews(previews) : undefined;
   } catch (error) {

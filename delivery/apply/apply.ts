@@ -132,7 +132,7 @@ async function applyPlan(
     { ...context, ...owner },
   );
   // Objects that are terminating or move to another set stay in the inventory, so that the next run finds them.
-  const moving = decision.leftovers.flatMap(({ object, movesTo }) => (movesTo === undefined ? [] : [object]));
+  const moving = decision.leftovers.flatMap(({ object, isHeld }) => (isHeld === true ? [object] : []));
   const left = scopeOf(inventory, [...pruned.terminating, ...moving].map(idOf));
   await writeParent(session, owner, {
     record: {

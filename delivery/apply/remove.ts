@@ -2,12 +2,12 @@ import { KeelsonError, ProblemsError } from "../../internal/errors.ts";
 import { hasStatus } from "../../internal/kube/errors.ts";
 import { Secret } from "../../internal/kube/model/kinds.ts";
 import { type KubeObject, nameOf } from "../../internal/kube/model/object.ts";
-import { defaultManager, type Inventory } from "../inventory/apply-set.ts";
+import { defaultManager, type Inventory, partOfLabel } from "../inventory/apply-set.ts";
 import type { Applied } from "./apply-batches.ts";
 import type { Loss } from "../deletion/data-loss.ts";
 import { type GuardOptions, guardLeftovers, removalProblems } from "../deletion/guard-leftovers.ts";
 import { isRetained } from "../deletion/describe-losses.ts";
-import { addClaims, findUnlistedClaims } from "../deletion/unlisted-claims.ts";
+import { addClaims, findUnlistedClaims, isTemplated } from "../deletion/unlisted-claims.ts";
 import { hasController } from "../inventory/membership.ts";
 import { helmReleaseOf } from "../hooks.ts";
 import { waitUntilIdle } from "../jobs.ts";
@@ -54,7 +54,7 @@ export interface RemoveOptions extends DeliveryOptions, UninstallOptions {
 /** What removing a set would do. */
 export interface RemovalPlan extends Pruning {
   readonly parent: KubeObject | undefined;
-  /** From `findUnlistedClaims`, without those that are deleted with their Namespace. With `deleteRetained`, all of them. */
+  /** The claims that stay in the cluster, and are not among the leftovers. */
   readonly claims: readonly KubeObject[];
 }
 
@@ -95,21 +95,26 @@ export async function remove(cluster: TargetCluster, options: RemoveOptions): Pr
 export async function planRemoval(
   session: Session,
   inventory: Inventory,
-  options: GuardOptions & UninstallOptions & { readonly isTakenOver?: (member: KubeObject) => boolean },
+  options: GuardOptions &
+    UninstallOptions &
+    Pick<RemoveOptions, "deleteRetained"> & { readonly isTakenOver?: (member: KubeObject) => boolean },
 ): Promise<RemovalPlan> {
   const seen = await readRemainingMembers(session, inventory);
   const remaining = [...seen.members.values()].filter((member) => options.isTakenOver?.(member) !== true);
   const unlisted = await findUnlistedClaims(session, inventory, seen.parent, remaining);
-  const unwanted =
-    options.deleteRetained === true
-      ? [...remaining, ...unlisted].map((object) => ({ object, stays: hasController(object) }))
-      : leftoversOf(remaining, []);
-  const leftovers = await guardLeftovers(session, unwanted, options);
+  const templated = unlisted.filter((claim) => isTemplated(claim, remaining));
+  const leftovers = await (options.deleteRetained === true
+    ? guardLeftovers(
+        session,
+        [...remaining, ...templated].map((object) => ({ object, stays: hasController(object) })),
+        { ...options, consented: new Set([...remaining, ...unlisted].map(keyOf)) },
+      )
+    : guardLeftovers(session, leftoversOf(remaining, []), options));
   const uninstalls = await planUninstalls(session, { ...options, inventory, seen, leftovers, wanted: [] });
   const lost = new Set(
     leftovers.flatMap(({ stays, losses = [] }) => (stays ? [] : losses.map(({ data }) => data))),
   );
-  const claims = unlisted.filter((claim) => options.deleteRetained === true || !lost.has(keyOf(claim)));
+  const claims = unlisted.filter((claim) => !lost.has(keyOf(claim)));
   return { parent: seen.parent, leftovers, uninstalls, claims };
 }
 
@@ -141,20 +146,20 @@ async function planAllowed(session: Session, options: RemoveOptions): Promise<Re
   return plan;
 }
 
-/** Names the claims that stay. With `deleteRetained`, it makes them members instead, and plans again. */
+/** Makes members of the leftovers that are none yet, and names the claims that stay. */
 async function settleClaims(
   session: Session,
   plan: RemovalPlan,
   options: RemoveOptions & { readonly manager: string },
 ): Promise<RemovalPlan> {
-  const { parent, claims } = plan;
-  if (options.deleteRetained === true && parent !== undefined && claims.length > 0) {
-    await addClaims(session, options, parent, claims);
-    return planAllowed(session, options);
-  }
-  for (const claim of claims)
+  for (const claim of plan.claims)
     session.emit({ type: "warning", object: keyOf(claim), message: `it ${isRetained}` });
-  return plan;
+  const added = plan.leftovers
+    .map(({ object }) => object)
+    .filter(({ metadata }) => !metadata.labels?.[partOfLabel]);
+  if (plan.parent === undefined || added.length === 0) return plan;
+  await addClaims(session, options, plan.parent, added);
+  return planAllowed(session, options);
 }
 
 /** The kinds that can remain if a removal was interrupted after the inventory was deleted with its Namespace. */

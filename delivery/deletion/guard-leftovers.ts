@@ -11,8 +11,8 @@ import type { Session } from "../api/session.ts";
 export interface GuardOptions {
   /** Keeps an object in the cluster if consent to delete its data is missing. @default false */
   readonly keepData?: boolean;
-  /** Whether the retained data among the leftovers may be deleted. @default false */
-  readonly deleteRetained?: boolean;
+  /** The keys of the data that may be deleted even if it is retained. @default - none */
+  readonly consented?: ReadonlySet<string>;
   readonly isLeaving?: IsLeaving | undefined;
 }
 
@@ -24,9 +24,8 @@ export async function guardLeftovers(
 ): Promise<readonly Leftover[]> {
   const deleted = leftovers.flatMap(({ object, stays }) => (stays ? [] : [object]));
   const set = deleted[0]?.metadata.labels?.[partOfLabel];
-  const consented = new Set(options.deleteRetained === true ? deleted.map(keyOf) : []);
   const cascade = (await findCascade(session, deleted, { ...options, set })).map((loss): Loss =>
-    consented.has(loss.data) ? { ...loss, consent: "given" } : loss,
+    options.consented?.has(loss.data) === true ? { ...loss, consent: "given" } : loss,
   );
   const found = Map.groupBy(cascade, ({ object }) => object);
   const spares = ({ consent }: Loss): boolean =>

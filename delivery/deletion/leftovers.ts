@@ -3,7 +3,9 @@ import type { Inventory } from "../inventory/apply-set.ts";
 import type { Loss } from "./data-loss.ts";
 import { text } from "../../internal/kube/model/fields.ts";
 import { hasController } from "../inventory/membership.ts";
-import { groupOf, keyOf } from "../../internal/kube/model/object-id.ts";
+import type { Successors } from "../inventory/siblings.ts";
+import { anyPodTemplateIn } from "../../internal/kube/model/pod-template.ts";
+import { groupOf, keyOf, kindOf } from "../../internal/kube/model/object-id.ts";
 import { isKept } from "../../internal/kube/model/retention.ts";
 
 /** A member of a set that is no longer in the release. */
@@ -11,7 +13,9 @@ export interface Leftover {
   readonly object: KubeObject;
   /** Whether it is only removed from the set, and stays in the cluster. */
   readonly stays: boolean;
-  /** The Workload that declares it now. It stays a member until that has applied it. @default - none */
+  /** Whether it stays a member until another set has applied it, or the workload that uses it. @default false */
+  readonly isHeld?: boolean;
+  /** The Workload that declares it now. @default - none */
   readonly movesTo?: string;
   /** The data that is deleted with it, or because of which it stays. @default - none */
   readonly losses?: readonly Loss[];
@@ -25,10 +29,12 @@ export function leftoversOf(
   members: readonly KubeObject[],
   wanted: readonly KubeObject[],
   inventory?: Inventory,
-  successors: ReadonlyMap<string, { readonly name: string }> = new Map(),
+  successorOf: Successors = () => undefined,
 ): readonly Leftover[] {
   const keys = new Set(wanted.map(keyOf));
-  const remaining = [...wanted, ...members.filter((member) => successors.has(keyOf(member)))];
+  const dropped = members.filter((member) => !keys.has(keyOf(member)));
+  const moving = dropped.filter((member) => successorOf(member) !== undefined);
+  const remaining = [...wanted, ...moving];
   const needed = new Set([
     ...(inventory === undefined ? [] : [namespaceText(inventory.namespace)]),
     ...remaining.flatMap(({ metadata: { namespace } }) =>
@@ -36,13 +42,21 @@ export function leftoversOf(
     ),
     ...remaining.map(({ apiVersion, kind }) => kindText(groupOf(apiVersion), kind)),
   ]);
-  return members
-    .filter((member) => !keys.has(keyOf(member)))
-    .map((object) => {
-      const successor = successors.get(keyOf(object));
-      if (successor !== undefined) return { object, stays: true, movesTo: successor.name };
-      return { object, stays: isKept(object) || hasController(object) || needed.has(providedBy(object)) };
-    });
+  return dropped.map((object) => {
+    const movesTo = successorOf(object);
+    if (movesTo !== undefined) return { object, stays: true, isHeld: true, movesTo };
+    if (moving.some((each) => usesInPods(each, object))) return { object, stays: true, isHeld: true };
+    return { object, stays: isKept(object) || hasController(object) || needed.has(providedBy(object)) };
+  });
+}
+
+/** Whether the pods of a workload may need an object to start. Any string of the pod spec counts as a reference. */
+function usesInPods(workload: KubeObject, object: KubeObject): boolean {
+  return (
+    ["ConfigMap", "Secret", "ServiceAccount"].includes(kindOf(object)) &&
+    workload.metadata.namespace === object.metadata.namespace &&
+    JSON.stringify(anyPodTemplateIn(workload)?.spec ?? {}).includes(`"${object.metadata.name}"`)
+  );
 }
 
 /** The namespace or custom kind that an object provides to others; empty if it provides neither. */

@@ -41,7 +41,7 @@ export async function prune(
   options: PruneOptions,
 ): Promise<Pruned> {
   const staying = new Set(leftovers.flatMap(({ object, stays }) => (stays ? [object] : [])));
-  const moving = new Set(leftovers.flatMap(({ object, movesTo }) => (movesTo === undefined ? [] : [object])));
+  const moving = new Set(leftovers.flatMap(({ object, isHeld }) => (isHeld === true ? [object] : [])));
   const stepFor = (member: KubeObject): typeof pruneOne =>
     moving.has(member) ? markAsLeaving : staying.has(member) ? detach : pruneOne;
   for (const leftover of leftovers) warnIfLeftBehind(session, leftover);
@@ -72,8 +72,8 @@ export async function prune(
   return { objects, terminating };
 }
 
-function warnIfLeftBehind({ emit }: Session, { object, stays, movesTo, losses = [] }: Leftover): void {
-  if (!stays || movesTo !== undefined || (losses.length === 0 && !isKept(object))) return;
+function warnIfLeftBehind({ emit }: Session, { object, stays, isHeld, losses = [] }: Leftover): void {
+  if (!stays || isHeld === true || (losses.length === 0 && !isKept(object))) return;
   const why = losses.length > 0 ? whyKept(losses) : isRetained;
   emit({ type: "warning", object: keyOf(object), message: `it ${why}` });
 }

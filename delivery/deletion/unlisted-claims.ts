@@ -18,7 +18,10 @@ import { appliersOf, isAppliedBy } from "../inventory/membership.ts";
 import { type SetOwner, writeParent } from "../inventory/parent.ts";
 import { isNotTerminating, listKind } from "./data-loss.ts";
 
-/** The claims that a set's StatefulSets have created, and those that an earlier release has dropped and retained. */
+/**
+ * The claims that a set's StatefulSets have created, and those that an earlier release has dropped and retained. Another
+ * app may use one of the latter by now, so it is only ever deleted with its Namespace.
+ */
 export async function findUnlistedClaims(
   session: Session,
   inventory: Inventory,
@@ -27,14 +30,18 @@ export async function findUnlistedClaims(
 ): Promise<readonly KubeObject[]> {
   if (parent === undefined) return [];
   const appliers = appliersOf(inventory, parent);
-  const isOwn = (claim: KubeObject): boolean =>
-    isAppliedBy(claim, appliers) || members.some((member) => isClaimOf(member, claim));
+  const isOwn = (claim: KubeObject): boolean => isAppliedBy(claim, appliers) || isTemplated(claim, members);
   const claims: KubeObject[] = [];
   for (const namespace of readParent(inventory, parent).namespaces) {
     const found = await listKind(session, { group: "", kind: PersistentVolumeClaim.kind, namespace });
     if (found !== "forbidden") claims.push(...found.filter(isUnowned).filter(isOwn));
   }
   return claims;
+}
+
+/** Whether a StatefulSet among these objects has created a claim. */
+export function isTemplated(claim: KubeObject, objects: readonly KubeObject[]): boolean {
+  return objects.some((object) => isClaimOf(object, claim));
 }
 
 /** Makes claims members of a set, so that its removal deletes them in their turn, also after an interruption. */

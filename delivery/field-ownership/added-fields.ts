@@ -51,14 +51,22 @@ export function takeAddedFields(
   added: Field,
   manager: string,
 ): Promise<void> {
-  return editManagers(session, live, (entries) =>
-    entries.map((entry) => {
-      const fields = fieldsOf([entry]);
-      if (isEdit(entry)) return { ...entry, fieldsV1: subtract(fields, added) };
-      const isOwn = entry.manager === manager && entry.operation === "Apply";
-      return isOwn ? { ...entry, fieldsV1: merge(fields, added) } : entry;
-    }),
-  );
+  const isOwn = (entry: ManagedFields): boolean => entry.manager === manager && entry.operation === "Apply";
+  return editManagers(session, live, (entries) => [
+    // An object that kubectl has recreated has no entry of the set.
+    {
+      ...(entries.find(isOwn) ?? {
+        manager,
+        operation: "Apply",
+        apiVersion: live.apiVersion,
+        fieldsType: "FieldsV1",
+      }),
+      fieldsV1: merge(fieldsOf(entries.filter(isOwn)), added),
+    },
+    ...entries
+      .filter((entry) => !isOwn(entry))
+      .map((entry) => (isEdit(entry) ? { ...entry, fieldsV1: subtract(fieldsOf([entry]), added) } : entry)),
+  ]);
 }
 
 /** A copy of a value without the added fields. */

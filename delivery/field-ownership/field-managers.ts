@@ -1,8 +1,10 @@
-import type { KubeObject, ManagedFields } from "../../internal/kube/model/object.ts";
+import type { KubeObject, Labels, ManagedFields } from "../../internal/kube/model/object.ts";
 import { nameOf } from "../../internal/kube/model/object.ts";
 import { retryOnConflict } from "../api/retry-on-conflict.ts";
 import type { Session } from "../api/session.ts";
 import { findSameObject } from "../health/wait-for-deletion.ts";
+import { updateManager } from "../inventory/apply-set.ts";
+import { movedFromAnnotation } from "../inventory/siblings.ts";
 
 /** The field managers of the tools that install objects, as opposed to controllers and manual edits. */
 export const installers: readonly string[] = [
@@ -33,13 +35,11 @@ export async function dropManagers(
   await editManagers(session, object, (entries) => entries.filter((each) => !isDropped(each)));
 }
 
-/** Gives the fields that one manager has applied to another one, without changing any value. */
+/** Gives the fields that one set has applied to another one, and records the move on the object. */
 export function renameManager(session: Session, object: KubeObject, from: string, to: string): Promise<void> {
-  const isRenamed = ({ manager, operation }: ManagedFields): boolean =>
-    manager === from && operation === "Apply";
-  return editManagers(session, object, (entries) =>
-    entries.map((each) => (isRenamed(each) ? { ...each, manager: to } : each)),
-  );
+  const rename = (entry: ManagedFields): ManagedFields =>
+    entry.manager === from && entry.operation === "Apply" ? { ...entry, manager: to } : entry;
+  return editManagers(session, object, (entries) => entries.map(rename), { [movedFromAnnotation]: from });
 }
 
 /** Replaces the `managedFields` of an object, if it still exists. */
@@ -47,13 +47,18 @@ export async function editManagers(
   session: Session,
   object: KubeObject,
   edit: (entries: readonly ManagedFields[]) => readonly ManagedFields[],
+  annotations?: Labels,
 ): Promise<void> {
   await retryOnConflict(session, `take over the fields of ${nameOf(object)}`, async () => {
     const live = await findSameObject(session, object);
     if (live === undefined) return;
     const { resourceVersion, managedFields = [] } = live.metadata;
-    await session.api.patch(await session.paths.resourceOf(live, session.signal), live.metadata, {
-      metadata: { resourceVersion, managedFields: edit(managedFields) },
-    });
+    const metadata = {
+      resourceVersion,
+      managedFields: edit(managedFields),
+      ...(annotations && { annotations }),
+    };
+    const kind = await session.paths.resourceOf(live, session.signal);
+    await session.api.patch(kind, live.metadata, { metadata }, { fieldManager: updateManager });
   });
 }

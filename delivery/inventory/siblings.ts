@@ -1,8 +1,11 @@
 // Objects move between the sets of one stack. The set that drops an object keeps it as a member until the other set has
 // applied it, so the two can be updated in either order, and an interrupted run leaves no object without an owner.
+import { keyOf } from "../../internal/kube/model/object-id.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
 import type { Session } from "../api/session.ts";
+import { helmReleaseIdOf, isHook } from "../hooks.ts";
 import { type Inventory, partOfLabel, setId } from "./apply-set.ts";
+import { holdsRecord } from "./delete-hook-records.ts";
 import { appliedDigest } from "./digest.ts";
 import { readParentOf } from "./live-state.ts";
 import { otherOwner, type StackOwner } from "./stack-owner.ts";
@@ -10,15 +13,32 @@ import { otherOwner, type StackOwner } from "./stack-owner.ts";
 /** The digest annotation of a member that has left its set's release, and waits for another set to apply it. */
 export const leaving = "leaving";
 
-/** Another set of the same stack on the same cluster. */
-export interface Sibling {
+/** Marks an object that a set has taken over from another one, with that set's field manager. */
+export const movedFromAnnotation = "keelson.dev/moved-from";
+
+/** What the program declares for a set. */
+export interface Declaration {
   /** The name of its Workload, for messages. */
   readonly name: string;
+  /** Its objects, such as `apps/Deployment shop/web`. */
+  readonly objects: readonly string[];
+  /** The Helm releases that it has yet to render, as `<namespace>/<name>`. @default [] */
+  readonly charts?: readonly string[];
+}
+
+/** What the program declares beside the release that a set applies. */
+export interface DeclaredBeside {
+  /** The owner's other sets on the cluster. An object that moves between them is handed over. @default [] */
+  readonly siblings?: readonly Sibling[];
+  /** What the set itself is to have, if a lock file holds it at another release. @default - the release is all */
+  readonly nextRelease?: Declaration;
+}
+
+/** Another set of the same stack on the same cluster. */
+export interface Sibling extends Declaration {
   readonly inventory: Inventory;
   /** The owner that its inventory must record. */
   readonly owner: StackOwner;
-  /** The objects that it declares, such as `apps/Deployment shop/web`. */
-  readonly objects: readonly string[];
   /** Whether a lock file may hold it at a release that has other objects. */
   readonly isLocked: boolean;
 }
@@ -26,6 +46,24 @@ export interface Sibling {
 /** The sibling that declares each object. */
 export function declaredBy(siblings: readonly Sibling[]): ReadonlyMap<string, Sibling> {
   return new Map(siblings.flatMap((sibling) => sibling.objects.map((key) => [key, sibling] as const)));
+}
+
+/** Returns a function that names the Workload which is to get a member that a release lacks. */
+export function successorsIn({ siblings = [], nextRelease }: DeclaredBeside): Successors {
+  const [declared, next] = [declaredBy(siblings), new Set(nextRelease?.objects)];
+  return (member) => {
+    // A rollback to a release from before the move must not delete what has been running all along.
+    if (hasMoved(member) && next.has(keyOf(member))) return nextRelease?.name;
+    const chart = isHook(member) || holdsRecord(member) ? "" : helmReleaseIdOf(member);
+    return (declared.get(keyOf(member)) ?? siblings.find(({ charts = [] }) => charts.includes(chart)))?.name;
+  };
+}
+
+export type Successors = (member: KubeObject) => string | undefined;
+
+/** Whether an object has belonged to another set. */
+export function hasMoved({ metadata }: KubeObject): boolean {
+  return metadata.annotations?.[movedFromAnnotation] !== undefined;
 }
 
 /** The siblings of which some of these objects are members, by the ID of their set. Leaves out those of other stacks. */

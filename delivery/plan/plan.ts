@@ -15,7 +15,13 @@ import { isObjectUpToDate } from "./up-to-date.ts";
 import { isAppliedBy, isMember } from "../inventory/membership.ts";
 import type { Release, DesiredObject } from "../inventory/desired.ts";
 import type { StackOwner } from "../inventory/stack-owner.ts";
-import { declaredBy, findHolders, type Sibling } from "../inventory/siblings.ts";
+import {
+  type DeclaredBeside,
+  declaredBy,
+  findHolders,
+  type Sibling,
+  successorsIn,
+} from "../inventory/siblings.ts";
 import { listed } from "../../internal/validation/listed.ts";
 import {
   type AddedFieldsRule,
@@ -47,7 +53,7 @@ export type Adoption = "always" | "ifNoDiff" | "never";
 /** What to do with an object that was changed outside keelson: revert the change, only report it, or fail. */
 export type DriftRule = "correct" | "report" | "halt";
 
-export interface Rules {
+export interface Rules extends DeclaredBeside {
   readonly inventory: Inventory;
   readonly owner?: StackOwner | undefined;
   /** The namespace of objects that do not set one. */
@@ -86,7 +92,12 @@ export async function planApply(session: Session, input: PlanInput): Promise<Pla
   const { release, seen, rules } = input;
   const wantedObjects = [...release.objects, ...release.hooks].map(({ object }) => object);
   const declared = declaredBy(rules.siblings);
-  const unwanted = leftoversOf([...seen.members.values()], wantedObjects, rules.inventory, declared);
+  const unwanted = leftoversOf(
+    [...seen.members.values()],
+    wantedObjects,
+    rules.inventory,
+    successorsIn(rules),
+  );
   const leftovers = await guardLeftovers(session, unwanted);
   const dropped = leftovers.flatMap(({ object, stays }) => (stays ? [] : [object]));
   const holders = await findHolders(session, [...seen.others.values()], rules.siblings);

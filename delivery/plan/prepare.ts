@@ -11,12 +11,12 @@ import { planRestrictions, type Restriction } from "./restriction-plan.ts";
 import { planUninstalls, type UninstallOptions, type UninstallPlan } from "./uninstall-plan.ts";
 import { type Release, resolveRelease } from "../inventory/desired.ts";
 import { assertOwner, type StackOwner } from "../inventory/stack-owner.ts";
-import type { Sibling } from "../inventory/siblings.ts";
+import type { DeclaredBeside } from "../inventory/siblings.ts";
 import { keyOf } from "../../internal/kube/model/object-id.ts";
 import { isJob } from "../../internal/kube/model/job.ts";
 
 /** Controls how an app's objects are applied. */
-export interface DeliveryRules extends Pick<UninstallOptions, "deployed"> {
+export interface DeliveryRules extends Pick<UninstallOptions, "deployed">, DeclaredBeside {
   readonly inventory: Inventory;
   /** Is recorded in the inventory. An inventory with another owner is refused. @default - the owner is not checked */
   readonly owner?: StackOwner;
@@ -41,8 +41,6 @@ export interface DeliveryRules extends Pick<UninstallOptions, "deployed"> {
   readonly allowRemoval?: boolean;
   /** Prunes all Helm releases, or those with these names, without running their delete hooks. @default false */
   readonly skipDeleteHooks?: boolean | readonly string[];
-  /** The owner's other sets on the cluster. An object that moves between them is handed over. @default [] */
-  readonly siblings?: readonly Sibling[];
   /**
    * The objects of the last release. Older versions of keelson did not record which Jobs have run, so without them, a Job
    * that has expired runs again in the first release that changes.
@@ -81,6 +79,7 @@ export function rulesOf(options: DeliveryRules): Rules {
     allowRemoval,
     skipDeleteHooks,
     siblings,
+    ...(options.nextRelease && { nextRelease: options.nextRelease }),
   };
 }
 

@@ -5,7 +5,7 @@ import { isSameData } from "../../internal/validation/stable-json.ts";
 import { leftoversOf } from "../deletion/leftovers.ts";
 import { helmReleaseOf, type HookPhase, hooksOf, isHook } from "../hooks.ts";
 import type { Inventory } from "../inventory/apply-set.ts";
-import { declaredBy, type Sibling } from "../inventory/siblings.ts";
+import { type DeclaredBeside, successorsIn } from "../inventory/siblings.ts";
 import { isSameRun } from "../jobs.ts";
 import { differenceOf } from "./effects.ts";
 import { type Preview, previewHook, previewLeftover } from "./preview.ts";
@@ -19,11 +19,11 @@ export function compareReleases(
   deployed: readonly (readonly KubeObject[])[],
   objects: readonly KubeObject[],
   inventory: Inventory,
-  siblings: readonly Sibling[] = [],
+  beside: DeclaredBeside = {},
 ): readonly Preview[] {
   const ordinary = deployed.flat().filter((object) => !isHook(object));
   const before = new Map(ordinary.toReversed().map((object) => [keyOf(object), object]));
-  const leftovers = leftoversOf([...before.values()].toReversed(), objects, inventory, declaredBy(siblings));
+  const leftovers = leftoversOf([...before.values()].toReversed(), objects, inventory, successorsIn(beside));
   const dropped = leftovers.map(({ object }) => object);
   const hooks = (when: "pre" | "post"): readonly Preview[] => dueHooks(deployed[0] ?? [], objects, when);
   return [

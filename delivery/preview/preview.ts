@@ -25,6 +25,7 @@ import { type Difference, differenceOf } from "./effects.ts";
 import { itemsAt, valueAt } from "../../internal/kube/model/fields.ts";
 
 const irreversible = { note: "a rollback does not undo what this Job changes" };
+const deletedAfterMove = { note: "a workload that moves still uses it, so the next update deletes it" };
 
 /** What applying would do with an object. */
 export interface Preview extends Difference {
@@ -202,7 +203,7 @@ function isMissing(error: unknown): boolean {
   return error instanceof RefusedError && (error.status === 404 || error.status === undefined);
 }
 
-export function previewLeftover({ object, stays, movesTo, losses = [] }: Leftover): Preview {
+export function previewLeftover({ object, stays, isHeld, movesTo, losses = [] }: Leftover): Preview {
   return {
     object: keyOf(object),
     action: stays ? "kept" : "pruned",
@@ -210,7 +211,7 @@ export function previewLeftover({ object, stays, movesTo, losses = [] }: Leftove
     conflicts: [],
     isVerified: true,
     ...(!stays && isRunning(object) && { note: "it is running, and is deleted once it has finished" }),
-    ...(movesTo !== undefined && { movesTo }),
+    ...(isHeld === true && (movesTo === undefined ? deletedAfterMove : { movesTo })),
     ...(losses.length > 0 && { losses }),
   };
 }

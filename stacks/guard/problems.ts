@@ -79,6 +79,12 @@ export function stillDeclared(key: string, by: DeclaredApp, command: string): Pr
 
 /** An object that a set would take with it before the set that declares it now has applied it. */
 export function notHandedOver(key: string, from: StoredApp, to: DeclaredApp): Problem {
+  if (to.label === from.label) {
+    const message = `this object came from another Workload, and removing workload "${to.workload}" would delete it`;
+    const fix =
+      "Roll out a corrected release, or move the object back in the program and roll out its former Workload";
+    return { code, where: key, message, fix };
+  }
   return {
     code,
     where: key,

@@ -4,6 +4,7 @@ import { planRemoval, type RemovalPlan } from "../../delivery/apply/remove.ts";
 import { describeDeleted, describeKept, isRetained } from "../../delivery/deletion/describe-losses.ts";
 import { isHook } from "../../delivery/hooks.ts";
 import { readParentOf, readSet } from "../../delivery/inventory/live-state.ts";
+import { hasMoved } from "../../delivery/inventory/siblings.ts";
 import type { UninstallPlan } from "../../delivery/plan/uninstall-plan.ts";
 import type { RecordedAccess } from "../../fleet/store/stack-records.ts";
 import type { Problem } from "../../internal/errors.ts";
@@ -58,8 +59,8 @@ async function checkSet(
   removal: Removal,
   { namespace, isBeforeHandover }: SetCheck,
 ): Promise<readonly Problem[]> {
-  const { app, neighbours } = removal;
-  const deleteRetained = app.set?.target?.whenDeleted === "Delete";
+  const { run, app, neighbours } = removal;
+  const deleteRetained = app.set?.target?.whenDeleted === "Delete" && !run.continued.has(app);
   const allowRemoval = removal.allowRemoval || deleteRetained;
   const access = await removal.access();
   if (access === undefined) return [];
@@ -85,7 +86,7 @@ async function checkSet(
     (stays ? describeKept : describeDeleted)(losses),
   );
   // In an update, the provider names these when it removes the app.
-  const retained = pulumi.runtime.isDryRun() && !deleteRetained ? describeRetained(plan) : [];
+  const retained = pulumi.runtime.isDryRun() ? describeRetained(plan) : [];
   if (problems.length === 0) await warn(removal, [...lines, ...retained, ...describeHooks(plan.uninstalls)]);
   return problems;
 }
@@ -94,9 +95,14 @@ function declaredElsewhere(
   { run, app, neighbours }: Removal,
   { leftovers }: RemovalPlan,
 ): readonly Problem[] {
-  const others = [...neighbours, ...run.unreleased.filter(({ cluster }) => cluster.name === app.cluster)];
+  const unreleased = run.unreleased.filter(({ cluster }) => cluster.name === app.cluster);
   return leftovers.flatMap(({ object, stays }) => {
     const key = keyOf(object);
+    // A fleet rolls back a first release by removing the set. Only what another set had before must survive that.
+    const others = [
+      ...neighbours,
+      ...unreleased.filter(({ label }) => label !== app.label || hasMoved(object)),
+    ];
     const other = stays ? undefined : others.find(({ wanted }) => wanted.has(key));
     if (other === undefined) return [];
     return other.engine.name === "set"
@@ -106,7 +112,7 @@ function declaredElsewhere(
 }
 
 function describeRetained({ leftovers, claims }: RemovalPlan): readonly string[] {
-  const kept = leftovers.map(({ object }) => object).filter((object) => isKept(object));
+  const kept = leftovers.flatMap(({ object, stays }) => (stays && isKept(object) ? [object] : []));
   return [...kept, ...claims].map((object) => `${keyOf(object)} ${isRetained}`);
 }
 

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { DeliveryEvent } from "../../delivery/index.ts";
+import { type DeliveryEvent, type Inventory, type KubeObject, readHealth } from "../../delivery/index.ts";
 import { actions } from "../support/delivery/delivered-app.ts";
 import { deliveredApps } from "../support/delivery/delivered-apps.ts";
 import { configMap, deployment, scaler, widget, widgetDefinition } from "../support/delivery/objects.ts";
@@ -156,6 +156,48 @@ describe("Delivery of objects that others also manage", function () {
     );
   });
 
+  describe("with an object that moves between two sets of a lock file", () => {
+    const owner = { stack: "platform/prod", id: "1" };
+    const using = (config: string): KubeObject => {
+      const containers = [{ name: "web", image: "web:1", envFrom: [{ configMapRef: { name: config } }] }];
+      return deployment("web", {
+        spec: { template: { metadata: { labels: { app: "web" } }, spec: { containers } } },
+      });
+    };
+
+    it("waits for the giver's release, keeps what its pods use, and survives the receiver's rollback", async () => {
+      const app = await newApp();
+      const [from, to] = ["from", "to"].map((name) => ({ name, namespace: app.namespace })) as [
+        Inventory,
+        Inventory,
+      ];
+      const objects = [`apps/Deployment ${app.namespace}/web`];
+      const giver = {
+        owner,
+        inventory: from,
+        siblings: [{ name: "to", inventory: to, owner, objects, isLocked: true }],
+      };
+      const siblings = [{ name: "from", inventory: from, owner, objects: [], isLocked: true }];
+      const receiver = { owner, inventory: to, siblings, nextRelease: { name: "to", objects } };
+      await app.apply([using("old"), configMap("old"), configMap("rest")], giver);
+      const uid = async () => (await app.find(using("")))?.metadata.uid;
+      const original = await uid();
+      const moved = [using("new"), configMap("new")];
+
+      await assert.rejects(app.apply(moved, receiver), /in the lock file still has it/);
+      const { release } = await app.apply([configMap("rest")], giver);
+      assert.equal((await readHealth(app.cluster, { inventory: from, release })).state, "healthy");
+      assert.ok(await app.find(configMap("old")));
+      await app.apply(moved, receiver);
+      await app.apply([configMap("rest")], giver);
+      assert.equal(await app.find(configMap("old")), undefined);
+      await app.apply([configMap("earlier")], receiver);
+
+      assert.equal(await uid(), original);
+      assert.ok(await app.find(configMap("new")));
+    });
+  });
+
   describe("with fields that kubectl has added", () => {
     const remove = { addedFields: "remove" } as const;
     const container = { name: "web", image: "ghcr.io/acme/web:1" };
@@ -239,6 +281,22 @@ describe("Delivery of objects that others also manage", function () {
       const after = await app.find(web);
       assert.deepEqual(after?.["spec"], before?.["spec"]);
       assert.partialDeepStrictEqual(after?.metadata.annotations, marks);
+    });
+
+    it("removes them from an object that kubectl has recreated", async () => {
+      const app = await newApp();
+      await app.apply([configMap("settings")]);
+      const { labels } = (await app.find(configMap("settings")))?.metadata ?? {};
+      await app.delete(configMap("settings"));
+      await app.create(configMap("settings"));
+      await app.patchAs("kubectl-replace", configMap("settings"), {
+        metadata: { labels },
+        data: { extra: "x" },
+      });
+
+      await app.apply([configMap("settings")], remove);
+
+      assert.deepEqual((await app.find(configMap("settings")))?.["data"], { mode: "strict" });
     });
 
     it("treats them as drift that can halt a run", async () => {

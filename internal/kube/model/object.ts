@@ -59,6 +59,7 @@ export interface ManagedFields {
   /** The version in which the fields are named. */
   readonly apiVersion?: string;
   readonly subresource?: string;
+  readonly fieldsType?: "FieldsV1";
   readonly fieldsV1?: unknown;
 }
 

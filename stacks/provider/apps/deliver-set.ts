@@ -7,7 +7,7 @@ import { pickDefined } from "../../../internal/validation/pick-defined.ts";
 import { findApp, type FoundApp, isRecordedCluster } from "../../state/app-location.ts";
 import { objectsOfSet } from "../../state/set-inputs.ts";
 import { onCluster } from "./app-cluster.ts";
-import { deployingOwner, siblingsOf } from "./stack-owner.ts";
+import { declaredBeside, deployingOwner } from "./stack-owner.ts";
 import type { Call } from "../core/resource.ts";
 import { skippedDeleteHooks } from "../core/skipped-hooks.ts";
 import { unfinishedKey } from "../core/state.ts";
@@ -46,7 +46,7 @@ export async function deliver(
   try {
     return await onCluster(call, access, async (session) => {
       const found = await findApp(session, inputs.inventory);
-      const owner = deployingOwner(call, before, found.parent);
+      const owner = deployingOwner(call, { ...inputs, ...before }, found.parent);
       await checkDestination(call, session, { inputs, before, found, owner });
       const location = !call.operation.preview && { access, clusterUid: found.clusterUid, ownerId: owner.id };
       // A reserved set may be deleted by a rollback, so it must be new, and its cluster must grant access.
@@ -132,7 +132,7 @@ async function applyRelease(
       "timeoutSeconds",
     ]),
     inventory,
-    siblings: siblingsOf(call),
+    ...declaredBeside(call, inputs),
     skipDeleteHooks: skipped === true || [...skipped, ...movedReleases],
     signal: call.operation.signal,
   };

@@ -25,7 +25,7 @@ import type { Call } from "../core/resource.ts";
 import { onCluster } from "./app-cluster.ts";
 import { deployedReleases, storesOf } from "./read-set.ts";
 import type { AppliedSetInputs, PriorSet } from "./set-properties.ts";
-import { siblingsOf } from "./stack-owner.ts";
+import { declaredBeside } from "./stack-owner.ts";
 
 /** With the value `full`, a preview shows all fields. */
 const formVariable = "KEELSON_PREVIEW";
@@ -95,7 +95,7 @@ export async function previewFromState(call: Call, change: SetChange, why: strin
   show(
     call,
     change,
-    compareReleases(oldestFirst, objects, inputs.inventory, siblingsOf(call)),
+    compareReleases(oldestFirst, objects, inputs.inventory, declaredBeside(call, inputs)),
     [objects, ...oldestFirst],
     caveat,
   );

@@ -1,7 +1,7 @@
 // Which resources the engine reads or diffs depends on its flags, so the provider cannot learn the state from its calls.
 // The program reads the state instead, and adds what a resource's guards need to its inputs. Check removes that input
 // again, so Pulumi neither stores nor compares it.
-import type { Sibling } from "../../../delivery/inventory/siblings.ts";
+import type { Declaration, Sibling } from "../../../delivery/inventory/siblings.ts";
 
 /** The input that holds a resource's `StackFacts`, as secret JSON. */
 export const factsKey = "stackFacts";
@@ -25,6 +25,8 @@ export interface AppFacts {
   readonly ownsCluster: boolean;
   /** The stack's other sets on that cluster, each with the owner ID that the state has for it. */
   readonly siblings: readonly (Omit<Sibling, "owner"> & { readonly ownerId: string })[];
+  /** What the program renders for the set, if it has a lock file. */
+  readonly nextRelease?: Declaration;
 }
 
 /** One resource of the state. */

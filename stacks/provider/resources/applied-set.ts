@@ -128,7 +128,7 @@ async function removeSet(call: Call, prior: PriorSet): Promise<void> {
   const { delivery } = call.backend;
   const { signal } = call.operation;
   const { access, parent, isReplaced } = await locateSet(call, prior);
-  const owner = ownerOfSet(call, outputs, parent);
+  const owner = ownerOfSet(call, { ...inputs, ...outputs }, parent);
   const other = otherOwner(parent, owner);
   if (isReplaced || (other !== undefined && inputs.access !== undefined)) {
     const why = isReplaced
@@ -144,7 +144,7 @@ async function removeSet(call: Call, prior: PriorSet): Promise<void> {
     const readHealth = (): Promise<SetHealth> => delivery.readHealth(target, { inventory, signal });
     if (!outputs.ownerId)
       await requireOwnCluster(prior, { target, openStore: () => storesOf(call)(store), readHealth });
-    const deleteRetained = inputs.whenDeleted === "Delete";
+    const deleteRetained = inputs.whenDeleted === "Delete" && call.declared === undefined;
     await delivery.remove(target, {
       inventory,
       owner,

@@ -121,11 +121,11 @@ async function record(
 async function recordOwner(
   call: Call,
   session: Session,
-  { inventory, objects = [] }: GuardedObjects & { readonly inventory: Inventory },
+  { inventory, objects = [], clusterId = "" }: GuardedObjects & { readonly inventory: Inventory },
   before: Partial<Outputs>,
 ): Promise<Partial<Outputs>> {
   const { parent, clusterUid } = await findOwnerRecord(session, inventory);
-  const owner = ownerOf(call, before);
+  const owner = ownerOf(call, { ...before, clusterId });
   const other = otherOwner(parent, owner);
   const obstacle =
     other === undefined

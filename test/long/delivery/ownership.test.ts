@@ -7,7 +7,7 @@ import { ServedCluster } from "../../support/kube/served-cluster.ts";
 const program = `
 import { ApiObject } from "cdk8s";
 import { ExistingCluster, Workload } from "keelson/stacks";
-const { CLUSTER, ENGINE, ID, NAME = "shop", ALIAS, NAMESPACE = "shop", ALLOW, AWAITS } = process.env;
+const { CLUSTER, WEST, ENGINE, ID, NAME = "shop", ALIAS, NAMESPACE = "shop", ALLOW, AWAITS } = process.env;
 const edge = new ExistingCluster("edge", { kubeconfig: CLUSTER, clusterId: ID, profile: { kubernetes: "1.35" } });
 const app = async (chart) => {
   if (AWAITS) await new Promise((resolve) => setTimeout(resolve, 500));
@@ -15,7 +15,8 @@ const app = async (chart) => {
   const spec = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } } };
   new ApiObject(chart, "files", { apiVersion: "v1", kind: "PersistentVolumeClaim", metadata: { name: "files" }, spec });
 };
-const args = { clusters: [edge], engine: ENGINE, namespace: { name: NAMESPACE }, allowRemoval: Boolean(ALLOW), app };
+const west = WEST ? [new ExistingCluster("west", { kubeconfig: WEST, profile: { kubernetes: "1.35" } })] : [];
+const args = { clusters: [edge, ...west], engine: ENGINE, namespace: { name: NAMESPACE }, allowRemoval: Boolean(ALLOW), app };
 new Workload(NAME, args, { aliases: ALIAS ? [{ name: ALIAS }] : [] });
 export const { digestKey } = edge;`;
 
@@ -130,6 +131,19 @@ for (const engine of ["set", "objects"]) {
       assert.doesNotMatch(output, /certificate-authority-data/, "the debug log has no kubeconfig");
       assert.match(before, /^[0-9a-f]{64}$/mu);
       assert.equal(await key(), before);
+    });
+
+    it("refuses the kubeconfig of another cluster of the same stack", async () => {
+      const west = await ServedCluster.start();
+      const both = { NAME: "both", NAMESPACE: "both", WEST: west.kubeconfig };
+      try {
+        await must("third", "stack init");
+        await must("third", up, both);
+
+        await refuses(/KEELSON_WRONG_CLUSTER/, "third", up, { ...both, CLUSTER: west.kubeconfig });
+      } finally {
+        await west.stop();
+      }
     });
 
     it("moves to another cluster only with a new clusterId", async () => {

@@ -1,4 +1,5 @@
 import { isHook } from "../../../../delivery/hooks.ts";
+import type { Declaration } from "../../../../delivery/inventory/siblings.ts";
 import { createsCluster } from "../../../cluster/cluster.ts";
 import { inventoryFor, inventoryOf } from "../../../guard/access.ts";
 import type { Comparison } from "../../../guard/check-app.ts";
@@ -11,8 +12,9 @@ export function factsAbout(comparison: Comparison): string | undefined {
   const app: AppFacts = {
     ownsCluster: createsCluster(comparison.app.cluster),
     siblings: [...storedSiblings(comparison), ...declaredSiblings(comparison)],
+    ...(comparison.app.isLocked === true && { nextRelease: declarationOf(comparison.app) }),
   };
-  if (isMocked() || (!app.ownsCluster && app.siblings.length === 0)) return undefined;
+  if (isMocked() || (!app.ownsCluster && !app.nextRelease && app.siblings.length === 0)) return undefined;
   return JSON.stringify({ others: [], app } satisfies StackFacts);
 }
 
@@ -32,14 +34,19 @@ function storedSiblings({ run, beside }: Comparison): AppFacts["siblings"] {
 function declaredSiblings({ run, app }: Comparison): AppFacts["siblings"] {
   const isSibling = ({ parent, cluster, engine }: DeclaredApp): boolean =>
     cluster.name === app.cluster.name && parent !== app.parent && engine === app.engine;
-  return [...run.declared, ...run.unreleased]
-    .filter(isSibling)
-    .map(({ workload, namespace, wanted, isLocked = false }) => ({
-      name: workload,
-      inventory: inventoryFor(workload, namespace),
-      ownerId: "",
-      // A set creates its Helm hooks only when they are due, so it would never take those over.
-      objects: [...wanted].flatMap(([key, object]) => (isHook(object) ? [] : [key])),
-      isLocked,
-    }));
+  return [...run.declared, ...run.unreleased].filter(isSibling).map((each) => ({
+    ...declarationOf(each),
+    inventory: inventoryFor(each.workload, each.namespace),
+    ownerId: "",
+    isLocked: each.isLocked === true,
+  }));
+}
+
+function declarationOf({ workload, wanted, provisional }: DeclaredApp): Declaration {
+  return {
+    name: workload,
+    // A set creates its Helm hooks only when they are due, so it would never take those over.
+    objects: [...wanted].flatMap(([key, object]) => (isHook(object) ? [] : [key])),
+    ...(provisional && { charts: provisional.unrendered.map(({ id }) => id) }),
+  };
 }
