@@ -17,6 +17,7 @@ import { type Owner, placementLabels } from "./common.ts";
 import { logCostEstimate } from "./cost.ts";
 import { type ManagedArgs, type ManagedPool, rangeOf } from "./managed-args.ts";
 import { type FixedSettings, type GuardedOwner, requireSameSettings } from "./managed-fixed.ts";
+import { guardReplacement } from "./managed-guard.ts";
 import { describeOrder, type Order, type OrderCheck } from "./offers.ts";
 import { PoolDrain, SshKey } from "./resources.ts";
 
@@ -50,6 +51,8 @@ export interface ManagedService<Args extends ManagedArgs> {
 export interface ManagedOwner extends Required<GuardedOwner> {
   /** The Kubernetes version for this run. A ClusterRollout holds the program's back until it is the cluster's turn. */
   readonly kubernetes: pulumi.Input<string>;
+  /** The cloud's cluster resource needs this option for its guard. */
+  readonly deleteBeforeReplace: boolean;
 }
 
 /** A pool with its defaults, and all labels of its nodes. */
@@ -126,7 +129,12 @@ export abstract class ManagedCluster<Args extends ManagedArgs>
     const allowed = requireSameSettings(this, `${service.kind} "${name}"`, fixed).then(() =>
       checkOffers(service, { cluster: name, parent: this }, args),
     );
-    const checked = Promise.all([allowed, promiseOf(key.urn)]).then(() => []);
+    const {
+      held,
+      deleteBeforeReplace,
+      declare: declareGuard,
+    } = guardReplacement({ cluster: name, parent: this });
+    const checked = Promise.all([allowed, held, promiseOf(key.urn)]).then(() => []);
     const kubernetes = Members.current().join({
       name,
       labels: args.labels ?? {},
@@ -140,10 +148,17 @@ export abstract class ManagedCluster<Args extends ManagedArgs>
       }),
     });
     const { resource, kubeconfig, parts, nodeGroups, identities, listPrice } = service.declare(
-      { cluster: name, parent: this, checked, kubernetes: kubernetes ?? args.kubernetes },
+      {
+        cluster: name,
+        parent: this,
+        checked,
+        deleteBeforeReplace,
+        kubernetes: kubernetes ?? args.kubernetes,
+      },
       args,
       pools,
     );
+    declareGuard(resource, parts);
     for (const pool of pools) {
       const { min, max } = rangeOf(pool);
       const price = listPrice && (() => listPrice(pool.size));

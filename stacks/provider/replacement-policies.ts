@@ -116,6 +116,7 @@ export const replacementPolicies: Readonly<Record<string, ReplacementPolicy>> = 
   "keelson:index:LoadedImage": { onReplace: "reapply", subject: byUrnAndId },
   "keelson:index:PublishedPort": { onReplace: "reapply", subject: byId },
   "keelson:index:ClusterEndpoint": harmless,
+  "keelson:index:ClusterGuard": harmless,
   "keelson:index:ApiProxy": harmless,
   "keelson:index:FirstBoot": { onReplace: "reapply", subject: byUrnAndId },
   "keelson:index:ResizeGate": harmless,

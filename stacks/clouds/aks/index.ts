@@ -152,7 +152,7 @@ function declare(owner: ManagedOwner, given: AksClusterArgs, pools: readonly Nam
 }
 
 function declareControlPlane(
-  { cluster: name, parent, checked, kubernetes }: ManagedOwner,
+  { cluster: name, parent, checked, kubernetes, deleteBeforeReplace }: ManagedOwner,
   args: AksClusterArgs,
   place: ResourceGroupScope,
 ): KubernetesCluster {
@@ -190,7 +190,7 @@ function declareControlPlane(
       privateClusterEnabled: privateApi,
       ...(apiFrom && { apiServerAccessProfile: { authorizedIpRanges: [...apiFrom] } }),
     },
-    { parent, dependsOn: checked, customTimeouts: rolloutTimeouts({ count }) },
+    { parent, dependsOn: checked, deleteBeforeReplace, customTimeouts: rolloutTimeouts({ count }) },
   );
 }
 

@@ -143,7 +143,7 @@ function declareControlPlane(
       vpcConfig: { subnetIds, endpointPrivateAccess: true, ...outside },
       accessConfig: { authenticationMode: "API", bootstrapClusterCreatorAdminPermissions: true },
     },
-    { parent: owner.parent, dependsOn: owner.checked },
+    { parent: owner.parent, dependsOn: owner.checked, deleteBeforeReplace: owner.deleteBeforeReplace },
   );
 }
 

@@ -214,7 +214,12 @@ function declareControlPlane(
       masterAuthorizedNetworksConfig: { cidrBlocks: apiFrom.map((cidrBlock) => ({ cidrBlock })) },
     },
     // After the default pool is removed, nodeConfig reads as another pool's, and that diff would replace the cluster.
-    { parent: owner.parent, dependsOn, ignoreChanges: ["nodeConfig"] },
+    {
+      parent: owner.parent,
+      dependsOn,
+      deleteBeforeReplace: owner.deleteBeforeReplace,
+      ignoreChanges: ["nodeConfig"],
+    },
   );
 }
 

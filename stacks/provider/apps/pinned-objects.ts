@@ -1,6 +1,7 @@
 // Pulumi's Kubernetes provider replaces an object without asking keelson. But before the engine deletes a resource in
 // order to replace it, it calls Diff for each dependent, with the inputs that depend on that resource unknown. A
-// DeletionGuard has constant inputs that depend on the objects that must stay, and refuses that Diff.
+// DeletionGuard has constant inputs that depend on the objects that must stay, and refuses that Diff. A ClusterGuard
+// does the same for a managed cluster.
 import { isCustomResource, keyOf } from "../../../internal/kube/model/object-id.ts";
 import { KeelsonError } from "../../../internal/errors.ts";
 import type { DeclaredSubjects } from "../core/declared-subjects.ts";
@@ -13,6 +14,7 @@ export type PinGroup = (typeof pinGroups)[number];
 
 const prefix = "pin ";
 const namespacePrefix = `${prefix}Namespace `;
+const clusterPrefix = `${prefix}managed cluster `;
 
 const dataKinds = new Set([
   "Namespace",
@@ -25,6 +27,11 @@ const dataKinds = new Set([
 /** The name of the input that protects an object; undefined if recreating it loses nothing. */
 export function pinOf(object: KubeObject): string | undefined {
   return isCustomResource(object) || dataKinds.has(object.kind) ? `${prefix}${keyOf(object)}` : undefined;
+}
+
+/** The name of the input that protects a managed cluster. */
+export function clusterPin(name: string): string {
+  return `${clusterPrefix}"${name}"`;
 }
 
 /**
@@ -56,10 +63,20 @@ export function assertPinsHold(subjects: DeclaredSubjects, urn: string, news: Va
     (pin) => pin.startsWith(prefix) && hasUnknown(news[pin]) && isHeld(pin),
   );
   if (broken === undefined) return;
-  const [why, instead] = isNamespace(broken)
-    ? ["that would delete everything in it", "Replace the objects in the Namespace instead"]
-    : ["it may hold data", "To allow it, set allowRemoval: true on the Workload"];
+  const [why, instead] = lossOf(broken);
   throw new KeelsonError("KEELSON_REMOVAL_REFUSED", `Cannot replace ${broken.slice(prefix.length)}: ${why}`, {
     fix: `Run \`pulumi up\` without --replace, and undo a taint with \`pulumi state untaint\`. ${instead}`,
   });
+}
+
+/** What the replacement would lose, and what to do instead. */
+function lossOf(pin: string): readonly [why: string, instead: string] {
+  if (pin.startsWith(clusterPrefix))
+    return [
+      "that would delete all of its objects and their data",
+      "If a changed argument, network or provider replaces it, undo that change. To move, declare a second cluster under another name, and remove this one later",
+    ];
+  return pin.startsWith(namespacePrefix)
+    ? ["that would delete everything in it", "Replace the objects in the Namespace instead"]
+    : ["it may hold data", "To allow it, set allowRemoval: true on the Workload"];
 }

@@ -7,6 +7,7 @@ import { apiProxy } from "./api-proxy.ts";
 import { appliedSet } from "./applied-set.ts";
 import { cloudCleanup, cloudCleanupGuard } from "./cloud-cleanup.ts";
 import { clusterEndpoint } from "./cluster-endpoint.ts";
+import { clusterGuard } from "./cluster-guard.ts";
 import { clusterHosts } from "./cluster-hosts.ts";
 import { clusterIdentity } from "./cluster-identity.ts";
 import { clusterServices } from "./cluster-services.ts";
@@ -45,6 +46,7 @@ export const resources: readonly AnyResource[] = [
   anyResource(apiProxy),
   anyResource(appliedSet),
   anyResource(deletionGuard),
+  anyResource(clusterGuard),
   anyResource(sshKey),
   anyResource(firstBoot),
   remote(adminAccess),

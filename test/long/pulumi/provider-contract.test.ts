@@ -19,6 +19,7 @@ describeLong("the provider's contract with the Pulumi engine", () => {
       creation(scene, stacks);
       repair(stacks);
       replacement(scene, stacks);
+      if (scene.name === "managed") managedReplacement(stacks);
       renaming(scene, stacks);
       removal(scene, stacks);
     });
@@ -144,6 +145,44 @@ function replacement({ replaceable, irreplaceable }: Scene, { deployed }: Stacks
     assert.ok((await stack.project.resources(stack.name)).some((each) => each.delete === true));
     await stack.converge();
     await stack.assertKubeconfigWorks();
+  });
+}
+
+function managedReplacement({ empty, deployed, discard }: Stacks): void {
+  const cluster = "**aws:eks/cluster:Cluster::edge";
+
+  it("refuses to replace the cloud's cluster, before it creates a second one", async () => {
+    const stack = await deployed();
+
+    await stack.changingNothing(async () => {
+      await stack.refuses(["preview", "--replace", cluster]);
+      await stack.refuses([...up, "--replace", cluster, "--continue-on-error"], { env: runProgram });
+      await stack.refuses([...up, "--target-replace", cluster]);
+    });
+
+    await stack.changingNothing(() => stack.must([...up, "--expect-no-changes", "--target", cluster]));
+  });
+
+  it("refuses a changed input that replaces the cloud's cluster, and still destroys it with --target", async () => {
+    const stack = await deployed();
+
+    await stack.refuses([...up, "--replace", "**aws:iam/role:Role::edge-plane"]);
+
+    // Pulumi loads keelson's provider only for a direct target.
+    const targets = ["--target", cluster, ...(await stack.select("--target", ["AdminAccess"]))];
+    await stack.must([...destroy, ...targets, "--target-dependents"]);
+    await discard();
+  });
+
+  it("replaces a cloud's cluster whose pools were never created", async () => {
+    const stack = await empty();
+    await stack.must([...up, "--exclude", "**:NodeGroup::**", "--exclude-dependents"]);
+    const before = stack.world.listCloud();
+
+    await stack.must([...up, "--replace", cluster]);
+
+    assert.ok(before.some((id) => !stack.world.listCloud().includes(id)));
+    stack.assertWorks();
   });
 }
 

@@ -110,7 +110,7 @@ export const scenes: readonly Scene[] = [
   },
   {
     name: "managed",
-    replaceable: ["AdminAccess", "PoolDrain", "CloudCleanup", "CloudCleanupGuard"],
+    replaceable: ["AdminAccess", "PoolDrain", "CloudCleanup", "CloudCleanupGuard", "ClusterGuard"],
     irreplaceable: [],
     start: async (world) => ({ env: await startEks(world) }),
     nodes: 0,
