@@ -1,9 +1,8 @@
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 
-import ts from "typescript";
-
-import { compilerOptions } from "../packaging/compiler-options.ts";
+import { createFileSystemLayer } from "typescript-native/fs";
+import { API, flattenDiagnosticMessage } from "typescript-native/sync";
 
 /** A complete TypeScript program on a page: a `ts` block with at least one import. */
 export interface Snippet {
@@ -41,21 +40,29 @@ export function checkSnippets(
     ...snippets.map((snippet, index) => [join(root, `snippet-${index}.ts`), snippet] as const),
     ...commonJs.map((snippet, index) => [join(root, `snippet-${index}.cts`), snippet] as const),
   ]);
-  // A page may name a value only to show that it exists.
-  const options = { ...compilerOptions(root), noUnusedLocals: false, noUnusedParameters: false };
-  const program = ts.createProgram([...byFile.keys()], options, overlayHost(options, byFile));
-  const problems = program.getSourceFiles().flatMap((source) => {
-    const snippet = byFile.get(source.fileName);
-    // The type check covers the sources that the snippets import.
-    if (snippet === undefined) return [];
-    return [...program.getSyntacticDiagnostics(source), ...program.getSemanticDiagnostics(source)]
-      .filter(({ code }) => !verbatimErrors.has(code))
-      .map(({ start = 0, messageText }) => {
-        const line = snippet.line + source.getLineAndCharacterOfPosition(start).line;
-        return `${snippet.page}:${line}: ${ts.flattenDiagnosticMessageText(messageText, " ")}`;
-      });
-  });
-  return [...new Set(problems)];
+  const rootFiles = [...byFile.keys()];
+  const api = new API({ cwd: root });
+  try {
+    const { options } = api.parseConfigFile(join(root, "tsconfig.json"));
+    // A page may name a value only to show that it exists.
+    const compilerOptions = { ...options, noUnusedLocals: false, noUnusedParameters: false };
+    const [program] = api.createSnapshot({
+      fileSystem: createFileSystemLayer([...byFile].map(([path, { text }]) => [path, text])),
+      createPrograms: [{ rootFiles, compilerOptions }],
+    }).operation.createdPrograms;
+    const problems = [...byFile].flatMap(([path, { page, line }]) =>
+      // The type check covers the sources that the snippets import.
+      [...program.getSyntacticDiagnostics(path), ...program.getSemanticDiagnostics(path)]
+        .filter(({ code }) => !verbatimErrors.has(code))
+        .map(
+          (each) =>
+            `${page}:${line + (each.startPosition?.line ?? 0)}: ${flattenDiagnosticMessage(each, " ")}`,
+        ),
+    );
+    return [...new Set(problems)];
+  } finally {
+    api.close();
+  }
 }
 
 /** Runs the complete programs under Pulumi's mocks, all in one child process, and returns their errors. */
@@ -69,12 +76,4 @@ export function runSnippets(snippets: readonly Snippet[]): readonly string[] {
   });
   if (status !== 0) return [`Cannot run the documented programs: ${error?.message ?? stderr}`];
   return JSON.parse(output[3] ?? "") as string[];
-}
-
-function overlayHost(options: ts.CompilerOptions, overlay: ReadonlyMap<string, Snippet>): ts.CompilerHost {
-  const host = ts.createCompilerHost(options);
-  const onDisk = { fileExists: host.fileExists.bind(host), readFile: host.readFile.bind(host) };
-  host.fileExists = (path) => overlay.has(path) || onDisk.fileExists(path);
-  host.readFile = (path) => overlay.get(path)?.text ?? onDisk.readFile(path);
-  return host;
 }
