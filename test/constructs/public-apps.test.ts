@@ -56,11 +56,11 @@ async function synthesize(
 ): Promise<{ readonly objects: readonly Rendered[]; readonly text: string; readonly warnings: string }> {
   const out = await mkdtemp(join(tmpdir(), "keelson-public-app-"));
   try {
-    const { PATH = "" } = process.env;
+    const { PATH, NODE_COMPILE_CACHE } = process.env;
     const { stderr } = await promisify(execFile)(
       process.execPath,
       ["--conditions=keelson-source", join(folder, `${name}.ts`)],
-      { env: { PATH, ...variables, CDK8S_OUTDIR: out } },
+      { env: { PATH, NODE_COMPILE_CACHE, ...variables, CDK8S_OUTDIR: out } },
     );
     const files = (await readdir(out)).filter((file) => file.endsWith(".yaml"));
     const text = (await Promise.all(files.map((file) => readFile(join(out, file), "utf8")))).join("---\n");

@@ -88,7 +88,7 @@ export class FirewallHost {
   }
 
   get facts(): HostFacts["firewall"] {
-    return this.tree.gatherFacts().firewall;
+    return this.tree.gatherFirewall();
   }
 
   /** The saved rules, as the facts show them. */

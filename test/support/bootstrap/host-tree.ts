@@ -4,8 +4,10 @@ import { chmodSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, w
 import { tmpdir } from "node:os";
 import { dirname, join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
+import { parseFirewall } from "../../../bootstrap/facts/firewall.ts";
 import { parseFacts } from "../../../bootstrap/facts/parse.ts";
 import { factsScript, type FactsRequest } from "../../../bootstrap/facts/script.ts";
+import { readSections } from "../../../bootstrap/facts/sections.ts";
 import type { Change } from "../../../bootstrap/host/view.ts";
 import type { HostFacts } from "../../../clusters/facts.ts";
 import { FakeRunner } from "../ssh/fake-runner.ts";
@@ -98,6 +100,14 @@ export class HostTree {
   gatherFacts(more: Partial<FactsRequest> = {}): HostFacts {
     const output = this.run(factsScript({ files: [], units: {}, settings: true, traces: true, ...more }));
     return parseFacts(output.replaceAll(this.#root, ""), Date.now());
+  }
+
+  /** Gathers only the facts about the firewall, which takes a tenth of the processes. */
+  gatherFirewall(): HostFacts["firewall"] {
+    const parts = 'eval "whole_files $WHOLE_FILES"; firewall_facts; forwarding_facts; section end';
+    const script = factsScript({ files: [], units: {}, settings: true });
+    const output = this.run(script.replace(/^gather(?= <)/m, () => `{ ${parts}; }`));
+    return parseFirewall(readSections(output.replaceAll(this.#root, "")));
   }
 
   /** All file paths, each followed by its content unless that is the default. */
