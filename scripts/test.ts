@@ -8,7 +8,7 @@ import { staticChecks, runCheck } from "./testing/static-checks.ts";
 import { runMocha } from "./testing/mocha.ts";
 import { runNamedFiles } from "./testing/named-files.ts";
 import { TestRun } from "./testing/run.ts";
-import { bareEnvironment, markedTests, unitTestGroups } from "./testing/tiers.ts";
+import { bareEnvironment, markedTests, mayNeedCloudSdks, unitTestGroups } from "./testing/tiers.ts";
 
 const usage = `Usage: npm test                  static checks, and the tests that need only Node
        npm test -- FILE…         only these test files, of any tier
@@ -28,7 +28,7 @@ const { children, totals } = run;
 if (values.help) {
   process.stdout.write(usage);
 } else if (positionals.length > 0) {
-  await runNamedFiles(positionals, run);
+  if (await installCloudSdks()) await runNamedFiles(positionals, run);
   run.finish();
 } else {
   await runTier(values["no-checks"] ? [] : Object.keys(staticChecks));
@@ -42,10 +42,15 @@ async function runTier(checks: readonly string[]): Promise<void> {
   const folder = await mkdtemp(join(tmpdir(), "keelson-unit-"));
   try {
     const env = await bareEnvironment(folder);
-    const check = (name: string) => children.interrupted || runCheck(name, children, totals);
-    const test = ([name, files]: readonly [string, readonly string[]]) =>
-      children.interrupted ||
-      runMocha({ name, args: [...files, markedTests, "--invert"], env, brief: true }, children, totals);
+    // In a new clone, the first groups run while npm installs.
+    const hasSdks = installCloudSdks();
+    const check = async (name: string): Promise<void> => {
+      if ((await hasSdks) && !children.interrupted) await runCheck(name, children, totals);
+    };
+    const test = async ([name, files]: readonly [string, readonly string[]]): Promise<void> => {
+      if ((mayNeedCloudSdks(name) && !(await hasSdks)) || children.interrupted) return;
+      await runMocha({ name, args: [...files, markedTests, "--invert"], env, brief: true }, children, totals);
+    };
     // The checks keep a processor busy, while tests wait for about half of their time.
     const cores = Math.min(availableParallelism(), 6);
     const waiting = checks.values();
@@ -58,4 +63,12 @@ async function runTier(checks: readonly string[]): Promise<void> {
   } finally {
     await rm(folder, { recursive: true, force: true });
   }
+}
+
+/** Returns whether they are installed. Otherwise the run has failed, or was interrupted. */
+async function installCloudSdks(): Promise<boolean> {
+  const { exitCode } = await children.node(["scripts/cloud-sdks.ts"]);
+  if (exitCode !== 0 && !children.interrupted)
+    totals.fail("install the cloud SDKs", `Exit code ${exitCode}. The checks and most tests have not run`);
+  return exitCode === 0;
 }

@@ -14,6 +14,12 @@ export const markedTests = `--fgrep=${mark}`;
 const systemBinaries =
   /^(apt.*|dpkg.*|curl|wget|openssl|ssh.*|python.*|sudo|systemd.*|go|micromamba|pulumi.*|helm|kubectl)$/;
 
+/** These groups import no cloud SDK. They are slow, and start first. */
+const withoutCloudSdks = ["test/internal", "test/bootstrap"];
+
+/** The groups that take longest, which the number of their files does not tell. */
+const slowest = [...withoutCloudSdks, "test/stacks", "test/promises", "test/cli"];
+
 /** Whether a test file needs the real engine or clusters. */
 export function isEndToEnd(file: string): boolean {
   return /(^|\/)test\/(e2e|long)\//.test(file);
@@ -32,8 +38,14 @@ export function markedTestFiles(): readonly string[] {
 export function unitTestGroups(): ReadonlyMap<string, readonly string[]> {
   const files = globSync("test/**/*.test.ts").filter((file) => !isEndToEnd(file));
   const groups = Map.groupBy(files.sort(), (file) => file.split("/", 2).join("/"));
-  // The largest groups start first, so that the run does not end with one busy processor.
-  return new Map([...groups].sort(([, a], [, b]) => b.length - a.length));
+  // The slowest groups start first, so that the run does not end with one busy processor.
+  const rank = (name: string): number => (slowest.includes(name) ? slowest.indexOf(name) : slowest.length);
+  return new Map([...groups].sort(([a, ofA], [b, ofB]) => rank(a) - rank(b) || ofB.length - ofA.length));
+}
+
+/** Whether a group of unit tests must wait until the cloud SDKs are installed. */
+export function mayNeedCloudSdks(group: string): boolean {
+  return !withoutCloudSdks.includes(group);
 }
 
 /**
