@@ -35,23 +35,26 @@ async function runTier(): Promise<void> {
     run.finish();
     return;
   }
-  await run.stage("Unit tests with system binaries, ShellCheck, and loading the long tests", async () => {
-    const args = [...markedTestFiles(), markedTests];
-    await Promise.all([runMocha({ name: "system tests", args, brief: true }, children, totals), runChecks()]);
-  });
-  await runE2eFiles(await e2eFiles("test/e2e"), run);
+  await runE2eFiles(await e2eFiles("test/e2e"), run, [runSystemTests, runChecks]);
   run.finish(
     "static checks and other unit tests (npm test); test/long and the slow cases of test/e2e (npm run test:gate, npm run test:long)",
   );
 }
 
+async function runSystemTests(): Promise<void> {
+  await run.stage("Unit tests with system binaries", async () => {
+    const args = [...markedTestFiles(), markedTests];
+    await runMocha({ name: "system tests", args, brief: true }, children, totals);
+  });
+}
+
 async function runChecks(): Promise<void> {
-  await mustSucceed("ShellCheck", ["scripts/check-shell.ts", "--shellcheck"]);
-  if (children.interrupted) return;
+  await run.stage("ShellCheck", () => mustSucceed("ShellCheck", ["scripts/check-shell.ts", "--shellcheck"]));
   // A file that cannot be loaded would otherwise go unnoticed until its turn comes.
-  const files = await endToEndFiles();
-  const args = ["node_modules/mocha/bin/mocha.js", ...standalone, "--dry-run", ...files];
-  await mustSucceed("load the long tests", args, { KEELSON_LONG: "1" });
+  await run.stage("Loading the long tests", async () => {
+    const args = ["node_modules/mocha/bin/mocha.js", ...standalone, "--dry-run", ...(await endToEndFiles())];
+    await mustSucceed("load the long tests", args, { KEELSON_LONG: "1" });
+  });
 }
 
 async function mustSucceed(name: string, args: readonly string[], env = {}): Promise<void> {

@@ -1,6 +1,7 @@
 import { mkdtemp, readdir, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
+import pMap from "p-map";
 
 import { isAlive, readOwner, withLock } from "../../internal/toolchain/lock.ts";
 import type { Children } from "./children.ts";
@@ -11,16 +12,19 @@ import type { TestRun } from "./run.ts";
 import type { Totals } from "./totals.ts";
 
 /**
- * These run alone. The first two fill the cache, or inspect the computer's state afterwards. The two clusters of `start`
- * need two processors, and beside a third cluster their API servers fail the readiness check of etcd.
+ * These run alone, after the others. The two clusters of `start` need two processors, and beside a third cluster their
+ * API servers fail the readiness check of etcd.
  */
-const alone = ["toolchain", "machines", "start"];
+const alone = ["start"];
 
-/** These run in parallel, longest first. An unlisted file comes last. */
-const together = ["package", "api-servers", "remote"];
+/** These run one after the other, because `machines` checks that no other fleet has appeared or gone meanwhile. */
+const withMachines = ["machines", "remote"];
 
-/** Most of such a test is waiting: two at once keep two processors busy. */
-const lanes = 2;
+/** The slowest of the other files start first. */
+const slowest = ["package", "api-servers", "delivery-settled"];
+
+/** About a third of these tests' time is waiting, so three at once keep two processors busy. */
+const lanes = 3;
 
 /** The name prefix of each test file's temporary folder. */
 const prefix = "keelson-e2e-";
@@ -37,17 +41,13 @@ export const standalone = [
   "--reporter=test/support/harness/summary-reporter.ts",
 ];
 
-/** The end-to-end files below a folder in the order in which they run. */
+/** The end-to-end files below a folder. */
 export async function e2eFiles(directory: string): Promise<readonly string[]> {
-  const names = (await readdir(directory, { recursive: true }))
+  const names = await readdir(directory, { recursive: true });
+  return names
     .filter((name) => name.endsWith(".test.ts"))
-    .sort();
-  const order = [...alone, ...together];
-  const rank = (name: string): number => {
-    const at = order.indexOf(testOf(name));
-    return at === -1 ? order.length : at;
-  };
-  return names.sort((a, b) => rank(a) - rank(b)).map((name) => join(directory, name));
+    .sort()
+    .map((name) => join(directory, name));
 }
 
 /** The files of test/e2e and test/long. */
@@ -55,19 +55,45 @@ export async function endToEndFiles(): Promise<readonly string[]> {
   return [...(await e2eFiles("test/e2e")), ...(await e2eFiles("test/long"))];
 }
 
-/** Runs the files in order, each as a `stage`. A file that runs in parallel shows its output when it has finished. */
-export async function runE2eFiles(files: readonly string[], run: TestRun): Promise<void> {
-  await cleanUpAfterDeadRuns(run.children);
-  const waiting = [...files];
-  const next = (quiet: boolean): Promise<unknown> => {
-    const file = waiting.shift() ?? "";
-    return run.stage(file, () => runE2eFile(file, { children: run.children, totals: run.totals, quiet }));
+/**
+ * Runs the files, each as a `stage`. A file that runs in parallel shows its output when it has finished.
+ *
+ * @param others further work, which shares the lanes and starts first
+ */
+export async function runE2eFiles(
+  files: readonly string[],
+  run: TestRun,
+  others: readonly (() => Promise<void>)[] = [],
+): Promise<void> {
+  const { children, totals } = run;
+  await cleanUpAfterDeadRuns(children);
+  const { parallel, last } = scheduleE2eFiles(files);
+  const inTurn = async (some: readonly string[], quiet: boolean): Promise<void> => {
+    for (const file of some) await run.stage(file, () => runE2eFile(file, { children, totals, quiet }));
   };
-  while (waiting.length === 1 || alone.includes(testOf(waiting[0] ?? ""))) await next(false);
-  const lane = async (): Promise<void> => {
-    while (waiting.length > 0) await next(true);
-  };
-  await Promise.all(Array.from({ length: lanes }, lane));
+  const quiet = others.length + parallel.length > 1;
+  const jobs = [...others, ...parallel.map((some) => () => inTurn(some, quiet))];
+  await pMap(jobs, (job) => job(), { concurrency: lanes });
+  await inTurn(last, false);
+}
+
+/** The order of a run. The files within one list never run at the same time. */
+export interface E2eSchedule {
+  /** The lists that may run beside each other, in the order in which they start. */
+  readonly parallel: readonly (readonly string[])[];
+  /** The files that need the computer for themselves. */
+  readonly last: readonly string[];
+}
+
+/** Decides which files may run at the same time. Any long test may create clusters, so it runs alone. */
+export function scheduleE2eFiles(files: readonly string[]): E2eSchedule {
+  const last = files.filter((file) => alone.includes(testOf(file)) || file.includes("test/long/"));
+  const shared = files.filter((file) => !last.includes(file));
+  const named = (names: readonly string[]): readonly string[] =>
+    names.flatMap((name) => shared.filter((file) => testOf(file) === name));
+  const unlisted = shared.filter((file) => ![...withMachines, ...slowest].includes(testOf(file)));
+  const lists = [named(withMachines), ...[...named(slowest), ...unlisted].map((file) => [file])];
+  return { parallel: lists.filter((list) => list.length > 0), last };
 }
 
 function testOf(file: string): string {

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
-import { mkdtemp, readFile, rm, watch, writeFile } from "node:fs/promises";
+import { mkdtemp, readFile, rm, watch } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
 import { Children } from "../../scripts/testing/children.ts";
-import { e2eFiles } from "../../scripts/testing/e2e.ts";
+import { scheduleE2eFiles } from "../../scripts/testing/e2e.ts";
 import { findLeftovers } from "../../scripts/testing/leftovers.ts";
 
 let directory: string;
@@ -72,14 +72,20 @@ describe("findLeftovers()", () => {
   });
 });
 
-describe("e2eFiles()", () => {
-  it("puts what needs the computer for itself first, then the longest, and files without a place last", async () => {
-    for (const name of ["start", "another", "machines", "package"]) {
-      await writeFile(join(directory, `${name}.test.ts`), "");
-    }
+describe("scheduleE2eFiles()", () => {
+  const file = (name: string): string => `test/e2e/${name}.test.ts`;
 
-    const names = (await e2eFiles(directory)).map((path) => path.slice(directory.length + 1));
+  it("keeps the files with machines apart, starts the slowest first, and runs clusters alone", () => {
+    const long = "test/long/clusters/ha.test.ts";
+    const files = [...["another", "start", "remote", "package", "machines"].map(file), long];
 
-    assert.deepEqual(names, ["machines.test.ts", "start.test.ts", "package.test.ts", "another.test.ts"]);
+    assert.deepEqual(scheduleE2eFiles(files), {
+      parallel: [[file("machines"), file("remote")], [file("package")], [file("another")]],
+      last: [file("start"), long],
+    });
+  });
+
+  it("has one list for one file", () => {
+    assert.deepEqual(scheduleE2eFiles([file("package")]), { parallel: [[file("package")]], last: [] });
   });
 });
