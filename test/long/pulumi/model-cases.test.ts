@@ -1,8 +1,10 @@
+import assert from "node:assert/strict";
 import { describeLong } from "../../support/harness/long.ts";
 import { runSteps } from "../../support/model/sequence.ts";
 import type { Action, Remedy } from "../../support/model/steps.ts";
 
 const up = { run: "up" } as const;
+const onlyShop = [{ event: "project setting" }, { edit: "blog", to: { isDeclared: false } }] as const;
 
 /** Steps apply to the stack "staging" unless they name the other. */
 const cases: Readonly<Record<string, readonly ((Action | Remedy) & { readonly stack?: "prod" })[]>> = {
@@ -86,12 +88,84 @@ const cases: Readonly<Record<string, readonly ((Action | Remedy) & { readonly st
     { run: "destroy" },
     { event: "guest leaves" },
   ],
+  "objects move to a second Workload, in both directions and back": [
+    ...onlyShop,
+    { edit: "shop", to: { hasDatabase: true } },
+    up,
+    { edit: "shop", to: { backend: ["web", "a"] } },
+    up,
+    { edit: "shop", to: { backend: ["db", "uploads"], version: 2 } },
+    up,
+    { edit: "shop", to: { backend: [] } },
+    { remedy: "converge" },
+  ],
+  "objects move with --target, --exclude and a failing release": [
+    ...onlyShop,
+    up,
+    { edit: "shop", to: { backend: ["web", "uploads"] } },
+    { ...up, target: "shop", part: "main" },
+    { ...up, exclude: "shop", part: "main" },
+    { edit: "shop", to: { backend: ["web", "a"], fault: "web crashes" } },
+    up,
+    { edit: "shop", to: { backend: [], fault: "none" } },
+    { ...up, target: "shop", part: "backend" },
+    { remedy: "converge" },
+  ],
+  "objects move in runs that are killed": [
+    ...onlyShop,
+    up,
+    { edit: "shop", to: { backend: ["web"] } },
+    { ...up, killAt: 4 },
+    up,
+    { edit: "shop", to: { backend: [] } },
+    { ...up, killAt: 2 },
+    { remedy: "converge" },
+  ],
+  "two Workloads move to another stack by annotation, and back with their state": [
+    ...onlyShop,
+    { edit: "shop", to: { backend: ["web"] } },
+    up,
+    { event: "app leaves", by: "annotation" },
+    up,
+    { edit: "shop", to: { isDeclared: false } },
+    up,
+    { event: "app returns", by: "state move" },
+    { edit: "shop", to: { isDeclared: true, backend: [] } },
+    up,
+    { event: "heir is destroyed" },
+  ],
+  "a Workload moves to another stack and back with its state": [
+    ...onlyShop,
+    up,
+    { event: "app leaves", by: "state move" },
+    { event: "app returns", by: "state move" },
+    up,
+    { event: "heir is destroyed" },
+  ],
 };
 
 describeLong("short sequences of the model-based test", () => {
   for (const [name, steps] of Object.entries(cases)) {
     it(`keep the guarantees when ${name}`, async () => {
       await runSteps(steps.map((step) => ({ stack: "staging", ...step })));
+    });
+  }
+
+  for (const [name, between, expected] of [
+    ["need no takeover after a killed creation", [], ["up 0", "up 0"]],
+    ["need one takeover after a killed creation and a destroy", [{ run: "destroy" }], ["up 1", "takeover 0"]],
+  ] as const) {
+    it(name, async () => {
+      const steps = [...onlyShop, { ...up, killAt: 3 }, ...between, up, { remedy: "converge" }] as const;
+
+      const taken = await runSteps(steps.map((step) => ({ stack: "staging", ...step })));
+
+      const updates = taken.flatMap((step) =>
+        "run" in step && step.run === "up"
+          ? [`${step.takeOver === true ? "takeover" : "up"} ${step.code}`]
+          : [],
+      );
+      assert.deepEqual(updates, ["up null", ...expected]);
     });
   }
 });

@@ -17,7 +17,10 @@ export const engines = { shop: "set", blog: "objects", wiki: undefined } as cons
 /** What can be wrong with a release. The database is a StatefulSet, and "policy" cuts the web pods off from it. */
 export const faults = ["web crashes", "web hangs", "db crashes", "db hangs", "policy"] as const;
 
-/** What the program says about one Workload. */
+/** The second Workload of "shop", while that is split. It joins the Namespace of the first, and depends on it. */
+export const backendName = "shop-backend";
+
+/** What the program says about one app. */
 export interface App {
   readonly isDeclared: boolean;
   readonly version: number;
@@ -29,6 +32,8 @@ export interface App {
   /** "uploads" may be deleted with consent. "archive" is retained. */
   readonly claims: readonly ("uploads" | "archive")[];
   readonly allowRemoval: boolean;
+  /** The names of the objects that the second Workload declares. Without any, there is only one Workload. */
+  readonly backend: readonly string[];
 }
 
 /** What the program says about clusters. */
@@ -56,6 +61,7 @@ export function initialProgram(stack: StackId): Program {
     configMaps: ["a"],
     claims: [],
     allowRemoval: false,
+    backend: [],
   };
   return {
     kubeconfig: stack,
@@ -76,6 +82,11 @@ export function otherStack(stack: StackId): StackId {
 
 export function declaredApps({ apps }: Program): readonly AppId[] {
   return appIds.filter((id) => apps[id].isDeclared);
+}
+
+/** The names of the Workloads that declare an app. */
+export function workloadsOf(id: AppId, { isDeclared, renames, backend }: App): readonly string[] {
+  return isDeclared ? [`${id}${renames}`, ...(backend.length > 0 ? [backendName] : [])] : [];
 }
 
 /** The names that a Workload had before. */

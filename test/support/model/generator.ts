@@ -21,13 +21,11 @@ export type Episode = readonly PlannedStep[];
 export function* episodesOf(seed: number): Generator<Episode> {
   // With dice of their own, a new kind of incident leaves the other episodes' throws as they are.
   const [everydayDice, incidentDice] = [new Dice(`${seed}`), new Dice(`incidents/${seed}`)];
+  const moveDice = new Dice(`moves/${seed}`);
   const programs = { prod: initialProgram("prod"), staging: initialProgram("staging") };
   if (everydayDice.oneIn(3)) yield [{ stack: "prod", event: "project setting" }];
   yield stackIds.map((stack) => ({ stack, run: "up" }));
-  for (;;) {
-    const [dice, ofApps, ofHosts] = incidentDice.oneIn(4)
-      ? [incidentDice, incidents, hostIncidents]
-      : [everydayDice, plots, hostPlots];
+  const episode = (dice: Dice, ofApps: readonly Plot[], ofHosts: readonly Plot[] = []): Episode => {
     const stack = dice.pick(stackIds);
     const actions = dice.pick(stack === "prod" ? [...ofApps, ...ofHosts] : ofApps)({
       dice,
@@ -37,7 +35,13 @@ export function* episodesOf(seed: number): Generator<Episode> {
     for (const action of actions) if ("edit" in action) programs[stack] = edited(programs[stack], action);
     // Without a remedy, the next episode starts from whatever this one has left.
     const ending = dice.oneIn(4) ? [{ remedy: "converge" } as const] : [];
-    yield [...actions, ...ending].map((action) => ({ stack, ...action }));
+    return [...actions, ...ending].map((action) => ({ stack, ...action }));
+  };
+  for (;;) {
+    yield incidentDice.oneIn(4)
+      ? episode(incidentDice, incidents, hostIncidents)
+      : episode(everydayDice, plots, hostPlots);
+    if (moveDice.oneIn(6)) yield episode(moveDice, moves);
   }
 }
 
@@ -160,6 +164,57 @@ function sharedNamespace(scene: Scene): ReturnType<Plot> {
     { event: "guest arrives", namespace: id, engine: dice.pick(["set", "objects"] as const) },
     ...(dice.oneIn(3) ? [withFlags(dice, "destroy")] : removal),
     { event: "guest leaves" },
+  ];
+}
+
+const moves: readonly Plot[] = [splitAndMerge, splitAndMerge, moveToOtherStack];
+
+const backends = [["web"], ["db", "uploads", "archive"], ["web", "db", "a"], ["db", "a", "b"]];
+
+/** Objects move to a second Workload, maybe between the two, and back. A move may be left unfinished. */
+function splitAndMerge(scene: Scene): ReturnType<Plot> {
+  const { dice } = scene;
+  const stages = [dice.pick(backends), ...(dice.oneIn(2) ? [dice.pick(backends)] : []), []];
+  return [
+    ...healthyWith({ edit: "shop", to: { isDeclared: true, hasDatabase: true } }),
+    ...stages.flatMap((backend): ReturnType<Plot> => {
+      const attempt = attemptMove(scene);
+      // Pulumi cannot remove a Workload whose creation it never recorded, so a killed split is always repeated.
+      const mustFinish = backend.length === 0 || attempt.some((action) => "killAt" in action);
+      const ending = mustFinish || dice.oneIn(2) ? [{ remedy: "update" } as const] : [];
+      return [{ edit: "shop", to: { backend } }, ...attempt, ...ending];
+    }),
+  ];
+}
+
+function attemptMove(scene: Scene): readonly Action[] {
+  const { dice } = scene;
+  const part = dice.pick(["main", "backend"] as const);
+  return dice.pick<readonly Action[]>([
+    [{ run: "preview" }, up(scene)],
+    [{ ...up(scene), killAt: dice.pick([1, 2, 3, 4, 5, 6, 8]) }],
+    [{ run: "up", target: "shop", part }],
+    [{ run: "up", exclude: "shop", part }],
+    [{ edit: "shop", to: { fault: dice.pick(faults) } }, up(scene), { edit: "shop", to: { fault: "none" } }],
+  ]);
+}
+
+/** The app goes to a third stack and comes back. The former owner may try to deploy it once more. */
+function moveToOtherStack(scene: Scene): ReturnType<Plot> {
+  const { dice, program } = scene;
+  // Only the state knows that the inventory of a renamed Workload has its former name.
+  const ways =
+    program.apps.shop.renames === 0 ? (["state move", "annotation"] as const) : (["state move"] as const);
+  return [
+    ...healthyWith({ edit: "shop", to: { isDeclared: true } }),
+    { event: "app leaves", by: dice.pick(ways) },
+    ...(dice.oneIn(2) ? [up(scene)] : []),
+    { edit: "shop", to: { isDeclared: false } },
+    { remedy: "update" },
+    { event: "app returns", by: dice.pick(ways) },
+    { edit: "shop", to: { isDeclared: true } },
+    { remedy: "update" },
+    { event: "heir is destroyed" },
   ];
 }
 

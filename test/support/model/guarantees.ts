@@ -3,11 +3,13 @@ import { valueAt } from "../../../internal/kube/model/fields.ts";
 import { type KubeObject, nameOf } from "../../../internal/kube/model/object.ts";
 import { agentOf, appAt, type AppId, contains, declaredApps, objectsOf } from "./declarations.ts";
 import {
+  completes,
   consentFor,
   covers,
   hasGuest,
   isChanging,
   isClaim,
+  isInBackend,
   isInventory,
   isWanted,
   missingFrom,
@@ -16,7 +18,7 @@ import {
 import { failedByRelease, obstaclesTo } from "./obstacles.ts";
 import { imageOf } from "./pods.ts";
 import { changedField } from "./steps.ts";
-import type { LiveObject, LivePod } from "./world.ts";
+import type { LiveObject, LivePod, Snapshot } from "./world.ts";
 
 /**
  * Compares the clusters and hosts before and after a command with docs/concepts/guarantees.md. The fourth guarantee has no
@@ -26,12 +28,22 @@ export function violationsOf(outcome: Outcome): readonly string[] {
   return [
     readOnly,
     objectsSurvive,
+    declaredObjectsKeepUids,
+    movesKeepPods,
     hostsSurvive,
     successIsReal,
     succeedsIfItCan,
     fixGetsThrough,
     serviceIsRestored,
   ].flatMap((check) => [...check(outcome)]);
+}
+
+/** An app is declared throughout its move to another stack, so nothing may be deleted or recreated. */
+export function violationsOfMove(before: Snapshot, after: Snapshot): readonly string[] {
+  return [
+    ...missingFrom(after, before).map((live) => `${describe(live)} lost its UID`),
+    ...lostPods(before, after).map(({ name }) => `pod ${name} was replaced`),
+  ];
 }
 
 function* readOnly({ command, before, after }: Outcome): Iterable<string> {
@@ -49,16 +61,31 @@ function* objectsSurvive(outcome: Outcome): Iterable<string> {
     if (owner !== stack.id && owner !== "released") yield `${what}, which belongs to ${owner}`;
     else if (!covers(command, live.app)) yield `${what}, which is not targeted`;
   }
-  for (const live of missingFrom(after, before)) yield* deletionIsAllowed(outcome, live);
+  for (const live of missingFrom(after, before).filter(isClaim))
+    if (consentFor(outcome, live) === "no") yield `${describe(live)} was deleted without consent`;
 }
 
-function* deletionIsAllowed(outcome: Outcome, live: LiveObject): Iterable<string> {
-  // The user has asked Pulumi to recreate these. Data still needs consent.
-  const isReplaced = outcome.command.replace === live.object.kind;
-  if (isClaim(live) && consentFor(outcome, live) === "no")
-    yield `${describe(live)} was deleted without consent`;
-  else if (isWanted(outcome, live) && !isInventory(live) && !isReplaced)
-    yield `${describe(live)} was deleted although it is declared`;
+/** It does not matter which Workload declares an object, or how the command ends. Only `--replace` may recreate it. */
+function* declaredObjectsKeepUids(outcome: Outcome): Iterable<string> {
+  const { command, before, after } = outcome;
+  for (const live of missingFrom(after, before)) {
+    if (isWanted(outcome, live) && !isInventory(live) && command.replace !== live.object.kind)
+      yield `${describe(live)} lost its UID although it is declared`;
+  }
+}
+
+/** A pod of the app that moves stays if it is ready and runs the declared image. */
+function* movesKeepPods(outcome: Outcome): Iterable<string> {
+  const { command, before, after } = outcome;
+  if (command.run !== "up") return;
+  for (const pod of lostPods(before, after).filter(({ workload }) => appAt(workload) === "shop")) {
+    if (pod.isReady && pod.image === imageOf(valueAt(goodWorkloadOf(outcome, pod), "spec.template")))
+      yield `pod ${pod.name} was replaced although its declaration is the same`;
+  }
+}
+
+function lostPods(before: Snapshot, after: Snapshot): readonly LivePod[] {
+  return before.pods.filter(({ uid }) => !after.pods.some((each) => each.uid === uid));
 }
 
 function* hostsSurvive({
@@ -102,7 +129,7 @@ function* serviceIsRestored(outcome: Outcome): Iterable<string> {
   const { stack, command, after } = outcome;
   if (!isUnhinderedUpdate(outcome)) return;
   for (const pod of after.pods.filter(({ isBeyondRepair }) => !isBeyondRepair)) {
-    const workload = covers(command, appAt(pod.workload)) ? goodWorkloadOf(outcome, pod) : undefined;
+    const workload = completes(command, appAt(pod.workload)) ? goodWorkloadOf(outcome, pod) : undefined;
     if (workload === undefined) continue;
     const what = `${stack.id} did not restore the service: pod ${pod.name}`;
     if (pod.image !== imageOf(valueAt(workload, "spec.template"))) yield `${what} runs ${pod.image}`;
@@ -130,7 +157,8 @@ function workLeft(outcome: Outcome): readonly string[] {
 
 function changesLeft(outcome: Outcome, except?: AppId): readonly string[] {
   const { stack, command } = outcome;
-  const apps = command.run === "up" ? declaredApps(stack.program).filter((app) => covers(command, app)) : [];
+  const apps =
+    command.run === "up" ? declaredApps(stack.program).filter((app) => completes(command, app)) : [];
   return apps.flatMap((app) => (app === except ? [] : [...appIsInPlace(outcome, app)]));
 }
 
@@ -147,11 +175,23 @@ function* appIsInPlace(outcome: Outcome, app: AppId): Iterable<string> {
     const live = after.objects.find((each) => each.cluster === cluster && each.path === path);
     if (live === undefined) {
       if (!needsRefresh(outcome, app, path)) yield `${path} is missing on ${cluster}`;
-    } else if (!contains(live.object, wanted) && !mayKeepDrift(outcome, app, live))
-      yield `${describe(live)} is not as declared`;
-    else if (![stack.id, "released", undefined].includes(model.owners.get(live.uid)))
-      yield `${describe(live)} belongs to the other stack`;
+    } else yield* objectIsInPlace(outcome, app, live, wanted);
   }
+}
+
+function* objectIsInPlace(
+  outcome: Outcome,
+  app: AppId,
+  live: LiveObject,
+  wanted: KubeObject,
+): Iterable<string> {
+  const { model, stack, after } = outcome;
+  if (!contains(live.object, wanted) && !mayKeepDrift(outcome, app, live))
+    yield `${describe(live)} is not as declared`;
+  else if (![stack.id, "released", undefined].includes(model.owners.get(live.uid)))
+    yield `${describe(live)} belongs to the other stack`;
+  else if (isInBackend(after, live) !== stack.program.apps[app].backend.includes(wanted.metadata.name))
+    yield `${describe(live)} belongs to the other Workload`;
 }
 
 /** Pulumi's Kubernetes provider compares the program with the state, and reads the cluster only in a refresh. */
@@ -180,7 +220,7 @@ function isCutOff({ model, stack, command }: Outcome, app: AppId): boolean {
 function* nothingIsLeft(outcome: Outcome): Iterable<string> {
   const { model, stack, command, after } = outcome;
   for (const live of model.ownedBy(stack, after)) {
-    if (!covers(command, live.app) || isWanted(outcome, live) || isCutOff(outcome, live.app!)) continue;
+    if (!completes(command, live.app) || isWanted(outcome, live) || isCutOff(outcome, live.app!)) continue;
     // Pulumi cannot delete a resource whose creation it never recorded.
     if (!stack.unrecorded.has(live.uid) && !holdsData(outcome, live)) yield `${describe(live)} is left`;
   }

@@ -4,6 +4,7 @@ import {
   type App,
   type AppId,
   appIds,
+  backendName,
   declaredApps,
   engines,
   formerNames,
@@ -12,7 +13,7 @@ import {
   type Program,
   type StackId,
 } from "./declarations.ts";
-import { type Command, type Edit, edited, type Event } from "./steps.ts";
+import { type Command, type Edit, edited, type Event, type StackMove } from "./steps.ts";
 import type { LiveObject, Snapshot } from "./world.ts";
 
 /** A command that is about to run. */
@@ -33,8 +34,8 @@ export interface Outcome extends Attempt {
 /** What follows from the steps so far. Previews and home folders leave no trace here, so they may have no effect. */
 export class Model {
   readonly stacks = { prod: new StackModel("prod"), staging: new StackModel("staging") };
-  /** The stack that created each object, by UID. "released" is what a stack has left behind, for any stack to adopt. */
-  readonly owners = new Map<string, StackId | "released">();
+  /** The stack that owns each object, by UID. "released" is what a stack has left behind, for any stack to adopt. */
+  readonly owners = new Map<string, StackId | "heir" | "released">();
   readonly isReachable = { prod: true, staging: true, worker: true };
   isRecommended = false;
 
@@ -78,6 +79,15 @@ export class Model {
     if (code === 0 && this.isReachable[stack.program.kubeconfig]) this.#noteSuccess(outcome);
   }
 
+  noteMove(stack: StackModel, { event }: StackMove, { objects }: Snapshot): void {
+    if (event === "heir is destroyed") return;
+    const { id } = stack;
+    stack.isSettled = false;
+    const [from, to] = event === "app leaves" ? ([id, "heir"] as const) : (["heir", id] as const);
+    for (const { app, uid } of objects)
+      if (app === "shop" && this.owners.get(uid) === from) this.owners.set(uid, to);
+  }
+
   #noteSuccess(outcome: Outcome): void {
     const { stack, command } = outcome;
     if (isChanging(command)) this.#handOver(outcome);
@@ -99,7 +109,7 @@ export class Model {
 
   #handOver(outcome: Outcome): void {
     const { stack, command, after } = outcome;
-    for (const live of after.objects.filter(({ app }) => covers(command, app))) {
+    for (const live of after.objects.filter(({ app }) => completes(command, app))) {
       const owner = this.owners.get(live.uid);
       if (owner === stack.id || owner === "released")
         this.owners.set(live.uid, isWanted(outcome, live) ? stack.id : "released");
@@ -120,6 +130,11 @@ export class StackModel {
   readonly unnoticed = new Set<string>();
   /** The UIDs of objects whose creation was killed, so that Pulumi may not have recorded it. */
   readonly unrecorded = new Set<string>();
+  /** The inventories that a killed run has created, until the state has their app. By UID, with the Workload's name. */
+  readonly #unclaimed = new Map<string, string>();
+  /** Those of them whose owner ID was lost with the stack's keelson provider. */
+  readonly orphans = new Map<string, string>();
+  #hasProvider = false;
   /** The declaration of "shop", if the last command failed only because of it. */
   failedRelease: App | undefined;
   hasOldToken = false;
@@ -158,6 +173,18 @@ export class StackModel {
       }),
     );
     for (const app of appIds) if (!this.recorded.has(app)) this.consents[app].clear();
+    this.#noteOwnerIds(resources);
+  }
+
+  #noteOwnerIds(resources: readonly StateResource[]): void {
+    const hadProvider = this.#hasProvider;
+    this.#hasProvider = resources.some(({ type }) => type === "pulumi:providers:keelson");
+    for (const [uid, workload] of this.#unclaimed) {
+      if (resources.some(({ urn }) => urn.endsWith(`::edge/${workload}`))) {
+        this.#unclaimed.delete(uid);
+        this.orphans.delete(uid);
+      } else if (hadProvider && !this.#hasProvider) this.orphans.set(uid, workload);
+    }
   }
 
   noteKill({ before, after }: Outcome): void {
@@ -165,6 +192,8 @@ export class StackModel {
     for (const { path } of missingFrom(after, before)) this.unnoticed.add(path);
     for (const { uid, app } of missingFrom(before, after))
       if (app !== undefined && this.recorded.get(app) !== "set") this.unrecorded.add(uid);
+    for (const live of missingFrom(before, after).filter(isInventory))
+      this.#unclaimed.set(live.uid, workloadOf(live));
   }
 
   noteUpdate(isComplete: boolean): void {
@@ -181,9 +210,15 @@ export function isChanging({ run }: Command): boolean {
   return run === "up" || run === "destroy";
 }
 
-export function covers({ target, exclude }: Command, app: AppId | undefined): boolean {
-  if (exclude !== undefined) return exclude !== app;
+/** Whether a command may change an app. */
+export function covers({ target, exclude, part }: Command, app: AppId | undefined): boolean {
+  if (exclude !== undefined) return exclude !== app || part !== undefined;
   return target === undefined || target === app;
+}
+
+/** Whether a command covers every Workload of an app. */
+export function completes(command: Command, app: AppId | undefined): boolean {
+  return covers(command, app) && (app !== "shop" || command.part === undefined);
 }
 
 /** The objects of `other` that a snapshot lacks. One that was recreated counts. */
@@ -200,6 +235,18 @@ export function isInventory({ object }: LiveObject): boolean {
   return object.kind === "Secret";
 }
 
+/** The Workload that an inventory is named after. */
+export function workloadOf({ object }: LiveObject): string {
+  return object.metadata.name.replace("keelson-", "");
+}
+
+/** Whether an object is a member of the set of the second Workload. */
+export function isInBackend({ objects }: Snapshot, { cluster, object }: LiveObject): boolean {
+  const set = object.metadata.labels?.["applyset.kubernetes.io/part-of"];
+  const inventory = objects.find((each) => each.cluster === cluster && workloadOf(each) === backendName);
+  return set !== undefined && set === inventory?.object.metadata.labels?.["applyset.kubernetes.io/id"];
+}
+
 /** Whether the third stack has its app in this Namespace. */
 export function hasGuest({ objects }: Snapshot, cluster: StackId, namespace: AppId | undefined): boolean {
   return objects.some(
@@ -213,7 +260,8 @@ export function isWanted({ stack, command, model }: Attempt, live: LiveObject): 
   if (app === undefined || command.run === "destroy") return false;
   if (cluster !== stack.program.kubeconfig && model.owners.get(uid) === "released") return false;
   const declared = stack.program.apps[app];
-  return isInventory(live) ? declared.isDeclared : objectsOf(app, declared).has(path);
+  if (!isInventory(live)) return objectsOf(app, declared).has(path);
+  return declared.isDeclared && (workloadOf(live) !== backendName || declared.backend.length > 0);
 }
 
 /** Whether the user has agreed to the deletion of a claim, by the rules of docs/concepts/data-protection.md. */

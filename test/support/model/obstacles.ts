@@ -1,5 +1,23 @@
-import { appAt, type AppId, contains, declaredApps, engines, objectsOf } from "./declarations.ts";
-import { type Attempt, consentFor, hasGuest, isClaim, isWanted, type Outcome } from "./model.ts";
+import {
+  appAt,
+  type AppId,
+  contains,
+  declaredApps,
+  engines,
+  objectsOf,
+  workloadsOf,
+} from "./declarations.ts";
+import {
+  type Attempt,
+  consentFor,
+  covers,
+  hasGuest,
+  isClaim,
+  isInBackend,
+  isWanted,
+  type Outcome,
+} from "./model.ts";
+import type { Command } from "./steps.ts";
 import type { LiveObject } from "./world.ts";
 
 const badRelease = "the release never becomes ready";
@@ -28,7 +46,15 @@ const obstacles: Readonly<Record<string, (attempt: Attempt) => boolean>> = {
   [badRelease]: ({ model, stack: { program }, command }) =>
     command.run === "up" &&
     model.isRecommended &&
-    declaredApps(program).some((app) => app !== command.exclude && program.apps[app].fault !== "none"),
+    declaredApps(program).some(
+      (app) => (app !== command.exclude || command.part !== undefined) && program.apps[app].fault !== "none",
+    ),
+  "the app belongs to another stack": ({ model, stack, command, before }) =>
+    deploys(command, "shop") &&
+    stack.program.apps.shop.isDeclared &&
+    before.objects.some(({ cluster, uid }) => cluster === stack.id && model.owners.get(uid) === "heir"),
+  "the state has lost the owner ID of an app whose creation was killed": needsTakeOver,
+  "a removed Workload has objects that the other one has not applied": mergesTooEarly,
   // A set leaves the Namespace behind. Pulumi cannot skip an object.
   "Pulumi would delete another stack's app with its Namespace": (attempt) =>
     [...attempt.stack.recorded].some(
@@ -69,7 +95,7 @@ export function obstaclesTo(attempt: Attempt): readonly string[] {
 /** Whether an ordinary update has failed, and only a bad release stood in its way. */
 export function failedByRelease(outcome: Outcome): boolean {
   const { code, command } = outcome;
-  const isOrdinary = command.target === undefined && command.replace === undefined;
+  const isOrdinary = (command.target ?? command.replace ?? command.part) === undefined;
   return code !== 0 && code !== null && isOrdinary && obstaclesTo(outcome).join() === badRelease;
 }
 
@@ -98,6 +124,38 @@ export function hasFieldConflict({ stack, before }: Attempt): boolean {
       !contains(object, wanted)
     );
   });
+}
+
+/** The "objects" engine recognizes its stack by name. */
+export function needsTakeOver({ model, stack, command, before }: Attempt): boolean {
+  if (command.takeOver === true) return false;
+  return declaredApps(stack.program).some((app) => {
+    const names: readonly (string | undefined)[] = workloadsOf(app, stack.program.apps[app]);
+    return (
+      deploys(command, app) &&
+      model.engineOf(stack, app) === "set" &&
+      before.objects.some(({ uid }) => names.includes(stack.orphans.get(uid)))
+    );
+  });
+}
+
+/** A program is not told which command runs it, or with which targets, so it always checks the removal. */
+function mergesTooEarly(attempt: Attempt): boolean {
+  const { stack, command, before } = attempt;
+  const { run, runProgram, target, part } = command;
+  if (stack.program.apps.shop.backend.length > 0) return false;
+  const skipsMain = !covers(command, "shop") || part === (target === undefined ? "main" : "backend");
+  const asUpdate = { ...attempt, command: { run: "up" } } as const;
+  return (
+    (run === "up" ? skipsMain : run !== "preview" && runProgram !== undefined) &&
+    before.objects.some(
+      (live) => live.cluster === stack.id && isInBackend(before, live) && isWanted(asUpdate, live),
+    )
+  );
+}
+
+function deploys(command: Command, app: AppId): boolean {
+  return ["up", "preview"].includes(command.run) && covers(command, app);
 }
 
 function isRemoved({ stack, command }: Attempt, app: AppId): boolean {

@@ -16,6 +16,8 @@ export interface ProgramFile {
     readonly name: string;
     /** @default - the existing cluster */
     readonly isOnMetal?: boolean;
+    /** The name of an earlier Workload. @default - none */
+    readonly dependsOn?: string;
     readonly formerNames: readonly string[];
     readonly args: Omit<WorkloadArgs, "clusters" | "app">;
     readonly objects: readonly object[];
@@ -28,14 +30,16 @@ const { kubeconfig, metal, workloads } = JSON.parse(
 
 const hosts = metal && new BareMetalCluster(metal.name, metal.args);
 const edge = new ExistingCluster("edge", { kubeconfig, profile: { kubernetes: "1.35" } });
-for (const { name, isOnMetal, formerNames, args, objects } of workloads) {
+const declared = new Map<string | undefined, Workload>();
+for (const { name, isOnMetal, dependsOn, formerNames, args, objects } of workloads) {
   const app: WorkloadArgs["app"] = (chart) => {
     for (const [index, object] of objects.entries())
       new ApiObject(chart, String(index), object as ApiObjectProps);
   };
-  new Workload(
+  const workload = new Workload(
     name,
     { ...args, clusters: [isOnMetal === true && hosts ? hosts : edge], app },
-    { aliases: formerNames.map((former) => ({ name: former })) },
+    { aliases: formerNames.map((former) => ({ name: former })), dependsOn: declared.get(dependsOn) ?? [] },
   );
+  declared.set(name, workload);
 }

@@ -1,5 +1,5 @@
 import { type Attempt, isClaim, type Model, type StackModel } from "./model.ts";
-import { blockingClaims, hasFieldConflict } from "./obstacles.ts";
+import { blockingClaims, hasFieldConflict, needsTakeOver } from "./obstacles.ts";
 import type { Action, Command, Remedy } from "./steps.ts";
 import type { LiveObject, Snapshot } from "./world.ts";
 
@@ -32,6 +32,7 @@ function update(attempt: Attempt): Command {
     run: "up",
     ...(hasLostCluster && removesApp && { deleteUnreachable: true }),
     ...(hasFieldConflict(attempt) && { patchForce: true }),
+    ...(needsTakeOver(attempt) && { takeOver: true }),
   };
 }
 

@@ -1,10 +1,10 @@
 import { stackIds } from "./declarations.ts";
 import { episodesOf } from "./generator.ts";
-import { violationsOf } from "./guarantees.ts";
+import { violationsOf, violationsOfMove } from "./guarantees.ts";
 import { Model, type StackModel } from "./model.ts";
 import { failedByRelease } from "./obstacles.ts";
 import { stepsOf } from "./remedies.ts";
-import type { Command, PlannedStep, Step } from "./steps.ts";
+import { type Command, isStackMove, type PlannedStep, type StackMove, type Step } from "./steps.ts";
 import { World } from "./world.ts";
 
 /** A step that has run. A command has an exit code, which is null after a kill. */
@@ -103,11 +103,27 @@ class Sequence {
     this.taken.push(step);
     if ("edit" in step) {
       stack.noteEdit(step);
+    } else if (isStackMove(step)) {
+      await this.#move(stack, step);
     } else {
       const before = this.#world.snapshot();
       await this.#world.cause(stack.id, step);
       this.#model.noteEvent(stack, step, before, this.#world.snapshot());
     }
+  }
+
+  async #move(stack: StackModel, move: StackMove): Promise<void> {
+    const before = this.#world.snapshot();
+    const { code, output } = await this.#world.move(stack.id, stack.program, move);
+    const after = this.#world.snapshot();
+    const violations = [
+      ...violationsOfMove(before, after),
+      ...(code === 0 ? [] : ["the documented move failed"]),
+    ];
+    if (violations.length > 0) throw new BrokenGuarantee(this.#name, violations, this.taken, output);
+
+    this.#model.noteMove(stack, move, after);
+    stack.noteState(await this.#world.resources(stack.id));
   }
 
   /** The generator does not know what exists by now. */

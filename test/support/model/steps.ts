@@ -11,11 +11,15 @@ export interface Command {
   readonly deleteUnreachable?: boolean;
   /** Sets PULUMI_K8S_ENABLE_PATCH_FORCE. */
   readonly patchForce?: boolean;
+  /** Sets KEELSON_TAKE_OVER. */
+  readonly takeOver?: boolean;
   /** Replaces every resource of this type, such as "ClusterHosts". */
   readonly replace?: string;
   readonly target?: AppId;
   /** Leaves out the set of this app, as keelson advises if its release keeps failing. */
   readonly exclude?: AppId;
+  /** Narrows a `target` or `exclude` of "shop" to one of its two Workloads. */
+  readonly part?: "main" | "backend";
   /** Kills Pulumi and its plugins at this change to a cluster or host, counted from 1. */
   readonly killAt?: number;
   /** Runs this and later commands in a new, empty home folder. */
@@ -37,6 +41,11 @@ export type Disturbance =
   | { readonly event: "cluster reachable" | "worker reachable"; readonly is: boolean }
   | { readonly event: "revoke token" | "host drift" | "project setting" };
 
+/** The app "shop" goes to a third stack, the heir, and back. Only the heir's `up` and `destroy` are part of these. */
+export type StackMove =
+  | { readonly event: "app leaves" | "app returns"; readonly by: "state move" | "annotation" }
+  | { readonly event: "heir is destroyed" };
+
 export type Event =
   | Disturbance
   | { readonly event: "database degraded"; readonly is: boolean }
@@ -48,7 +57,7 @@ export type Event =
 export const changedField = { metadata: {}, data: { version: "by hand" } };
 
 /** A step, without the stack that it applies to. */
-export type Action = Command | Edit | Event;
+export type Action = Command | Edit | Event | StackMove;
 export type Step = Action & { readonly stack: StackId };
 
 /** Stands for the steps that the manual prescribes in the state that the stack is then in. */
@@ -58,6 +67,10 @@ export interface Remedy {
 }
 
 export type PlannedStep = (Action | Remedy) & { readonly stack: StackId };
+
+export function isStackMove(event: Event | StackMove): event is StackMove {
+  return "by" in event || event.event === "heir is destroyed";
+}
 
 export function edited(program: Program, step: Edit): Program {
   if (step.edit === "clusters") return { ...program, ...step.to };

@@ -14,6 +14,7 @@ import {
   agentOf,
   appAt,
   type AppId,
+  backendName,
   declaredApps,
   deployment,
   engines,
@@ -25,7 +26,7 @@ import {
 } from "./declarations.ts";
 import { imageOf, isReady } from "./pods.ts";
 import type { ProgramFile } from "./program.ts";
-import { changedField, type Command, type Disturbance, type Event } from "./steps.ts";
+import { changedField, type Command, type Disturbance, type Event, type StackMove } from "./steps.ts";
 
 type HostId = "controlPlane" | "worker" | "spare";
 
@@ -78,7 +79,9 @@ export class World {
     this.#controllers = { prod: new Controllers(clusters.prod), staging: new Controllers(clusters.staging) };
   }
 
-  static async start(checkout = join(import.meta.dirname, "../../..")): Promise<World> {
+  static async start(
+    checkout = process.env["TEST_CHECKOUT"] ?? join(import.meta.dirname, "../../.."),
+  ): Promise<World> {
     const bundle = await bundledProgram(checkout);
     const project = await EngineProject.create({
       program: `import ${JSON.stringify(bundle)};`,
@@ -146,13 +149,18 @@ export class World {
     const env = {
       TEST_PROGRAM: file,
       ...(command.patchForce === true && { PULUMI_K8S_ENABLE_PATCH_FORCE: "true" }),
+      ...(command.takeOver === true && { KEELSON_TAKE_OVER: "true" }),
       ...(command.runProgram === "variable" && { PULUMI_RUN_PROGRAM: "true" }),
       ...(command.deleteUnreachable === true && { PULUMI_K8S_DELETE_UNREACHABLE: "true" }),
     };
     const options = { env, home: `computer-${this.#home}`, kill: this.#abortAt(command.killAt) };
     const name = this.#stackNames[stack];
     if (command.run !== "rename") {
-      const result = await this.#project.run(name, [...argumentsOf(command), ...flags], options);
+      const result = await this.#project.run(
+        name,
+        [...argumentsOf(command), ...selectionOf(command, program), ...flags],
+        options,
+      );
       // Simulated hosts neither register nor delete Nodes, so the worker's Node follows its resource.
       if (stack === "prod")
         this.#hasWorkerNode = (await this.resources(stack)).some(({ type }) => type.endsWith(":WorkerNode"));
@@ -170,6 +178,46 @@ export class World {
     else if (event.event === "database degraded") this.#degradeDatabase(stack, event.is);
     else await this.#disturb(stack, event);
     this.#reconcile();
+  }
+
+  /** Follows "Which stack owns an app" in docs/concepts/guarantees.md. Returns the first failure or the last result. */
+  async move(stack: StackId, program: Program, move: StackMove): Promise<EngineResult> {
+    if (move.event === "heir is destroyed")
+      return this.#project.run("heir", [...argumentsOf({ run: "destroy" }), "--remove"]);
+    const name = this.#stackNames[stack];
+    const giveUp = (source: string, destination: string): Promise<EngineResult> =>
+      move.by === "annotation" ? this.#removeOwner(stack) : this.#moveState(source, destination);
+    if (move.event === "app returns") return giveUp("heir", name);
+    await this.#project.must("heir", ["stack", "init"]);
+    const result = await giveUp(name, "heir");
+    if (result.code !== 0) return result;
+    const { kubeconfig } = this.#clusters[stack];
+    const file = await this.#write({ kubeconfig, metal: undefined, workloads: renderApp("shop", program) });
+    return this.#project.run("heir", argumentsOf({ run: "up" }), { env: { TEST_PROGRAM: file } });
+  }
+
+  async #moveState(source: string, destination: string): Promise<EngineResult> {
+    const urns = (await this.#project.resources(source))
+      .map(({ urn }) => urn)
+      .filter((urn) => urn.includes(":Workload::shop"));
+    return this.#project.run(undefined, [
+      "state",
+      "move",
+      "--yes",
+      "--source",
+      source,
+      "--dest",
+      destination,
+      ...urns,
+    ]);
+  }
+
+  async #removeOwner(stack: StackId): Promise<EngineResult> {
+    const cluster = this.#clusters[stack];
+    const inventories = [...cluster.objects.keys()].filter((path) => path.includes("/shop/secrets/"));
+    for (const path of inventories)
+      await patch(cluster, path, { metadata: { annotations: { "keelson.dev/owner": null } } });
+    return { code: 0, output: "" };
   }
 
   async #disturb(stack: StackId, event: Disturbance): Promise<void> {
@@ -276,21 +324,7 @@ export class World {
   }
 
   #render(program: Program): ProgramFile {
-    const workloads = declaredApps(program).map((id) => {
-      const app = program.apps[id];
-      const engine = engines[id];
-      return {
-        name: `${id}${app.renames}`,
-        formerNames: formerNames(id, app),
-        args: {
-          namespace: { name: id, podSecurity: "baseline" as const },
-          allowRemoval: app.allowRemoval,
-          ...(engine && { engine }),
-          ...(engine === "set" && { set }),
-        },
-        objects: [...objectsOf(id, app).values()].filter(({ kind }) => kind !== "Namespace"),
-      };
-    });
+    const workloads = declaredApps(program).flatMap((id) => renderApp(id, program));
     const args = { engine: "set", set, namespace: { name: "agent", podSecurity: "baseline" } } as const;
     const agent = {
       name: "agent",
@@ -318,6 +352,32 @@ export class World {
   }
 }
 
+function renderApp(id: AppId, { apps }: Program): ProgramFile["workloads"] {
+  const app = apps[id];
+  const engine = engines[id];
+  const args = {
+    allowRemoval: app.allowRemoval,
+    ...(engine && { engine }),
+    ...(engine === "set" && { set }),
+  };
+  const objects = [...objectsOf(id, app).values()].filter(({ kind }) => kind !== "Namespace");
+  const moved = objects.filter(({ metadata }) => app.backend.includes(metadata.name));
+  const main = {
+    name: `${id}${app.renames}`,
+    formerNames: formerNames(id, app),
+    args: { ...args, namespace: { name: id, podSecurity: "baseline" as const } },
+    objects: objects.filter((object) => !moved.includes(object)),
+  };
+  const backend = {
+    name: backendName,
+    dependsOn: main.name,
+    formerNames: [],
+    args: { ...args, namespace: { name: id, create: false } },
+    objects: moved,
+  };
+  return app.backend.length === 0 ? [main] : [main, backend];
+}
+
 function patch({ client }: ServedCluster, path: string, body: object): Promise<void> {
   const query = { fieldManager: "kubectl-patch" };
   return client.request({ method: "PATCH", contentType: "application/merge-patch+json", path, query, body });
@@ -339,7 +399,7 @@ function podsOn(cluster: LivePod["cluster"], controllers: Controllers | undefine
   );
 }
 
-function argumentsOf({ run, replace, target, exclude, ...command }: Command): readonly string[] {
+function argumentsOf({ run, replace, ...command }: Command): readonly string[] {
   const flags = {
     "--yes": run !== "preview",
     "--skip-preview": run !== "preview" && run !== "cancel",
@@ -352,7 +412,16 @@ function argumentsOf({ run, replace, target, exclude, ...command }: Command): re
     run,
     ...Object.entries(flags).flatMap(([flag, isSet]) => (isSet === true ? [flag] : [])),
     ...(replace === undefined ? [] : ["--replace", `**:${replace}::**`]),
-    ...(exclude === undefined ? [] : ["--exclude", `**:AppliedSet::edge/${exclude}*`]),
-    ...(target === undefined ? [] : ["--target", `**::${target}*`, "--target", `**::edge/${target}**`]),
   ];
+}
+
+function selectionOf({ target, exclude, part }: Command, { apps }: Program): readonly string[] {
+  const name =
+    part === undefined
+      ? (target ?? exclude)
+      : { main: `shop${apps.shop.renames}`, backend: backendName }[part];
+  if (name === undefined) return [];
+  return target === undefined
+    ? ["--exclude", `**:AppliedSet::edge/${name}*`]
+    : ["--target", `**::${name}*`, "--target", `**::edge/${name}**`];
 }
