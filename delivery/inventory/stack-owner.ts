@@ -10,6 +10,8 @@ export interface StackOwner {
   readonly stack: string;
   /** A random ID. A stack that was renamed, or to which the state was moved, is recognized by this. */
   readonly id: string;
+  /** A second ID that counts as this owner's, while one replaces the other. @default - none */
+  readonly otherId?: string;
   /** Whether an inventory with the same `stack` and another `id` has another owner. @default false */
   readonly needsSameId?: boolean;
 }
@@ -31,7 +33,7 @@ export function ownerAnnotations(owner: StackOwner | undefined): Readonly<Record
 /** The name of the stack that owns an inventory, if that is not `own`. */
 export function otherOwner(parent: KubeObject | undefined, own: StackOwner): string | undefined {
   const found = recordedOwner(parent);
-  if (found === undefined || (own.id !== "" && found.id === own.id)) return undefined;
+  if (found === undefined || (found.id !== "" && [own.id, own.otherId].includes(found.id))) return undefined;
   // Users name the owner of an app that has none with kubectl, which leaves the ID empty.
   return found.stack === own.stack && (own.needsSameId !== true || found.id === "") ? undefined : found.stack;
 }

@@ -28,14 +28,20 @@ export function ownerOf({ operation, providerId }: Call, { clusterId = "", owner
 export function ownerOfSet(call: Call, app: OwnedApp, parent?: KubeObject): StackOwner {
   const isIdKnown =
     Boolean(app.ownerId) || (call.providerId !== undefined && !isLeftByOlderRun(call, parent));
-  return { ...ownerOf(call, app), needsSameId: isIdKnown };
+  const { id: otherId } = ownerOf(call, { ...app, ownerId: "" });
+  return { ...ownerOf(call, app), otherId, needsSameId: isIdKnown };
 }
 
 /** Like `ownerOfSet`, for a run that deploys the set. It may take over from a stack of the same name. */
 export function deployingOwner(call: Call, app: OwnedApp, parent?: KubeObject): StackOwner {
   // To recover a cluster that it creates, a stack has had to present that cluster's keys.
   const takesOver = runEnvironment()[takeOverVariable] === "true" || call.stored.app()?.ownsCluster === true;
-  return takesOver ? ownerOf(call, app) : ownerOfSet(call, app, parent);
+  const owner = takesOver ? ownerOf(call, app) : ownerOfSet(call, app, parent);
+  // The stack that a state was moved from can derive its former ID again, so a new name comes with a new ID.
+  const { id } = ownerOf(call, { ...app, ownerId: "" });
+  const found = recordedOwner(parent);
+  const isRenamed = found?.id === id || (found?.id === owner.id && found.stack !== owner.stack);
+  return isRenamed && call.providerId !== undefined ? { ...owner, id, otherId: owner.id } : owner;
 }
 
 /** What the program declares beside the release of the set that a call is about. */

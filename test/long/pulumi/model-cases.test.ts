@@ -134,6 +134,15 @@ const cases: Readonly<Record<string, readonly ((Action | Remedy) & { readonly st
     up,
     { event: "heir is destroyed" },
   ],
+  "a stack takes back an app whose state it has moved away": [
+    ...onlyShop,
+    up,
+    { event: "app leaves", by: "state move" },
+    up,
+    { event: "app returns", by: "annotation" },
+    up,
+    { event: "heir is destroyed" },
+  ],
   "a Workload moves to another stack and back with its state": [
     ...onlyShop,
     up,
