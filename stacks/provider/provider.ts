@@ -176,7 +176,10 @@ export class Provider {
     } catch (error) {
       throw this.#failed(resource, call, error, () => ({
         id: resource.id(plain),
-        outputs: mergeOutputs(resource, { outputs: {}, unfinished: { reason: call.explain(error) } }),
+        outputs: mergeOutputs(resource, {
+          outputs: resource.unfinishedOutputs?.(plain) ?? {},
+          unfinished: { reason: call.explain(error) },
+        }),
       }));
     } finally {
       await this.#close(call);

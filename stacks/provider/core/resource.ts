@@ -144,6 +144,8 @@ export interface Resource<Inputs, Outputs> {
    */
   admit?(call: Call, inputs: Inputs): Promise<void>;
   create(call: Call, inputs: Inputs): Promise<Created<Outputs>>;
+  /** The outputs of a creation that fails after it has changed something. @default - none */
+  unfinishedOutputs?(inputs: Inputs): Partial<Outputs>;
   update(call: Call, inputs: Inputs, prior: Prior<Inputs, Outputs>): Promise<Partial<Outputs>>;
   /**
    * Returns the outputs that differ, "gone" if the resource no longer exists, or "unchanged" to keep the state.

@@ -101,6 +101,8 @@ export const appliedSet: Resource<AppliedSetInputs, AppliedSetOutputs> = {
       },
     };
   },
+  // The program must find this set, which may already hold objects of another one.
+  unfinishedOutputs: (inputs) => ({ ...pickDefined(inputs, ["access"]), target: setTarget(inputs) }),
   async update(call, inputs, prior) {
     const { outputs } = prior;
     // A cluster that was unreachable is only retried by its own wave, or by a run that covers all clusters.

@@ -111,6 +111,15 @@ const cases: Readonly<Record<string, readonly ((Action | Remedy) & { readonly st
     { ...up, target: "shop", part: "backend" },
     { remedy: "converge" },
   ],
+  "a split whose first release fails is reverted": [
+    ...onlyShop,
+    up,
+    { edit: "shop", to: { backend: ["web"], fault: "web crashes" } },
+    up,
+    { edit: "shop", to: { backend: [], fault: "none" } },
+    { ...up, target: "shop", part: "backend" },
+    up,
+  ],
   "objects move in runs that are killed": [
     ...onlyShop,
     up,
