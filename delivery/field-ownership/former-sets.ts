@@ -1,8 +1,6 @@
 import type { KubeObject } from "../../internal/kube/model/object.ts";
+import { inventoryOfManager } from "../inventory/apply-set.ts";
 import { isAppliedBy } from "../inventory/membership.ts";
-
-/** The form of `defaultManager`. */
-const setManager = /^keelson\/[^/]+\/[^/]+$/u;
 
 /**
  * The field managers of other sets on an object that `manager` has taken over, as after an app was renamed. An object is
@@ -10,7 +8,7 @@ const setManager = /^keelson\/[^/]+\/[^/]+$/u;
  */
 export function formerSetManagers({ metadata }: KubeObject, manager: string): readonly string[] {
   const managers = (metadata.managedFields ?? []).map((each) => each.manager);
-  return managers.filter((other) => other !== manager && setManager.test(other));
+  return managers.filter((other) => other !== manager && inventoryOfManager(other) !== undefined);
 }
 
 /**

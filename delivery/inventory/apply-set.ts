@@ -73,6 +73,12 @@ export function defaultManager({ namespace, name }: Inventory): string {
   return `keelson/${namespace}/${name}`.slice(0, 128);
 }
 
+/** The inventory whose default field manager this is; undefined if it has another form. */
+export function inventoryOfManager(manager: string): Inventory | undefined {
+  const [, namespace, name] = /^keelson\/([^/]+)\/([^/]+)$/u.exec(manager) ?? [];
+  return namespace === undefined || name === undefined ? undefined : { name, namespace };
+}
+
 /** The field manager of keelson's writes that are no apply. A set's apply may overwrite its fields. */
 export const updateManager = "keelson-update";
 

@@ -1,14 +1,15 @@
 // Objects move between the sets of one stack. The set that drops an object keeps it as a member until the other set has
 // applied it, so the two can be updated in either order, and an interrupted run leaves no object without an owner.
+import { ifForbidden } from "../../internal/kube/errors.ts";
 import { keyOf } from "../../internal/kube/model/object-id.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
 import type { Session } from "../api/session.ts";
 import { helmReleaseIdOf, isHook } from "../hooks.ts";
-import { type Inventory, partOfLabel, setId } from "./apply-set.ts";
+import { type Inventory, inventoryOfManager, partOfLabel, setId } from "./apply-set.ts";
 import { holdsRecord } from "./delete-hook-records.ts";
 import { appliedDigest } from "./digest.ts";
 import { readParentOf } from "./live-state.ts";
-import { otherOwner, type StackOwner } from "./stack-owner.ts";
+import { otherOwner, recordedOwner, type StackOwner } from "./stack-owner.ts";
 
 /** The digest annotation of a member that has left its set's release, and waits for another set to apply it. */
 export const leaving = "leaving";
@@ -30,6 +31,8 @@ export interface Declaration {
 export interface DeclaredBeside {
   /** The owner's other sets on the cluster. An object that moves between them is handed over. @default [] */
   readonly siblings?: readonly Sibling[];
+  /** The owner of the sets that belong to the same stack, although its state lacks them. @default - there are none */
+  readonly unrecordedOwner?: StackOwner;
   /** What the set itself is to have, if a lock file holds it at another release. @default - the release is all */
   readonly nextRelease?: Declaration;
 }
@@ -70,13 +73,28 @@ export function hasMoved({ metadata }: KubeObject): boolean {
 export async function findHolders(
   session: Session,
   objects: readonly KubeObject[],
-  siblings: readonly Sibling[],
+  { siblings = [], unrecordedOwner: owner }: DeclaredBeside,
 ): Promise<ReadonlyMap<string, Sibling>> {
   const sets = new Set(objects.map(({ metadata }) => metadata.labels?.[partOfLabel]));
   const holders = new Map<string, Sibling>();
   for (const sibling of siblings.filter(({ inventory }) => sets.has(setId(inventory)))) {
     const parent = await readParentOf(session, sibling.inventory);
     if (otherOwner(parent, sibling.owner) === undefined) holders.set(setId(sibling.inventory), sibling);
+  }
+  if (owner === undefined) return holders;
+  // A killed run may have created a set that the program has dropped since. Its field manager names its inventory.
+  const known = new Set(siblings.map(({ inventory }) => setId(inventory)));
+  const managers = new Set(
+    objects.flatMap(({ metadata }) => metadata.managedFields ?? []).map(({ manager }) => manager),
+  );
+  for (const inventory of [...managers].flatMap((manager) => inventoryOfManager(manager) ?? [])) {
+    const id = setId(inventory);
+    const parent =
+      sets.has(id) && !known.has(id)
+        ? await readParentOf(session, inventory).catch(ifForbidden(undefined))
+        : undefined;
+    if (recordedOwner(parent) !== undefined && otherOwner(parent, owner) === undefined)
+      holders.set(id, { name: inventory.name, inventory, owner, objects: [], isLocked: false });
   }
   return holders;
 }

@@ -100,7 +100,7 @@ export async function planApply(session: Session, input: PlanInput): Promise<Pla
   );
   const leftovers = await guardLeftovers(session, unwanted);
   const dropped = leftovers.flatMap(({ object, stays }) => (stays ? [] : [object]));
-  const holders = await findHolders(session, [...seen.others.values()], rules.siblings);
+  const holders = await findHolders(session, [...seen.others.values()], rules);
   const facts = { ...input, dropped, declared, holders, autoscalers: wantedObjects.filter(isAutoscaler) };
   const planned = await parallel(
     release.objects,

@@ -1,4 +1,5 @@
 import { ProblemsError } from "../../internal/errors.ts";
+import { pickDefined } from "../../internal/validation/pick-defined.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
 import { defaultManager, type Inventory } from "../inventory/apply-set.ts";
 import type { AddedFieldsRule } from "../field-ownership/added-fields.ts";
@@ -79,7 +80,7 @@ export function rulesOf(options: DeliveryRules): Rules {
     allowRemoval,
     skipDeleteHooks,
     siblings,
-    ...(options.nextRelease && { nextRelease: options.nextRelease }),
+    ...pickDefined(options, ["nextRelease", "unrecordedOwner"]),
   };
 }
 

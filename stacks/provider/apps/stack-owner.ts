@@ -53,6 +53,7 @@ export function declaredBeside(call: Call, { clusterId = "" }: OwnedApp): Declar
       owner: ownerOfSet(call, { clusterId, ownerId }),
     })),
     ...(nextRelease && { nextRelease }),
+    unrecordedOwner: deployingOwner(call, { clusterId }),
   };
 }
 

@@ -132,6 +132,29 @@ describeLong("Refactored Workloads, with the real engine, API server and control
     assert.equal(await identities(), original);
   });
 
+  it("takes objects back from a Workload whose creation was killed", async () => {
+    const stack = await openStack();
+    const merged = { shop: { services: ["web", "db"] } };
+    const owner = () => kubectl("get statefulset db -o jsonpath={.metadata.uid}/{.metadata.labels}");
+    await stack.must(up, merged);
+    const original = await owner();
+    const kill = new AbortController();
+    // The new service's pods keep the run waiting.
+    cluster.onPods = async (pods) => {
+      const isWaiting = pods.some(
+        ({ metadata }) => metadata.namespace === namespace && metadata.name.startsWith("other"),
+      );
+      if (isWaiting && !kill.signal.aborted && (await owner()) !== original) kill.abort();
+    };
+    const split = { shop: rest, backend: { services: ["db", "other"], joins: true, after: "shop" } } as const;
+    assert.equal((await stack.run(up, split, { kill: kill.signal })).code, null);
+    await stack.must("cancel --yes");
+
+    await stack.must(up, merged);
+
+    assert.equal(await owner(), original);
+  });
+
   it("tells two stacks of the same name apart, also after a killed first run", async () => {
     const [first, second] = [await openStack("dev"), await openStack("dev")];
     const kill = new AbortController();
