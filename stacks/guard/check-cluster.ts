@@ -1,5 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { RecordedAccess } from "../../fleet/store/stack-records.ts";
+import { hasStatus } from "../../internal/kube/errors.ts";
 import { version } from "../provider/version.ts";
 import { isMocked } from "../pulumi-internals/current-run.ts";
 import { packAccess } from "../state/app-location.ts";
@@ -74,9 +75,18 @@ async function checkForApp(
   const before = await recordedAccess(app).catch(noEvidence);
   if (before && packAccess(before) === packAccess(access)) return undefined;
   // The credentials of a cluster that this stack creates come from that cluster's own resources.
-  if (app.ownCluster === undefined && !(await checksOf(app).leadsToApp(app, access, before)))
-    return undefined;
+  if (app.ownCluster === undefined && !(await leadsToApp(app, access, before))) return undefined;
   const args = { clusterId: app.clusterId ?? app.cluster, access: pulumi.secret(packAccess(access)) };
   await pulumi.runtime.invoke("keelson:index:useCredentials", args, { parent, version });
   return access;
+}
+
+/** Read-only credentials often may not read a set's inventory, which is a Secret. The update checks its own credentials. */
+function leadsToApp(app: StoredApp, access: RecordedAccess, before?: RecordedAccess): Promise<boolean> {
+  return checksOf(app)
+    .leadsToApp(app, access, before)
+    .catch((error: unknown) => {
+      if (pulumi.runtime.isDryRun() && app.set !== undefined && hasStatus(error, 403)) return false;
+      throw error;
+    });
 }

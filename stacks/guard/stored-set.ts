@@ -88,7 +88,15 @@ async function checkSet(
   // In an update, the provider names these when it removes the app.
   const retained = pulumi.runtime.isDryRun() ? describeRetained(plan) : [];
   if (problems.length === 0) await warn(removal, [...lines, ...retained, ...describeHooks(plan.uninstalls)]);
+  if (problems.length === 0) await previewDeletions(removal, plan);
   return problems;
+}
+
+/** Pulumi lists only the set, and does not ask the provider to preview its deletion. */
+async function previewDeletions({ app, row }: Removal, { leftovers }: RemovalPlan): Promise<void> {
+  const lines = leftovers.flatMap(({ object, stays }) => (stays ? [] : [`Deletes ${keyOf(object)}`]));
+  if (!pulumi.runtime.isDryRun() || lines.length === 0) return;
+  await pulumi.log.info([`${app.label}: ${lines.length} to delete`, ...lines].join("\n"), row);
 }
 
 function declaredElsewhere(
