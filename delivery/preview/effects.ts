@@ -37,10 +37,8 @@ export function differenceOf(
   return {
     changes,
     ...(former !== undefined && { replaces: keyOf(former) }),
-    ...(hasNewTemplate && before !== undefined && rollsOut(before, after) && { restarts: true }),
-    ...(isJob(after) &&
-      !isSuspended(after) &&
-      (before === undefined || isSuspended(before)) && { runs: true }),
+    ...(hasNewTemplate && rollsOut(before, after) && { restarts: true }),
+    ...(starts(before, after) && { runs: true }),
     ...(exposes.length > 0 && { exposes: holdsSecrets ? [masked] : exposes }),
   };
 }
@@ -54,13 +52,18 @@ function predecessorOf(object: KubeObject, dropped: readonly KubeObject[]): Kube
   return dropped.find((each) => stemOf(each) === stemOf(object));
 }
 
+function starts(before: KubeObject | undefined, after: KubeObject): boolean {
+  return isJob(after) && !isSuspended(after) && (before === undefined || isSuspended(before));
+}
+
 function isSuspended(job: KubeObject): boolean {
   return valueAt(job, "spec.suspend") === true;
 }
 
 /** Whether a new pod template replaces running pods. */
-function rollsOut(before: KubeObject, after: KubeObject): boolean {
+function rollsOut(before: KubeObject | undefined, after: KubeObject): boolean {
   return (
+    before !== undefined &&
     anyPodTemplateIn(after) !== undefined &&
     !["batch/Job", "apps/ReplicaSet", "ReplicationController"].includes(kindOf(after)) &&
     valueAt(after, "spec.paused") !== true &&

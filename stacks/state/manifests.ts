@@ -42,15 +42,13 @@ export function packManifests(
   const hidden = new Set(leavesOf(concealed).map(({ value }) => value));
   const places: Place[] = [];
   const secretValues: string[] = [];
-  for (const { path, value } of leavesOf(copies)) {
-    if (typeof value !== "string" || value === "") continue;
+  for (const { path, value } of textsOf(copies)) {
     const [index, field = ""] = path;
     const isData = isSecretData(copies[Number(index)], field);
     if (!isData && !hidden.has(value)) continue;
-    const decoded = Buffer.from(value, "base64").toString();
-    const isText = isData && field === "data" && Buffer.from(decoded).toString("base64") === value;
-    places.push({ path, kind: isText ? "base64" : isData ? "text" : "concealed" });
-    secretValues.push(isText ? decoded : value.toWellFormed());
+    const decoded = isData && field === "data" ? textIn(value) : undefined;
+    places.push({ path, kind: decoded === undefined ? (isData ? "text" : "concealed") : "base64" });
+    secretValues.push(decoded ?? value.toWellFormed());
     setValue(copies, path, "");
   }
   const payload: Payload = { objects: copies, places };
@@ -78,6 +76,20 @@ export function concealedValues({ manifests, secretValues = [] }: Partial<Packed
 /** The digest of an app's objects. It is not a secret, because the values of Secrets cannot be guessed without the key. */
 export function digestOfManifests(objects: readonly KubeObject[], digestKey: string): string {
   return digestOfRelease(objects, new Seal(createHash("sha256").update(digestKey).digest("hex")));
+}
+
+function textsOf(
+  objects: readonly KubeObject[],
+): readonly (Pick<Place, "path"> & { readonly value: string })[] {
+  return leavesOf(objects).flatMap(({ path, value }) =>
+    typeof value === "string" && value !== "" ? [{ path, value }] : [],
+  );
+}
+
+/** The text that base64 stands for. Undefined for binary data, and if encoding it again would give another value. */
+function textIn(encoded: string): string | undefined {
+  const decoded = Buffer.from(encoded, "base64").toString();
+  return Buffer.from(decoded).toString("base64") === encoded ? decoded : undefined;
 }
 
 function readPayload(manifests: string): Payload {
