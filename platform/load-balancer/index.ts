@@ -4,6 +4,7 @@ import type { AddOn, AddOnPlan, PlatformContext } from "../add-on.ts";
 import { addCrds } from "../crds.ts";
 import { addBgp, type BgpOptions, bgpSchema, validateBgp } from "./bgp.ts";
 import { crds } from "./crds.ts";
+import { poolName } from "./validate-addresses.ts";
 import { addController, addSpeaker } from "./workloads.ts";
 
 export interface LoadBalancerOptions<Secret> {
@@ -43,11 +44,10 @@ function plan({ bgp }: Partial<LoadBalancerOptions<unknown>>, context: PlatformC
       addCrds(chart, crds, context);
       addController(chart, context);
       addSpeaker(chart, context);
-      const name = "platform";
-      const inGroup = { apiVersion: "metallb.io/v1beta1", metadata: { name } } as const;
+      const inGroup = { apiVersion: "metallb.io/v1beta1", metadata: { name: poolName } } as const;
       new RawObject(chart, "pool", { ...inGroup, kind: "IPAddressPool", spec: { addresses } });
-      const spec = { ipAddressPools: [name] };
-      if (bgp) addBgp(chart, name, bgp, context);
+      const spec = { ipAddressPools: [poolName] };
+      if (bgp) addBgp(chart, poolName, bgp, context);
       else new RawObject(chart, "advertisement", { ...inGroup, kind: "L2Advertisement", spec });
     },
   };

@@ -2,6 +2,9 @@ import { isIP } from "node:net";
 import ipaddr from "ipaddr.js";
 import type { Problem } from "../../internal/errors.ts";
 
+/** The name of the platform's IPAddressPool. */
+export const poolName = "platform";
+
 /** An inclusive range of addresses, as numbers. Those of IPv6 come after all of IPv4. */
 type Range = readonly [first: bigint, last: bigint];
 
@@ -43,6 +46,12 @@ export function validateAddresses(
       ),
     );
   });
+}
+
+/** Whether an address is in one of a pool's ranges. */
+export function isInRanges(address: string, ranges: readonly string[]): boolean {
+  const own = parseRange(address);
+  return ranges.map(parseRange).some((range) => own && range && overlap(own, range));
 }
 
 const onlyIpv6: Problem = {

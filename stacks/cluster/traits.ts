@@ -23,8 +23,8 @@ export interface ClusterTraits {
   readonly ssh?: pulumi.Output<SshRoute>;
   /** The kubeconfig that works from this computer. It may declare a proxy. @default - the cluster's own */
   readonly localKubeconfig?: () => pulumi.Output<string>;
-  /** Whether the platform's MetalLB gives Services their addresses. @default false */
-  readonly hasMetalLb?: boolean;
+  /** The pool from which the platform's MetalLB gives Services their addresses. @default - it has no MetalLB */
+  readonly addressPool?: AddressPool;
   /** Whether the platform's cloud controller does, whose cleanup deletes the Services. @default false */
   readonly hasCloudController?: boolean;
   /** The prefix of the StorageClasses whose claims the platform's cleanup deletes. @default - there is no cleanup */
@@ -53,6 +53,13 @@ export type PublishPort = (
   target: PublishedPortArgs["target"],
   direct: pulumi.Output<readonly string[]>,
 ) => pulumi.Output<readonly string[]>;
+
+/** The addresses that the program gives MetalLB. */
+interface AddressPool {
+  /** MetalLB's Workload. */
+  readonly addOn: pulumi.Resource;
+  readonly ranges: pulumi.Output<readonly string[]>;
+}
 
 /** The hosts of a cluster that keelson bootstraps, with their pinned SSH host keys. */
 export interface ManagedHosts {
@@ -85,13 +92,13 @@ export function traitsOf({ clusterId }: Identified): ClusterTraits {
  * cluster still works. Every other object is simply deleted with the cluster, even a broken one.
  */
 export function outlivesCluster(object: KubeObject, cluster: Identified): boolean {
-  const { machine, hasMetalLb = false, hasCloudController = false, cloudStorageClass } = traitsOf(cluster);
+  const { machine, addressPool, hasCloudController = false, cloudStorageClass } = traitsOf(cluster);
   if (machine !== undefined) return false;
   const { spec } = object as {
     readonly spec?: { readonly loadBalancerClass?: string; readonly storageClassName?: unknown };
   };
   if (isLoadBalancerService(object))
-    return !(hasMetalLb || hasCloudController) || spec?.loadBalancerClass !== undefined;
+    return !(addressPool !== undefined || hasCloudController) || spec?.loadBalancerClass !== undefined;
   return (
     object.kind === "PersistentVolumeClaim" && !isOfCloudDriver(spec?.storageClassName, cloudStorageClass)
   );

@@ -109,14 +109,18 @@ export function deployAddOns(
   parent: pulumi.Resource,
   cluster: Cluster,
   plans: readonly AddOnPlan[],
-  { engine: given, wait, loadBalancer }: Pick<PlatformArgs, "engine" | "wait" | "loadBalancer">,
+  {
+    engine: given,
+    wait,
+    loadBalancer,
+    freeAddresses,
+  }: PlatformArgs & Pick<ClusterEnvironment, "freeAddresses">,
   nodes: readonly pulumi.Resource[] = [],
 ): DeployedAddOns {
   const definitions = new Map<string, pulumi.Resource>();
   const workloads = new Map<string, pulumi.Resource>();
   let gatewayAddress = pulumi.output<string | undefined>(undefined);
   const metalLb = plans.find(({ apiGroups }) => apiGroups.includes("metallb.io"));
-  if (metalLb) recordTraits(cluster, { hasMetalLb: true });
   for (const plan of plans) {
     const { name, podSecurity, apiGroups, gatewayService, render } = plan;
     const engine = engineNamed(given ?? defaultEngine((stored) => stored === `${cluster.name}-${name}`));
@@ -136,12 +140,25 @@ export function deployAddOns(
     const workload = new Workload(`${cluster.name}-${name}`, args, { parent, dependsOn });
     releaseAfter(workload, nodes);
     workloads.set(name, workload);
-    if (plan === metalLb) trackBgpSessions(`${cluster.name}-${name}`, workload, loadBalancer, parent);
+    if (plan === metalLb) {
+      recordTraits(cluster, {
+        addressPool: { addOn: workload, ranges: rangesOf(loadBalancer, freeAddresses) },
+      });
+      trackBgpSessions(`${cluster.name}-${name}`, workload, loadBalancer, parent);
+    }
     for (const group of apiGroups) definitions.set(group, workload);
     if (gatewayService !== undefined)
       gatewayAddress = workload.addresses.apply((all) => reachableAt(all[cluster.name]?.[gatewayService]));
   }
   return { definitions, workloads, gatewayAddress };
+}
+
+function rangesOf(
+  loadBalancer: PlatformArgs["loadBalancer"],
+  freeAddresses: ClusterEnvironment["freeAddresses"],
+): pulumi.Output<string[]> {
+  const ranges = typeof loadBalancer === "object" ? loadBalancer.addresses : (freeAddresses?.() ?? []);
+  return pulumi.all<string>([...ranges]);
 }
 
 /** The address of a Service's load balancer, or the address and port at which a LocalCluster has published it. */

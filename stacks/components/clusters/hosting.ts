@@ -45,14 +45,16 @@ export function suitabilityOf(on: Cluster, wantedClass: string | undefined): Sui
 }
 
 function hasLoadBalancer(on: Cluster): boolean {
-  const { hasMetalLb = false, hasCloudController = false } = traitsOf(on);
-  return hasMetalLb || hasCloudController || on.profile.lacks?.includes("loadBalancer") === false;
+  const { addressPool, hasCloudController = false } = traitsOf(on);
+  return (
+    addressPool !== undefined || hasCloudController || on.profile.lacks?.includes("loadBalancer") === false
+  );
 }
 
 /** MetalLB works without node ports. A cloud's load balancer, or one that keelson does not know, may forward to them. */
 export function needsNodePorts(on: Cluster): boolean {
-  const { hasMetalLb = false, hasCloudController = false } = traitsOf(on);
-  return !hasMetalLb || hasCloudController;
+  const { addressPool, hasCloudController = false } = traitsOf(on);
+  return addressPool === undefined || hasCloudController;
 }
 
 /** The control plane hosts of the host cluster, which take and restore the hosted cluster's snapshots. */

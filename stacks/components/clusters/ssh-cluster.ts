@@ -108,7 +108,8 @@ export function declareCluster(
   });
   if (api.ssh !== undefined && given.publish === undefined) recordTraits(cluster, { ssh: api.ssh });
 
-  const deployed = deployAddOns(parent, cluster, spec.addOns, args.platform ?? {}, nodes);
+  const platform = { ...args.platform, freeAddresses: given.freeAddresses };
+  const deployed = deployAddOns(parent, cluster, spec.addOns, platform, nodes);
   given.integration?.declareReleases({ parent, cluster, access, workloads: deployed.workloads, nodes });
   return Object.assign(cluster, { workers, access, services: resources.services }, deployed);
 }

@@ -18,7 +18,7 @@ import { previewFromState, previewSet, previewWithoutCluster } from "./preview-s
 import { deployedReleases, lastObjects, storesOf } from "./read-set.ts";
 import { pendingChanges, reservedOutputs } from "./pending-changes.ts";
 import type { AppliedSetInputs, AppliedSetOutputs, PriorSet } from "./set-properties.ts";
-import { awaitAddresses, readServices } from "./set-services.ts";
+import { awaitAddresses, hasNewPool, movingServices, readServices } from "./set-services.ts";
 
 type Outputs = Partial<AppliedSetOutputs>;
 
@@ -138,19 +138,26 @@ async function applyRelease(
   };
   const done = { applied: release, objects: objects.length, pending: [] };
   if (call.operation.preview)
-    return (await previewSet(call, { inputs, prior }, { ...session, objects }, options)) ? done : {};
+    return {
+      ...((await previewSet(call, { inputs, prior }, { ...session, objects }, options)) && done),
+      ...movingServices(inputs, prior),
+    };
   const result = await call.backend.delivery.apply(session.target, objects, options);
-  const services = await (inputs.awaitsAddresses === true
-    ? awaitAddresses(call, session.client, objects, { ...inputs, ...addressWait(result, prior) })
+  const wait = addressWait(inputs, result, prior);
+  const services = await (wait
+    ? awaitAddresses(call, session.client, objects, { ...inputs, ...wait })
     : readServices(session.client, objects, inventory.namespace));
   return { ...done, version: result.release, services };
 }
 
-/** Unchanged Services get the full wait for their addresses only from the run that resumes their release. */
+/** Unchanged Services get the full wait for their addresses only from the run that resumes their release or moves them. */
 function addressWait(
+  inputs: AppliedSetInputs,
   { objects }: ApplyResult,
   prior: PriorSet | undefined,
-): Pick<AppliedSetInputs, "wait" | "timeoutSeconds"> {
+): Pick<AppliedSetInputs, "wait" | "timeoutSeconds"> | undefined {
+  if (hasNewPool(inputs, prior)) return {};
+  if (inputs.awaitsAddresses !== true) return undefined;
   const isChanged = objects.some(
     ({ object, action }) => object.startsWith("Service ") && action !== "unchanged",
   );

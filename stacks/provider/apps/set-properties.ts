@@ -25,6 +25,8 @@ export interface AppliedSetInputs extends SetSources {
   readonly maxUnreachable?: number;
   /** Whether to wait until its Services have the addresses of their load balancers. */
   readonly awaitsAddresses?: boolean;
+  /** MetalLB's ranges, if a Service has no address in them yet. Other ranges update the set, which waits for that address. */
+  readonly addressPool?: readonly string[];
   /** The Helm releases that move to another set in this run, so that their delete hooks must not run. */
   readonly movedReleases?: readonly string[];
   /** A set that this one depends on, and whose release has failed in this run. */

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import { loadBalancerAddressOf, isLoadBalancerService } from "../../../delivery/health/load-balancer.ts";
 import { defaultTimeoutSeconds } from "../../../delivery/health/poll.ts";
 import type { KubeObject, SetHealth } from "../../../delivery/index.ts";
@@ -7,20 +8,26 @@ import type { BorrowedClient } from "../../../internal/kube/client.ts";
 import { Service } from "../../../internal/kube/model/kinds.ts";
 import { lastWarning } from "../../../internal/kube/unready-pods.ts";
 import { waitFor } from "../../../internal/waiting/wait.ts";
+import { isInRanges, poolName } from "../../../platform/load-balancer/validate-addresses.ts";
 import type { Call } from "../core/resource.ts";
-import type { AppliedSetInputs, SetServices } from "./set-properties.ts";
+import { unknown } from "../core/values.ts";
+import type { AppliedSetInputs, PriorSet, SetServices } from "./set-properties.ts";
 
-/** Reads the addresses that the cluster has assigned to the Services among these objects. */
+/**
+ * Reads the addresses that the cluster has assigned to the Services among these objects, except those that are
+ * no longer in MetalLB's pool.
+ */
 export async function readServices(
   client: BorrowedClient,
   objects: readonly KubeObject[],
   namespace: string,
+  pool?: readonly string[],
 ): Promise<SetServices> {
   const services = objects.filter(({ apiVersion, kind }) => apiVersion === "v1" && kind === "Service");
   const entries = await Promise.all(
     services.map(async ({ metadata }) => {
       const live = await new KubeApi(client).get(Service, { namespace, ...metadata });
-      return [metadata.name, addressOf(live)] as const;
+      return [metadata.name, addressOf(live, isStale(live, pool))] as const;
     }),
   );
   return Object.fromEntries(entries);
@@ -37,6 +44,16 @@ export function hasNewAddress({ objects }: SetHealth, recorded: SetServices): bo
     const addresses = namesakes.flatMap((each) => each.loadBalancer ?? []);
     return loadBalancer !== undefined && addresses.length > 0 && !addresses.includes(loadBalancer);
   });
+}
+
+/** Whether MetalLB has other ranges than when the set last waited for its addresses. */
+export function hasNewPool({ addressPool }: AppliedSetInputs, prior: PriorSet | undefined): boolean {
+  return addressPool !== undefined && !isDeepStrictEqual(addressPool, prior?.lastCompleted.addressPool);
+}
+
+/** The outputs of a preview, which cannot know the addresses from a new pool. */
+export function movingServices(inputs: AppliedSetInputs, prior: PriorSet | undefined): object {
+  return hasNewPool(inputs, prior) ? { services: unknown } : {};
 }
 
 /** How long a set without `wait` waits, so that its outputs have the addresses in the usual case. */
@@ -56,6 +73,7 @@ export async function awaitAddresses(
     inventory: { namespace },
     wait = false,
     timeoutSeconds = defaultTimeoutSeconds,
+    addressPool,
   }: AppliedSetInputs,
 ): Promise<SetServices> {
   const wanted = objects.filter(isLoadBalancerService);
@@ -71,7 +89,7 @@ export async function awaitAddresses(
       deadlineMs: Math.min(1000 * timeoutSeconds, wait ? Infinity : briefMs),
       signal: operation.signal,
       probe: async () => {
-        const services = await readServices(client, objects, namespace);
+        const services = await readServices(client, objects, namespace, addressPool);
         pending = wanted.filter(({ metadata }) => services[metadata.name]?.loadBalancer === undefined);
         return pending.length === 0 ? services : undefined;
       },
@@ -94,12 +112,19 @@ export async function awaitAddresses(
   }
 }
 
-function addressOf(service: Service | undefined): SetServices[string] {
+/** A Service may also have its address from another pool, or from another controller. */
+function isStale(service: Service | undefined, pool: readonly string[] | undefined): boolean {
+  const { loadBalancer = "" } = loadBalancerAddressOf(service?.status);
+  const source = service?.metadata.annotations?.["metallb.io/ip-allocated-from-pool"];
+  return pool !== undefined && source === poolName && !isInRanges(loadBalancer, pool);
+}
+
+function addressOf(service: Service | undefined, isMoving: boolean): SetServices[string] {
   const { clusterIP, ports = [] } = service?.spec ?? {};
   const open = ports.flatMap(({ name = "", nodePort }) => (nodePort ? [[name, nodePort] as const] : []));
   return {
     ...(clusterIP !== undefined && clusterIP !== "None" && { clusterIp: clusterIP }),
-    ...loadBalancerAddressOf(service?.status),
+    ...(!isMoving && loadBalancerAddressOf(service?.status)),
     ...(open[0] && { nodePort: open[0][1], nodePorts: Object.fromEntries(open) }),
   };
 }

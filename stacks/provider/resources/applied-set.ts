@@ -54,7 +54,8 @@ export const appliedSet: Resource<AppliedSetInputs, AppliedSetOutputs> = {
   unplannedInputs: ["access", "manifests", "secretValues"],
   refreshBeforeUpdate: true,
   diff: {
-    ignores: ([head]) => ignoredInputs.has(String(head)),
+    ignores: ([head, item], kind) =>
+      ignoredInputs.has(String(head)) || (head === "addressPool" && item === undefined && kind === "delete"),
     replaces: ([head]) => head === "clusterId" || head === "inventory",
   },
   inputs: resourceInputs(
@@ -81,6 +82,7 @@ export const appliedSet: Resource<AppliedSetInputs, AppliedSetOutputs> = {
       allowRemoval: flag,
       whenDeleted: oneOf("Retain", "Delete"),
       awaitsAddresses: flag,
+      addressPool: list(nonEmptyText),
       wait: flag,
       failedDependency: nonEmptyText,
       movedReleases: list(nonEmptyText),

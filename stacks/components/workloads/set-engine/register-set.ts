@@ -27,6 +27,7 @@ import type { Plan } from "../../../rendering/plan.ts";
 import { currentStackId } from "../../../sdk/current-stack.ts";
 import { digestOfManifests } from "../../../state/manifests.ts";
 import { openReleases } from "../../../state/releases.ts";
+import { poolToAwait } from "../../add-ons/address-pool.ts";
 import { imageDependencies } from "../../air-gap.ts";
 import { Members } from "../../rollout/members.ts";
 import type { RenderedApp } from "../engine.ts";
@@ -134,9 +135,10 @@ function registerGuarded(
   );
   // The Workload has its URN once all that it depends on is registered.
   const failed = promiseOf(parent.urn).then(() => failedDependency(rendered.dependsOn));
+  const addressPool = pulumi.output(poolToAwait(cluster, label, objects));
   const set = new AppliedSet(
     label,
-    { ...args, inventory, movedReleases, failedDependency: failed, [factsKey]: facts },
+    { ...args, inventory, movedReleases, failedDependency: failed, addressPool, [factsKey]: facts },
     {
       parent,
       ...rendered.timeouts,

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { evaluateObjects } from "../../../../delivery/health/set-health.ts";
 import type { KubeObject } from "../../../../delivery/index.ts";
 import { KeelsonError } from "../../../../internal/errors.ts";
-import { Secret, type ValueRecord } from "../../../../stacks/provider/core/values.ts";
+import { Secret, unknown, type ValueRecord } from "../../../../stacks/provider/core/values.ts";
 import { configMap } from "../../../support/delivery/objects.ts";
 import { failureOf, Harness, openText, type State } from "../support/harness.ts";
 
@@ -113,6 +113,18 @@ describe("An applied set", () => {
     const { outputs } = await harness.update(type, state, inputs());
     assert.partialDeepStrictEqual(outputs, { services: { web: { loadBalancer: "10.0.0.60" } } });
     assert.deepEqual(await pendingOf({ ...state, outputs }), []);
+  });
+
+  it("previews unknown addresses for a new pool", async () => {
+    const { delivery } = harness.world;
+    delivery.releases.set(first, [{ ...service, spec: { type: "LoadBalancer" } }]);
+    delivery.serviceStatus = { loadBalancer: { ingress: [{ ip: "10.0.0.50" }] } };
+    const state = await create();
+    const moved = { ...inputs(), addressPool: ["10.0.1.0/28"] };
+
+    const preview = await harness.update(type, state, moved, true);
+
+    assert.equal((preview.outputs as ValueRecord)["services"], unknown);
   });
 
   it("has nothing to do for the same release, however it is applied, and something for another", async () => {
