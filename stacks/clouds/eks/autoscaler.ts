@@ -72,13 +72,14 @@ export function installAutoscaler(
 ): void {
   if (!needsAutoscaler(args)) return;
   const { source = upstreamChart, values = {} } = typeof args.autoscaler === "object" ? args.autoscaler : {};
-  const own = chartValues(args, late(pulumi.interpolate`${discoveryTag}=${clusterName}`));
+  const selector = late(pulumi.interpolate`${discoveryTag}=${clusterName}`);
   new Workload(
     `${cluster.name}-autoscaler`,
     {
       clusters: [cluster],
       namespace: { name: namespace, create: false },
-      app(chart) {
+      app(chart, { profile: { kubernetes } }) {
+        const own = chartValues({ ...args, kubernetes }, selector);
         new HelmChart(chart, "cluster-autoscaler", {
           ...source,
           values: applyPatch(own, { at: [], value: values }) as Values,

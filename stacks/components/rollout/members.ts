@@ -36,6 +36,8 @@ export class Members {
   readonly probes: AppProbes[] = [];
   /** Set by the program's ClusterRollout. It resolves with a cluster's version for this run when its turn has come. */
   schedule: ((member: Member, wanted: string) => Promise<string>) | undefined;
+  /** With a ClusterRollout, the version that each cluster gets in this run, once that is decided. */
+  readonly versions = new Map<string, Promise<string>>();
   readonly #appUpdates = new Map<string, pulumi.Resource[]>();
   #recorded: Promise<ReadonlyMap<string, RecordedCluster | undefined>> | undefined;
   #upgrades = 0;
@@ -55,7 +57,11 @@ export class Members {
     this.clusters.set(member.name, member);
     const { kubernetes } = member;
     if (kubernetes === undefined) return undefined;
-    if (this.schedule !== undefined) return pulumi.output(this.schedule(member, kubernetes));
+    if (this.schedule !== undefined) {
+      const version = this.schedule(member, kubernetes);
+      this.versions.set(member.name, version);
+      return pulumi.output(version);
+    }
     if (pulumi.runtime.isDryRun()) void this.#warnOfUpgradesAtOnce(member);
     return kubernetes;
   }

@@ -37,6 +37,11 @@ export interface Deployer {
 /** An app as it was rendered for one cluster. */
 export interface RenderedApp extends Omit<AppDeclaration, "objects"> {
   readonly plan: Plan;
+  /**
+   * Renders the app again if a ClusterRollout leaves the cluster on an older minor version than its profile has. It
+   * resolves once that is decided. @default - the cluster is in no ClusterRollout
+   */
+  readonly renderIfHeld?: (() => Promise<Pick<RenderedApp, "plan" | "late"> | undefined>) | undefined;
   /** False if the app was placed elsewhere, and only runs here until a rollout removes it. @default true */
   readonly isWanted?: boolean;
   /** The Workload's `customTimeouts`, for each resource that applies objects. */

@@ -1,5 +1,7 @@
 import type { App } from "cdk8s";
 import * as pulumi from "@pulumi/pulumi";
+import { minorOf } from "../../../clusters/kubernetes-versions.ts";
+import type { Profile } from "../../../clusters/profile.ts";
 import { Application, type ClusterSetService, useClusterSet } from "../../../constructs/index.ts";
 import { type PendingChart, useChartEngine } from "../../../constructs/manifests/helm/engine.ts";
 import { KeelsonError } from "../../../internal/errors.ts";
@@ -15,6 +17,7 @@ import { checkFindings } from "../../rendering/render.ts";
 import { mapValues } from "../../sdk/map-values.ts";
 import { declareImages } from "../air-gap.ts";
 import { rejectUnknownArguments } from "../arguments.ts";
+import { Members } from "../rollout/members.ts";
 import { buildApp, type BuiltApp } from "./build-app.ts";
 import { defaultEngine, engineNamed } from "./choose-engine.ts";
 import type { Deployer, Engine, RenderedApp } from "./engine.ts";
@@ -120,8 +123,9 @@ export class Workload extends pulumi.ComponentResource {
     return { addresses, ...outputs };
   }
 
-  #build({ cluster, replicas, isWanted }: PlacedCluster<Cluster>): PlacedApp {
-    const { name, labels, profile } = cluster;
+  #build(placed: PlacedCluster<Cluster>, profile = placed.cluster.profile): PlacedApp {
+    const { cluster, replicas, isWanted } = placed;
+    const { name, labels } = cluster;
     const { clusterSet, allowRemoval = false } = this.#args;
     const helm = { renders: this.#renders, runsHooksByPhase: this.#shared.engine.runsHooksByPhase };
     const late = new LateValues(cluster.digestKey);
@@ -133,7 +137,24 @@ export class Workload extends pulumi.ComponentResource {
       if (set !== undefined) useClusterSet(app, set);
     };
     const built = buildApp(this.#name, this.#args, { name, labels, profile, replicas }, { late, prepare });
-    return { ...this.#shared, ...target, ...built, workload: this.#name, allowRemoval, isWanted, charts };
+    const version = Members.current().versions.get(name);
+    const renderIfHeld = version && (async () => this.#renderIfHeld(placed, await version));
+    const own = { workload: this.#name, allowRemoval, isWanted, charts, renderIfHeld };
+    return { ...this.#shared, ...target, ...built, ...own };
+  }
+
+  /** The first rendering cannot wait for the version: the health gates that decide it need the app on earlier clusters. */
+  async #renderIfHeld(placed: PlacedCluster<Cluster>, version: string): Promise<RenderedApp | undefined> {
+    const { name, profile } = placed.cluster;
+    const kubernetes = minorOf(version) as Profile["kubernetes"];
+    if (kubernetes === profile.kubernetes) return undefined;
+    const built = this.#build(placed, { ...profile, kubernetes });
+    await finishCharts(built);
+    const rendered = { ...built, ...built.render() };
+    checkFindings(`deploy workload "${this.#name}" to cluster "${name}", which stays on ${kubernetes}`, [
+      rendered,
+    ]);
+    return rendered;
   }
 
   /** @throws KeelsonError KEELSON_INVALID_CONSTRUCT with the findings of all clusters */
@@ -179,7 +200,7 @@ export class Workload extends pulumi.ComponentResource {
 
 type WorkloadOutputs = pulumi.Inputs & Pick<Workload, "addresses">;
 
-type PlacedApp = WaitingApp & BuiltApp & { readonly isWanted: boolean };
+type PlacedApp = WaitingApp & BuiltApp & Pick<CheckedApp, "isWanted" | "renderIfHeld">;
 
 interface CheckedApp extends RenderedApp {
   readonly isWanted: boolean;

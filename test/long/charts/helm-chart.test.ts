@@ -18,7 +18,15 @@ import {
 } from "../../../constructs/index.ts";
 import { useChartEngine } from "../../../constructs/manifests/helm/engine.ts";
 import { text } from "../../../internal/kube/model/fields.ts";
-import { ExistingCluster, late, lateSecret, Workload } from "../../../stacks/index.ts";
+import {
+  ClusterRollout,
+  ExistingCluster,
+  late,
+  lateSecret,
+  LocalCluster,
+  Workload,
+} from "../../../stacks/index.ts";
+import { mockStack } from "../../../stacks/testing/index.ts";
 import { dataTemplate, hookTemplate, useHelm, writeChart } from "../../support/charts/charts.ts";
 import { describeLong } from "../../support/harness/long.ts";
 import { mockEngine } from "../../support/engine/mocked-engine.ts";
@@ -378,6 +386,30 @@ describeLong("HelmChart, with the real helm", () => {
         engine.objects().map(({ inputs }) => inputs["kind"]),
         ["Namespace"],
       );
+    });
+
+    it("renders for the version of a held cluster, with one record of its generated secrets", async () => {
+      const files = secret('a: "minor {{ .Capabilities.KubeVersion.Minor }} {{ randAlpha 16 }}"');
+      const chart = writeChart(folder, files);
+      const shared = JSON.stringify({
+        cluster: { kubernetes: "1.35.12", endpoint: { port: 6443 } },
+        hosts: {},
+      });
+      const state = {
+        "urn:pulumi:stack::project::keelson:index:ControlPlane::a": { outputs: { kubeconfig: "k", shared } },
+      };
+
+      const stack = await mockStack(
+        () => {
+          new ClusterRollout("fleet", { paused: true });
+          const clusters = [new LocalCluster("a", { kubernetes: "1.36.3" })];
+          new Workload("shop", { clusters, app: (scope) => new HelmChart(scope, "db", { chart }) });
+        },
+        { config: { "keelson:defaults": "recommended" }, call: () => ({ outputs: state }) },
+      );
+
+      assert.match(JSON.stringify(stack.objects("a", "shop")), /"a":"minor 35 \w{16}"/u);
+      assert.equal(stack.resources.filter(({ type }) => type.endsWith(":GeneratedSecrets")).length, 1);
     });
 
     it("generates other secrets for each cluster", async () => {

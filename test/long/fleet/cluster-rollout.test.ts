@@ -43,6 +43,8 @@ describeLong("A ClusterRollout, with the real engine and simulated hosts,", func
     fails(await fleet.edit({ apps: { shop: fragile, wiki: "1" } }).up(["--continue-on-error"]), brokeShop);
     assert.deepEqual(fleet.versions, [newVersion, oldVersion]);
     assert.equal(fleet.cluster("b").tagOf("wiki"), "1");
+    const renderedFor = (app: string) => ["a", "b"].map((name) => fleet.cluster(name).minorOf(app));
+    for (const app of ["shop", "wiki"]) assert.deepEqual(renderedFor(app), ["1.36", "1.35"], app);
 
     succeeds(await fleet.up([], { env: { [drivenVariable]: "true" } }), /not upgraded on b: `keelson fleet`/);
     succeeds(await fleet.edit({ rollout: { paused: true } }).up(), /not upgraded on b: .* is paused/);
@@ -50,6 +52,8 @@ describeLong("A ClusterRollout, with the real engine and simulated hosts,", func
 
     succeeds(await fleet.edit({ rollout: {}, apps: { shop: "2", wiki: "1" } }).up());
     assert.deepEqual(fleet.versions, [newVersion, newVersion]);
+
+    assert.deepEqual(renderedFor("wiki"), ["1.36", "1.36"]);
 
     const unchanged = await fleet.up(["--expect-no-changes"]);
     succeeds(unchanged);

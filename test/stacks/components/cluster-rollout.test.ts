@@ -1,10 +1,13 @@
 import assert from "node:assert/strict";
 import { setTimeout } from "node:timers/promises";
+import { Config } from "../../../constructs/index.ts";
 import { canaryWave, matching, rest, waves, where } from "../../../fleet/index.ts";
+import { text } from "../../../internal/kube/model/fields.ts";
 import { AksCluster } from "../../../stacks/clouds/aks/index.ts";
 import { EksCluster } from "../../../stacks/clouds/eks/index.ts";
 import { GkeCluster } from "../../../stacks/clouds/gke/index.ts";
 import { ClusterRollout, HostedCluster, LocalCluster, Workload } from "../../../stacks/index.ts";
+import { unpackManifests } from "../../../stacks/state/manifests.ts";
 import { type MockedResource, mockStack } from "../../../stacks/testing/index.ts";
 import { cloudOutputs } from "../../support/clouds/mocked-clouds.ts";
 
@@ -65,6 +68,35 @@ describe("ClusterRollout", () => {
 
     assert.deepEqual(versionsIn(resources), ["a 1.36.3", "b 1.36.3", "c 1.35.12"]);
   });
+
+  for (const [what, args, expected] of [
+    ["waits for an approval", { waves: second }, ["1.36", "1.35"]],
+    ["is paused", { paused: true }, ["1.35", "1.35"]],
+    ["upgrades all clusters", {}, ["1.36", "1.36"]],
+  ] as const)
+    it(`renders apps for the version that each cluster gets if it ${what}`, async () => {
+      const resources = await run(
+        () => {
+          new ClusterRollout("fleet", args);
+          new Workload("shop", {
+            clusters: ["a", "b"].map((name) => new LocalCluster(name, { kubernetes: "1.36.3" })),
+            app: (chart, { profile }) => new Config(chart, "about", { data: { minor: profile.kubernetes } }),
+          });
+        },
+        running("1.35.12", "a", "b"),
+      );
+
+      const minors = ["a", "b"].map((cluster) => {
+        const inputs = resources.find(({ name }) => name === `${cluster}/shop`)?.inputs;
+        return text(
+          unpackManifests({ manifests: String(inputs?.["manifests"]) }).find(
+            ({ kind }) => kind === "ConfigMap",
+          ),
+          "data.minor",
+        );
+      });
+      assert.deepEqual(minors, expected);
+    });
 
   it("finishes an upgrade that has started, even when it is paused", async () => {
     const state = {

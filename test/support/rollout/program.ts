@@ -48,10 +48,11 @@ for (const [name, tag] of Object.entries(apps))
     clusters,
     ...(name === "blog" ? { engine: "objects" } : { engine: "set", wait: false }),
     allowRemoval: true,
-    app: (chart) => {
+    app: (chart, { profile }) => {
       new WebService(chart, "web", {
         image: `registry.example/web:${tag}`,
         port: 8080,
+        env: { RENDERED_FOR: profile.kubernetes },
         health: { ready: "/" },
         access: { from: ["namespace"] },
       });

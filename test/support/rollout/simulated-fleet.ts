@@ -35,6 +35,12 @@ export class SimulatedCluster {
     return /registry\.example\/web:([\w.]+)/.exec(JSON.stringify(deployment?.["spec"] ?? ""))?.[1];
   }
 
+  /** The Kubernetes version for which an app's Deployment was rendered. */
+  minorOf(app: string): string | undefined {
+    const deployment = this.api.objects.get(`/apis/apps/v1/namespaces/${app}/deployments/web`);
+    return /"RENDERED_FOR","value":"([\d.]+)"/.exec(JSON.stringify(deployment?.["spec"] ?? ""))?.[1];
+  }
+
   async stop(): Promise<void> {
     for (const node of [this.w1, this.cp1]) await node.stop();
   }

@@ -8,7 +8,7 @@ import { cacheDirectory } from "../../../../internal/toolchain/settings.ts";
 import type { Cluster } from "../../../cluster/cluster.ts";
 import type { LateValues } from "../../../rendering/late-values.ts";
 import { isMocked } from "../../../pulumi-internals/current-run.ts";
-import { type FieldValues, GeneratedSecrets } from "./generated-secrets.ts";
+import { type FieldValues, generatedValues } from "./generated-secrets.ts";
 
 /** Where the charts of an app are deployed. */
 export interface ChartTarget extends Pick<ChartEngine, "renders" | "runsHooksByPhase"> {
@@ -43,7 +43,7 @@ function complete(
     chart.lateValues.map((value) => late.outputOf(value)),
   );
   const values: pulumi.Output<FieldValues> = chart.fields.some(({ isGenerated }) => isGenerated)
-    ? new GeneratedSecrets(chart, resolved, cluster, parent).values
+    ? generatedValues(chart, resolved, cluster, parent)
     : resolved.apply((given) => Object.fromEntries(chart.render(given)));
   return new Map(
     chart.fields.map(({ id, isGenerated, isChecksum, usesSecret }) => {

@@ -13,9 +13,29 @@ import { doubtAbout } from "./kept-warnings.ts";
 /** The final value of each open field of a chart, by its ID. */
 export type FieldValues = Readonly<Record<string, unknown>>;
 
+/** By Workload, and then by their name. */
+const declared = new WeakMap<pulumi.Resource, Map<string, GeneratedSecrets>>();
+
+/** The values of a chart that generates some. A second rendering, for a held cluster, keeps those of the first. */
+export function generatedValues(
+  chart: OpenChart,
+  resolved: pulumi.Output<readonly unknown[]>,
+  cluster: Cluster,
+  parent: pulumi.Resource,
+): pulumi.Output<FieldValues> {
+  const name = `${cluster.name}/${chart.path}`;
+  const known = declared.get(parent) ?? new Map<string, GeneratedSecrets>();
+  const first = known.get(name);
+  if (first !== undefined) return first.valuesOf(chart, resolved);
+  const secrets = new GeneratedSecrets(chart, resolved, cluster, parent);
+  declared.set(parent, known.set(name, secrets));
+  return secrets.values;
+}
+
 /** Keeps the values that a chart generates for one cluster, as a secret in the stack's state. */
-export class GeneratedSecrets extends pulumi.ComponentResource {
+class GeneratedSecrets extends pulumi.ComponentResource {
   readonly values: pulumi.Output<FieldValues>;
+  readonly #record: pulumi.Output<string>;
   readonly #chart: OpenChart;
   readonly #cluster: Cluster;
 
@@ -29,16 +49,24 @@ export class GeneratedSecrets extends pulumi.ComponentResource {
     this.#chart = chart;
     this.#cluster = cluster;
     const last = lastOutputs(this).then(({ kept }) => readRecord(kept));
-    const result = resolved.apply(async (values) => await this.#complete(values, await last));
+    const result = resolved.apply(async (values) => await this.#complete(chart, values, await last));
     this.values = result.apply(({ values }) => values);
-    this.registerOutputs({ kept: pulumi.secret(result.apply(({ record }) => JSON.stringify(record))) });
+    this.#record = result.apply(({ record }) => JSON.stringify(record));
+    this.registerOutputs({ kept: pulumi.secret(this.#record) });
+  }
+
+  /** The values for another rendering of the chart. */
+  valuesOf(chart: OpenChart, resolved: pulumi.Output<readonly unknown[]>): pulumi.Output<FieldValues> {
+    return this.#record.apply((record) =>
+      resolved.apply(async (values) => (await this.#complete(chart, values, readRecord(record))).values),
+    );
   }
 
   async #complete(
+    chart: OpenChart,
     resolved: readonly unknown[],
     last: StoredRecord,
   ): Promise<{ values: FieldValues; record: StoredRecord }> {
-    const chart = this.#chart;
     const generated = chart.fields.filter(({ isGenerated }) => isGenerated);
     const live = await this.#liveValues(generated, last);
     const [one, other] = [chart.render(resolved), chart.render(resolved)];

@@ -6,7 +6,8 @@ import { promiseOf } from "../../../pulumi-internals/promise-of.ts";
 import { type PackedObjects, packManifests } from "../../../state/manifests.ts";
 import type { AppliedSetArgs } from "./applied-set.ts";
 
-interface Declared {
+/** The objects that a set applies. */
+export interface Declared {
   /** The objects with tokens in place of their late values. */
   readonly objects: readonly KubeObject[];
   readonly filled: pulumi.Output<readonly KubeObject[]>;
@@ -15,15 +16,15 @@ interface Declared {
 
 /** The inputs that lead a set to its objects. `store` is set if a lock file selects them from that release store. */
 export function objectInputs(
-  declared: Declared,
+  declared: Promise<Declared>,
+  filled: Declared["filled"],
   store: string | undefined,
 ): Pick<AppliedSetArgs, "manifests" | "secretValues" | "store" | "preview"> {
-  const { objects, filled, late } = declared;
   const preview = pulumi.runtime.isDryRun() && {
-    preview: pulumi.secret(draftOf(declared, store !== undefined)),
+    preview: pulumi.secret(declared.then((each) => draftOf(each, store !== undefined))),
   };
   if (store !== undefined) return { store, ...preview };
-  const concealed = pulumi.all([...late.concealedIn(objects)]);
+  const concealed = pulumi.output(declared.then(({ objects, late }) => [...late.concealedIn(objects)]));
   // Unlike pulumi.all, this does not copy the objects.
   const packed = pulumi.secret(
     filled.apply((all) => concealed.apply((values) => packManifests(all, values))),

@@ -36,7 +36,7 @@ import { AppliedSet, type AppliedSetArgs } from "./applied-set.ts";
 import { compareSet } from "./compare-set.ts";
 import { registerDeleteHooks } from "./delete-hooks.ts";
 import { failedDependency, reportFailure } from "./failed-releases.ts";
-import { objectInputs } from "./object-inputs.ts";
+import { type Declared, objectInputs } from "./object-inputs.ts";
 import { joiningNodes, nodesBeforeRelease } from "./node-dependencies.ts";
 
 /** What is known of a set once it is registered. */
@@ -59,7 +59,9 @@ export function registerSet(
   const { health = [] } = options;
   parse(list(healthRuleSchema), health, `read set.health of workload "${workload}"`);
   const objects = annotateObjects(plan, health);
-  const { filled, locations } = guardRestores({ ...rendered, objects });
+  const { filled: asDeclared, locations } = guardRestores({ ...rendered, objects });
+  const applied = objectsToApply({ ...rendered, objects, filled: asDeclared }, health);
+  const filled = pulumi.output(applied.then((each): object => each.filled)) as Declared["filled"];
   // The digest is not a secret, because it is computed over encrypted values. A default digestKey alone may be guessable.
   const release = pulumi.unsecret(
     isOffered
@@ -85,7 +87,7 @@ export function registerSet(
   const awaitsAddresses =
     cluster.profile.lacks?.includes("loadBalancer") === false && objects.some(isLoadBalancerService);
   const rules = { ...pickDefined(options, applyOptions), ...(awaitsAddresses && { awaitsAddresses }) };
-  const source = objectInputs({ ...rendered, objects, filled }, releases && store);
+  const source = objectInputs(applied, filled, releases && store);
   const place = { cluster: cluster.name, clusterId, access: accessInput(rendered), stack: currentStackId() };
   const args = { ...place, ...source, workload, release: wanted, inventory, ...rules };
   void reportSet(rendered.parent, args);
@@ -155,6 +157,14 @@ function registerGuarded(
     );
   }
   return { set, compared: previous.then(() => undefined) };
+}
+
+/** A cluster that a ClusterRollout holds back gets the objects for the version that it has. */
+async function objectsToApply(app: RenderedApp & Declared, health: readonly HealthRule[]): Promise<Declared> {
+  const held = await app.renderIfHeld?.();
+  if (held === undefined) return app;
+  const older = { ...app, ...held, objects: annotateObjects(held.plan, health) };
+  return { ...older, filled: guardRestores(older).filled };
 }
 
 /** The options that the provider needs. */
