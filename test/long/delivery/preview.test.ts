@@ -26,13 +26,13 @@ const program = `
 import * as pulumi from "@pulumi/pulumi";
 import { Config, HelmChart, WebService } from "keelson/constructs";
 import { ExistingCluster, late, lateSecret, Workload } from "keelson/stacks";
-const { kubeconfig, chartFolder, name, password, webPassword = password, tag = "1", database = "db-production", services = ["checkout"], isBuilt, generation = 1 } =
+const { kubeconfig, chartFolder, name, password, tag = "1", database = "db-production", services = ["checkout"], isBuilt, generation = 1 } =
   JSON.parse(process.env.TEST_INPUT);
 const edge = new ExistingCluster("edge", { kubeconfig, digestKey: pulumi.secret("k".repeat(32)), profile: { kubernetes: "1.35" } });
 const image = "ghcr.io/acme/web:" + tag;
 const built = late(pulumi.output(pulumi.runtime.isDryRun() ? pulumi.unknown : image));
 if (name !== null) new Workload(name, { clusters: [edge], wait: false, app: (chart) => {
-  const env = { PASSWORD: lateSecret(webPassword), TOKEN: lateSecret(new pulumi.Config().requireSecret("token")) };
+  const env = { PASSWORD: lateSecret(password), TOKEN: lateSecret(new pulumi.Config().requireSecret("token")) };
   const envFrom = [new Config(chart, "settings", { data: { DB_HOST: database } })];
   new WebService(chart, "web", { image: isBuilt ? built : image, port: 8080, env, envFrom });
   for (const id of services)
@@ -127,7 +127,7 @@ describeLong("The preview of an app, with the real engine", function () {
     await pulumi(["preview", "--save-plan", plan], { tag: "2" });
     const kubeconfig = `${server.kubeconfig}\n`;
 
-    for (const other of [{ tag: "3" }, { tag: "2", webPassword: nextPassword, kubeconfig }]) {
+    for (const other of [{ tag: "3" }, { tag: "2", password: nextPassword, kubeconfig }]) {
       const { output } = await pulumi([...up, "--plan", plan], other, false);
 
       assert.match(output, /violates plan: properties changed: ~~release\[[^\]]*\]$/mu);

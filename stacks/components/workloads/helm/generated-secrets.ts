@@ -52,7 +52,9 @@ class GeneratedSecrets extends pulumi.ComponentResource {
     const result = resolved.apply(async (values) => await this.#complete(chart, values, await last));
     this.values = result.apply(({ values }) => values);
     this.#record = result.apply(({ record }) => JSON.stringify(record));
-    this.registerOutputs({ kept: pulumi.secret(this.#record) });
+    // An update plan accepts any value for an unknown one. Pulumi would print a value that it refuses.
+    const kept = pulumi.runtime.isDryRun() ? pulumi.output(pulumi.unknown) : pulumi.secret(this.#record);
+    this.registerOutputs({ kept });
   }
 
   /** The values for another rendering of the chart. */
