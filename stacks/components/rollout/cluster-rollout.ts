@@ -59,6 +59,12 @@ export class ClusterRollout extends pulumi.ComponentResource {
     new StartedRollout(name, verified, this);
     const run = new UpgradeRun(this, members, { waves, ignore, pausedBy: pausedBy(args), verified });
     members.schedule = (member, wanted) => run.versionOf(member, wanted);
+    // Mocks may have no root resource.
+    if (pulumi.runtime.getStackResource() !== undefined)
+      pulumi.runtime.registerStackTransformation(({ type }) => {
+        if (type !== "keelson:index:GeneratedSecrets") members.resourceCount += 1;
+        return undefined;
+      });
     this.registerOutputs(run.outputs());
   }
 }

@@ -25,7 +25,7 @@ export interface AppContext {
 export interface WorkloadArgs {
   /** The clusters to deploy to. With a lock file, the app runs only on those that it is placed on. */
   readonly clusters: readonly Cluster[];
-  /** Adds the app's constructs to the chart. It is called once for each cluster, and must not `await` before it adds one. */
+  /** Adds the app's constructs to the chart. It is called for each cluster, again if a ClusterRollout holds that back, and must not `await` before it adds one. */
   readonly app: (chart: Chart, context: AppContext) => void;
   /**
    * The app's namespace. Unless `create` is false, keelson creates it with the Pod Security level `podSecurity`, or else

@@ -136,18 +136,34 @@ export class Workload extends pulumi.ComponentResource {
       const set = clusterSet?.contextOf(this.#name, cluster);
       if (set !== undefined) useClusterSet(app, set);
     };
+    const members = Members.current();
+    const { resourceCount } = members;
     const built = buildApp(this.#name, this.#args, { name, labels, profile, replicas }, { late, prepare });
-    const version = Members.current().versions.get(name);
-    const renderIfHeld = version && (async () => this.#renderIfHeld(placed, await version));
+    const isRepeatable = members.resourceCount === resourceCount;
+    const version = members.versions.get(name);
+    const renderIfHeld = version && (async () => this.#renderIfHeld(placed, await version, isRepeatable));
     const own = { workload: this.#name, allowRemoval, isWanted, charts, renderIfHeld };
     return { ...this.#shared, ...target, ...built, ...own };
   }
 
   /** The first rendering cannot wait for the version: the health gates that decide it need the app on earlier clusters. */
-  async #renderIfHeld(placed: PlacedCluster<Cluster>, version: string): Promise<RenderedApp | undefined> {
+  async #renderIfHeld(
+    placed: PlacedCluster<Cluster>,
+    version: string,
+    isRepeatable: boolean,
+  ): Promise<RenderedApp | undefined> {
     const { name, profile } = placed.cluster;
     const kubernetes = minorOf(version) as Profile["kubernetes"];
     if (kubernetes === profile.kubernetes) return undefined;
+    if (!isRepeatable) {
+      const why =
+        "its app function declares Pulumi resources, and so cannot be called again. Declare them outside of it";
+      await pulumi.log.warn(
+        `Cluster "${name}" stays on ${kubernetes}, but gets this app as rendered for ${profile.kubernetes}: ${why}`,
+        this,
+      );
+      return undefined;
+    }
     const built = this.#build(placed, { ...profile, kubernetes });
     await finishCharts(built);
     const rendered = { ...built, ...built.render() };

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { setTimeout } from "node:timers/promises";
+import { ComponentResource, runtime } from "@pulumi/pulumi";
 import { Config } from "../../../constructs/index.ts";
 import { canaryWave, matching, rest, waves, where } from "../../../fleet/index.ts";
 import { text } from "../../../internal/kube/model/fields.ts";
@@ -97,6 +98,29 @@ describe("ClusterRollout", () => {
       });
       assert.deepEqual(minors, expected);
     });
+
+  it("calls an app function that declares a resource only once for a held cluster", async () => {
+    let calls = 0;
+
+    await run(
+      () =>
+        runtime.runInPulumiStack(() => {
+          new ClusterRollout("fleet", { paused: true });
+          new Workload("shop", {
+            clusters: [new LocalCluster("a", { kubernetes: "1.36.3" })],
+            app: (chart) => {
+              calls += 1;
+              new ComponentResource("acme:index:Record", "shop");
+              new Config(chart, "about", { data: { a: "b" } });
+            },
+          });
+          return Promise.resolve();
+        }),
+      running("1.35.12", "a"),
+    );
+
+    assert.equal(calls, 1);
+  });
 
   it("finishes an upgrade that has started, even when it is paused", async () => {
     const state = {
