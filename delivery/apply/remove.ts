@@ -7,7 +7,7 @@ import type { Applied } from "./apply-batches.ts";
 import type { Loss } from "../deletion/data-loss.ts";
 import { type GuardOptions, guardLeftovers, removalProblems } from "../deletion/guard-leftovers.ts";
 import { isRetained } from "../deletion/describe-losses.ts";
-import { addClaims, findUnlistedClaims, isTemplated } from "../deletion/unlisted-claims.ts";
+import { addClaims, findUnlistedClaims, isTemplated, retainClaims } from "../deletion/unlisted-claims.ts";
 import { hasController } from "../inventory/membership.ts";
 import { helmReleaseOf } from "../hooks.ts";
 import { waitUntilIdle } from "../jobs.ts";
@@ -154,6 +154,11 @@ async function settleClaims(
 ): Promise<RemovalPlan> {
   for (const claim of plan.claims)
     session.emit({ type: "warning", object: keyOf(claim), message: `it ${isRetained}` });
+  const own = new Set(plan.leftovers.map(({ object }) => keyOf(object)));
+  await retainClaims(
+    session,
+    plan.claims.filter(({ metadata }) => !own.has(`Namespace ${metadata.namespace ?? ""}`)),
+  );
   const added = plan.leftovers
     .map(({ object }) => object)
     .filter(({ metadata }) => !metadata.labels?.[partOfLabel]);

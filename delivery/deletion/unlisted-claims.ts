@@ -12,7 +12,9 @@ import {
   setId,
   updateManager,
 } from "../inventory/apply-set.ts";
-import { idOf } from "../../internal/kube/model/object-id.ts";
+import { detachAnnotation, isKept } from "../../internal/kube/model/retention.ts";
+import { ifForbidden } from "../../internal/kube/errors.ts";
+import { idOf, keyOf } from "../../internal/kube/model/object-id.ts";
 import type { LiveState } from "../inventory/live-state.ts";
 import { appliersOf, isAppliedBy } from "../inventory/membership.ts";
 import { type SetOwner, writeParent } from "../inventory/parent.ts";
@@ -58,6 +60,18 @@ export async function addClaims(
   for (const { metadata } of claims) {
     const patch = { metadata: { uid: metadata.uid, labels } };
     await session.api.patch(PersistentVolumeClaim, metadata, patch, { fieldManager: updateManager });
+  }
+}
+
+/** Annotates claims that outlive their app, so that the owner of their Namespace does not delete them with it. */
+export async function retainClaims({ api, emit }: Session, claims: readonly KubeObject[]): Promise<void> {
+  for (const claim of claims.filter((each) => !isKept(each))) {
+    const patch = { metadata: { uid: claim.metadata.uid, annotations: detachAnnotation } };
+    const result = await api
+      .patch(PersistentVolumeClaim, claim.metadata, patch, { fieldManager: updateManager })
+      .catch(ifForbidden("forbidden"));
+    const message = "RBAC does not permit annotating it, so the owner of its Namespace can delete it";
+    if (result === "forbidden") emit({ type: "warning", object: keyOf(claim), message });
   }
 }
 

@@ -6,6 +6,7 @@ import type { KubeObject, ManagedFields } from "../../internal/kube/model/object
 import { isRetentionAnnotation } from "../../internal/kube/model/retention.ts";
 import { isRecord } from "../../internal/validation/is-record.ts";
 import type { Session } from "../api/session.ts";
+import { diffObjects } from "../diff.ts";
 import { editManagers, isKubectl } from "./field-managers.ts";
 
 /** Whether fields that were added with kubectl are removed, or only named in a warning. */
@@ -67,6 +68,11 @@ export function takeAddedFields(
       .filter((entry) => !isOwn(entry))
       .map((entry) => (isEdit(entry) ? { ...entry, fieldsV1: subtract(fieldsOf([entry]), added) } : entry)),
   ]);
+}
+
+/** The paths of the added fields, as a preview names them. */
+export function addedPaths(live: KubeObject, added: Field): readonly string[] {
+  return diffObjects(live, withoutAddedFields(live, added)).map(({ path }) => path);
 }
 
 /** A copy of a value without the added fields. */

@@ -1,7 +1,8 @@
 // Whether a set may take an object that is a member of another set.
 import { keyOf } from "../../internal/kube/model/object-id.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
-import { partOfLabel } from "../inventory/apply-set.ts";
+import { formerSetManagers } from "../field-ownership/former-sets.ts";
+import { inventoryOfManager, partOfLabel, setId } from "../inventory/apply-set.ts";
 import { isLeaving, type Sibling } from "../inventory/siblings.ts";
 
 export interface SiblingFacts {
@@ -19,10 +20,11 @@ export function giverOf(live: KubeObject, { declared, holders }: SiblingFacts): 
 
 /** Why the set with this ID does not hand an object over, and what to do about it. */
 export function whyNotGiven(
-  key: string,
+  live: KubeObject,
   set: string,
   { declared, holders }: SiblingFacts,
 ): { readonly message: string; readonly fix: string } {
+  const key = keyOf(live);
   const [rival, holder] = [declared.get(key), holders.get(set)];
   if (rival !== undefined) {
     const fix = key.startsWith("Namespace ")
@@ -36,8 +38,14 @@ export function whyNotGiven(
       fix: `Roll out "${holder.name}" first, which leaves the object running`,
     };
   }
+  const inventory = formerSetManagers(live, "")
+    .map(inventoryOfManager)
+    .find((each) => each && setId(each) === set);
+  const owner = inventory
+    ? `inventory Secret "${inventory.namespace}/${inventory.name}"`
+    : `ApplySet "${set}"`;
   return {
-    message: `it belongs to another app (ApplySet "${set}")`,
+    message: `it belongs to another app (${owner})`,
     fix: `Give the object another name. To move it from another stack, annotate it with cli-utils.sigs.k8s.io/on-remove=keep, update that stack, and set adopt: "always" here for one run`,
   };
 }

@@ -23,11 +23,7 @@ import {
   successorsIn,
 } from "../inventory/siblings.ts";
 import { listed } from "../../internal/validation/listed.ts";
-import {
-  type AddedFieldsRule,
-  findAddedFields,
-  withoutAddedFields,
-} from "../field-ownership/added-fields.ts";
+import { type AddedFieldsRule, findAddedFields, addedPaths } from "../field-ownership/added-fields.ts";
 import { applierOf } from "../field-ownership/former-sets.ts";
 import { giverOf, type SiblingFacts, whyNotGiven } from "./handover-plan.ts";
 import type { Step } from "./step.ts";
@@ -192,16 +188,16 @@ function scaledPaths(
   return isScaled || dropsReplicas(object, live, manager) ? [replicasField] : [];
 }
 
-/** Has a step remove the fields that were added with kubectl, or else names them in a warning. */
+/** Names the fields that were added with kubectl in a warning, and has the step remove them if the rules say so. */
 function checkAddedFields({ emit }: Session, step: Step, { addedFields }: Rules): Step {
   const { wanted, live, isAdopted } = step;
   const added = live === undefined || isAdopted ? undefined : findAddedFields(live, wanted.object, step);
   if (live === undefined || added === undefined) return step;
-  if (addedFields === "remove") return { ...step, added, isUpToDate: false };
-  const paths = diffObjects(live, withoutAddedFields(live, added)).map(({ path }) => path);
-  const message = `it has fields that were added with kubectl: ${listed(paths)}. Declare them, or remove them with addedFields: "remove"`;
+  const paths = addedPaths(live, added).filter((path) => !path.endsWith("].name"));
+  const advice = addedFields === "keep" ? '. Declare them, or remove them with addedFields: "remove"' : "";
+  const message = `it has fields that were added with kubectl: ${listed(paths)}${advice}`;
   if (paths.length > 0) emit({ type: "warning", object: wanted.key, message });
-  return step;
+  return addedFields === "remove" ? { ...step, added, isUpToDate: false } : step;
 }
 
 async function planStep(session: Session, step: Step, facts: Facts): Promise<PlannedStep> {
@@ -253,8 +249,8 @@ async function planAdoption(session: Session, step: Step, facts: Facts): Promise
   });
   if (rules.adopt === "always") return { step };
   if (other === setId(rules.inventory)) return foreign("it was created by a controller, which manages it");
-  if (other !== undefined) {
-    const { message, fix } = whyNotGiven(wanted.key, other, facts);
+  if (live !== undefined && other !== undefined) {
+    const { message, fix } = whyNotGiven(live, other, facts);
     return foreign(message, fix);
   }
   if (rules.adopt === "never")

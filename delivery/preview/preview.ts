@@ -4,7 +4,7 @@ import { parallel } from "../../internal/waiting/parallel.ts";
 import type { ApplyOptions } from "../apply/apply.ts";
 import type { Loss } from "../deletion/data-loss.ts";
 import { prepareApply, rulesOf } from "../plan/prepare.ts";
-import { diffObjects, leavesOf, replaceValues, unknownValue } from "../diff.ts";
+import { diffObjects, type FieldChange, leavesOf, replaceValues, unknownValue } from "../diff.ts";
 import { preserveIgnoredFields } from "../plan/ignored-fields.ts";
 import { ownMetadataPaths, type Rules } from "../plan/plan.ts";
 import type { Leftover } from "../deletion/leftovers.ts";
@@ -12,6 +12,7 @@ import { keyOf, kindOf } from "../../internal/kube/model/object-id.ts";
 import { ConflictError, type FieldConflict, RefusedError } from "../api/send.ts";
 import type { HookBatch } from "../plan/hook-plan.ts";
 import type { HookPhase } from "../hooks.ts";
+import { addedPaths } from "../field-ownership/added-fields.ts";
 import { sendOver } from "../field-ownership/send-over.ts";
 import { warnOfSkippedHooks } from "../apply/uninstall.ts";
 import { type Action, openSession, type Session, signalOf, type TargetCluster } from "../api/session.ts";
@@ -160,7 +161,20 @@ export async function previewStep(
   const { after, conflicts, isVerified } = await dryRunStep(session, step, rules);
   const difference = differenceOf(live, withoutAllocations(after, step), dropped);
   const action = live === undefined ? "created" : difference.changes.length === 0 ? "unchanged" : "changed";
-  return { ...outcome, action, ...difference, conflicts, isVerified };
+  const changes = withoutTypedValues(difference.changes, step);
+  return { ...outcome, action, ...difference, changes, conflicts, isVerified };
+}
+
+/** What someone has added by hand may be a credential, and a preview may be posted on a pull request. */
+function withoutTypedValues(changes: readonly FieldChange[], { live, added }: Step): readonly FieldChange[] {
+  if (live === undefined || added === undefined) return changes;
+  const paths = addedPaths(live, added);
+  return changes.map((change) =>
+    change.before !== undefined &&
+    paths.some((path) => change.path.startsWith(path) || path.startsWith(change.path))
+      ? { ...change, before: "[added with kubectl]" }
+      : change,
+  );
 }
 
 /** A dry run makes up the UID of a new Job, which its selector repeats, and the addresses and node ports of a Service. */

@@ -191,6 +191,17 @@ describeLong("Refactored Workloads, with the real engine, API server and control
     assert.doesNotMatch(await names("namespaces"), new RegExp(namespace));
   });
 
+  it("keeps the claims of a StatefulSet whose Namespace another Workload may delete", async () => {
+    const stack = await openStack();
+    const db = { services: ["db"], joins: true, after: "shop" } as const;
+    await stack.must(up, { shop: { ...rest, set: { whenDeleted: "Delete" } }, db });
+
+    await stack.must(destroy);
+
+    assert.equal(await names("pvc"), "persistentvolumeclaim/data-db-0\n");
+    assert.equal(await kubectl(`get namespace ${namespace} -o jsonpath={.status.phase}`), "Active");
+  });
+
   it("deletes no other stack's app with a Namespace, whatever the consent", async () => {
     const [shop, billing] = [await openStack("shop"), await openStack("billing")];
     await shop.must(up, { shop: { services: ["db"], set: { whenDeleted: "Delete" } } });
@@ -213,8 +224,10 @@ describeLong("Refactored Workloads, with the real engine, API server and control
     await stack.must(up, { shop: rest });
     assert.doesNotMatch(await variables(), /SKIP_PAYMENTS/);
 
-    await kubectl("set env deployment/web SKIP_PAYMENTS=true");
-    assert.match(await stack.fails(unchanged, { shop: rest }), /SKIP_PAYMENTS/);
+    await kubectl("set env deployment/web SKIP_PAYMENTS=typed-by-hand");
+    const drift = await stack.fails(unchanged, { shop: rest });
+    assert.match(drift, /Restarts the pods .*SKIP_PAYMENTS/);
+    assert.doesNotMatch(drift, /typed-by-hand/);
     await stack.must(up, { shop: rest });
     assert.doesNotMatch(await variables(), /SKIP_PAYMENTS/);
     await stack.must(unchanged, { shop: rest });
