@@ -102,7 +102,8 @@ done`;
   });
 
   it("compiles what comes later meanwhile, with the same flags", async () => {
-    const script = '[ "$1" = list ] && exec sleep 60; [ "$1" = build ] && sleep 0.5';
+    const waitForList = `until grep -q '|list ' '${join(directory, "calls")}'; do sleep 0.05; done`;
+    const script = `[ "$1" = list ] && exec sleep 60; [ "$1" = build ] && ${waitForList}`;
     const toolchain = await withGo(script, {}, [containerd(), etcd("3.6.14"), runc()]);
 
     await buildFromSource(containerd(), join(directory, "out"), toolchain);
