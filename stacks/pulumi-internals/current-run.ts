@@ -22,3 +22,12 @@ export function isMocked(): boolean {
 export function treatMocksAsEngine(): void {
   simulated.add(currentRun());
 }
+
+/** Calls `observe` with the type of each resource that the program declares from now on. Mocks may have no root resource for that. */
+export function onNewResource(observe: (type: string) => void): void {
+  if (pulumi.runtime.getStackResource() === undefined) return;
+  pulumi.runtime.registerStackTransformation(({ type }) => {
+    observe(type);
+    return undefined;
+  });
+}

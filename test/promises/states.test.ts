@@ -23,7 +23,12 @@ const host = readFileSync(new URL("../golden/hosts/debian-12.facts", import.meta
 const debian = host.replace(/^=== /gm, "\u001e");
 
 /** Resource types that an existing stack may gain. Creating them changes neither hosts nor apps. */
-const addedLater: ReadonlySet<string> = new Set(["CloudCleanup", "CloudCleanupGuard", "NetworkCheck"]);
+const addedLater: ReadonlySet<string> = new Set([
+  "CloudCleanup",
+  "CloudCleanupGuard",
+  "ClusterGuard",
+  "NetworkCheck",
+]);
 
 /** The inputs that the first `up` may update in place, by resource type. */
 const mayChange: Readonly<Record<string, readonly string[]>> = {

@@ -10,6 +10,7 @@ import { poolCountsVariable } from "../../state/pool-counts.ts";
 import { type RecordedRollout, rolloutType } from "../../state/recorded-rollout.ts";
 import { rejectUnknownArguments } from "../arguments.ts";
 import { restoreVariable } from "../restore.ts";
+import { onNewResource } from "../../pulumi-internals/current-run.ts";
 import { Members } from "./members.ts";
 import { UpgradeRun } from "./upgrade-run.ts";
 
@@ -59,12 +60,9 @@ export class ClusterRollout extends pulumi.ComponentResource {
     new StartedRollout(name, verified, this);
     const run = new UpgradeRun(this, members, { waves, ignore, pausedBy: pausedBy(args), verified });
     members.schedule = (member, wanted) => run.versionOf(member, wanted);
-    // Mocks may have no root resource.
-    if (pulumi.runtime.getStackResource() !== undefined)
-      pulumi.runtime.registerStackTransformation(({ type }) => {
-        if (type !== "keelson:index:GeneratedSecrets") members.resourceCount += 1;
-        return undefined;
-      });
+    onNewResource((type) => {
+      if (type !== "keelson:index:GeneratedSecrets") members.resourceCount += 1;
+    });
     this.registerOutputs(run.outputs());
   }
 }
