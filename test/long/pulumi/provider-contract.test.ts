@@ -189,17 +189,21 @@ function managedReplacement({ empty, deployed, discard }: Stacks): void {
 function renaming({ name }: Scene, { deployed }: Stacks): void {
   const edit = { name: "shop" };
 
-  it("refuses a new name, also with PULUMI_RUN_PROGRAM=true and --continue-on-error", async () => {
-    const stack = await deployed();
-
-    await stack.changingNothing(() => stack.refuses(["preview"], { edit }));
-    await stack.refuses([...up, "--continue-on-error"], { edit, env: runProgram });
-  });
-
-  if (name === "apps")
-    it("accepts a new name with an alias", async () => {
+  // The scene "apps" renames only Workloads, whose objects are handed over.
+  if (name !== "apps")
+    it("refuses a new name, also with PULUMI_RUN_PROGRAM=true and --continue-on-error", async () => {
       const stack = await deployed();
 
+      await stack.changingNothing(() => stack.refuses(["preview"], { edit }));
+      await stack.refuses([...up, "--continue-on-error"], { edit, env: runProgram });
+    });
+
+  if (name === "apps")
+    it("accepts a new name, with or without an alias", async () => {
+      const stack = await deployed();
+
+      await stack.converge([], { edit });
+      await stack.converge([], { env: runProgram });
       await stack.converge([], { edit: { ...edit, formerName: "edge" } });
       await stack.converge([], { edit: { formerName: edit.name }, env: runProgram });
     });
