@@ -13,6 +13,7 @@ import { phaseTimes } from "./phase-times.ts";
 import { resourceTimes } from "./resource-times.ts";
 import { inTurns, type Samples } from "./support/in-turns.ts";
 import { createWithKubeadm } from "./support/kubeadm-create.ts";
+import { packedProgram } from "./support/packed-program.ts";
 import { print } from "./support/rivals.ts";
 
 /**
@@ -21,10 +22,7 @@ import { print } from "./support/rivals.ts";
  */
 const { values } = parseArgs({ options: { rounds: { type: "string", default: "3" } } });
 const stack = "bench";
-const program = join(import.meta.dirname, "program");
-// The file that holds the stack's salt; one of an earlier run belongs to another passphrase.
-const configFile = join(program, `Pulumi.${stack}.yaml`);
-await rm(configFile, { force: true });
+const program = await packedProgram("program");
 const directory = await mkdtemp(join(tmpdir(), "keelson-bench-"));
 // Every part reads its folder from here, the provider's process included.
 process.env["KEELSON_STATE"] = join(directory, "state");
@@ -45,10 +43,7 @@ try {
   printDetails();
   print(["seconds", "kubeadm by a plain script", "keelson", "ratio"], beside);
 } finally {
-  if ((await pulumi.run(destroy)) === 0) {
-    await rm(directory, { recursive: true, force: true });
-    await rm(configFile, { force: true });
-  }
+  if ((await pulumi.run(destroy)) === 0) await rm(directory, { recursive: true, force: true });
 }
 
 async function byScript(): Promise<Samples> {

@@ -1,5 +1,5 @@
 import type { Chart } from "cdk8s";
-import { WebService } from "../../../constructs/index.ts";
+import { WebService } from "keelson/constructs";
 
 /** Where the app answers on every node. */
 export const nodePort = 30_080;

@@ -1,6 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 
-import { LocalCluster, Workload } from "../../../stacks/index.ts";
+import { LocalCluster, Workload } from "keelson/stacks";
 import { addDemo } from "./app.ts";
 
 const config = new pulumi.Config();

@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import { BareMetalCluster, type BareMetalHost } from "../../../stacks/index.ts";
+import { BareMetalCluster, type BareMetalHost } from "keelson/stacks";
 
 const { cp1, ...workers } = JSON.parse(readFileSync("hosts.json", "utf8")) as Record<"cp1", BareMetalHost>;
 
