@@ -17,6 +17,7 @@ import { findInPods } from "./rules/pod-rules.ts";
 import { findInPodSecurity } from "./rules/pod-security-rules.ts";
 import { findInQuotas } from "./rules/quota-rules.ts";
 import { findInScale } from "./rules/scale-rules.ts";
+import { findEncryptedSecrets } from "./rules/secret-rules.ts";
 import { findInSizes } from "./rules/size-rules.ts";
 import { findInBackups, findInBackupUsers } from "./rules/backup-rules.ts";
 import { findInTraffic } from "./rules/traffic-rules.ts";
@@ -59,6 +60,7 @@ const objectRules = [
   findUnknownNamespaces,
   findUnschedulable,
   findInTraffic,
+  findEncryptedSecrets,
 ];
 
 function isWithin(scope: IConstruct, { constructPath }: Finding): boolean {

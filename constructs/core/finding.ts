@@ -59,6 +59,7 @@ export const findingCodes = {
   "late-secret-exposed": "refused",
   "late-unwrapped": "refused",
   "literal-secret": "unsafe",
+  "secret-encrypted": "unsafe",
   "config-unreadable": "broken",
   "storage-unserved": "risky",
   "volume-contended": "risky",

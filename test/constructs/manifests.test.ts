@@ -205,6 +205,23 @@ describe("Manifests", () => {
     assert.deepEqual(namesOf({ path: tree({ ...good, "b.yaml": "" }), allow }), ["a"]);
   });
 
+  it("refuses a Secret with the ciphertext of SOPS, unless the app decrypts it", () => {
+    const value = "ENC[AES256_GCM,data:Tr7o+/8=,iv:1hA=,tag:kQ==,type:str]";
+    const data = { file: btoa(JSON.stringify({ data: value })), script: btoa("grep -F ENC[AES256_GCM,") };
+    const path = file(
+      documents({ apiVersion: "v1", kind: "Secret", metadata: { name: "a" }, data, stringData: { value } }),
+    );
+    const allow = [{ code: "secret-encrypted", reason: "the app runs sops" }] as const;
+
+    const found = read({ path }).findings.map(({ severity, code, fieldPath }) => [severity, code, fieldPath]);
+
+    assert.deepEqual(found, [
+      ["error", "secret-encrypted", "data.file"],
+      ["error", "secret-encrypted", "stringData.value"],
+    ]);
+    assert.deepEqual(read({ path, allow }).findings, []);
+  });
+
   it("accepts base64 with line breaks, and never prints a Secret's invalid value", () => {
     const [data, stringData] = [{ a: "aGVs\nbG8=\n", b: "hunter2" }, { c: 987_654 }];
 

@@ -187,6 +187,23 @@ describeLong("Files that are encrypted with SOPS", () => {
     assert.match(findingsIn(folder), /Secret "db-\w+" is generated from an encrypted file/u);
   });
 
+  for (const [name, content] of Object.entries({
+    "db.yaml": `a: ${password}`,
+    "db.ini": `a=${password}`,
+    "db.txt": password,
+  })) {
+    it(`are refused as the file ${name} of a secretGenerator`, async () => {
+      const folder = tree({
+        "kustomization.yaml": `secretGenerator: [{ name: db, files: [${name}] }]\n`,
+        [name]: content,
+      });
+      const args = ["encrypt", "--in-place", `--age=${key.recipient}`, join(folder, name)];
+      succeed(await runCommand("sops", args, {}));
+
+      assert.match(findingsIn(folder), /^error .*\[secret-encrypted\]/u);
+    });
+  }
+
   for (const [apiVersion, kind] of [
     ["isindir.github.com/v1alpha3", "SopsSecret"],
     ["addons.projectcapsule.dev/v1alpha1", "GlobalSopsSecret"],
