@@ -219,6 +219,30 @@ describe("an Ingress that relies on another controller's protection", () => {
     assert.equal(codesOf(serving, [ingress("traefik", options)]), "");
   });
 
+  const backend = { service: { name: "app", port: { number: 80 } } };
+  const byPath = { rules: [{ http: { paths: [{ path: "/", pathType: "Prefix", backend }] } }] };
+  const kong = { annotations: { "konghq.com/plugins": "key-auth" } };
+  const middleware = {
+    annotations: { "traefik.ingress.kubernetes.io/service.middlewares": "shop-login@kubernetescrd" },
+  };
+  for (const [what, ingressClassName, spec, metadata, isRefused] of [
+    ["a login on the Service of a path", "traefik", byPath, kong, true],
+    ["a login on its default backend", "traefik", { defaultBackend: backend }, kong, true],
+    ["a login on another Service", "traefik", byPath, { ...kong, name: "admin" }, false],
+    ["a login on a namesake of its Service", "traefik", byPath, { ...kong, namespace: "other" }, false],
+    ["a Middleware on its Service", "traefik", byPath, middleware, false],
+    ["a Middleware on its Service", "contour", byPath, middleware, true],
+  ] as const) {
+    it(`is ${isRefused ? "refused" : "accepted"} by ${ingressClassName} with ${what}`, () => {
+      const codes = codesOf(ingressClassName === "contour" ? contour : serving, [
+        objectOf("networking.k8s.io/v1", "Ingress", { ingressClassName, ...spec }),
+        objectOf("v1", "Service", { ports: [{ port: 80 }] }, metadata),
+      ]);
+
+      assert.equal(codes.includes("route-unprotected"), isRefused);
+    });
+  }
+
   it("is accepted with a reason", () => {
     const suppress = (chart: Chart): void => {
       allow(chart, { code: "route-unprotected", reason: "the app has its own login" });

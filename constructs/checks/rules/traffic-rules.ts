@@ -28,6 +28,7 @@ export function findInTraffic(rendered: readonly Rendered[]): readonly Finding[]
     classes: declared("IngressClass"),
     gateways: declared("Gateway"),
     issuers: declared("ClusterIssuer"),
+    services: declared("Service"),
   };
   return rendered.flatMap((each) => {
     const { apiGroup, kind } = each.object;
@@ -39,7 +40,7 @@ export function findInTraffic(rendered: readonly Rendered[]): readonly Finding[]
 }
 
 /** The objects of the app that may serve others. */
-type App = Readonly<Record<"classes" | "gateways" | "issuers", readonly Rendered[]>>;
+type App = Readonly<Record<"classes" | "gateways" | "issuers" | "services", readonly Rendered[]>>;
 
 function checkIngress(ingress: Rendered, app: App): readonly Finding[] {
   const profile = profileOf(ingress.object);
@@ -48,7 +49,7 @@ function checkIngress(ingress: Rendered, app: App): readonly Finding[] {
   if (name === gateway?.ingress?.className) {
     const entryPoints = annotation(ingress.json, "traefik.ingress.kubernetes.io/router.entrypoints");
     return [
-      ...findIgnoredProtection(ingress, "traefik"),
+      ...findIgnoredProtection(ingress, app.services, "traefik"),
       ...checkEntryPoints(
         ingress,
         entryPoints
@@ -62,7 +63,7 @@ function checkIngress(ingress: Rendered, app: App): readonly Finding[] {
     ];
   }
   const contour = [gateway, gateway?.next].find((each) => each?.implementation === "contour");
-  if (name === contour?.className) return findIgnoredProtection(ingress, "contour");
+  if (name === contour?.className) return findIgnoredProtection(ingress, app.services, "contour");
   return checkOtherClass(ingress, name, gateway?.ingress?.className ?? contour?.className, app);
 }
 
