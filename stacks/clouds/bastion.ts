@@ -69,7 +69,7 @@ function declareBastion<Args extends MachineArgs>(
     loadBalancer: undefined,
   };
   const factory = cloud.declareGroup(group, { ...args, size, count: 1 });
-  const { listPrice, user, zones } = factory;
+  const { listPrice, user, zones, locations = zones } = factory;
   const { arch, price } = size === args.size ? args : {};
   const sizing = { size, ...(price !== undefined && { price }) };
   logCostEstimate(parent, group.name, sizing, listPrice && (() => listPrice(size)));
@@ -79,7 +79,7 @@ function declareBastion<Args extends MachineArgs>(
     name,
     parent,
     index: 0,
-    zone: zones[0],
+    zone: locations[0],
     size,
     arch,
     image: undefined,

@@ -49,10 +49,10 @@ export type MachineGroup = Omit<CloudGroup, "network" | "bastion">;
 /** Declares the machines of one group. */
 export interface MachineFactory {
   readonly region: string | undefined;
-  /** Machines are assigned to these zones round-robin. */
+  /** Machines are assigned to these zones round-robin, unless they have `locations`. */
   readonly zones: readonly string[];
-  /** Whether the zones are Hetzner's locations. Each is also a region, and `zones` has the true one of each machine. */
-  readonly zonesAreLocations?: boolean;
+  /** If the zones are Hetzner's locations, each of which is also a region: the true one of each machine. */
+  readonly locations?: readonly string[];
   /** The SSH user. */
   readonly user: string;
   /**

@@ -66,10 +66,10 @@ export function declareHosts(
     );
     const keys = { user: factory.user, login, host: hostKey, port: sshPort };
     // An existing control plane host does not move when zones are added, so a zone label could wrongly show it as spread.
-    const isInZone = !isControlPlane || factory.zones.length === 1 || factory.zonesAreLocations === true;
+    const isInZone = !isControlPlane || factory.zones.length === 1 || factory.locations !== undefined;
     const labels = labelsOf(group, {
       ...facts,
-      "topology.kubernetes.io/region": factory.zonesAreLocations ? zone : factory.region,
+      "topology.kubernetes.io/region": factory.locations ? zone : factory.region,
       "topology.kubernetes.io/zone": isInZone ? zone : undefined,
       [instanceTypeLabel]: size,
     });
@@ -160,7 +160,7 @@ function slotOf(
   }: { readonly kind: MachineKind; readonly index: number } & Pick<HostSettings, "network">,
 ): { readonly host: string; readonly zone: string | undefined } {
   const { size, image } = kind;
-  const zone = factory.zones[index % factory.zones.length];
+  const zone = factory.locations?.[index] ?? factory.zones[index % factory.zones.length];
   const plain = group.hostName(index + 1);
   if (group.role === "controlPlane" || factory.shape === undefined) return { host: plain, zone };
   const subnet = network.subnets?.[zone ?? ""] ?? network.subnet;
@@ -169,7 +169,7 @@ function slotOf(
     ...(image !== undefined && { image }),
     size,
     // A worker keeps its name when its `location` becomes one of several `locations`.
-    [factory.zonesAreLocations ? "location" : "zone"]: zone,
+    [factory.locations ? "location" : "zone"]: zone,
     isPrivate: !group.publicAddresses,
     // A name cannot wait for an Output.
     subnet: typeof subnet === "string" ? subnet : undefined,

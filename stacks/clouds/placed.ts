@@ -1,7 +1,9 @@
 // Where a stack's cloud resources are, according to its state. The program only says where they should be.
+import * as pulumi from "@pulumi/pulumi";
 import { KeelsonError } from "../../internal/errors.ts";
 import { readStackStateSync, type TypeWithOutputs } from "../pulumi-internals/stack-state-sync.ts";
 import type { StoredResource } from "../pulumi-internals/stack-state.ts";
+import { machineNumber } from "../state/pool-counts.ts";
 import type { CloudGroup } from "./cloud.ts";
 
 /** An argument that places machines, such as `zones`, and the output that tells where a machine is. */
@@ -38,6 +40,32 @@ export function spreadControlPlane(
   const machinesIn = (place: string): number => places.filter((each) => each === place).length;
   for (const index of places.keys())
     places[index] ||= listed.toSorted((left, right) => machinesIn(left) - machinesIn(right))[0] ?? "";
+  return places;
+}
+
+/**
+ * The place of each machine of a pool: where it is while that is listed, or else the place whose turn it is, as the
+ * autoscaler expects. Dropping a lost place from the list therefore replaces none of the survivors.
+ */
+export function spreadPool(
+  { cluster, name: pool, count, parent }: Pick<CloudGroup, "cluster" | "name" | "count" | "parent">,
+  { type, output }: Placement,
+  listed: readonly string[],
+): readonly string[] {
+  // After an interrupted surge, two machines have the same number.
+  const stored = Map.groupBy(storedOfType(type), ({ name }) => machineNumber(`${cluster}-${pool}`, name));
+  const places = Array.from({ length: count }, (_, index) => {
+    const inTurn = listed[index % listed.length] ?? "";
+    const current = new Set(stored.get(index + 1)?.map(({ outputs }) => outputs[output]));
+    return [inTurn, ...listed].find((place) => current.has(place)) ?? inTurn;
+  });
+  const unused = new Set(listed.slice(0, count).filter((place) => !places.includes(place)));
+  if (unused.size > 0) {
+    void pulumi.log.warn(
+      `Pool "${pool}" of cluster "${cluster}" has no machine in "${[...unused].join('" or "')}", because its machines stay where they are. To spread it, raise its count, or replace it with a pool of another name`,
+      parent,
+    );
+  }
   return places;
 }
 

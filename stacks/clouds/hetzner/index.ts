@@ -15,7 +15,7 @@ import { oncePerCluster } from "../common.ts";
 import { perMachineType } from "../architecture.ts";
 import { orCurrentImage } from "../images.ts";
 import { checkedSize } from "../offers.ts";
-import { refuseMovedControlPlane, spreadControlPlane, storedText } from "../placed.ts";
+import { refuseMovedControlPlane, spreadControlPlane, spreadPool, storedText } from "../placed.ts";
 import { integrateHetzner } from "./integration.ts";
 import { hetznerBalancer } from "./load-balancer.ts";
 import { declareNetwork, labelsOf } from "./network.ts";
@@ -32,8 +32,8 @@ export interface HetznerArgs extends CommonArgs, BalancerArgs {
   /** The Hetzner location. All machines of a cluster must be in the same network zone. @default "fsn1" */
   readonly location?: keyof typeof networkZones;
   /**
-   * In place of `location`: several locations of one network zone. Machines are assigned to them round-robin, as to the
-   * `zones` of other clouds. A load balancer is created in the first. To move only some workers, list one twice.
+   * In place of `location`: several locations of one network zone. New machines are spread over them, and an existing one
+   * stays where it is while its location is listed. A load balancer is created in the first.
    * @default - only `location`
    * @example
    * hetzner({ size: "cx23", count: 3, locations: ["fsn1", "nbg1", "hel1"] })
@@ -213,7 +213,7 @@ function declareGroup(group: CloudGroup, args: HetznerArgs): MachineFactory {
   };
 }
 
-interface GroupPlace extends Pick<MachineFactory, "region" | "zones" | "zonesAreLocations"> {
+interface GroupPlace extends Pick<MachineFactory, "region" | "zones" | "locations"> {
   /** The first of the `listed` ones, which has the load balancer. */
   readonly location: keyof typeof networkZones;
   readonly listed: readonly string[];
@@ -227,13 +227,20 @@ function placeGroup(group: CloudGroup, { location = "fsn1", locations }: Hetzner
   if (locations === undefined) return { argument, location, listed: [location], region: location, zones: [] };
   const [first = location] = locations;
   const bastion = storedText(type, `${group.cluster}-bastion`, "location");
-  const zones = {
-    pool: locations,
-    controlPlane: spreadControlPlane(group, placement, locations),
+  const places = {
+    pool: () => spreadPool(group, placement, locations),
+    controlPlane: () => spreadControlPlane(group, placement, locations),
     // Moving it would replace it, and change its address.
-    bastion: [locations.find((each) => each === bastion) ?? first],
-  }[group.role];
-  return { argument, location: first, listed: locations, region: undefined, zones, zonesAreLocations: true };
+    bastion: () => [locations.find((each) => each === bastion) ?? first],
+  }[group.role]();
+  return {
+    argument,
+    location: first,
+    listed: locations,
+    region: undefined,
+    zones: locations,
+    locations: places,
+  };
 }
 
 const serversOf = oncePerCluster((group: CloudGroup) => clusterServers(group, labelsOf(group)));

@@ -271,19 +271,31 @@ describe("Hetzner's locations", () => {
     assert.deepEqual(placesOf(run).slice(0, 3), ["nbg1", "fsn1", "hel1"]);
     assert.deepEqual(
       kept.map(({ name }) => name.replace(/-[\da-f]{5}$/, "")),
-      ["edge-cp1", "edge-general-1"],
+      ["edge-cp1", "edge-general-1", "edge-general-2"],
     );
+    assert.match(run.warnings, /Pool "general" of cluster "edge" has no machine in "nbg1",/);
   });
 
-  it("keep a pool's other machines when one is listed twice in place of a lost one", async () => {
-    const program = (listed: readonly string[]) =>
-      cluster(onHetzner(), withPool(onHetzner({ count: 3, locations: listed })));
-    const state = await stateAfter(program(locations));
+  for (const surge of [false, true]) {
+    it(`keep a pool's other machines when a lost one is dropped, with surge: ${surge}`, async () => {
+      const program = (listed: readonly string[], count = 4) =>
+        cluster(onHetzner(), withPool(onHetzner({ count, surge, locations: listed })));
+      const survivors = (run: MockedRun) =>
+        run
+          .all("Server")
+          .slice(2, 4)
+          .map(({ name }) => name);
+      const before = await mockedRun(program(locations));
 
-    const run = await mockedRun(program(["hel1", "nbg1", "hel1"]), { state });
+      const run = await mockedRun(program(["nbg1", "hel1"]), { state: before.state });
+      const shrunk = await mockedRun(program(["nbg1", "hel1"], 2), { state: run.state });
 
-    assert.deepEqual(placesOf(run).slice(1), ["hel1", "nbg1", "hel1"]);
-  });
+      assert.deepEqual(placesOf(run).slice(1), ["nbg1", "nbg1", "hel1", "hel1"]);
+      assert.deepEqual(survivors(run), survivors(before));
+      assert.doesNotMatch(run.warnings, /has no machine/);
+      assert.deepEqual(placesOf(shrunk).slice(1), ["nbg1", "nbg1"]);
+    });
+  }
 
   it("keep the bastion where it is when the first control plane machine is created elsewhere", async () => {
     const program = (more: object) => cluster(onHetzner({ count: 3, bastion: true, ...more }));
