@@ -43,17 +43,34 @@ const unfinished = {
   run: ["up"],
 } as const;
 
-/** Pulumi records no failed or skipped deletion. But ClusterHosts is updated first, and then lacks the worker. */
+/** Pulumi records no failed or skipped deletion. But ClusterHosts is updated first, and then differs from the worker. */
 function removalsIn(resources: readonly ExportedResource[]): readonly Finding[] {
   const preflight = resources.find(({ type }) => type === "keelson:index:ClusterHosts");
   if (preflight === undefined) return [];
-  const { hosts, joining = [] } = preflight.inputs as unknown as ClusterHostsInputs;
-  const message = "the program no longer declares this worker, but no update has finished removing it";
+  const declared = preflight.inputs as unknown as ClusterHostsInputs;
   return resources
     .filter(({ type }) => type === "keelson:index:WorkerNode")
-    .map(({ inputs }) => text(inputs, "name"))
-    .filter((name) => !Object.hasOwn(hosts, name) && !joining.includes(name))
-    .map((where) => ({ ...unfinished, where, message }));
+    .flatMap((worker) => {
+      const message = pendingDeletion(worker, declared);
+      return message === undefined ? [] : [{ ...unfinished, where: text(worker.inputs, "name"), message }];
+    });
+}
+
+function pendingDeletion(
+  { inputs }: ExportedResource,
+  { hosts, joining = [], generations }: ClusterHostsInputs,
+): string | undefined {
+  const name = text(inputs, "name");
+  if (joining.includes(name)) return undefined;
+  if (!Object.hasOwn(hosts, name))
+    return "the program no longer declares this worker, but no update has finished removing it";
+  // Older states have no generations.
+  const isReplaced =
+    text(hosts[name], "nodeName") !== text(inputs, "host.nodeName") ||
+    (generations !== undefined && generations[name] !== inputs?.["generation"]);
+  return isReplaced
+    ? "the program gives this worker another generation or nodeName, but no update has finished replacing it"
+    : undefined;
 }
 
 function workOf(resource: ExportedResource): readonly Finding[] {

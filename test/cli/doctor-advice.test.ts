@@ -71,6 +71,29 @@ describe("the advice of keelson doctor", () => {
       [["w1", "npx keelson up"]],
     );
   });
+
+  for (const [what, generations, nodeName, expected] of [
+    ["names a worker that still has its former generation", { w1: 3 }, "w1", ["w1"]],
+    ["names a worker that still has its former node name", { w1: 2 }, "renamed", ["w1"]],
+    ["accepts a worker whose replacement has finished", { w1: 2 }, "w1", []],
+    ["accepts a worker of a state without generations", undefined, "w1", []],
+  ] as const) {
+    it(what, async () => {
+      const cluster = { name: "edge" };
+      const worker = { cluster, name: "w1", generation: 2, host: { nodeName: "w1" } };
+      const state = [
+        resource("keelson:index:ClusterHosts", "edge", { cluster, hosts: { w1: { nodeName } }, generations }),
+        resource("keelson:index:WorkerNode", "w1", worker),
+      ];
+
+      const problems = await diagnose(state, []);
+
+      assert.deepEqual(
+        problems.filter(({ kind }) => kind === "pending").map(({ where }) => where),
+        expected,
+      );
+    });
+  }
 });
 
 const labels = { app: "db" };
