@@ -3,6 +3,7 @@ import { throwIfAborted } from "../../internal/errors.ts";
 import { parallel } from "../../internal/waiting/parallel.ts";
 import { compareStrings } from "../../internal/validation/stable-json.ts";
 import { poolOf } from "../api/node-settings.ts";
+import { hasOtherHost } from "../drain/nodes.ts";
 import { withDrainSlot } from "../drain/slots.ts";
 import { waitForSoak } from "../upgrade/soak.ts";
 import { waitForWindow } from "../upgrade/window.ts";
@@ -86,11 +87,12 @@ async function inTurn(
   // The window may close while the node waits for a slot.
   for (let isDone = false; !isDone;) {
     await waitForWindow(windows, { signal, log });
-    const node = (await nodesOf(maintenance)).get(nodeName) ?? planned.node;
+    const nodes = await nodesOf(maintenance);
+    const node = nodes.get(nodeName) ?? planned.node;
     const start = async (): Promise<boolean> => {
       throwIfAborted(signal, `${task.kind} "${host.name}"`);
       if (!isOpen(windows, Date.now())) return false;
-      await work({ ...planned, node });
+      await work({ ...planned, node, canDrain: node.ready && hasOtherHost(nodes, nodeName) });
       return true;
     };
     isDone = await (isUnavailable(node)

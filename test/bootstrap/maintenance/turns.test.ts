@@ -123,6 +123,15 @@ describe("the turns of a patch or reboot", () => {
     assert.deepEqual(done, ["w2", "w1", "w3"]);
   });
 
+  it("report no drain of a node whose peers have left since the plan", async () => {
+    const plans = [planOf("w1", { pool: "a" })];
+    const drains: boolean[] = [];
+
+    await inTurns(maintenanceOf(plans), plans, ({ canDrain }) => Promise.resolve(void drains.push(canDrain)));
+
+    assert.deepEqual(drains, [false]);
+  });
+
   it("are refused beforehand if a user's cordon leaves no node for the evicted pods", async () => {
     const plans = [planOf("w1", { pool: "a" }), planOf("w2", { pool: "a", isCordoned: true })];
     const nodes = new Map(plans.map(({ host, node }) => [host.name, node]));
