@@ -4,6 +4,7 @@ import type { Late } from "../constructs/index.ts";
 import type { Problem } from "../internal/errors.ts";
 import type { Toleration } from "../internal/kube/model/scheduling-pod.ts";
 import type { ExtraImage } from "../internal/toolchain/image-recipes.ts";
+import type { Origin } from "../internal/toolchain/settings.ts";
 import type { Schema } from "../internal/validation/schema.ts";
 import { invalid } from "../internal/validation/validate.ts";
 import type { CloudTarget } from "./cloud/target.ts";
@@ -69,6 +70,8 @@ export interface PlatformCluster extends TrafficSource {
   readonly lookUpCrd?: CrdLookup | undefined;
   /** Whether the named StorageClass may become the default, as `"true"` or `"false"`. @default - it may */
   readonly canBeDefaultClass?: ((name: string) => Late<string>) | undefined;
+  /** Chooses a value by the origin of the nodes' images. @default - the nodes pull the official ones */
+  readonly byOrigin?: ((values: Readonly<Record<Origin, string>>) => string | Late<string>) | undefined;
 }
 
 /** What an add-on knows about the cluster and the other add-ons. */

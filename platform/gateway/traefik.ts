@@ -16,6 +16,7 @@ import { addInternalService, internalArgs, internalPortsPatch } from "./internal
 import type { GatewayOptions } from "./options.ts";
 import { type GatewayProxy, proxyRbacRules } from "./proxy.ts";
 import { crds } from "./traefik-crds.ts";
+import { safeguardVariables } from "./traefik-safeguards.ts";
 import {
   addStartupIngress,
   addStartupRoute,
@@ -57,11 +58,13 @@ function add(
   const { attempts, initialInterval } = unreachablePods;
   const defaults = { http: { middlewares: { reach: { retry: { attempts, initialInterval } } } } };
   const { address, proxyFrom = [] } = exposure;
+  const safeguards = safeguardVariables(context);
   // An argument cannot contain a late value, but it can refer to a variable that does.
   const env = {
     ...(address && { PUBLIC_ADDRESS: address.value }),
     ...Object.fromEntries(proxyFrom.map((range, index) => [`PROXY_FROM_${index}`, range])),
     ...(traces && tracingEnv),
+    ...safeguards,
   };
   const proxy = new WebService(chart, "traefik", {
     image: context.image("traefik"),
@@ -70,6 +73,7 @@ function add(
     args: [
       ...argsOf(exposure, options),
       ...(ingress ? ingressArgs(ingress, exposure) : []),
+      ...Object.keys(safeguards).map((name) => `$(${name})`),
       ...internalArgs(internalPorts),
       ...(hasMonitoring ? metricsArgs : []),
       ...(traces ? tracingArgs(traces) : []),

@@ -6,6 +6,7 @@ import type { KnownMachine } from "../../internal/machines/absence.ts";
 import type { CrdLookup } from "../../platform/crds.ts";
 import { isLoadBalancerService } from "../../delivery/health/load-balancer.ts";
 import type { Origin } from "../../internal/toolchain/settings.ts";
+import type { PlatformCluster } from "../../platform/add-on.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
 import type { ClusterArgs, HostRecordArgs, PublishedPortArgs } from "../sdk/resources.ts";
 import type { Cluster } from "./cluster.ts";
@@ -25,6 +26,8 @@ export interface ClusterTraits {
   readonly localKubeconfig?: () => pulumi.Output<string>;
   /** The pool from which the platform's MetalLB gives Services their addresses. @default - it has no MetalLB */
   readonly addressPool?: AddressPool;
+  /** Chooses a value by the origin of its nodes' images. */
+  readonly byOrigin?: PlatformCluster["byOrigin"];
   /** Whether the platform's cloud controller does, whose cleanup deletes the Services. @default false */
   readonly hasCloudController?: boolean;
   /** The prefix of the StorageClasses whose claims the platform's cleanup deletes. @default - there is no cleanup */

@@ -5,6 +5,7 @@ import type { ProblemsError } from "../../internal/errors.ts";
 import { valueAt } from "../../internal/kube/model/fields.ts";
 import { nodeSelectorTermsOf, selectsNode } from "../../internal/kube/model/label-selector.ts";
 import { BareMetalCluster } from "../../stacks/components/clusters/bare-metal-cluster.ts";
+import { Platform } from "../../stacks/components/add-ons/platform.ts";
 import { Workload } from "../../stacks/components/workloads/workload.ts";
 import { promiseOf } from "../../stacks/pulumi-internals/promise-of.ts";
 import { mockStackState } from "../../stacks/pulumi-internals/stack-state-sync.ts";
@@ -108,6 +109,44 @@ describe("the options of the gateway add-on", () => {
         spec?: { ingressClassName?: string };
       };
       assert.equal(applied?.ingressClassName, expected);
+    });
+  }
+
+  const serving = { gateway: { hostPorts: true, ingress: true } };
+  const withImage = (tag: string) => () =>
+    edge({ ...serving, images: { traefik: `mirror.example.com:5000/traefik:${tag}` } });
+  for (const [what, origin, declare, hasFlags] of [
+    ["the official image", "upstream", () => edge(serving), true],
+    ["a built image", "build", () => edge(serving), false],
+    ["the official image of a Platform", "upstream", () => new Platform(edge({}), serving), true],
+    ["a built image of a Platform", "build", () => new Platform(edge({}), serving), false],
+    ["a cluster that records no origin", undefined, () => edge(serving), true],
+    ["a mirrored image", "upstream", withImage("v3.7.12"), true],
+    ["an older image", "upstream", withImage("v3.7.9"), false],
+    ["a gateway without ingress", "upstream", () => edge({ gateway: { hostPorts: true } }), false],
+  ] as const) {
+    it(`give ${what} ${hasFlags ? "the" : "no"} flags against forged headers and dropped client certificates`, async () => {
+      engine = await mockEngine({
+        remembered: { "keelson:index:ControlPlane": origin ? { artifacts: { origin } } : {} },
+      });
+
+      declare();
+      await pulumi.runtime.disconnect();
+
+      const [{ args, env }] = valueAt(ofGateway("DaemonSet"), "spec.template.spec.containers") as [
+        { args: string[]; env: { name: string; value: string }[] },
+      ];
+      const expanded = args.map((arg) => env.find(({ name }) => arg === `$(${name})`)?.value ?? arg);
+      const flags = [
+        "--entrypoints.web.http.aliasheadersstrategy=delete",
+        "--entrypoints.websecure.http.aliasheadersstrategy=delete",
+        "--core.stricttlsoptions=true",
+      ];
+      assert.deepEqual(
+        expanded.filter((arg) => flags.includes(arg)),
+        hasFlags ? flags : [],
+      );
+      assert.ok(expanded.every((arg) => arg.startsWith("--")));
     });
   }
 

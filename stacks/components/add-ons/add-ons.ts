@@ -32,7 +32,7 @@ export type AddressesInUse = Readonly<Record<string, pulumi.Input<string>>>;
 /** What the program knows about the cluster that gets the add-ons. */
 export interface ClusterEnvironment extends Pick<
   PlatformCluster,
-  "lookUpCrd" | "canBeDefaultClass" | "managedBy" | "cloud" | "isDualStack"
+  "lookUpCrd" | "canBeDefaultClass" | "byOrigin" | "managedBy" | "cloud" | "isDualStack"
 > {
   /** The load balancer of a pool that leads to the gateway. @default - none */
   readonly entrance?: PoolEntrance<pulumi.Input<string>> | undefined;
@@ -86,6 +86,7 @@ export function planPlatform(
     secret: (value) => lateSecret(value as pulumi.Input<string>),
     lookUpCrd,
     canBeDefaultClass,
+    byOrigin: environment.byOrigin,
   });
   if (!isSelfManaged) return plans;
   // `lacks` is part of the plans, so a cluster without any add-on has none: its owner equips it by other means.

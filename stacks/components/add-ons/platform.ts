@@ -53,6 +53,7 @@ export class Platform extends pulumi.ComponentResource implements Cluster {
       addressesInUse: Object.fromEntries(nodes) as AddressesInUse,
       appNodes,
       lookUpCrd,
+      byOrigin: traitsOf(cluster).byOrigin,
       isDualStack: cluster.profile.dualStack,
       managedBy,
     });

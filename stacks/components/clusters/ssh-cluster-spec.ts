@@ -12,7 +12,6 @@ import { assumedMinor } from "../../../clusters/kubernetes-versions.ts";
 import type { AddOnPlacement } from "../../../platform/placement.ts";
 import { appNodes, unplacedAddOns } from "./add-on-nodes.ts";
 import { withAirGapBundle } from "../air-gap.ts";
-import type { adoptedClusterLookups } from "../add-ons/cluster-lookups.ts";
 import {
   addOnProfile,
   type ClusterEnvironment,
@@ -69,7 +68,7 @@ export function resolveCluster(
   name: string,
   args: SshClusterArgs,
   given: SshClusterHosts,
-  lookups: ReturnType<typeof adoptedClusterLookups>,
+  lookups: Pick<ClusterEnvironment, "lookUpCrd" | "canBeDefaultClass" | "byOrigin">,
 ): SshClusterSpec {
   const { hosted } = given;
   const network = { ...defaultNetwork, ...args.network };

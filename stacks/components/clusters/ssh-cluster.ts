@@ -1,4 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
+import type { PlatformCluster } from "../../../platform/add-on.ts";
+import { late } from "../../sdk/late.ts";
 import { pickDefined } from "../../../internal/validation/pick-defined.ts";
 import type { SshClusterArgs } from "./ssh-cluster-args.ts";
 import { promiseOf } from "../../pulumi-internals/promise-of.ts";
@@ -11,7 +13,7 @@ import { sshRoute } from "./api-proxy.ts";
 import { type DeclaredMember, Members } from "../rollout/members.ts";
 import { apiRoute } from "./api-route.ts";
 import type { Cluster } from "../../cluster/cluster.ts";
-import { recordTraits } from "../../cluster/traits.ts";
+import { type ManagedHosts, recordTraits } from "../../cluster/traits.ts";
 import type { JoinedCluster } from "../hosts/cloud-balancers.ts";
 import { digestKeyOf } from "./digest-key.ts";
 import { adoptedClusterLookups } from "../add-ons/cluster-lookups.ts";
@@ -47,7 +49,14 @@ export function declareCluster(
         ? api.kubeconfig()
         : cluster.kubeconfig,
   });
-  const spec = resolveCluster(name, args, given, lookups);
+  const origin: ManagedHosts["origin"] = async () => (await promiseOf(controlPlane.artifacts))?.origin;
+  const byOrigin: PlatformCluster["byOrigin"] = (values) => {
+    const choose = async (): Promise<string> =>
+      values[args.artifacts?.origin ?? (await origin()) ?? "upstream"];
+    // A hosted control plane may record no `artifacts`, which every preview would then treat as unknown.
+    return late(pulumi.unsecret(controlPlane.kubeconfig.apply(choose)));
+  };
+  const spec = resolveCluster(name, args, given, { ...lookups, byOrigin });
   const kubernetes = Members.current().join({
     name,
     labels: args.labels ?? {},
@@ -94,6 +103,7 @@ export function declareCluster(
   };
   recordTraits(cluster, {
     readCrd: lookups.lookUpCrd,
+    byOrigin,
     localKubeconfig: api.kubeconfig,
     // An app can start while the network is checked.
     nodes: resources.nodes,
@@ -102,7 +112,7 @@ export function declareCluster(
       cluster: access.cluster,
       controlPlane: hosts.controlPlane,
       hosts: allHosts(withoutLateWorkers(hosts)),
-      origin: async () => (await promiseOf(controlPlane.artifacts))?.origin,
+      origin,
     },
     ...pickDefined(args, ["oidc"]),
     ...pickDefined(given, ["machine", "publishPort"]),

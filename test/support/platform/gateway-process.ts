@@ -60,7 +60,7 @@ export async function startWholeGateway(
   address: string,
 ): Promise<Omit<GatewayProcess, "urlOf"> & { readonly profile: Profile; readonly container: Part }> {
   const namespace = "keelson-gateway";
-  const [plan] = planAddOns({ gateway }, smallCluster);
+  const [plan] = planAddOns({ gateway }, { ...smallCluster, byOrigin: ({ build }) => build });
   const app = render(plan!.render, { namespace });
   const objects = [{ apiVersion: "v1", kind: "Namespace", metadata: { name: namespace } }, ...app.objects];
   await applyObjects(server.client, objects, { fieldManager: "keelson-test" });
