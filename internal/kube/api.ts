@@ -111,7 +111,9 @@ export class KubeApi {
     try {
       await this.create(kind, body, { isRepeatable: true });
     } catch (error) {
-      if (!hasStatus(error, 409) || error.reason !== "AlreadyExists") throw error;
+      if (hasStatus(error, 409) && error.reason === "AlreadyExists") return;
+      // A quota is checked before the name, so it refuses an object that has already used it up.
+      if (!hasStatus(error, 403) || (await this.get(kind, body.metadata)) === undefined) throw error;
     }
   }
 

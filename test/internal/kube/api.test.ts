@@ -139,6 +139,16 @@ describe("KubeApi", () => {
       assert.equal(seen.length, 2);
     });
 
+    it("accepts a quota's refusal only if the caller's own object exists", async () => {
+      // The client asks whether the server is ready, and then tries once more.
+      const refused = [status(403), { body: "ok" }, status(403)];
+      const { api } = await answering(timedOut, ...refused, { body: pod }, ...refused, status(404));
+
+      await api.createOwn(Pod, pod);
+
+      await assert.rejects(api.createOwn(Pod, pod), { status: 403 });
+    });
+
     it("does not delete the object that has replaced the deleted one", async () => {
       const { api, seen } = await answering(timedOut, conflict("Conflict"));
 
