@@ -1,4 +1,4 @@
-// Exports of `keelson/bootstrap` that only earlier programs use. docs/reference/conventions.md lists them.
+// Exports of `keelson/bootstrap` that only earlier programs use. docs/reference/compatibility.md lists them.
 import type { DiscoveredCluster } from "./adoption/read-identity.ts";
 import type { CompleteEndpointChange } from "./host/operation.ts";
 import { caExpiry, type CaExpiry } from "./identity/expiry.ts";

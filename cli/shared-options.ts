@@ -1,4 +1,4 @@
-// The options and arguments that several commands have. docs/reference/conventions.md gives the rules for their names.
+// The options and arguments that several commands have. CONTRIBUTING.md gives the rules for their names.
 import { Argument, InvalidArgumentError, Option } from "commander";
 
 /** An option without a value, which is false unless it is given. */

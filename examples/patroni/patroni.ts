@@ -1,4 +1,4 @@
-// Three PostgreSQL instances with automatic failover and no operator. See docs/guides/patroni.md.
+// Three PostgreSQL instances with automatic failover and no operator. See docs/constructs/postgres.md.
 import type { Chart } from "cdk8s";
 import { Config, type Dependency, type Secret, StatefulService } from "keelson/constructs";
 

@@ -6,7 +6,7 @@ export interface PinnedImage {
   readonly tag: string;
   readonly dockerfile: OfficialImage;
   /**
-   * Where a built image gets its binaries. Their version may be older than the tag; docs/guides/add-on-images.md lists both.
+   * Where a built image gets its binaries. Their version may be older than the tag; docs/guides/platform.md lists both.
    * @default - the image cannot be built, so built bundles omit it and the kubelet pulls it
    */
   readonly build?: GoBinaries | WheelBinary;

@@ -35,7 +35,7 @@ export interface Shipped {
 
 /**
  * Every image and binary whose version keelson chooses, read from the code that installs it. Where the tested release
- * differs, docs/reference/support-matrix.md must give the reason.
+ * differs, docs/development/toolchain.md must give the reason.
  */
 export function shipped(): readonly Shipped[] {
   const releases = kubernetesVersions.map(releaseOf);

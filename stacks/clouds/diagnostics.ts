@@ -10,7 +10,7 @@ export interface CloudDiagnostics {
   readonly command: string;
   /** The commands that list the billed resources with a stack's tag. */
   readonly listings: (scope: Scope) => readonly Listing[];
-  /** Patterns for the cloud's errors, which Pulumi providers report only as text. docs/reference/cloud-limits.md has the sources. */
+  /** Patterns for the cloud's errors, which Pulumi providers report only as text. */
   readonly errors: Readonly<Partial<Record<ErrorKind, RegExp>>>;
   /** How a user gives Pulumi credentials for this cloud, as an instruction. */
   readonly login: string;

@@ -10,7 +10,7 @@ describe("The public exports", () => {
   });
 
   // Every export is promised forever, so a new one must show in a diff that somebody reviews.
-  it("are those that were reviewed against docs/reference/conventions.md", () => {
+  it("are those that were reviewed against the naming conventions in CONTRIBUTING.md", () => {
     const lines = exported.map(
       ({ entryPoint, name, isDeprecated }) => `${entryPoint} ${name}${isDeprecated ? " (deprecated)" : ""}\n`,
     );
@@ -19,7 +19,7 @@ describe("The public exports", () => {
   });
 
   it("are marked as deprecated exactly if the manual lists them as deprecated", () => {
-    const page = readFileSync("docs/reference/conventions.md", "utf8");
+    const page = readFileSync("docs/reference/compatibility.md", "utf8");
     const listed = [...page.matchAll(/^\| `(keelson\/.+?)` \| `(\w+)` \|/gm)].map(
       ([, from = "", name = ""]) => `${from} ${name}`,
     );

@@ -127,7 +127,7 @@ describe("The conventions of the command line", () => {
   });
 
   it("hides every deprecated option, and lists it with its replacement", () => {
-    const page = readFileSync("docs/reference/conventions.md", "utf8");
+    const page = readFileSync("docs/reference/compatibility.md", "utf8");
 
     assert.ok(aliases.length > 8);
     for (const { command, option } of aliases) {
@@ -149,7 +149,7 @@ describe("The conventions of the command line", () => {
     const deprecated = new RegExp([...spellings].join("|"), "g");
     const files = repositoryFiles(
       process.cwd(),
-      /^(?!test\/|CHANGELOG|docs\/reference\/conventions|cli\/backup\/(options|subcommand)).*\.(ts|md|sh|yml)$/,
+      /^(?!test\/|CHANGELOG|docs\/reference\/compatibility|cli\/backup\/(options|subcommand)).*\.(ts|md|sh|yml)$/,
     );
 
     const found = [...files].flatMap(([path, text]) =>

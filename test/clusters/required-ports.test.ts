@@ -24,7 +24,7 @@ describe("requiredPorts", () => {
   }
 
   it("agrees with the table in the firewall guide", () => {
-    const guide = readFileSync(new URL("../../docs/guides/firewalls.md", import.meta.url), "utf8");
+    const guide = readFileSync(new URL("../../docs/guides/network-check.md", import.meta.url), "utf8");
     const rows = guide.split("\n").map((line) => line.split("|").map((cell) => cell.trim()));
     const receivers = { controlPlanes: "Control-plane hosts", nodes: "All hosts" };
     const senders = { controlPlanes: "Control-plane hosts", nodes: "Nodes", anywhere: "Anywhere" };

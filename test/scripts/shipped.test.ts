@@ -7,8 +7,8 @@ const root = join(import.meta.dirname, "../..");
 const read = (path: string): string => readFileSync(join(root, path), "utf8");
 
 describe("The images and binaries that users get", () => {
-  it("are the tested releases, unless docs/reference/support-matrix.md gives the reason", () => {
-    const rows = read("docs/reference/support-matrix.md").matchAll(
+  it("are the tested releases, unless docs/development/toolchain.md gives the reason", () => {
+    const rows = read("docs/development/toolchain.md").matchAll(
       /^\| `(.+?)` \| (.+?) \| (.+?) \| \S.+ \|$/gm,
     );
     const explained = [...rows].flatMap(([, name, versions = "", tested]) =>

@@ -10,6 +10,8 @@ export const diagnostics: CloudDiagnostics = {
   ],
   login:
     'Set AWS_PROFILE or the AWS_ACCESS_KEY_ID variables, or run "aws sso login". Check them with "aws sts get-caller-identity"',
+  // From the SDKs for Go, karpenter-provider-aws, pulumi-aws and users' reports. InvalidClientTokenId, ExpiredToken,
+  // TooManyLoadBalancers and the general rule for LimitExceeded have no source.
   errors: {
     credentials:
       /No valid credential sources found|Invalid credentials configured|Failed to refresh cached SSO credentials|InvalidClientTokenId|\bExpiredToken|AuthFailure(?!\.)/,

@@ -5,6 +5,7 @@ export const diagnostics: CloudDiagnostics = {
   command: "az",
   listings: ({ tag, subscriptions }) => inEach("--subscription", subscriptions, listings(tag)),
   login: 'Run "az login", or set ARM_CLIENT_ID, ARM_CLIENT_SECRET, ARM_TENANT_ID and ARM_SUBSCRIPTION_ID',
+  // From azure-sdk-for-go-extensions and pulumi-azure. AADSTS, TooManyRequests and the permission errors have no source.
   errors: {
     credentials: /unable to build authorizer|\baz login\b|AADSTS\d|(Expired|Invalid)AuthenticationToken/,
     permission: /\bAuthorizationFailed|RequestDisallowedByPolicy|MissingSubscriptionRegistration/,

@@ -8,6 +8,7 @@ export const diagnostics: CloudDiagnostics = {
   command: "gcloud",
   listings: ({ tag, projects }) => inEach("--project", projects, listings(tag)),
   login: 'Run "gcloud auth application-default login", or set GOOGLE_APPLICATION_CREDENTIALS',
+  // From Google's docs, pulumi-gcp and users' reports. STOCKOUT, invalid_grant and IAM_PERMISSION_DENIED have no source.
   errors: {
     credentials:
       /could not find default credentials|gcloud auth application-default login|oauth2: .*invalid_grant/,

@@ -6,6 +6,7 @@ export const diagnostics: CloudDiagnostics = {
   listings,
   login:
     'Set HCLOUD_TOKEN, or run "pulumi config set hcloud:token --secret", with a Read & Write API token of the project',
+  // From hcloud-go (hcloud/error.go), terraform-provider-hcloud and users' reports.
   errors: {
     credentials: /(^|\()unauthorized([),]|$)|Missing Hetzner Cloud API token|entered token is invalid/,
     permission: /(^|\()(token_readonly|forbidden)([),]|$)/,

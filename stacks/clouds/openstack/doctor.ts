@@ -5,6 +5,7 @@ export const diagnostics: CloudDiagnostics = {
   command: "openstack",
   listings: (scope) => inEach("--os-region-name", scope.regions, listings(scope)),
   login: "Set OS_CLOUD to an entry of clouds.yaml, or source the project's openrc file",
+  // From Nova, Octavia, Gophercloud and the Terraform provider. The policy errors have no source.
   errors: {
     credentials:
       /but got 401|request you have made requires authentication|'auth_url' or 'cloud' must be specified/,

@@ -18,7 +18,7 @@ describe("keelson doctor --cis", () => {
   }
 
   it("has its exceptions documented, and no others", () => {
-    const page = readFileSync("docs/reference/cis.md", "utf8");
+    const page = readFileSync("docs/guides/hardening.md", "utf8");
     const section = page.slice(page.indexOf("## Exceptions"), page.indexOf("## What is read"));
 
     assert.deepEqual(

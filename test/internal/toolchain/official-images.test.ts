@@ -51,7 +51,7 @@ describe("The records of official images", () => {
   });
 
   it("agree with the guide on each add-on's image and tested version", () => {
-    const guide = readFileSync(new URL("../../../docs/guides/add-on-images.md", import.meta.url), "utf8");
+    const guide = readFileSync(new URL("../../../docs/guides/platform.md", import.meta.url), "utf8");
 
     for (const [key, image] of Object.entries(imageKeys)) {
       const { name, artifact, programs } = extraImageRecipe(image);

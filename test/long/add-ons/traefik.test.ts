@@ -15,7 +15,7 @@ import {
 import { describeLong } from "../../support/harness/long.ts";
 import { api, PlatformLab, query } from "../../support/platform/platform-lab.ts";
 
-/** docs/guides/traffic.md explains these known failures. */
+/** docs/reference/limits.md explains these known failures. */
 const failing = [
   "GatewayInvalidParametersRef",
   "GatewayListenerUnsupportedProtocol",
