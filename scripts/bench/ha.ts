@@ -8,6 +8,7 @@ import { HaScenario } from "../../test/support/clusters/ha-scenario.ts";
 import { defaultKubernetes, resolveBundle } from "../../internal/toolchain/index.ts";
 import { printTables } from "./ha-tables.ts";
 import { phaseTimes } from "./phase-times.ts";
+import { packedProgram } from "./support/packed-program.ts";
 
 /**
  * `npm run bench -- ha`: creates a cluster of three control plane hosts and two workers, then kills each control plane host
@@ -20,7 +21,7 @@ process.env["KEELSON_STATE"] = join(directory, "state");
 await resolveBundle(defaultKubernetes, { extraImages: ["demo"], onProgress: printLine });
 // Whoever installs keelson gets the provider built.
 await buildIfChanged();
-const story = await HaScenario.open("bench-ha");
+const story = await HaScenario.open("bench-ha", undefined, await packedProgram("ha", "test/e2e/programs"));
 try {
   const { log } = await story.create();
   if (!options.create) await live();

@@ -8,6 +8,7 @@ import { watchUpgrade } from "../../test/support/clusters/upgrade-watch.ts";
 import { resolveBundle } from "../../internal/toolchain/index.ts";
 import { type PhaseTime, phaseTimes } from "./phase-times.ts";
 import { upgradeWithKubeadm } from "./support/kubeadm-upgrade.ts";
+import { packedProgram } from "./support/packed-program.ts";
 
 /**
  * `npm run bench -- upgrade`: upgrades three control plane hosts and two workers with an app by one Kubernetes minor,
@@ -46,7 +47,11 @@ async function measure(
   name: string,
   upgrade: (story: HaScenario) => Promise<readonly PhaseTime[]>,
 ): Promise<number> {
-  const story = await HaScenario.open(`bench-${name}`, planes);
+  const story = await HaScenario.open(
+    `bench-${name}`,
+    planes,
+    await packedProgram("ha", "test/e2e/programs"),
+  );
   try {
     story.kubernetes = former;
     await story.release("1", "make the cluster, with the app");

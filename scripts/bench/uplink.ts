@@ -3,11 +3,11 @@ import { cpus, loadavg, release, tmpdir, totalmem } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { printLine } from "../local/output.ts";
-import { buildIfChanged } from "../../stacks/provider/build.ts";
 import { runCommand, succeed } from "../../test/support/harness/command.ts";
 import { RemoteHosts } from "../../test/support/clusters/remote-hosts.ts";
 import { defaultKubernetes, resolveBundle } from "../../internal/toolchain/index.ts";
 import { ClientLink, type Traffic } from "./support/client-link.ts";
+import { packedProgram, usePackedProvider } from "./support/packed-program.ts";
 
 /**
  * `npm run bench -- uplink`: `pulumi up` creates three control planes and two workers from behind a 10 Mbit/s link, with
@@ -39,8 +39,7 @@ if (unknown !== undefined)
 
 const directory = await mkdtemp(join(tmpdir(), "keelson-bench-"));
 process.env["KEELSON_STATE"] = join(directory, "state");
-// Whoever installs keelson gets the provider built.
-await buildIfChanged();
+const program = await packedProgram("remote-hosts", "test/e2e/programs");
 const rows: Row[] = [];
 try {
   for (const name of positionals.length > 0 ? positionals : Object.keys(scenarios))
@@ -57,6 +56,8 @@ async function measure(name: Name): Promise<Row> {
   let link: ClientLink | undefined;
   try {
     await hosts.open(hostNames);
+    await hosts.user.write("project/index.ts", `import "${program}/index.ts";`);
+    await usePackedProvider(join(hosts.user.home, "project/Pulumi.yaml"));
     await hosts.upstream.prepare();
     link = new ClientLink(hosts.gateway);
     await link.open(megabits);

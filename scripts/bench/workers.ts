@@ -1,4 +1,4 @@
-import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
+import { rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { stringify } from "yaml";
@@ -6,6 +6,7 @@ import { SimulatedNode } from "../../test/support/simulated-hosts/host.ts";
 import { simulatedProvider } from "../../test/support/simulated-hosts/provider.ts";
 import { type CommandCost, describeCost, pulumiCost } from "./support/command-cost.ts";
 import { describe, median } from "./support/in-turns.ts";
+import { packedProgram } from "./support/packed-program.ts";
 import { print, root } from "./support/rivals.ts";
 
 /**
@@ -14,8 +15,6 @@ import { print, root } from "./support/rivals.ts";
  */
 const { values } = parseArgs({ options: { workers: { type: "string", default: "500" } } });
 const most = Number(values.workers);
-// Pulumi looks for its SDK above the project's folder.
-await mkdir(join(root, ".keelson"), { recursive: true });
 const rows: string[][] = [];
 for (const count of [Math.ceil(most / 10), most]) {
   const costs = await measure(count);
@@ -26,7 +25,7 @@ for (const count of [Math.ceil(most / 10), most]) {
 print(["workers", "seconds of an unchanged up", "peak MiB"], rows);
 
 async function measure(count: number): Promise<readonly CommandCost[]> {
-  const folder = await mkdtemp(join(root, ".keelson/bench-workers-"));
+  const folder = await packedProgram("workers-program");
   const nodes: SimulatedNode[] = [];
   const pulumi = async (words: readonly string[], env = {}): Promise<CommandCost> => {
     const cost = await pulumiCost(root, [...words, "--stack=bench", "-C", folder], { folder, env });
@@ -50,16 +49,15 @@ async function measure(count: number): Promise<readonly CommandCost[]> {
 }
 
 async function writeProject(folder: string, nodes: readonly SimulatedNode[]): Promise<void> {
-  const options = { typescript: false, nodeargs: "--conditions=keelson-source --import=keelson/preload" };
+  const options = { typescript: false, nodeargs: "--import=keelson/preload" };
   const project = {
     name: "keelson-bench-workers",
     runtime: { name: "nodejs", options },
-    main: "index.mjs",
+    main: "index.ts",
     config: { "keelson:defaults": "recommended" },
     plugins: { providers: [{ name: "keelson", path: await simulatedProvider() }] },
   };
   const hosts = Object.fromEntries(nodes.map(({ name, args }) => [name, args]));
   await writeFile(join(folder, "Pulumi.yaml"), stringify(project, { lineWidth: 0 }));
-  await writeFile(join(folder, "index.mjs"), 'import "../../scripts/bench/workers-program/index.ts";\n');
   await writeFile(join(folder, "hosts.json"), JSON.stringify(hosts), { mode: 0o600 });
 }

@@ -16,11 +16,14 @@ const kubectl = "kubectl --kubeconfig /etc/kubernetes/admin.conf";
 /**
  * The baseline: a plain script that creates clusters of one control plane host and one worker with kubeadm, host by
  * host, and deploys the app. It has all files and manifests locally, and waits for pods only at the end.
+ *
+ * @param uploadPort - Another SSH port for the binaries and images, which distant hosts would download from nearby.
  */
 export async function createWithKubeadm(
   fleet: HaFleet,
   names: readonly string[],
   bundle: Bundle,
+  uploadPort?: number,
 ): Promise<readonly string[]> {
   const hosts = names.map((name) => [`${name}-cp`, `${name}-w`] as const);
   await fleet.boot(...hosts.flat());
@@ -33,13 +36,13 @@ export async function createWithKubeadm(
       kubernetes: bundle.kubernetes,
       hosts: { [plane]: { role: "controlPlane", address } },
     });
-    await prepare(fleet, plane, "controlPlane", bundle);
+    await prepare(fleet, plane, "controlPlane", { bundle, uploadPort });
     await fleet.run(plane, "cat >kubeadm.yaml && kubeadm init --config kubeadm.yaml", {
       stdin: configuration(cluster, bundle, address),
     });
     const network = Yaml.stringify(...canalObjects(serviceInputs(cluster, bundle)));
     await fleet.run(plane, `${kubectl} create -f -`, { stdin: network });
-    await prepare(fleet, worker, "worker", bundle);
+    await prepare(fleet, worker, "worker", { bundle, uploadPort });
     const joining = await fleet.run(plane, "kubeadm token create --print-join-command");
     await fleet.run(worker, "sh", { stdin: `${joining.trim()} --ignore-preflight-errors=all` });
     await fleet.run(plane, `${kubectl} create -f -`, { stdin: app.synthYaml() });
@@ -53,13 +56,16 @@ async function prepare(
   fleet: HaFleet,
   host: string,
   role: "controlPlane" | "worker",
-  bundle: Bundle,
+  { bundle, uploadPort }: { readonly bundle: Bundle; readonly uploadPort: number | undefined },
 ): Promise<void> {
+  const { connection } = fleet.host(host);
+  const uploader =
+    connection && uploadPort ? fleet.pool.get(host, { ...connection, port: uploadPort }) : fleet.runner(host);
   const files = filesFor(bundle, role).map(deliveryOf);
   const paths = files.map(({ path }) => path);
   await fleet.run(host, command`mkdir -p ${paths.map((path) => dirname(path))}`);
   for (const { file, path } of files)
-    await fleet.runner(host).upload(join(bundle.directory, file.path), path, { sha256: file.sha256 });
+    await uploader.upload(join(bundle.directory, file.path), path, { sha256: file.sha256 });
   const archives = paths.filter((path) => path.endsWith(".tar")).join(" ");
   const script = await readFile(join(import.meta.dirname, "kubeadm-host.sh"), "utf8");
   await fleet.run(

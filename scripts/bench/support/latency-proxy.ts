@@ -61,11 +61,14 @@ export class LatencyProxy {
 }
 
 /** Forwards data in order, after the delay. */
-function pass(from: Socket, to: Socket, delayMs: () => number): void {
+export function pass(from: Socket, to: Socket, delayMs: () => number): void {
   let due = 0;
+  // Timers with different delays may fire out of order.
+  const queue: (() => void)[] = [];
   const later = (work: () => void): void => {
     due = Math.max(due, performance.now() + delayMs());
-    setTimeout(work, Math.max(0, due - performance.now()));
+    queue.push(work);
+    setTimeout(() => queue.shift()?.(), Math.max(0, due - performance.now()));
   };
   from.on("data", (chunk: Buffer) => {
     later(() => {

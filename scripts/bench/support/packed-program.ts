@@ -16,19 +16,29 @@ const packedSources = /^(?!docs\/|examples\/|test\/|scripts\/bench|[^/]+\.md$)/;
 export const packedCommand = join(installed, "dist/cli/main.js");
 
 /**
- * Copies a folder of scripts/bench/ into a project that has installed the packed package, and returns the copy, which
+ * Copies a program's folder into a project that has installed the packed package, and returns the copy, which
  * replaces any earlier one. The program must import keelson by its name. The package is built again only if its sources
  * have changed.
  */
-export async function packedProgram(name: string): Promise<string> {
+export async function packedProgram(name: string, parent = "scripts/bench"): Promise<string> {
   await installIfChanged();
   const folder = join(project, name);
   await rm(folder, { recursive: true, force: true });
-  await cp(join(root, "scripts/bench", name), folder, { recursive: true });
-  await edit(join(folder, "Pulumi.yaml"), (text) =>
-    text.replace("../../../stacks/provider/bin", "../node_modules/keelson/dist/stacks/provider/bin"),
+  await cp(join(root, parent, name), folder, { recursive: true });
+  // The programs of tests import the sources.
+  await edit(join(folder, "index.ts"), (text) =>
+    text.replaceAll(/"(?:\.\.\/)+(constructs|stacks)\/index\.ts"/g, '"keelson/$1"'),
   );
+  const settings = join(folder, "Pulumi.yaml");
+  if (existsSync(settings)) await usePackedProvider(settings);
   return folder;
+}
+
+/** Points a project's Pulumi.yaml at the packed provider. */
+export function usePackedProvider(path: string): Promise<void> {
+  return edit(path, (text) =>
+    text.replace(/(?<=path: ).*\/provider\/bin$/m, join(installed, "dist/stacks/provider/bin")),
+  );
 }
 
 async function installIfChanged(): Promise<void> {

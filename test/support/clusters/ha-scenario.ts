@@ -39,8 +39,12 @@ export class HaScenario {
   }
 
   /** Boots the hosts. */
-  static async open(fleet: string, controlPlanes = ["cp1", "cp2", "cp3"]): Promise<HaScenario> {
-    const story = new HaScenario(await MetalStack.open(fleet), controlPlanes);
+  static async open(
+    fleet: string,
+    controlPlanes = ["cp1", "cp2", "cp3"],
+    project = "ha",
+  ): Promise<HaScenario> {
+    const story = new HaScenario(await MetalStack.open(fleet, project), controlPlanes);
     await story.stack.boot(...story.#controlPlanes, ...workers);
     return story;
   }

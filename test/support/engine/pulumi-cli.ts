@@ -1,4 +1,4 @@
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { type CommandResult, type Intervention, runCommand } from "../harness/command.ts";
 
 export type { CommandResult } from "../harness/command.ts";
@@ -28,12 +28,12 @@ export function runScript(
   });
 }
 
-/** Pulumi on one stack of a project below `test/e2e/programs`. */
+/** Pulumi on one stack of a project below `test/e2e/programs`, or at an absolute path. */
 export function pulumiStack(
   project: string,
   stack: string,
 ): (args: readonly string[], options?: CommandOptions) => Promise<CommandResult> {
-  const folder = join(root, "test/e2e/programs", project);
+  const folder = resolve(root, "test/e2e/programs", project);
   return (args, options) =>
     runScript("pulumi.ts", ["-C", folder, ...args, "--stack", stack, "--non-interactive"], options);
 }
