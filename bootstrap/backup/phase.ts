@@ -2,7 +2,7 @@ import { completeBackup } from "../../clusters/settings/backup.ts";
 import { command } from "../../internal/shell/quote.ts";
 import { paths } from "../host/paths.ts";
 import { unitScript } from "../host/unit.ts";
-import { differs, writeFiles } from "../host/view.ts";
+import { differs, perform, writeFiles } from "../host/view.ts";
 import type { Change, ControlPlaneView, Phase, WantedFile } from "../host/view.ts";
 import { backupFiles, backupTimer } from "../host/managed.ts";
 import { backupScript } from "./script.ts";
@@ -34,9 +34,7 @@ export const backup: Phase<ControlPlaneView> = {
 
 const startTimer: Change = {
   intent: "start the etcd snapshot timer",
-  work: async ({ runner, signal }) => {
-    await runner.run(startTimerCommand(backupTimer), { signal });
-  },
+  work: perform({ command: startTimerCommand(backupTimer) }),
 };
 
 /** Existing snapshots are kept. */

@@ -11,6 +11,7 @@ import { declaredMembers, hostStateOf } from "./context.ts";
 import type { ControlPlaneContext, ControlPlaneHost, ControlPlaneHostView } from "./context.ts";
 import { images } from "../phases/images.ts";
 import { initialize } from "../phases/initialize.ts";
+import { nodeSettings } from "../phases/node.ts";
 import { HeadStart } from "./head-start.ts";
 import { redirectWorkers } from "./redirect-workers.ts";
 import { controlPlanePlan, preparationPlan, servingPlan } from "../plan/plan.ts";
@@ -157,10 +158,9 @@ async function prepareNewHosts(context: ControlPlaneContext, { ahead }: Run): Pr
         headStart.end();
         through();
       };
-      await initCluster(operation, target, supplied).finally(() => {
+      await initCluster(operation, target, ahead, supplied).finally(() => {
         headStart.end();
       });
-      ahead.beginServices();
     } else {
       await headStart.wait(operation.signal);
       await runPlan(operation, target, preparationPlan);
@@ -173,17 +173,22 @@ async function prepareNewHosts(context: ControlPlaneContext, { ahead }: Run): Pr
 async function initCluster(
   operation: Operation,
   target: PlanTarget<ControlPlaneHostView>,
+  ahead: WorkAhead,
   supplied: () => void,
 ): Promise<void> {
   let isSupplied = false;
   const onPhase = (host: string, title: string): void => {
     operation.onPhase?.(host, title);
+    // The API server is ready, and no later step restarts it.
+    if (title === nodeSettings.title) ahead.beginServices();
     // A host that already has its images goes straight to `kubeadm init`.
     if (isSupplied || (title !== images.title && title !== initialize.title)) return;
     isSupplied = true;
     supplied();
   };
   await runPlan({ ...operation, onPhase }, target, controlPlanePlan);
+  // A restored Node may have needed no settings.
+  ahead.beginServices();
 }
 
 /** Changes hosts one at a time, so that a change that fails on one never reaches the next. */

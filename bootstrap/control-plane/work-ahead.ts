@@ -21,6 +21,7 @@ export class WorkAhead {
   readonly #work: Promise<PromiseSettledResult<unknown>[]>[] = [];
   /** Resolves when an API server is ready or the work is cancelled. */
   readonly #served = Promise.withResolvers<undefined>();
+  #isServed = false;
 
   constructor(context: ControlPlaneContext) {
     const { operation } = context;
@@ -33,8 +34,10 @@ export class WorkAhead {
     for (const host of this.#context.request.ahead ?? []) this.#begin(this.#bringUp(host));
   }
 
-  /** Applies the cluster's services, which start on each node as it joins. */
+  /** Applies the cluster's services, which start on each node as it joins. Further calls do nothing. */
   beginServices(): void {
+    if (this.#isServed) return;
+    this.#isServed = true;
     this.#served.resolve(undefined);
     const { client, request } = this.#context;
     if (request.ahead) this.#begin(startClusterServices(this.#operation, client, request));

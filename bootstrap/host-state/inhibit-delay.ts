@@ -1,7 +1,7 @@
 import { shellFile } from "../../internal/shell/shell-file.ts";
 import { scaled } from "../../internal/waiting/timeout-scale.ts";
 import { paths } from "../host/paths.ts";
-import type { HostView, Phase } from "../host/view.ts";
+import { type HostView, perform, type Phase } from "../host/view.ts";
 import { gracefulShutdown, shutdownSeconds } from "../host/graceful-shutdown.ts";
 
 const reload = shellFile(import.meta.url, "./inhibit-delay.sh");
@@ -22,10 +22,10 @@ export const inhibitDelay: Phase = {
     return [
       {
         intent: `let the kubelet delay a shutdown by up to ${String(seconds)} s`,
-        work: async ({ runner, signal }) => {
-          await runner.write(paths.inhibitDelay, content, { signal });
-          await runner.run(reload.script({ DELAY_SECONDS: seconds, WAIT_SECONDS: scaled(10) }), { signal });
-        },
+        work: perform(
+          { path: paths.inhibitDelay, content },
+          { command: reload.script({ DELAY_SECONDS: seconds, WAIT_SECONDS: scaled(10) }) },
+        ),
       },
     ];
   },

@@ -1,7 +1,7 @@
 import { shellFile } from "../../internal/shell/shell-file.ts";
 import type { HostFacts } from "../../clusters/facts.ts";
 import { command } from "../../internal/shell/quote.ts";
-import { differs, writeFiles } from "./view.ts";
+import { differs, perform, writeFiles } from "./view.ts";
 import { enableUnit } from "./unit.ts";
 import type { Change, WantedFile } from "./view.ts";
 
@@ -42,9 +42,7 @@ export function ensureUnit(
     ...writeFiles(facts, `configure ${what}`, changed),
     {
       intent: `${state?.active === true ? "restart" : "start"} ${what}`,
-      work: async ({ runner, signal }) => {
-        await runner.run(`${enableUnit(name)} && ${command`systemctl restart ${name}`}`, { signal });
-      },
+      work: perform({ command: `${enableUnit(name)} && ${command`systemctl restart ${name}`}` }),
     },
   ];
 }

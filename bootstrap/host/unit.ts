@@ -1,6 +1,7 @@
 import { shellFile } from "../../internal/shell/shell-file.ts";
 import { CommandError } from "../../internal/errors.ts";
 import { command } from "../../internal/shell/quote.ts";
+import type { Action } from "../../internal/ssh/runner.ts";
 import { scaled, timeoutError } from "../../internal/waiting/timeout-scale.ts";
 import { paths, pathVariables } from "./paths.ts";
 import type { ChangeContext } from "./view.ts";
@@ -18,6 +19,8 @@ export interface UnitRun {
   readonly name: string;
   /** A shell script without secrets. */
   readonly script: string;
+  /** What to do before the unit starts, such as writing the files that it reads. @default [] */
+  readonly first?: readonly Action[];
   /** Before the cluster's `timeoutScale` is applied. */
   readonly deadlineSeconds: number;
 }
@@ -31,7 +34,7 @@ export interface UnitRun {
  */
 export async function runUnit(
   context: ChangeContext,
-  { name, script, deadlineSeconds }: UnitRun,
+  { name, script, first = [], deadlineSeconds }: UnitRun,
 ): Promise<void> {
   const { runner, signal } = context;
   const seconds = scaled(deadlineSeconds);
@@ -45,7 +48,7 @@ export async function runUnit(
   const stdin = `umask 077; exec >${log} 2>&1 </dev/null; umask 022\n${script}\n`;
   const started = performance.now();
   try {
-    await runner.run(line, { signal, stdin });
+    await runner.runAll([...first, { command: line, stdin }], { signal });
   } catch (error) {
     if (signal.aborted) await stopUnits(context, [`${unit}.service`]).catch(() => undefined);
     if (!(error instanceof CommandError)) throw error;

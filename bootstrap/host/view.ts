@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import type { Cluster, ClusterHost } from "../../clusters/cluster.ts";
 import type { HostFacts } from "../../clusters/facts.ts";
 import type { Identity } from "../../clusters/identity.ts";
-import type { Runner } from "../../internal/ssh/runner.ts";
+import type { Action, Runner } from "../../internal/ssh/runner.ts";
 import type { Bundle } from "../../internal/toolchain/bundle/bundle.ts";
 import type { NodeFacts } from "./node-facts.ts";
 import type { Clock, Intent, StackName } from "./operation.ts";
@@ -69,11 +69,17 @@ export interface Phase<View extends HostView = HostView> {
 /** One change to a host: its description and its work. Only `runPlan` runs the work. */
 export interface Change extends Pick<Intent, "kind"> {
   readonly intent: string;
-  readonly work: (context: ChangeContext) => Promise<void>;
+  readonly work: Work;
   /** Whether the host behaves as before, so that the program's hooks need not run. @default false */
   readonly skipsHooks?: true;
   /** For a wait: what has happened if it succeeded and is then needed again. */
   readonly relapse?: string;
+}
+
+export interface Work {
+  (context: ChangeContext): Promise<void>;
+  /** All that the work does, if it comes from `perform`. */
+  readonly actions?: readonly Action[];
 }
 
 export interface ChangeContext {
@@ -95,6 +101,12 @@ export function differs(facts: HostFacts, { path, content, mode = 0o644 }: Wante
   return file?.sha256 !== sha256(content) || file.mode !== mode.toString(8);
 }
 
+/** Work that only writes files and runs commands. Consecutive changes of this kind in a phase share one SSH command. */
+export function perform(...actions: readonly Action[]): Work {
+  const work = ({ runner, signal }: ChangeContext): Promise<void> => runner.runAll(actions, { signal });
+  return Object.assign(work, { actions });
+}
+
 /** The change that writes the files that differ. Empty if none does. */
 export function writeFiles(
   facts: HostFacts,
@@ -102,13 +114,7 @@ export function writeFiles(
   files: readonly WantedFile[],
 ): readonly Change[] {
   const wrong = files.filter((file) => differs(facts, file));
-  if (wrong.length === 0) return [];
-  const work = async ({ runner, signal }: ChangeContext): Promise<void> => {
-    await Promise.all(
-      wrong.map(({ path, content, mode = 0o644 }) => runner.write(path, content, { mode, signal })),
-    );
-  };
-  return [{ intent, work }];
+  return wrong.length === 0 ? [] : [{ intent, work: perform(...wrong) }];
 }
 
 export function sha256(content: string): string {

@@ -3,8 +3,8 @@ import { needsFlush } from "../artifacts/transfer.ts";
 import { paths } from "../host/paths.ts";
 import { changedDropIns } from "../host-state/drop-ins.ts";
 import { enableUnit } from "../host/unit.ts";
-import { differs, writeFiles } from "../host/view.ts";
-import type { Change, HostView, Phase, WantedFile } from "../host/view.ts";
+import { differs, perform, writeFiles } from "../host/view.ts";
+import type { Change, ChangeContext, HostView, Phase, WantedFile } from "../host/view.ts";
 import { willReplace } from "./binaries.ts";
 import { proxyFile } from "./proxy.ts";
 import { inTurn, turnOf } from "../drain/turns.ts";
@@ -32,18 +32,12 @@ function keepRunning(view: HostView, files: readonly WantedFile[]): readonly Cha
     [...files, proxyFile(view)].some((file) => file !== undefined && differs(view.facts, file));
   if (state.active && state.enabled && !isOld) return [];
   const action = state.active ? "restart" : "start";
-  const script = `${enable} && ${command`systemctl restart ${unit}`}`;
+  const restart = perform({ command: `${enable} && ${command`systemctl restart ${unit}`}` });
+  // Containers keep running during the restart, but no new one can start.
+  const restartInTurn = (context: ChangeContext): Promise<void> =>
+    inTurn({ ...turnOf(view, context), settings: unit, what: "restart containerd" }, () => restart(context));
   return [
-    {
-      intent: `${action} containerd`,
-      work: async (context) => {
-        const run = (): Promise<unknown> => context.runner.run(script, { signal: context.signal });
-        // Containers keep running during the restart, but no new one can start.
-        await (view.facts.kubernetes.kubeletConf
-          ? inTurn({ ...turnOf(view, context), settings: unit, what: "restart containerd" }, run)
-          : run());
-      },
-    },
+    { intent: `${action} containerd`, work: view.facts.kubernetes.kubeletConf ? restartInTurn : restart },
   ];
 }
 

@@ -26,13 +26,13 @@ export const initialize: Phase<ControlPlaneView> = {
       {
         intent: `${verb} the control plane of Kubernetes ${view.bundle.kubernetes} with kubeadm${source}`,
         work: async (context) => {
-          const { runner, signal } = context;
           await checkProxyBeforeKubeadm(view, context);
-          if (view.snapshot === undefined)
-            await runner.write(seedPath, emptySnapshot(), { mode: 0o600, signal });
-          else await restoreEncryptionConfig(view, context);
-          await runner.write(paths.initConfig, initConfig(view), { mode: 0o600, signal });
-          await runUnit(context, { name: "kubeadm-init", script: script(view), deadlineSeconds: 360 });
+          if (view.snapshot) await restoreEncryptionConfig(view, context);
+          const first = [
+            ...(view.snapshot ? [] : [{ path: seedPath, content: emptySnapshot(), mode: 0o600 }]),
+            { path: paths.initConfig, content: initConfig(view), mode: 0o600 },
+          ];
+          await runUnit(context, { name: "kubeadm-init", first, script: script(view), deadlineSeconds: 360 });
         },
       },
     ];

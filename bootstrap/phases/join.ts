@@ -68,22 +68,24 @@ export async function runKubeadmJoin(
   context: ChangeContext,
   { unit, config, script }: JoinOptions,
 ): Promise<void> {
-  const { runner, signal } = context;
-  await checkProxyBeforeKubeadm(view, context, view.client);
-  await checkPortsBeforeJoin(view, context);
+  const checks = [checkProxyBeforeKubeadm(view, context, view.client), checkPortsBeforeJoin(view, context)];
+  for (const check of await Promise.allSettled(checks)) if (check.status === "rejected") throw check.reason;
   await removeStaleNode(view);
   const { token, revoke } = await apiOf(view).mintJoinToken(view.host.nodeName);
   try {
-    const secret = { mode: 0o600, signal };
-    await Promise.all([
-      runner.write(paths.discovery, discoveryConfig(view, token), secret),
-      runner.write(paths.joinConfig, config(token), secret),
-    ]);
-    await runUnit(context, { name: unit, script, deadlineSeconds: 300 });
+    const first = [
+      { path: paths.discovery, content: discoveryConfig(view, token), mode: 0o600 },
+      { path: paths.joinConfig, content: config(token), mode: 0o600 },
+    ];
+    await runUnit(context, { name: unit, first, script, deadlineSeconds: 300 });
     // The kubelet registers its Node a moment after kubeadm is done.
     await waitForNode(view, context);
+  } catch (error) {
+    // The script removes them itself, but may not have started.
+    await Promise.allSettled([context.runner.run(removeConfigs)]);
+    throw error;
   } finally {
-    await Promise.allSettled([revoke(), runner.run(removeConfigs)]);
+    await Promise.allSettled([revoke()]);
   }
 }
 

@@ -3,7 +3,7 @@ import { KeelsonError } from "../../internal/errors.ts";
 import { command } from "../../internal/shell/quote.ts";
 import { paths } from "../host/paths.ts";
 import { sysctlPath } from "../host/sysctl-path.ts";
-import { differs, isContainer, writeFiles } from "../host/view.ts";
+import { differs, isContainer, perform } from "../host/view.ts";
 import type { Change, HostView, Phase } from "../host/view.ts";
 import { declaredModules } from "../host-state/kernel-modules.ts";
 import { declaredSysctls } from "../host-state/sysctls.ts";
@@ -27,19 +27,12 @@ function loadModules(facts: HostFacts): readonly Change[] {
   if (modules.length === 0) return [];
   const missing = modules.filter((name) => facts.kernelFeatures[name] !== "loaded");
   const file = { path: paths.modules, content: `${modules.join("\n")}\n` };
-  const intent = `load kernel modules ${modules.join(", ")}`;
-  const [write] = writeFiles(facts, intent, [file]);
-  if (!write && missing.length === 0) return [];
-  return [
-    {
-      intent,
-      work: async (context) => {
-        await write?.work(context);
-        if (missing.length === 0) return;
-        await context.runner.run(command`modprobe -a ${missing}`, { signal: context.signal });
-      },
-    },
+  const actions = [
+    ...(differs(facts, file) ? [file] : []),
+    ...(missing.length > 0 ? [{ command: command`modprobe -a ${missing}` }] : []),
   ];
+  if (actions.length === 0) return [];
+  return [{ intent: `load kernel modules ${modules.join(", ")}`, work: perform(...actions) }];
 }
 
 /** The preflight checks accept a missing feature only if a package brings its module. */
@@ -92,11 +85,11 @@ function setSysctls(view: HostView): readonly Change[] {
   return [
     {
       intent: `set sysctls ${sysctls.map(({ name }) => name).join(", ")}`,
-      work: async ({ runner, signal }) => {
-        await runner.write(file.path, file.content, { signal });
-        if (isMoved) await runner.run(command`rm -f ${paths.formerSysctls}`, { signal });
-        if (commands.length > 0) await runner.run(`set -e\n${commands.join("\n")}`, { signal });
-      },
+      work: perform(
+        file,
+        ...(isMoved ? [{ command: command`rm -f ${paths.formerSysctls}` }] : []),
+        ...(commands.length > 0 ? [{ command: `set -e\n${commands.join("\n")}` }] : []),
+      ),
     },
   ];
 }
@@ -119,10 +112,7 @@ function raiseLimits(facts: HostFacts): readonly Change[] {
   return [
     {
       intent: `raise ${limits.map(([name, least]) => `${name} to at least ${String(least)}`).join(", ")}`,
-      work: async ({ runner, signal }) => {
-        await runner.write(file.path, file.content, { signal });
-        await runner.run(`set -e\n${commands.join("\n")}`, { signal });
-      },
+      work: perform(file, { command: `set -e\n${commands.join("\n")}` }),
     },
   ];
 }

@@ -8,7 +8,7 @@ import { paths } from "../host/paths.ts";
 import { diagnoseKubelet } from "../host/diagnose-kubelet.ts";
 import { tcpProbe } from "../host/tcp-probe.ts";
 import { enableUnit } from "../host/unit.ts";
-import { differs, writeFiles } from "../host/view.ts";
+import { differs, perform, writeFiles } from "../host/view.ts";
 import type { Change, ChangeContext, HostView, Phase, WantedFile } from "../host/view.ts";
 
 const unit = "kubelet.service";
@@ -73,20 +73,13 @@ async function restartAndSettle(context: ChangeContext): Promise<void> {
 function installUnit(view: HostView): readonly Change[] {
   const { facts } = view;
   const isEnabled = facts.units[unit]?.enabled === true;
-  const [write] = writeFiles(facts, "", [...unitFiles(view), { path: paths.manifestsKeep, content: "" }]);
-  if (!write && isEnabled) return [];
-  return [
-    {
-      intent: "install the kubelet's unit",
-      work: async (context) => {
-        // Every host passes here before it joins, and comes back here if it is interrupted.
-        if (!facts.kubernetes.kubeletConf)
-          await context.runner.write(hookDigestsMarker, "", { signal: context.signal });
-        await write?.work(context);
-        await context.runner.run(enableUnit(unit), { signal: context.signal });
-      },
-    },
-  ];
+  const files = [...unitFiles(view), { path: paths.manifestsKeep, content: "" }];
+  const changed = files.filter((file) => differs(facts, file));
+  if (changed.length === 0 && isEnabled) return [];
+  // Every host passes here before it joins, and comes back here if it is interrupted.
+  const marker = facts.kubernetes.kubeletConf ? [] : [{ path: hookDigestsMarker, content: "" }];
+  const work = perform(...marker, ...changed, { command: enableUnit(unit) });
+  return [{ intent: "install the kubelet's unit", work }];
 }
 
 function writePatches({ facts, host }: HostView): readonly Change[] {

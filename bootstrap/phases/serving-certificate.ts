@@ -63,10 +63,12 @@ function renewalReason({ host }: View, serving: ServingFacts | undefined): strin
 async function replaceCertificate(view: View, { runner, signal }: ChangeContext): Promise<void> {
   const { certificate, privateKey } = await pairFor(view);
   const [newKey, newCertificate] = [`${paths.servingKey}.new`, `${paths.servingCertificate}.new`];
-  await runner.write(newKey, privateKey, { mode: 0o600, signal });
-  await runner.write(newCertificate, certificate, { signal });
+  const files = [
+    { path: newKey, content: privateKey, mode: 0o600 },
+    { path: newCertificate, content: certificate },
+  ];
   const swap = command`mv -f ${newKey} ${paths.servingKey} && mv -f ${newCertificate} ${paths.servingCertificate} && sync -d ${`${paths.kubelet}/pki`}`;
-  await runner.run(swap, { signal });
+  await runner.runAll([...files, { command: swap }], { signal });
   if (hasJoined(view) && servingCertificateExpiry(view.node) === undefined)
     await apiOf(view).patchNode(view.host.nodeName, servingPatch());
 }

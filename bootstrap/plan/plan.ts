@@ -176,6 +176,7 @@ export const workerJoinPlan: readonly Step<NodeView>[] = [
   [inhibitDelay],
   kubeadmStep(join),
   [nodeSettings],
+  [renewal],
 ];
 
 /** Joins or reconciles a worker and waits until its Node is Ready. */

@@ -3,7 +3,7 @@ import type { Runner } from "../../internal/ssh/runner.ts";
 import { withHostLock } from "../lease/host-lock.ts";
 import type { Operation } from "../host/operation.ts";
 import { settleUnits } from "../reset/settle-units.ts";
-import type { Change, HostView, Phase } from "../host/view.ts";
+import { type Change, type HostView, perform, type Phase, type Work } from "../host/view.ts";
 
 /**
  * Phases that are planned from one set of facts and run concurrently. A phase can wait for earlier phases of its step.
@@ -143,16 +143,36 @@ async function runPhase<View extends HostView>(
   const changes = phase.plan(view);
   if (changes.length === 0) return false;
   operation.onPhase?.(host, phase.title);
-  for (const { intent, kind, work } of changes) {
-    throwIfAborted(operation.signal, `${intent} on ${host}`);
-    operation.onIntent({ host, what: intent, ...(kind && { kind }) }, phase.title);
-    const log = (line: string): void => {
-      operation.log(host, line);
-    };
+  const log = (line: string): void => {
+    operation.log(host, line);
+  };
+  for (const { members, work } of inBatches(changes)) {
+    for (const { intent, kind } of members) {
+      throwIfAborted(operation.signal, `${intent} on ${host}`);
+      operation.onIntent({ host, what: intent, ...(kind && { kind }) }, phase.title);
+    }
     await work({ runner, signal: operation.signal, log });
-    operation.onDone?.({ host, what: intent });
+    for (const { intent } of members) operation.onDone?.({ host, what: intent });
   }
   return true;
+}
+
+interface Batch {
+  readonly members: Change[];
+  work: Work;
+}
+
+/** Combines the work of consecutive changes that consist only of actions. */
+function inBatches(changes: readonly Change[]): readonly Batch[] {
+  const batches: Batch[] = [];
+  for (const change of changes) {
+    const last = batches.at(-1);
+    if (last?.work.actions && change.work.actions) {
+      last.members.push(change);
+      last.work = perform(...last.work.actions, ...change.work.actions);
+    } else batches.push({ members: [change], work: change.work });
+  }
+  return batches;
 }
 
 function verify<View extends HostView>(host: string, steps: readonly Step<View>[], view: View): void {

@@ -5,7 +5,15 @@ import { startTimerCommand } from "../backup/timer.ts";
 import { renewalTimer } from "../host/managed.ts";
 import { paths, pathVariables } from "../host/paths.ts";
 import { unitScript } from "../host/unit.ts";
-import { type Change, differs, type HostView, type Phase, sha256, type WantedFile } from "../host/view.ts";
+import {
+  type Change,
+  differs,
+  type HostView,
+  perform,
+  type Phase,
+  sha256,
+  type WantedFile,
+} from "../host/view.ts";
 import { caPaths, controlPlaneLeaves, signerOfLeaf } from "../identity/leaves.ts";
 import { runLease } from "../lease/run-lease.ts";
 import { apiOf, type NodeView } from "../phases/node.ts";
@@ -40,12 +48,7 @@ function installTimer(view: HostView): readonly Change[] {
   return [
     {
       intent: "schedule the renewal of certificates",
-      work: async ({ runner, signal }) => {
-        await Promise.all(
-          changed.map(({ path, content, mode = 0o644 }) => runner.write(path, content, { mode, signal })),
-        );
-        await runner.run(startTimerCommand(renewalTimer), { signal });
-      },
+      work: perform(...changed, { command: startTimerCommand(renewalTimer) }),
     },
   ];
 }
@@ -86,8 +89,11 @@ function recordRequest(view: NodeView): readonly Change[] {
         const { requestServing } = await import("../identity/sign-certificates.ts");
         const { request, privateKey } = await requestServing(host);
         // In this order, an interruption never leaves a recorded request with another key.
-        await runner.write(paths.renewalRequest, request, { signal });
-        await runner.write(paths.renewalKey, privateKey, { mode: 0o600, signal });
+        const files = [
+          { path: paths.renewalRequest, content: request },
+          { path: paths.renewalKey, content: privateKey, mode: 0o600 },
+        ];
+        await runner.runAll(files, { signal });
         await apiOf(view).recordServingRequest(host.nodeName, request);
         const annotations = { [requestAnnotation]: digestOf(sha256(request)) };
         await apiOf(view).patchNode(host.nodeName, { labels: {}, annotations, summary: "" });

@@ -77,6 +77,11 @@ export interface WriteOptions {
   readonly signal?: AbortSignal;
 }
 
+/** A file to write as `Runner.write` does, or a command to run as root. */
+export type Action =
+  | { readonly path: string; readonly content: string | Uint8Array; readonly mode?: number }
+  | { readonly command: string; readonly stdin?: string };
+
 export interface UploadOptions extends WriteOptions {
   /** The local file's SHA-256, in hex. */
   readonly sha256: string;
@@ -110,6 +115,13 @@ export interface Runner {
    * @throws KeelsonError KEELSON_HOST_UNREACHABLE, _AUTH_FAILED, _KEY_CHANGED, _SUDO_FAILED, KEELSON_ABORTED
    */
   run(command: string, options?: RunOptions): Promise<RunResult>;
+  /**
+   * Carries out actions in order, with the round trips of one command, and stops at the first that fails. They share a
+   * command line, which has room for a few dozen.
+   *
+   * @throws what `run` or `write` would throw for that action
+   */
+  runAll(actions: readonly Action[], options?: { signal?: AbortSignal }): Promise<void>;
   /** A file's content as root sees it; undefined if there is none. */
   read(path: string, options?: { signal?: AbortSignal }): Promise<Buffer | undefined>;
   /**

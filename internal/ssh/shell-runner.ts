@@ -1,20 +1,22 @@
-import { createHash } from "node:crypto";
 import { type Duplex, Readable } from "node:stream";
 import { CommandError, KeelsonError, throwIfAborted } from "../errors.ts";
+import { batchOf, invocationOf } from "./batch.ts";
 import { rootMethod, rootProbe } from "./become-root.ts";
 import type { RootMethod } from "./become-root.ts";
-import {
-  noSuchFile,
-  readFileCommand,
-  writeFileCommand,
-  checksumMismatch,
-  checksumMismatchError,
-} from "./file-commands.ts";
+import { noSuchFile, readFileCommand, checksumMismatch, checksumMismatchError } from "./file-commands.ts";
 import { HostCommand, killLate } from "./host-command.ts";
 import { Limiter } from "../waiting/limiter.ts";
 import type { Masker } from "./mask.ts";
 import { Output, outputLimit } from "./output.ts";
-import type { Runner, RunOptions, RunResult, Session, UploadOptions, WriteOptions } from "./runner.ts";
+import type {
+  Action,
+  Runner,
+  RunOptions,
+  RunResult,
+  Session,
+  UploadOptions,
+  WriteOptions,
+} from "./runner.ts";
 import { openSession } from "./session.ts";
 import { unlessAborted } from "../waiting/unless-aborted.ts";
 import type { Transport } from "./transport.ts";
@@ -29,6 +31,15 @@ export interface ShellRunnerOptions {
   /** Whether the login is root already, so that nothing needs to be probed. */
   readonly isRoot: boolean;
   readonly sudoPassword?: string | undefined;
+}
+
+interface ExecuteOptions extends Omit<RunOptions, "stdin"> {
+  readonly stdin?: string | Uint8Array | Readable;
+  readonly onAnswer?: (line: string) => void;
+}
+
+interface Outcome extends Omit<RunResult, "stdout"> {
+  readonly stdout: Buffer;
 }
 
 /** A runner over any transport that can start a shell: files, root and abort are built from shell commands. */
@@ -48,6 +59,17 @@ export class ShellRunner implements Runner {
     return { exitCode, stdout: stdout.toString(), stderr };
   }
 
+  async runAll(actions: readonly Action[], options: { signal?: AbortSignal } = {}): Promise<void> {
+    const batch = batchOf(actions);
+    if (batch === undefined) return;
+    const outcome = await this.#collect(batch.command, { ...options, stdin: batch.stdin });
+    if (outcome.exitCode === 0) return;
+    const { action, stderr } = batch.lastBegun(outcome.stderr);
+    if ("path" in action && outcome.exitCode === checksumMismatch)
+      throw checksumMismatchError(this.host, action.path);
+    throw this.#failure(invocationOf(action).command, { ...outcome, stderr });
+  }
+
   async read(path: string, options: { signal?: AbortSignal } = {}): Promise<Buffer | undefined> {
     const { exitCode, stdout } = await this.#execute(readFileCommand(path), {
       ...options,
@@ -56,15 +78,9 @@ export class ShellRunner implements Runner {
     return exitCode === noSuchFile ? undefined : stdout;
   }
 
-  async write(path: string, content: string | Uint8Array, options: WriteOptions = {}): Promise<void> {
-    const { mode = 0o644, signal } = options;
-    const sha256 = createHash("sha256").update(content).digest("hex");
-    const { exitCode } = await this.#execute(writeFileCommand(path, { mode }), {
-      stdin: Buffer.concat([Buffer.from(`${sha256}\n`), Buffer.from(content)]),
-      okCodes: [0, checksumMismatch],
-      ...(signal === undefined ? {} : { signal }),
-    });
-    if (exitCode !== 0) throw checksumMismatchError(this.host, path);
+  write(path: string, content: string | Uint8Array, options: WriteOptions = {}): Promise<void> {
+    const { mode = 0o644, ...others } = options;
+    return this.runAll([{ path, content, mode }], others);
   }
 
   async upload(localPath: string, path: string, options: UploadOptions): Promise<void> {
@@ -97,14 +113,14 @@ export class ShellRunner implements Runner {
     return this.#options.transport.close();
   }
 
-  async #execute(
-    command: string,
-    options: Omit<RunOptions, "stdin"> & {
-      readonly stdin?: string | Uint8Array | Readable;
-      readonly onAnswer?: (line: string) => void;
-    },
-  ): Promise<{ exitCode: number; stdout: Buffer; stderr: string }> {
-    const { signal, stdin, onLine, onLogin, okCodes = [0] } = options;
+  async #execute(command: string, { okCodes = [0], ...options }: ExecuteOptions): Promise<Outcome> {
+    const outcome = await this.#collect(command, options);
+    if (okCodes.includes(outcome.exitCode)) return outcome;
+    throw this.#failure(command, outcome);
+  }
+
+  async #collect(command: string, options: Omit<ExecuteOptions, "okCodes">): Promise<Outcome> {
+    const { signal, stdin, onLine, onLogin } = options;
     throwIfAborted(signal, this.#doing(command));
     const method: RootMethod = options.sudo === false ? { how: "already" } : await this.#root();
     const tell =
@@ -116,15 +132,17 @@ export class ShellRunner implements Runner {
     const exitCode = await this.#follow(command, { method, signal, onLogin, stdin, stdout, stderr });
     stdout.end();
     stderr.end();
-    const errors = stderr.bytes.toString();
-    if (okCodes.includes(exitCode)) return { exitCode, stdout: stdout.bytes, stderr: errors };
+    return { exitCode, stdout: stdout.bytes, stderr: stderr.bytes.toString() };
+  }
+
+  #failure(command: string, { exitCode, stdout, stderr }: Outcome): CommandError {
     const { masker } = this.#options;
-    throw new CommandError({
+    return new CommandError({
       host: this.host,
       command: masker.mask(command),
       exitCode,
-      stdout: masker.mask(stdout.bytes.toString()),
-      stderr: masker.mask(errors),
+      stdout: masker.mask(stdout.toString()),
+      stderr: masker.mask(stderr),
     });
   }
 

@@ -102,6 +102,25 @@ export function runnerContract(make: () => Promise<Subject>): void {
     assert.deepEqual(await subject.runner.read(path), content);
   });
 
+  it("stops several actions at the first that fails, and reports only that one", async () => {
+    const [before, after] = [join(subject.folder, "before"), join(subject.folder, "after")];
+    const actions = [
+      { path: before, content: "1" },
+      { command: speak },
+      { command: fail },
+      { path: after, content: "2" },
+    ];
+
+    await assert.rejects(subject.runner.runAll(actions), {
+      command: fail,
+      exitCode: 7,
+      stderr: "the reason\n",
+    });
+
+    assert.equal(String(await subject.runner.read(before)), "1");
+    assert.equal(await subject.runner.read(after), undefined);
+  });
+
   it("uploads a file whose checksum is right", async () => {
     const content = randomBytes(3_000_000);
     await writeFile(join(local, "blob"), content);
@@ -156,6 +175,30 @@ export function shellRunnerContract(make: () => Promise<Subject>): void {
     await subject.runner.write(path("alone/file"), "2");
     const { stdout } = await subject.runner.run(command`ls -A ${path("alone")}`);
     assert.equal(stdout, "file\n");
+  });
+
+  it("gives each of several actions its own input and shell", async () => {
+    const content = randomBytes(300_000);
+    const [key, empty, seen] = [path("all/it's\n$key"), path("all/empty"), path("all/seen")];
+
+    await subject.runner.runAll([
+      { command: "exit 0", stdin: "unread\n".repeat(50_000) },
+      { command: "cat" },
+      { path: key, content, mode: 0o600 },
+      { path: empty, content: "" },
+      { command: command`{ cat; stat -c %a ${[key, empty]}; umask; } >${seen}`, stdin: "größe\n" },
+    ]);
+
+    assert.deepEqual(await subject.runner.read(key), content);
+    assert.equal(String(await subject.runner.read(seen)), "größe\n600\n644\n0022\n");
+  });
+
+  it("runs no command after a file that cannot be written", async () => {
+    const actions = [{ path: subject.folder, content: "x" }, { command: command`touch ${path("ran")}` }];
+
+    await assert.rejects(subject.runner.runAll(actions), /write-file\.sh: .* is a folder/);
+
+    assert.equal(await subject.runner.read(path("ran")), undefined);
   });
 
   it("refuses to write over a folder", async () => {

@@ -8,6 +8,7 @@ import { initConfig, joinConfig } from "../../../bootstrap/kubeadm/kubeadm-confi
 import { kubelet } from "../../../bootstrap/phases/kubelet.ts";
 import { metadata, metadataRules } from "../../../bootstrap/phases/metadata.ts";
 import { blankView, cluster, clusterHost } from "../../support/bootstrap/bootstrap.ts";
+import { FakeRunner } from "../../support/ssh/fake-runner.ts";
 
 const providerId = "hcloud://7";
 const uninitialized = { key: uninitializedTaint, value: "true", effect: "NoSchedule" } as const;
@@ -15,12 +16,9 @@ const { signal } = new AbortController();
 
 /** The commands that a phase runs and the files that it writes, as one text. */
 async function effectsOf(phase: Phase, view: HostView): Promise<string> {
-  const effects: string[] = [];
-  const record = (...words: readonly unknown[]): Promise<void> =>
-    Promise.resolve(void effects.push(...words.filter((word) => typeof word === "string")));
-  const runner = { run: record, write: record } as never;
+  const runner = new FakeRunner("w1", [[/^/, ""]]);
   for (const { work } of phase.plan(view)) await work({ runner, signal, log: () => undefined });
-  return effects.join("\n");
+  return [...[...runner.files].flat(), ...runner.commands].join("\n");
 }
 
 describe("the metadata service of a cloud machine", () => {

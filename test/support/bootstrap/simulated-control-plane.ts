@@ -45,6 +45,8 @@ export class SimulatedControlPlane {
   );
   /** Whether clients read and write Secrets between any two steps of a run. */
   isInUse = false;
+  /** Runs before the facts of a control plane host are read, which takes no command here. */
+  beforeLook: (() => Promise<unknown>) | undefined;
   #identity: Identity;
   /** The database size that each etcd member reports, by host. Other members report none. */
   readonly databaseSizes = new Map<string, { size: number; used: number }>();
@@ -121,6 +123,10 @@ export class SimulatedControlPlane {
     }
   }
 
+  get clusterId(): string {
+    return this.#identity.clusterId;
+  }
+
   /** How many steps the last run took. */
   get steps(): number {
     return this.#taken;
@@ -181,7 +187,10 @@ export class SimulatedControlPlane {
     const access = {
       client: this.#client(),
       api: this.#api(),
-      look: (_: Operation, host: ReachableHost) => this.#look(host),
+      look: async (_: Operation, host: ReachableHost) => {
+        await this.beforeLook?.();
+        return this.#look(host);
+      },
     };
     if (!operation.preview) for (const name of declared) this.#known.add(name);
     await reconcileInStages(operation, request, access, reconcileControlPlane);

@@ -4,6 +4,7 @@ import type { Duplex } from "node:stream";
 import { CommandError, KeelsonError, throwIfAborted } from "../../../internal/errors.ts";
 import { Masker } from "../../../internal/ssh/mask.ts";
 import type {
+  Action,
   Runner,
   RunnerPool,
   RunOptions,
@@ -74,6 +75,13 @@ export class FakeRunner implements Runner {
       stdout,
       stderr,
     });
+  }
+
+  async runAll(actions: readonly Action[], options: { signal?: AbortSignal } = {}): Promise<void> {
+    for (const action of actions) {
+      if ("command" in action) await this.run(action.command, { ...options, stdin: action.stdin ?? "" });
+      else await this.write(action.path, action.content, { ...options, mode: action.mode ?? 0o644 });
+    }
   }
 
   read(path: string): Promise<Buffer | undefined> {
