@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import { parseManifests } from "../../constructs/manifests/parse/parse-manifests.ts";
+import { parseSimpleYaml } from "../../constructs/manifests/parse/simple-yaml.ts";
 import { KeelsonError } from "../../internal/errors.ts";
 import { files, malformed, scalars, widget } from "../support/constructs/manifest-samples.ts";
 
@@ -35,6 +36,68 @@ const refused: typeof malformed = {
   ],
   "a text above the size limit": [" ".repeat(64 * 2 ** 20 + 1), /larger than 64 MiB/],
 };
+
+/** The objects of a text or its error, when a last line does or does not make it look like a CRD. */
+function outcomes(text: string): readonly unknown[] {
+  return ["openAPIV3Schema:", "another comment"].map((comment) => {
+    try {
+      return parseManifests(`${text}\n---\n# ${comment}\n`, "m.yaml");
+    } catch (error) {
+      return error;
+    }
+  });
+}
+
+describe("The faster parser for CRDs", () => {
+  it("reads a schema as controller-gen writes it", () => {
+    const text =
+      "---\nspec:\n  versions:\n  - name: v1\n    description: |-\n      One\n\n      two\n    default: {}\n    served: true\n    maximum: 10\n";
+
+    const versions = [{ name: "v1", description: "One\n\ntwo", default: {}, served: true, maximum: 10 }];
+    assert.deepEqual(parseSimpleYaml(text), [{ value: { spec: { versions } }, offset: 4 }]);
+  });
+
+  it("gives the same objects and errors for all samples, and where the libraries differ", () => {
+    const differences = [
+      "  a: |1\n     \n",
+      '  a: "\\\n\n   b"',
+      "  a: |\n   b\n\t",
+      '- "a"b: c',
+      '- "a"? \n  b',
+    ];
+    const samples = Object.values({ ...files, ...malformed, ...refused }).map(([text]) => text);
+
+    for (const text of [
+      ...samples.filter((each) => each.length < 10_000),
+      ...differences.map((each) => widget(each)),
+    ]) {
+      const [fast, usual] = outcomes(text);
+      assert.deepEqual(fast, usual, text);
+    }
+  });
+
+  it("gives the same objects and errors for any mix of YAML's syntax", () => {
+    const syntax = [
+      "\n",
+      "\n  ",
+      "\n    ",
+      "k: ",
+      "- ",
+      "|\n    ",
+      ">+\n    ",
+      "yes",
+      "010",
+      ..."a \t\"'\\#[]{},:&*!~".split(""),
+    ];
+    fc.assert(
+      fc.property(fc.array(fc.constantFrom(...syntax)), (parts) => {
+        const [fast, usual] = outcomes(widget(`  a: ${parts.join("")}`));
+        assert.deepEqual(fast, usual);
+      }),
+      { numRuns: 1000 },
+    );
+  });
+});
 
 describe("parseManifests", () => {
   it("reads scalars as kubectl does", () => {

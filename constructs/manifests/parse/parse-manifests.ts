@@ -1,6 +1,7 @@
 import { checkSize, sizeLimits } from "../../../internal/validation/input-limits.ts";
 import { isPlainObject, type Json } from "../../values/json.ts";
 import { type Fail, lineFinder, unreadable } from "../../core/source.ts";
+import { parseSimpleYaml } from "./simple-yaml.ts";
 import { yamlDocuments } from "./yaml-documents.ts";
 import { YamlValues } from "./yaml-values.ts";
 
@@ -59,6 +60,10 @@ export function parseDocuments(content: string, source: string): readonly Parsed
     throw unreadable(source, lineAt(offset), problem, fix);
   };
   checkCharacters(text, fail);
+  // Only the schemas of CRDs are large enough to matter, and tools write those.
+  const simple = text.includes("openAPIV3Schema:") ? parseSimpleYaml(text) : undefined;
+  if (simple !== undefined)
+    return simple.map(({ value, offset }) => ({ value, line: lineAt(offset), lineOf: () => undefined }));
   const values = new YamlValues(fail);
   const lineOf = (part: Json): number | undefined => {
     const offset = values.offsetOf(part);
