@@ -17,18 +17,22 @@ import {
 import { fillValues, type LateInput, placeholder, withPlaceholders } from "./values.ts";
 import { decryptedKey } from "./values-files.ts";
 
-/** A chart as it renders with placeholders for its late values, and the fields that are not final. */
-export interface Analysis extends Rendering {
+/** A chart as it renders with placeholders for its late values. */
+export interface Outline extends Rendering {
   /** The release, with the APIs that the chart's own `crds/` folder adds. */
   readonly release: Release;
+  /** The calls of `lookup` that no cluster has answered. */
+  readonly lookups: readonly Lookup[];
+}
+
+/** An outline, and the fields that are not final. */
+export interface Analysis extends Outline {
   readonly fields: Fields;
   /** The IDs of the fields that differ between two renders with the same values. */
   readonly generated: ReadonlySet<string>;
   /** The late values that each field depends on, by the field's ID. */
   readonly dependent: ReadonlyMap<string, readonly LateInput[]>;
   readonly upgrade: UpgradeDifferences;
-  /** The calls of `lookup` that no cluster has answered. */
-  readonly lookups: readonly Lookup[];
   /** The name of the cluster that should have answered them. @default - there is none */
   readonly unreachable?: string;
   /** The IDs of the fields that the data of looked-up Secrets has reached. @default - none */
@@ -38,32 +42,24 @@ export interface Analysis extends Rendering {
 }
 
 /**
+ * Renders a chart only as often as it takes to know its objects and its calls of `lookup`. An analysis reuses those
+ * renders.
+ */
+export function outline(given: Release, values: unknown, inputs: readonly LateInput[]): Outline {
+  const { asInstall, rendering, lookups, render, upgradeOf } = renderInstall(given, values, inputs);
+  const release = { ...asInstall, upgradeHooks: upgradeOf({ ...rendering, generated: new Set() }).hooks };
+  return { ...render(release), release, lookups };
+}
+
+/**
  * Renders a chart twice to find its generated fields, and once more for each late value to find where that value goes.
  *
  * @throws KeelsonError KEELSON_INVALID_CONSTRUCT if either decides which objects or fields exist
  */
 export function analyse(given: Release, values: unknown, inputs: readonly LateInput[]): Analysis {
-  const render: Render = (release, options) => renderWithPlaceholders(release, values, inputs, options);
-  const stated = withPlaceholders(values, inputs);
-  // The search for `lookup` also shows a chart that generates nothing, because it has the same output.
-  const [second = requestFor(given, stated, { checksSchema: inputs.length === 0, sample: 1 })] =
-    lookupRequests(given, stated);
-  if (given.withCluster === undefined) given.renders.prepare(second);
-  const trial = render(given);
-  // `helm install` creates these CRDs before it renders the templates.
-  const own = trial.objects
-    .filter(isFromCrdsFolder)
-    .flatMap(({ manifest }) => apiVersionsOf(manifest as object));
-  const asInstall = { ...given, apiVersions: [...new Set([...given.apiVersions, ...own])] };
-  for (const request of lookupRequests(asInstall, stated)) given.renders.prepare(request);
-  const rendering = render(asInstall);
-  const lookups = findLookups(asInstall, stated, true);
+  const { asInstall, rendering, lookups, render, upgradeOf } = renderInstall(given, values, inputs);
   const install = sample(asInstall, rendering, render);
-  const upgrade = mentions(given, stated, upgradeWords)
-    ? compareWithUpgrade(asInstall, install, (number) =>
-        render(asInstall, { isUpgrade: true, sample: number }),
-      )
-    : { hooks: [], ignored: [] };
+  const upgrade = upgradeOf(install);
   const release = { ...asInstall, upgradeHooks: upgrade.hooks };
   const { compare, ...first } =
     upgrade.hooks.length === 0 ? install : sample(release, render(release), render);
@@ -100,6 +96,49 @@ interface RenderOptions extends TemplateOptions {
 }
 
 type Render = (release: Release, options?: RenderOptions) => Rendering;
+
+interface Install extends Pick<Outline, "lookups"> {
+  readonly asInstall: Release;
+  readonly rendering: Rendering;
+  readonly render: Render;
+  readonly upgradeOf: (install: Rendering & Pick<Analysis, "generated">) => UpgradeDifferences;
+}
+
+function renderInstall(given: Release, values: unknown, inputs: readonly LateInput[]): Install {
+  const render: Render = (release, options) => renderWithPlaceholders(release, values, inputs, options);
+  const stated = withPlaceholders(values, inputs);
+  const checksSchema = inputs.length === 0;
+  const mayUpgrade = mentions(given, stated, upgradeWords);
+  const renderSideBySide = (release: Release, isFinal: boolean): Rendering => {
+    // The search for `lookup` also shows a chart that generates nothing, because it has the same output.
+    const [second = requestFor(release, stated, { checksSchema, sample: 1 }), ...more] = lookupRequests(
+      release,
+      stated,
+      checksSchema,
+    );
+    if (mayUpgrade) more.push(requestFor(release, stated, { checksSchema, isUpgrade: true }));
+    const requests = [requestFor(release, stated, { checksSchema }), second, ...(isFinal ? more : [])];
+    if (release.withCluster === undefined) for (const request of requests) release.renders.prepare(request);
+    return render(release);
+  };
+  // `helm install` creates these CRDs before it renders the templates.
+  const own = renderSideBySide(given, false)
+    .objects.filter(isFromCrdsFolder)
+    .flatMap(({ manifest }) => apiVersionsOf(manifest as object));
+  const asInstall = { ...given, apiVersions: [...new Set([...given.apiVersions, ...own])] };
+  return {
+    asInstall,
+    rendering: renderSideBySide(asInstall, true),
+    lookups: findLookups(asInstall, stated, { isRenderable: true, checksSchema }),
+    render,
+    upgradeOf: (install) =>
+      mayUpgrade
+        ? compareWithUpgrade(asInstall, install, (number) =>
+            render(asInstall, { isUpgrade: true, sample: number }),
+          )
+        : { hooks: [], ignored: [] },
+  };
+}
 
 interface Sample extends Rendering, Pick<Analysis, "fields" | "generated"> {
   /** Renders the chart again, and returns the IDs of the fields that differ. */

@@ -32,6 +32,8 @@ export class ClusterAnswers {
   constructor(release: Release, cluster: LiveCluster) {
     this.#release = release;
     this.#cluster = cluster;
+    // Most calls are for the core API. The render that has found them then already shows what to read.
+    this.#answers.set("/api/v1", discoveryOf(release).get("/api/v1") ?? notFound);
   }
 
   /** All objects that the chart has found. */
@@ -54,20 +56,13 @@ export class ClusterAnswers {
    * @throws the errors of the cluster's `get`
    */
   attempt<Result>(work: () => Result): Promise<Result | KeelsonError> {
-    return withoutBlocking(() => {
-      try {
-        return work();
-      } catch (error) {
-        if (KeelsonError.is(error)) return error;
-        throw error;
-      }
-    });
+    return withoutBlocking(() => resultOf(work));
   }
 
   #render(run: RunHelm, view: View): Render["output"] {
     const { output, paths } = this.#run(run, view);
     const unanswered = new Set(paths.filter((path) => !this.#answers.has(path)));
-    if (unanswered.size > 0) throw new Interruption(this.read([...unanswered]));
+    if (unanswered.size > 0) throw new Interruption(this.#read([...unanswered]));
     this.lastPaths = paths;
     if (!KeelsonError.is(output)) return output;
     const seen = paths
@@ -88,7 +83,7 @@ export class ClusterAnswers {
   }
 
   /** Asks the cluster for its answers. */
-  async read(paths: readonly string[]): Promise<void> {
+  async #read(paths: readonly string[]): Promise<void> {
     if ((this.#rounds += 1) > maxRounds) {
       throw new KeelsonError(
         "KEELSON_INVALID_CONSTRUCT",
@@ -96,7 +91,7 @@ export class ClusterAnswers {
         { fix: "If the chart looks up random names, set fixed ones in its values" },
       );
     }
-    const declared = discoveryOf(this.#release.apiVersions);
+    const declared = discoveryOf(this.#release);
     const asked = paths.filter((path) => ![...this.#coming].some((api) => path.startsWith(`${api}/`)));
     const read = await this.#cluster.get(asked);
     for (const path of paths) {
@@ -106,6 +101,16 @@ export class ClusterAnswers {
       if (api !== undefined) this.#coming.add(path);
       this.#answers.set(path, api ?? answer);
     }
+  }
+}
+
+/** The result of `work`, or the failure of its chart. */
+export function resultOf<Result>(work: () => Result): Result | KeelsonError {
+  try {
+    return work();
+  } catch (error) {
+    if (KeelsonError.is(error)) return error;
+    throw error;
   }
 }
 

@@ -3,7 +3,7 @@ import { KeelsonError } from "../../../internal/errors.ts";
 import type { Analysis } from "./analysis.ts";
 import { unexplainedLookups } from "./differences.ts";
 import type { LiveCluster, PendingChart } from "./engine.ts";
-import { analyseLive, type LookingChart } from "./live-analysis.ts";
+import { analyseLive, analyseOffline, type LookingChart } from "./live-analysis.ts";
 import { listLookups, type Lookup } from "./lookups.ts";
 import { withTemporaryFolder } from "./run-helm.ts";
 import type { Release } from "./template.ts";
@@ -19,11 +19,12 @@ export async function analyseDeferred(
   lookups: readonly Lookup[],
   cluster: LiveCluster,
 ): Promise<Analysis> {
-  const { offline, release } = chart;
+  const { release } = chart;
   try {
     if (await cluster.exists()) return await analyseLive(chart, cluster);
   } catch (cause) {
     if (!KeelsonError.is(cause) || cause.code !== "KEELSON_API_UNAVAILABLE") throw cause;
+    const offline = await analyseOffline(chart);
     if (!KeelsonError.is(offline) && (cluster.isPreview || unexplainedLookups(offline).length === 0))
       return { ...offline, unreachable: cluster.name };
     throw new KeelsonError(
@@ -32,6 +33,7 @@ export async function analyseDeferred(
       { fix: `Run the command again when the cluster is reachable. ${cause.message}`, cause },
     );
   }
+  const offline = await analyseOffline(chart);
   if (KeelsonError.is(offline)) throw withoutAnswers(offline, lookups);
   return offline;
 }

@@ -7,9 +7,10 @@ import { Draft } from "../../core/draft.ts";
 import type { Manifest } from "../../core/manifest.ts";
 import { profileOf } from "../../core/profile.ts";
 import { addObjects } from "../add-objects.ts";
-import { analyse, type Analysis } from "./analysis.ts";
+import { analyse, type Analysis, outline, type Outline } from "./analysis.ts";
 import { apiVersionsAt } from "./api-versions.ts";
 import { openChart } from "./chart-source.ts";
+import { resultOf } from "./cluster-answers.ts";
 import { analyseDeferred, identityOf, withoutAnswers } from "./deferred.ts";
 import { reportDifferences } from "./differences.ts";
 import { type ChartEngine, chartEngineOf, type PendingChart } from "./engine.ts";
@@ -74,11 +75,16 @@ export class HelmChart extends Construct {
     // The program may change its object before the last render.
     const inputs = { values: copyValues(values), regenerate, late };
     const release = this.#release(props, files, engine);
-    const { offline, lookups } = analyseOffline(release, inputs, engine);
-    if (engine?.defer !== undefined && lookups.length > 0)
+    const { offline, lookups } = outlineOffline(release, inputs, engine);
+    if (engine?.defer !== undefined && lookups.length > 0) {
       engine.defer(this.#pending({ release, inputs, offline }, lookups, engine));
-    else if (KeelsonError.is(offline)) throw withoutAnswers(offline, lookups);
-    else this.#objects = addObjects(this, this.#complete(offline, inputs, engine));
+      return;
+    }
+    const analysis = KeelsonError.is(offline)
+      ? offline
+      : resultOf(() => analyseOnce(release, inputs, engine));
+    if (KeelsonError.is(analysis)) throw withoutAnswers(analysis, lookups);
+    this.#objects = addObjects(this, this.#complete(analysis, inputs, engine));
   }
 
   #pending(chart: LookingChart, lookups: readonly Lookup[], engine: ChartEngine): PendingChart {
@@ -147,21 +153,22 @@ export class HelmChart extends Construct {
 }
 
 /** A chart may fail only because `lookup` has found nothing. */
-function analyseOffline(
+function outlineOffline(
   release: Release,
-  inputs: ChartInputs,
+  { values, late }: ChartInputs,
   engine: ChartEngine | undefined,
-): { readonly offline: Analysis | KeelsonError; readonly lookups: readonly Lookup[] } {
-  try {
-    const offline = analyseOnce(release, inputs, engine);
-    return { offline, lookups: offline.lookups };
-  } catch (error) {
-    if (!KeelsonError.is(error) || error.code === "KEELSON_TIMEOUT") throw error;
-    return {
-      offline: error,
-      lookups: findLookups(release, withPlaceholders(inputs.values, inputs.late), false),
-    };
-  }
+): { readonly offline: Outline | KeelsonError; readonly lookups: readonly Lookup[] } {
+  const shared =
+    late.length === 0 ? (engine?.renders.get(keyOf(release, values)) as Analysis | undefined) : undefined;
+  const offline = shared ?? resultOf(() => outline(release, values, late));
+  if (!KeelsonError.is(offline)) return { offline, lookups: offline.lookups };
+  if (offline.code === "KEELSON_TIMEOUT") throw offline;
+  const search = { isRenderable: false, checksSchema: false };
+  return { offline, lookups: findLookups(release, withPlaceholders(values, late), search) };
+}
+
+function keyOf(release: Release, values: unknown): string {
+  return JSON.stringify([release, values]);
 }
 
 /** Clusters share a render only if nothing in it is late or generated. */
@@ -171,7 +178,7 @@ function analyseOnce(
   engine: ChartEngine | undefined,
 ): Analysis {
   if (engine === undefined || late.length > 0) return analyse(release, values, late);
-  const key = JSON.stringify([release, values]);
+  const key = keyOf(release, values);
   const analysis = (engine.renders.get(key) as Analysis | undefined) ?? analyse(release, values, late);
   if (analysis.generated.size === 0) engine.renders.set(key, analysis);
   return analysis;

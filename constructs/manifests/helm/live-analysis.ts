@@ -1,21 +1,27 @@
 /** Analyses a chart with `lookup` answered by its cluster. */
 import { KeelsonError } from "../../../internal/errors.ts";
 import type { Manifest } from "../../core/manifest.ts";
-import { analyse, type Analysis, keptObjects } from "./analysis.ts";
-import { both, ClusterAnswers, type View } from "./cluster-answers.ts";
+import { analyse, type Analysis, keptObjects, type Outline } from "./analysis.ts";
+import { both, ClusterAnswers, resultOf, type View } from "./cluster-answers.ts";
 import type { LiveCluster } from "./engine.ts";
 import { changedFields, fieldsOf, isSecret, ownerOf } from "./fields.ts";
+import { withoutBlocking } from "./helm-thread.ts";
 import { fieldsFromSecrets, safeFailure, secretDisguises } from "./looked-up-secrets.ts";
 import { isTarget } from "./lookups.ts";
 import type { ChartInputs } from "./open-chart.ts";
 import { mentions, phasesOf, type Release, type Rendering, template, upgradeWords } from "./template.ts";
 import { fillValues, withPlaceholders } from "./values.ts";
 
-/** A chart, and its analysis without a cluster. */
+/** A chart, and its outline without a cluster. */
 export interface LookingChart {
   readonly release: Release;
   readonly inputs: ChartInputs;
-  readonly offline: Analysis | KeelsonError;
+  readonly offline: Outline | KeelsonError;
+}
+
+/** Analyses the chart as if `lookup` found nothing. Most runs do not need those renders. */
+export function analyseOffline({ release, inputs }: LookingChart): Promise<Analysis | KeelsonError> {
+  return withoutBlocking(() => resultOf(() => analyse(release, inputs.values, inputs.late)));
 }
 
 /**
@@ -32,8 +38,6 @@ export async function analyseLive(chart: LookingChart, cluster: LiveCluster): Pr
     apiVersions: (succeeded(offline) ? offline : chart).release.apiVersions,
   };
   const answers = new ClusterAnswers(release, cluster);
-  // Most calls start with this discovery, which would otherwise cost a render.
-  await answers.read(["/api/v1"]);
   const stated = withPlaceholders(values, late);
   const resolved = await cluster.resolve(late.map((input) => input.late));
   const real = resolved === undefined ? stated : fillValues(values, late, resolved);
@@ -74,7 +78,7 @@ async function renderAsHelm(run: Run): Promise<{ rendering: Rendering; isUpgrade
     const upgrade = await render(run, true);
     const lastPath = run.answers.lastPaths.at(-1);
     if (await isInstalled(run, [install, upgrade, run.offline].find(succeeded))) {
-      if (!succeeded(upgrade) && !(succeeded(install) && demandsKeptValues(run, upgrade, lastPath)))
+      if (!succeeded(upgrade) && !(succeeded(install) && (await demandsKeptValues(run, upgrade, lastPath))))
         throw await explain(run, upgrade, true);
       if (!succeeded(install) && succeeded(upgrade)) return { rendering: upgrade, isUpgrade: true };
     }
@@ -106,10 +110,11 @@ async function isInstalled({ cluster, release }: Run, rendering: Rendering | und
  * Many charts refuse every upgrade in which they cannot find their passwords, which keelson keeps for them. That is not
  * a verdict on the cluster, and is reported as a warning.
  */
-function demandsKeptValues({ offline, answers }: Run, failure: KeelsonError, lastPath = ""): boolean {
+async function demandsKeptValues(run: Run, failure: KeelsonError, lastPath = ""): Promise<boolean> {
+  const offline = await analyseOffline(run);
   if (!succeeded(offline) || offline.upgrade.failure !== failure.message) return false;
   return (
-    !answers.isMissing(lastPath) ||
+    !run.answers.isMissing(lastPath) ||
     keptObjects(offline).some(({ metadata }) => lastPath.endsWith(`/${metadata?.name ?? ""}`))
   );
 }

@@ -3,7 +3,7 @@ import { KeelsonError } from "../../../internal/errors.ts";
 import type { Manifest } from "../../core/manifest.ts";
 import { listIds } from "./fields.ts";
 import type { Render, RenderRequest } from "./renders.ts";
-import { discoveryOf, unmappedKinds } from "./stand-in.ts";
+import { coreResources, discoveryOf, unmappedKinds } from "./stand-in.ts";
 import { mentions, type Release, requestFor, upgradeWords } from "./template.ts";
 
 /** The target of a `lookup`. */
@@ -15,28 +15,42 @@ export interface Lookup {
   readonly name: string;
 }
 
-/**
- * The calls of `lookup` that an installation or an upgrade with these values makes. No real cluster is contacted.
- *
- * @param isRenderable whether the chart renders without a cluster, so that a failure before its first call is not its own
- */
-export function findLookups(release: Release, values: unknown, isRenderable: boolean): readonly Lookup[] {
-  const [install, upgrade] = lookupRequests(release, values).map((each): Render => release.renders.get(each));
+/** How a chart is searched for its calls. */
+interface Search {
+  /** Whether the chart renders without a cluster, so that a failure before its first call is not its own. */
+  readonly isRenderable: boolean;
+  /** With the same flags as later renders, the search stands for those that find nothing. */
+  readonly checksSchema: boolean;
+}
+
+/** The calls of `lookup` that an installation or an upgrade with these values makes. No real cluster is contacted. */
+export function findLookups(
+  release: Release,
+  values: unknown,
+  { isRenderable, checksSchema }: Search,
+): readonly Lookup[] {
+  const [install, upgrade] = lookupRequests(release, values, checksSchema).map((each): Render =>
+    release.renders.get(each),
+  );
   if (install === undefined) return [];
   const hasRendered = !KeelsonError.is(install.output) || unmappedKinds(install).length > 0;
   if (isRenderable && !hasRendered && install.paths.length === 0)
     return [{ kind: "unknown objects", namespace: "", name: "" }];
-  const discovery = discoveryOf(release.apiVersions);
+  const discovery = discoveryOf(release);
   const paths = new Set([...install.paths, ...(upgrade?.paths ?? [])]);
-  return [...paths].filter((path) => !discovery.has(path)).map(lookupAt);
+  return [...paths].filter((path) => !discovery.has(path)).map((path) => lookupAt(path, release));
 }
 
 /** The renders that `findLookups` needs: an installation and an upgrade, as far as they can matter. */
-export function lookupRequests(release: Release, values: unknown): readonly RenderRequest[] {
+export function lookupRequests(
+  release: Release,
+  values: unknown,
+  checksSchema: boolean,
+): readonly RenderRequest[] {
   if (release.withCluster !== undefined || !mentions(release, values, ["lookup"])) return [];
-  const standIn = { ...release, answers: discoveryOf(release.apiVersions) };
+  const standIn = { ...release, answers: discoveryOf(release) };
   return (mentions(release, values, upgradeWords) ? [false, true] : [false]).map((isUpgrade) =>
-    requestFor(release, values, { checksSchema: false, isUpgrade }, standIn),
+    requestFor(release, values, { checksSchema, isUpgrade }, standIn),
   );
 }
 
@@ -55,10 +69,16 @@ export function listLookups(lookups: readonly Lookup[]): string {
   );
 }
 
-function lookupAt(path: string): Lookup {
+function lookupAt(path: string, { kubernetes }: Release): Lookup {
   const parts =
-    /^\/(?:api\/v1|apis\/([^/]+\/[^/]+))(?:\/namespaces\/([^/]+))?(?:\/([A-Z]\w*)(?:\/(.+))?)?$/u.exec(path);
+    /^\/(?:api\/v1|apis\/([^/]+\/[^/]+))(?:\/namespaces\/([^/]+)(?=\/))?(?:\/([^/]+)(?:\/(.+))?)?$/u.exec(
+      path,
+    );
+  const [, apiVersion, namespace = "", resource, name = ""] = parts ?? [];
+  const kind =
+    apiVersion === undefined
+      ? coreResources(kubernetes).find((each) => each.name === resource)?.kind
+      : /^[A-Z]\w*$/u.exec(resource ?? "")?.[0];
   // For a kind that its API lacks, helm requests a path without one.
-  const [, apiVersion = "an unknown kind", namespace = "", kind = apiVersion, name = ""] = parts ?? [];
-  return { kind, namespace, name: decodeURIComponent(name) };
+  return { kind: kind ?? apiVersion ?? "an unknown kind", namespace, name: decodeURIComponent(name) };
 }

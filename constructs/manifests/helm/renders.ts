@@ -1,5 +1,4 @@
 /** Remembers the runs of `helm template`, so that equal inputs are rendered once and equal output is parsed once. */
-import { createHash } from "node:crypto";
 import { KeelsonError } from "../../../internal/errors.ts";
 import { isSameJson } from "../../values/json.ts";
 import { type ParsedObject, parseManifests } from "../parse/parse-manifests.ts";
@@ -53,13 +52,13 @@ export class Renders {
   #candidates({ key, sample }: RenderRequest): readonly Run[] {
     const { finished, counts } = this.#shared;
     return [
-      ...finished.filter((run) => run.key === key && (counts.get(run.digest) ?? 0) > 1),
+      ...finished.filter((run) => run.key === key && (counts.get(run.fileIds) ?? 0) > 1),
       ...this.#own.filter((run) => run.key === key && run.sample === sample),
     ];
   }
 
   #start(request: RenderRequest): Run {
-    const run = { ...request, state: request.start(), digest: "" };
+    const run = { ...request, state: request.start(), fileIds: "" };
     this.#own.push(run);
     return run;
   }
@@ -69,49 +68,53 @@ export class Renders {
     const { output, paths } = run.state();
     if (KeelsonError.is(output)) return (run.state = { output, paths });
     const { finished, counts } = this.#shared;
-    run.digest = digestOf(output);
-    counts.set(run.digest, (counts.get(run.digest) ?? 0) + 1);
+    const files = this.#split(output);
+    run.fileIds = files.map(({ id }) => id).join();
+    counts.set(run.fileIds, (counts.get(run.fileIds) ?? 0) + 1);
     finished.push(run);
-    return (run.state = { output: this.#split(output), paths });
+    return (run.state = { output: files.map(({ objects }) => objects), paths });
   }
 
   /** Helm starts the output of each file with a comment that names it. */
-  #split(output: string): readonly OutputFile[] {
-    const parts = ["the output of helm", ...output.split(/(?:^|(?<=\n))---\n# Source: (.*)\n/u)];
-    return parts.flatMap((source, index) => {
-      if (index % 2 === 1) return [];
-      const text = parts[index + 1] ?? "";
-      const digest = digestOf(`${source}\n${text}`);
+  #split(output: string): readonly KnownFile[] {
+    const { files } = this.#shared;
+    return output.split(/---\n(?<=(?:^|\n)---\n)(?=# Source: .*\n)/u).map((part) => {
+      const known = files.get(part);
+      if (known !== undefined) return known;
       // A slice of a string would keep the whole output in memory.
-      const file =
-        this.#shared.files.get(digest) ?? outputFile(structuredClone(text), structuredClone(source));
-      this.#shared.files.set(digest, file);
-      return [file];
+      const text = structuredClone(part);
+      const file = { id: files.size, objects: outputFile(text) };
+      files.set(text, file);
+      return file;
     });
   }
 }
 
 interface Run extends RenderRequest {
   state: Render | (() => HelmResult);
-  digest: string;
+  /** Equal for equal outputs. */
+  fileIds: string;
 }
 
 interface Shared {
   readonly finished: Run[];
-  /** How often helm has printed each output, by its digest. */
+  /** How often helm has printed each output, by its `fileIds`. */
   readonly counts: Map<string, number>;
-  readonly files: Map<string, OutputFile>;
+  /** By their text. Comparing megabytes of CRDs is much faster than hashing them. */
+  readonly files: Map<string, KnownFile>;
 }
 
-function outputFile(text: string, source: string): OutputFile {
+interface KnownFile {
+  readonly id: number;
+  readonly objects: OutputFile;
+}
+
+function outputFile(text: string): OutputFile {
+  const [comment = "", source = "the output of helm"] = /^# Source: (.*)\n/u.exec(text) ?? [];
   let objects: readonly ParsedObject[] | undefined;
-  return () => (objects ??= parseManifests(text, source));
+  return () => (objects ??= parseManifests(text.slice(comment.length), source));
 }
 
 function answerAt({ answers }: RenderRequest, path: string): ApiAnswer | undefined {
   return answers?.get(path)?.status === 404 ? undefined : answers?.get(path);
-}
-
-function digestOf(text: string): string {
-  return createHash("sha256").update(text).digest("hex");
 }

@@ -7,6 +7,7 @@
  */
 import { join } from "node:path";
 import { KeelsonError } from "../../../internal/errors.ts";
+import { catalogueOf } from "../../core/catalogue/catalogue.ts";
 import type { ApiAnswer } from "./engine.ts";
 import type { Render } from "./renders.ts";
 import type { HelmCommand } from "./run-helm.ts";
@@ -52,15 +53,35 @@ export function unmappedKinds({ output }: Render): readonly string[] {
   return [...matches].map(([, kind = "", apiVersion = ""]) => `${apiVersion}/${kind}`);
 }
 
-/** The discovery of each API, as `lookup` requests it. A resource is named like its kind, so that paths show the kind. */
-export function discoveryOf(apiVersions: readonly string[]): ReadonlyMap<string, ApiAnswer> {
+/**
+ * The discovery of each API, as `lookup` requests it. Outside the core API, a resource is named like its kind, so that
+ * paths show the kind.
+ */
+export function discoveryOf({
+  kubernetes,
+  apiVersions,
+}: Omit<StandIn, "answers">): ReadonlyMap<string, ApiAnswer> {
   return new Map(
     [...kindsByApi(apiVersions)].map(([groupVersion, kinds]) => {
-      const resources = kinds.map((kind) => ({ name: kind, kind, namespaced: true, verbs: ["get", "list"] }));
+      const resources =
+        groupVersion === "v1"
+          ? coreResources(kubernetes)
+          : kinds.map((kind) => ({ name: kind, kind, namespaced: true }));
       const path = `/${groupVersion.includes("/") ? "apis" : "api"}/${groupVersion}`;
       return [path, { status: 200, body: { kind: "APIResourceList", groupVersion, resources } }];
     }),
   );
+}
+
+/** The resources of the core API, which are the same in every cluster. */
+export function coreResources(
+  kubernetes: string,
+): readonly { name: string; kind: string; namespaced: boolean }[] {
+  const catalogue = catalogueOf(kubernetes);
+  const declarable = catalogue.kinds
+    .flatMap((line) => (line.startsWith("v1 ") ? (catalogue.find("v1", line.slice(3)) ?? []) : []))
+    .map(({ kind, namespaced }) => ({ name: kind.toLowerCase().replace(/s?$/u, "s"), kind, namespaced }));
+  return [...declarable, { name: "componentstatuses", kind: "ComponentStatus", namespaced: false }];
 }
 
 /** The prefix of the resources in which helm checks that the rendered objects are new. They are never found. */

@@ -6,8 +6,9 @@ import { setTimeout } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
 import { JsonPatch } from "cdk8s";
 import { HelmChart, type HelmChartProps } from "../../../constructs/index.ts";
+import { coreResources } from "../../../constructs/manifests/helm/stand-in.ts";
 import { parseManifests } from "../../../constructs/manifests/parse/parse-manifests.ts";
-import { text, valueAt } from "../../../internal/kube/model/fields.ts";
+import { itemsAt, text, valueAt } from "../../../internal/kube/model/fields.ts";
 import { ExistingCluster, lateSecret, Workload } from "../../../stacks/index.ts";
 import { treatMocksAsEngine } from "../../../stacks/pulumi-internals/current-run.ts";
 import { promiseOf } from "../../../stacks/pulumi-internals/promise-of.ts";
@@ -93,6 +94,18 @@ describeLong("A chart's lookup, with the real helm and a real API server", () =>
       for (const listener of listeners) process.on("unhandledRejection", listener);
     }
   }
+
+  it("knows the resources of the core API as the API server lists them", async () => {
+    const served = itemsAt(await server.client.request({ path: "/api/v1" }), "resources")
+      .filter((each) => itemsAt(each, "verbs").includes("list"))
+      .map((each) => ({
+        name: text(each, "name"),
+        kind: text(each, "kind"),
+        namespaced: valueAt(each, "namespaced"),
+      }));
+
+    assert.deepEqual(new Set(coreResources("1.35")), new Set(served));
+  });
 
   it("renders what Helm renders for lists, missing objects, unknown kinds and conditional objects", async () => {
     await Promise.all(

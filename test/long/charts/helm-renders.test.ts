@@ -85,7 +85,7 @@ describeLong("The renders of a program's charts", () => {
       name,
       renders.filter((each) => each === name).length,
     ]);
-    // Two show what is generated. With lookup, one more finds what to read, and two have the cluster's answer.
-    assert.deepEqual(Object.fromEntries(counts), { plain: 2, random: 2, slow: 5, wiki: 5 });
+    // Two show what is generated or looked up. With lookup, two more have the cluster's answer.
+    assert.deepEqual(Object.fromEntries(counts), { plain: 2, random: 2, slow: 4, wiki: 4 });
   });
 });
