@@ -9,12 +9,12 @@ import { text } from "../../internal/kube/model/fields.ts";
 import { resolvePulumi } from "../../internal/toolchain/index.ts";
 import { resolve } from "../../internal/toolchain/resolve.ts";
 import { defaultKubernetes } from "../../internal/toolchain/versions.ts";
-import { buildIfChanged } from "../../stacks/provider/build.ts";
 import { enterOwnNetwork } from "../../test/support/harness/own-network.ts";
 import { ControlledCluster } from "../../test/support/kube/controlled-cluster.ts";
 import { resolveApiServer } from "../../test/tools/checkers.ts";
 import type { ChartsSettings } from "./charts-program/index.ts";
 import { describeCost, pulumiCost } from "./support/command-cost.ts";
+import { packedProgram } from "./support/packed-program.ts";
 import { print, root } from "./support/rivals.ts";
 
 /**
@@ -44,9 +44,13 @@ await enterOwnNetwork(async () => {
   await resolveApiServer(defaultKubernetes);
   await resolvePulumi({ providerOnDemand: true });
   await resolve("helm");
+  await packedProgram("charts-program");
 });
 process.env["PATH"] = `${(await resolve("helm")).directory}${delimiter}${process.env["PATH"] ?? ""}`;
-await buildIfChanged();
+const programs = {
+  floor: await packedProgram("floor-program"),
+  charts: await packedProgram("charts-program"),
+};
 const stack = `bench-${process.pid}`;
 const folder = await mkdtemp(join(tmpdir(), "keelson-bench-charts-"));
 const cluster = await ControlledCluster.start();
@@ -67,7 +71,7 @@ interface Cost {
 }
 
 try {
-  for (const program of ["floor", "charts"]) await pulumi(program, "stack", "init");
+  for (const program of ["floor", "charts"] as const) await pulumi(program, "stack", "init");
   await pulumi("floor", "up", "--yes", "--skip-preview");
   const up = await measure(() => applyAll(3));
   const failures: unknown[] = [];
@@ -109,12 +113,10 @@ try {
 } finally {
   await cluster.stop();
   await rm(folder, { recursive: true, force: true });
-  for (const program of ["floor", "charts"])
-    await rm(join(import.meta.dirname, `${program}-program/Pulumi.${stack}.yaml`), { force: true });
 }
 
-async function pulumi(program: string, ...words: readonly string[]): Promise<void> {
-  const place = ["--stack", stack, "-C", `scripts/bench/${program}-program`];
+async function pulumi(program: keyof typeof programs, ...words: readonly string[]): Promise<void> {
+  const place = ["--stack", stack, "-C", programs[program]];
   const env = { BENCH_SETTINGS: JSON.stringify(settings) };
   const cost = await pulumiCost(root, [...words, ...place], { folder, env });
   process.stderr.write(`${program}: pulumi ${words.join(" ")}: ${describeCost(cost)}\n`);

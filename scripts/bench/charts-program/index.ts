@@ -1,5 +1,5 @@
-import { HelmChart } from "../../../constructs/index.ts";
-import { ExistingCluster, Workload } from "../../../stacks/index.ts";
+import { HelmChart } from "keelson/constructs";
+import { ExistingCluster, Workload } from "keelson/stacks";
 
 /** What the benchmark decides. */
 export interface ChartsSettings {
