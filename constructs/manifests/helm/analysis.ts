@@ -2,10 +2,10 @@ import { KeelsonError } from "../../../internal/errors.ts";
 import type { Manifest } from "../../core/manifest.ts";
 import { apiVersionsOf } from "./api-versions.ts";
 import { findLookups, type Lookup, lookupRequests } from "./lookups.ts";
+import { isFromCrdsFolder } from "./renders.ts";
 import { compareWithUpgrade, type UpgradeDifferences } from "./upgrade.ts";
 import { changedFields, type Fields, fieldsOf, listIds, unmatchedFields } from "./fields.ts";
 import {
-  isFromCrdsFolder,
   mentions,
   type Release,
   type Rendering,

@@ -27,8 +27,7 @@ export function fieldsOf(
     // Two API groups may have the same kind.
     while (owners.has(owner)) owner = `${manifest.apiVersion}/${owner}`;
     owners.add(owner);
-    for (const [id, path, value] of leavesOf(manifest, `${owner}:`, [], whole))
-      fields.set(id, { owner, manifest, path, value });
+    for (const [id, field] of fieldsOfObject(manifest, owner, whole)) fields.set(id, field);
   }
   return fields;
 }
@@ -81,6 +80,18 @@ export function isSecret({ apiVersion, kind }: Manifest): boolean {
 export function listIds(ids: readonly string[]): string {
   const shown = ids.slice(0, 10).map((id) => `"${id}"`);
   return [...shown, ...(ids.length > 10 ? [`and ${ids.length - 10} more`] : [])].join(", ");
+}
+
+/** The renders of a chart share the objects that are equal, and an analysis lists them many times. */
+const listed = new WeakMap<Manifest, { readonly owner: string; readonly fields: Fields }>();
+
+function fieldsOfObject(manifest: Manifest, owner: string, whole: ReadonlySet<string>): Fields {
+  const known = listed.get(manifest);
+  if (whole.size === 0 && known?.owner === owner) return known.fields;
+  const leaves = leavesOf(manifest, `${owner}:`, [], whole);
+  const fields = new Map(leaves.map(([id, path, value]) => [id, { owner, manifest, path, value }]));
+  if (whole.size === 0) listed.set(manifest, { owner, fields });
+  return fields;
 }
 
 type Leaf = readonly [id: string, path: Field["path"], value: unknown];

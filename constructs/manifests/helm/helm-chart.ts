@@ -19,10 +19,10 @@ import type { LookingChart } from "./live-analysis.ts";
 import { findLookups, type Lookup } from "./lookups.ts";
 import { type ChartInputs, describeOpenChart, secretHolders } from "./open-chart.ts";
 import { checkProps, type HelmChartProps } from "./props.ts";
-import { Renders } from "./renders.ts";
+import { isFromCrdsFolder, Renders } from "./renders.ts";
 import { addProvisional } from "./replace-objects.ts";
 import { findHelm } from "./run-helm.ts";
-import { type ChartObject, isFromCrdsFolder, phasesOf, type Release } from "./template.ts";
+import { type ChartObject, phasesOf, type Release } from "./template.ts";
 import { copyValues, findLateInputs, withPlaceholders } from "./values.ts";
 import { readValuesFile, withDecrypted } from "./values-files.ts";
 

@@ -9,6 +9,7 @@ import { withoutBlocking } from "./helm-thread.ts";
 import { fieldsFromSecrets, safeFailure, secretDisguises } from "./looked-up-secrets.ts";
 import { isTarget } from "./lookups.ts";
 import type { ChartInputs } from "./open-chart.ts";
+import { isFromCrdsFolder } from "./renders.ts";
 import { mentions, phasesOf, type Release, type Rendering, template, upgradeWords } from "./template.ts";
 import { fillValues, withPlaceholders } from "./values.ts";
 
@@ -36,6 +37,8 @@ export async function analyseLive(chart: LookingChart, cluster: LiveCluster): Pr
   const release = {
     ...chart.release,
     apiVersions: (succeeded(offline) ? offline : chart).release.apiVersions,
+    // Against a server, helm takes longer to decode large CRDs than to render a chart. A late value may enable a subchart.
+    ...(succeeded(offline) && late.length === 0 && { crds: offline.objects.filter(isFromCrdsFolder) }),
   };
   const answers = new ClusterAnswers(release, cluster);
   const stated = withPlaceholders(values, late);
@@ -158,10 +161,11 @@ async function findSecrets(run: Run, analysis: Analysis, view: View): Promise<Re
   const { answers, stated } = run;
   const secrets = answers.found.filter(isSecret).filter(view);
   if (secrets.length === 0) return new Set();
+  const checksSchema = run.inputs.late.length === 0;
   const disguised = [];
   for (const disguise of secretDisguises) {
     const release = answers.seenBy(analysis.release, both(view, disguise));
-    const other = await answers.attempt(() => template(release, stated, { checksSchema: false }));
+    const other = await answers.attempt(() => template(release, stated, { checksSchema }));
     if (succeeded(other)) disguised.push(fieldsOf(other.objects, release.namespace));
   }
   // A generated field differs in every render, so only its text can show that it has such data.

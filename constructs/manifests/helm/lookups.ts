@@ -50,7 +50,7 @@ export function lookupRequests(
   if (release.withCluster !== undefined || !mentions(release, values, ["lookup"])) return [];
   const standIn = { ...release, answers: discoveryOf(release) };
   return (mentions(release, values, upgradeWords) ? [false, true] : [false]).map((isUpgrade) =>
-    requestFor(release, values, { checksSchema, isUpgrade }, standIn),
+    requestFor({ ...release, skipCrds: true }, values, { checksSchema, isUpgrade }, standIn),
   );
 }
 

@@ -69,7 +69,7 @@ export class Renders {
     if (KeelsonError.is(output)) return (run.state = { output, paths });
     const { finished, counts } = this.#shared;
     const files = this.#split(output);
-    run.fileIds = files.map(({ id }) => id).join();
+    run.fileIds = files.flatMap((file) => (isFromCrdsFolder(file) ? [] : file.id)).join();
     counts.set(run.fileIds, (counts.get(run.fileIds) ?? 0) + 1);
     finished.push(run);
     return (run.state = { output: files.map(({ objects }) => objects), paths });
@@ -83,16 +83,21 @@ export class Renders {
       if (known !== undefined) return known;
       // A slice of a string would keep the whole output in memory.
       const text = structuredClone(part);
-      const file = { id: files.size, objects: outputFile(text) };
+      const file = { id: files.size, ...outputFile(text) };
       files.set(text, file);
       return file;
     });
   }
 }
 
+/** Whether an object comes from the `crds/` folder of the chart or of a subchart. */
+export function isFromCrdsFolder({ source }: Pick<ParsedObject, "source">): boolean {
+  return /^[^/]+\/(charts\/[^/]+\/)*crds\//u.test(source);
+}
+
 interface Run extends RenderRequest {
   state: Render | (() => HelmResult);
-  /** Equal for equal outputs. */
+  /** Equal if the templates have rendered the same. The files of `crds/` are no templates. */
   fileIds: string;
 }
 
@@ -106,13 +111,14 @@ interface Shared {
 
 interface KnownFile {
   readonly id: number;
+  readonly source: string;
   readonly objects: OutputFile;
 }
 
-function outputFile(text: string): OutputFile {
+function outputFile(text: string): Omit<KnownFile, "id"> {
   const [comment = "", source = "the output of helm"] = /^# Source: (.*)\n/u.exec(text) ?? [];
   let objects: readonly ParsedObject[] | undefined;
-  return () => (objects ??= parseManifests(text.slice(comment.length), source));
+  return { source, objects: () => (objects ??= parseManifests(text.slice(comment.length), source)) };
 }
 
 function answerAt({ answers }: RenderRequest, path: string): ApiAnswer | undefined {

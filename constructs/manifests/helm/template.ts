@@ -5,7 +5,7 @@ import type { ParsedObject } from "../parse/parse-manifests.ts";
 import type { ChartSource } from "./chart-source.ts";
 import { mayMention } from "./chart-text.ts";
 import { ownerOf, withValue } from "./fields.ts";
-import type { Render, RenderRequest, Renders } from "./renders.ts";
+import { isFromCrdsFolder, type Render, type RenderRequest, type Renders } from "./renders.ts";
 import { type Helm, type HelmResult, temporaryFolder } from "./run-helm.ts";
 import { against, isLookup, type StandIn } from "./stand-in.ts";
 import { copyValuesFiles, decryptedKey, type ValuesFile } from "./values-files.ts";
@@ -24,6 +24,8 @@ export interface Release {
   readonly apiVersions: readonly string[];
   readonly valuesFiles: readonly ValuesFile[];
   readonly skipCrds: boolean;
+  /** The objects of the `crds/` folders, from another render. @default - helm prints them */
+  readonly crds?: readonly ChartObject[];
   /** Whether hooks are created only when they run. Then a chart may have delete hooks, and one hook for each phase. */
   readonly isRunByPhase: boolean;
   /** The IDs of the hooks that differ with `.Release.IsUpgrade`, such as `Job/migrate`. */
@@ -67,7 +69,7 @@ export function template(release: Release, values: unknown, options: TemplateOpt
     const run = (standIn?: StandIn): Render => release.renders.get(requestFor(release, values, own, standIn));
     const output = release.withCluster?.(run) ?? run().output;
     if (KeelsonError.is(output)) throw output;
-    return output.flatMap((file) => file()).map(withoutCrdHook);
+    return [...(release.crds ?? []), ...output.flatMap((file) => file()).map(withoutCrdHook)];
   };
   const own = render(options);
   const all =
@@ -102,7 +104,7 @@ export function requestFor(
     `--namespace=${release.namespace}`,
     `--kube-version=${release.kubernetes}.0`,
     ...release.apiVersions.map((each) => `--api-versions=${each}`),
-    release.skipCrds ? "--skip-crds" : "--include-crds",
+    release.skipCrds || release.crds !== undefined ? "--skip-crds" : "--include-crds",
     ...(isUpgrade ? ["--is-upgrade"] : []),
     ...(checksSchema ? [] : ["--skip-schema-validation"]),
   ];
@@ -113,11 +115,6 @@ export function requestFor(
     answers: standIn?.answers,
     start: () => startTemplate(release, values, flags, standIn),
   };
-}
-
-/** Whether an object comes from the `crds/` folder of the chart or of a subchart. */
-export function isFromCrdsFolder({ source }: ChartObject): boolean {
-  return /^[^/]+\/(charts\/[^/]+\/)*crds\//u.test(source);
 }
 
 /** The phases of a hook; undefined for other objects. */

@@ -166,6 +166,7 @@ describeLong("A chart's lookup, with the real helm and a real API server", () =>
 
     assert.deepEqual(objects.get("db")?.["data"], { found: "xfalsetrue", patched: "yes" });
     assert.equal(text(objects.get("db"), "metadata.labels.team"), "shop");
+    assert.equal([...objects.values()].filter(({ kind }) => kind === "CustomResourceDefinition").length, 1);
     assert.ok(
       engine.find(`edge/shop/ConfigMap/${namespace}/db`).dependsOn.some((name) => name.endsWith("/thing")),
     );
