@@ -74,7 +74,10 @@ export class HelmChart extends Construct {
     if (draft.hasErrors) return;
     // The program may change its object before the last render.
     const inputs = { values: copyValues(values), regenerate, late };
-    const release = this.#release(props, files, engine);
+    this.#addOrDefer(this.#release(props, files, engine), inputs, engine);
+  }
+
+  #addOrDefer(release: Release, inputs: ChartInputs, engine: ChartEngine | undefined): void {
     const { offline, lookups } = outlineOffline(release, inputs, engine);
     if (engine?.defer !== undefined && lookups.length > 0) {
       engine.defer(this.#pending({ release, inputs, offline }, lookups, engine));
