@@ -7,9 +7,8 @@ import type { LiveCluster } from "./engine.ts";
 import { changedFields, fieldsOf, isSecret, ownerOf } from "./fields.ts";
 import { withoutBlocking } from "./helm-thread.ts";
 import { fieldsFromSecrets, safeFailure, secretDisguises } from "./looked-up-secrets.ts";
-import { isTarget } from "./lookups.ts";
+import { isTarget, separableCrds } from "./lookups.ts";
 import type { ChartInputs } from "./open-chart.ts";
-import { isFromCrdsFolder } from "./renders.ts";
 import { mentions, phasesOf, type Release, type Rendering, template, upgradeWords } from "./template.ts";
 import { fillValues, withPlaceholders } from "./values.ts";
 
@@ -38,7 +37,8 @@ export async function analyseLive(chart: LookingChart, cluster: LiveCluster): Pr
     ...chart.release,
     apiVersions: (succeeded(offline) ? offline : chart).release.apiVersions,
     // Against a server, helm takes longer to decode large CRDs than to render a chart. A late value may enable a subchart.
-    ...(succeeded(offline) && late.length === 0 && { crds: offline.objects.filter(isFromCrdsFolder) }),
+    crds:
+      succeeded(offline) && late.length === 0 ? separableCrds(offline.release, values, offline) : undefined,
   };
   const answers = new ClusterAnswers(release, cluster);
   const stated = withPlaceholders(values, late);

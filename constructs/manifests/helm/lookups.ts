@@ -1,10 +1,10 @@
 /** Finds out what a chart asks `lookup` for, by rendering it against a stand-in for an empty cluster. */
 import { KeelsonError } from "../../../internal/errors.ts";
 import type { Manifest } from "../../core/manifest.ts";
-import { listIds } from "./fields.ts";
-import type { Render, RenderRequest } from "./renders.ts";
+import { listIds, ownerOf } from "./fields.ts";
+import { isFromCrdsFolder, type Render, type RenderRequest } from "./renders.ts";
 import { coreResources, discoveryOf, unmappedKinds } from "./stand-in.ts";
-import { mentions, type Release, requestFor, upgradeWords } from "./template.ts";
+import { mentions, type Release, type Rendering, requestFor, upgradeWords } from "./template.ts";
 
 /** The target of a `lookup`. */
 export interface Lookup {
@@ -52,6 +52,20 @@ export function lookupRequests(
   return (mentions(release, values, upgradeWords) ? [false, true] : [false]).map((isUpgrade) =>
     requestFor({ ...release, skipCrds: true }, values, { checksSchema, isUpgrade }, standIn),
   );
+}
+
+/**
+ * The objects of a chart's `crds/` folders, if they are all that the search lacks. That is not so for a file that was made
+ * with `helm template`, because its comments name other sources.
+ */
+export function separableCrds(release: Release, values: unknown, { objects }: Rendering): Release["crds"] {
+  const [output] = lookupRequests(release, values, true).map((each) => release.renders.get(each).output);
+  if (output === undefined || KeelsonError.is(output)) return undefined;
+  const searched = new Set(output.flatMap((file) => file()).map(({ manifest }) => ownerOf(manifest, "")));
+  const isCovered = objects.every(
+    (each) => isFromCrdsFolder(each) || searched.has(ownerOf(each.manifest, "")),
+  );
+  return isCovered ? objects.filter(isFromCrdsFolder) : undefined;
 }
 
 /** Whether a call finds this object of a chart. */

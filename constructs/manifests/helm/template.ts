@@ -25,7 +25,7 @@ export interface Release {
   readonly valuesFiles: readonly ValuesFile[];
   readonly skipCrds: boolean;
   /** The objects of the `crds/` folders, from another render. @default - helm prints them */
-  readonly crds?: readonly ChartObject[];
+  readonly crds?: readonly ChartObject[] | undefined;
   /** Whether hooks are created only when they run. Then a chart may have delete hooks, and one hook for each phase. */
   readonly isRunByPhase: boolean;
   /** The IDs of the hooks that differ with `.Release.IsUpgrade`, such as `Job/migrate`. */

@@ -172,6 +172,20 @@ describeLong("A chart's lookup, with the real helm and a real API server", () =>
     );
   });
 
+  it("deploys a file of crds/ whose comment names a template as its source", async () => {
+    const chart = writeChart(folder, {
+      "crds/a.yaml": `---\n# Source: upstream/templates/crds.yaml\n${crdFile()}`,
+      "templates/a.yaml": settings("db", `found: x{{ empty ${find("ConfigMap", "first")} }}`),
+    });
+
+    const { objects } = await deploy(chart);
+
+    assert.deepEqual([...objects.values()].map(({ kind }) => kind).sort(), [
+      "ConfigMap",
+      "CustomResourceDefinition",
+    ]);
+  });
+
   it("fails as Helm does for an unknown API, and for an object that it may not read", async () => {
     await create("serviceaccounts", "nobody");
     const path = `/api/v1/namespaces/${namespace}/serviceaccounts/nobody/token`;
