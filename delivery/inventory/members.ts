@@ -1,10 +1,18 @@
+import { hasStatus } from "../../internal/kube/errors.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
 import type { Kind } from "../../internal/kube/model/kinds.ts";
+import { Limiter } from "../../internal/waiting/limiter.ts";
 import { parallel } from "../../internal/waiting/parallel.ts";
 import { type Inventory, kindsOf, partOfLabel, type SetRecord, setId } from "./apply-set.ts";
 import { appliersOf, isMember } from "./membership.ts";
-import { groupKindText, groupOf, idOf, keyOf } from "../../internal/kube/model/object-id.ts";
+import { groupKindText, idOf, keyOf } from "../../internal/kube/model/object-id.ts";
 import { type Session, signalOf } from "../api/session.ts";
+
+/**
+ * How the clusters of this process serve the kinds of their sets, so that reads and polls need no discovery. Only lists
+ * may rely on this: they fail at an outdated path, where the read of one object would take it for deleted.
+ */
+const listedKinds = new Map<string, Kind>();
 
 /** Where to look for the members of a set, and in which API versions. */
 export interface MemberScope {
@@ -31,32 +39,50 @@ export async function listMembers(
     ...signalOf(session),
   };
   const versions = new Map(wanted.map((object) => [groupKindText(idOf(object)), object.apiVersion]));
-  const lists = await parallel(
-    kindsOf(record),
-    { ...options, where: groupKindText },
-    async (kind): Promise<readonly { readonly resource: Kind; readonly namespace?: string }[]> => {
-      const version = versions.get(groupKindText(kind));
-      const resource =
-        (version === undefined ? undefined : await session.paths.find(version, kind.kind, session.signal)) ??
-        (await session.paths.findPreferred(kind.group, kind.kind, session.signal));
-      if (resource === undefined) return [];
-      return resource.namespaced
-        ? [...record.namespaces].map((namespace) => ({ resource, namespace }))
-        : [{ resource }];
-    },
-  );
   const id = setId(inventory);
-  const members = await parallel(
-    lists.flat(),
-    {
-      ...options,
-      where: ({ resource: { apiVersion, kind } }) => groupKindText({ group: groupOf(apiVersion), kind }),
-    },
-    ({ resource, namespace }) => session.api.list(resource, { namespace, labels: { [partOfLabel]: id } }),
+  const lists = kindsOf(record).map((kind) => ({ ...kind, apiVersion: versions.get(groupKindText(kind)) }));
+  const limiter = new Limiter(session.limit);
+  const list = async (resource: Kind): Promise<readonly KubeObject[]> => {
+    const scopes = resource.namespaced ? [...record.namespaces] : [undefined];
+    const found = scopes.map(async (namespace) => {
+      const leave = await limiter.enter();
+      return session.api.list(resource, { namespace, labels: { [partOfLabel]: id } }).finally(leave);
+    });
+    return (await Promise.all(found)).flat();
+  };
+  const members = await parallel(lists, { ...options, where: groupKindText }, (kind) =>
+    listKind(session, kind, list),
   );
   const appliers = appliersOf(inventory, parent);
   const own = members
     .flat()
     .filter((member) => member.metadata.labels?.[partOfLabel] === id && isMember(member, appliers));
   return new Map(own.map((member) => [keyOf(member), member]));
+}
+
+/** Lists a kind in `apiVersion`, or else in the preferred version. The result is empty if the cluster serves neither. */
+async function listKind(
+  { cluster, paths, signal }: Session,
+  {
+    group,
+    kind,
+    apiVersion,
+  }: { readonly group: string; readonly kind: string; readonly apiVersion: string | undefined },
+  list: (resource: Kind) => Promise<readonly KubeObject[]>,
+): Promise<readonly KubeObject[]> {
+  const wanted = apiVersion === undefined ? undefined : await paths.find(apiVersion, kind, signal);
+  if (wanted !== undefined) return list(wanted);
+  const key = JSON.stringify([cluster, group, kind]);
+  const known = listedKinds.get(key);
+  try {
+    if (known !== undefined) return await list(known);
+  } catch (error) {
+    // The permission for a kind may have been removed with its CRD.
+    if (!hasStatus(error, 404) && !hasStatus(error, 403)) throw error;
+    listedKinds.delete(key);
+  }
+  const preferred = await paths.findPreferred(group, kind, signal);
+  if (preferred === undefined) return [];
+  listedKinds.set(key, preferred);
+  return list(preferred);
 }

@@ -48,6 +48,8 @@ export interface DeliveryRules extends Pick<UninstallOptions, "deployed">, Decla
    * @default - they are not known
    */
   readonly previous?: () => Promise<readonly KubeObject[] | undefined>;
+  /** The parent of the set, if the caller has just read it. @default - it is read */
+  readonly found?: Pick<LiveState, "parent">;
 }
 
 /** Everything that is known before the first change. */
@@ -89,10 +91,10 @@ export async function prepareApply(
   session: Session,
   objects: readonly KubeObject[],
   rules: Rules,
-  { previous: readPrevious, deployed }: Pick<DeliveryRules, "previous" | "deployed"> = {},
+  { previous: readPrevious, deployed, found }: Pick<DeliveryRules, "previous" | "deployed" | "found"> = {},
 ): Promise<PreparedApply> {
   // This request comes first and has a short timeout, so that an unreachable cluster fails fast.
-  const parent = await readParentOf(session, rules.inventory);
+  const parent = found ? found.parent : await readParentOf(session, rules.inventory);
   assertOwner(session.cluster, parent, rules.owner);
   const release = await resolveRelease(session, objects, rules);
   const seen = await readLiveState(session, { inventory: rules.inventory, parent, wanted: release.objects });

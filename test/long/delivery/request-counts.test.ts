@@ -30,8 +30,8 @@ describeLong("The requests of `pulumi up` to one cluster", function () {
   });
 
   const runs = [
-    { name: "a first release", image: "registry.example/web:1", requests: 19 + poll, connections: 6 },
-    { name: "a new image", image: "registry.example/web:2", requests: 23 + poll, connections: 8 },
+    { name: "a first release", image: "registry.example/web:1", requests: 18 + poll, connections: 6 },
+    { name: "a new image", image: "registry.example/web:2", requests: 22 + poll, connections: 8 },
     { name: "no change", image: "registry.example/web:2", requests: 9, connections: 4 },
   ];
   for (const { name, image, requests, connections } of runs) {
