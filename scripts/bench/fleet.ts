@@ -5,19 +5,17 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { parseArgs } from "node:util";
 import type { BenchSettings } from "./fleet-program/index.ts";
-import { buildIfChanged } from "../../stacks/provider/build.ts";
 import { type CommandCost, costOf, describeCost, lastLogLines } from "./support/command-cost.ts";
 import { Members } from "./support/members.ts";
-import { print } from "./support/rivals.ts";
+import { packedCommand, packedProgram } from "./support/packed-program.ts";
+import { print, root } from "./support/rivals.ts";
 
 /**
  * `npm run bench -- fleet`: releases to many clusters with the real Pulumi engine, using the "set" and the "objects"
- * engine.
- * Each cluster is a namespace behind its own endpoint, on real API servers without nodes.
+ * engine. The program uses the packed package, a Workload and the recommended defaults.
  */
 const { values } = parseArgs({
   options: {
-    servers: { type: "string", default: "20" },
     members: { type: "string", default: "100" },
     // How many clusters to measure the "objects" engine with.
     objects: { type: "string", default: "20" },
@@ -25,6 +23,8 @@ const { values } = parseArgs({
     latency: { type: "string", default: "5,50" },
     // Measures only a small release, to a tenth of the clusters and to all.
     growth: { type: "boolean" },
+    // The same, only to all clusters.
+    releases: { type: "boolean" },
     // Which of `paths` to use for that release.
     by: { type: "string", default: "waves,wave,unsaved" },
   },
@@ -39,53 +39,46 @@ const paths = {
 type Path = keyof typeof paths;
 const chosen = values.by.split(",") as Path[];
 if (!chosen.every((path) => path in paths)) throw new Error(`--by takes ${Object.keys(paths).join(", ")}`);
-const serverCount = Number(values.servers);
-const root = join(import.meta.dirname, "../..");
+const onlyReleases = values.growth ?? values.releases ?? false;
+const program = await packedProgram("fleet-program");
 const folder = await mkdtemp(join(tmpdir(), "keelson-bench-fleet-"));
-const members = new Members();
+const members = new Members(values.latency.split(",").map(Number));
 const rows: string[][] = [];
-const settingsFiles: string[] = [];
 
 // The running child gets the signal too, and its exit ends the benchmark.
 for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => undefined);
 
 try {
-  if (!values.growth)
-    spawnSync(process.execPath, [join(root, "scripts/bench/fleet-plan.ts")], { stdio: "inherit" });
-  // Whoever installs keelson gets the provider built.
-  await buildIfChanged();
   const count = Number(values.members);
-  const sizes = values.growth ? [Math.ceil(count / 10), count] : [count];
-  await members.start(serverCount, values.growth ? 0 : count, values.latency.split(",").map(Number));
-  if (values.growth) await compareSizes(sizes);
+  if (onlyReleases) await compareSizes(values.growth ? [Math.ceil(count / 10), count] : [count]);
   else {
-    await releaseToAll();
+    spawnSync(process.execPath, [join(root, "scripts/bench/fleet-plan.ts")], { stdio: "inherit" });
+    await releaseToAll(count);
     await compareEngines(Number(values.objects));
   }
 } finally {
   await members.close();
-  for (const file of settingsFiles) await rm(file, { force: true });
   await rm(folder, { recursive: true, force: true });
   process.stdout.write(
     `\n${cpus().length} processors, ${cpus()[0]?.model ?? ""}: the servers' and the client's. ${values.members} clusters on ` +
-      `${serverCount} real API servers without nodes, round trips of ${values.latency} ms by turns\n\n`,
+      `in-memory API servers, round trips of ${values.latency} ms by turns\n\n`,
   );
   print(["what", "mode", "seconds", "of a processor", "peak MiB", "state, bytes a cluster"], rows);
 }
 
 /** The main scenarios. */
-async function releaseToAll(): Promise<void> {
-  const stack = await newStack("all", { members: members.all, engine: "set", configMaps: 1 });
-  await stack.up("3 objects: the first release", "1");
-  await stack.up("3 objects: another release", "2");
-  await stack.up("3 objects: nothing has changed", "2");
+async function releaseToAll(count: number): Promise<void> {
+  const stack = await newStack("all", { members: await members.start(count), engine: "set", configMaps: 0 });
+  await stack.up("6 objects: the first release", "1");
+  await stack.up("6 objects: another release", "2");
+  await stack.up("6 objects: nothing has changed", "2");
   members.way(-1).die();
-  await stack.up("3 objects: another release, one cluster is dead", "3");
+  await stack.up("6 objects: another release, one cluster is dead", "3");
   members.way(-1).revive();
-  await stack.up("3 objects: the dead cluster is back", "3");
-  await stack.release("waves", "3 objects: another release", "4");
-  await stack.up("50 objects: the first release", "5", 48);
-  await stack.up("50 objects: nothing has changed", "5", 48);
+  await stack.up("6 objects: the dead cluster is back", "3");
+  await stack.release("waves", "6 objects: another release", "4");
+  await stack.up("50 objects: the first release", "5", 44);
+  await stack.up("50 objects: nothing has changed", "5", 44);
   await stack.destroy("50 objects: destroy");
 }
 
@@ -94,11 +87,15 @@ async function compareSizes(sizes: readonly number[]): Promise<void> {
   for (const path of chosen) {
     for (const count of sizes) {
       const name = `${path}-${count}`;
-      const stack = await newStack(name, { members: await members.add(count), engine: "set", configMaps: 1 });
-      await stack.release(path, "3 objects: the first release", `${name}-1`);
-      await stack.release(path, "3 objects: another release", `${name}-2`);
-      // The floor of each wave.
-      if (path === "unsaved") await stack.release(path, "3 objects: nothing has changed", `${name}-2`);
+      const stack = await newStack(name, {
+        members: await members.start(count),
+        engine: "set",
+        configMaps: 0,
+      });
+      await stack.release(path, "6 objects: the first release", `${name}-1`);
+      await stack.release(path, "6 objects: another release", `${name}-2`);
+      if (path === "unsaved" && values.growth)
+        await stack.release(path, "6 objects: nothing has changed", `${name}-2`);
     }
   }
 }
@@ -107,12 +104,12 @@ async function compareSizes(sizes: readonly number[]): Promise<void> {
 async function compareEngines(count: number): Promise<void> {
   if (count === 0) return;
   for (const engine of ["set", "objects"] as const) {
-    const stack = await newStack(engine, { members: members.all.slice(0, count), engine, configMaps: 1 });
-    await stack.up("3 objects: the first release", "1");
-    await stack.up("3 objects: another release", "2");
-    await stack.up("3 objects: nothing has changed", "2");
-    await stack.up("50 objects: the first release", "3", 48);
-    await stack.up("50 objects: nothing has changed", "3", 48);
+    const stack = await newStack(engine, { members: await members.start(count), engine, configMaps: 0 });
+    await stack.up("6 objects: the first release", "1");
+    await stack.up("6 objects: another release", "2");
+    await stack.up("6 objects: nothing has changed", "2");
+    await stack.up("50 objects: the first release", "3", 44);
+    await stack.up("50 objects: nothing has changed", "3", 44);
     // Pulumi's provider uses foreground deletion, which needs the garbage collector, and these API servers have none.
     if (engine === "set") await stack.destroy("50 objects: destroy");
   }
@@ -135,10 +132,6 @@ async function newStack(name: string, base: Omit<BenchSettings, "version">): Pro
     process.stderr.write(`${cells.join(" | ")} | ${describeCost(cost)}\n`);
     rows.push(cells);
   };
-  // A killed run leaves a file that was encrypted with another passphrase.
-  const settingsFile = join(root, `scripts/bench/fleet-program/Pulumi.${name}.yaml`);
-  await rm(settingsFile, { force: true });
-  settingsFiles.push(settingsFile);
   await run(pulumi("stack", "init", "--stack", name));
   const place = ["--stack", name, "--yes", "--skip-preview"];
   return {
@@ -150,17 +143,7 @@ async function newStack(name: string, base: Omit<BenchSettings, "version">): Pro
       const isFleet = path === "waves" || path === "wave";
       const command = isFleet
         ? {
-            args: [
-              "cli/main.ts",
-              "fleet",
-              "up",
-              "-C",
-              "scripts/bench/fleet-program",
-              "--stack",
-              name,
-              "--lock",
-              lock,
-            ],
+            args: [packedCommand, "fleet", "up", "-C", program, "--stack", name, "--lock", lock],
           }
         : {
             ...pulumi("up", ...place),
@@ -170,7 +153,7 @@ async function newStack(name: string, base: Omit<BenchSettings, "version">): Pro
         version,
         ...(isFleet && { lock, isOneWave: path === "wave" }),
       });
-      const served = await members.holding(version);
+      const served = members.holding(version);
       if (served !== base.members.length) throw new Error(`Only ${served} clusters have the release`);
     },
   };
@@ -182,7 +165,7 @@ interface Command {
 }
 
 function pulumi(...args: readonly string[]): Command {
-  return { args: ["scripts/pulumi.ts", ...args, "-C", "scripts/bench/fleet-program", "--non-interactive"] };
+  return { args: ["scripts/pulumi.ts", ...args, "-C", program, "--non-interactive"] };
 }
 
 async function writeSettings(settings: BenchSettings): Promise<void> {
@@ -198,7 +181,7 @@ async function run({ args, env: own }: Command, output = join(folder, "log")): P
   };
   const cost = await costOf({ args, cwd: root, env, output });
   // A cluster that does not answer is no failure.
-  if (cost.exitCode !== 0 && (cost.exitCode !== 4 || values.growth))
+  if (cost.exitCode !== 0 && (cost.exitCode !== 4 || onlyReleases))
     throw new Error(await lastLogLines(output));
   return cost;
 }

@@ -1,12 +1,14 @@
 name: keelson-bench-fleet
-description: Three objects on as many clusters as the benchmark names
+description: One WebService on as many clusters as the benchmark names
 runtime:
   name: nodejs
   options:
     # Node runs TypeScript by itself.
     typescript: false
-    nodeargs: --conditions=keelson-source
+    nodeargs: --conditions=keelson-source --import=keelson/preload
 main: index.ts
+config:
+  keelson:defaults: recommended
 plugins:
   providers:
     - name: keelson

@@ -5,18 +5,20 @@ import { type AddressInfo, connect, createServer, type Server, type Socket } fro
 export class LatencyProxy {
   readonly #sockets = new Set<Socket>();
   readonly #server: Server;
+  readonly #host: string;
   #isDead = false;
 
-  private constructor(port: number, roundTripMs: number) {
+  private constructor(port: number, roundTripMs: number, host: string) {
+    this.#host = host;
     this.#server = createServer((client) => {
       this.#serve(client, port, roundTripMs);
     });
   }
 
   /** Listens on a free port, and adds this many milliseconds to each round trip. */
-  static async to(port: number, roundTripMs: number): Promise<LatencyProxy> {
-    const opened = new LatencyProxy(port, roundTripMs);
-    opened.#server.listen(0, "127.0.0.1");
+  static async to(port: number, roundTripMs: number, host = "127.0.0.1"): Promise<LatencyProxy> {
+    const opened = new LatencyProxy(port, roundTripMs, host);
+    opened.#server.listen(0, host);
     await once(opened.#server, "listening");
     return opened;
   }
@@ -44,7 +46,7 @@ export class LatencyProxy {
   #serve(client: Socket, port: number, roundTripMs: number): void {
     this.#keep(client);
     if (this.#isDead) return;
-    const server = connect({ host: "127.0.0.1", port, noDelay: true });
+    const server = connect({ host: this.#host, port, noDelay: true });
     client.setNoDelay(true);
     this.#keep(server);
     const opened = performance.now();

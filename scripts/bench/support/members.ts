@@ -1,39 +1,29 @@
-import { namespace } from "../../../test/support/delivery/objects.ts";
-import { type RealApiServer, startRealApiServer } from "../../../test/support/kube/real-api-server.ts";
+import { randomInt } from "node:crypto";
+import { ServedCluster } from "../../../test/support/kube/served-cluster.ts";
 import type { BenchMember } from "../fleet-program/index.ts";
 import { LatencyProxy } from "./latency-proxy.ts";
 
-/** Many clusters on few API servers: each is a namespace behind an endpoint of its own. */
+/**
+ * Many clusters, each an in-memory API server behind a slow link. A Workload has the same namespace on all of its
+ * clusters, so they cannot share a real API server.
+ */
 export class Members {
-  readonly all: BenchMember[] = [];
-  readonly #servers: RealApiServer[] = [];
+  readonly #clusters: ServedCluster[] = [];
   readonly #ways: LatencyProxy[] = [];
-  #roundTripsMs: readonly number[] = [];
+  readonly #network = `127.${randomInt(128, 255)}`;
+  readonly #roundTripsMs: readonly number[];
 
-  /** Starts the servers, a few at a time; the members' round trips take turns, in milliseconds. */
-  async start(servers: number, members: number, roundTripsMs: readonly number[]): Promise<void> {
-    while (this.#servers.length < servers) {
-      const started = await Promise.allSettled(
-        Array.from({ length: Math.min(3, servers - this.#servers.length) }, () =>
-          startRealApiServer({ isOneOfMany: true }),
-        ),
-      );
-      for (const one of started) if (one.status === "fulfilled") this.#servers.push(one.value);
-      for (const one of started) if (one.status === "rejected") throw one.reason;
-    }
+  /** The members' round trips take turns. */
+  constructor(roundTripsMs: readonly number[]) {
     this.#roundTripsMs = roundTripsMs;
-    await this.add(members);
   }
 
-  /** Creates this many new members. */
-  async add(count: number): Promise<readonly BenchMember[]> {
-    const first = this.all.length;
-    for (let index = first; index < first + count; index += 1) {
-      const server = this.#servers[index % this.#servers.length];
-      if (server === undefined) throw new Error("There is no API server");
-      await this.#add(server, `member-${index}`, this.#roundTripsMs[index % this.#roundTripsMs.length] ?? 0);
-    }
-    return this.all.slice(first);
+  /** Replaces the members with this many empty ones. */
+  async start(count: number): Promise<readonly BenchMember[]> {
+    await this.close();
+    const members: BenchMember[] = [];
+    for (let index = 0; index < count; index += 1) members.push(await this.#add(index));
+    return members;
   }
 
   /** The connection to a member. A negative index counts from the end. */
@@ -43,31 +33,30 @@ export class Members {
     return way;
   }
 
-  /** How many members hold a ConfigMap of this version. */
-  async holding(version: string): Promise<number> {
-    const query = { fieldSelector: "metadata.name=settings-0" };
-    const lists = await Promise.all(
-      this.#servers.map(({ client }) =>
-        client.request<{ items: readonly { data: { version: string } }[] }>({
-          path: "/api/v1/configmaps",
-          query,
-        }),
-      ),
-    );
-    return lists.flatMap(({ items }) => items).filter(({ data }) => data.version === version).length;
+  /** How many members run this version of the app. */
+  holding(version: string): number {
+    const path = "/apis/apps/v1/namespaces/bench/deployments/web";
+    return this.#clusters.filter(({ objects }) =>
+      JSON.stringify(objects.get(path) ?? {}).includes(`/web:${version}"`),
+    ).length;
   }
 
   async close(): Promise<void> {
-    for (const way of this.#ways) way.close();
-    await Promise.all(this.#servers.map((server) => server.stop()));
+    for (const way of this.#ways.splice(0)) way.close();
+    await Promise.all(this.#clusters.splice(0).map((cluster) => cluster.stop()));
   }
 
-  async #add(server: RealApiServer, name: string, roundTripMs: number): Promise<void> {
-    await server.client.request({ method: "POST", path: "/api/v1/namespaces", body: namespace(name) });
-    const address = /127\.0\.0\.1:(\d+)/u;
-    const way = await LatencyProxy.to(Number(address.exec(server.kubeconfig)?.[1]), roundTripMs);
+  async #add(index: number): Promise<BenchMember> {
+    const cluster = await ServedCluster.start(`${this.#network}.${Math.floor(index / 256)}.${index % 256}`);
+    this.#clusters.push(cluster);
+    const port = /(?<=https:\/\/[\d.]+:)\d+/u;
+    const roundTripMs = this.#roundTripsMs[index % this.#roundTripsMs.length] ?? 0;
+    const way = await LatencyProxy.to(
+      Number(port.exec(cluster.kubeconfig)?.[0]),
+      roundTripMs,
+      cluster.address,
+    );
     this.#ways.push(way);
-    const kubeconfig = server.kubeconfig.replace(address, `127.0.0.1:${way.port}`);
-    this.all.push({ name, namespace: name, kubeconfig });
+    return { name: `member-${index}`, kubeconfig: cluster.kubeconfig.replace(port, String(way.port)) };
   }
 }
