@@ -1,7 +1,5 @@
 import { randomUUID } from "node:crypto";
-import { writeFile } from "node:fs/promises";
-import { join, resolve } from "node:path";
-import { serializeLock } from "../../fleet/lock/lock.ts";
+import { resolve } from "node:path";
 import type { RolloutWave } from "../../fleet/waves/rollout.ts";
 import { describeWindow } from "../../clusters/maintenance-window.ts";
 import { formatPreviews } from "../../delivery/preview/format-previews.ts";
@@ -9,12 +7,11 @@ import { type DeliveryEvent, preview } from "../../delivery/index.ts";
 import { leaving } from "../../delivery/inventory/siblings.ts";
 import { pickDefined } from "../../internal/validation/pick-defined.ts";
 import { KeelsonError } from "../../internal/errors.ts";
-import { withTemporaryFolder } from "../../internal/toolchain/with-temporary-folder.ts";
 import { parallel } from "../../internal/waiting/parallel.ts";
-import { lockVariable, runVariable } from "../../stacks/components/workloads/set-engine/set-engine.ts";
+import { lockVariable, runVariable, wavesVariable } from "../../stacks/state/fleet-run.ts";
 import { openReleases, storeReference } from "../../stacks/state/releases.ts";
 import type { AppliedSetInputs } from "../../stacks/provider/apps/set-properties.ts";
-import { bulkVariable } from "../../stacks/provider/apps/pending-changes.ts";
+import { bulkVariable, isReserved } from "../../stacks/provider/apps/pending-changes.ts";
 import { drivenVariable, watchedVariable } from "../../stacks/provider/backend/watched-clusters.ts";
 import { preparePulumi } from "../stack/prepare-pulumi.ts";
 import { pruneReleases } from "../../fleet/store/prune-releases.ts";
@@ -27,7 +24,7 @@ import { lockAfter, newRollout, release, rollBack } from "../../fleet/driver/rel
 import { formatRows, statusRows } from "./status.ts";
 import { objectsOfSet } from "../../stacks/state/set-inputs.ts";
 import { loadStoreConfig } from "../../stacks/pulumi-cli/store-config.ts";
-import { print } from "../stdio.ts";
+import { print, printToStderr } from "../stdio.ts";
 
 /** The context of a fleet subcommand. */
 export interface Session {
@@ -58,7 +55,13 @@ const commands: Readonly<Record<FleetCommand, (session: Session) => Promise<numb
   facts,
 };
 
-const unset = { [runVariable]: "", [lockVariable]: "", [watchedVariable]: "", [bulkVariable]: "" };
+const unset = {
+  [runVariable]: "",
+  [lockVariable]: "",
+  [wavesVariable]: "",
+  [watchedVariable]: "",
+  [bulkVariable]: "",
+};
 
 async function openFleet(args: FleetArguments, signal: AbortSignal): Promise<PulumiFleetBackend> {
   const directory = resolve(args.directory);
@@ -73,6 +76,9 @@ async function openFleet(args: FleetArguments, signal: AbortSignal): Promise<Pul
     ...(args.stack !== undefined && { stack: args.stack }),
     run: randomUUID(),
     bulkThreshold: args.bulkThreshold,
+    onWarning: (message) => {
+      printToStderr(`Warning: the waves were applied, but another part of the update has failed. ${message}`);
+    },
     signal,
   });
 }
@@ -133,11 +139,7 @@ async function previewFleet({ args, fleet }: Session): Promise<number> {
     print(`${app}: ${rollout.waves.map(describeWave).join("; ")}`);
     lock = lockAfter(lock, rollout);
   }
-  await withTemporaryFolder("lock", async (folder) => {
-    const path = join(folder, "fleet.lock.json");
-    await writeFile(path, serializeLock(lock));
-    print(await fleet.previewWith(path));
-  });
+  print(await fleet.previewWith(lock));
   return 0;
 }
 
@@ -168,9 +170,9 @@ async function rollback({ args, fleet, signal }: Session): Promise<number> {
 
 /** Prints objects that were changed since they were applied. Returns 2 if there are any. */
 async function drift({ args, fleet, signal }: Session): Promise<number> {
-  const sets = [...(await fleet.readSets())].filter(
-    ([name]) => args.apps.length === 0 || args.apps.some((app) => name.endsWith(`/${app}`)),
-  );
+  const sets = [...(await fleet.readSets())]
+    .filter(([, { outputs }]) => !isReserved(outputs))
+    .filter(([name]) => args.apps.length === 0 || args.apps.some((app) => name.endsWith(`/${app}`)));
   const options = {
     what: "detect drift",
     where: ([name]: (typeof sets)[number]) => name,

@@ -54,9 +54,16 @@ export interface FleetBackend extends HealthVerifier {
   readonly render: () => Promise<ReadonlyMap<string, AppOffer>>;
   /**
    * Updates the stack to match the lock. Of the clusters whose release does not change, only those in `touched` are
-   * checked, or all of them if it is omitted.
+   * checked, or all of them if it is omitted. `upcoming` has the digests that the next calls are expected to apply, by
+   * cluster. The update may stay open for those.
    */
-  readonly update: (app: string, touched?: readonly string[]) => Promise<Update>;
+  readonly update: (
+    app: string,
+    touched?: readonly string[],
+    upcoming?: Readonly<Record<string, string>>,
+  ) => Promise<Update>;
+  /** Ends an update that is still open. The clusters that it has not reached keep their releases. */
+  readonly finish: () => Promise<void>;
   /** A monotonic clock in milliseconds, for deadlines. */
   readonly now: () => number;
   /** The wall clock in milliseconds since the epoch, for maintenance windows. */
@@ -65,6 +72,8 @@ export interface FleetBackend extends HealthVerifier {
 
 /** The result of a stack update for one app. */
 export interface Update {
+  /** The time spent on new clusters of all waves, which does not count towards the deadline of this one. @default 0 */
+  readonly reservingMs?: number;
   /** The outcome on a cluster, whether or not the lock lists it. */
   readonly of: (cluster: string) => Promise<UpdateOutcome>;
 }

@@ -7,7 +7,8 @@ import { Limiter } from "../../internal/waiting/limiter.ts";
 import { parallel } from "../../internal/waiting/parallel.ts";
 import type { FleetEvent } from "./events.ts";
 import { type TimedRollout, timesAfter } from "./wave-times.ts";
-import type { FleetBackend, UpdateOutcome, HealthResult } from "./backend.ts";
+import { upcomingReleases } from "./upcoming.ts";
+import type { FleetBackend, Update, UpdateOutcome, HealthResult } from "./backend.ts";
 
 const maxConcurrentChecks = 32;
 
@@ -60,14 +61,25 @@ class Driver {
   async run(): Promise<ExitCode> {
     const { app } = this.#rollout;
     await this.#save();
-    for (;;) {
-      throwIfAborted(this.#options.signal, `roll out "${app}"`);
-      const step = nextStep(this.#rollout);
-      const exitCode = step.do === "stop" ? step.exitCode : await this.#perform(step);
-      if (exitCode === undefined) continue;
-      const reason = reasonOf(this.#rollout);
-      this.#emit({ type: "ends", app, exitCode, ...(reason !== undefined && exitCode !== 0 && { reason }) });
-      return exitCode;
+    const exitCode = await this.#performAll();
+    const reason = reasonOf(this.#rollout);
+    this.#emit({ type: "ends", app, exitCode, ...(reason !== undefined && exitCode !== 0 && { reason }) });
+    return exitCode;
+  }
+
+  async #performAll(): Promise<ExitCode> {
+    try {
+      for (;;) {
+        const { app, phase } = this.#rollout;
+        throwIfAborted(this.#options.signal, `roll out "${app}"`);
+        const step = nextStep(this.#rollout);
+        const exitCode = step.do === "stop" ? step.exitCode : await this.#perform(step);
+        if (exitCode !== undefined) return exitCode;
+        // An update serves one direction, and must end before a rollback changes the lock.
+        if (this.#rollout.phase !== phase) await this.#backend.finish();
+      }
+    } finally {
+      await this.#backend.finish();
     }
   }
 
@@ -120,7 +132,7 @@ class Driver {
   async #update(kind: "advance" | "revert", releases: RolloutTargets): Promise<void> {
     const clusters = Object.keys(releases);
     await this.#dispatch({ type: kind === "advance" ? "touching" : "reverting", clusters });
-    const update = await this.#backend.update(this.#rollout.app, clusters);
+    const update = await this.#updateStack(clusters);
     const outcomes = await parallel(clusters, this.#parallelOptions("check"), async (cluster) => ({
       cluster,
       outcome: await update.of(cluster),
@@ -130,6 +142,16 @@ class Driver {
       { ...this.#parallelOptions("wait for"), where: ({ cluster }) => cluster, limit: outcomes.length },
       ({ cluster, outcome }) => this.#report(kind, cluster, outcome),
     );
+  }
+
+  async #updateStack(clusters: readonly string[]): Promise<Update> {
+    const upcoming = upcomingReleases(this.#rollout, {
+      approvals: this.#mayApprove ? 1 : 0,
+      isOpen: (windows) => this.#options.ignoreWindows === true || isOpen(windows, this.#backend.clock()),
+    });
+    const update = await this.#backend.update(this.#rollout.app, clusters, upcoming);
+    this.#waveBegan += update.reservingMs ?? 0;
+    return update;
   }
 
   async #report(kind: "advance" | "revert", cluster: string, outcome: UpdateOutcome): Promise<void> {
@@ -204,7 +226,7 @@ class Driver {
   /** A resumed run does not know which versions the earlier run applied. */
   async #learnVersions(clusters: readonly string[]): Promise<void> {
     if (clusters.every((cluster) => this.#isKnown(cluster))) return;
-    const update = await this.#backend.update(this.#rollout.app, clusters);
+    const update = await this.#updateStack(clusters);
     for (const cluster of clusters.filter((name) => !this.#isKnown(name))) {
       const outcome = await update.of(cluster);
       if (outcome.state === "applied") this.#versions.set(cluster, outcome.version);

@@ -1,4 +1,6 @@
 import { readFile, rename, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { withTemporaryFolder } from "../../internal/toolchain/with-temporary-folder.ts";
 import { sizeLimits } from "../../internal/validation/input-limits.ts";
 import { emptyLock, type FleetLock, parseLock, serializeLock } from "./lock.ts";
 import { readInputIfPresent } from "../../internal/toolchain/read-input.ts";
@@ -11,6 +13,18 @@ import { readInputIfPresent } from "../../internal/toolchain/read-input.ts";
 export function readLockFile(path: string): FleetLock {
   const content = readInputIfPresent(path, sizeLimits.fleet, `the fleet's lock file "${path}"`);
   return content === undefined ? emptyLock : parseLock(content);
+}
+
+/** Runs `work` with the path of a temporary lock file. */
+export function withLockFile<Result>(
+  lock: FleetLock,
+  work: (path: string) => Promise<Result>,
+): Promise<Result> {
+  return withTemporaryFolder("lock", async (folder) => {
+    const path = join(folder, "fleet.lock.json");
+    await writeFile(path, serializeLock(lock));
+    return work(path);
+  });
 }
 
 /** Writes a lock file atomically. An unchanged file is not rewritten. */

@@ -109,8 +109,9 @@ export function throwIfAppProblems({ workload, cluster }: DeclaredApp, problems:
   throwIfProblems(`deploy workload "${workload}" on cluster "${cluster.name}"`, problems);
 }
 
-export function isUndeclared(run: ProgramRun, { label }: StoredApp): boolean {
-  return run.declaredAs(label).length === 0;
+export function isUndeclared(run: ProgramRun, { label, set }: StoredApp): boolean {
+  const awaitsWave = set?.isReserved === true && run.unreleased.has(label);
+  return run.declaredAs(label).length === 0 && !awaitsWave;
 }
 
 /**

@@ -61,8 +61,8 @@ export class ProgramRun {
   }));
   readonly stored: Promise<readonly StoredApp[]> = this.#state.then(({ apps }) => apps);
   readonly declared: DeclaredApp[] = [];
-  /** The apps that the program renders for a cluster, but that their lock file does not list there yet. */
-  readonly unreleased: DeclaredApp[] = [];
+  /** The apps that the program renders for a cluster, but that their lock file does not list there yet, by label. */
+  readonly unreleased = new Map<string, DeclaredApp>();
   /** The hosted clusters that the program declares, by name. */
   readonly hosted = new Map<string, Hosting>();
   /** Stored apps that match a declared app, whose check covers the objects that they lose. */
@@ -86,6 +86,7 @@ export class ProgramRun {
 
   declare(declaration: AppDeclaration): DeclaredApp {
     const app = declaredApp(declaration);
+    this.unreleased.delete(app.label);
     const former = this.declaredAs(app.label).find((each) => each.provisional && each.parent === app.parent);
     if (former === undefined) this.declared.push(app);
     else this.declared[this.declared.indexOf(former)] = app;
@@ -93,9 +94,10 @@ export class ProgramRun {
     return app;
   }
 
-  /** Notes an app that gets no resources in this run, so that no other app deletes the objects that move to it. */
+  /** Notes an app that gets no resources until its wave, so that no other app deletes the objects that move to it. */
   declareUnreleased(declaration: AppDeclaration): void {
-    this.unreleased.push(declaredApp(declaration));
+    const app = declaredApp(declaration);
+    this.unreleased.set(app.label, app);
   }
 
   /** The names of the state's hosted clusters that the program has not declared. */

@@ -7,7 +7,7 @@ import type { RecordedAccess } from "../../fleet/store/stack-records.ts";
 import type { SetTarget, SetServices } from "../provider/apps/set-properties.ts";
 import { type AppLocation, unpackAccess } from "../state/app-location.ts";
 import type { ChartRelease } from "./match-moves.ts";
-import { pendingChanges } from "../provider/apps/pending-changes.ts";
+import { isReserved, pendingChanges } from "../provider/apps/pending-changes.ts";
 import type { StoredResource } from "../pulumi-internals/stack-state.ts";
 import { inputsOf } from "../pulumi-internals/kubernetes-state.ts";
 
@@ -49,6 +49,8 @@ interface StoredSet {
   readonly isLegacy: boolean;
   /** Whether its cluster has been unreachable ever since the set was declared. */
   readonly isUnreached: boolean;
+  /** Whether `keelson fleet` has only added it to the state, ahead of its wave. */
+  readonly isReserved: boolean;
 }
 
 /** An object of the engine "objects". */
@@ -157,6 +159,7 @@ function setOf({ urn, outputs }: StoredResource): StoredSet {
     target,
     services,
     isLegacy: outputs["applied"] !== undefined && outputs["access"] === undefined,
+    isReserved: isReserved(outputs),
     isUnreached:
       outputs["applied"] === undefined && pendingChanges(outputs).some(({ kind }) => kind === "postponed"),
   };

@@ -103,7 +103,7 @@ function declaredElsewhere(
   { run, app, neighbours }: Removal,
   { leftovers }: RemovalPlan,
 ): readonly Problem[] {
-  const unreleased = run.unreleased.filter(({ cluster }) => cluster.name === app.cluster);
+  const unreleased = [...run.unreleased.values()].filter(({ cluster }) => cluster.name === app.cluster);
   return leftovers.flatMap(({ object, stays }) => {
     const key = keyOf(object);
     // A fleet rolls back a first release by removing the set. Only what another set had before must survive that.

@@ -63,6 +63,16 @@ export function afterProgram(check: () => Promise<void>): void {
   });
 }
 
+/** Makes the program fail if it ends, so that Pulumi deletes nothing. Returns a function that stops this. */
+export function failOnExit(error: Error): () => void {
+  const fail = (): void => {
+    process.exitCode = 1;
+    throw error;
+  };
+  process.prependOnceListener("beforeExit", fail).once("exit", fail);
+  return () => process.off("beforeExit", fail).off("exit", fail);
+}
+
 /**
  * A program that throws has not declared all its apps, and Pulumi deletes nothing after it. The SDK catches the error
  * and sets the exit code only after `beforeExit`.

@@ -1,15 +1,9 @@
 import assert from "node:assert/strict";
-import { StackUpdates } from "../../cli/fleet/pulumi/stack-updates.ts";
-import { KeelsonError } from "../../internal/errors.ts";
+import { runForSteps } from "../../cli/fleet/pulumi/engine-steps.ts";
 
-function updateThatPrints(stderr: string): Promise<string | undefined> {
-  const failure = new KeelsonError("KEELSON_COMMAND_FAILED", `Cannot run "pulumi up --yes": ${stderr}`);
-  const pulumi = {
-    read: ([command]: readonly string[]) =>
-      command === "up" ? Promise.reject(failure) : Promise.resolve("{}"),
-    stream: () => Promise.resolve({ exitCode: 255, stderr }),
-  };
-  return new StackUpdates(() => pulumi, {}).update({ app: "shop", releases: {}, touched: ["edge"] });
+async function updateThatPrints(stderr: string, exitCode = 255): Promise<string | undefined> {
+  const { failure } = await runForSteps({ stream: () => Promise.resolve({ exitCode, stderr }) }, ["up"]);
+  return failure?.message;
 }
 
 describe("A wave whose update fails", () => {
@@ -24,6 +18,10 @@ describe("A wave whose update fails", () => {
       await assert.rejects(updateThatPrints(stderr), { code: "KEELSON_COMMAND_FAILED" });
     });
   }
+
+  it("is not a failed release if Pulumi was killed", async () => {
+    await assert.rejects(updateThatPrints("", 137), /ended by signal 9/);
+  });
 
   it("is a failed release if a cluster reported the conflict", async () => {
     assert.match(

@@ -6,12 +6,12 @@ import { pathToFileURL } from "node:url";
 import { PulumiFleetBackend } from "../../cli/fleet/pulumi/pulumi-backend.ts";
 import { emptyLock, parseLock, withReleases } from "../../fleet/index.ts";
 import { openReleaseStore, type ReleaseStore } from "../../delivery/index.ts";
-import { KeelsonError } from "../../internal/errors.ts";
 import { recordPath } from "../../fleet/store/stack-records.ts";
 import { reservedOutputs } from "../../stacks/provider/apps/pending-changes.ts";
 import { digestOf, offerOf } from "../support/fleet/fake-fleet.ts";
 
 const [one, two] = [digestOf("1"), digestOf("2")];
+const refusal = 'Cannot run "pulumi up": no';
 
 describe("PulumiFleetBackend", () => {
   let folder: string;
@@ -21,7 +21,8 @@ describe("PulumiFleetBackend", () => {
   let commands: string[];
   /** What the stack holds, by `<cluster>/<app>`. */
   let sets: Record<string, object>;
-  let onUp: () => void;
+  /** What Pulumi fails with. */
+  let stderr: string;
 
   beforeEach(async () => {
     folder = await mkdtemp(join(tmpdir(), "keelson-fleet-"));
@@ -31,7 +32,7 @@ describe("PulumiFleetBackend", () => {
     });
     commands = [];
     sets = {};
-    onUp = () => undefined;
+    stderr = "";
     fleet = new PulumiFleetBackend({
       store,
       lock: join(folder, "fleet.lock.json"),
@@ -40,12 +41,11 @@ describe("PulumiFleetBackend", () => {
       pulumi: (variables) => ({
         stream: (args) => {
           commands.push([...Object.values(variables), ...args].join(" "));
-          return Promise.resolve({ exitCode: 0, stderr: "" });
+          return Promise.resolve({ exitCode: stderr === "" ? 0 : 1, stderr });
         },
         read: (args) => {
           commands.push([...Object.values(variables), ...args].join(" "));
           return new Promise((resolve) => {
-            if (args[0] === "up") onUp();
             if (args[1] === "--show-name") resolve("organization/shop/prod\n");
             resolve(args[1] === "export" ? exported() : "");
           });
@@ -96,6 +96,7 @@ describe("PulumiFleetBackend", () => {
 
   it("creates a missing lock from the running releases, so that nothing is deleted", async () => {
     sets["eu1/shop"] = { applied: two };
+    sets["us1/shop"] = reservedOutputs("us1");
 
     await fleet.render();
 
@@ -105,19 +106,7 @@ describe("PulumiFleetBackend", () => {
   it("continues an update past failed resources", async () => {
     await fleet.update("shop");
 
-    assert.deepEqual(commands, [
-      "up --yes --skip-preview --continue-on-error --non-interactive --stack prod",
-      "stack export --show-secrets --non-interactive --stack prod",
-    ]);
-  });
-
-  it("checks only the clusters that an update concerns", async () => {
-    await fleet.update("shop", ["eu1", "us1"]);
-
-    assert.equal(
-      commands[0],
-      '["eu1","us1"] up --yes --skip-preview --continue-on-error --non-interactive --stack prod',
-    );
+    assert.match(commands.join("\n"), / up --yes --skip-preview --continue-on-error /);
   });
 
   for (const [title, outputs, wanted, expected] of [
@@ -139,11 +128,11 @@ describe("PulumiFleetBackend", () => {
       "refused what keelson 0.4 reserved",
       { pending: [{ host: "eu1", what: "apply its first release" }] },
       one,
-      { state: "failed", reason: "Pulumi said no" },
+      { state: "failed", reason: refusal },
     ],
-    ["refused what was reserved", reservedOutputs("eu1"), one, { state: "failed", reason: "Pulumi said no" }],
-    ["has another one", { applied: two, version: "v" }, one, { state: "failed", reason: "Pulumi said no" }],
-    ["is not in the stack", undefined, one, { state: "failed", reason: "Pulumi said no" }],
+    ["refused what was reserved", reservedOutputs("eu1"), one, { state: "failed", reason: refusal }],
+    ["has another one", { applied: two, version: "v" }, one, { state: "failed", reason: refusal }],
+    ["is not in the stack", undefined, one, { state: "failed", reason: refusal }],
     ["is not to have it, and has not", undefined, undefined, { state: "gone" }],
   ] as const) {
     it(`finds in the stack that a cluster ${title}`, async () => {
@@ -151,18 +140,14 @@ describe("PulumiFleetBackend", () => {
       await fleet.writeLock(
         wanted === undefined ? emptyLock : withReleases(emptyLock, "shop", { eu1: wanted }),
       );
-      onUp = () => {
-        throw new KeelsonError("KEELSON_COMMAND_FAILED", "Pulumi said no");
-      };
+      stderr = "no";
 
       assert.deepEqual(await (await fleet.update("shop")).of("eu1"), expected);
     });
   }
 
   it("does not treat a stack locked by another run as a failed release", async () => {
-    onUp = () => {
-      throw new KeelsonError("KEELSON_COMMAND_FAILED", "error: the stack is currently locked by 1 lock(s)");
-    };
+    stderr = "error: the stack is currently locked by 1 lock(s)";
 
     await assert.rejects(fleet.update("shop"), { message: /currently locked/ });
   });

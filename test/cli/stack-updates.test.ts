@@ -1,11 +1,15 @@
 import assert from "node:assert/strict";
 import { setType } from "../../cli/fleet/pulumi/stack-state.ts";
 import { StackUpdates } from "../../cli/fleet/pulumi/stack-updates.ts";
-import { reservedOutputs } from "../../stacks/provider/apps/pending-changes.ts";
+import { bulkVariable, reservedOutputs } from "../../stacks/provider/apps/pending-changes.ts";
+import { emptyLock, withReleases } from "../../fleet/index.ts";
+import { digestOf } from "../support/fleet/fake-fleet.ts";
 import { watchedVariable } from "../../stacks/provider/backend/watched-clusters.ts";
 
 const [machine, component] = ["aws:ec2/instance:Instance", "keelson:index:ExistingCluster"];
-const [bulk, ordinary, after] = ['bulk ["us1"]', 'ordinary ["eu1","us1"]', "ordinary []"];
+const [bulk, ordinary, after] = ['bulk ["us1"]', 'ordinary ["us1"]', "ordinary []"];
+const [reserve, retry] = ["reserve []", 'ordinary ["eu1","us1"]'];
+const [former, wanted] = [digestOf("1"), digestOf("2")];
 
 interface Script {
   readonly bulkThreshold?: number;
@@ -13,8 +17,9 @@ interface Script {
   readonly previewed?: readonly object[];
   readonly done?: readonly object[];
   readonly fails?: boolean;
-  readonly reserves?: boolean;
-  readonly hasOtherApp?: boolean;
+  /** The run of Pulumi that reserves the set on eu1. @default - the state has it */
+  readonly reservedIn?: number;
+  readonly upcoming?: Readonly<Record<string, string>>;
   readonly isInterrupted?: boolean;
 }
 
@@ -27,7 +32,13 @@ describe("Updates of a fleet's stack", () => {
       { bulkThreshold: 3, previewed: ["a", "b", "c"].map((name) => step("create", component, name)) },
       [bulk],
     ],
-    ["applies new sets once the state has them", { reserves: true }, [bulk, bulk]],
+    ["applies new sets once the state has them", { reservedIn: 1 }, [reserve, bulk]],
+    ["applies a set that only its wave could reserve", { reservedIn: 2 }, [reserve, bulk, retry]],
+    [
+      "counts and reserves the sets of later waves",
+      { bulkThreshold: 3, upcoming: { ap1: wanted } },
+      [reserve, bulk],
+    ],
     ["keeps checkpoints while a machine is to change", { previewed: [step("update", machine)] }, [ordinary]],
     ["keeps them for a set that is replaced", { previewed: [step("replace", setType)] }, [ordinary]],
     [
@@ -41,7 +52,7 @@ describe("Updates of a fleet's stack", () => {
       [bulk],
     ],
     ["updates other resources afterwards", { done: [step("same", machine)] }, [bulk, after]],
-    ["tries without targets if no set is to blame", { fails: true }, [bulk, ordinary]],
+    ["tries without targets if no set is to blame", { fails: true }, [bulk, retry]],
     [
       "does not try a failed set again",
       { fails: true, done: [step("update", setType, "eu1/shop", "resOpFailedEvent")] },
@@ -57,13 +68,20 @@ describe("Updates of a fleet's stack", () => {
   it("targets sets and the components that change, and nothing else", async () => {
     const { targets } = await update({ previewed: [step("create", component), step("same", machine)] });
 
-    assert.deepEqual(targets, [`--target=**$${setType}::**`, `--target=${urnOf(component, "**")}`]);
+    assert.deepEqual(targets, [
+      `--target=**$${setType}::**`,
+      "--target=**$keelson:index:DeleteHooks::**/**",
+      `--target=${urnOf(component, "**")}`,
+    ]);
   });
 
   it("leaves other apps alone while new AppliedSets have no addresses", async () => {
-    const { targets } = await update({ hasOtherApp: true });
+    const { targets } = await update({ reservedIn: 1 });
 
-    assert.deepEqual(targets, [`--target=**$${setType}::**/shop`, `--target=**$${setType}::**`]);
+    assert.deepEqual(
+      targets.filter((each) => each.includes(setType)),
+      [`--target=**$${setType}::**/shop`, `--target=**$${setType}::**`],
+    );
   });
 
   it("says which set has failed, and why", async () => {
@@ -92,23 +110,27 @@ function step(op: string, type: string, name = "eu1/shop", event = "resourcePreE
 async function update(
   script: Script,
 ): Promise<{ runs: string[]; targets: string[]; refused: string | undefined }> {
-  const { bulkThreshold = 2, previewed = [], done = [] } = script;
+  const { bulkThreshold = 2, previewed = [], done = [], reservedIn = -1, upcoming = {} } = script;
   const [runs, targets]: [string[], string[]] = [[], []];
   const interrupt = new AbortController();
   const exported = (): string => {
-    const outputs = script.reserves === true && runs.length === 1 ? reservedOutputs("us1") : {};
+    const set = (cluster: string, release: string): object => ({
+      urn: urnOf(setType, `${cluster}/shop`),
+      type: setType,
+      inputs: { cluster, release },
+      outputs: runs.length === reservedIn ? reservedOutputs(cluster) : { applied: release, version: "v" },
+    });
     const resources = [
-      { urn: urnOf(setType, "us1/shop"), type: setType, inputs: { release: "new" }, outputs },
-      ...(script.hasOtherApp === true
-        ? [{ urn: urnOf(setType, "us1/db"), type: setType, inputs: { release: "db" }, outputs: {} }]
-        : []),
+      set("us1", wanted),
+      ...(runs.length < reservedIn ? [] : [set("eu1", runs.length === 0 ? former : wanted)]),
     ];
     return JSON.stringify({ deployment: { resources } });
   };
   const note = (args: readonly string[], variables: Readonly<Record<string, string>>): boolean => {
     if (args[0] !== "up") return false;
+    const unsaved = variables[bulkVariable] === "reserve" ? "reserve" : "bulk";
     runs.push(
-      `${"PULUMI_SKIP_CHECKPOINTS" in variables ? "bulk" : "ordinary"} ${variables[watchedVariable] ?? ""}`,
+      `${"PULUMI_SKIP_CHECKPOINTS" in variables ? unsaved : "ordinary"} ${variables[watchedVariable] ?? ""}`,
     );
     targets.push(...args.filter((word) => word.startsWith("--target")));
     if (script.isInterrupted === true) interrupt.abort();
@@ -127,9 +149,10 @@ async function update(
   );
   await updates.readSets();
   await updates.preview();
-  const refused = await updates.update({
+  const { failure: refused } = await updates.update({
     app: "shop",
-    releases: { eu1: "new", us1: "new" },
+    lock: withReleases(emptyLock, "shop", { eu1: wanted, us1: wanted }),
+    upcoming,
     touched: ["eu1", "us1"],
   });
   return { runs, targets, refused };

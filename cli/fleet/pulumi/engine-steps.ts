@@ -1,5 +1,6 @@
 import { KeelsonError } from "../../../internal/errors.ts";
 import type { PulumiRunner } from "../../../stacks/pulumi-cli/runner.ts";
+import { isBackendFailure } from "../../../stacks/pulumi-internals/backend-errors.ts";
 import { readEvent, subjectOf } from "../../up/events.ts";
 import { setType } from "./stack-state.ts";
 
@@ -25,6 +26,8 @@ const shownMessages = 30;
 /**
  * Runs a preview or an update and collects its steps. They are read from a pipe, because an `--event-log` file could
  * contain secrets.
+ *
+ * @throws KeelsonError KEELSON_COMMAND_FAILED if Pulumi was killed or its backend has failed
  */
 export async function runForSteps(
   pulumi: Pick<PulumiRunner, "stream">,
@@ -45,11 +48,18 @@ export async function runForSteps(
     else if (event.urn?.includes(setType) !== true) others.push(event.text);
   });
   if (exitCode === 0) return { steps };
-  const output = [...[...others, ...errors].slice(-shownMessages), stderr].join("\n").trim();
-  return {
-    steps,
-    failure: new KeelsonError("KEELSON_COMMAND_FAILED", `Cannot run "pulumi ${args[0] ?? ""}": ${output}`),
-  };
+  // Pulumi's own failures have small exit codes, or 255.
+  const isKilled = exitCode > 128 && exitCode < 255;
+  const output = isKilled
+    ? `it was ended by signal ${exitCode - 128}`
+    : [...[...others, ...errors].slice(-shownMessages), stderr].join("\n").trim();
+  const failure = new KeelsonError(
+    "KEELSON_COMMAND_FAILED",
+    `Cannot run "pulumi ${args[0] ?? ""}": ${output}`,
+  );
+  // A kill, a concurrent update, an expired login or an outage of the backend must not roll the release back.
+  if (isKilled || isBackendFailure(output)) throw failure;
+  return { steps, failure };
 }
 
 interface Metadata extends Omit<EngineStep, "kind"> {

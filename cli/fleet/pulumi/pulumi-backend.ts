@@ -4,22 +4,20 @@ import type { ReleaseStore, TargetCluster } from "../../../delivery/index.ts";
 import { KeelsonError } from "../../../internal/errors.ts";
 import { type AppOffer, readOffer } from "../../../fleet/store/app-offer.ts";
 import { KubeApi } from "../../../internal/kube/api.ts";
-import { lockVariable, runVariable } from "../../../stacks/components/workloads/set-engine/set-engine.ts";
+import { lockVariable, runVariable } from "../../../stacks/state/fleet-run.ts";
 import { assertApiMachineRunning } from "../../../stacks/state/absent-machines.ts";
 import { connectRecorded } from "../../../stacks/state/connect-recorded.ts";
 import { recordPath } from "../../../fleet/store/stack-records.ts";
-import { isReserved } from "../../../stacks/provider/apps/pending-changes.ts";
 import { waitUntilHealthy } from "../../../fleet/health/health-gate.ts";
-import { readLockFile, writeLockFile } from "../../../fleet/lock/lock-file.ts";
+import { readLockFile, withLockFile, writeLockFile } from "../../../fleet/lock/lock-file.ts";
 import { RolloutRecords } from "../../../fleet/store/rollout-records.ts";
 import { debug } from "../../debug.ts";
-import { type SetState, withRunning } from "./stack-state.ts";
+import { outcomeOf, type SetState, withRunning } from "./stack-state.ts";
 import { type OpenPulumi, StackUpdates, type UpdateOptions } from "./stack-updates.ts";
 import type {
   FleetBackend,
   HealthGateRequest,
   UpdateOutcome,
-  Update,
   HealthResult,
 } from "../../../fleet/driver/backend.ts";
 import { accessOfSet, type SetSources } from "../../../stacks/state/set-inputs.ts";
@@ -77,7 +75,8 @@ export class PulumiFleetBackend implements FleetBackend {
     // The program reads the lock file. If there is none yet, it must list the apps that already run, or they would be
     // removed.
     await this.writeLock(await withRunning(await this.readLock(), await this.readSets(), this.store));
-    await this.#updates.preview({ [runVariable]: this.#options.run });
+    const failure = await this.#updates.preview({ [runVariable]: this.#options.run });
+    if (failure !== undefined) throw failure;
     const { store, run } = this.#options;
     const folder = recordPath(await this.#stackId(), "apps", "");
     const names = await store.listRecords(folder);
@@ -89,11 +88,14 @@ export class PulumiFleetBackend implements FleetBackend {
     return new Map(offers.filter(([, offer]) => offer.run === run));
   };
 
-  readonly update = async (app: string, touched?: readonly string[]): Promise<Update> => {
-    const releases = (await this.readLock()).releases[app] ?? {};
-    const failure = await this.#updates.update({ app, releases, touched });
-    return { of: (cluster) => this.#outcome(app, cluster, { wanted: releases[cluster], failure }) };
+  readonly update: FleetBackend["update"] = async (app, touched, upcoming = {}) => {
+    const lock = await this.readLock();
+    const { failure, ...times } = await this.#updates.update({ app, lock, touched, upcoming });
+    const releases = lock.releases[app] ?? {};
+    return { ...times, of: (cluster) => this.#outcome(app, cluster, { wanted: releases[cluster], failure }) };
   };
+
+  readonly finish = (): Promise<void> => this.#updates.finish();
 
   async verify(app: string, cluster: string, request: HealthGateRequest): Promise<HealthResult> {
     const { inputs } = this.#setOf(app, cluster);
@@ -101,8 +103,8 @@ export class PulumiFleetBackend implements FleetBackend {
   }
 
   /** The output of `pulumi preview` when the program reads another lock file. */
-  previewWith(lockPath: string): Promise<string> {
-    return this.#pulumi({ [lockVariable]: lockPath }).read(["preview"]);
+  previewWith(lock: FleetLock): Promise<string> {
+    return withLockFile(lock, (path) => this.#pulumi({ [lockVariable]: path }).read(["preview"]));
   }
 
   /** The stack's AppliedSets, by `<cluster>/<app>`. */
@@ -127,7 +129,7 @@ export class PulumiFleetBackend implements FleetBackend {
 
   async #outcome(app: string, cluster: string, { wanted, failure }: Expectation): Promise<UpdateOutcome> {
     const set = this.#updates.sets.get(`${cluster}/${app}`);
-    if (wanted !== undefined) return outcomeOf(set, { wanted, failure });
+    if (wanted !== undefined) return outcomeOf(set, wanted, failure);
     if (set === undefined) return { state: "gone" };
     if (await this.#isUnreachable(set)) return { state: "silent" };
     return { state: "failed", reason: failure ?? "the app was not removed from the cluster" };
@@ -192,14 +194,4 @@ export class PulumiFleetBackend implements FleetBackend {
 interface Expectation {
   readonly wanted: string | undefined;
   readonly failure: string | undefined;
-}
-
-function outcomeOf(set: SetState | undefined, { wanted, failure }: Expectation): UpdateOutcome {
-  const { applied, version, pending = [], unfinished } = set?.outputs ?? {};
-  if (unfinished !== undefined)
-    return { state: "failed", reason: unfinished.reason ?? "applying the release did not finish" };
-  if (pending.length > 0 && !isReserved({ pending })) return { state: "silent" };
-  return applied === wanted && version !== undefined
-    ? { state: "applied", version }
-    : { state: "failed", reason: failure ?? "the release was not applied" };
 }

@@ -1,3 +1,5 @@
+import type { UpdateOutcome } from "../../../fleet/driver/backend.ts";
+import { isReserved } from "../../../stacks/provider/apps/pending-changes.ts";
 import { type FleetLock, withReleases } from "../../../fleet/lock/lock.ts";
 import type { AppliedSetInputs, AppliedSetOutputs } from "../../../stacks/provider/apps/set-properties.ts";
 import type { ReleaseStore } from "../../../delivery/index.ts";
@@ -28,6 +30,21 @@ export function setsIn(exported: string): ReadonlyMap<string, SetState> {
   );
 }
 
+/** What has become of the release that a set should have. `failure` is Pulumi's error message. */
+export function outcomeOf(
+  set: SetState | undefined,
+  wanted: string | undefined,
+  failure?: string,
+): UpdateOutcome {
+  const { applied, version, pending = [], unfinished } = set?.outputs ?? {};
+  if (unfinished !== undefined)
+    return { state: "failed", reason: unfinished.reason ?? "applying the release did not finish" };
+  if (pending.length > 0 && !isReserved({ pending })) return { state: "silent" };
+  return applied === wanted && version !== undefined
+    ? { state: "applied", version }
+    : { state: "failed", reason: failure ?? "the release was not applied" };
+}
+
 /** Adds the running releases of apps that the lock does not list yet, and copies them from the state to the store. */
 export async function withRunning(
   lock: FleetLock,
@@ -38,7 +55,7 @@ export async function withRunning(
   const running = new Map<string, Record<string, string>>();
   for (const [name, { inputs, outputs }] of sets) {
     const [cluster = "", app = ""] = name.split("/");
-    if (known.has(app)) continue;
+    if (known.has(app) || isReserved(outputs)) continue;
     const objects = objectsInState(inputs);
     const digest = objects === undefined ? (outputs.applied ?? inputs.release) : await store.put(objects);
     if (digest !== undefined) running.set(app, Object.assign(running.get(app) ?? {}, { [cluster]: digest }));

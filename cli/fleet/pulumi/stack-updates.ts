@@ -1,10 +1,15 @@
+import type { Update } from "../../../fleet/driver/backend.ts";
+import { withLockFile } from "../../../fleet/lock/lock-file.ts";
+import { type FleetLock, withReleases } from "../../../fleet/lock/lock.ts";
+import { deleteHooksType } from "../../../stacks/guard/stored-apps.ts";
+import { lockVariable } from "../../../stacks/state/fleet-run.ts";
+import { RunningUpdate } from "./running-update.ts";
 import { KeelsonError, throwIfAborted } from "../../../internal/errors.ts";
 import type { PulumiRunner } from "../../../stacks/pulumi-cli/runner.ts";
-import { bulkVariable, isReserved } from "../../../stacks/provider/apps/pending-changes.ts";
+import { type BulkMode, bulkVariable, isReserved } from "../../../stacks/provider/apps/pending-changes.ts";
 import { watchedValue, watchedVariable } from "../../../stacks/provider/backend/watched-clusters.ts";
-import { type EngineStep, runForSteps } from "./engine-steps.ts";
-import { type SetState, setsIn, setType } from "./stack-state.ts";
-import { isBackendFailure } from "../../../stacks/pulumi-internals/backend-errors.ts";
+import { type EngineRun, type EngineStep, runForSteps } from "./engine-steps.ts";
+import { outcomeOf, type SetState, setsIn, setType } from "./stack-state.ts";
 import { parseUrn } from "../../../stacks/pulumi-internals/urn.ts";
 
 /** At about this many changes, the checkpoints of a file backend take as long as another run of the program. */
@@ -21,27 +26,53 @@ export type OpenPulumi = (variables: Variables) => Pick<PulumiRunner, "read" | "
 export interface UpdateOptions {
   /** An update with at least this many changes runs in bulk. @default 128 */
   readonly bulkThreshold?: number | undefined;
+  /** Receives the failure of an update that has applied all of its waves. */
+  readonly onWarning?: (message: string) => void;
   readonly signal?: AbortSignal;
 }
 
-/** The part of a rollout that one update applies. */
+/** One step of a rollout. */
 export interface WaveUpdate {
   readonly app: string;
-  /** The app's digests in the lock, by cluster. */
-  readonly releases: Readonly<Record<string, string>>;
+  readonly lock: FleetLock;
   /** The clusters to check for changes. Undefined means all. */
   readonly touched: readonly string[] | undefined;
+  /** The digests that later steps are expected to put into the lock, by cluster. */
+  readonly upcoming: Variables;
+}
+
+/** How a step has ended. */
+export interface WaveResult extends Pick<Update, "reservingMs"> {
+  /** Pulumi's error message. */
+  readonly failure: string | undefined;
+}
+
+/** An update, and the waves that it was started for. */
+interface OpenUpdate {
+  readonly app: string;
+  readonly run: RunningUpdate;
+  readonly isBulk: boolean;
+  /** The digests that it may apply, by cluster. */
+  readonly planned: ReadonlyMap<string, string>;
+  /** The clusters that have had their turn. */
+  readonly served: Set<string>;
 }
 
 /**
- * Updates a stack to match its lock file. Pulumi writes the whole state before and after each change, so n changes cost
- * O(n²). A bulk update writes it only once. It uses `--target` to touch only resources that survive a killed run:
- * AppliedSets, whose inventory is in their cluster, and components. Ordinary updates change everything else.
+ * Updates a stack to match its lock file. One update serves a rollout's waves until a set fails, is removed, or needs a
+ * second release: Pulumi registers a resource once in an update, and deletes only at its end.
+ *
+ * Pulumi writes the whole state before and after each change, so n changes cost O(n²). A bulk update writes it only once.
+ * It uses `--target` to touch only resources that survive a killed run: AppliedSets, whose inventory is in their cluster,
+ * and components. Ordinary updates change everything else.
  */
 export class StackUpdates {
   readonly #pulumi: OpenPulumi;
   readonly #options: UpdateOptions;
-  #sets: ReadonlyMap<string, SetState> = new Map();
+  #sets = new Map<string, SetState>();
+  /** Whether no update has started since the state was read. */
+  #isCurrent = false;
+  #open: OpenUpdate | undefined;
   /** The stack's pending changes, not counting the next wave. Undefined if they are unknown. */
   #pending: readonly EngineStep[] | undefined;
 
@@ -50,106 +81,184 @@ export class StackUpdates {
     this.#options = options;
   }
 
-  /** The stack's AppliedSets when they were last read, by `<cluster>/<app>`. */
+  /** The stack's AppliedSets as the state or the program last reported them, by `<cluster>/<app>`. */
   get sets(): ReadonlyMap<string, SetState> {
     return this.#sets;
   }
 
   async readSets(): Promise<ReadonlyMap<string, SetState>> {
-    this.#sets = setsIn(await this.#pulumi({}).read(["stack", "export", "--show-secrets"]));
+    if (!this.#isCurrent)
+      this.#sets = new Map(setsIn(await this.#pulumi({}).read(["stack", "export", "--show-secrets"])));
+    this.#isCurrent = true;
     return this.#sets;
   }
 
-  /** Runs the program without changing anything or checking for drift. */
-  async preview(variables: Variables = {}): Promise<void> {
+  /** Runs the program without changing anything or checking for drift. Returns its failure, if any. */
+  async preview(variables: Variables = {}): Promise<KeelsonError | undefined> {
     const pulumi = this.#pulumi({
       ...variables,
       ...watching([]),
       PULUMI_ENABLE_STREAMING_JSON_PREVIEW: "true",
     });
     const { steps, failure } = await runForSteps(pulumi, ["preview"]);
-    if (failure !== undefined) throw failure;
-    this.#pending = steps.filter(({ op }) => op !== "same");
+    this.#pending = failure === undefined ? steps.filter(({ op }) => op !== "same") : undefined;
+    return failure;
   }
 
-  /** Updates the stack and rereads its AppliedSets. Returns Pulumi's error message if the update failed. */
-  async update(wave: WaveUpdate): Promise<string | undefined> {
-    const { bulkThreshold = defaultBulkThreshold } = this.#options;
-    const changes = Math.max(wave.touched?.length ?? 0, this.#pending?.length ?? 0);
-    if (changes < bulkThreshold) return this.#ordinary(wave.touched);
-    if (this.#pending === undefined) {
-      await this.readSets();
-      await this.preview().catch(failureMessage);
-    }
-    const pending = this.#pending;
+  /** Applies a wave. The update stays open for the upcoming ones, until `finish`. */
+  async update(wave: WaveUpdate): Promise<WaveResult> {
+    if (this.#open !== undefined && canServe(this.#open, wave))
+      return { failure: await this.#apply(this.#open, wave) };
+    await this.finish();
+    await this.readSets();
+    const isLarge = this.#countChanges(wave) >= (this.#options.bulkThreshold ?? defaultBulkThreshold);
+    if (isLarge && this.#pending === undefined) await this.preview();
     // AppliedSets may depend on other resources, and only an ordinary update preserves that order.
-    if (pending?.every((step) => suitsBulk(step, wave.app)) !== true) return this.#ordinary(wave.touched);
-    return this.#inBulk(wave, pending);
+    const isBulk = isLarge && this.#pending?.every((step) => suitsBulk(step, wave.app)) === true;
+    // After one ordinary wave, the rest of a large rollout can run in bulk.
+    const planned = plannedReleases(isLarge && !isBulk ? { ...wave, upcoming: {} } : wave);
+    const began = performance.now();
+    if (isBulk) await this.#reserve(wave, planned);
+    const reservingMs = performance.now() - began;
+    this.#open = this.#start(wave, planned, isBulk);
+    return { failure: await this.#apply(this.#open, wave), reservingMs };
   }
 
-  async #inBulk(
-    { app, releases, touched }: WaveUpdate,
-    pending: readonly EngineStep[],
-  ): Promise<string | undefined> {
+  /**
+   * Ends the open update, if there is one. The sets that have had no wave keep their releases.
+   *
+   * @throws KeelsonError KEELSON_COMMAND_FAILED if the state lacks what the waves have applied
+   */
+  async finish(): Promise<void> {
+    const open = this.#open;
+    if (open === undefined) return;
+    const failure = await this.#end(open, []);
+    if (failure === undefined) return;
+    await this.readSets();
+    if (![...open.served].every((cluster) => this.#hasRelease(open, cluster)))
+      throw new KeelsonError("KEELSON_COMMAND_FAILED", failure);
+    this.#options.onWarning?.(failure);
+  }
+
+  #countChanges({ app, lock, touched = [], upcoming }: WaveUpdate): number {
+    // The sets that a failed release has reserved for its later waves are deleted.
+    const unlisted = [...this.#sets]
+      .filter(([name, { inputs }]) => name.endsWith(`/${app}`) && !lock.releases[app]?.[inputs.cluster])
+      .map(([, { inputs }]) => inputs.cluster);
+    return Math.max(
+      new Set([...touched, ...Object.keys(upcoming), ...unlisted]).size,
+      this.#pending?.length ?? 0,
+    );
+  }
+
+  /** Adds the new sets of all planned waves to the state. One that cannot be reserved is tried again in its wave. */
+  async #reserve({ app, lock }: WaveUpdate, planned: OpenUpdate["planned"]): Promise<void> {
+    const setOf = (cluster: string): SetState | undefined => this.#sets.get(`${cluster}/${app}`);
+    if ([...planned.keys()].every(setOf)) return;
+    const added = [...planned].filter(
+      ([cluster]) => isReserved(setOf(cluster)?.outputs ?? {}) || !setOf(cluster),
+    );
+    await withLockFile(withReleases(lock, app, Object.fromEntries(added)), async (path) => {
+      const variables = { ...watching([]), ...inBulk("reserve"), [lockVariable]: path };
+      // A reserved set has no addresses yet, so the apps that may depend on those are left alone.
+      await this.#up(app, variables, targetsFor(this.#pending, `**/${app}`)).end();
+    });
+  }
+
+  #start({ app, touched }: WaveUpdate, planned: OpenUpdate["planned"], isBulk: boolean): OpenUpdate {
     // Clusters that get a different release are checked anyway. The others may be ahead of the state if a killed run
     // did not save it.
-    const doubtful = touched?.filter(
-      (name) => this.#sets.get(`${name}/${app}`)?.inputs.release === releases[name],
+    const doubtful = [...planned.keys()].filter(
+      (cluster) => this.#sets.get(`${cluster}/${app}`)?.inputs.release === planned.get(cluster),
     );
-    // An AppliedSet that is only reserved has no addresses yet, and other apps may depend on those, so this app goes
-    // first.
-    const goesFirst =
-      Object.keys(releases).some((name) => !this.#sets.has(`${name}/${app}`)) &&
-      [...this.#sets.keys()].some((name) => !name.endsWith(`/${app}`));
-    let pass = await this.#pass(targetsFor(pending, goesFirst ? `**/${app}` : "**"), doubtful);
-    if (pass.hasReserved || goesFirst) pass = await this.#pass(targetsFor(pending, "**"), doubtful);
-    const { message, steps, hasReserved } = pass;
-    // If no AppliedSet failed, the --target options may have caused the failure.
-    if (message !== undefined && !steps.some(({ hasFailed }) => hasFailed)) return this.#ordinary(touched);
-    // Other resources may depend on the outputs of the AppliedSets.
-    if (hasReserved || steps.some(({ kind }) => kind === "other")) return this.#ordinary([]);
-    this.#pending = [];
-    return message;
+    const variables = { ...watching(touched && doubtful), ...(isBulk && inBulk("true")) };
+    const run = this.#up(app, variables, isBulk ? targetsFor(this.#pending, "**") : []);
+    return { app, run, isBulk, planned, served: new Set() };
   }
 
-  async #pass(targets: readonly string[], watched: WaveUpdate["touched"]): Promise<Pass> {
-    const before = this.#sets;
-    const pulumi = this.#toUpdate({
-      ...watching(watched),
-      [bulkVariable]: "true",
-      PULUMI_SKIP_CHECKPOINTS: "true",
-      PULUMI_PARALLEL: process.env["PULUMI_PARALLEL"] || bulkParallelism,
-    });
-    const { steps, failure } = await runForSteps(pulumi, [...up, ...targets]);
-    const message = failure && failureMessage(failure);
-    const hasReserved = [...(await this.readSets())].some(
-      ([name, { outputs }]) => isReserved(outputs) && !isReserved(before.get(name)?.outputs ?? {}),
-    );
-    return { message, steps, hasReserved };
-  }
-
-  async #ordinary(watched: WaveUpdate["touched"]): Promise<string | undefined> {
-    const message = await this.#toUpdate(watching(watched))
-      .read(up)
-      .then(() => undefined, failureMessage);
+  /** Returns Pulumi's error message if the wave may have failed. */
+  async #apply(open: OpenUpdate, { app, touched }: WaveUpdate): Promise<string | undefined> {
+    const due = touched?.filter((cluster) => !open.served.has(cluster));
+    const answered = due === undefined ? {} : await open.run.apply(due);
+    for (const [cluster, set] of Object.entries(answered)) this.#sets.set(`${cluster}/${app}`, set);
+    if (
+      due?.every((cluster) => Object.hasOwn(answered, cluster) && this.#hasRelease(open, cluster)) === true
+    ) {
+      for (const cluster of due) open.served.add(cluster);
+      if (open.served.size === open.planned.size) await this.finish();
+      return undefined;
+    }
+    // Only the saved state tells what has become of a set that failed or was removed.
+    const failure = await this.#end(open, due);
     await this.readSets();
-    this.#pending = message === undefined ? [] : undefined;
-    return message;
+    return failure;
   }
 
-  /** Refuses to start another update after an interrupt. */
-  #toUpdate(variables: Variables): ReturnType<OpenPulumi> {
+  /** Ends an update, and lets an ordinary one do what it has left out. Returns Pulumi's error message. */
+  async #end(open: OpenUpdate, due: WaveUpdate["touched"]): Promise<string | undefined> {
+    this.#open = undefined;
+    let ended = await open.run.end();
+    // Other resources may depend on the outputs of the AppliedSets.
+    const hasSkipped = open.isBulk && ended.steps.some(({ kind }) => kind === "other");
+    if (await this.#needsRetry(open, due, ended)) ended = await this.#up(open.app, watching(due)).end();
+    else if (hasSkipped) ended = await this.#up(open.app, watching([])).end();
     throwIfAborted(this.#options.signal, "update the stack");
-    return this.#pulumi(variables);
+    this.#pending = ended.failure === undefined ? [] : undefined;
+    return ended.failure?.message;
+  }
+
+  /** A release is not to blame for the --target options, for a set that is only reserved, or for a program that has died. */
+  async #needsRetry(
+    open: OpenUpdate,
+    due: WaveUpdate["touched"],
+    { steps, failure }: EngineRun,
+  ): Promise<boolean> {
+    const failed = new Set(steps.filter(({ hasFailed }) => hasFailed).map(({ urn }) => parseUrn(urn).name));
+    if (open.isBulk && failure !== undefined && failed.size === 0) return true;
+    if (due?.length === 0 || (!open.isBulk && open.served.size === 0)) return false;
+    await this.readSets();
+    return (due ?? [...open.planned.keys()]).some(
+      (cluster) =>
+        open.planned.has(cluster) &&
+        !failed.has(`${cluster}/${open.app}`) &&
+        !this.#hasRelease(open, cluster),
+    );
+  }
+
+  /** Whether a cluster has its planned release, or gets it once it is reachable. */
+  #hasRelease({ app, planned }: OpenUpdate, cluster: string): boolean {
+    return outcomeOf(this.#sets.get(`${cluster}/${app}`), planned.get(cluster)).state !== "failed";
+  }
+
+  /** Starts an update, unless the command was interrupted. */
+  #up(app: string, variables: Variables, targets: readonly string[] = []): RunningUpdate {
+    this.#isCurrent = false;
+    return new RunningUpdate(app, (channel) => {
+      throwIfAborted(this.#options.signal, "update the stack");
+      return runForSteps(this.#pulumi({ ...variables, ...channel }), [...up, ...targets]);
+    });
   }
 }
 
-/** One run of Pulumi without checkpoints. */
-interface Pass {
-  readonly message: string | undefined;
-  readonly steps: readonly EngineStep[];
-  /** Whether it added AppliedSets to the state that still have to be applied. */
-  readonly hasReserved: boolean;
+function canServe({ app, run, planned }: OpenUpdate, wave: WaveUpdate): boolean {
+  const isPlanned = (cluster: string): boolean =>
+    planned.has(cluster) && planned.get(cluster) === wave.lock.releases[app]?.[cluster];
+  return run.takesWaves && app === wave.app && wave.touched?.every(isPlanned) === true;
+}
+
+/** The digests that one update can apply, starting with this wave. A removal ends the update. */
+function plannedReleases({ app, lock, touched, upcoming }: WaveUpdate): OpenUpdate["planned"] {
+  const locked = Object.entries(lock.releases[app] ?? {});
+  const own = locked.filter(([cluster]) => touched?.includes(cluster) ?? true);
+  return new Map([...(own.length === touched?.length ? Object.entries(upcoming) : []), ...own]);
+}
+
+function inBulk(mode: BulkMode): Variables {
+  return {
+    [bulkVariable]: mode,
+    PULUMI_SKIP_CHECKPOINTS: "true",
+    PULUMI_PARALLEL: process.env["PULUMI_PARALLEL"] || bulkParallelism,
+  };
 }
 
 /**
@@ -160,22 +269,19 @@ function suitsBulk({ kind, op, urn }: EngineStep, app: string): boolean {
   return op === "update" || (urn.endsWith(`/${app}`) && (op === "create" || op === "delete"));
 }
 
-/** Targets the AppliedSets whose names match, and all components of the types that change. */
-function targetsFor(pending: readonly EngineStep[], sets: string): readonly string[] {
-  const components = pending.filter(({ kind }) => kind === "component");
+/** Targets the AppliedSets whose names match, their delete hooks, and all components of the types that change. */
+function targetsFor(pending: readonly EngineStep[] | undefined, sets: string): readonly string[] {
+  const components = (pending ?? []).filter(({ kind }) => kind === "component");
   const types = new Set(
     components.map(({ urn }) => parseUrn(urn)).map(({ scope, type }) => `${scope}${type}`),
   );
-  return [`--target=**$${setType}::${sets}`, ...[...types].map((type) => `--target=${type}::**`)];
+  return [
+    `--target=**$${setType}::${sets}`,
+    `--target=**$${deleteHooksType}::${sets}/**`,
+    ...[...types].map((type) => `--target=${type}::**`),
+  ];
 }
 
 function watching(clusters: WaveUpdate["touched"]): Variables {
   return clusters === undefined ? {} : { [watchedVariable]: watchedValue(clusters) };
-}
-
-function failureMessage(error: unknown): string {
-  if (!KeelsonError.is(error) || error.code !== "KEELSON_COMMAND_FAILED") throw error;
-  // A concurrent update, an expired login or an outage of the backend must not roll the release back.
-  if (isBackendFailure(error.message)) throw error;
-  return error.message;
 }

@@ -50,10 +50,10 @@ export interface RenderedApp extends Omit<AppDeclaration, "objects"> {
   readonly dependsOn?: pulumi.ResourceOptions["dependsOn"];
 }
 
-/** What a Workload learns from its engine. */
+/** What a Workload learns from its engine. It gets promises if the resources are registered wave by wave. */
 export interface DeployedApps {
   /** The app's Services, by cluster name. */
-  readonly services: Readonly<Record<string, Services>>;
+  readonly services: Readonly<Record<string, Services | Promise<Services>>>;
   /** The engine's outputs of the Workload. Pulumi stores them, and waits for them. */
-  readonly outputs: pulumi.Inputs;
+  readonly outputs: pulumi.Inputs | Promise<pulumi.Inputs>;
 }

@@ -57,7 +57,7 @@ export class Workload extends pulumi.ComponentResource {
   readonly #deployer: Deployer;
   readonly #shared: Pick<RenderedApp, "formerNames" | "timeouts" | "dependsOn"> & { readonly engine: Engine };
   readonly #renders = new Map<string, unknown>();
-  /** Set if the resources are registered only after the constructor has returned. */
+  /** Resolves once the resources are registered, which charts and waves delay beyond the constructor. */
   readonly #registered: Promise<unknown> | undefined;
 
   constructor(name: string, args: WorkloadArgs, options?: pulumi.ComponentResourceOptions) {
@@ -77,9 +77,10 @@ export class Workload extends pulumi.ComponentResource {
     if (built[0] !== undefined) this.#deployer.declareProbes?.(built[0].namespace);
     if (built.some(({ charts }) => charts.length > 0)) {
       const deployed = this.#deployLater(built);
-      this.#registered = deployed;
+      const outputs = deployed.then((each) => each.outputs);
+      this.#registered = outputs;
       this.addresses = pulumi.output(deployed.then(({ addresses }) => addresses));
-      this.registerOutputs(deployed);
+      this.registerOutputs(outputs);
       return;
     }
     const rendered = this.#render(built);
@@ -90,8 +91,9 @@ export class Workload extends pulumi.ComponentResource {
       this.addresses = pulumi.output(pulumi.unknown) as unknown as pulumi.Output<Addresses>;
       return;
     }
-    const outputs = this.#deploy(rendered);
-    this.addresses = outputs.addresses;
+    const { addresses, outputs } = this.#deploy(rendered);
+    this.#registered = outputs;
+    this.addresses = addresses;
     this.registerOutputs(outputs);
   }
 
@@ -118,9 +120,14 @@ export class Workload extends pulumi.ComponentResource {
   #deploy(rendered: readonly CheckedApp[]): WorkloadOutputs {
     const exports = this.#claimExports(rendered);
     const { services, outputs } = this.#deployer.deploy(rendered);
-    const addresses = pulumi.output(mapValues(services, (each) => mapValues(each, ({ address }) => address)));
-    this.#connect(exports, services);
-    return { addresses, ...outputs };
+    const addresses = pulumi.output(
+      mapValues(services, (own) => whenKnown(own, (known) => mapValues(known, ({ address }) => address))),
+    );
+    for (const each of exports)
+      void whenKnown(services[each.cluster.name] ?? {}, ({ [each.name]: service }) => {
+        if (service !== undefined) this.#args.clusterSet?.connect(each, service.spec);
+      });
+    return { addresses, outputs: Promise.resolve(outputs).then((known) => ({ addresses, ...known })) };
   }
 
   #build(placed: PlacedCluster<Cluster>, profile = placed.cluster.profile): PlacedApp {
@@ -205,22 +212,24 @@ export class Workload extends pulumi.ComponentResource {
     );
     return exports;
   }
-
-  #connect(exports: readonly ServiceExport[], services: Readonly<Record<string, Services>>): void {
-    for (const each of exports) {
-      const spec = services[each.cluster.name]?.[each.name]?.spec;
-      if (spec !== undefined) this.#args.clusterSet?.connect(each, spec);
-    }
-  }
 }
 
-type WorkloadOutputs = pulumi.Inputs & Pick<Workload, "addresses">;
+interface WorkloadOutputs extends Pick<Workload, "addresses"> {
+  readonly outputs: Promise<pulumi.Inputs>;
+}
 
 type PlacedApp = WaitingApp & BuiltApp & Pick<CheckedApp, "isWanted" | "renderIfHeld">;
 
 interface CheckedApp extends RenderedApp {
   readonly isWanted: boolean;
   readonly imports: readonly ClusterSetService[];
+}
+
+function whenKnown<Result>(
+  services: Services | Promise<Services>,
+  use: (known: Services) => Result,
+): Result | Promise<Result> {
+  return services instanceof Promise ? services.then(use) : use(services);
 }
 
 function importsIn(app: App): readonly ClusterSetService[] {

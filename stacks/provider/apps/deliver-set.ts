@@ -16,7 +16,7 @@ import { deferFailure, hasFailedAgain, isRetry, leaveFailed } from "./failed-rel
 import { hasSameServices } from "./own-cluster.ts";
 import { previewFromState, previewSet, previewWithoutCluster } from "./preview-set.ts";
 import { concealedOf, deployedReleases, lastObjects, storesOf } from "./read-set.ts";
-import { pendingChanges, reservedOutputs } from "./pending-changes.ts";
+import { type BulkMode, pendingChanges, reservedOutputs } from "./pending-changes.ts";
 import type { AppliedSetInputs, AppliedSetOutputs, PriorSet } from "./set-properties.ts";
 import { awaitAddresses, hasNewPool, movingServices, readServices } from "./set-services.ts";
 
@@ -30,7 +30,7 @@ export async function deliver(
   call: Call,
   inputs: AppliedSetInputs,
   before: Outputs,
-  { isUnrecorded = false, prior }: { readonly isUnrecorded?: boolean; readonly prior?: PriorSet } = {},
+  { bulk, prior }: { readonly bulk?: BulkMode | undefined; readonly prior?: PriorSet } = {},
 ): Promise<Outputs> {
   const { release, cluster, access } = inputs;
   if (release === undefined || access === undefined) {
@@ -50,12 +50,18 @@ export async function deliver(
       await checkDestination(call, session, { inputs, before, found, owner });
       const location = !call.operation.preview && { access, clusterUid: found.clusterUid, ownerId: owner.id };
       // A reserved set may be deleted by a rollback, so it must be new, and its cluster must grant access.
-      if (isUnrecorded && found.parent === undefined) return { ...reservedOutputs(cluster), ...location };
+      if (bulk !== undefined && found.parent === undefined)
+        return { ...reservedOutputs(cluster), ...location };
+      if (bulk === "reserve")
+        throw new KeelsonError(
+          "KEELSON_NOT_SUPPORTED",
+          `Cannot reserve the app on cluster "${cluster}": it is already there`,
+        );
       const applied = await applyRelease(
         call,
         session,
         { ...inputs, release },
-        { owner, onEvent, prior },
+        { owner, found, onEvent, prior },
       ).catch((error: unknown) => {
         if (!progress.hasBegun || isUnreachable(error)) throw error;
         return deferFailure(call, inputs, prior, error);
@@ -66,6 +72,8 @@ export async function deliver(
     if (call.operation.preview) return previewWithoutCluster(call, { inputs, prior }, error).then(() => ({}));
     // The release may be why the cluster has stopped responding, and `wait` promises that the app is ready.
     if (!isUnreachable(error) || (inputs.wait === true && progress.hasBegun)) throw error;
+    // If its wave never began, a postponed set could not be removed while its cluster is unreachable.
+    if (bulk === "reserve") throw error;
     return postpone(call, inputs, error);
   }
 }
@@ -105,7 +113,10 @@ async function applyRelease(
   call: Call,
   session: Session,
   inputs: AppliedSetInputs & { readonly release: string },
-  { prior, ...given }: Pick<ApplyOptions, "owner" | "onEvent"> & { readonly prior: PriorSet | undefined },
+  {
+    prior,
+    ...given
+  }: Pick<ApplyOptions, "owner" | "found" | "onEvent"> & { readonly prior: PriorSet | undefined },
 ): Promise<Outputs> {
   const { release, inventory, movedReleases = [], failedDependency } = inputs;
   if (failedDependency !== undefined && prior?.outputs.applied !== release)

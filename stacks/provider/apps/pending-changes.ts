@@ -1,5 +1,13 @@
-/** Set to "true" for a bulk update, which saves its state only at the end. */
+/** Holds the `BulkMode` of a bulk update, which saves its state only at the end. */
 export const bulkVariable = "KEELSON_FLEET_BULK";
+
+/** With "reserve", new sets are only added to the state, because their waves have not begun. */
+export type BulkMode = "true" | "reserve";
+
+/** Undefined unless this run is a bulk update. */
+export function bulkMode(): BulkMode | undefined {
+  return (process.env[bulkVariable] || undefined) as BulkMode | undefined;
+}
 
 /** What the next update has to do for a set. */
 export interface PendingChange {

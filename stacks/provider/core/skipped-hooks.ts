@@ -16,8 +16,8 @@ export interface SetChange {
 }
 
 /**
- * The rollouts that a run has read, by store and record. Every set consults its app's rollout, which lists all clusters,
- * and `keelson fleet` changes it only between runs of Pulumi.
+ * The rollouts that a run has read, by store and record. Every set consults its app's rollout, which lists all clusters.
+ * The states of those change during a run of Pulumi, but a rollback always starts a new run.
  */
 export type KnownRollouts = Map<string, Rollout>;
 
@@ -32,9 +32,10 @@ export async function skippedDeleteHooks(
 ): Promise<true | readonly string[]> {
   const names = (process.env["KEELSON_SKIP_DELETE_HOOKS"] ?? "").split(",").map((name) => name.trim());
   // The stored rollout tells, because any later run may be the one that completes a rollback.
-  const target = (await rolloutOf(open, change, known))?.targets[change.cluster];
-  const isRollback =
-    target?.from === change.release && ["reverting", "reverted", "stranded"].includes(target.state);
+  const rollout = await rolloutOf(open, change, known);
+  const target = rollout?.targets[change.cluster];
+  const isBack = rollout?.phase === "backward" || rollout?.phase === "rolledBack";
+  const isRollback = isBack && target?.from === change.release && target.state !== "waiting";
   return isRollback || names.filter((name) => name !== "");
 }
 

@@ -12,7 +12,7 @@ import { skippedDeleteHooks } from "../core/skipped-hooks.ts";
 import { deliver, isOnlyPending, progressReporter } from "../apps/deliver-set.ts";
 import { requireOwnCluster } from "../apps/own-cluster.ts";
 import { concealedOf, deployedReleases, locateSet, readPending, storesOf } from "../apps/read-set.ts";
-import { bulkVariable } from "../apps/pending-changes.ts";
+import { bulkMode, isReserved } from "../apps/pending-changes.ts";
 import type { AppliedSetInputs, AppliedSetOutputs, PriorSet, SetTarget } from "../apps/set-properties.ts";
 
 /** These only affect how the set is applied, so changing them needs no update. `release` stands for the objects. */
@@ -91,14 +91,13 @@ export const appliedSet: Resource<AppliedSetInputs, AppliedSetOutputs> = {
   ),
   id: ({ clusterId = "", inventory }) => `${clusterId}/${inventory.namespace}/${inventory.name}`,
   async create(call, inputs) {
-    const isUnrecorded = process.env[bulkVariable] === "true";
     // A forced replacement continues the same app.
     const before = call.existing?.id === appliedSet.id(inputs) ? call.existing.outputs : {};
     const kept = pickDefined(before as PriorSet["outputs"], ["access", "clusterUid", "ownerId"]);
     return {
       outputs: {
         ...kept,
-        ...(await deliver(call, inputs, before, { isUnrecorded })),
+        ...(await deliver(call, inputs, before, { bulk: bulkMode() })),
         target: setTarget(inputs),
       },
     };
@@ -109,8 +108,9 @@ export const appliedSet: Resource<AppliedSetInputs, AppliedSetOutputs> = {
     const { outputs } = prior;
     // A cluster that was unreachable is only retried by its own wave, or by a run that covers all clusters.
     const staysPending = !call.backend.delivery.isWatched(inputs.cluster) && isOnlyPending(inputs, outputs);
+    const staysReserved = bulkMode() === "reserve" && isReserved(outputs);
     return {
-      ...(!staysPending && (await deliver(call, inputs, outputs, { prior }))),
+      ...(!staysPending && !staysReserved && (await deliver(call, inputs, outputs, { prior }))),
       target: setTarget(inputs),
     };
   },

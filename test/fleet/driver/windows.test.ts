@@ -89,12 +89,18 @@ describe("keelson fleet up with maintenance windows", () => {
           const begun = new Set<number>();
           let now = night;
           fleet.clock = () => (now = next.shift() ?? night);
+          const save = fleet.writeRollout;
+          fleet.writeRollout = async (rollout) => {
+            await save(rollout);
+            if (rollout.opened === undefined || begun.has(rollout.opened)) return;
+            assert.equal(now, night, `wave ${rollout.opened} was started at noon`);
+            begun.add(rollout.opened);
+          };
           fleet.mayKill = () => left.shift() === true;
           fleet.onChange = (cluster, digest) => {
             const wave = waves.findIndex((members) => members.includes(cluster));
             if (digest !== two || wave === 0) return;
-            assert.ok(begun.has(wave) || now === night, `${cluster} was touched at noon`);
-            begun.add(wave);
+            assert.ok(begun.has(wave), `${cluster} was touched before its window`);
           };
 
           for (let runs = 0; (await restartUntilDone(fleet, step)) !== 0; runs += 1) assert.ok(runs < 30);

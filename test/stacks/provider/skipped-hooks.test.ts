@@ -5,15 +5,28 @@ import { skippedDeleteHooks } from "../../../stacks/provider/core/skipped-hooks.
 describe("skippedDeleteHooks", () => {
   const app = { stack: "shop/prod", cluster: "edge", inventory: { name: "keelson-db", namespace: "db" } };
 
-  for (const [title, target, release, expected] of [
+  for (const [title, target, release, expected, phase = "backward"] of [
     ["skips all in a rollback to an older release", { from: "old", state: "reverting" }, "old", true],
     ["skips all in the rollback of a first release", { from: null, state: "reverting" }, null, true],
-    ["skips all on a cluster that missed the rollback", { from: "old", state: "stranded" }, "old", true],
+    [
+      "skips all on a cluster that missed the rollback",
+      { from: "old", state: "stranded" },
+      "old",
+      true,
+      "rolledBack",
+    ],
     ["skips none in a removal after a rollback", { from: "old", state: "reverted" }, null, []],
-    ["skips none in a removal after a first release", { from: null, state: "verified" }, null, []],
+    ["skips none in a removal after a first release", { from: null, state: "verified" }, null, [], "done"],
+    [
+      "skips all in a wave that the rollback reaches later in the run",
+      { from: "old", state: "verified" },
+      "old",
+      true,
+    ],
+    ["skips none on a cluster that the release never reached", { from: "old", state: "waiting" }, "old", []],
   ] as const) {
     it(title, async () => {
-      const record = { version: 2, rollout: { targets: { edge: target } } };
+      const record = { version: 2, rollout: { phase, targets: { edge: target } } };
       const readRecord = (name: string): Promise<unknown> =>
         Promise.resolve(name === recordPath(app.stack, "rollouts", "db") ? record : undefined);
 

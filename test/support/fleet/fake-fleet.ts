@@ -91,7 +91,7 @@ export class FakeFleet implements FleetBackend {
       return text === undefined ? undefined : (JSON.parse(text) as RolloutState);
     });
 
-  readonly writeRollout = (rollout: RolloutState): Promise<void> =>
+  writeRollout = (rollout: RolloutState): Promise<void> =>
     this.#call(() => {
       this.saves += 1;
       this.#rollouts.set(rollout.app, JSON.stringify(rollout));
@@ -110,6 +110,8 @@ export class FakeFleet implements FleetBackend {
       }
       return { of: (cluster) => this.#call(() => this.#outcome(cluster, wanted[cluster])) };
     });
+
+  readonly finish = (): Promise<void> => this.#call(() => undefined);
 
   verify(_app: string, cluster: string, { version }: HealthGateRequest): Promise<HealthResult> {
     return this.#call((): HealthResult => {

@@ -34,7 +34,7 @@ function storedSiblings({ run, beside }: Comparison): AppFacts["siblings"] {
 function declaredSiblings({ run, app }: Comparison): AppFacts["siblings"] {
   const isSibling = ({ parent, cluster, engine }: DeclaredApp): boolean =>
     cluster.name === app.cluster.name && parent !== app.parent && engine === app.engine;
-  return [...run.declared, ...run.unreleased].filter(isSibling).map((each) => ({
+  return [...run.declared, ...run.unreleased.values()].filter(isSibling).map((each) => ({
     ...declarationOf(each),
     inventory: inventoryFor(each.workload, each.namespace),
     ownerId: "",

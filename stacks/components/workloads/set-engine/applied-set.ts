@@ -10,6 +10,12 @@ export type AppliedSetArgs = {
 
 /** One app on one cluster. */
 export class AppliedSet extends KeelsonResource {
+  declare readonly cluster: pulumi.Output<string>;
+  declare readonly inventory: pulumi.Output<AppliedSetInputs["inventory"]>;
+  /** The credentials that last reached the cluster. */
+  declare readonly access: pulumi.Output<string>;
+  /** The version that the applied objects are marked with. */
+  declare readonly version: pulumi.Output<string | undefined>;
   /** The digest of the last release that was applied completely, or undefined if there is none yet. */
   declare readonly applied: pulumi.Output<string | undefined>;
   /**

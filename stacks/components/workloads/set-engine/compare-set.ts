@@ -31,7 +31,7 @@ import { storedSet } from "../../../guard/stored-set.ts";
 import { factsAbout } from "./app-facts.ts";
 
 /** What the state has of a set. */
-interface PreviousSet {
+export interface PreviousSet {
   /** The URNs of its resources become aliases, so that a rename deletes nothing. */
   readonly before: StoredApp | undefined;
   /** The inventory that the set keeps, even if its Workload was renamed. */

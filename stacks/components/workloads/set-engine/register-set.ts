@@ -33,29 +33,34 @@ import { Members } from "../../rollout/members.ts";
 import type { RenderedApp } from "../engine.ts";
 import type { SetOptions } from "../workload-args.ts";
 import { AppliedSet, type AppliedSetArgs } from "./applied-set.ts";
-import { compareSet } from "./compare-set.ts";
+import { compareSet, type PreviousSet } from "./compare-set.ts";
 import { registerDeleteHooks } from "./delete-hooks.ts";
 import { failedDependency, reportFailure } from "./failed-releases.ts";
 import { type Declared, objectInputs } from "./object-inputs.ts";
 import { joiningNodes, nodesBeforeRelease } from "./node-dependencies.ts";
 
+/** An app on one cluster, which the guards know but Pulumi does not yet. */
+export interface DeclaredSet {
+  /** Puts the rendered release into the store. */
+  readonly offer: () => pulumi.Output<ClusterOffer>;
+  /** Registers the set. With a lock file it gets the release `locked`, and without such a release there is no set. */
+  readonly register: (locked: string | undefined) => RegisteredSet;
+}
+
 /** What is known of a set once it is registered. */
 export interface RegisteredSet {
+  readonly set?: AppliedSet;
   readonly services: Services;
-  /** The release that the program has rendered for the cluster. */
-  readonly offer: pulumi.Output<ClusterOffer>;
   /** Resolves once the guard has accepted the set. @default - the cluster has no set */
-  readonly compared?: Promise<void>;
+  readonly compared?: Promise<unknown>;
   /** Resolves after the set, so that a first release with a wrong location can be corrected. @default - it has none */
   readonly locations?: pulumi.Output<readonly BackupLocation[]> | undefined;
 }
 
-/** Registers an app on its cluster as one resource. Without a lock file, its objects are an input of that resource. */
-export function registerSet(
-  rendered: RenderedApp,
-  { store, isOffered, releases, options }: SetRegistration,
-): RegisteredSet {
+/** Declares an app on its cluster as one resource. Without a lock file, its objects are an input of that resource. */
+export function declareSet(rendered: RenderedApp, settings: SetRegistration): DeclaredSet {
   const { workload, namespace, cluster, plan } = rendered;
+  const { store, releases, options } = settings;
   const { health = [] } = options;
   parse(list(healthRuleSchema), health, `read set.health of workload "${workload}"`);
   const objects = annotateObjects(plan, health);
@@ -63,42 +68,33 @@ export function registerSet(
   const applied = objectsToApply({ ...rendered, objects, filled: asDeclared }, health);
   // pulumi.output would copy the objects, whereas it leaves a function alone.
   const filled = pulumi.output(applied.then((each) => () => each.filled)).apply((get) => get());
-  // The digest is not a secret, because it is computed over encrypted values. A default digestKey alone may be guessable.
-  const release = pulumi.unsecret(
-    isOffered
-      ? filled.apply(async (all) => (await openReleases(store)).put(all))
-      : pulumi
-          .concat(cluster.digestKey, cluster.kubeconfig)
-          .apply((key) => filled.apply((all) => digestOfManifests(all, key))),
-  );
-  const clusterId = pulumi.unsecret(cluster.clusterId);
+  const unlocked = releases === undefined ? releaseOf(filled, rendered, settings) : undefined;
   const inventory = inventoryFor(workload, namespace);
-  const offer = pulumi.all([release, clusterId]).apply(([digest, id]) => ({
-    release: digest,
-    clusterId: id,
-    inventory,
-  }));
-  const wanted = releases === undefined ? release : releases[cluster.name];
-  const declaration = { ...rendered, objects, isLocked: releases !== undefined };
-  if (wanted === undefined) {
-    ProgramRun.current().declareUnreleased(declaration);
-    return { services: {}, offer };
-  }
-  // Without a known load balancer implementation, a Service may never get an address.
-  const awaitsAddresses =
-    cluster.profile.lacks?.includes("loadBalancer") === false && objects.some(isLoadBalancerService);
-  const rules = { ...pickDefined(options, applyOptions), ...(awaitsAddresses && { awaitsAddresses }) };
-  const source = objectInputs(applied, filled, releases && store);
-  const place = { cluster: cluster.name, clusterId, access: accessInput(rendered), stack: currentStackId() };
-  const args = { ...place, ...source, workload, release: wanted, inventory, ...rules };
-  void reportSet(rendered.parent, args);
-  const { set, compared } = registerGuarded(declaration, args);
-  Members.current().addAppUpdate(cluster.name, set);
+  const app = { ...rendered, objects, isLocked: releases !== undefined };
+  const rules = rulesOf(app, options);
+  const { allowRemoval = false } = rules;
+  const compare = (): Promise<PreviousSet> => compareSet({ ...app, allowRemoval }, inventory);
+  // The guards of other apps must know this one before its wave.
+  const running = (unlocked ?? releases?.[cluster.name]) === undefined ? undefined : compare();
+  if (running === undefined) ProgramRun.current().declareUnreleased(app);
   return {
-    services: servicesOf(objects, set, rendered),
-    offer,
-    compared,
-    locations: locations && set.urn.apply(() => locations),
+    offer: () =>
+      pulumi
+        .all([unlocked ?? releaseOf(filled, rendered, settings), pulumi.unsecret(cluster.clusterId)])
+        .apply(([release, clusterId]) => ({ release, clusterId, inventory })),
+    register(locked) {
+      // The guards have taken a running app for one that stays, so only a later update may remove it.
+      const release = unlocked ?? locked ?? releases?.[cluster.name];
+      if (release === undefined) return { services: {} };
+      const source = objectInputs(applied, filled, releases && store);
+      const args = { ...placeOf(app), ...source, workload, release, inventory, ...rules };
+      void reportSet(rendered.parent, args);
+      const compared = running ?? compare();
+      const set = registerGuarded(app, args, compared);
+      Members.current().addAppUpdate(cluster.name, set);
+      const services = servicesOf(objects, set, rendered);
+      return { set, services, compared, locations: locations && set.urn.apply(() => locations) };
+    },
   };
 }
 
@@ -112,13 +108,48 @@ export interface SetRegistration {
   readonly options: SetOptions;
 }
 
+/** The digest is not a secret, because it is computed over encrypted values. A default digestKey alone may be guessable. */
+function releaseOf(
+  filled: Declared["filled"],
+  { cluster }: RenderedApp,
+  { store, isOffered }: SetRegistration,
+): pulumi.Output<string> {
+  return pulumi.unsecret(
+    isOffered
+      ? filled.apply(async (all) => (await openReleases(store)).put(all))
+      : pulumi
+          .concat(cluster.digestKey, cluster.kubeconfig)
+          .apply((key) => filled.apply((all) => digestOfManifests(all, key))),
+  );
+}
+
+function placeOf(app: AppDeclaration): Pick<AppliedSetArgs, "cluster" | "clusterId" | "access" | "stack"> {
+  const { name, clusterId } = app.cluster;
+  return {
+    cluster: name,
+    clusterId: pulumi.unsecret(clusterId),
+    access: accessInput(app),
+    stack: currentStackId(),
+  };
+}
+
+function rulesOf(
+  { cluster, objects }: AppDeclaration,
+  options: SetOptions,
+): Pick<AppliedSetInputs, (typeof applyOptions)[number] | "awaitsAddresses"> {
+  // Without a known load balancer implementation, a Service may never get an address.
+  const awaitsAddresses =
+    cluster.profile.lacks?.includes("loadBalancer") === false && objects.some(isLoadBalancerService);
+  return { ...pickDefined(options, applyOptions), ...(awaitsAddresses && { awaitsAddresses }) };
+}
+
 function registerGuarded(
   rendered: RenderedApp & AppDeclaration,
-  args: AppliedSetArgs & Pick<AppliedSetInputs, "inventory" | "allowRemoval">,
-): { readonly set: AppliedSet; readonly compared: Promise<void> } {
+  args: AppliedSetArgs & Pick<AppliedSetInputs, "allowRemoval">,
+  previous: Promise<PreviousSet>,
+): AppliedSet {
   const { workload, cluster, objects, parent } = rendered;
   const { allowRemoval = false } = args;
-  const previous = compareSet({ ...rendered, allowRemoval }, args.inventory);
   const inventory = previous.then((kept) => kept.inventory);
   const isDeletedWith =
     cluster.deletedWith !== undefined && !objects.some((object) => outlivesCluster(object, cluster));
@@ -157,7 +188,7 @@ function registerGuarded(
       { parent, ...aliasOf(previous.then(({ before }) => before?.guard)) },
     );
   }
-  return { set, compared: previous.then(() => undefined) };
+  return set;
 }
 
 /** A cluster that a ClusterRollout holds back gets the objects for the version that it has. */

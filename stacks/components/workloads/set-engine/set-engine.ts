@@ -14,17 +14,15 @@ import { isDrivenByFleet } from "../../../provider/backend/watched-clusters.ts";
 import { isMocked } from "../../../pulumi-internals/current-run.ts";
 import { runEnvironment } from "../../../pulumi-internals/workspace.ts";
 import { currentStackId } from "../../../sdk/current-stack.ts";
+import { mapValues } from "../../../sdk/map-values.ts";
 import { addedFieldsSetting, usesRecommendedDefaults } from "../../../sdk/project-settings.ts";
+import { lockVariable, runVariable, type WaveChannel } from "../../../state/fleet-run.ts";
 import { openReleases, storeReference } from "../../../state/releases.ts";
 import { Members } from "../../rollout/members.ts";
-import type { Deployer, Engine, EngineOptions, RenderedApp } from "../engine.ts";
+import type { DeployedApps, Deployer, Engine, EngineOptions, RenderedApp } from "../engine.ts";
 import type { SetOptions } from "../workload-args.ts";
-import { type RegisteredSet, registerSet, type SetRegistration } from "./register-set.ts";
-
-/** Holds the ID of the `keelson fleet` run that started the program. */
-export const runVariable = "KEELSON_FLEET_RUN";
-/** Holds the path of a lock file that replaces the program's own, in order to preview it. */
-export const lockVariable = "KEELSON_FLEET_LOCK";
+import { type DeclaredSet, declareSet, type RegisteredSet, type SetRegistration } from "./register-set.ts";
+import { waveChannelOf, WaveTurns } from "./wave-turns.ts";
 
 /** The "set" engine: each cluster has one resource for the whole app, which `delivery/` applies. */
 export const setEngine: Engine = {
@@ -64,36 +62,65 @@ function open(name: string, { set, allowRemoval, wait, formerNames }: EngineOpti
         Members.current().probes.push({ app: name, namespace, http, prometheus });
     },
     deploy(apps) {
-      const sets = apps.map((app) => ({ ...app, ...registerSet(app, settings) }));
+      const sets = apps.map((app) => ({ ...app, ...declareSet(app, settings) }));
+      const channel = waveChannelOf(name);
+      if (channel !== undefined && typeof source === "string")
+        return deployInWaves(sets, channel, releases ?? {}, source);
+      const registered = sets.map(({ cluster, register }) => ({
+        cluster,
+        ...register(releases?.[cluster.name]),
+      }));
       const wanted = sets.filter(({ isWanted }) => isWanted !== false);
-      const offered = recordOffers(name, wanted, waves, settings);
-      // A refused change of the engine must not replace the outputs in which the other engine records its Jobs.
-      const accepted = Promise.all(sets.flatMap(({ compared }) => compared ?? []));
-      const locations = sets.flatMap((each) => (each.locations ? [each.locations] : []));
       return {
-        services: Object.fromEntries(sets.map(({ cluster, services }) => [cluster.name, services])),
-        outputs: {
-          offered: accepted.then(() => offered),
-          ...(locations.length > 0 && { backupLocations: pulumi.all(locations).apply((all) => all.flat()) }),
-        },
+        services: Object.fromEntries(registered.map(({ cluster, services }) => [cluster.name, services])),
+        outputs: outputsOf(registered, recordOffers(name, wanted, waves, settings)),
       };
     },
+  };
+}
+
+/** The releases are in the store already, from the preview that `keelson fleet` has run. */
+function deployInWaves(
+  sets: readonly (RenderedApp & DeclaredSet)[],
+  channel: WaveChannel,
+  current: Readonly<Record<string, string>>,
+  lockPath: string,
+): DeployedApps {
+  const turns = new WaveTurns();
+  const registered = Object.fromEntries(
+    sets.map(({ cluster: { name }, register }) => [name, turns.inTurn(name, register)]),
+  );
+  const ended = turns.follow(channel, current, () => readLock(lockPath).releases[channel.app] ?? {});
+  return {
+    services: mapValues(registered, async (set) => (await set).services),
+    outputs: ended.then(async () => outputsOf(await Promise.all(Object.values(registered)), true)),
+  };
+}
+
+function outputsOf(sets: readonly RegisteredSet[], offered: pulumi.Input<boolean>): pulumi.Inputs {
+  // A refused change of the engine must not replace the outputs in which the other engine records its Jobs.
+  const accepted = Promise.all(sets.flatMap(({ compared }) => compared ?? []));
+  const locations = sets.flatMap((each) => (each.locations ? [each.locations] : []));
+  return {
+    offered: accepted.then(() => offered),
+    ...(locations.length > 0 && { backupLocations: pulumi.all(locations).apply((all) => all.flat()) }),
   };
 }
 
 /** Records each cluster's rendered release in the store, for `keelson fleet`. Resolves once the record is written. */
 function recordOffers(
   name: string,
-  sets: readonly (RenderedApp & RegisteredSet)[],
+  sets: readonly (RenderedApp & DeclaredSet)[],
   { waves, rules }: Waves,
   { store, isOffered, releases = {} }: SetRegistration,
 ): pulumi.Output<boolean> {
   const clusters = sets.map(({ cluster }) => fleetClusterOf(cluster.name, cluster.labels));
   const resolved = resolveWaves(waves, clusters);
   const run = runEnvironment()[runVariable] ?? "";
+  if (!isOffered) return pulumi.output(true);
+  const offers = sets.map(({ cluster, offer }) => [cluster.name, offer()] as const);
   // Only `keelson fleet` reads the offers of a preview.
-  if (!isOffered || (pulumi.runtime.isDryRun() && run === "")) return pulumi.output(true);
-  const offers = sets.map(({ cluster, offer }) => [cluster.name, offer] as const);
+  if (pulumi.runtime.isDryRun() && run === "") return pulumi.output(true);
   return pulumi.output(Object.fromEntries(offers)).apply(async (offered) => {
     const locked = Object.values(releases);
     const record: AppOffer = { version: 2, run, clusters: offered, waves: resolved, rules, locked };

@@ -40,6 +40,19 @@ describe("A new set in a bulk update", () => {
     assert.equal(delivery.live.get("edge"), "version of one");
   });
 
+  it("is applied by no update that only reserves, because its wave may not have begun", async () => {
+    process.env[bulkVariable] = "reserve";
+    const { delivery } = harness.world;
+    const { id, outputs } = await harness.create("AppliedSet", inputs);
+    const client = { ...(await delivery.connect("")), find: () => Promise.resolve({ metadata: inventory }) };
+
+    await harness.update("AppliedSet", { id, inputs, outputs }, inputs);
+    Object.assign(delivery, { connect: () => Promise.resolve(client) });
+    await assert.rejects(harness.create("AppliedSet", inputs), /it is already there/);
+
+    assert.equal(delivery.live.size, 0);
+  });
+
   it("is not reserved where an inventory is already, which a rollback would then delete unjudged", async () => {
     const { delivery } = harness.world;
     const client = { ...(await delivery.connect("")), find: () => Promise.resolve({ metadata: inventory }) };

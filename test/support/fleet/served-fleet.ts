@@ -1,0 +1,98 @@
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
+import { EngineProject } from "../engine/project.ts";
+import { type CommandResult, type Intervention, runCommand } from "../harness/command.ts";
+import { ServedCluster } from "../kube/served-cluster.ts";
+
+const program = `
+import { appendFileSync } from "node:fs";
+import * as pulumi from "@pulumi/pulumi";
+import { canaryWave, rest, waves } from "keelson/clusters";
+import { WebService } from "keelson/constructs";
+import { ExistingCluster, Workload } from "keelson/stacks";
+
+const { kubeconfigs, tag, lastWave, rules, hasDependent } = JSON.parse(process.env.TEST_INPUT);
+if (!pulumi.runtime.isDryRun()) appendFileSync("updates", process.pid + "\\n");
+process.on("SIGUSR2", () => process.exit(0));
+const clusters = Object.entries(kubeconfigs).map(
+  ([name, kubeconfig]) => new ExistingCluster(name, { kubeconfig, profile: { kubernetes: "1.35" } }),
+);
+const args = {
+  clusters,
+  set: { lock: "fleet.lock.json", waves: waves([canaryWave(1), canaryWave(1), rest(lastWave)], rules) },
+  app: (chart) => new WebService(chart, "web", { image: "registry.example/web:" + tag, port: 8080 }),
+};
+const shop = new Workload("shop", args);
+if (hasDependent) new Workload("till", args, { dependsOn: shop });`;
+
+/** What the program declares. */
+export interface FleetProgram {
+  readonly tag: string;
+  readonly lastWave?: object;
+  readonly rules?: object;
+  /** Adds the app "till", which depends on "shop". */
+  readonly hasDependent?: boolean;
+}
+
+/** The app "shop" on in-memory clusters, released in three waves by `keelson fleet` and the real Pulumi engine. */
+export class ServedFleet {
+  readonly clusters: readonly ServedCluster[];
+  readonly project: EngineProject;
+
+  private constructor(clusters: readonly ServedCluster[], project: EngineProject) {
+    this.clusters = clusters;
+    this.project = project;
+  }
+
+  /** Starts the clusters "c0", "c1" and "c2". */
+  static async start(): Promise<ServedFleet> {
+    const project = await EngineProject.create({ program });
+    await project.must("prod", ["stack", "init"], { home: "user" });
+    return new ServedFleet(await Promise.all([0, 1, 2].map(() => ServedCluster.start())), project);
+  }
+
+  async stop(): Promise<void> {
+    await Promise.all(this.clusters.map((cluster) => cluster.stop()));
+    await this.project.remove();
+  }
+
+  /** Runs `keelson fleet`, and counts the updates that it starts. */
+  async run(
+    words: readonly string[],
+    declared: FleetProgram,
+    when?: Intervention,
+  ): Promise<CommandResult & { readonly updates: number }> {
+    const { folder } = this.project;
+    const kubeconfigs = Object.fromEntries(
+      this.clusters.map(({ kubeconfig }, index) => [`c${index}`, kubeconfig]),
+    );
+    const env = {
+      ...(this.project.environment(join(folder, "../homes/user")) as Record<string, string>),
+      TEST_INPUT: JSON.stringify({ ...declared, kubeconfigs }),
+    };
+    const before = await this.programs();
+    const args = ["cli/main.ts", "fleet", ...words, "-C", folder, "--stack", "prod"];
+    const result = await runCommand(process.execPath, args, { env, ...(when && { when }) });
+    return { ...result, updates: (await this.programs()).length - before.length };
+  }
+
+  /** The process ID of the program in each update so far. */
+  async programs(): Promise<readonly number[]> {
+    const text = await readFile(join(this.project.folder, "updates"), { encoding: "utf8", flag: "a+" });
+    return text.split("\n").slice(0, -1).map(Number);
+  }
+
+  /** The image tag of an app on each cluster, or "-" where it does not run. */
+  tags(app = "shop"): string {
+    const path = `/apis/apps/v1/namespaces/${app}/deployments/web`;
+    return this.clusters
+      .map(({ objects }) => /example\/web:(\w+)/u.exec(JSON.stringify(objects.get(path) ?? {}))?.[1] ?? "-")
+      .join(" ");
+  }
+
+  /** The names of the sets in the stack's state. */
+  async sets(): Promise<readonly string[]> {
+    const sets = (await this.project.resources("prod")).filter(({ type }) => type.endsWith(":AppliedSet"));
+    return sets.map(({ urn }) => urn.slice(urn.lastIndexOf(":") + 1)).sort();
+  }
+}
