@@ -29,7 +29,7 @@ new Workload("bench", {
   clusters: members.map(
     ({ name, kubeconfig }) => new ExistingCluster(name, { kubeconfig, profile: { kubernetes: "1.35" } }),
   ),
-  engine,
+  ...(engine === "objects" && { engine }),
   app,
   ...(lock !== undefined && {
     set: { lock, waves: waves(isOneWave ? [rest()] : [canaryWave(1), percent(25), rest()]) },
