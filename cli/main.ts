@@ -5,7 +5,7 @@ import { formatError } from "./format-error.ts";
 import { keelson } from "./program.ts";
 
 const controller = new AbortController();
-for (const name of ["SIGINT", "SIGTERM"] as const) {
+for (const name of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
   process.once(name, () => {
     controller.abort();
   });

@@ -72,8 +72,8 @@ export interface FleetBackend extends HealthVerifier {
 
 /** The result of a stack update for one app. */
 export interface Update {
-  /** The time spent on new clusters of all waves, which does not count towards the deadline of this one. @default 0 */
-  readonly reservingMs?: number;
+  /** The time before the update started, as for reserving later waves' sets. It extends the deadline. @default 0 */
+  readonly preparingMs?: number;
   /** The outcome on a cluster, whether or not the lock lists it. */
   readonly of: (cluster: string) => Promise<UpdateOutcome>;
 }

@@ -150,7 +150,7 @@ class Driver {
       isOpen: (windows) => this.#options.ignoreWindows === true || isOpen(windows, this.#backend.clock()),
     });
     const update = await this.#backend.update(this.#rollout.app, clusters, upcoming);
-    this.#waveBegan += update.reservingMs ?? 0;
+    this.#waveBegan += update.preparingMs ?? 0;
     return update;
   }
 

@@ -122,7 +122,10 @@ function nodeOptions(): string {
   return ["--max-semi-space-size=64", process.env["NODE_OPTIONS"]].filter(Boolean).join(" ");
 }
 
-/** Forwards the first SIGINT, and every SIGTERM and SIGHUP. Returns a function that stops forwarding. */
+/**
+ * Forwards the first SIGINT, and every SIGTERM. SIGHUP counts as SIGINT, because Pulumi would die of it without saving
+ * the state. Returns a function that stops forwarding.
+ */
 function forwardSignals(send: (signal: NodeJS.Signals) => void): () => void {
   let isInterrupted = false;
   const interrupt = (): void => {
@@ -134,10 +137,10 @@ function forwardSignals(send: (signal: NodeJS.Signals) => void): () => void {
   };
   process.on("SIGINT", interrupt);
   process.on("SIGTERM", end);
-  process.on("SIGHUP", end);
+  process.on("SIGHUP", interrupt);
   return () => {
     process.off("SIGINT", interrupt);
     process.off("SIGTERM", end);
-    process.off("SIGHUP", end);
+    process.off("SIGHUP", interrupt);
   };
 }

@@ -66,11 +66,14 @@ export function afterProgram(check: () => Promise<void>): void {
 /** Makes the program fail if it ends, so that Pulumi deletes nothing. Returns a function that stops this. */
 export function failOnExit(error: Error): () => void {
   const fail = (): void => {
-    process.exitCode = 1;
     throw error;
   };
-  process.prependOnceListener("beforeExit", fail).once("exit", fail);
-  return () => process.off("beforeExit", fail).off("exit", fail);
+  // An error in this listener would keep process.exit() from ending the program.
+  const setExitCode = (): void => {
+    process.exitCode ||= 1;
+  };
+  process.prependOnceListener("beforeExit", fail).once("exit", setExitCode);
+  return () => process.off("beforeExit", fail).off("exit", setExitCode);
 }
 
 /**

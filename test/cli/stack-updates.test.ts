@@ -39,6 +39,11 @@ describe("Updates of a fleet's stack", () => {
       { bulkThreshold: 3, upcoming: { ap1: wanted } },
       [reserve, bulk],
     ],
+    [
+      "gives a wave with new sets its own update if other resources may need their addresses",
+      { bulkThreshold: 3, reservedIn: 1, upcoming: { ap1: wanted }, previewed: [step("same", machine)] },
+      [ordinary],
+    ],
     ["keeps checkpoints while a machine is to change", { previewed: [step("update", machine)] }, [ordinary]],
     ["keeps them for a set that is replaced", { previewed: [step("replace", setType)] }, [ordinary]],
     [

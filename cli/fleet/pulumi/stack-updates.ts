@@ -16,6 +16,8 @@ import { parseUrn } from "../../../stacks/pulumi-internals/urn.ts";
 const defaultBulkThreshold = 128;
 /** AppliedSets mostly wait for their clusters, but Pulumi's default parallelism depends on the number of CPUs. */
 const bulkParallelism = "32";
+/** An older update gets no further wave, because the tokens that its program has fetched expire. Those of EKS last 15 minutes. */
+const maxUpdateAgeMs = 600_000;
 const up = ["up", "--yes", "--skip-preview", "--continue-on-error"];
 
 type Variables = Readonly<Record<string, string>>;
@@ -42,7 +44,7 @@ export interface WaveUpdate {
 }
 
 /** How a step has ended. */
-export interface WaveResult extends Pick<Update, "reservingMs"> {
+export interface WaveResult extends Pick<Update, "preparingMs"> {
   /** Pulumi's error message. */
   readonly failure: string | undefined;
 }
@@ -52,6 +54,8 @@ interface OpenUpdate {
   readonly app: string;
   readonly run: RunningUpdate;
   readonly isBulk: boolean;
+  /** By the wall clock, which also runs while the computer sleeps. */
+  readonly startedAt: number;
   /** The digests that it may apply, by cluster. */
   readonly planned: ReadonlyMap<string, string>;
   /** The clusters that have had their turn. */
@@ -72,6 +76,8 @@ export class StackUpdates {
   #sets = new Map<string, SetState>();
   /** Whether no update has started since the state was read. */
   #isCurrent = false;
+  /** Whether the last preview showed resources besides sets and components. */
+  #hasOthers = false;
   #open: OpenUpdate | undefined;
   /** The stack's pending changes, not counting the next wave. Undefined if they are unknown. */
   #pending: readonly EngineStep[] | undefined;
@@ -102,6 +108,7 @@ export class StackUpdates {
     });
     const { steps, failure } = await runForSteps(pulumi, ["preview"]);
     this.#pending = failure === undefined ? steps.filter(({ op }) => op !== "same") : undefined;
+    this.#hasOthers = steps.some(({ kind }) => kind === "other");
     return failure;
   }
 
@@ -109,19 +116,30 @@ export class StackUpdates {
   async update(wave: WaveUpdate): Promise<WaveResult> {
     if (this.#open !== undefined && canServe(this.#open, wave))
       return { failure: await this.#apply(this.#open, wave) };
-    await this.finish();
-    await this.readSets();
+    const began = performance.now();
+    // The next update repeats whatever this one has left out or has failed at.
+    await this.#open?.run.end();
+    this.#open = undefined;
+    const sets = await this.readSets();
+    // The gate of a new set may need a resource that is made from the app's addresses, such as a DNS record.
+    const endsUpdate =
+      this.#hasOthers &&
+      wave.touched?.some((name) => sets.get(`${name}/${wave.app}`)?.outputs.applied === undefined) === true;
+    this.#open = await this.#prepare(endsUpdate ? { ...wave, upcoming: {} } : wave);
+    const preparingMs = performance.now() - began;
+    return { failure: await this.#apply(this.#open, wave), preparingMs };
+  }
+
+  /** Chooses between a bulk update and an ordinary one, and starts it. */
+  async #prepare(wave: WaveUpdate): Promise<OpenUpdate> {
     const isLarge = this.#countChanges(wave) >= (this.#options.bulkThreshold ?? defaultBulkThreshold);
     if (isLarge && this.#pending === undefined) await this.preview();
     // AppliedSets may depend on other resources, and only an ordinary update preserves that order.
     const isBulk = isLarge && this.#pending?.every((step) => suitsBulk(step, wave.app)) === true;
     // After one ordinary wave, the rest of a large rollout can run in bulk.
     const planned = plannedReleases(isLarge && !isBulk ? { ...wave, upcoming: {} } : wave);
-    const began = performance.now();
     if (isBulk) await this.#reserve(wave, planned);
-    const reservingMs = performance.now() - began;
-    this.#open = this.#start(wave, planned, isBulk);
-    return { failure: await this.#apply(this.#open, wave), reservingMs };
+    return this.#start(wave, planned, isBulk);
   }
 
   /**
@@ -173,7 +191,7 @@ export class StackUpdates {
     );
     const variables = { ...watching(touched && doubtful), ...(isBulk && inBulk("true")) };
     const run = this.#up(app, variables, isBulk ? targetsFor(this.#pending, "**") : []);
-    return { app, run, isBulk, planned, served: new Set() };
+    return { app, run, isBulk, startedAt: Date.now(), planned, served: new Set() };
   }
 
   /** Returns Pulumi's error message if the wave may have failed. */
@@ -240,10 +258,11 @@ export class StackUpdates {
   }
 }
 
-function canServe({ app, run, planned }: OpenUpdate, wave: WaveUpdate): boolean {
+function canServe({ app, run, planned, startedAt }: OpenUpdate, wave: WaveUpdate): boolean {
   const isPlanned = (cluster: string): boolean =>
     planned.has(cluster) && planned.get(cluster) === wave.lock.releases[app]?.[cluster];
-  return run.takesWaves && app === wave.app && wave.touched?.every(isPlanned) === true;
+  const isUsable = run.takesWaves && Date.now() - startedAt < maxUpdateAgeMs;
+  return isUsable && app === wave.app && wave.touched?.every(isPlanned) === true;
 }
 
 /** The digests that one update can apply, starting with this wave. A removal ends the update. */

@@ -113,12 +113,17 @@ for (const [mode, threshold, reserving] of [
 
     const stops = [
       ["the command is interrupted", "command", "SIGINT", 130],
+      ["the terminal is closed", "command", "SIGHUP", 130],
       ["the command is killed", "command", "SIGKILL", 1],
       ["Pulumi is killed", "engine", "SIGKILL", 1],
       ["the program is killed", "program", "SIGKILL", 2],
       ["the program calls process.exit(0)", "program", "SIGUSR2", 2],
     ] as const;
-    for (const [index, [title, victim, signal, exitCode]] of stops.entries()) {
+    // A bulk update has the most to lose, so it gets every kind of stop.
+    for (const [index, [title, victim, signal, exitCode]] of (threshold === "never"
+      ? stops.slice(-1)
+      : stops
+    ).entries()) {
       it(`delete nothing if ${title} during a gate, and resume`, async () => {
         const tag = `stop${index}`;
         const program = { tag, lastWave: approval, rules: { soakSeconds: 2 } };
@@ -138,7 +143,7 @@ for (const [mode, threshold, reserving] of [
         // The command replaces a program that has died.
         if (victim !== "program") {
           assert.doesNotMatch(fleet.tags(), new RegExp(` ${tag}`));
-          await fleet.project.must("prod", ["cancel", "--yes"]);
+          if (signal === "SIGKILL") await fleet.project.must("prod", ["cancel", "--yes"]);
           await fleet.run(up, program);
         }
         assert.equal(fleet.tags(), `${tag} ${tag} 4`);

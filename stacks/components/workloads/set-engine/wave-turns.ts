@@ -90,6 +90,8 @@ function endedEarly({ app }: WaveChannel): KeelsonError {
   return new KeelsonError(
     "KEELSON_COMMAND_FAILED",
     `Cannot release app "${app}": the program has ended before its last wave`,
-    { fix: "Fix the program's other errors, and remove any call of process.exit()" },
+    {
+      fix: "Fix the program's other errors, and check that the Workload waits for no promise that never settles",
+    },
   );
 }
