@@ -65,6 +65,7 @@ const ownPackages: Readonly<Record<string, readonly string[]>> = {
   "constructs/synthesis/app.ts": ["node:fs"],
   "constructs/manifests/": ["yaml", "node:child_process", "node:fs", "node:os", "node:path", "node:url"],
   "constructs/manifests/helm/": ["node:events", "node:worker_threads", "node:zlib"],
+  "constructs/manifests/parse/simple-yaml.ts": ["js-yaml"],
 };
 
 /** Folders whose subfolders must also import one way. */
