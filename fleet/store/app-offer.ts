@@ -18,6 +18,8 @@ export interface AppOffer {
   readonly version: 2;
   /** The ID of the `keelson fleet` run that rendered it. Empty if Pulumi was run directly. */
   readonly run: string;
+  /** Higher for an app that the program declares later, and that may therefore depend on the others. @default 0 */
+  readonly position?: number;
   readonly clusters: Readonly<Record<string, ClusterOffer>>;
   readonly waves: readonly ResolvedWave[];
   readonly rules: RolloutRules;

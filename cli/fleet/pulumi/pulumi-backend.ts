@@ -85,7 +85,8 @@ export class PulumiFleetBackend implements FleetBackend {
         async (name) => [name.slice(folder.length), readOffer(await store.readRecord(name))] as const,
       ),
     );
-    return new Map(offers.filter(([, offer]) => offer.run === run));
+    const own = offers.filter(([, offer]) => offer.run === run);
+    return new Map(own.sort(([, left], [, right]) => (left.position ?? 0) - (right.position ?? 0)));
   };
 
   readonly update: FleetBackend["update"] = async (app, touched, upcoming = {}) => {

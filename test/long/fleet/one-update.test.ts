@@ -151,12 +151,16 @@ for (const [mode, threshold, reserving] of [
     }
 
     it("take one update for each app, and keep the dependsOn between them", async () => {
-      await release({ tag: "6", hasDependent: true }, { exitCode: 0, tags: "6 6 6", updates: 2 + reserving });
+      const output = await release(
+        { tag: "6", hasDependent: true },
+        { exitCode: 0, tags: "6 6 6", updates: 2 + reserving },
+      );
       await release({ tag: "7", hasDependent: true }, { exitCode: 0, tags: "7 7 7", updates: 1 }, "shop");
 
-      assert.equal(fleet.tags("till"), "6 6 6");
-      const till = (await fleet.project.resources("prod")).find(({ urn }) => urn.endsWith("::till"));
-      for (const name of allSets) assert.match(JSON.stringify(till), new RegExp(`AppliedSet::${name}`));
+      assert.match(output, /shop: every cluster runs the release[^]*cart: starting/);
+      assert.equal(fleet.tags("cart"), "6 6 6");
+      const cart = (await fleet.project.resources("prod")).find(({ urn }) => urn.endsWith("::cart"));
+      for (const name of allSets) assert.match(JSON.stringify(cart), new RegExp(`AppliedSet::${name}`));
     });
   });
 }

@@ -23,14 +23,14 @@ const args = {
   app: (chart) => new WebService(chart, "web", { image: "registry.example/web:" + tag, port: 8080 }),
 };
 const shop = new Workload("shop", args);
-if (hasDependent) new Workload("till", args, { dependsOn: shop });`;
+if (hasDependent) new Workload("cart", args, { dependsOn: shop });`;
 
 /** What the program declares. */
 export interface FleetProgram {
   readonly tag: string;
   readonly lastWave?: object;
   readonly rules?: object;
-  /** Adds the app "till", which depends on "shop". */
+  /** Adds the app "cart", which depends on "shop". */
   readonly hasDependent?: boolean;
 }
 

@@ -24,6 +24,8 @@ import type { SetOptions } from "../workload-args.ts";
 import { type DeclaredSet, declareSet, type RegisteredSet, type SetRegistration } from "./register-set.ts";
 import { waveChannelOf, WaveTurns } from "./wave-turns.ts";
 
+let declaredApps = 0;
+
 /** The "set" engine: each cluster has one resource for the whole app, which `delivery/` applies. */
 export const setEngine: Engine = {
   name: "set",
@@ -53,7 +55,8 @@ function open(name: string, { set, allowRemoval, wait, formerNames }: EngineOpti
   const isOffered = isDrivenByFleet() || (lock !== undefined && !isMocked());
   assertRenamedInLock(name, formerNames, lock);
   const releases = lock === undefined ? undefined : (lock.releases[name] ?? {});
-  const settings = { store, isOffered, releases, options };
+  declaredApps += 1;
+  const settings = { store, isOffered, releases, options, position: declaredApps };
   return {
     lock,
     declareProbes(namespace) {
@@ -112,7 +115,7 @@ function recordOffers(
   name: string,
   sets: readonly (RenderedApp & DeclaredSet)[],
   { waves, rules }: Waves,
-  { store, isOffered, releases = {} }: SetRegistration,
+  { store, isOffered, releases = {}, position }: SetRegistration & { readonly position: number },
 ): pulumi.Output<boolean> {
   const clusters = sets.map(({ cluster }) => fleetClusterOf(cluster.name, cluster.labels));
   const resolved = resolveWaves(waves, clusters);
@@ -123,7 +126,7 @@ function recordOffers(
   if (pulumi.runtime.isDryRun() && run === "") return pulumi.output(true);
   return pulumi.output(Object.fromEntries(offers)).apply(async (offered) => {
     const locked = Object.values(releases);
-    const record: AppOffer = { version: 2, run, clusters: offered, waves: resolved, rules, locked };
+    const record: AppOffer = { version: 2, run, position, clusters: offered, waves: resolved, rules, locked };
     await (await openReleases(store)).writeRecord(recordPath(currentStackId(), "apps", name), record);
     return true;
   });
