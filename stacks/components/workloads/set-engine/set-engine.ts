@@ -1,3 +1,4 @@
+import { setFlagsFromString } from "node:v8";
 import * as pulumi from "@pulumi/pulumi";
 import { fleetClusterOf } from "../../../../fleet/clusters/fleet.ts";
 import { type FleetLock, parseLock } from "../../../../fleet/lock/lock.ts";
@@ -23,6 +24,9 @@ import type { DeployedApps, Deployer, Engine, EngineOptions, RenderedApp } from 
 import type { SetOptions } from "../workload-args.ts";
 import { type DeclaredSet, declareSet, type RegisteredSet, type SetRegistration } from "./register-set.ts";
 import { waveChannelOf, WaveTurns } from "./wave-turns.ts";
+
+// V8 lets a heap grow to four times its live size, which for a large fleet is gigabytes. NODE_OPTIONS cannot have this flag.
+if (isDrivenByFleet()) setFlagsFromString("--heap-growing-percent=30");
 
 let declaredApps = 0;
 
