@@ -102,6 +102,7 @@ async function up({ args, fleet, signal }: Session): Promise<number> {
   const offers = await renderOffers(fleet, args);
   for (const { rules } of offers.values()) requireCredentials(rules.prometheus ?? []);
   const { approve, retry, ignoreWindows, allowRemoval } = args;
+  await fleet.checkDeletions(allowRemoval);
   let worst = 0;
   for (const [app, offer] of offers) {
     const exitCode = await withOutput(args, print, (onEvent) =>

@@ -23,6 +23,7 @@ describe("PulumiFleetBackend", () => {
   let sets: Record<string, object>;
   /** What Pulumi fails with. */
   let stderr: string;
+  let events: object[];
 
   beforeEach(async () => {
     folder = await mkdtemp(join(tmpdir(), "keelson-fleet-"));
@@ -32,6 +33,7 @@ describe("PulumiFleetBackend", () => {
     });
     commands = [];
     sets = {};
+    events = [];
     stderr = "";
     fleet = new PulumiFleetBackend({
       store,
@@ -39,7 +41,8 @@ describe("PulumiFleetBackend", () => {
       stack: "prod",
       run: "this-run",
       pulumi: (variables) => ({
-        stream: (args) => {
+        stream: (args, onLine) => {
+          for (const event of events) onLine(JSON.stringify(event));
           commands.push([...Object.values(variables), ...args].join(" "));
           return Promise.resolve({ exitCode: stderr === "" ? 0 : 1, stderr });
         },
@@ -101,6 +104,34 @@ describe("PulumiFleetBackend", () => {
     await fleet.render();
 
     assert.deepEqual((await fleet.readLock()).releases, { shop: { eu1: two } });
+  });
+
+  it("returns the apps in the order of their declarations", async () => {
+    for (const [position, app] of ["shop", "cart"].entries())
+      await store.writeRecord(recordPath("shop/prod", "apps", app), {
+        ...offerOf(one, [["eu1"]]),
+        run: "this-run",
+        position,
+      });
+
+    assert.deepEqual([...(await fleet.render()).keys()], ["shop", "cart"]);
+  });
+
+  it("needs consent to delete an app that the program no longer declares", async () => {
+    const type = "keelson:index:AppliedSet";
+    sets["eu1/cart"] = { applied: one };
+    events = [
+      {
+        resourcePreEvent: {
+          metadata: { op: "delete", type, urn: `urn:pulumi:prod::shop::${type}::eu1/cart` },
+        },
+      },
+    ];
+
+    await fleet.render();
+
+    await assert.rejects(fleet.checkDeletions([]), /removed from all of its clusters/);
+    await fleet.checkDeletions(true);
   });
 
   it("continues an update past failed resources", async () => {

@@ -1,7 +1,8 @@
-import type { FleetLock } from "../../../fleet/lock/lock.ts";
+import { type FleetLock, withReleases } from "../../../fleet/lock/lock.ts";
+import { type AllowedRemoval, removalProblems } from "../../../fleet/lock/removal-guard.ts";
 import type { RolloutState } from "../../../fleet/waves/rollout.ts";
 import type { ReleaseStore, TargetCluster } from "../../../delivery/index.ts";
-import { KeelsonError } from "../../../internal/errors.ts";
+import { KeelsonError, ProblemsError } from "../../../internal/errors.ts";
 import { type AppOffer, readOffer } from "../../../fleet/store/app-offer.ts";
 import { KubeApi } from "../../../internal/kube/api.ts";
 import { lockVariable, runVariable } from "../../../stacks/state/fleet-run.ts";
@@ -88,6 +89,20 @@ export class PulumiFleetBackend implements FleetBackend {
     const own = offers.filter(([, offer]) => offer.run === run);
     return new Map(own.sort(([, left], [, right]) => (left.position ?? 0) - (right.position ?? 0)));
   };
+
+  /**
+   * Checks the sets that `render` has found to be no longer declared. Any app's update deletes them, without waves.
+   *
+   * @throws ProblemsError if that removes an app from too many clusters
+   */
+  async checkDeletions(allowed: AllowedRemoval): Promise<void> {
+    const lock = await this.readLock();
+    let after = lock;
+    for (const [cluster = "", app = ""] of this.#updates.deletions.map((name) => name.split("/")))
+      after = withReleases(after, app, { [cluster]: null });
+    const problems = removalProblems(lock, after, allowed);
+    if (problems.length > 0) throw new ProblemsError("update the stack", problems);
+  }
 
   readonly update: FleetBackend["update"] = async (app, touched, upcoming = {}) => {
     const lock = await this.readLock();

@@ -92,6 +92,13 @@ export class StackUpdates {
     return this.#sets;
   }
 
+  /** The AppliedSets that the last preview would delete, as `<cluster>/<app>`. */
+  get deletions(): readonly string[] {
+    return (this.#pending ?? [])
+      .filter(({ kind, op }) => kind === "set" && op === "delete")
+      .map(({ urn }) => parseUrn(urn).name);
+  }
+
   async readSets(): Promise<ReadonlyMap<string, SetState>> {
     if (!this.#isCurrent)
       this.#sets = new Map(setsIn(await this.#pulumi({}).read(["stack", "export", "--show-secrets"])));
