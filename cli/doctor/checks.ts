@@ -9,6 +9,8 @@ import type { Finding, ProblemKind } from "./finding.ts";
 export interface NotChecked {
   readonly what: string;
   readonly why: string;
+  /** Whether the check has run out of time or lost its connection, so that another run may finish it. @default false */
+  readonly isUnfinished?: boolean;
 }
 
 export interface TimeLimit {
@@ -40,7 +42,7 @@ export class Checks {
   async run(what: string, kind: ProblemKind, check: () => Promise<readonly Finding[]>): Promise<boolean> {
     try {
       const found = await this.#untilDeadline(check);
-      if (found === undefined) this.skip(what, "the time ran out. Allow more with --timeout");
+      if (found === undefined) this.giveUp(what, "the time ran out. Allow more with --timeout");
       else this.findings.push(...found.map((finding) => ({ kind, ...finding })));
       return found?.length === 0;
     } catch (error) {
@@ -53,8 +55,14 @@ export class Checks {
     }
   }
 
+  /** Records a check that cannot run. */
   skip(what: string, why: string): void {
     this.notChecked.push({ what, why });
+  }
+
+  /** Records a check that did not finish. */
+  giveUp(what: string, why: string): void {
+    this.notChecked.push({ what, why, isUnfinished: true });
   }
 
   async #untilDeadline<Result>(check: () => Promise<Result>): Promise<Result | undefined> {

@@ -18,6 +18,8 @@ export interface CloudReport {
   readonly problems: readonly Problem[];
   /** Why the cloud could not be queried. */
   readonly unasked?: string;
+  /** Whether the query has run out of time. @default false */
+  readonly isUnfinished?: boolean;
 }
 
 export interface CloudQuestion {
@@ -28,7 +30,7 @@ export interface CloudQuestion {
   /** The project and stack, such as `shop/prod`. */
   readonly stack: () => Promise<string>;
   readonly signal: AbortSignal;
-  /** Ends the search in the clouds. What the state shows is still reported. @default - none */
+  /** Ends the search in the clouds. What the state shows is still reported. @default - after two minutes */
   readonly deadline?: AbortSignal;
 }
 
@@ -40,7 +42,7 @@ export async function examineClouds(question: CloudQuestion): Promise<readonly C
   const { resources, pending } = parseExport(question.exported, "omit");
   const begun = pending.flatMap(({ type, resource }) => (type === "creating" ? [resource] : []));
   const manifest = resources.length > 0 ? {} : await dependenciesOf(question.directory);
-  const signal = AbortSignal.any([question.signal, question.deadline ?? question.signal]);
+  const signal = AbortSignal.any([question.signal, question.deadline ?? AbortSignal.timeout(120_000)]);
   const reports = cloudDiagnostics.map(async (tool): Promise<readonly CloudReport[]> => {
     const cloud = tool.pulumiPackage;
     const isOwn = ({ type }: ExportedResource): boolean => type.startsWith(`${cloud}:`);
@@ -51,8 +53,9 @@ export async function examineClouds(question: CloudQuestion): Promise<readonly C
       return [{ cloud, problems: [...(await leftovers(tool, own, { ...question, signal })), ...recorded] }];
     } catch (error) {
       throwIfAborted(question.signal, `run ${tool.command}`);
-      const why = signal.aborted ? "did not finish in time. Allow more with --timeout" : failureOf(error);
-      return [{ cloud, problems: recorded, unasked: `"${tool.command}" ${why}` }];
+      const isUnfinished = signal.aborted;
+      const why = isUnfinished ? "did not finish in time. Allow more with --timeout" : failureOf(error);
+      return [{ cloud, problems: recorded, unasked: `"${tool.command}" ${why}`, isUnfinished }];
     }
   });
   return (await Promise.all(reports)).flat();
@@ -113,7 +116,6 @@ async function listResources(
 ): Promise<readonly BilledResource[]> {
   const running = promisify(execFile)(command, args, {
     signal,
-    timeout: 120_000,
     maxBuffer: 256 * 1024 ** 2,
   });
   // The tool must not wait at a prompt that the user cannot see.

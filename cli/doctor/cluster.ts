@@ -64,7 +64,7 @@ export async function checkOwnCluster(
       if (warning.kind !== "preflight") checks.findings.push(problemOfWarning(warning, hosts));
     },
     onSilence: (why, destination) => {
-      checks.skip(destination ?? "drift", why);
+      checks.giveUp(destination ?? "drift", why);
     },
   });
   const access = known.kubeconfig === undefined ? undefined : accessTo(known, known.kubeconfig);

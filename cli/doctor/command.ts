@@ -6,7 +6,7 @@ import { print, printToStderr } from "../stdio.ts";
 import { diagnoseComputer, diagnoseStack, type Diagnosis, timeLimit } from "./diagnose.ts";
 import type { DoctorArguments } from "./options.ts";
 
-/** `keelson doctor`: returns 0 if it finds no problems, and 2 otherwise. */
+/** `keelson doctor`: returns 2 if it finds a problem, or else 4 if a check did not finish, and 0 otherwise. */
 export async function runDoctor(args: DoctorArguments, signal: AbortSignal): Promise<number> {
   if (args.cis) return (await import("../cis/command.ts")).runCis(args, signal);
   const show = args.json ? printJson : printText;
@@ -25,10 +25,15 @@ export async function runDoctor(args: DoctorArguments, signal: AbortSignal): Pro
     const skipped = new Set(found.flatMap(({ notChecked }) => notChecked.map(({ what }) => what)));
     if (skipped.size > 0 && !args.json)
       print(indented(`The result is incomplete. Doctor did not check: ${[...skipped].join("; ")}`));
-    const exitCode = [computer, ...found].some(({ problems }) => problems.length > 0) ? 2 : 0;
+    const exitCode = exitCodeOf([computer, ...found]);
     exitSoon(exitCode);
     return exitCode;
   }, limit.responseMs);
+}
+
+function exitCodeOf(all: readonly Diagnosis[]): number {
+  if (all.some(({ problems }) => problems.length > 0)) return 2;
+  return all.flatMap(({ notChecked }) => notChecked).some(({ isUnfinished }) => isUnfinished) ? 4 : 0;
 }
 
 function printText({ of, problems, notChecked, notes = [] }: Diagnosis): void {

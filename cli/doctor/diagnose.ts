@@ -78,10 +78,10 @@ async function diagnoseClouds(
     deadline: limit.deadline,
     directory: args.directory,
   });
-  return clouds.map(({ cloud, problems, unasked }) => ({
+  return clouds.map(({ cloud, problems, unasked, isUnfinished = false }) => ({
     of: `cloud ${cloud}`,
     problems: complete(problems, args),
-    notChecked: unasked === undefined ? [] : [{ what: "orphaned resources", why: unasked }],
+    notChecked: unasked === undefined ? [] : [{ what: "orphaned resources", why: unasked, isUnfinished }],
   }));
 }
 

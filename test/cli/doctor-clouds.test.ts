@@ -191,7 +191,7 @@ describe("keelson doctor for clouds", () => {
     await install("hcloud", "echo no token >&2; exit 1");
 
     assert.deepEqual(await examine({}), [
-      { cloud: "hcloud", problems: [], unasked: '"hcloud" failed: no token' },
+      { cloud: "hcloud", problems: [], unasked: '"hcloud" failed: no token', isUnfinished: false },
     ]);
   });
 });

@@ -66,7 +66,9 @@ export class IncidentLab {
   }
 
   async doctor(): Promise<TimedResult & { readonly findings: readonly Finding[] }> {
-    const result = await this.type("npx keelson doctor --json");
+    let result = await this.type("npx keelson doctor --json");
+    // A busy computer may not finish the checks in the default time.
+    if (result.exitCode === 4) result = await this.type("npx keelson doctor --json --timeout 300");
     for (const line of result.output.match(/Not checked: .*/g) ?? []) console.log(`      ${line}`);
     const lines = result.stdout.split("\n").filter(Boolean);
     return { ...result, findings: lines.map((line) => JSON.parse(line) as Finding) };
