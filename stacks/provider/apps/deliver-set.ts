@@ -18,7 +18,13 @@ import { previewFromState, previewSet, previewWithoutCluster } from "./preview-s
 import { concealedOf, deployedReleases, lastObjects, storesOf } from "./read-set.ts";
 import { type BulkMode, pendingChanges, reservedOutputs } from "./pending-changes.ts";
 import type { AppliedSetInputs, AppliedSetOutputs, PriorSet } from "./set-properties.ts";
-import { awaitAddresses, hasNewPool, movingServices, readServices } from "./set-services.ts";
+import {
+  awaitAddresses,
+  hasChosenAddress,
+  hasNewPool,
+  movingServices,
+  readServices,
+} from "./set-services.ts";
 
 type Outputs = Partial<AppliedSetOutputs>;
 
@@ -155,7 +161,7 @@ async function applyRelease(
       ...movingServices(inputs, prior),
     };
   const result = await call.backend.delivery.apply(session.target, objects, options);
-  const wait = addressWait(inputs, result, prior);
+  const wait = addressWait(inputs, objects, result, prior);
   const services = await (wait
     ? awaitAddresses(call, session.client, objects, { ...inputs, ...wait })
     : readServices(session.client, objects, inventory.namespace));
@@ -165,11 +171,12 @@ async function applyRelease(
 /** Unchanged Services get the full wait for their addresses only from the run that resumes their release or moves them. */
 function addressWait(
   inputs: AppliedSetInputs,
+  declared: readonly object[],
   { objects }: ApplyResult,
   prior: PriorSet | undefined,
 ): Pick<AppliedSetInputs, "wait" | "timeoutSeconds"> | undefined {
   if (hasNewPool(inputs, prior)) return {};
-  if (inputs.awaitsAddresses !== true) return undefined;
+  if (inputs.awaitsAddresses !== true && !declared.some(hasChosenAddress)) return undefined;
   const isChanged = objects.some(
     ({ object, action }) => object.startsWith("Service ") && action !== "unchanged",
   );

@@ -8,27 +8,25 @@ import type { BorrowedClient } from "../../../internal/kube/client.ts";
 import { text } from "../../../internal/kube/model/fields.ts";
 import { Service } from "../../../internal/kube/model/kinds.ts";
 import { lastWarning } from "../../../internal/kube/unready-pods.ts";
+import { gatewayNamespace } from "../../../internal/names/platform-constants.ts";
 import { waitFor } from "../../../internal/waiting/wait.ts";
 import { isInRanges, poolName } from "../../../platform/load-balancer/validate-addresses.ts";
 import type { Call } from "../core/resource.ts";
 import { unknown } from "../core/values.ts";
 import type { AppliedSetInputs, PriorSet, SetServices } from "./set-properties.ts";
 
-/**
- * Reads the addresses that the cluster has assigned to the Services among these objects, except those that are
- * no longer in MetalLB's pool.
- */
+/** Reads the addresses that the cluster has assigned to the Services among these objects, except those that are `isMoving`. */
 export async function readServices(
   client: BorrowedClient,
   objects: readonly KubeObject[],
   namespace: string,
-  pool?: readonly string[],
+  isMoving: (service: Service) => boolean = () => false,
 ): Promise<SetServices> {
   const services = objects.filter(({ apiVersion, kind }) => apiVersion === "v1" && kind === "Service");
   const entries = await Promise.all(
     services.map(async ({ metadata }) => {
       const live = await new KubeApi(client).get(Service, { namespace, ...metadata });
-      return [metadata.name, addressOf(live, isStale(live, pool))] as const;
+      return [metadata.name, addressOf(live, live !== undefined && isMoving(live))] as const;
     }),
   );
   return Object.fromEntries(entries);
@@ -90,7 +88,7 @@ export async function awaitAddresses(
       deadlineMs: Math.min(1000 * timeoutSeconds, wait ? Infinity : briefMs),
       signal: operation.signal,
       probe: async () => {
-        const services = await readServices(client, objects, namespace, addressPool);
+        const services = await readServices(client, objects, namespace, (live) => isStale(live, addressPool));
         pending = wanted.filter(({ metadata }) => services[metadata.name]?.loadBalancer === undefined);
         return pending.length === 0 ? services : undefined;
       },
@@ -104,8 +102,9 @@ export async function awaitAddresses(
     });
   } catch (error) {
     if (!KeelsonError.is(error) || error.code !== "KEELSON_TIMEOUT") throw error;
-    const fix =
-      "Run `kubectl describe service` to see why. With MetalLB, check that platform.loadBalancer.addresses has a free address";
+    const fix = pending.some(hasChosenAddress)
+      ? `The load balancer has not assigned gateway.address. Run \`kubectl describe service --namespace ${namespace}\` to see why. If it ignores a Service's loadBalancerIP, remove the option and set its annotation with gateway.patch`
+      : "Run `kubectl describe service` to see why. With MetalLB, check that platform.loadBalancer.addresses has a free address";
     if (wait) throw new KeelsonError(error.code, `${cluster}: ${error.message}`, { fix, cause: error });
     warn(`${cluster}: ${error.message}. ${fix}`);
     // The cause may be an unreachable API server, which must not leave the outputs empty.
@@ -113,14 +112,31 @@ export async function awaitAddresses(
   }
 }
 
+/** Whether this is the Service of a gateway with `address`. In other apps, Kubernetes lets a load balancer ignore the field. */
+export function hasChosenAddress(object: object): boolean {
+  return (
+    text(object, "metadata.namespace") === gatewayNamespace && text(object, "spec.loadBalancerIP") !== ""
+  );
+}
+
 /** A Service may also have its address from another pool, or from another controller. */
-function isStale(service: Service | undefined, pool: readonly string[] | undefined): boolean {
-  const { loadBalancer = "" } = loadBalancerAddressOf(service?.status);
-  const source = service?.metadata.annotations?.["metallb.io/ip-allocated-from-pool"];
-  if (source !== poolName) return false;
-  const requested = text(service, "spec.loadBalancerIP");
-  if (requested !== "" && !isInRanges(loadBalancer, [requested])) return true;
-  return pool !== undefined && !isInRanges(loadBalancer, pool);
+function isStale(service: Service, pool: readonly string[] | undefined): boolean {
+  const isFromPool = service.metadata.annotations?.["metallb.io/ip-allocated-from-pool"] === poolName;
+  if ((isFromPool || hasChosenAddress(service)) && lacksRequestedAddress(service)) return true;
+  const { loadBalancer = "" } = loadBalancerAddressOf(service.status);
+  return isFromPool && pool !== undefined && !isInRanges(loadBalancer, pool);
+}
+
+/** With the PROXY protocol, OpenStack reports an address as a name such as `10.0.0.5.nip.io`. */
+function lacksRequestedAddress({ spec, status }: Service): boolean {
+  const requested = spec?.loadBalancerIP ?? "";
+  const assigned = status?.loadBalancer?.ingress ?? [];
+  return (
+    requested !== "" &&
+    !assigned.some(
+      ({ ip = "", hostname = "" }) => isInRanges(ip, [requested]) || hostname.startsWith(`${requested}.`),
+    )
+  );
 }
 
 function addressOf(service: Service | undefined, isMoving: boolean): SetServices[string] {

@@ -75,6 +75,37 @@ describe("An applied set", () => {
     assert.deepEqual((await harness.diff(type, state, waiting)).properties, ["unfinished"]);
   });
 
+  describe("with a Service that requests an address from an unknown load balancer", () => {
+    function deploy(
+      assigned: object,
+      { namespace = "keelson-gateway", wait = true } = {},
+    ): ReturnType<Harness["create"]> {
+      const { delivery } = harness.world;
+      const spec = { type: "LoadBalancer", loadBalancerIP: "10.0.1.5" };
+      delivery.serviceFields = { metadata: { name: "web", namespace }, spec };
+      delivery.serviceStatus = { loadBalancer: { ingress: [assigned] } };
+      delivery.releases.set(first, [{ ...service, ...delivery.serviceFields }]);
+      return harness.create(type, { ...inputs(), wait, timeoutSeconds: 1 });
+    }
+
+    for (const assigned of [{ ip: "10.0.1.50" }, { hostname: "lb.example.com" }])
+      it(`fails if the gateway gets ${JSON.stringify(assigned)}`, async () => {
+        assert.match((await failureOf(deploy(assigned))).message, /has not assigned gateway\.address/u);
+      });
+
+    for (const assigned of [{ ip: "10.0.1.5" }, { hostname: "10.0.1.5.nip.io" }])
+      it(`succeeds if the gateway gets ${JSON.stringify(assigned)}`, () => deploy(assigned));
+
+    it("accepts another address for an app", () => deploy({ ip: "10.0.1.50" }, { namespace: "shop" }));
+
+    it("warns without wait, and outputs the actual address", async () => {
+      const { outputs } = await deploy({ ip: "10.0.1.50" }, { wait: false });
+
+      assert.match(harness.notes.join(), /has not assigned gateway\.address/u);
+      assert.partialDeepStrictEqual(outputs, { services: { web: { loadBalancer: "10.0.1.50" } } });
+    });
+  });
+
   it("only warns about an unchanged app that has become unready", async () => {
     const waiting = { ...inputs(), wait: true };
     const { id, outputs } = await harness.create(type, waiting);

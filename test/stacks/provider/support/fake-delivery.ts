@@ -67,7 +67,9 @@ export class FakeDelivery implements Delivery {
           : Promise.reject(new Error("Not used")),
       find: (path) =>
         Promise.resolve(
-          path.includes("/services/") ? ({ ...service, status: this.serviceStatus } as never) : undefined,
+          path.includes("/services/")
+            ? ({ ...service, ...this.serviceFields, status: this.serviceStatus } as never)
+            : undefined,
         ),
       close: () => {
         this.calls.push("close");
@@ -76,6 +78,9 @@ export class FakeDelivery implements Delivery {
 
   /** The messages of the Warning events in every cluster. */
   readonly warnings: string[] = [];
+
+  /** Replaces fields of every Service. */
+  serviceFields: object = {};
 
   /** The status of every Service. */
   serviceStatus: object = {};
