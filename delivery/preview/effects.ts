@@ -30,14 +30,13 @@ export function differenceOf(
 ): Difference {
   const former = before === undefined ? predecessorOf(after, dropped) : undefined;
   const changes = diffObjects(before ?? former, after, { ignore: ownMetadataPaths });
-  const hasNewTemplate = changes.some(({ path }) => path.startsWith("spec.template."));
   const open = new Set(before && entrancesOf(before));
   const exposes = [...new Set(entrancesOf(after))].filter((each) => !open.has(each));
   const holdsSecrets = after.metadata.annotations?.[holdsSecretsAnnotation] !== undefined;
   return {
     changes,
     ...(former !== undefined && { replaces: keyOf(former) }),
-    ...(hasNewTemplate && rollsOut(before, after) && { restarts: true }),
+    ...(restarts(before, after, changes) && { restarts: true }),
     ...(starts(before, after) && { runs: true }),
     ...(exposes.length > 0 && { exposes: holdsSecrets ? [masked] : exposes }),
   };
@@ -60,16 +59,43 @@ function isSuspended(job: KubeObject): boolean {
   return valueAt(job, "spec.suspend") === true;
 }
 
+function restarts(
+  before: KubeObject | undefined,
+  after: KubeObject,
+  changes: readonly FieldChange[],
+): boolean {
+  const hasNewTemplate = changes.some(({ path }) => path.startsWith("spec.template."));
+  return before !== undefined && rollsOut(before, after) && (hasNewTemplate || resumes(before, after));
+}
+
 /** Whether a new pod template replaces running pods. */
-function rollsOut(before: KubeObject | undefined, after: KubeObject): boolean {
+function rollsOut(before: KubeObject, after: KubeObject): boolean {
   return (
-    before !== undefined &&
     anyPodTemplateIn(after) !== undefined &&
     !["batch/Job", "apps/ReplicaSet", "ReplicationController"].includes(kindOf(after)) &&
-    valueAt(after, "spec.paused") !== true &&
-    text(after, "spec.updateStrategy.type") !== "OnDelete" &&
-    [before, after].every((each) => valueAt(each, "spec.replicas") !== 0)
+    [before, after].every((each) => heldPods(after) < countAt(each, "spec.replicas", Infinity))
   );
+}
+
+/** Whether pods that were held back get the current template. A manifest has no status to show that they all have it. */
+function resumes(before: KubeObject, after: KubeObject): boolean {
+  const [updated, all] =
+    kindOf(before) === "apps/DaemonSet"
+      ? ["status.updatedNumberScheduled", "status.currentNumberScheduled"]
+      : ["status.updatedReplicas", "status.replicas"];
+  return heldPods(after) < heldPods(before) && countAt(before, updated, 0) < countAt(before, all, Infinity);
+}
+
+/** How many pods the controller leaves with an outdated template. */
+function heldPods(object: KubeObject): number {
+  const holdsAll =
+    valueAt(object, "spec.paused") === true || text(object, "spec.updateStrategy.type") === "OnDelete";
+  return holdsAll ? Infinity : countAt(object, "spec.updateStrategy.rollingUpdate.partition", 0);
+}
+
+function countAt(object: KubeObject, path: string, fallback: number): number {
+  const value = valueAt(object, path);
+  return typeof value === "number" ? value : fallback;
 }
 
 /** The ways in which an object lets clients outside the cluster in. */

@@ -108,7 +108,11 @@ function deletion({ object, action }: Preview): readonly string[] {
 
 function restart({ object, restarts, changes }: Preview): readonly string[] {
   const causes = changes.filter(({ path }) => path.startsWith("spec.template."));
-  if (restarts !== true || causes.length === 0) return [];
+  if (restarts !== true) return [];
+  if (causes.length === 0) {
+    const resumes = changes.some(({ path }) => /^spec\.(?:paused|updateStrategy)/u.test(path));
+    return resumes ? [`Restarts the outdated pods of ${object}: its rollout resumes`] : [];
+  }
   const verb = causes.every(({ after }) => after === unknownValue) ? "May restart" : "Restarts";
   return [`${verb} the pods of ${object}: ${[...new Set(causes.map(causeOf))].join(", ")}`];
 }

@@ -16,6 +16,16 @@ describe("A comparison of two releases", () => {
   const policy = (rule: object): KubeObject =>
     object("networking.k8s.io/v1", "NetworkPolicy", { ingress: [rule] });
   const ports = [{ port: 80, nodePort: 30080 }];
+  const partitioned = (partition: number, image = "web:1"): KubeObject => ({
+    ...web({ image }, { replicas: 3, updateStrategy: { rollingUpdate: { partition } } }),
+    kind: "StatefulSet",
+  });
+  const resumed = (kind: string): string =>
+    `Restarts the outdated pods of apps/${kind} shop/web: its rollout resumes`;
+  const paused = (updatedReplicas: number): KubeObject => ({
+    ...web({}, { paused: true }),
+    status: { replicas: 2, updatedReplicas },
+  });
   const rows: Readonly<Record<string, readonly [KubeObject[], KubeObject[], ...string[]]>> = {
     "a new image and variable": [
       [web({})],
@@ -37,6 +47,16 @@ describe("A comparison of two releases", () => {
     ],
     "more replicas": [[web({})], [web({}, { replicas: 3 })]],
     "a paused Deployment": [[web({})], [web({ image: "web:2" }, { paused: true })]],
+    "an unpaused Deployment": [[paused(1)], [web({})], resumed("Deployment")],
+    "an unpaused Deployment whose pods are up to date": [[paused(2)], [web({})]],
+    "a lower partition": [[partitioned(3)], [partitioned(2)], resumed("StatefulSet")],
+    "a higher partition": [[partitioned(1)], [partitioned(2)]],
+    "a partition that holds back every pod": [[partitioned(5)], [partitioned(3, "web:2")]],
+    "the end of the OnDelete strategy": [
+      [{ ...web({}, { updateStrategy: { type: "OnDelete" } }), kind: "DaemonSet" }],
+      [{ ...web({}), kind: "DaemonSet" }],
+      resumed("DaemonSet"),
+    ],
     "a Deployment without pods": [[web({}, { replicas: 0 })], [web({ image: "web:2" })]],
     "a dropped object": [[configMap("a"), configMap("b")], [configMap("a")], "Deletes ConfigMap shop/b"],
     "a dropped object that is kept": [[annotated(configMap("a"), { "helm.sh/resource-policy": "keep" })], []],
