@@ -9,6 +9,11 @@ export function diskOf({ disks }: Pick<HostFacts, "disks">, folder: string): Dis
   return disks.find(({ path }) => path === point);
 }
 
+/** A key that the folders of one file system share. The device is not enough, because several may be called "tmpfs". Pure. */
+export function fileSystemOf({ device, sizeMiB }: DiskFacts): string {
+  return `${device} ${String(sizeMiB)}`;
+}
+
 /** The longest of the mount points that contains the path. Pure. */
 export function innermost(points: readonly string[], path: string): string | undefined {
   return points

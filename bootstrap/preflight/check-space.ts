@@ -1,5 +1,5 @@
 import type { DiskFacts, HostFacts } from "../../clusters/facts.ts";
-import { diskOf } from "../host/disks.ts";
+import { diskOf, fileSystemOf } from "../host/disks.ts";
 import { paths } from "../host/paths.ts";
 import type { HostProblem, PreflightInput } from "./input.ts";
 
@@ -15,7 +15,10 @@ const toUpdate = { [paths.state]: 512 };
 const toConfigure = { [paths.state]: 16 };
 
 /** Checks that each file system has room for the folders on it. Unless it `installs`, a run writes only small files. */
-export function checkSpace({ cluster, host, facts }: PreflightInput, installs = true): HostProblem[] {
+export function checkSpace(
+  { cluster, host, facts }: Pick<PreflightInput, "cluster" | "host" | "facts">,
+  installs = true,
+): HostProblem[] {
   const isNode = facts.kubernetes.kubeletConf;
   const onNode = installs ? toUpdate : toConfigure;
   return byFileSystem(facts, isNode ? onNode : toInstall[host.role])
@@ -38,8 +41,7 @@ function byFileSystem(facts: HostFacts, needs: Readonly<Record<string, number>>)
   for (const [folder, mib] of Object.entries(needs)) {
     const disk = diskOf(facts, folder);
     if (disk === undefined) continue;
-    // Several file systems may be called "tmpfs".
-    const key = `${disk.device} ${String(disk.sizeMiB)}`;
+    const key = fileSystemOf(disk);
     const { folders = [], neededMiB = 0 } = demands.get(key) ?? {};
     demands.set(key, { disk, folders: [...folders, folder], neededMiB: neededMiB + mib });
   }

@@ -28,6 +28,8 @@ import { imagePrefetchPlan, workerPlan } from "../plan/plan.ts";
 import { runPlan } from "../plan/run-plan.ts";
 import type { PlanTarget, Step } from "../plan/run-plan.ts";
 import type { NodeFacts } from "../host/node-facts.ts";
+import { checkSpace } from "../preflight/check-space.ts";
+import { withFreedSpace } from "../reset/freed-space.ts";
 import { isKubeletPortOpen } from "./kubelet-port.ts";
 import { versions } from "../../internal/toolchain/versions.ts";
 
@@ -207,9 +209,10 @@ async function targetOf(
         ...fixed,
         ...(await supplyFor(operation, { cluster, host, facts, controlPlane: peers })),
       };
-      if (afterReset && operation.preview)
-        return { ...supplied, facts: factsAfterReset(facts, cluster.network), node: undefined };
-      return { ...supplied, facts, node };
+      if (!afterReset || !operation.preview) return { ...supplied, facts, node };
+      const reset = { ...supplied, facts: factsAfterReset(facts, cluster.network), node: undefined };
+      if (runner === undefined || checkSpace(reset).length === 0) return reset;
+      return { ...reset, facts: await withFreedSpace(runner, reset.facts, operation.signal) };
     },
     gatherNode: async (view) => ({ ...view, node: await api?.node(host.nodeName) }),
     validate: (view, steps) => {
