@@ -75,9 +75,15 @@ export const optionalSettings = [
 ] as const;
 
 export interface Network {
-  /** The CNI plugin that keelson installs. With `none`, you install your own. */
+  /** The CNI plugin that keelson installs. With `none`, you install your own. @default "canal" */
   readonly cni: "canal" | "none";
+  /**
+   * The IPv4 range of pods. Each node keeps a /24 of it, so the default is enough for 256 nodes. You can widen it on a running
+   * cluster. The preview refuses a range that is too small, or that leaves out a node's part.
+   * @default "10.244.0.0/16"
+   */
   readonly podCidr: string;
+  /** The IPv4 range of Services. The preview refuses a change on a running cluster. @default "10.96.0.0/12" */
   readonly serviceCidr: string;
   /**
    * Makes a new cluster dual-stack: nodes, pods and Services also get IPv6 addresses. IPv4 is the primary family. It needs
@@ -88,6 +94,10 @@ export interface Network {
    * @see https://kubernetes.io/docs/concepts/services-networking/dual-stack/
    */
   readonly ipv6?: Ipv6Network;
+  /**
+   * The cluster's DNS domain, which is also part of the issuer of ServiceAccount tokens. After a change, replace all pods.
+   * @default "cluster.local"
+   */
   readonly dnsDomain: string;
   /**
    * How Canal carries pods' packets between nodes: `vxlan` tunnels them over UDP, and `host-gw` routes them as they are,

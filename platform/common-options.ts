@@ -23,7 +23,7 @@ export interface DatabaseOptions {
   readonly size?: `${number}${"Mi" | "Gi" | "Ti"}`;
   /** The StorageClass of the volume. @default - the profile's "standard" class, or else the cluster's default */
   readonly storageClass?: string;
-  /** The memory limit of the database. @default "512Mi" */
+  /** The memory request and limit of the database. @default "512Mi" */
   readonly memory?: `${number}${"Mi" | "Gi"}`;
   /** Namespaces whose pods may read from and write to the database, such as that of Grafana. @default [] */
   readonly clients?: readonly string[];

@@ -54,9 +54,12 @@ export interface HostedComponent<Text = string> extends Pick<ComponentSettings, 
 }
 
 export interface HostedEtcd extends Omit<EtcdSettings, "requests"> {
-  /** Only a restore changes this for a running cluster. @default - 1 for a new cluster with one replica, else 3 */
+  /**
+   * Only a restore changes this for a running cluster. A change of `replicas` does not.
+   * @default - 1 for a new cluster with one replica, else 3
+   */
   readonly members?: 1 | 3 | 5;
-  /** The size of each member's volume. @default "8Gi" */
+  /** The size of each member's volume. It can grow if the StorageClass allows that, and cannot shrink. @default "8Gi" */
   readonly size?: string;
   /** The StorageClass of a new cluster's volumes. @default - the host cluster's "standard" storage, or its default class */
   readonly storageClass?: string;

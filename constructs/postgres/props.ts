@@ -14,9 +14,12 @@ import type { Image, Nodes, Spread } from "../workloads/pod/props.ts";
 export type PostgresProps = PostgresOptions & StorageChoice;
 
 interface PostgresOptions {
-  /** The major version of PostgreSQL. Raising it upgrades the database offline. It cannot be lowered. */
+  /** The major version of PostgreSQL, 14 to 18. Raising it upgrades the database offline. It cannot be lowered. */
   readonly version: PostgresVersion;
-  /** The size of each instance's volume. It can grow if the StorageClass allows volume expansion, but never shrink. */
+  /**
+   * The size of each instance's volume. It can grow if the StorageClass allows volume expansion, but never shrink. If the profile
+   * says `expandable: false`, as for keelson's local storage, only new claims get the new size.
+   */
   readonly size: StorageSize;
   /** The number of instances: one primary and its replicas. From three on, every commit waits for a replica. @default 3 */
   readonly instances?: number;
@@ -25,8 +28,7 @@ interface PostgresOptions {
   /** The name of the app's database and of its owner. Do not change it later. @default "app" */
   readonly database?: string;
   /**
-   * Settings for postgresql.conf, such as `{ max_connections: 200 }`.
-   *
+   * Settings for postgresql.conf, such as `{ max_connections: 200 }`. Those that the operator manages are errors.
    * @default - `shared_buffers` is a quarter of the memory
    */
   readonly parameters?: Readonly<Record<string, string | number | boolean>>;

@@ -29,8 +29,8 @@ export type StorageRequest = StorageAmount & StorageChoice;
 
 interface StorageAmount {
   /**
-   * The requested size, such as `"10Gi"`. You can increase it later if the StorageClass allows volume expansion, but
-   * never decrease it.
+   * The requested size, such as `"10Gi"`. You can increase it later if the StorageClass allows volume expansion, but never
+   * decrease it. It is a whole number of `Mi`, `Gi` or `Ti`.
    */
   readonly size: StorageSize;
   /**

@@ -31,9 +31,13 @@ export interface CloudOptions<Secret = unknown> {
 
 /** Changes how the vendor's chart is installed. */
 export interface CloudChartOptions extends ChartOptions, Patchable {
-  /** For Google, which publishes no charts: replaces images, by the names of their containers. @default {} */
+  /** For Google, which publishes no charts: replaces images, by container name, such as `driver` or `controller`. @default {} */
   readonly images?: Readonly<Record<string, `${string}:${string}`>>;
-  /** Text that is appended to the controller's `cloud.conf`, if it has one. It overrides earlier lines. @default "" */
+  /**
+   * Text that is appended to the controller's `cloud.conf`, if it has one. It overrides earlier lines. It is INI on OpenStack and
+   * for the cloud controllers of AWS and Google, and YAML on Azure.
+   * @default ""
+   */
   readonly config?: string;
 }
 

@@ -15,7 +15,10 @@ export interface BgpOptions<Password> {
   readonly asn: number;
   /** The routers to which the nodes connect. */
   readonly peers: readonly BgpPeer<Password>[];
-  /** How long a router keeps the routes of a node that has failed. At least 3 seconds. @default "90s" */
+  /**
+   * How long a router keeps the routes of a node that has failed. At least 3 seconds, and your router may require more.
+   * @default "90s"
+   */
   readonly holdTime?: `${number}s`;
   /** The BGP communities of every route, such as `"64512:100"`. @default [] */
   readonly communities?: readonly `${number}:${number}`[];
@@ -29,7 +32,10 @@ export interface BgpPeer<Password> {
   readonly asn: number;
   /** The TCP port on which it listens. @default 179 */
   readonly port?: number;
-  /** The password for TCP MD5 signatures, of at most 80 bytes. It is stored as a Pulumi secret. @default - none */
+  /**
+   * The password for TCP MD5 signatures, of at most 80 bytes. It is stored as a Pulumi secret and in a Secret.
+   * @default - none
+   */
   readonly password?: Password;
   /** Only nodes with all of these labels connect to it, such as those of its rack. @default - all nodes */
   readonly nodeSelector?: Readonly<Record<string, string>>;

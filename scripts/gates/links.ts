@@ -70,12 +70,15 @@ function isAlive(
 
 function headingAnchors(text: string): ReadonlySet<string> {
   const titles = [...text.matchAll(/^#{1,6}\s+(.+?)\s*$/gm)].map((match) => match[1] ?? "");
+  const anchors = Map.groupBy(titles, (title) =>
+    title
+      .toLowerCase()
+      .replaceAll(/[^\p{L}\p{N}\s_-]/gu, "")
+      .replaceAll(/\s/g, "-"),
+  );
   return new Set(
-    titles.map((title) =>
-      title
-        .toLowerCase()
-        .replaceAll(/[^\p{L}\p{N}\s_-]/gu, "")
-        .replaceAll(/\s/g, "-"),
+    [...anchors].flatMap(([anchor, same]) =>
+      same.map((_, index) => (index === 0 ? anchor : `${anchor}-${index}`)),
     ),
   );
 }

@@ -1,6 +1,7 @@
+import { basename } from "node:path";
 import manifest from "../../package.json" with { type: "json" };
-import { readApi } from "./read-api.ts";
-import { renderPage } from "./render-page.ts";
+import { readApi, type Source } from "./read-api.ts";
+import { anchorsOf, renderPage } from "./render-page.ts";
 
 /** Generates the committed reference pages, keyed by path. */
 export function referencePages(root: string): ReadonlyMap<string, string> {
@@ -9,26 +10,41 @@ export function referencePages(root: string): ReadonlyMap<string, string> {
 
 /** Generates a page for every other entry point. These are built with the site and not committed. */
 export function libraryPages(root: string): ReadonlyMap<string, string> {
-  const entries = Object.entries(manifest.exports).flatMap(([path, target]): readonly Entry[] => {
-    if (typeof target === "string" || path.startsWith("./constructs") || path.includes("*")) return [];
-    const name = path.slice("./".length);
-    const opening = `# Reference: keelson/${name}\n\nThe exports of \`keelson/${name}\`, generated from the source.`;
-    return [[target["keelson-source"], `docs/reference/${name.replaceAll("/", "-")}.md`, opening]];
-  });
+  const covered = new Set(committed.flatMap(([{ files }]) => files));
+  const entries = entryPoints
+    .filter(({ file }) => !covered.has(file))
+    .map(({ name, file }): Entry => [
+      { files: [file] },
+      `docs/reference/${name.replaceAll("/", "-")}.md`,
+      `# Reference: keelson/${name}\n\nThe exports of \`keelson/${name}\`, generated from the source.`,
+    ]);
   return pagesOf(root, entries);
 }
 
-type Entry = readonly [entry: string, page: string, opening: string];
+type Entry = readonly [source: Source, page: string, opening: string];
+
+const entryPoints = Object.entries(manifest.exports).flatMap(([path, target]) =>
+  typeof target === "string" || path.includes("*")
+    ? []
+    : [{ name: path.slice("./".length), file: target["keelson-source"].slice("./".length) }],
+);
 
 function pagesOf(root: string, entries: readonly Entry[]): ReadonlyMap<string, string> {
   const apis = readApi(
     root,
-    entries.map(([entry]) => entry),
+    entries.map(([source]) => source),
   );
+  const pages = entries.map(([, path, opening], index) => {
+    const api = apis[index] ?? { classes: [], functions: [], types: [] };
+    return { path, opening, api, anchors: anchorsOf(api) };
+  });
   return new Map(
-    entries.map(([, page, opening], index) => [
-      page,
-      renderPage(opening, apis[index] ?? { classes: [], functions: [], types: [] }),
+    pages.map((page) => [
+      page.path,
+      renderPage(page.opening, page.api, (id) => {
+        const home = [page, ...pages].find(({ anchors }) => anchors.has(id));
+        return home && `${home === page ? "" : basename(home.path)}#${home.anchors.get(id) ?? ""}`;
+      }),
     ]),
   );
 }
@@ -45,7 +61,7 @@ const note = "This page is generated from the source by `npm run reference`.";
 /** The entry points that have a reference page, and how each page opens. */
 const committed: readonly Entry[] = [
   [
-    "constructs/index.ts",
+    { files: ["constructs/index.ts"] },
     "docs/reference/constructs.md",
     `# Reference: keelson/constructs
 
@@ -59,7 +75,7 @@ new WebService(new Chart(new App(), "shop"), "web", { image: "ghcr.io/acme/web:1
 The exports of \`keelson/constructs\`. For an introduction, see [Constructs](../constructs.md). ${note}`,
   ],
   [
-    "constructs/testing/index.ts",
+    { files: ["constructs/testing/index.ts"] },
     "docs/reference/testing.md",
     `# Reference: keelson/constructs/testing
 
@@ -72,5 +88,29 @@ shop.expect("Deployment", { spec: { replicas: 2 } });
 \`\`\`
 
 The exports of the test kit. For an introduction, see [Constructs](../constructs.md#testing-what-you-write). ${note}`,
+  ],
+  [
+    { files: ["platform/registry.ts"], only: ["AddOnArgs"] },
+    "docs/reference/add-ons.md",
+    `# Reference: add-ons
+
+The options of a cluster's \`platform\`. Start at [AddOnArgs](#addonargs). A value of type \`Secret\` is a string or a Pulumi Output.
+For an introduction, see [Platform add-ons](../guides/platform.md). ${note}`,
+  ],
+  [
+    { files: ["stacks/index.ts"] },
+    "docs/reference/stacks.md",
+    `# Reference: keelson/stacks
+
+The Pulumi components, such as [BareMetalCluster](#baremetalcluster) and [Workload](#workload), and the types of their settings. Not all of those
+types are exported. ${note}`,
+  ],
+  [
+    { files: entryPoints.filter(({ name }) => name.startsWith("clouds/")).map(({ file }) => file) },
+    "docs/reference/clouds.md",
+    `# Reference: keelson/clouds
+
+The exports of \`keelson/clouds/<name>\`. For an introduction, see [Cloud machines](../guides/clouds.md) and
+[Managed clusters](../guides/managed-clusters.md). ${note}`,
   ],
 ];

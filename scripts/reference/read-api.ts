@@ -1,18 +1,34 @@
 import { join } from "node:path";
 import ts from "typescript";
 
-/** The public API of an entry point. */
+/** The exports that one page describes. */
+export interface Source {
+  readonly files: readonly string[];
+  /** The names of the exports to read. @default - all */
+  readonly only?: readonly string[];
+}
+
+/** The exports of a source, and the types that they refer to. */
 export interface Api {
   readonly classes: readonly ApiClass[];
   readonly functions: readonly ApiText[];
   readonly types: readonly ApiText[];
 }
 
-/** A class with the properties that its constructor takes. */
-export interface ApiClass {
+/** A declaration that gets a heading. */
+export interface ApiItem {
+  /** Identifies the declaration, because two files may use the same name. */
+  readonly id: string;
   readonly name: string;
   readonly doc: string;
   readonly tags: ApiTags;
+}
+
+/** The IDs of the types that a piece of code names, keyed by those names. */
+export type References = ReadonlyMap<string, string>;
+
+/** A class with the properties that its constructor takes. */
+export interface ApiClass extends ApiItem {
   /** The constructor call without `new`. Undefined for an abstract class. */
   readonly signature: string | undefined;
   readonly props: readonly ApiProperty[];
@@ -24,6 +40,7 @@ export interface ApiClass {
 export interface ApiProperty {
   readonly name: string;
   readonly type: string;
+  readonly references: References;
   readonly isOptional: boolean;
   readonly doc: string;
   readonly tags: ApiTags;
@@ -32,11 +49,12 @@ export interface ApiProperty {
 }
 
 /** A function or type, with its declaration from the source. */
-export interface ApiText {
-  readonly name: string;
-  readonly doc: string;
-  readonly tags: ApiTags;
+export interface ApiText extends ApiItem {
+  /** The declaration. Of an interface with `props`, only the types that it extends. */
   readonly text: string;
+  readonly references: References;
+  /** The properties that an interface declares itself. */
+  readonly props: readonly ApiProperty[];
 }
 
 /** The tags of a doc comment that the reference shows. */
@@ -47,46 +65,78 @@ export interface ApiTags {
   readonly links: readonly string[];
 }
 
-/** Reads what entry points of this repository export, each sorted by name. */
-export function readApi(root: string, entries: readonly string[]): readonly Api[] {
+/** Reads each source, sorted by name. A type that no source exports belongs to the first one that refers to it. */
+export function readApi(root: string, sources: readonly Source[]): readonly Api[] {
   const config = ts.readConfigFile(join(root, "tsconfig.json"), (path) => ts.sys.readFile(path));
   const { options } = ts.parseJsonConfigFileContent(config.config, ts.sys, root);
-  const files = entries.map((entry) => join(root, entry));
-  const program = ts.createProgram({ rootNames: files, options: { ...options, types: ["node"] } });
+  const rootNames = sources.flatMap(({ files }) => files.map((file) => join(root, file)));
+  const program = ts.createProgram({ rootNames, options: { ...options, types: ["node"] } });
   const reader = new Reader(program.getTypeChecker());
-  return files.map((file) => reader.read(program.getSourceFile(file)));
+  const exported = sources.map(({ files, only }) =>
+    files.flatMap((file) => reader.exportsOf(program.getSourceFile(join(root, file)), only)),
+  );
+  return exported.map((each) => reader.read(each));
 }
+
+/** Dependencies and the Kubernetes API have references of their own. */
+const documentedElsewhere = /\/node_modules\/|\/constructs\/kubernetes\/|\/kube\/model\/types\//;
 
 class Reader {
   readonly #checker: ts.TypeChecker;
+  readonly #known = new Set<ts.Symbol>();
+  #queue: Named[] = [];
 
   constructor(checker: ts.TypeChecker) {
     this.#checker = checker;
   }
 
-  read(file: ts.SourceFile | undefined): Api {
+  exportsOf(file: ts.SourceFile | undefined, only: Source["only"]): readonly Named[] {
     const module = file && this.#checker.getSymbolAtLocation(file);
-    const exported = module === undefined ? [] : this.#checker.getExportsOfModule(module);
-    const named = exported
-      .map((symbol): [string, ts.Symbol] => [symbol.name, this.#original(symbol)])
-      .toSorted(([a], [b]) => (a < b ? -1 : 1));
-    const declared = named.flatMap(([name, symbol]) =>
-      (symbol.declarations ?? []).slice(0, 1).map((node): Named => ({ name, symbol, node })),
-    );
-    const texts = (are: (node: ts.Node) => boolean): readonly ApiText[] =>
-      declared.filter(({ node }) => are(node)).map((each) => this.#text(each));
-    return {
-      classes: declared.filter(({ node }) => ts.isClassDeclaration(node)).map((each) => this.#class(each)),
-      functions: texts((node) => ts.isFunctionDeclaration(node) || ts.isVariableDeclaration(node)),
-      types: texts((node) => ts.isInterfaceDeclaration(node) || ts.isTypeAliasDeclaration(node)),
+    return (module === undefined ? [] : this.#checker.getExportsOfModule(module))
+      .filter(({ name }) => only?.includes(name) ?? true)
+      .flatMap((exported) => {
+        const symbol = this.#original(exported);
+        this.#known.add(symbol);
+        return (symbol.declarations ?? []).slice(0, 1).map((node) => ({ name: exported.name, symbol, node }));
+      });
+  }
+
+  read(exported: readonly Named[]): Api {
+    const classes: ApiClass[] = [];
+    const functions: ApiText[] = [];
+    const types: ApiText[] = [];
+    this.#queue = [...new Map(exported.map((each) => [each.name + idOf(each.node), each])).values()];
+    // Reading a declaration appends the types that it refers to.
+    for (const each of this.#queue) {
+      if (ts.isClassDeclaration(each.node)) classes.push(this.#class(each));
+      else if (isType(each.node)) types.push(this.#text(each));
+      else if (!ts.isSourceFile(each.node)) functions.push(this.#text(each));
+    }
+    return { classes: byName(classes), functions: byName(functions), types: byName(types) };
+  }
+
+  #references(nodes: readonly (ts.Node | undefined)[]): References {
+    const found = new Map<string, string>();
+    const visit = (part: ts.Node): void => {
+      if (ts.isBlock(part)) return;
+      ts.forEachChild(part, visit);
+      const named = isTypeName(part) ? this.#checker.getSymbolAtLocation(part) : undefined;
+      const symbol = named && this.#original(named);
+      const [node] = symbol?.declarations ?? [];
+      if (!symbol || !node || documentedElsewhere.test(node.getSourceFile().fileName)) return;
+      found.set(part.getText(), idOf(node));
+      if (isType(node) && !this.#known.has(symbol)) this.#queue.push({ name: symbol.name, symbol, node });
+      this.#known.add(symbol);
     };
+    for (const node of nodes) if (node) visit(node);
+    return found;
   }
 
   #original(symbol: ts.Symbol): ts.Symbol {
     return symbol.flags & ts.SymbolFlags.Alias ? this.#checker.getAliasedSymbol(symbol) : symbol;
   }
 
-  #class({ name, symbol }: Named): ApiClass {
+  #class({ name, symbol, node: declaration }: Named): ApiClass {
     const [constructor] = this.#checker.getTypeOfSymbol(symbol).getConstructSignatures();
     const parameters = constructor?.getParameters() ?? [];
     const isAbstract = symbol.declarations?.some(
@@ -97,9 +147,10 @@ class Reader {
     const taken =
       last === undefined || isAbstract === true
         ? []
-        : this.#propertiesOf(this.#checker.getTypeOfSymbol(last)).map((each) => this.#property(each));
+        : this.#propertiesOf(this.#checker.getTypeOfSymbol(last));
     const instance = this.#checker.getDeclaredTypeOfSymbol(symbol);
     return {
+      id: idOf(declaration),
       name,
       doc: this.#doc(symbol),
       tags: this.#tags(symbol),
@@ -113,27 +164,50 @@ class Reader {
     };
   }
 
-  /** Returns the properties of all members of a union, except those typed `never`. */
-  #propertiesOf(type: ts.Type): readonly ts.Symbol[] {
+  /** Returns the properties of all members of a union, except those typed `never`. A required one is required by all. */
+  #propertiesOf(type: ts.Type): readonly ApiProperty[] {
     const parts = (type.isUnion() ? type.types : [type]).filter(
       (part) => part.flags & ts.TypeFlags.StructuredType && !this.#checker.isArrayLikeType(part),
     );
-    const found = new Map<string, ts.Symbol>();
-    for (const property of parts.flatMap((part) => part.getProperties())) {
-      const isForbidden = /^(undefined|never)$/.test(
-        this.#checker.typeToString(this.#checker.getTypeOfSymbol(property)),
-      );
-      if (!found.has(property.name) && !isForbidden) found.set(property.name, property);
-    }
-    return [...found.values()];
+    const allowed = parts.flatMap((part) => part.getProperties()).filter((each) => this.#isAllowed(each));
+    return [...Map.groupBy(allowed, ({ name }) => name).values()].flatMap((forms) =>
+      forms
+        .slice(0, 1)
+        .map((first) => this.#property(first, forms.length < parts.length || forms.some(hasQuestionMark))),
+    );
   }
 
-  #property(symbol: ts.Symbol): ApiProperty {
+  #isAllowed(property: ts.Symbol): boolean {
+    const type = this.#checker.typeToString(this.#checker.getTypeOfSymbol(property));
+    // The compiler gives this prefix to a property whose key is a symbol.
+    return !/^(undefined|never)$/.test(type) && !property.name.startsWith("__@");
+  }
+
+  /** Lists the strings of a type that is derived from a constant, which readers cannot see. */
+  #choices(node: ts.Node | undefined): string | undefined {
+    if (node === undefined || !/\btypeof /.test(node.getText())) return undefined;
+    const type = this.#checker.getTypeAtLocation(node).getNonNullableType();
+    if (!type.isUnion() || !type.types.every((each) => each.isStringLiteral())) return undefined;
+    return type.types
+      .map(({ value }) => `"${value}"`)
+      .toSorted()
+      .join(" | ");
+  }
+
+  #declared(members: readonly ts.TypeElement[]): readonly ApiProperty[] {
+    return members
+      .flatMap(({ name }) => (name && this.#checker.getSymbolAtLocation(name)) ?? [])
+      .filter((symbol) => this.#isAllowed(symbol))
+      .map((symbol) => this.#property(symbol));
+  }
+
+  #property(symbol: ts.Symbol, isOptional = hasQuestionMark(symbol)): ApiProperty {
     const tag = symbol.getJsDocTags(this.#checker).find(({ name }) => name === "default");
     return {
       name: symbol.name,
-      type: typeOf(symbol),
-      isOptional: (symbol.flags & ts.SymbolFlags.Optional) !== 0,
+      type: this.#choices(symbol.declarations?.[0]) ?? typeOf(symbol),
+      references: this.#references([symbol.declarations?.[0]]),
+      isOptional,
       doc: this.#doc(symbol),
       tags: this.#tags(symbol),
       fallback: tag && ts.displayPartsToString(tag.text).replace(/^- /, "").replaceAll(/\s+/g, " "),
@@ -141,7 +215,20 @@ class Reader {
   }
 
   #text({ name, symbol, node }: Named): ApiText {
-    return { name, doc: this.#doc(symbol), tags: this.#tags(symbol), text: declarationText(node) };
+    const item = { id: idOf(node), name, doc: this.#doc(symbol), tags: this.#tags(symbol) };
+    const choices = this.#choices(node);
+    if (choices !== undefined)
+      return { ...item, text: `type ${name} = ${choices};`, references: new Map(), props: [] };
+    // A table cannot show an index or call signature.
+    if (
+      !ts.isInterfaceDeclaration(node) ||
+      node.members.length === 0 ||
+      node.members.some((each) => !each.name)
+    )
+      return { ...item, text: declarationText(node), references: this.#references([node]), props: [] };
+    const bases = node.heritageClauses?.[0]?.types ?? [];
+    const props = this.#declared(node.members);
+    return { ...item, text: bases.map(oneLine).join(" & "), references: this.#references(bases), props };
   }
 
   #tags(symbol: ts.Symbol): ApiTags {
@@ -157,7 +244,10 @@ class Reader {
   }
 
   #doc(symbol: ts.Symbol): string {
-    return ts.displayPartsToString(symbol.getDocumentationComment(this.#checker)).replaceAll(/\s+/g, " ");
+    const deprecated = symbol.getJsDocTags(this.#checker).find(({ name }) => name === "deprecated");
+    const notice = deprecated ? `**Deprecated.** ${ts.displayPartsToString(deprecated.text)}` : "";
+    const doc = ts.displayPartsToString(symbol.getDocumentationComment(this.#checker));
+    return `${doc} ${notice}`.replaceAll(/\s+/g, " ").trim();
   }
 }
 
@@ -165,6 +255,29 @@ interface Named {
   readonly name: string;
   readonly symbol: ts.Symbol;
   readonly node: ts.Declaration;
+}
+
+function idOf(node: ts.Node): string {
+  return `${node.getSourceFile().fileName}:${node.pos}`;
+}
+
+function hasQuestionMark(symbol: ts.Symbol): boolean {
+  return (symbol.flags & ts.SymbolFlags.Optional) !== 0;
+}
+
+function isTypeName(node: ts.Node): boolean {
+  return (
+    ts.isIdentifier(node) &&
+    (ts.isTypeReferenceNode(node.parent) || ts.isExpressionWithTypeArguments(node.parent))
+  );
+}
+
+function isType(node: ts.Node): boolean {
+  return ts.isInterfaceDeclaration(node) || ts.isTypeAliasDeclaration(node);
+}
+
+function byName<Item extends ApiItem>(items: readonly Item[]): readonly Item[] {
+  return items.toSorted((a, b) => (a.name < b.name ? -1 : 1));
 }
 
 function isRequired({ isOptional, fallback }: ApiProperty): boolean {
@@ -212,5 +325,5 @@ function oneLine(node: ts.Node): string {
     .getText()
     .replaceAll(/\/\*\*.*?\*\/\s*/gs, "")
     .replaceAll(/\s+/g, " ")
-    .replaceAll(/^\| /g, "");
+    .replaceAll(/(?<=^|, )\| |(?<=<) | (?=>)/g, "");
 }

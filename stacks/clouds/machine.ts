@@ -18,7 +18,7 @@ export interface MachineRequest {
   readonly zone: string | undefined;
   /** Undefined if the program sets none. */
   readonly arch: Arch | undefined;
-  /** The cloud-init user data, with the login user and the SSH host key. A secret. It changes when keys are rotated. */
+  /** A secret `#cloud-config` with the host name, the SSH host key and the user `keelson`. It changes when keys are rotated. */
   readonly userData: pulumi.Output<string>;
   /**
    * The options for the machine's resource, which order its creation and replacement. Add your own with
@@ -29,11 +29,15 @@ export interface MachineRequest {
 
 /** A declared machine. */
 export interface Machine {
-  /** The resource that has the request's `name` and `options`. */
+  /** The resource that has the request's `name` and `options`. It must be a custom resource, not a component. */
   readonly resource: pulumi.CustomResource;
-  /** Its IP address in the network that the nodes share. */
+  /** Its IP address in the network that the nodes share. The machine must have it on an interface. */
   readonly privateAddress: pulumi.Input<string>;
-  /** The address for SSH and for clients outside that network. @default - the private address */
+  /**
+   * The address for SSH and for clients outside that network. With it, keelson reaches the API through SSH, unless you set
+   * `apiAccess` or an `endpoint`.
+   * @default - the private address
+   */
   readonly publicAddress?: pulumi.Input<string> | undefined;
   /**
    * A value that changes when the machine is created again, and only then. Set it if the provider reuses IDs.

@@ -39,13 +39,16 @@ export interface ConnectionArgs {
   readonly privateKey?: pulumi.Input<string>;
   /** The passphrase of an encrypted private key. @default - the key is not encrypted */
   readonly passphrase?: pulumi.Input<string>;
-  /** The OpenSSH user certificate for the private key. @default - the key is used without a certificate */
+  /**
+   * The OpenSSH user certificate for the private key. Pass the contents of its `-cert.pub` file.
+   * @default - the key is used without a certificate
+   */
   readonly certificate?: pulumi.Input<string>;
   /** The password for sudo. @default - sudo or doas must work without a password */
   readonly sudoPassword?: pulumi.Input<string>;
   /**
-   * The host's public key, such as `ssh-ed25519 AAAA…`. @default - the key is pinned in the stack's state on the first
-   * connection
+   * The host's public key, such as `ssh-ed25519 AAAA…`. To allow several keys, give one per line.
+   * @default - the key is pinned in the stack's state on the first connection
    */
   readonly hostKey?: pulumi.Input<string>;
   /**

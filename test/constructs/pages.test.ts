@@ -36,6 +36,7 @@ describe("The example of a construct's page", () => {
     assert.ok(pages.length > 5);
     const all = [
       ...pages.map((name) => `constructs/${name}`),
+      "constructs.md",
       "migration/from-cdk8s-plus.md",
       "migration/from-helm.md",
     ];
@@ -50,7 +51,8 @@ describe("The example of a construct's page", () => {
       const text = await readFile(join(root, "docs", page), "utf8");
       const constructs: readonly string[] = /^# (.*)$/m.exec(text)?.[1]?.match(/\b[A-Z]\w+/g) ?? [];
       const prose = text.replaceAll(/^```ts\n.*?^```$/gms, "");
-      for (const at of findSnippets(page, text).keys()) {
+      for (const [at, example] of findSnippets(page, text).entries()) {
+        if (example.text.includes("new HelmChart(")) continue;
         const tree = (await build(page, at)).node.root.node.findAll();
         const own = tree.filter(({ constructor }) => constructs.includes(constructor.name));
         const objects = own

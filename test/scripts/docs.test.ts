@@ -24,6 +24,14 @@ describe("findDeadLinks()", () => {
     assert.deepEqual(findDeadLinks(pages, exists), []);
   });
 
+  it("numbers the anchors of a repeated heading", () => {
+    const page = "# A\n\n# A\n\n[x](#a) [x](#a-1) [x](#a-2)";
+
+    assert.deepEqual(findDeadLinks(new Map([["c.md", page]]), exists), [
+      'c.md: Cannot follow the link "#a-2": nothing is there',
+    ]);
+  });
+
   const dead: readonly (readonly [title: string, text: string])[] = [
     ["a missing page", "[x](gone.md)"],
     ["a missing anchor", "[x](b.md#third-thing)"],

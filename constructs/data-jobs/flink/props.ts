@@ -7,7 +7,7 @@ import type { DataJobProps, OperatorResource } from "../props.ts";
 
 /** Properties of a `FlinkJob`. `image`, `version` and `jar` are required. */
 export interface FlinkJobProps extends DataJobProps {
-  /** The minor version of Flink in the image, such as `"1.20"`. The operator must support it. */
+  /** The minor version of Flink in the image, such as `"1.20"`. The operator must support it. The minimum is 1.17. */
   readonly version: `${number}.${number}`;
   /** The absolute path of the job's JAR in the pods. */
   readonly jar: `/${string}`;

@@ -26,7 +26,11 @@ export interface HelmChartProps {
   readonly version?: string;
   /** The URL of a chart repository, or the name of one that `helm repo add` has added. @default - none */
   readonly repo?: string;
-  /** Values that override the chart's own. In a Workload, they may contain `late()` and `lateSecret()`. @default {} */
+  /**
+   * Values that override the chart's own. In a Workload, they may contain `late()` and `lateSecret()`. `null` removes one of the
+   * chart's defaults.
+   * @default {}
+   */
   readonly values?: Readonly<Record<string, unknown>>;
   /**
    * Values files, as for `helm --values`. A later file overrides an earlier one, and `values` overrides them all. A
@@ -36,7 +40,10 @@ export interface HelmChartProps {
   readonly valuesFiles?: readonly string[];
   /** The release name, from which most charts derive their objects' names. @default - the construct's id */
   readonly releaseName?: string;
-  /** The release's namespace. @default - that of the Workload or cdk8s chart, or else "default" */
+  /**
+   * The release's namespace. keelson creates only the Workload's namespace.
+   * @default - that of the Workload or cdk8s chart, or else "default"
+   */
   readonly namespace?: string;
   /** More APIs for `.Capabilities.APIVersions`, such as `monitoring.coreos.com/v1`. @default [] */
   readonly apiVersions?: readonly string[];

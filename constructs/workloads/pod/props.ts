@@ -140,8 +140,8 @@ export interface PodProps extends ContainerProps {
    */
   readonly init?: Readonly<Record<string, ContainerProps>>;
   /**
-   * Native sidecar containers by name. They start before the main container and stop after it.
-   *
+   * Native sidecar containers by name. They start before the main container and stop after it. They do not keep a Job from
+   * completing.
    * @default - none
    * @see https://kubernetes.io/docs/concepts/workloads/pods/sidecar-containers/
    */

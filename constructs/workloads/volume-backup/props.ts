@@ -46,7 +46,10 @@ export interface ResticOptions {
    * @default - the `user` of a StatefulService, or that of `useDefaults`. Without one, it is required
    */
   readonly user?: User | "root";
-  /** A copy of restic's image. @default - the official image, in the version that this keelson release pins */
+  /**
+   * A copy of restic's image. It needs restic 0.18 or later, BusyBox with `flock`, and jq.
+   * @default "docker.io/restic/restic:0.19.1"
+   */
   readonly image?: Image | Late<string>;
   /** The container's CPU and memory. restic needs more memory for millions of files. @default - 100m and 512Mi */
   readonly resources?: SizeName | Size;

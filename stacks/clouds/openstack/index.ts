@@ -39,9 +39,15 @@ export interface OpenstackArgs extends CommonArgs, BalancerArgs {
   readonly diskGib?: number;
   /** The region of the whole cluster. @default - the Pulumi provider's region, and nodes get no region label */
   readonly region?: string;
-  /** The name of the network that provides floating IPs, for the whole cluster. @default - the only external network */
+  /**
+   * The name of the network that provides floating IPs, for the whole cluster. Set it on the control plane if there are several.
+   * @default - the only external network
+   */
   readonly externalNetwork?: string;
-  /** The addresses of the DNS servers for the whole cluster. @default - the cloud's DNS servers */
+  /**
+   * The addresses of the DNS servers for the whole cluster. Set them on the control plane if the cloud provides none.
+   * @default - the cloud's DNS servers
+   */
   readonly nameservers?: readonly string[];
 }
 

@@ -34,7 +34,10 @@ import { declareLoadedImage, type LoadImageArgs, type NodeImage } from "./load-i
 export interface LocalClusterArgs extends SshClusterArgs, HostState<pulumi.Input<string>> {
   /** The number of control plane nodes: 1, 3 or 5. @default 1 */
   readonly controlPlanes?: number;
-  /** Settings for the API server, controller manager, scheduler, etcd and backups. @default - keelson's defaults */
+  /**
+   * Settings for the API server, controller manager, scheduler, etcd and backups. It takes no `labels`, `taints` or `drain`.
+   * @default - keelson's defaults
+   */
   readonly controlPlane?: ControlPlaneSettings<pulumi.Input<string>>;
   /** KubeletConfiguration fields for all nodes. @default - keelson's defaults */
   readonly kubelet?: KubeletSettings;

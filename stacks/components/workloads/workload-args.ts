@@ -117,11 +117,16 @@ export interface SetOptions {
   /** @deprecated Use the Workload's `wait`. */
   readonly wait?: boolean;
   /**
-   * How many clusters may be unreachable before `pulumi up` fails. They cause a warning, and get the release in a later run.
+   * How many clusters may be unreachable before `pulumi up` fails. They cause a warning, and get the release in a later run. A
+   * preview only warns, and `keelson fleet up` follows the rules of its rollout.
    * @default - 0 with the recommended defaults, otherwise all
    */
   readonly maxUnreachable?: number;
-  /** How long each Helm hook, each Job with dependents, and each wait of the Workload's `wait`, may take. @default 600 */
+  /**
+   * How long each Helm hook, each Job with dependents, and each wait of the Workload's `wait`, may take. For more than 30 minutes
+   * in total, also set the resource option `customTimeouts`.
+   * @default 600
+   */
   readonly timeoutSeconds?: number;
   /** When the objects of a kind are ready or have failed, for `wait` and for the health gate of a release. @default [] */
   readonly health?: readonly HealthRule[];
