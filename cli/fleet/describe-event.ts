@@ -7,6 +7,8 @@ export function describeEvent(event: FleetEvent): string {
   const { app } = event;
   switch (event.type) {
     case "begins":
+      if (event.supersedes)
+        return `${app}: superseding the waiting rollout with a new one in ${describeWaves(event.waves)}`;
       return `${app}: ${event.resumed ? "resuming" : "starting"} the rollout in ${describeWaves(event.waves)}`;
     case "wave":
       return `${app}: wave "${event.wave}": ${doing[event.do]} ${abbreviate(event.clusters)}`;

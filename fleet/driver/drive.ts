@@ -297,6 +297,7 @@ class Driver {
 
 function reasonOf(rollout: RolloutState): string | undefined {
   const { app, reason } = rollout;
+  if (nextStep(rollout).do === "approve") return "the next wave needs approval";
   const stranded = strandedIn(rollout);
   if (stranded.length === 0) return reason;
   const failure = `the rollback has failed on ${stranded.join(", ")}. Run \`keelson fleet rollback ${app}\` to retry it`;

@@ -13,6 +13,8 @@ export type FleetEvent =
       /** The initial state of each cluster. */
       readonly states: Readonly<Record<string, TargetState>>;
       readonly resumed: boolean;
+      /** Set if it replaces a rollout that was waiting for approval or a maintenance window. */
+      readonly supersedes?: true;
     }
   | {
       readonly type: "wave";

@@ -6,6 +6,7 @@ import type { FleetLock } from "../lock/lock.ts";
 import { KeelsonError, ProblemsError } from "../../internal/errors.ts";
 import type { AppOffer } from "../store/app-offer.ts";
 import { drive, type DriveOptions } from "./drive.ts";
+import type { FleetEvent } from "./events.ts";
 import type { FleetBackend } from "./backend.ts";
 
 export interface ReleaseOptions extends DriveOptions {
@@ -29,20 +30,29 @@ export async function release(
 ): Promise<ExitCode> {
   const saved = await backend.readRollout(app);
   const open = saved && resumableRollout(saved, offer, options);
-  if (open !== undefined) {
-    const exitCode = await runRollout(backend, open, { ...options, resumed: true });
-    if (holdsUp(await backend.readRollout(app), exitCode, offer)) return exitCode;
-  }
+  const resumedWith = open && (await runRollout(backend, open, { ...options, resumed: true }));
+  const last = open === undefined ? saved : await backend.readRollout(app);
+  if (resumedWith !== undefined && holdsUp(last, resumedWith, offer)) return resumedWith;
+  const waiting = last?.phase === "forward" ? last : undefined;
   const lock = await backend.readLock();
   const rollout = newRollout(app, offer, lock);
   if (Object.values(rollout.targets).every(({ from, to }) => from === to)) {
-    await withdraw(backend, app);
-    return converge(backend, rollout, options);
+    // The program no longer has its release, so no later approval may resume it.
+    if (waiting !== undefined)
+      await backend.writeRollout(advanceRollout(waiting, { type: "halt", reason: "it was superseded" }));
+    const ending = await converge(backend, rollout);
+    if (ending.exitCode !== resumedWith || ending.reason !== undefined) options.onEvent?.(ending);
+    return ending.exitCode;
   }
   refuseMassRemoval(lock, rollout, options.allowRemoval);
   // An approval for the unfinished rollout does not carry over to this one, which the user has not seen.
-  const approve = options.approve === true && open === undefined && saved?.phase !== "forward";
-  return runRollout(backend, rollout, { ...options, approve, resumed: false });
+  const approve = options.approve === true && open === undefined && waiting === undefined;
+  return runRollout(backend, rollout, {
+    ...options,
+    approve,
+    resumed: false,
+    supersedes: waiting !== undefined,
+  });
 }
 
 /**
@@ -100,13 +110,6 @@ function holdsUp(resumed: RolloutState | undefined, exitCode: ExitCode, offer: A
   return resumed?.phase === "forward" ? !isSuperseded(resumed, offer) : exitCode === 2 || exitCode === 3;
 }
 
-/** Halts a waiting rollout whose release the program no longer has, so that no later approval resumes it. */
-async function withdraw(backend: FleetBackend, app: string): Promise<void> {
-  const saved = await backend.readRollout(app);
-  if (saved?.phase === "forward")
-    await backend.writeRollout(advanceRollout(saved, { type: "halt", reason: "it was superseded" }));
-}
-
 /** Whether a rollout waits before a wave, while the program has rendered other releases. */
 function isSuperseded(rollout: RolloutState, { clusters }: AppOffer): boolean {
   if (!["approve", "open"].includes(nextStep(rollout).do)) return false;
@@ -118,27 +121,24 @@ function isSuperseded(rollout: RolloutState, { clusters }: AppOffer): boolean {
 async function converge(
   backend: FleetBackend,
   rollout: RolloutState,
-  { onEvent }: ReleaseOptions,
-): Promise<ExitCode> {
+): Promise<Extract<FleetEvent, { type: "ends" }>> {
   const { app } = rollout;
   const update = await backend.update(app);
   const outcomes = await Promise.all(Object.keys(rollout.targets).map((cluster) => update.of(cluster)));
   const failed = outcomes.find(({ state }) => state === "failed");
   const isServed = outcomes.every(({ state }) => state === "applied" || state === "gone");
   const exitCode = failed !== undefined ? 2 : isServed ? 0 : 4;
-  onEvent?.({
-    type: "ends",
-    app,
-    exitCode,
-    ...(failed?.state === "failed" && { reason: failed.reason }),
-  });
-  return exitCode;
+  return { type: "ends", app, exitCode, ...(failed?.state === "failed" && { reason: failed.reason }) };
 }
 
 async function runRollout(
   backend: FleetBackend,
   rollout: RolloutState,
-  { resumed, ...options }: DriveOptions & { readonly resumed: boolean },
+  {
+    resumed,
+    supersedes,
+    ...options
+  }: DriveOptions & { readonly resumed: boolean; readonly supersedes?: boolean },
 ): Promise<ExitCode> {
   const states = Object.entries(rollout.targets).map(([cluster, { state }]) => [cluster, state] as const);
   options.onEvent?.({
@@ -148,6 +148,7 @@ async function runRollout(
     names: rollout.waves.map(({ name }) => name),
     states: Object.fromEntries(states),
     resumed,
+    ...(supersedes === true && { supersedes }),
   });
   return drive(backend, rollout, options);
 }

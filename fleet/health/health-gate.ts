@@ -83,7 +83,7 @@ export async function waitForGate(
       last = result.reasons;
       lastResponse = now;
     } else if (now - lastResponse > unreachableAfterMs || now > deadline) return { state: "silent" };
-    if (result?.hasFailed === true) return failed("failed", last);
+    if (result?.hasFailed === true) return failed("not healthy", last);
     const isHealthy = result?.reasons.length === 0;
     healthySince = isHealthy ? Math.min(healthySince, now) : Number.POSITIVE_INFINITY;
     if (now - healthySince >= soakMs) return { state: "verified" };

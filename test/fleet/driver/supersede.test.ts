@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { describeEvent } from "../../../cli/fleet/describe-event.ts";
 import { release, type ReleaseOptions } from "../../../fleet/driver/release.ts";
 import { digestOf, FakeFleet, Killed, offerOf } from "../../support/fleet/fake-fleet.ts";
 
@@ -30,6 +31,24 @@ describe("A release that follows a rollout which waits for approval", () => {
     assert.equal(await up("3", [1, 2], { approve: true }), 0);
 
     assert.deepEqual(fleet.changes.slice(3), ["eu2 3", "us1 3"]);
+  });
+
+  it("says why it stops and that it supersedes, and ends once", async () => {
+    await up("2", [2]);
+    const lines: string[] = [];
+    const onEvent: ReleaseOptions["onEvent"] = (event) => {
+      if (event.type === "begins" || event.type === "ends") lines.push(describeEvent(event));
+    };
+
+    await up("3", [2], { onEvent });
+    await up("3", [2], { onEvent, approve: true });
+
+    assert.deepEqual(lines, [
+      "shop: superseding the waiting rollout with a new one in 3 waves: 1: eu1; 2: eu2; 3: us1",
+      "shop: halted: the next wave needs approval",
+      "shop: resuming the rollout in 3 waves: 1: eu1; 2: eu2; 3: us1",
+      "shop: every cluster runs the release",
+    ]);
   });
 
   it("rolls each cluster back to the release that it had", async () => {

@@ -75,7 +75,10 @@ describe("The health gate of a cluster", () => {
     it(`finds the app "${app}" in the cluster, and names it when it is unhealthy`, async () => {
       setStatus(app, stuck);
 
-      assert.match(await gate(), new RegExp(`^failed: app "${app}": apps/Deployment ${app}/web is Failed`));
+      assert.match(
+        await gate(),
+        new RegExp(`^not healthy: app "${app}": apps/Deployment ${app}/web is Failed`),
+      );
     });
 
   it("leaves out what keelson has not deployed", async () => {

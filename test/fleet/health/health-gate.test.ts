@@ -166,7 +166,7 @@ describe("The health gate", () => {
 
     assert.deepEqual(verdict, {
       state: "failed",
-      reason: "failed: Prometheus returned 0.5, which is above the maximum of 0.01",
+      reason: "not healthy: Prometheus returned 0.5, which is above the maximum of 0.01",
     });
   }).timeout(30_000);
 

@@ -14,12 +14,16 @@ export const fleetEventSchema = {
   $schema: "https://json-schema.org/draft/2020-12/schema",
   title: "An event of keelson fleet up or rollback",
   oneOf: [
-    event("begins", {
-      waves: { type: "array", items: texts },
-      names: texts,
-      states: { type: "object", additionalProperties: state },
-      resumed: flag,
-    }),
+    event(
+      "begins",
+      {
+        waves: { type: "array", items: texts },
+        names: texts,
+        states: { type: "object", additionalProperties: state },
+        resumed: flag,
+      },
+      { supersedes: { const: true } },
+    ),
     event("wave", { wave: text, do: { enum: ["advance", "verify", "revert"] }, clusters: texts }),
     event("cluster", { cluster: text, state }, { reason: text }),
     event("window", { wave: text, ignored: flag }, { opens: time }),
