@@ -43,7 +43,17 @@ export async function runFleet(
   signal: AbortSignal,
 ): Promise<number> {
   const fleet = await openFleet(args, signal);
-  return commands[command]({ args, fleet, signal });
+  const exitCode = await commands[command]({ args, fleet, signal });
+  const { otherFailure } = fleet;
+  if (otherFailure === undefined) return exitCode;
+  // A command that names its apps does not answer for the others.
+  if (exitCode === 0 && !(otherFailure.isOnlySets && args.apps.length > 0)) {
+    throw new KeelsonError("KEELSON_COMMAND_FAILED", otherFailure.message, {
+      fix: "The releases are complete, but another part of the stack is not. Fix the cause, and run the same command again",
+    });
+  }
+  printToStderr(`Warning: the stack's update is incomplete. ${otherFailure.message}`);
+  return exitCode;
 }
 
 const commands: Readonly<Record<FleetCommand, (session: Session) => Promise<number>>> = {
@@ -76,9 +86,6 @@ async function openFleet(args: FleetArguments, signal: AbortSignal): Promise<Pul
     ...(args.stack !== undefined && { stack: args.stack }),
     run: randomUUID(),
     bulkThreshold: args.bulkThreshold,
-    onWarning: (message) => {
-      printToStderr(`Warning: the waves were applied, but another part of the update has failed. ${message}`);
-    },
     signal,
   });
 }
@@ -108,6 +115,7 @@ async function up({ args, fleet, signal }: Session): Promise<number> {
     const exitCode = await withOutput(args, print, (onEvent) =>
       release(fleet, app, offer, { approve, retry, ignoreWindows, allowRemoval, signal, onEvent }),
     );
+    await fleet.recordDeletions();
     worst = Math.max(worst, exitCode);
     // Stop at a halted or rolled-back app: the same cause could break the next one.
     if (exitCode === 2 || exitCode === 3) return exitCode;

@@ -1,4 +1,8 @@
 import assert from "node:assert/strict";
+import { connect } from "node:net";
+import { createInterface } from "node:readline";
+import { mock } from "node:test";
+import { type WaveChannel, wavesVariable } from "../../stacks/state/fleet-run.ts";
 import { setType } from "../../cli/fleet/pulumi/stack-state.ts";
 import { StackUpdates } from "../../cli/fleet/pulumi/stack-updates.ts";
 import { bulkVariable, reservedOutputs } from "../../stacks/provider/apps/pending-changes.ts";
@@ -103,6 +107,52 @@ describe("Updates of a fleet's stack", () => {
     await assert.rejects(update({ fails: true, isInterrupted: true }), { code: "KEELSON_ABORTED" });
   });
 });
+
+describe("The update for a later wave", () => {
+  afterEach(() => {
+    mock.timers.reset();
+  });
+
+  for (const [title, minutes, expected] of [
+    ["is the open one", 9, [["eu1", "us1"]]],
+    ["is a new one before the program's tokens expire", 11, [["eu1"], ["us1"]]],
+  ] as const) {
+    it(title, async () => {
+      mock.timers.enable({ apis: ["Date"] });
+      const served: string[][] = [];
+      const updates = new StackUpdates(
+        (variables) => ({
+          read: () => Promise.resolve("{}"),
+          stream: async () => {
+            served.push(await answerWaves(JSON.parse(variables[wavesVariable] ?? "") as WaveChannel));
+            return { exitCode: 0, stderr: "" };
+          },
+        }),
+        {},
+      );
+      const rollout = { app: "shop", lock: withReleases(emptyLock, "shop", { eu1: wanted, us1: wanted }) };
+
+      await updates.update({ ...rollout, touched: ["eu1"], upcoming: { us1: wanted } });
+      mock.timers.tick(minutes * 60_000);
+      await updates.update({ ...rollout, touched: ["us1"], upcoming: {} });
+
+      assert.deepEqual(served, expected);
+    });
+  }
+});
+
+/** Stands in for the program. Resolves with the clusters that it was asked for. */
+async function answerWaves(channel: WaveChannel): Promise<string[]> {
+  const socket = connect(channel.socket);
+  const clusters: string[] = [];
+  for await (const line of createInterface(socket)) {
+    const [cluster] = JSON.parse(line) as [string];
+    clusters.push(cluster);
+    const set = { inputs: { cluster }, outputs: { applied: wanted, version: "v" } };
+    socket.write(`${JSON.stringify({ [cluster]: set })}\n`);
+  }
+  return clusters;
+}
 
 function urnOf(type: string, name: string): string {
   return `urn:pulumi:prod::shop::${type}::${name}`;

@@ -14,7 +14,7 @@ import { readLockFile, withLockFile, writeLockFile } from "../../../fleet/lock/l
 import { RolloutRecords } from "../../../fleet/store/rollout-records.ts";
 import { debug } from "../../debug.ts";
 import { outcomeOf, type SetState, withRunning } from "./stack-state.ts";
-import { type OpenPulumi, StackUpdates, type UpdateOptions } from "./stack-updates.ts";
+import { type OpenPulumi, type OtherFailure, StackUpdates, type UpdateOptions } from "./stack-updates.ts";
 import type {
   FleetBackend,
   HealthGateRequest,
@@ -42,6 +42,8 @@ export class PulumiFleetBackend implements FleetBackend {
   readonly #options: FleetOptions;
   readonly #updates: StackUpdates;
   #stack: Promise<string> | undefined;
+  /** The sets that `render` has found to be no longer declared, as `<cluster>/<app>`. */
+  #undeclared: readonly string[] = [];
 
   constructor(options: FleetOptions) {
     this.#options = options;
@@ -50,6 +52,11 @@ export class PulumiFleetBackend implements FleetBackend {
 
   get store(): ReleaseStore {
     return this.#options.store;
+  }
+
+  /** What has failed beside the app in the last update. */
+  get otherFailure(): OtherFailure | undefined {
+    return this.#updates.otherFailure;
   }
 
   /** The apps that are in the lock file or have a recorded rollout. */
@@ -78,6 +85,7 @@ export class PulumiFleetBackend implements FleetBackend {
     await this.writeLock(await withRunning(await this.readLock(), await this.readSets(), this.store));
     const failure = await this.#updates.preview({ [runVariable]: this.#options.run });
     if (failure !== undefined) throw failure;
+    this.#undeclared = this.#updates.deletions;
     const { store, run } = this.#options;
     const folder = recordPath(await this.#stackId(), "apps", "");
     const names = await store.listRecords(folder);
@@ -97,11 +105,20 @@ export class PulumiFleetBackend implements FleetBackend {
    */
   async checkDeletions(allowed: AllowedRemoval): Promise<void> {
     const lock = await this.readLock();
-    let after = lock;
-    for (const [cluster = "", app = ""] of this.#updates.deletions.map((name) => name.split("/")))
-      after = withReleases(after, app, { [cluster]: null });
-    const problems = removalProblems(lock, after, allowed);
+    const problems = removalProblems(lock, withoutSets(lock, this.#undeclared), allowed);
     if (problems.length > 0) throw new ProblemsError("update the stack", problems);
+  }
+
+  /** Drops the sets that are now deleted from the lock file. Otherwise, declaring their app again would deploy it without waves. */
+  async recordDeletions(): Promise<void> {
+    if (this.#undeclared.length === 0) return;
+    const [sets, before] = [await this.readSets(), await this.readLock()];
+    const deleted = this.#undeclared.filter((name) => !sets.has(name));
+    const after = withoutSets(before, deleted);
+    // Resuming or rolling back its last rollout would put an app into the lock file again.
+    for (const app of Object.keys(before.releases).filter((name) => !Object.hasOwn(after.releases, name)))
+      await this.store.removeRecord(recordPath(await this.#stackId(), "rollouts", app));
+    await this.writeLock(after);
   }
 
   readonly update: FleetBackend["update"] = async (app, touched, upcoming = {}) => {
@@ -204,6 +221,13 @@ export class PulumiFleetBackend implements FleetBackend {
       stream: (args, onLine) => open(args).stream([...args, ...stackFlags], onLine),
     };
   }
+}
+
+function withoutSets(lock: FleetLock, sets: readonly string[]): FleetLock {
+  let rest = lock;
+  for (const [cluster = "", app = ""] of sets.map((name) => name.split("/")))
+    rest = withReleases(rest, app, { [cluster]: null });
+  return rest;
 }
 
 /** The release that a cluster should have, and Pulumi's error message if the update failed. */

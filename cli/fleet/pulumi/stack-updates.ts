@@ -1,21 +1,17 @@
 import type { Update } from "../../../fleet/driver/backend.ts";
 import { withLockFile } from "../../../fleet/lock/lock-file.ts";
 import { type FleetLock, withReleases } from "../../../fleet/lock/lock.ts";
-import { deleteHooksType } from "../../../stacks/guard/stored-apps.ts";
 import { lockVariable } from "../../../stacks/state/fleet-run.ts";
 import { RunningUpdate } from "./running-update.ts";
 import { KeelsonError, throwIfAborted } from "../../../internal/errors.ts";
 import type { PulumiRunner } from "../../../stacks/pulumi-cli/runner.ts";
-import { type BulkMode, bulkVariable, isReserved } from "../../../stacks/provider/apps/pending-changes.ts";
+import { isReserved } from "../../../stacks/provider/apps/pending-changes.ts";
 import { watchedValue, watchedVariable } from "../../../stacks/provider/backend/watched-clusters.ts";
+import { defaultBulkThreshold, inBulk, suitsBulk, targetsFor } from "./bulk-update.ts";
 import { type EngineRun, type EngineStep, runForSteps } from "./engine-steps.ts";
-import { outcomeOf, type SetState, setsIn, setType } from "./stack-state.ts";
+import { outcomeOf, type SetState, setsIn } from "./stack-state.ts";
 import { parseUrn } from "../../../stacks/pulumi-internals/urn.ts";
 
-/** At about this many changes, the checkpoints of a file backend take as long as another run of the program. */
-const defaultBulkThreshold = 128;
-/** AppliedSets mostly wait for their clusters, but Pulumi's default parallelism depends on the number of CPUs. */
-const bulkParallelism = "32";
 /** An older update gets no further wave, because the tokens that its program has fetched expire. Those of EKS last 15 minutes. */
 const maxUpdateAgeMs = 600_000;
 const up = ["up", "--yes", "--skip-preview", "--continue-on-error"];
@@ -28,8 +24,6 @@ export type OpenPulumi = (variables: Variables) => Pick<PulumiRunner, "read" | "
 export interface UpdateOptions {
   /** An update with at least this many changes runs in bulk. @default 128 */
   readonly bulkThreshold?: number | undefined;
-  /** Receives the failure of an update that has applied all of its waves. */
-  readonly onWarning?: (message: string) => void;
   readonly signal?: AbortSignal;
 }
 
@@ -49,6 +43,13 @@ export interface WaveResult extends Pick<Update, "preparingMs"> {
   readonly failure: string | undefined;
 }
 
+/** A failure of an update that the outcomes of its app do not explain. */
+export interface OtherFailure {
+  readonly message: string;
+  /** Whether nothing but sets has failed. */
+  readonly isOnlySets: boolean;
+}
+
 /** An update, and the waves that it was started for. */
 interface OpenUpdate {
   readonly app: string;
@@ -65,10 +66,6 @@ interface OpenUpdate {
 /**
  * Updates a stack to match its lock file. One update serves a rollout's waves until a set fails, is removed, or needs a
  * second release: Pulumi registers a resource once in an update, and deletes only at its end.
- *
- * Pulumi writes the whole state before and after each change, so n changes cost O(n²). A bulk update writes it only once.
- * It uses `--target` to touch only resources that survive a killed run: AppliedSets, whose inventory is in their cluster,
- * and components. Ordinary updates change everything else.
  */
 export class StackUpdates {
   readonly #pulumi: OpenPulumi;
@@ -81,6 +78,7 @@ export class StackUpdates {
   #open: OpenUpdate | undefined;
   /** The stack's pending changes, not counting the next wave. Undefined if they are unknown. */
   #pending: readonly EngineStep[] | undefined;
+  #otherFailure: OtherFailure | undefined;
 
   constructor(pulumi: OpenPulumi, options: UpdateOptions) {
     this.#pulumi = pulumi;
@@ -97,6 +95,11 @@ export class StackUpdates {
     return (this.#pending ?? [])
       .filter(({ kind, op }) => kind === "set" && op === "delete")
       .map(({ urn }) => parseUrn(urn).name);
+  }
+
+  /** What has failed beside the app in the last update. Each update retries the failures of the one before. */
+  get otherFailure(): OtherFailure | undefined {
+    return this.#otherFailure;
   }
 
   async readSets(): Promise<ReadonlyMap<string, SetState>> {
@@ -162,7 +165,6 @@ export class StackUpdates {
     await this.readSets();
     if (![...open.served].every((cluster) => this.#hasRelease(open, cluster)))
       throw new KeelsonError("KEELSON_COMMAND_FAILED", failure);
-    this.#options.onWarning?.(failure);
   }
 
   #countChanges({ app, lock, touched = [], upcoming }: WaveUpdate): number {
@@ -229,6 +231,7 @@ export class StackUpdates {
     else if (hasSkipped) ended = await this.#up(open.app, watching([])).end();
     throwIfAborted(this.#options.signal, "update the stack");
     this.#pending = ended.failure === undefined ? [] : undefined;
+    this.#otherFailure = failureBeside(open.app, ended);
     return ended.failure?.message;
   }
 
@@ -265,6 +268,13 @@ export class StackUpdates {
   }
 }
 
+function failureBeside(app: string, { steps, failure }: EngineRun): OtherFailure | undefined {
+  const failed = steps.filter(({ hasFailed }) => hasFailed);
+  const isOnlySets = failed.length > 0 && failed.every(({ kind }) => kind === "set");
+  if (isOnlySets && failed.every(({ urn }) => urn.endsWith(`/${app}`))) return undefined;
+  return failure && { message: failure.message, isOnlySets };
+}
+
 function canServe({ app, run, planned, startedAt }: OpenUpdate, wave: WaveUpdate): boolean {
   const isPlanned = (cluster: string): boolean =>
     planned.has(cluster) && planned.get(cluster) === wave.lock.releases[app]?.[cluster];
@@ -277,35 +287,6 @@ function plannedReleases({ app, lock, touched, upcoming }: WaveUpdate): OpenUpda
   const locked = Object.entries(lock.releases[app] ?? {});
   const own = locked.filter(([cluster]) => touched?.includes(cluster) ?? true);
   return new Map([...(own.length === touched?.length ? Object.entries(upcoming) : []), ...own]);
-}
-
-function inBulk(mode: BulkMode): Variables {
-  return {
-    [bulkVariable]: mode,
-    PULUMI_SKIP_CHECKPOINTS: "true",
-    PULUMI_PARALLEL: process.env["PULUMI_PARALLEL"] || bulkParallelism,
-  };
-}
-
-/**
- * A new AppliedSet is applied one run later, which is too late if it replaces another or if the app may depend on it.
- */
-function suitsBulk({ kind, op, urn }: EngineStep, app: string): boolean {
-  if (kind !== "set") return kind === "component";
-  return op === "update" || (urn.endsWith(`/${app}`) && (op === "create" || op === "delete"));
-}
-
-/** Targets the AppliedSets whose names match, their delete hooks, and all components of the types that change. */
-function targetsFor(pending: readonly EngineStep[] | undefined, sets: string): readonly string[] {
-  const components = (pending ?? []).filter(({ kind }) => kind === "component");
-  const types = new Set(
-    components.map(({ urn }) => parseUrn(urn)).map(({ scope, type }) => `${scope}${type}`),
-  );
-  return [
-    `--target=**$${setType}::${sets}`,
-    `--target=**$${deleteHooksType}::${sets}/**`,
-    ...[...types].map((type) => `--target=${type}::**`),
-  ];
 }
 
 function watching(clusters: WaveUpdate["touched"]): Variables {

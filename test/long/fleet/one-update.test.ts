@@ -162,6 +162,31 @@ for (const [mode, threshold, reserving] of [
       const cart = (await fleet.project.resources("prod")).find(({ urn }) => urn.endsWith("::cart"));
       for (const name of allSets) assert.match(JSON.stringify(cart), new RegExp(`AppliedSet::${name}`));
     });
+
+    it("delete an undeclared app only with consent, and keep it in the lock file while it runs", async () => {
+      const status = async (): Promise<string> => (await fleet.run(["status"], { tag: "7" })).output;
+      await release({ tag: "7" }, { exitCode: 1, tags: "7 7 7", updates: 0 });
+
+      await second.setReachable(false);
+      const { exitCode, output } = await fleet.run([...up, "--allow-removal=cart"], { tag: "7" });
+      await second.setReachable(true);
+
+      assert.notEqual(exitCode, 0, output);
+      assert.match(output, /c1\/cart/);
+      assert.match(await status(), /cart +c1 .* [0-9a-f]{6,}/);
+
+      await release({ tag: "7" }, { exitCode: 0, tags: "7 7 7" }, "--allow-removal=cart");
+
+      assert.equal(fleet.tags("cart"), "- - -");
+      assert.doesNotMatch(await status(), /cart/);
+    });
+
+    it("stay applied if another part of the update fails, which fails the command", async () => {
+      assert.match(
+        await release({ tag: "8", failsLate: true }, { exitCode: 1, tags: "8 8 8" }),
+        /no DNS record/,
+      );
+    });
   });
 }
 

@@ -11,7 +11,7 @@ import { canaryWave, rest, waves } from "keelson/clusters";
 import { WebService } from "keelson/constructs";
 import { ExistingCluster, Workload } from "keelson/stacks";
 
-const { kubeconfigs, tag, lastWave, rules, hasDependent } = JSON.parse(process.env.TEST_INPUT);
+const { kubeconfigs, tag, lastWave, rules, hasDependent, failsLate } = JSON.parse(process.env.TEST_INPUT);
 if (!pulumi.runtime.isDryRun()) appendFileSync("updates", process.pid + "\\n");
 process.on("SIGUSR2", () => process.exit(0));
 const clusters = Object.entries(kubeconfigs).map(
@@ -23,7 +23,8 @@ const args = {
   app: (chart) => new WebService(chart, "web", { image: "registry.example/web:" + tag, port: 8080 }),
 };
 const shop = new Workload("shop", args);
-if (hasDependent) new Workload("cart", args, { dependsOn: shop });`;
+if (hasDependent) new Workload("cart", args, { dependsOn: shop });
+if (failsLate && !pulumi.runtime.isDryRun()) shop.addresses.apply(() => pulumi.log.error("no DNS record"));`;
 
 /** What the program declares. */
 export interface FleetProgram {
@@ -32,6 +33,8 @@ export interface FleetProgram {
   readonly rules?: object;
   /** Adds the app "cart", which depends on "shop". */
   readonly hasDependent?: boolean;
+  /** Fails the update once "shop" has its addresses. */
+  readonly failsLate?: boolean;
 }
 
 /** The app "shop" on in-memory clusters, released in three waves by `keelson fleet` and the real Pulumi engine. */
