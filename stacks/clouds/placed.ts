@@ -1,7 +1,7 @@
 // Where a stack's cloud resources are, according to its state. The program only says where they should be.
 import * as pulumi from "@pulumi/pulumi";
 import { KeelsonError } from "../../internal/errors.ts";
-import { readStackStateSync, type TypeWithOutputs } from "../pulumi-internals/stack-state-sync.ts";
+import { readStackStateSync } from "../pulumi-internals/stack-state-sync.ts";
 import type { StoredResource } from "../pulumi-internals/stack-state.ts";
 import { machineNumber } from "../state/pool-counts.ts";
 import type { CloudGroup } from "./cloud.ts";
@@ -9,7 +9,7 @@ import type { CloudGroup } from "./cloud.ts";
 /** An argument that places machines, such as `zones`, and the output that tells where a machine is. */
 export interface Placement {
   /** The Pulumi type of the cloud's machines. */
-  readonly type: TypeWithOutputs;
+  readonly type: string;
   readonly output: string;
   readonly argument: string;
   /** The argument's value. If it is unset or empty, the cloud chooses. */
@@ -17,12 +17,12 @@ export interface Placement {
 }
 
 /** The resources of a type that the stack had before this run. */
-export function storedOfType(type: TypeWithOutputs): readonly StoredResource[] {
+export function storedOfType(type: string): readonly StoredResource[] {
   return readStackStateSync().filter((each) => each.type === type);
 }
 
 /** A text among the outputs of a resource. Undefined if it is empty, or the stack does not have the resource yet. */
-export function storedText(type: TypeWithOutputs, name: string, output: string): string | undefined {
+export function storedText(type: string, name: string, output: string): string | undefined {
   const value = storedOfType(type).find((each) => each.name === name)?.outputs[output];
   return typeof value === "string" && value !== "" ? value : undefined;
 }

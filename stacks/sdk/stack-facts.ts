@@ -13,7 +13,8 @@ import {
 import { hasAliases } from "../pulumi-internals/aliases.ts";
 import { currentRun, hasEngine } from "../pulumi-internals/current-run.ts";
 import { promiseOf } from "../pulumi-internals/promise-of.ts";
-import { readStackState, type StoredResource } from "../pulumi-internals/stack-state.ts";
+import { readSharedState } from "../pulumi-internals/stack-state-sync.ts";
+import type { StoredResource } from "../pulumi-internals/stack-state.ts";
 
 const identityType = "keelson:index:ClusterIdentity";
 
@@ -30,7 +31,7 @@ interface Run {
 const runs = new WeakMap<object, Run>();
 
 function thisRun(): Run {
-  const run = runs.get(currentRun()) ?? { state: readStackState(), declared: new Set() };
+  const run = runs.get(currentRun()) ?? { state: readSharedState(), declared: new Set() };
   runs.set(currentRun(), run);
   return run;
 }

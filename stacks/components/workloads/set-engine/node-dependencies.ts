@@ -25,7 +25,10 @@ export function joiningNodes(cluster: Cluster, label: string): readonly pulumi.R
   const nodes = nodesIfNew(label, traitsOf(cluster).nodes);
   if (nodes.length === 0) return [];
   const joined = readStackStateSync().filter(
-    ({ outputs }) => outputs["unfinished"] === undefined || outputs["joined"] !== undefined,
+    ({ type, outputs }) =>
+      type !== "keelson:index:WorkerNode" ||
+      outputs["unfinished"] === undefined ||
+      outputs["joined"] !== undefined,
   );
   return nodes.filter((node) => !joined.some((stored) => isStoredAs(node, stored)));
 }
