@@ -14,7 +14,7 @@ const connectingMs = 3000;
  */
 export function connectCluster(
   kubeconfig: string,
-  options: Pick<KubeClientOptions, "env"> = {},
+  options: Pick<KubeClientOptions, "env" | "maxWaiting"> = {},
 ): Promise<KubeClient> {
-  return kubeClient({ ...options, kubeconfig, maxWaiting: 2, connectingMs });
+  return kubeClient({ maxWaiting: 2, ...options, kubeconfig, connectingMs });
 }

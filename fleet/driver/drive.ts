@@ -10,7 +10,7 @@ import { type TimedRollout, timesAfter } from "./wave-times.ts";
 import { upcomingReleases } from "./upcoming.ts";
 import type { FleetBackend, Update, UpdateOutcome, HealthResult } from "./backend.ts";
 
-const maxConcurrentChecks = 32;
+const maxConcurrentChecks = 64;
 
 export interface DriveOptions {
   /** Whether to approve the next wave that is waiting for approval. @default false */

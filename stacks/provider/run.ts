@@ -2,6 +2,8 @@ import { SharedSubjects } from "./core/declared-subjects.ts";
 import { EngineConnection } from "./protocol/engine-client.ts";
 import { Provider } from "./provider.ts";
 import { realBackend } from "./backend/real-backend.ts";
+import { isDrivenByFleet } from "./backend/watched-clusters.ts";
+import type { EngineLog } from "./core/progress.ts";
 import type { AnyResource } from "./core/resource.ts";
 import { serve } from "./protocol/server.ts";
 
@@ -18,7 +20,7 @@ export async function runProvider(resources: readonly AnyResource[]): Promise<vo
   process.on("exit", () => {
     subjects.close();
   });
-  const provider = new Provider({ resources, backend: realBackend(), engine, subjects });
+  const provider = new Provider({ resources, backend: realBackend(), engine: visibleLog(engine), subjects });
   const { port, server } = await serve(provider, engine);
   // The engine reads the port as the first line; nothing else may come before it.
   process.stdout.write(`${String(port)}\n`);
@@ -36,4 +38,10 @@ export async function runProvider(resources: readonly AnyResource[]): Promise<vo
   setInterval(() => {
     if (process.ppid !== parent) void end();
   }, orphanCheckMs).unref();
+}
+
+/** `keelson fleet` does not show Pulumi's rows, and each of their status lines would cost a call to the engine. */
+function visibleLog(engine: EngineLog): EngineLog {
+  if (!isDrivenByFleet()) return engine;
+  return { log: (line) => (line.ephemeral ? Promise.resolve() : engine.log(line)) };
 }

@@ -3,7 +3,7 @@ import { openClient } from "../../bootstrap/api/cluster-api.ts";
 import { connectCluster } from "../../delivery/api/connect.ts";
 import type { RecordedAccess, SshRoute } from "../../fleet/store/stack-records.ts";
 import { KubeApi } from "../../internal/kube/api.ts";
-import type { KubeClient } from "../../internal/kube/client.ts";
+import type { KubeClient, KubeClientOptions } from "../../internal/kube/client.ts";
 import { SshPool } from "../../internal/ssh/pool.ts";
 import { rejectedLoginIn } from "../../internal/ssh/rejected-login.ts";
 import { assertHostMachineRunning } from "./absent-machines.ts";
@@ -18,16 +18,20 @@ const dialDeadlineMs = 4000;
  *
  * @throws the errors of `kubeClient`
  */
-export function connectRecorded({
-  kubeconfig,
-  ssh,
-}: Pick<RecordedAccess, "kubeconfig" | "ssh">): Promise<KubeClient> {
+export function connectRecorded(
+  { kubeconfig, ssh }: Pick<RecordedAccess, "kubeconfig" | "ssh">,
+  { maxWaiting = 2 }: Pick<KubeClientOptions, "maxWaiting"> = {},
+): Promise<KubeClient> {
   return ssh === undefined
-    ? connectCluster(kubeconfig, { env: runEnvironment() })
-    : connectThroughSsh(kubeconfig, ssh);
+    ? connectCluster(kubeconfig, { env: runEnvironment(), maxWaiting })
+    : connectThroughSsh(kubeconfig, ssh, maxWaiting);
 }
 
-async function connectThroughSsh(kubeconfig: string, { apiPort, hosts }: SshRoute): Promise<KubeClient> {
+async function connectThroughSsh(
+  kubeconfig: string,
+  { apiPort, hosts }: SshRoute,
+  maxWaiting: number,
+): Promise<KubeClient> {
   const knownHosts = join(stateDirectory(), "known_hosts");
   const pool = new SshPool({
     knownHosts,
@@ -36,7 +40,7 @@ async function connectThroughSsh(kubeconfig: string, { apiPort, hosts }: SshRout
     beforeDial: assertHostMachineRunning,
   });
   const controlPlane = Object.entries(hosts).map(([name, host]) => ({ name, ...host }));
-  const client = await openClient({ pool }, { kubeconfig, controlPlane, apiPort }, { maxWaiting: 2 });
+  const client = await openClient({ pool }, { kubeconfig, controlPlane, apiPort }, { maxWaiting });
   const opened = openFirstConnection(client);
   return {
     request: async (request) => (await opened()).request(request),

@@ -24,6 +24,8 @@ import type {
 import { accessOfSet, type SetSources } from "../../../stacks/state/set-inputs.ts";
 
 const probeMs = 5000;
+/** The lists of a typical app share one connection. With a whole wave at once, more handshakes cost more time than they save. */
+const maxWaiting = 5;
 
 export interface FleetOptions extends UpdateOptions {
   /** Creates a Pulumi runner for the project, with additional environment variables. */
@@ -152,7 +154,7 @@ export class PulumiFleetBackend implements FleetBackend {
   ): Promise<Result> {
     const access = await accessOfSet(inputs, () => Promise.resolve(this.store));
     await assertApiMachineRunning(access);
-    const client = await connectRecorded(access);
+    const client = await connectRecorded(access, { maxWaiting });
     try {
       return await work({ name: access.name, client });
     } finally {

@@ -63,7 +63,7 @@ if (program.part === "istio") {
   });
 }
 
-/** Follows docs/guides/service-mesh.md, but turns off what needs Istio's own Envoy filters. */
+/** Follows docs/constructs/service-mesh.md, but turns off what needs Istio's own Envoy filters. */
 function addIstio(chart: Chart, charts: string): void {
   const base = { validationFailurePolicy: "Fail" };
   const global = istioImages;
