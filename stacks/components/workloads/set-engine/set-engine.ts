@@ -17,13 +17,13 @@ import { runEnvironment } from "../../../pulumi-internals/workspace.ts";
 import { currentStackId } from "../../../sdk/current-stack.ts";
 import { mapValues } from "../../../sdk/map-values.ts";
 import { addedFieldsSetting, usesRecommendedDefaults } from "../../../sdk/project-settings.ts";
-import { lockVariable, runVariable, type WaveChannel } from "../../../state/fleet-run.ts";
+import { lockVariable, runVariable } from "../../../state/fleet-run.ts";
 import { openReleases, storeReference } from "../../../state/releases.ts";
 import { Members } from "../../rollout/members.ts";
 import type { DeployedApps, Deployer, Engine, EngineOptions, RenderedApp } from "../engine.ts";
 import type { SetOptions } from "../workload-args.ts";
 import { type DeclaredSet, declareSet, type RegisteredSet, type SetRegistration } from "./register-set.ts";
-import { waveChannelOf, WaveTurns } from "./wave-turns.ts";
+import { type Releases, waveChannelOf, WaveTurns } from "./wave-turns.ts";
 
 // V8 lets a heap grow to four times its live size, which for a large fleet is gigabytes. NODE_OPTIONS cannot have this flag.
 if (isDrivenByFleet()) setFlagsFromString("--heap-growing-percent=30");
@@ -71,36 +71,42 @@ function open(name: string, { set, allowRemoval, wait, formerNames }: EngineOpti
     deploy(apps) {
       const sets = apps.map((app) => ({ ...app, ...declareSet(app, settings) }));
       const channel = waveChannelOf(name);
-      if (channel !== undefined && typeof source === "string")
-        return deployInWaves(sets, channel, releases ?? {}, source);
+      const wanted = sets.filter(({ isWanted }) => isWanted !== false);
+      // The releases of the waves are in the store already, from the preview that `keelson fleet` has run.
+      if (channel !== undefined && typeof source === "string") {
+        const readLocked = (): Releases => readLock(source).releases[name] ?? {};
+        return deployInTurns(sets, true, (turns) => turns.follow(channel, releases ?? {}, readLocked));
+      }
+      const offered = recordOffers(name, wanted, waves, settings);
+      if (releases !== undefined && isDrivenByFleet() && pulumi.runtime.isDryRun())
+        return deployInTurns(sets, offered, (turns) => turns.registerRest(releases));
       const registered = sets.map(({ cluster, register }) => ({
         cluster,
         ...register(releases?.[cluster.name]),
       }));
-      const wanted = sets.filter(({ isWanted }) => isWanted !== false);
       return {
         services: Object.fromEntries(registered.map(({ cluster, services }) => [cluster.name, services])),
-        outputs: outputsOf(registered, recordOffers(name, wanted, waves, settings)),
+        outputs: outputsOf(registered, offered),
       };
     },
   };
 }
 
-/** The releases are in the store already, from the preview that `keelson fleet` has run. */
-function deployInWaves(
+/** Registers the sets when `giveTurns` says so, and only a limited number at a time. */
+function deployInTurns(
   sets: readonly (RenderedApp & DeclaredSet)[],
-  channel: WaveChannel,
-  current: Readonly<Record<string, string>>,
-  lockPath: string,
+  offered: pulumi.Input<boolean>,
+  giveTurns: (turns: WaveTurns) => Promise<void>,
 ): DeployedApps {
   const turns = new WaveTurns();
   const registered = Object.fromEntries(
     sets.map(({ cluster: { name }, register }) => [name, turns.inTurn(name, register)]),
   );
-  const ended = turns.follow(channel, current, () => readLock(lockPath).releases[channel.app] ?? {});
   return {
     services: mapValues(registered, async (set) => (await set).services),
-    outputs: ended.then(async () => outputsOf(await Promise.all(Object.values(registered)), true)),
+    outputs: giveTurns(turns).then(async () =>
+      outputsOf(await Promise.all(Object.values(registered)), offered),
+    ),
   };
 }
 

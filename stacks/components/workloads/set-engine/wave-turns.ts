@@ -10,7 +10,7 @@ import { type WaveChannel, wavesVariable } from "../../../state/fleet-run.ts";
 import type { AppliedSet } from "./applied-set.ts";
 
 /** Release digests by cluster name. */
-type Releases = Readonly<Record<string, string>>;
+export type Releases = Readonly<Record<string, string>>;
 
 /** Set if `keelson fleet` releases this app in this update. */
 export function waveChannelOf(app: string): WaveChannel | undefined {
@@ -52,8 +52,13 @@ export class WaveTurns {
       const states = await this.#register(JSON.parse(line) as readonly string[], readLocked());
       if (socket.writable) socket.ref().write(`${JSON.stringify(states)}\n`);
     }
-    await this.#register([...this.#waiting.keys()], current);
+    await this.registerRest(current);
     allowExit();
+  }
+
+  /** Registers the sets that have had no turn. */
+  async registerRest(releases: Releases): Promise<void> {
+    await this.#register([...this.#waiting.keys()], releases);
   }
 
   /** Resolves with the states of the sets that have succeeded, by cluster. */
