@@ -6,6 +6,9 @@ import { kubeClient, type KubeClient, type KubeClientOptions } from "../../inter
  */
 const connectingMs = 3000;
 
+/** The lists of a typical app share one connection. With a whole wave at once, more handshakes cost more time than they save. */
+export const forManyClusters = { maxWaiting: 5 } as const;
+
 /**
  * Creates a client for delivering objects. It is tuned for runs with hundreds of clusters: the few requests of a small
  * app share one connection.

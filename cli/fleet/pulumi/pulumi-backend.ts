@@ -1,6 +1,7 @@
 import { type FleetLock, withReleases } from "../../../fleet/lock/lock.ts";
 import { type AllowedRemoval, removalProblems } from "../../../fleet/lock/removal-guard.ts";
 import type { RolloutState } from "../../../fleet/waves/rollout.ts";
+import { forManyClusters } from "../../../delivery/api/connect.ts";
 import type { ReleaseStore, TargetCluster } from "../../../delivery/index.ts";
 import { KeelsonError, ProblemsError } from "../../../internal/errors.ts";
 import { type AppOffer, readOffer } from "../../../fleet/store/app-offer.ts";
@@ -24,8 +25,6 @@ import type {
 import { accessOfSet, type SetSources } from "../../../stacks/state/set-inputs.ts";
 
 const probeMs = 5000;
-/** The lists of a typical app share one connection. With a whole wave at once, more handshakes cost more time than they save. */
-const maxWaiting = 5;
 
 export interface FleetOptions extends UpdateOptions {
   /** Creates a Pulumi runner for the project, with additional environment variables. */
@@ -154,7 +153,7 @@ export class PulumiFleetBackend implements FleetBackend {
   ): Promise<Result> {
     const access = await accessOfSet(inputs, () => Promise.resolve(this.store));
     await assertApiMachineRunning(access);
-    const client = await connectRecorded(access, { maxWaiting });
+    const client = await connectRecorded(access, forManyClusters);
     try {
       return await work({ name: access.name, client });
     } finally {

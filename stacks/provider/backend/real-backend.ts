@@ -2,6 +2,7 @@ import { join } from "node:path";
 import * as bootstrap from "../../../bootstrap/index.ts";
 import { hostsWithoutImage, loadImage, releaseImage } from "../../../bootstrap/artifacts/load-image.ts";
 import { runLeases } from "../../../bootstrap/lease/run-leases.ts";
+import { forManyClusters } from "../../../delivery/api/connect.ts";
 import * as delivery from "../../../delivery/index.ts";
 import { withExportedImage } from "../../../internal/machines/container/engine-images.ts";
 import { chooseDriver, localMachines, type MachineDriver } from "../../../internal/machines/index.ts";
@@ -12,8 +13,11 @@ import { connectRecorded } from "../../state/connect-recorded.ts";
 import { openReleases } from "../../state/releases.ts";
 import { stateDirectory } from "../../state/state-folder.ts";
 import { cacheClients } from "./client-cache.ts";
-import { watchedClusters } from "./watched-clusters.ts";
+import { isDrivenByFleet, watchedClusters } from "./watched-clusters.ts";
 import { deliveryMemory, type ProviderBackend } from "../core/backend.ts";
+
+/** A wave visits each cluster once, and the idle connections of a large fleet take much memory. */
+const fleetIdleMs = 3000;
 
 /** The production backend. */
 export function realBackend(): ProviderBackend {
@@ -40,7 +44,7 @@ export function realBackend(): ProviderBackend {
     delivery: {
       ...delivery,
       openStore: openReleases,
-      connect: cacheClients((kubeconfig, ssh) => connectRecorded({ kubeconfig, ...(ssh && { ssh }) })),
+      connect: sharedClients(),
       isWatched: watchedClusters(),
       ...deliveryMemory(),
     },
@@ -53,4 +57,12 @@ export function realBackend(): ProviderBackend {
         beforeDial: assertHostMachineRunning,
       }),
   };
+}
+
+function sharedClients(): ProviderBackend["delivery"]["connect"] {
+  const [options, idleMs] = isDrivenByFleet() ? [forManyClusters, fleetIdleMs] : [];
+  return cacheClients(
+    (kubeconfig, ssh) => connectRecorded({ kubeconfig, ...(ssh && { ssh }) }, options),
+    idleMs,
+  );
 }
