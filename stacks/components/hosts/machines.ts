@@ -1,4 +1,4 @@
-import type * as pulumi from "@pulumi/pulumi";
+import * as pulumi from "@pulumi/pulumi";
 import type { Network, Taint } from "../../../clusters/cluster.ts";
 import { KeelsonError } from "../../../internal/errors.ts";
 import type { DrainPolicy } from "../../../internal/kube/drain-blockers.ts";
@@ -92,9 +92,9 @@ export function machinePlaceholder(given: Machines): Hosts {
   return { [`${given.name}() ${++placeholders}`]: place };
 }
 
-/** The cloud machines behind a placeholder among these hosts, if there is one. */
+/** The cloud machines behind a placeholder among these hosts, if there is one. Of several, the last counts. */
 export function machinesIn(hosts: Hosts): Machines | undefined {
-  return placeholdersIn(hosts)[0];
+  return placeholdersIn(hosts).at(-1);
 }
 
 /** Whether all of these hosts are cloud machines, which are created and destroyed with their cluster. */
@@ -107,12 +107,15 @@ export function areCloudMachines(hosts: Hosts): boolean {
  * `<pool>-2` …
  */
 export function declareMachines(hosts: Hosts, group: Omit<HostGroup, "hostName">): Hosts {
-  refuseSeveralCalls(placeholdersIn(hosts), group);
+  const last = machinesIn(hosts);
+  reportSeveralCalls(placeholdersIn(hosts), group);
   const prefix = group.name === "controlPlane" ? "cp" : `${group.name}-`;
   const hostName = (number: number): string => `${prefix}${number}`;
-  const declared = Object.entries(hosts).map(
-    ([name, host]) => machines.get(host)?.declare({ ...group, hostName }) ?? { [name]: host },
-  );
+  const declared = Object.entries(hosts).map(([name, host]) => {
+    const given = machines.get(host);
+    if (given === undefined) return { [name]: host };
+    return given === last ? given.declare({ ...group, hostName }) : {};
+  });
   return Object.assign({}, ...declared) as Hosts;
 }
 
@@ -120,15 +123,21 @@ function placeholdersIn(hosts: Hosts): readonly Machines[] {
   return Object.values(hosts).flatMap((host) => machines.get(host) ?? []);
 }
 
-function refuseSeveralCalls(calls: readonly Machines[], group: Omit<HostGroup, "hostName">): void {
+/** Several calls of one built-in cloud are not refused, because stacks exist that have the machines of the last. */
+function reportSeveralCalls(calls: readonly Machines[], group: Omit<HostGroup, "hostName">): void {
   if (calls.length < 2) return;
+  const what = `"${group.name}" of cluster "${group.cluster}"`;
+  const cloud = calls[0]?.cloud;
+  if (cloud === undefined || calls.some((each) => each.cloud !== cloud))
+    throw new KeelsonError(
+      "KEELSON_INVALID_INPUT",
+      `Cannot declare ${what}: its hosts have the machines of ${calls.map(({ name }) => name).join("() and ")}(), whose names would clash`,
+      { fix: "Use one pool for each size and provider" },
+    );
   const others =
     group.name === "controlPlane" ? "remove the others" : "give each other call a pool of its own";
-  throw new KeelsonError(
-    "KEELSON_INVALID_INPUT",
-    `Cannot declare "${group.name}" of cluster "${group.cluster}": its hosts have the machines of ${calls.map(({ name }) => name).join("() and ")}(), whose names would clash`,
-    {
-      fix: `Keep the call that created the existing machines, if there are any, and ${others}. keelson 0.4 and earlier used only the last call. To spread machines, set count and list several ${calls[0]?.cloud === "hetzner" ? "locations" : "zones"}`,
-    },
+  void pulumi.log.warn(
+    `The hosts of ${what} have ${calls.length} calls of ${cloud}(), and only the last one creates machines. Keep the call that created the existing machines, if there are any, and ${others}. To spread machines, set its count and list several ${cloud === "hetzner" ? "locations" : "zones"}`,
+    group.parent,
   );
 }

@@ -323,19 +323,32 @@ describe("Hetzner's locations", () => {
 });
 
 describe("two calls of one cloud in a pool", () => {
-  it("are refused, with advice that keeps the running machines", async () => {
+  it("keep the machines of the last, with a warning that says how to get both", async () => {
+    const [first, last] = [onHetzner({ count: 2 }), onHetzner({ size: "large" })];
+
+    const run = await mockedRun(cluster(onHetzner(), withPool({ ...first, ...last })));
+
+    assert.deepEqual(
+      run.all("Server").map(({ name, inputs }) => words(name, inputs["serverType"])),
+      ["edge-cp1 small", "edge-general-1 large"],
+    );
+    assert.match(run.warnings, /2 calls of hetzner\(\), and only the last .* a pool of its own/);
+  });
+
+  it("get advice that keeps the running machines if the last call is the new one", async () => {
     const [running, added] = [onHetzner({ count: 2 }), onHetzner({ size: "large" })];
     const state = await stateAfter(cluster(onHetzner(), withPool(running)));
     const pools = { general: { hosts: running }, large: { hosts: added } };
 
-    const refused = await mockedRun(cluster(onHetzner(), withPool({ ...running, ...added })), { state });
+    const warned = await mockedRun(cluster(onHetzner(), withPool({ ...running, ...added })), { state });
     const followed = await mockedRun(cluster(onHetzner(), { pools }), { state });
 
-    assert.match(refused.error, /Keep the call that created the existing machines.* a pool of its own/);
+    assert.match(warned.warnings, /Keep the call that created the existing machines/);
     assert.deepEqual(
       followed.all("Server").map(({ name, inputs }) => words(name, inputs["serverType"])),
       ["edge-cp1 small", "edge-general-1 small", "edge-general-2 small", "edge-large-1 large"],
     );
+    assert.doesNotMatch(followed.warnings, /calls of/);
   });
 });
 
