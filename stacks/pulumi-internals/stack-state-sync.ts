@@ -41,6 +41,7 @@ function askEngine(monitor: string): readonly StoredResource[] {
   const args = [stateReader, monitor, ...stackNames()];
   const { status, stdout, stderr, error } = spawnSync(process.execPath, args, readerOptions);
   if (status !== 0) return toStoredResources(exportOwnStack(error?.message ?? stderr.trim()));
-  const { deserializeProperty, unwrapRpcSecret } = pulumi.runtime;
-  return toStoredResources(unwrapRpcSecret(deserializeProperty(JSON.parse(stdout))) as Field);
+  // The SDK's own deserialization would throw at an empty asset of any resource.
+  const reveal = (_: string, value: unknown): unknown => pulumi.runtime.unwrapRpcSecret(value);
+  return toStoredResources(JSON.parse(stdout, reveal) as Field);
 }

@@ -22,6 +22,8 @@ const args = {
   set: { lock: "fleet.lock.json", waves: waves([canaryWave(1), canaryWave(1), rest(lastWave)], rules) },
   app: (chart) => new WebService(chart, "web", { image: "registry.example/web:" + tag, port: 8080 }),
 };
+// Pulumi's SDK cannot read this back from the state.
+export const empty = new pulumi.asset.StringAsset("");
 const shop = new Workload("shop", args);
 if (hasDependent) new Workload("cart", args, { dependsOn: shop });
 if (failsLate && !pulumi.runtime.isDryRun()) shop.addresses.apply(() => pulumi.log.error("no DNS record"));`;
