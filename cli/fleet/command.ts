@@ -19,12 +19,13 @@ import { factsFile, gatherFacts } from "../../fleet/clusters/gather-facts.ts";
 import type { FleetArguments } from "./options.ts";
 import { requireCredentials } from "../../fleet/health/prometheus-probe.ts";
 import { PulumiFleetBackend } from "./pulumi/pulumi-backend.ts";
+import { exitCodeOfStack } from "./exit-code.ts";
 import { withOutput } from "./output.ts";
 import { lockAfter, newRollout, release, rollBack } from "../../fleet/driver/release.ts";
 import { formatRows, statusRows } from "./status.ts";
 import { objectsOfSet } from "../../stacks/state/set-inputs.ts";
 import { loadStoreConfig } from "../../stacks/pulumi-cli/store-config.ts";
-import { print, printToStderr } from "../stdio.ts";
+import { print } from "../stdio.ts";
 
 /** The context of a fleet subcommand. */
 export interface Session {
@@ -43,17 +44,7 @@ export async function runFleet(
   signal: AbortSignal,
 ): Promise<number> {
   const fleet = await openFleet(args, signal);
-  const exitCode = await commands[command]({ args, fleet, signal });
-  const { otherFailure } = fleet;
-  if (otherFailure === undefined) return exitCode;
-  // A command that names its apps does not answer for the others.
-  if (exitCode === 0 && !(otherFailure.isOnlySets && args.apps.length > 0)) {
-    throw new KeelsonError("KEELSON_COMMAND_FAILED", otherFailure.message, {
-      fix: "The releases are complete, but another part of the stack is not. Fix the cause, and run the same command again",
-    });
-  }
-  printToStderr(`Warning: the stack's update is incomplete. ${otherFailure.message}`);
-  return exitCode;
+  return exitCodeOfStack(await commands[command]({ args, fleet, signal }), fleet, args.apps);
 }
 
 const commands: Readonly<Record<FleetCommand, (session: Session) => Promise<number>>> = {

@@ -134,6 +134,19 @@ describe("PulumiFleetBackend", () => {
     await fleet.checkDeletions(true);
   });
 
+  it("unlocks an app that an earlier run has deleted, but not one of another stack", async () => {
+    await store.writeRecord(recordPath("shop/prod", "apps", "cart"), {
+      ...offerOf(one, [["eu1"]]),
+      run: "yesterday",
+    });
+    await fleet.writeLock({ ...emptyLock, releases: { cart: { eu1: one }, docs: { eu1: one } } });
+
+    await fleet.render();
+    await fleet.recordDeletions();
+
+    assert.deepEqual((await fleet.readLock()).releases, { docs: { eu1: one } });
+  });
+
   it("continues an update past failed resources", async () => {
     await fleet.update("shop");
 

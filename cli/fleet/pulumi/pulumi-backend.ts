@@ -6,6 +6,7 @@ import type { ReleaseStore, TargetCluster } from "../../../delivery/index.ts";
 import { KeelsonError, ProblemsError } from "../../../internal/errors.ts";
 import { type AppOffer, readOffer } from "../../../fleet/store/app-offer.ts";
 import { KubeApi } from "../../../internal/kube/api.ts";
+import { parallel } from "../../../internal/waiting/parallel.ts";
 import { lockVariable, runVariable } from "../../../stacks/state/fleet-run.ts";
 import { assertApiMachineRunning } from "../../../stacks/state/absent-machines.ts";
 import { connectRecorded } from "../../../stacks/state/connect-recorded.ts";
@@ -15,7 +16,7 @@ import { readLockFile, withLockFile, writeLockFile } from "../../../fleet/lock/l
 import { RolloutRecords } from "../../../fleet/store/rollout-records.ts";
 import { debug } from "../../debug.ts";
 import { outcomeOf, type SetState, withRunning } from "./stack-state.ts";
-import { type OpenPulumi, type OtherFailure, StackUpdates, type UpdateOptions } from "./stack-updates.ts";
+import { type OpenPulumi, StackUpdates, type UpdateFailure, type UpdateOptions } from "./stack-updates.ts";
 import type {
   FleetBackend,
   HealthGateRequest,
@@ -43,7 +44,7 @@ export class PulumiFleetBackend implements FleetBackend {
   readonly #options: FleetOptions;
   readonly #updates: StackUpdates;
   #stack: Promise<string> | undefined;
-  /** The sets that `render` has found to be no longer declared, as `<cluster>/<app>`. */
+  /** The locked sets of the apps that this stack has rendered before but not in this run, as `<cluster>/<app>`. */
   #undeclared: readonly string[] = [];
 
   constructor(options: FleetOptions) {
@@ -55,9 +56,9 @@ export class PulumiFleetBackend implements FleetBackend {
     return this.#options.store;
   }
 
-  /** What has failed beside the app in the last update. */
-  get otherFailure(): OtherFailure | undefined {
-    return this.#updates.otherFailure;
+  /** Set if the last update has failed. */
+  get lastFailure(): UpdateFailure | undefined {
+    return this.#updates.lastFailure;
   }
 
   /** The apps that are in the lock file or have a recorded rollout. */
@@ -86,7 +87,6 @@ export class PulumiFleetBackend implements FleetBackend {
     await this.writeLock(await withRunning(await this.readLock(), await this.readSets(), this.store));
     const failure = await this.#updates.preview({ [runVariable]: this.#options.run });
     if (failure !== undefined) throw failure;
-    this.#undeclared = this.#updates.deletions;
     const { store, run } = this.#options;
     const folder = recordPath(await this.#stackId(), "apps", "");
     const names = await store.listRecords(folder);
@@ -95,6 +95,13 @@ export class PulumiFleetBackend implements FleetBackend {
         async (name) => [name.slice(folder.length), readOffer(await store.readRecord(name))] as const,
       ),
     );
+    const { releases } = await this.readLock();
+    // An app whose inputs are still unknown is not rendered either.
+    const created = new Set(this.#updates.setsTo("create"));
+    this.#undeclared = offers
+      .filter(([, offer]) => offer.run !== run)
+      .flatMap(([app]) => Object.keys(releases[app] ?? {}).map((cluster) => `${cluster}/${app}`))
+      .filter((name) => !created.has(name));
     const own = offers.filter(([, offer]) => offer.run === run);
     return new Map(own.sort(([, left], [, right]) => (left.position ?? 0) - (right.position ?? 0)));
   };
@@ -106,7 +113,7 @@ export class PulumiFleetBackend implements FleetBackend {
    */
   async checkDeletions(allowed: AllowedRemoval): Promise<void> {
     const lock = await this.readLock();
-    const problems = removalProblems(lock, withoutSets(lock, this.#undeclared), allowed);
+    const problems = removalProblems(lock, withoutSets(lock, this.#updates.setsTo("delete")), allowed);
     if (problems.length > 0) throw new ProblemsError("update the stack", problems);
   }
 
@@ -159,6 +166,20 @@ export class PulumiFleetBackend implements FleetBackend {
     } finally {
       client.close();
     }
+  }
+
+  /** Whether the clusters of all these sets are unreachable. */
+  async areUnreachable(names: readonly string[]): Promise<boolean> {
+    const sets = await this.readSets();
+    const answers = await parallel(
+      names,
+      { what: "reach the clusters", where: String, limit: 32 },
+      async (name) => {
+        const set = sets.get(name);
+        return set !== undefined && (await this.#isUnreachable(set));
+      },
+    );
+    return answers.every(Boolean);
   }
 
   async #outcome(app: string, cluster: string, { wanted, failure }: Expectation): Promise<UpdateOutcome> {

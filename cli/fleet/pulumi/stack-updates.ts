@@ -43,11 +43,13 @@ export interface WaveResult extends Pick<Update, "preparingMs"> {
   readonly failure: string | undefined;
 }
 
-/** A failure of an update that the outcomes of its app do not explain. */
-export interface OtherFailure {
+/** Why an update has failed. */
+export interface UpdateFailure {
+  /** The app that it was started for. */
+  readonly app: string;
   readonly message: string;
-  /** Whether nothing but sets has failed. */
-  readonly isOnlySets: boolean;
+  /** The failed sets, as `<cluster>/<app>`. Undefined if anything else has failed. */
+  readonly sets: readonly string[] | undefined;
 }
 
 /** An update, and the waves that it was started for. */
@@ -78,7 +80,7 @@ export class StackUpdates {
   #open: OpenUpdate | undefined;
   /** The stack's pending changes, not counting the next wave. Undefined if they are unknown. */
   #pending: readonly EngineStep[] | undefined;
-  #otherFailure: OtherFailure | undefined;
+  #lastFailure: UpdateFailure | undefined;
 
   constructor(pulumi: OpenPulumi, options: UpdateOptions) {
     this.#pulumi = pulumi;
@@ -90,16 +92,16 @@ export class StackUpdates {
     return this.#sets;
   }
 
-  /** The AppliedSets that the last preview would delete, as `<cluster>/<app>`. */
-  get deletions(): readonly string[] {
+  /** The AppliedSets that the last preview would create or delete, as `<cluster>/<app>`. */
+  setsTo(wanted: "create" | "delete"): readonly string[] {
     return (this.#pending ?? [])
-      .filter(({ kind, op }) => kind === "set" && op === "delete")
+      .filter(({ kind, op }) => kind === "set" && op === wanted)
       .map(({ urn }) => parseUrn(urn).name);
   }
 
-  /** What has failed beside the app in the last update. Each update retries the failures of the one before. */
-  get otherFailure(): OtherFailure | undefined {
-    return this.#otherFailure;
+  /** Set if the last update has failed. Each update retries the failures of the one before. */
+  get lastFailure(): UpdateFailure | undefined {
+    return this.#lastFailure;
   }
 
   async readSets(): Promise<ReadonlyMap<string, SetState>> {
@@ -231,7 +233,7 @@ export class StackUpdates {
     else if (hasSkipped) ended = await this.#up(open.app, watching([])).end();
     throwIfAborted(this.#options.signal, "update the stack");
     this.#pending = ended.failure === undefined ? [] : undefined;
-    this.#otherFailure = failureBeside(open.app, ended);
+    this.#lastFailure = failureOf(open.app, ended);
     return ended.failure?.message;
   }
 
@@ -268,11 +270,11 @@ export class StackUpdates {
   }
 }
 
-function failureBeside(app: string, { steps, failure }: EngineRun): OtherFailure | undefined {
+function failureOf(app: string, { steps, failure }: EngineRun): UpdateFailure | undefined {
   const failed = steps.filter(({ hasFailed }) => hasFailed);
   const isOnlySets = failed.length > 0 && failed.every(({ kind }) => kind === "set");
-  if (isOnlySets && failed.every(({ urn }) => urn.endsWith(`/${app}`))) return undefined;
-  return failure && { message: failure.message, isOnlySets };
+  const sets = isOnlySets ? failed.map(({ urn }) => parseUrn(urn).name) : undefined;
+  return failure && { app, message: failure.message, sets };
 }
 
 function canServe({ app, run, planned, startedAt }: OpenUpdate, wave: WaveUpdate): boolean {

@@ -46,6 +46,7 @@ describeLong("keelson fleet placement and gates, with Pulumi and real API server
     const meanwhile = await release("1", ["--allow-removal", "all"]);
 
     ends(meanwhile, 4);
+    ends(await release("1", ["--allow-removal", "all"]), 4);
     assert.deepEqual(await tags(), ["1", "1", "1"]);
     fleet.member("eu1").way.on();
     ends(await release("1", ["--allow-removal", "all"]), 0);

@@ -171,7 +171,7 @@ for (const [mode, threshold, reserving] of [
       const { exitCode, output } = await fleet.run([...up, "--allow-removal=cart"], { tag: "7" });
       await second.setReachable(true);
 
-      assert.notEqual(exitCode, 0, output);
+      assert.equal(exitCode, 4, output);
       assert.match(output, /c1\/cart/);
       assert.match(await status(), /cart +c1 .* [0-9a-f]{6,}/);
 
