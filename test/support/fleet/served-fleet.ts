@@ -26,7 +26,7 @@ const args = {
 export const empty = new pulumi.asset.StringAsset("");
 const shop = new Workload("shop", args);
 if (hasDependent) new Workload("cart", args, { dependsOn: shop });
-if (failsLate && !pulumi.runtime.isDryRun()) shop.addresses.apply(() => pulumi.log.error("no DNS record"));`;
+if (failsLate && !pulumi.runtime.isDryRun()) shop.addresses.apply(() => Promise.reject(new Error("no DNS record")));`;
 
 /** What the program declares. */
 export interface FleetProgram {
