@@ -7,9 +7,7 @@ export function describeEvent(event: FleetEvent): string {
   const { app } = event;
   switch (event.type) {
     case "begins":
-      if (event.supersedes)
-        return `${app}: superseding the waiting rollout with a new one in ${describeWaves(event.waves)}`;
-      return `${app}: ${event.resumed ? "resuming" : "starting"} the rollout in ${describeWaves(event.waves)}`;
+      return `${app}: ${describeStart(event)} in ${describeWaves(event.waves)}`;
     case "wave":
       return `${app}: wave "${event.wave}": ${doing[event.do]} ${abbreviate(event.clusters)}`;
     case "cluster":
@@ -37,6 +35,11 @@ const endings: Readonly<Record<ExitCode, string>> = {
   3: "rolled back",
   4: "the release is still pending on some clusters",
 };
+
+function describeStart({ resumed, supersedes }: Extract<FleetEvent, { type: "begins" }>): string {
+  if (supersedes) return "superseding the waiting rollout with a new one";
+  return resumed ? "resuming the rollout" : "starting the rollout";
+}
 
 function abbreviate(names: readonly string[]): string {
   return names.length > 6 ? `${names.slice(0, 5).join(", ")} and ${names.length - 5} more` : names.join(", ");

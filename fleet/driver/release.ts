@@ -6,7 +6,6 @@ import type { FleetLock } from "../lock/lock.ts";
 import { KeelsonError, ProblemsError } from "../../internal/errors.ts";
 import type { AppOffer } from "../store/app-offer.ts";
 import { drive, type DriveOptions } from "./drive.ts";
-import type { FleetEvent } from "./events.ts";
 import type { FleetBackend } from "./backend.ts";
 
 export interface ReleaseOptions extends DriveOptions {
@@ -33,26 +32,17 @@ export async function release(
   const resumedWith = open && (await runRollout(backend, open, { ...options, resumed: true }));
   const last = open === undefined ? saved : await backend.readRollout(app);
   if (resumedWith !== undefined && holdsUp(last, resumedWith, offer)) return resumedWith;
-  const waiting = last?.phase === "forward" ? last : undefined;
+  const supersedes = last?.phase === "forward";
   const lock = await backend.readLock();
   const rollout = newRollout(app, offer, lock);
   if (Object.values(rollout.targets).every(({ from, to }) => from === to)) {
-    // The program no longer has its release, so no later approval may resume it.
-    if (waiting !== undefined)
-      await backend.writeRollout(advanceRollout(waiting, { type: "halt", reason: "it was superseded" }));
-    const ending = await converge(backend, rollout);
-    if (ending.exitCode !== resumedWith || ending.reason !== undefined) options.onEvent?.(ending);
-    return ending.exitCode;
+    await withdraw(backend, last);
+    return converge(backend, rollout, options, resumedWith);
   }
   refuseMassRemoval(lock, rollout, options.allowRemoval);
   // An approval for the unfinished rollout does not carry over to this one, which the user has not seen.
-  const approve = options.approve === true && open === undefined && waiting === undefined;
-  return runRollout(backend, rollout, {
-    ...options,
-    approve,
-    resumed: false,
-    supersedes: waiting !== undefined,
-  });
+  const approve = options.approve === true && open === undefined && !supersedes;
+  return runRollout(backend, rollout, { ...options, approve, resumed: false, supersedes });
 }
 
 /**
@@ -110,6 +100,12 @@ function holdsUp(resumed: RolloutState | undefined, exitCode: ExitCode, offer: A
   return resumed?.phase === "forward" ? !isSuperseded(resumed, offer) : exitCode === 2 || exitCode === 3;
 }
 
+/** Halts a waiting rollout whose release the program no longer has, so that no later approval resumes it. */
+async function withdraw(backend: FleetBackend, saved: RolloutState | undefined): Promise<void> {
+  if (saved?.phase === "forward")
+    await backend.writeRollout(advanceRollout(saved, { type: "halt", reason: "it was superseded" }));
+}
+
 /** Whether a rollout waits before a wave, while the program has rendered other releases. */
 function isSuperseded(rollout: RolloutState, { clusters }: AppOffer): boolean {
   if (!["approve", "open"].includes(nextStep(rollout).do)) return false;
@@ -121,14 +117,19 @@ function isSuperseded(rollout: RolloutState, { clusters }: AppOffer): boolean {
 async function converge(
   backend: FleetBackend,
   rollout: RolloutState,
-): Promise<Extract<FleetEvent, { type: "ends" }>> {
+  { onEvent }: ReleaseOptions,
+  reported: ExitCode | undefined,
+): Promise<ExitCode> {
   const { app } = rollout;
   const update = await backend.update(app);
   const outcomes = await Promise.all(Object.keys(rollout.targets).map((cluster) => update.of(cluster)));
   const failed = outcomes.find(({ state }) => state === "failed");
   const isServed = outcomes.every(({ state }) => state === "applied" || state === "gone");
   const exitCode = failed !== undefined ? 2 : isServed ? 0 : 4;
-  return { type: "ends", app, exitCode, ...(failed?.state === "failed" && { reason: failed.reason }) };
+  // A resumed rollout has just printed the same ending.
+  if (exitCode === reported && failed === undefined) return exitCode;
+  onEvent?.({ type: "ends", app, exitCode, ...(failed?.state === "failed" && { reason: failed.reason }) });
+  return exitCode;
 }
 
 async function runRollout(
