@@ -6,8 +6,6 @@ import { build, type Metafile, type Plugin } from "esbuild";
 
 const root = join(import.meta.dirname, "../..");
 const folder = join(root, ".keelson/provider");
-const bundle = join(folder, "provider.mjs");
-const record = join(folder, "sources.json");
 
 /** Defines the globals that bundled CommonJS modules expect and ES modules lack. */
 export const commonJsNames = [
@@ -32,25 +30,27 @@ interface SourceRecord {
   readonly sources: readonly string[];
 }
 
-await (isMain() ? buildIfChanged() : undefined);
+await (isMain() ? buildIfChanged(...process.argv.slice(2)) : undefined);
 
 /**
  * Builds the provider into one file, unless the sources of the last build have not changed.
  * Several processes may do so at once: each writes its own file and renames it into place.
+ * Tests pass the name and entry point of a variant.
  */
-export async function buildIfChanged(): Promise<void> {
+export async function buildIfChanged(name = "provider", entry = "stacks/provider/main.ts"): Promise<void> {
+  const bundle = join(folder, `${name}.mjs`);
   // The launcher compares modification times, and a source may change during the build.
   const began = new Date();
-  const last = await readRecord();
-  if (last === undefined || (await digestOf(last.sources)) !== last.digest) await buildBundle();
+  const last = await readRecord(bundle);
+  if (last === undefined || (await digestOf(last.sources)) !== last.digest) await buildBundle(entry, bundle);
   await utimes(bundle, began, began);
 }
 
-async function buildBundle(): Promise<void> {
+async function buildBundle(entry: string, bundle: string): Promise<void> {
   await mkdir(folder, { recursive: true });
   const temporary = `${bundle}.${String(process.pid)}`;
   const { metafile } = await build({
-    entryPoints: [join(import.meta.dirname, "main.ts")],
+    entryPoints: [join(root, entry)],
     outfile: temporary,
     absWorkingDir: root,
     bundle: true,
@@ -70,7 +70,7 @@ async function buildBundle(): Promise<void> {
   });
   await rename(temporary, bundle);
   const sources = ownSources(metafile);
-  await writeFile(record, JSON.stringify({ digest: await digestOf(sources), sources }));
+  await writeFile(`${bundle}.json`, JSON.stringify({ digest: await digestOf(sources), sources }));
 }
 
 /**
@@ -158,10 +158,10 @@ async function digestOf(sources: readonly string[]): Promise<string> {
   return hash.digest("hex");
 }
 
-async function readRecord(): Promise<SourceRecord | undefined> {
+async function readRecord(bundle: string): Promise<SourceRecord | undefined> {
   try {
     await readFile(bundle);
-    return JSON.parse(await readFile(record, "utf8")) as SourceRecord;
+    return JSON.parse(await readFile(`${bundle}.json`, "utf8")) as SourceRecord;
   } catch {
     return undefined;
   }
