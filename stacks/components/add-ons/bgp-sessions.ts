@@ -3,7 +3,8 @@ import * as pulumi from "@pulumi/pulumi";
 import { isRecord } from "../../../internal/validation/is-record.ts";
 import { stableJson } from "../../../internal/validation/stable-json.ts";
 import type { BgpOptions } from "../../../platform/load-balancer/bgp.ts";
-import { readStackState, type StoredResource } from "../../pulumi-internals/stack-state.ts";
+import type { StoredResource } from "../../pulumi-internals/stack-state.ts";
+import { stateBeforeRun } from "../../sdk/stack-facts.ts";
 import type { PlatformArgs } from "./platform-args.ts";
 import type { Workload } from "../workloads/workload.ts";
 
@@ -28,7 +29,7 @@ export function trackBgpSessions(
   if (bgp !== undefined) new BgpSessions(name, sessions, { parent, dependsOn: metalLb });
   if (!pulumi.runtime.isDryRun()) return;
   sessions.apply(async (wanted) => {
-    for (const warning of interruptions(name, await readStackState(), wanted))
+    for (const warning of interruptions(name, await stateBeforeRun(), wanted))
       await pulumi.log.warn(`This update will ${warning}`, parent);
   });
 }

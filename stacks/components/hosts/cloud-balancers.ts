@@ -3,7 +3,7 @@ import { type Problem, ProblemsError } from "../../../internal/errors.ts";
 import type { PoolEntrance } from "../../../platform/gateway/entrance.ts";
 import { isRecord } from "../../../internal/validation/is-record.ts";
 import { invalid } from "../../../internal/validation/validate.ts";
-import { readStackState } from "../../pulumi-internals/stack-state.ts";
+import { stateBeforeRun } from "../../sdk/stack-facts.ts";
 import { mapValues } from "../../sdk/map-values.ts";
 import type { ClusterServicesArgs } from "../../sdk/resources.ts";
 import type { PlatformArgs } from "../add-ons/platform-args.ts";
@@ -111,7 +111,7 @@ export function declarePoolMembers(
  */
 export function warnOfLostAddresses(cluster: pulumi.ComponentResource, kept: readonly string[]): void {
   cluster.urn.apply(async (urn) => {
-    const stored = (await readStackState()).find((resource) => resource.urn === urn)?.outputs[
+    const stored = (await stateBeforeRun()).find((resource) => resource.urn === urn)?.outputs[
       "loadBalancers"
     ];
     for (const [group, address] of Object.entries(isRecord(stored) ? stored : {})) {

@@ -12,7 +12,7 @@ import { isKept } from "../../../../internal/kube/model/retention.ts";
 import type { Cluster } from "../../../cluster/cluster.ts";
 import { ignoreUnreachable } from "../../../guard/access.ts";
 import { forEachLive, readLive } from "../../../guard/for-each-live.ts";
-import { readStackState } from "../../../pulumi-internals/stack-state.ts";
+import { stateBeforeRun } from "../../../sdk/stack-facts.ts";
 import type { ObjectInputs } from "../../../rendering/kubernetes-object.ts";
 import type { Plan } from "../../../rendering/plan.ts";
 import { isChartHook, orderWithHooks } from "./hook-order.ts";
@@ -40,7 +40,7 @@ export class ChartHooks {
       ] as const;
     });
     this.#runs = Promise.all(runs).then((entries) => new Map(entries));
-    this.#stored = readStackState().then((resources) => new Set(resources.map((each) => each.name)));
+    this.#stored = stateBeforeRun().then((resources) => new Set(resources.map((each) => each.name)));
     this.before = this.#runs.then((all) =>
       orderWithHooks(plan, new Map([...all].map(([release, { operation }]) => [release, operation]))),
     );
