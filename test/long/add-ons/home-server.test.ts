@@ -163,6 +163,17 @@ describeLong('The example "home-server", on one machine with one address', () =>
     });
   });
 
+  it("gets a certificate for an Ingress with either of cert-manager's annotations", async () => {
+    settings = { ...settings, annotated: true };
+
+    await pulumi("up", "--yes", "--skip-preview");
+
+    for (const name of ["tls-acme.own", "cluster-issuer.own"])
+      await eventually(async () => {
+        assert.match((await visit(name)).text, /greetings from podinfo/);
+      }, 240);
+  });
+
   it("changes nothing in a second run", async () => {
     await pulumi("preview", "--expect-no-changes");
   });

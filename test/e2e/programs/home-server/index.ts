@@ -1,11 +1,12 @@
 import * as pulumi from "@pulumi/pulumi";
+import { HelmChart } from "../../../../constructs/index.ts";
 import {
   deployApps,
   deployExternalDns,
   platformFor,
   type Zone,
 } from "../../../../examples/home-server/services.ts";
-import { LocalCluster } from "../../../../stacks/index.ts";
+import { LocalCluster, Workload } from "../../../../stacks/index.ts";
 
 /** What replaces the internet. The servers listen on the machine's network, so the first run has none. */
 export interface Settings {
@@ -17,9 +18,13 @@ export interface Settings {
     readonly authUrl: string;
   };
   readonly withoutApps?: boolean;
+  /** Adds Ingresses that order their own certificates. */
+  readonly annotated?: boolean;
 }
 
-const { images, charts, servers, withoutApps } = JSON.parse(process.env["TEST_SETTINGS"] ?? "") as Settings;
+const { images, charts, servers, withoutApps, annotated } = JSON.parse(
+  process.env["TEST_SETTINGS"] ?? "",
+) as Settings;
 const zone = servers && { ...servers.zone, key: pulumi.secret(process.env["TEST_TSIG_KEY"] ?? "") };
 
 const home = new LocalCluster("home", {
@@ -33,6 +38,26 @@ for (const [name, archive] of Object.entries(images)) home.loadImage(name, { arc
 if (zone) {
   deployExternalDns(home, zone, { chart: charts.externalDns });
   if (withoutApps !== true) deployApps(home, zone, { chart: charts.podinfo }, servers.authUrl);
+}
+
+if (zone && annotated === true) {
+  const byRelease = {
+    "tls-acme": { "kubernetes.io/tls-acme": "true" },
+    "cluster-issuer": { "cert-manager.io/cluster-issuer": home.profile.certificates?.issuer },
+  };
+  new Workload("annotated", {
+    clusters: [home],
+    namespace: { name: "annotated", podSecurity: "baseline" },
+    app: (chart) => {
+      for (const [name, annotations] of Object.entries(byRelease)) {
+        // The wildcard certificate does not cover this name.
+        const host = `${name}.own.${zone.domain}`;
+        const hosts = [{ host, paths: [{ path: "/", pathType: "Prefix" }] }];
+        const ingress = { enabled: true, annotations, hosts, tls: [{ secretName: name, hosts: [host] }] };
+        new HelmChart(chart, name, { chart: charts.podinfo, values: { ingress } });
+      }
+    },
+  });
 }
 
 export const kubeconfig = home.kubeconfig;
