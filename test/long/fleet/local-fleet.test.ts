@@ -17,6 +17,7 @@ import { pulumiStack } from "../../support/engine/pulumi-cli.ts";
 import { skipWithoutLocalMachines } from "../../support/harness/skip.ts";
 import { itServesAcrossClusters } from "../../support/apps/cluster-set-cases.ts";
 import { untilAnswered, type Watched, watch } from "../../support/apps/watch.ts";
+import { eventually } from "../../support/platform/gateway-requests.ts";
 
 const project = "local-fleet";
 const machinesOf = fleetName(project, "test");
@@ -126,6 +127,9 @@ describeLong("Apps across three local clusters", () => {
       ends(result, 2);
       assert.deepEqual([await versionOf("one", port), await versionOf("two", port)], ["2", "1"]);
       await startThree();
+      await eventually(async () => {
+        await askApi(kubeconfigs["three"] ?? "", { path: "/api/v1/namespaces/shop" });
+      });
       ends(await release("2"), 0);
 
       assert.deepEqual(await versions(port), ["2", "2", "2"]);
