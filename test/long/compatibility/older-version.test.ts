@@ -104,6 +104,11 @@ for (const release of releases) {
       (await list<Pod>(`/api/v1/namespaces/${namespace}/pods`))
         .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
         .map(({ spec }) => spec.containers[0]?.env?.find(({ name }) => name === "VERSION")?.value);
+    /** Each pod of the apps, with its UID and the restarts of its container. */
+    const appPods = async (): Promise<readonly unknown[]> =>
+      (await list<Pod>("/api/v1/pods"))
+        .filter(({ metadata }) => metadata.namespace in ports)
+        .map(({ metadata, status }) => [metadata.uid, status.containerStatuses?.[0]?.restartCount]);
     const up = async (env = {}): Promise<CommandResult> =>
       succeed(await today(["up", "--yes", "--skip-preview"], { env }));
     /** Asserts that no request to the apps fails during the work. */
@@ -121,8 +126,12 @@ for (const release of releases) {
     };
 
     it("is updated without replacements while its apps keep responding", async () => {
+      const pods = await appPods();
+      assert.ok(pods.length >= 2);
+
       const { output } = await whileResponding(up);
 
+      if (compareNumerically(release, "0.4.0") >= 0) assert.deepEqual(await appPods(), pods);
       for (const { status } of await list<Node>("/api/v1/nodes"))
         assert.equal(status.nodeInfo.kubeletVersion, `v${earlier?.kubernetes ?? ""}`);
       assert.doesNotMatch(output, /\d+ (deleted|replaced)/);
@@ -296,7 +305,12 @@ interface Node {
 }
 
 interface Pod {
-  readonly metadata: { readonly deletionTimestamp?: string };
+  readonly metadata: {
+    readonly namespace: string;
+    readonly uid: string;
+    readonly deletionTimestamp?: string;
+  };
+  readonly status: { readonly containerStatuses?: readonly { readonly restartCount: number }[] };
   readonly spec: {
     readonly containers: readonly { readonly env?: readonly { name: string; value?: string }[] }[];
   };
