@@ -1,4 +1,4 @@
-// One server that the internet cannot reach, with HTTPS and a DNS record for each app. See docs/guides/dns.md.
+// One server that the internet cannot reach, with HTTPS and a DNS record for each app. See docs/guides/ingress.md.
 import * as pulumi from "@pulumi/pulumi";
 import { BareMetalCluster } from "keelson/stacks";
 import { deployApps, deployExternalDns, platformFor, type Zone } from "./services.ts";

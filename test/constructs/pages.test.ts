@@ -37,8 +37,7 @@ describe("The example of a construct's page", () => {
     const all = [
       ...pages.map((name) => `constructs/${name}`),
       "constructs.md",
-      "migration/from-cdk8s-plus.md",
-      "migration/from-helm.md",
+      "migration/from-helm-or-cdk8s-plus.md",
     ];
     for (const page of all) assert.ok((await render(page)).length > 0, page);
   });
@@ -69,7 +68,7 @@ describe("The example of a construct's page", () => {
   });
 
   it("keeps the selector of an existing cdk8s-plus Deployment, as documented", async () => {
-    const objects = await render("migration/from-cdk8s-plus.md", 1);
+    const objects = await render("migration/from-helm-or-cdk8s-plus.md", 1);
 
     const deployment = objects.find(({ kind }) => kind === "Deployment") as unknown as Deployment;
     const old = { "cdk8s.io/metadata.addr": "shop-web-c80b2a96" };

@@ -40,7 +40,7 @@ describe("The page about commands", () => {
 
 describe("The page about variables", () => {
   it("has every variable of the sources", () => {
-    const page = readFileSync("docs/reference/environment-variables.md", "utf8");
+    const page = readFileSync("docs/commands.md", "utf8");
     const sources = repositoryFiles(
       process.cwd(),
       /^(?!test\/|bench\/|scripts\/|toolchain\/modules\/).*\.ts$/,
