@@ -6,6 +6,7 @@ import { thisRun } from "../../../bootstrap/lease/run-owner.ts";
 import { kubeClient } from "../../../internal/kube/client.ts";
 import { shellFile } from "../../../internal/shell/shell-file.ts";
 import { waitFor } from "../../../internal/waiting/wait.ts";
+import { nameOf, readEvents } from "../../../scripts/bench/events.ts";
 import type { Settings } from "../../e2e/programs/ha/index.ts";
 import { untilAnswered, watch } from "../../support/apps/watch.ts";
 import {
@@ -51,7 +52,8 @@ describe("the certificates of a cluster that nobody attends to", function () {
   });
 
   afterEach(async function () {
-    if (this.currentTest?.state === "failed") console.log(await on(hosts, "journalctl -t run -n 40"));
+    if (this.currentTest?.state === "failed")
+      console.log(await on(hosts, "journalctl -u keelson-renewal -n 40"));
   });
 
   after(() => stack.close());
@@ -234,7 +236,11 @@ describe("the certificates of a cluster that nobody attends to", function () {
     ]);
 
     assert.match(succeed(preview).output, /ControlPlane ha update/);
-    assert.doesNotMatch(preview.output, /Could not read|Unauthorized/);
+    // Pulumi reads the app before the program runs, and a set that connects directly has no host to sign for it.
+    const events = readEvents(preview.log);
+    assert.notEqual(events.length, 0);
+    for (const { urn = "", message } of events.flatMap(({ diagnosticEvent }) => diagnosticEvent ?? []))
+      if (nameOf(urn) !== "AppliedSet ha/demo") assert.doesNotMatch(message, /Could not read|Unauthorized/);
     assert.match(
       doctor.output,
       /w1[^]*certificate renewal is failing: the kubelet's client certificate has expired/,
