@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { apply, type DeliveryEvent, remove } from "../../../delivery/index.ts";
 import { dependsOnAnnotation } from "../../../internal/kube/model/order.ts";
+import { KubeApi } from "../../../internal/kube/api.ts";
 import type { KubeRequest } from "../../../internal/kube/client.ts";
 import { failureOf, KubeError } from "../../../internal/kube/errors.ts";
 import type { KubeObject } from "../../../internal/kube/model/object.ts";
@@ -85,10 +86,13 @@ describeLong("An API server whose etcd temporarily loses quorum", () => {
       ["created", "created"],
     );
     assert.equal(pauses, 2);
+    // The client repeats these writes itself, so only the API server has counted their failures.
+    const metrics = await new KubeApi(server.client).metrics();
+    const failed = metrics.match(/^apiserver_request_total\{code="500".*/gm) ?? [];
+    assert.match(failed.join("\n"), /resource="secrets".*verb="POST"/);
     // etcd can commit a write that has timed out, so the retry may find the inventory that the first attempt created.
     const isOwnInventory = (error: unknown): boolean =>
       error instanceof KubeError && error.serverMessage === 'secrets "inventory" already exists';
-    assert.ok(refusals.some(isEtcdFailure));
     assert.deepEqual(
       refusals.filter((error) => !isEtcdFailure(error) && !isOwnInventory(error)),
       [],
