@@ -6,7 +6,7 @@ import { partOfLabel, readParent } from "../../delivery/inventory/apply-set.ts";
 import { findAllLive, readSet } from "../../delivery/inventory/live-state.ts";
 import { ifForbidden } from "../../internal/kube/errors.ts";
 import { valueAt } from "../../internal/kube/model/fields.ts";
-import { DaemonSet, Deployment } from "../../internal/kube/model/kinds.ts";
+import { DaemonSet, Deployment, Node } from "../../internal/kube/model/kinds.ts";
 import { selectorText } from "../../internal/kube/model/label-selector.ts";
 import {
   groupKindText,
@@ -53,10 +53,13 @@ export async function checkOtherApps(
 /** Checks what kube-system runs besides apps and add-ons, such as DNS and the pod network. */
 export async function checkSystemServices(session: Session): Promise<readonly Finding[]> {
   const scope = { namespace: "kube-system", labels: `!${partOfLabel}` };
-  const [daemons, deployments] = await Promise.all([
+  const [daemons, deployments, nodes] = await Promise.all([
     session.api.list(DaemonSet, scope),
     session.api.list(Deployment, scope),
+    session.api.list(Node).catch(ifForbidden(undefined)),
   ]);
+  // A hosted or managed cluster may have no workers. `checkNodes` reports a host that lacks its Node.
+  if (nodes?.length === 0) return [];
   const live = [...daemons, ...deployments];
   // On a single node, CoreDNS's second pod is never scheduled.
   const serving: readonly KubeObject[] = deployments.filter(
