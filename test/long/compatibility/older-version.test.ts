@@ -1,11 +1,13 @@
 import assert from "node:assert/strict";
-import { copyFile, mkdtemp, readdir, rm } from "node:fs/promises";
+import { copyFile, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { kubeClient } from "../../../internal/kube/client.ts";
+import type { KubeRequest } from "../../../internal/kube/request.ts";
 import { localMachines } from "../../../internal/machines/index.ts";
 import { waitFor } from "../../../internal/waiting/wait.ts";
-import { revisionOf } from "../../../scripts/release/tags.ts";
+import manifest from "../../../package.json" with { type: "json" };
+import { earlyReleases, revisionOf } from "../../../scripts/release/tags.ts";
 import { fleetName } from "../../../stacks/components/clusters/fleet-name.ts";
 import { resolveBundle } from "../../../internal/toolchain/index.ts";
 import { ask } from "../../support/apps/app-answers.ts";
@@ -28,8 +30,10 @@ const fleet = fleetName(project, "test");
 /** Where the app of each engine answers on every node. */
 const ports = { objects: 30_080, set: 30_081 };
 
-/** The releases that keelson stays compatible with. */
-const releases = (await readdir(join(root, "test/promises"))).filter((name) => /^[\d.]+$/.test(name));
+const releases = Object.keys(earlyReleases);
+
+/** No program declares this object, so only a snapshot can bring it back. */
+const witness = { collection: "/api/v1/namespaces/default/configmaps", name: "in-snapshot" };
 
 for (const release of releases) {
   describeLong(`A stack with a cluster and apps created by keelson ${release}`, () => {
@@ -60,8 +64,9 @@ for (const release of releases) {
       const outputs = JSON.parse(stdout) as { addresses: { w1: string }; kubeconfig: string };
       [worker, kubeconfig] = [outputs.addresses.w1, outputs.kubeconfig];
       for (const port of Object.values(ports)) await untilVersion(port, "1");
-      if (hasSnapshots)
-        snapshot = succeed(await keelson(earlier, ["snapshot", "--to", earlier.folder])).stdout.trim();
+      if (!hasSnapshots) return;
+      await request({ method: "POST", path: witness.collection, body: { metadata: { name: witness.name } } });
+      snapshot = succeed(await keelson(earlier, ["snapshot", "--to", earlier.folder])).stdout.trim();
     });
 
     after(async () => {
@@ -91,14 +96,16 @@ for (const release of releases) {
           return answers.every((answer) => answer === wanted) || undefined;
         },
       });
-    const list = async <Item>(path: string): Promise<readonly Item[]> => {
+    const request = async <Reply>(what: KubeRequest): Promise<Reply> => {
       const client = await kubeClient({ kubeconfig });
       try {
-        return (await client.request<{ readonly items: readonly Item[] }>({ path })).items;
+        return await client.request<Reply>(what);
       } finally {
         client.close();
       }
     };
+    const list = async <Item>(path: string): Promise<readonly Item[]> =>
+      (await request<{ readonly items: readonly Item[] }>({ path })).items;
     /** The versions of an app's pods that are not terminating. */
     const podVersions = async (namespace: string): Promise<readonly (string | undefined)[]> =>
       (await list<Pod>(`/api/v1/namespaces/${namespace}/pods`))
@@ -160,8 +167,12 @@ for (const release of releases) {
 
     if (hasSnapshots) {
       it("is restored from the snapshot that the commit took", async () => {
+        const path = `${witness.collection}/${witness.name}`;
+        await request({ method: "DELETE", path });
+
         succeed(await keelson({ folder: root, env: {} }, ["restore", "lab", snapshot, "--yes"]));
 
+        await assert.doesNotReject(request({ path }));
         for (const port of Object.values(ports)) await untilVersion(port, "1");
         succeed(await today(["preview", "--expect-no-changes"]));
       });
@@ -199,7 +210,9 @@ new Workload("shop", { clusters: [cluster], engine: "set", app }, { transformati
   };
 
   before(async () => {
-    checkout = given ?? (await sourcesOf(revisionOf(releases.toSorted(compareNumerically).at(-1)!), []));
+    // Until the next release, this checkout has the version of the last one, and would match its provider.
+    const previous = releases.filter((release) => release !== manifest.version).toSorted(compareNumerically);
+    checkout = given ?? (await sourcesOf(revisionOf(previous.at(-1)!), []));
   });
 
   after(async () => {
