@@ -49,7 +49,7 @@ export async function removeControlPlaneHost(
     if (needsReset(found)) await deleteStoppedPods(context.client, nodeName, operation.signal);
   }
   if (found.hasFormerData) return [...lost, oldDataWarning(name)];
-  return found.facts || !isStillInCluster(step, found) ? lost : [...lost, notResetWarning(name)];
+  return isLeftBehind(context, step, found) ? [...lost, notResetWarning(name)] : lost;
 }
 
 /**
@@ -197,9 +197,17 @@ function hasKubelet({ facts }: RemovalFacts): boolean {
   return facts?.kubernetes.kubeletHealthy === true;
 }
 
-/** A host that an earlier run removed completely needs no warning. */
-function isStillInCluster({ member }: Leave, { isOwnNode }: RemovalFacts): boolean {
-  return member !== undefined || isOwnNode;
+/** A host needs no warning if an earlier run has removed it completely, or if it is declared with a new address. */
+function isLeftBehind(
+  context: ControlPlaneContext,
+  step: Leave,
+  { facts, isOwnNode }: RemovalFacts,
+): boolean {
+  // Another machine of this name could not have joined before this one has left.
+  const hasMoved = declaredMembers(context).some(
+    ({ nodeName, state }) => nodeName === step.departingHost.nodeName && state === "complete",
+  );
+  return facts === undefined && !hasMoved && (step.member !== undefined || isOwnNode);
 }
 
 function oldDataWarning(name: string): string {

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { listMembers } from "../../../bootstrap/etcd/etcdctl.ts";
 import { printTables } from "../../../scripts/bench/ha-tables.ts";
 import { type HostFailure, HaScenario } from "../../support/clusters/ha-scenario.ts";
 import { skipWithoutLocalMachines } from "../../support/harness/skip.ts";
@@ -60,6 +61,25 @@ describe("a cluster with three control plane hosts and two workers", function ()
     await story.replace("cp1", "cp4");
 
     assert.deepEqual(await story.readyNodes(), ["cp2", "cp3", "cp4", "w1", "w2"]);
+    await story.settle();
+  });
+
+  it("joins a host again that has got another IP address", async () => {
+    const { stack } = story;
+    await stack.changeAddress("cp3", 150);
+
+    const { output } = await stack.up(story.settings());
+
+    const { members = [] } = (await listMembers(stack.runner("cp2"))) ?? {};
+    assert.deepEqual(
+      members.map(({ name, address, isHealthy }) => `${name} ${address} ${String(isHealthy)}`).sort(),
+      ["cp2", "cp3", "cp4"].map((name) => `${name} ${stack.machine(name).address} true`),
+    );
+    assert.match(
+      await stack.run("cp2", "kubectl --kubeconfig /etc/kubernetes/admin.conf get node cp3 -o wide"),
+      / Ready .*\.150 /,
+    );
+    assert.doesNotMatch(output, /Reinstall/);
     await story.settle();
   });
 

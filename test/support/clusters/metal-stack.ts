@@ -79,6 +79,18 @@ export class MetalStack<Settings extends object = HaSettings> {
     await this.boot(name);
   }
 
+  /** Gives a running machine another address of its subnet until it reboots, as a DHCP server might. */
+  async changeAddress(name: string, lastByte: number): Promise<void> {
+    const before = this.machine(name);
+    const address = before.address.replace(/\d+$/, String(lastByte));
+    await this.run(
+      name,
+      `sysctl -w net.ipv4.conf.host0.promote_secondaries=1 && ip address add ${address}/24 dev host0`,
+    );
+    this.#machines.set(name, { ...before, address });
+    await this.run(name, `ip address delete ${before.address}/24 dev host0`);
+  }
+
   async destroy(...names: readonly string[]): Promise<void> {
     await Promise.all(names.map((name) => localMachines().destroy(`${this.#fleet}-${name}`)));
   }
