@@ -3,6 +3,7 @@ import type { Network } from "../../clusters/cluster.ts";
 import type { HostAddress, HostFacts } from "../../clusters/facts.ts";
 import { carrierOf, ipv6NodeAddress } from "../../clusters/settings/dual-stack.ts";
 import { vxlanPort } from "../../clusters/settings/pod-network.ts";
+import { howToRejoin } from "./check-owner.ts";
 import type { HostProblem, PreflightInput } from "./input.ts";
 
 /** Checks that a host has the IP families of its cluster, and that its firewall can let them pass. Pure. */
@@ -45,7 +46,7 @@ function missingAddress({ cluster: { network }, host, facts }: PreflightInput): 
     return [
       "KEELSON_INVALID_INPUT",
       `has joined the cluster with the IPv6 address ${registered}, but does not have it ${place}`,
-      "Restore the address or the setting. To give the node another address, remove the host in one run and add it in the next",
+      `Restore the address or the setting. To give the node another address, ${howToRejoin(host.role)}`,
     ];
   const others = stableAddresses.length === 0 ? "" : `, only ${stableAddresses.join(", ")}`;
   return [

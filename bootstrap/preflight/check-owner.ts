@@ -35,12 +35,19 @@ function checkOwnerRecord(input: PreflightInput): HostProblem[] {
   return version === undefined ? checkExistingState(input, owner !== undefined) : [version];
 }
 
+/** A control plane has an odd number of hosts, so one of them cannot just leave. */
+export function howToRejoin(role: OwnerToken["role"]): string {
+  return role === "worker"
+    ? "remove the host in one run and add it in the next"
+    : "replace the host with another in one run, and add it again in the next";
+}
+
 function otherNode(owner: OwnerToken, host: PreflightInput["host"]): HostProblem {
   const is = `${owner.role === "worker" ? "worker" : "control-plane host"} "${owner.nodeName}"`;
   const fix =
     owner.role === "worker" && host.role === "worker"
-      ? `To rename it only in the program, set nodeName: "${owner.nodeName}". To rename the Node, remove the host in one run and add it in the next`
-      : "Remove the host in one run, and add it in the next";
+      ? `To rename it only in the program, set nodeName: "${owner.nodeName}". To rename the Node, ${howToRejoin(owner.role)}`
+      : `To change it, ${howToRejoin(owner.role)}`;
   return [
     "KEELSON_HOST_OWNED",
     `has already joined the cluster as ${is}, and cannot change its node name or role in place`,

@@ -146,7 +146,7 @@ const managed: Readonly<Record<string, string>> = {
   port: "",
   readOnlyPort: "",
   registerWithTaints: 'use the "taints" setting',
-  resolvConf: "",
+  resolvConf: "change the DNS servers on the hosts instead",
   rotateCertificates: "",
   serverTLSBootstrap:
     "it signs the kubelet's serving certificate with the cluster CA, and the API server verifies it",

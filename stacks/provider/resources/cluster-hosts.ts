@@ -211,7 +211,7 @@ function assertNoRenamedHosts({ cluster, hosts }: ClusterHostsInputs, before: Cl
     const [former] = gone.find(([, host]) => host.nodeName === nodeName) ?? [];
     if (former === undefined || where in before.hosts || hosts[where]?.role === "worker") return [];
     const message = `this host is already control plane node "${nodeName}" under the name "${former}", and cannot be renamed`;
-    const fix = `Keep the name "${former}", or remove the host in one run and add it in the next`;
+    const fix = `Keep the name "${former}", or replace the host with another in one run, and add it again in the next`;
     return [{ code: "KEELSON_HOST_OWNED", where, message, fix }];
   });
   if (problems.length > 0) throw new ProblemsError(`use the hosts of cluster "${cluster.name}"`, problems);

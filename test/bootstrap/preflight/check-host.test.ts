@@ -123,6 +123,19 @@ describe("checkHost", () => {
     );
   });
 
+  it("advises a way to rename a host that leaves etcd an odd number of members", () => {
+    const fixFor = (role: "controlPlane" | "worker"): string => {
+      const host = clusterHost(role);
+      const facts = { ...blankFacts(host), owner: { ...owner, role, nodeName: "former" } };
+      return (
+        checkHost({ cluster, clusterId: identity.clusterId, caSha256: ourCa, host, facts })[0]?.fix ?? ""
+      );
+    };
+
+    assert.match(fixFor("controlPlane"), /replace the host with another/);
+    assert.match(fixFor("worker"), /remove the host in one run/);
+  });
+
   it("reports everything that is wrong at once", () => {
     const codes = check({ memoryMiB: 100, arch: "arm", owner: { ...owner, clusterId: "x" } });
     assert.deepEqual(
