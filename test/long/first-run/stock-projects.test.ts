@@ -102,7 +102,11 @@ describe("The npm package in stock cdk8s and Pulumi projects", function () {
       for (const { page, line, text } of programs)
         await writeFile(join(manual, `${page.replaceAll("/", "-")}-${line}.ts`), text);
 
-      assert.ok(programs.length > 100);
+      for (const part of ["README.md", "docs/getting-started/", "docs/guides/", "docs/constructs/"])
+        assert.ok(
+          programs.some(({ page }) => page.startsWith(part)),
+          `${part} has no program`,
+        );
       await inProject(home, "npx", ["tsc", "-p", manual, "--noEmit", "--skipLibCheck", "--pretty", "false"]);
     });
 
