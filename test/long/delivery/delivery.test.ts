@@ -22,7 +22,7 @@ import { definePublished } from "../../support/kube/published-crds.ts";
 import { type RealApiServer, startRealApiServer } from "../../support/kube/real-api-server.ts";
 import { statusCorpus } from "../../support/delivery/status-corpus.ts";
 import { isAutoscaler } from "../../../internal/kube/model/autoscaling.ts";
-import { withValue } from "../../../internal/kube/model/fields.ts";
+import { integer, withValue } from "../../../internal/kube/model/fields.ts";
 
 const run = promisify(execFile);
 
@@ -81,7 +81,8 @@ describeLong("Delivery, compared with other tools", function () {
       for (const sample of versions) {
         const render = (home: string): readonly KubeObject[] =>
           (renderSample(sample, home) as readonly KubeObject[]).map(withoutTarget);
-        const [ours, theirs] = [render(homes[0]), onOtherPorts(render(homes[1]))];
+        const ours = render(homes[0]);
+        const theirs = withLiveReplicas(onOtherPorts(render(homes[1])), await countedObjects(homes[1]));
         const fields = await Promise.all([
           fieldsByKeelson(ours, homes[0]),
           fieldsByKubectl(theirs, homes[1]),
@@ -353,4 +354,19 @@ function withoutTarget(object: KubeObject): KubeObject {
   return isAutoscaler(object)
     ? (withValue(object, "spec.scaleTargetRef.name", "other") as KubeObject)
     : object;
+}
+
+/** kubectl resets a workload to one pod when its manifest stops setting `replicas`, whereas keelson keeps the count. */
+function withLiveReplicas(
+  objects: readonly KubeObject[],
+  live: readonly KubeObject[],
+): readonly KubeObject[] {
+  return objects.map((object) => {
+    const own = live.find(
+      ({ kind, metadata }) => kind === object.kind && metadata.name === object.metadata.name,
+    );
+    const replicas = integer(own, "spec.replicas") ?? 0;
+    const isKept = replicas > 0 && integer(object, "spec.replicas") === undefined;
+    return isKept ? withValue(object, "spec.replicas", replicas) : object;
+  });
 }
