@@ -367,6 +367,6 @@ function withLiveReplicas(
     );
     const replicas = integer(own, "spec.replicas") ?? 0;
     const isKept = replicas > 0 && integer(object, "spec.replicas") === undefined;
-    return isKept ? withValue(object, "spec.replicas", replicas) : object;
+    return isKept ? (withValue(object, "spec.replicas", replicas) as KubeObject) : object;
   });
 }
