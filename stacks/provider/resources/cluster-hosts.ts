@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { destinationName } from "../../../bootstrap/backup/destinations.ts";
+import { howToRejoin } from "../../../bootstrap/preflight/check-owner.ts";
 import { resetCommand } from "../../../bootstrap/reset/reset-command.ts";
 import type { Cluster } from "../../../clusters/cluster.ts";
 import type { HostFacts } from "../../../clusters/facts.ts";
@@ -211,7 +212,7 @@ function assertNoRenamedHosts({ cluster, hosts }: ClusterHostsInputs, before: Cl
     const [former] = gone.find(([, host]) => host.nodeName === nodeName) ?? [];
     if (former === undefined || where in before.hosts || hosts[where]?.role === "worker") return [];
     const message = `this host is already control plane node "${nodeName}" under the name "${former}", and cannot be renamed`;
-    const fix = `Keep the name "${former}", or replace the host with another in one run, and add it again in the next`;
+    const fix = `Keep the name "${former}", or ${howToRejoin("controlPlane")}`;
     return [{ code: "KEELSON_HOST_OWNED", where, message, fix }];
   });
   if (problems.length > 0) throw new ProblemsError(`use the hosts of cluster "${cluster.name}"`, problems);
