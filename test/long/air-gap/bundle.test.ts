@@ -24,8 +24,8 @@ import { hasCommit } from "../../support/package/commit-sources.ts";
 import { earlierRelease } from "../../support/package/earlier-release.ts";
 
 const fleet = "bundle";
-/** The first release that creates bundles. */
-const firstRelease = revisionOf("0.3.0");
+/** The earlier releases that create bundles. */
+const releases = ["0.3.0", "0.4.0"];
 
 /** The default route stays, because a host reaches Services through it, but it leads to no router. */
 const isolate = ({ mirror }: Machine): string => `set -e
@@ -194,35 +194,40 @@ describe("A cluster and its app behind an air gap", () => {
     assert.equal(await appVersion(), "2");
   });
 
-  it("is removed from its hosts", async () => {
+  async function destroy(): Promise<void> {
     await typed("pulumi destroy --yes --skip-preview --non-interactive --stack prod");
 
     for (const name of ["cp1", "w1"] as const) {
       const facts = await gatherFacts(runner(name), { files: [], units: {}, traces: true });
       assert.deepEqual(residue(facts), [], name);
     }
-  });
+  }
 
-  it("is installed again from a bundle that 0.3.0 has created", async function () {
-    this.timeout(1_800_000);
-    if (!(await hasCommit(firstRelease)))
-      skipBecause(this, `this clone does not reach back to ${firstRelease}`);
-    const { folder: sources, kubernetes } = await earlierRelease(firstRelease, []);
-    cleanups.push(() => rm(sources, { recursive: true }));
-    const earlier = await ConnectedProject.create(machines.cp1.privateKey, sources);
-    cleanups.push(() => earlier.remove());
-    await earlier.bundle({ ...settings, kubernetes, image: await earlier.publish("3") });
-    for (const file of ["edge.tar", "public.pem", "settings.json"])
-      await carry(file, `earlier-${file}`, earlier);
-    await run("w1", "dpkg --purge --force-depends nftables");
+  it("is removed from its hosts", destroy);
 
-    // The project, and so keelson itself, is still that of the latest bundle.
-    await typed(
-      `for file in edge.tar public.pem settings.json; do ln -sf ~/earlier-$file $file; done\n${up}`,
-    );
+  for (const release of releases) {
+    it(`is installed again from a bundle that ${release} has created`, async function () {
+      this.timeout(1_800_000);
+      const commit = revisionOf(release);
+      if (!(await hasCommit(commit))) skipBecause(this, `this clone does not reach back to ${commit}`);
+      const { folder: sources, kubernetes } = await earlierRelease(commit, []);
+      cleanups.push(() => rm(sources, { recursive: true }));
+      const earlier = await ConnectedProject.create(machines.cp1.privateKey, sources);
+      cleanups.push(() => earlier.remove());
+      await earlier.bundle({ ...settings, kubernetes, image: await earlier.publish(release) });
+      for (const file of ["edge.tar", "public.pem", "settings.json"])
+        await carry(file, `earlier-${file}`, earlier);
+      await run("w1", "dpkg --purge --force-depends nftables");
 
-    assert.equal(await appVersion(), "3");
-    assert.equal(await run("w1", "kubelet --version"), `Kubernetes v${kubernetes}\n`);
-    assert.match(await run("w1", "command -v nft"), /nft/);
-  });
+      // The project, and so keelson itself, is still that of the latest bundle.
+      await typed(
+        `for file in edge.tar public.pem settings.json; do ln -sf ~/earlier-$file $file; done\n${up}`,
+      );
+
+      assert.equal(await appVersion(), release);
+      assert.equal(await run("w1", "kubelet --version"), `Kubernetes v${kubernetes}\n`);
+      assert.match(await run("w1", "command -v nft"), /nft/);
+      await destroy();
+    });
+  }
 });
