@@ -6,6 +6,8 @@
 #   UNIT      the unit that the options name
 #   RUN_PATH  see paths.ts
 
+. ./shutdown.sh
+
 log=$RUN_PATH/$NAME.log
 # The script is passed as a file, because systemd would expand variables in a command line.
 file=$RUN_PATH/$NAME.sh
@@ -45,7 +47,7 @@ run "$@" || {
   print_log >&2
   # During shutdown, units stop before connections close. Waiting for that reports an unreachable host
   # instead of a failed script.
-  [ "$(systemctl is-system-running)" != stopping ] || sleep 60
+  if systemd_is_stopping; then sleep 60; fi
   exit "$code"
 }
 rm -f "$log"

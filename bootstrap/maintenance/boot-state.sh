@@ -1,5 +1,7 @@
 # Prints what decides whether a host needs a reboot, as lines of a key and a value.
 
+. ../host/shutdown.sh
+
 # The start of process 1, because a container shares the boot time of its host. Both counters are in 1/100 s.
 boot_time() {
   read -r uptime _ </proc/uptime
@@ -61,7 +63,7 @@ print_manager() {
 
 # While the kubelet delays a shutdown to stop its pods, only logind knows of it.
 is_stopping() {
-  [ "$(systemctl is-system-running)" = stopping ] ||
+  systemd_is_stopping ||
     [ "$(busctl --auto-start=no --timeout=5 get-property org.freedesktop.login1 /org/freedesktop/login1 \
       org.freedesktop.login1.Manager PreparingForShutdown)" = "b true" ]
 } 2>/dev/null

@@ -81,13 +81,8 @@ describe("runUnit", () => {
     assert.match(runner.commands.join(), /RuntimeMaxSec=300 /);
   });
 
-  it("waits for a unit that systemd-run has left behind, also while systemd does not answer", async function () {
-    this.timeout(20_000);
-    const programs = await stubBinaries({
-      "systemd-run": "exit 0",
-      systemctl: `cd "$(dirname "$0")"; echo >>asked
-case $(grep -c '' asked) in 1) exit 1 ;; 2) echo deactivating; exit 3 ;; *) rm step.sh; echo inactive; exit 3 ;; esac`,
-    });
+  async function runScript(stubs: Readonly<Record<string, string>>): ReturnType<typeof execute> {
+    const programs = await stubBinaries(stubs);
     try {
       const script = shellFile(import.meta.url, "../../../bootstrap/host/run-unit.sh").script({
         NAME: "step",
@@ -95,13 +90,44 @@ case $(grep -c '' asked) in 1) exit 1 ;; 2) echo deactivating; exit 3 ;; *) rm s
         RUN_PATH: programs.path,
       });
       const env = { ...process.env, PATH: `${programs.path}:${process.env["PATH"] ?? ""}` };
-
-      const { code, tail } = await execute("sh", ["-c", `exec </dev/null\n${script}`], { env });
-
-      assert.equal(code, 0, tail);
+      return await execute("sh", ["-c", `exec </dev/null\n${script}`], { env });
     } finally {
       await programs.remove();
     }
+  }
+
+  it("waits for a unit that systemd-run has left behind, also while systemd does not answer", async function () {
+    this.timeout(20_000);
+
+    const { code, tail } = await runScript({
+      "systemd-run": "exit 0",
+      systemctl: `cd "$(dirname "$0")"; echo >>asked
+case $(grep -c '' asked) in 1) exit 1 ;; 2) echo deactivating; exit 3 ;; *) rm step.sh; echo inactive; exit 3 ;; esac`,
+    });
+
+    assert.equal(code, 0, tail);
+  });
+
+  // systemctl prints "unknown" if systemd ends during the query, and nothing if it has ended before.
+  for (const state of ["stopping", "unknown", ""]) {
+    it(`leaves it to the shutdown to end the command if the system's state is "${state}"`, async () => {
+      const { tail } = await runScript({
+        "systemd-run": "exit 7",
+        systemctl: `echo ${state}; exit 1`,
+        sleep: 'echo "ended by the shutdown" >&2; kill "$PPID"',
+      });
+
+      assert.match(tail, /ended by the shutdown/);
+    });
+  }
+
+  it("reports a failed script once systemd answers again", async () => {
+    const { code } = await runScript({
+      "systemd-run": "exit 7",
+      systemctl: 'cd "$(dirname "$0")"; [ ! -e asked ] || echo degraded; touch asked; exit 1',
+    });
+
+    assert.equal(code, 7);
   });
 
   it("reports a unit that ended at its deadline as a timeout", async () => {

@@ -53,7 +53,7 @@ describe("the hosts of a cluster, from its creation to their reset", function ()
         });
 
         await assert.rejects(fleet.apply(operation), (error: Error & { code?: string }) => {
-          assert.equal(error.code, "KEELSON_HOST_UNREACHABLE");
+          assert.equal(error.code, "KEELSON_HOST_UNREACHABLE", error.message);
           assert.match(error.message, new RegExp(`\\b${host}\\b`));
           return true;
         });
