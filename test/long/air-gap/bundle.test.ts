@@ -4,13 +4,14 @@ import { join } from "node:path";
 import { gatherFacts } from "../../../bootstrap/facts/gather.ts";
 import { paths } from "../../../bootstrap/host/paths.ts";
 import { residue } from "../../../bootstrap/reset/residue.ts";
+import { compareVersions } from "../../../clusters/kubernetes-versions.ts";
 import { localMachines, type Machine } from "../../../internal/machines/index.ts";
 import { SshPool } from "../../../internal/ssh/pool.ts";
 import type { Runner } from "../../../internal/ssh/runner.ts";
 import { defaultKubernetes, resolveBundle } from "../../../internal/toolchain/index.ts";
 import { describeFile } from "../../../internal/toolchain/verify.ts";
 import { waitFor } from "../../../internal/waiting/wait.ts";
-import { revisionOf } from "../../../scripts/release/tags.ts";
+import { earlyReleases, revisionOf } from "../../../scripts/release/tags.ts";
 import {
   ConnectedProject,
   enterCommands,
@@ -25,7 +26,7 @@ import { earlierRelease } from "../../support/package/earlier-release.ts";
 
 const fleet = "bundle";
 /** The earlier releases that create bundles. */
-const releases = ["0.3.0", "0.4.0"];
+const releases = Object.keys(earlyReleases).filter((release) => compareVersions(release, "0.3.0") >= 0);
 
 /** The default route stays, because a host reaches Services through it, but it leads to no router. */
 const isolate = ({ mirror }: Machine): string => `set -e
