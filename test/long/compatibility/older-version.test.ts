@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { copyFile, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { compareVersions } from "../../../clusters/kubernetes-versions.ts";
 import { kubeClient } from "../../../internal/kube/client.ts";
 import type { KubeRequest } from "../../../internal/kube/request.ts";
 import { localMachines } from "../../../internal/machines/index.ts";
@@ -138,7 +139,7 @@ for (const release of releases) {
 
       const { output } = await whileResponding(up);
 
-      if (compareNumerically(release, "0.4.0") >= 0) assert.deepEqual(await appPods(), pods);
+      if (compareVersions(release, "0.4.0") >= 0) assert.deepEqual(await appPods(), pods);
       for (const { status } of await list<Node>("/api/v1/nodes"))
         assert.equal(status.nodeInfo.kubeletVersion, `v${earlier?.kubernetes ?? ""}`);
       assert.doesNotMatch(output, /\d+ (deleted|replaced)/);
@@ -211,7 +212,7 @@ new Workload("shop", { clusters: [cluster], engine: "set", app }, { transformati
 
   before(async () => {
     // Until the next release, this checkout has the version of the last one, and would match its provider.
-    const previous = releases.filter((release) => release !== manifest.version).toSorted(compareNumerically);
+    const previous = releases.filter((release) => release !== manifest.version).toSorted(compareVersions);
     checkout = given ?? (await sourcesOf(revisionOf(previous.at(-1)!), []));
   });
 
@@ -308,10 +309,6 @@ new ClusterIdentity("edge", { name: "edge" });`;
     }
   });
 });
-
-function compareNumerically(a: string, b: string): number {
-  return a.localeCompare(b, "en", { numeric: true });
-}
 
 interface Node {
   readonly status: { readonly nodeInfo: { readonly kubeletVersion: string } };
