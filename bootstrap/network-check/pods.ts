@@ -14,6 +14,7 @@ import {
 import { selects } from "../../internal/kube/model/label-selector.ts";
 import { partAt } from "../../internal/kube/model/manifest-fields.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
+import type { ContainerStatus } from "../../internal/kube/model/types/pods.ts";
 import { networkCheckLabel } from "../../internal/kube/pods-to-evict.ts";
 import { describePods, unreadyPods } from "../../internal/kube/unready-pods.ts";
 import { scaled } from "../../internal/waiting/timeout-scale.ts";
@@ -24,6 +25,7 @@ import { nodeObstacle, podObstacle } from "./unknown.ts";
 /** It always exists, and neither Pod Security nor the policies of apps apply to it. */
 const namespace = "kube-system";
 const Job = namespacedKind("batch/v1", "Job", "jobs");
+const containerName = "check";
 
 /** The port on which the check's pods accept connections. */
 export const podPort = 5353;
@@ -151,7 +153,9 @@ function outcomeOf(pod: Pod): PodAddresses | string | undefined {
   if (obstacle !== undefined) return obstacle;
   assertNotFailed(pod);
   const { phase, podIP, podIPs = [] } = pod.status ?? {};
-  return phase === "Running" && podIP ? [podIP, podIPs[1]?.ip] : undefined;
+  // The phase is also Running while the kubelet waits to restart the container.
+  const isDown = stoppedContainer(pod) !== undefined;
+  return phase === "Running" && podIP && !isDown ? [podIP, podIPs[1]?.ip] : undefined;
 }
 
 const backendLabel = `${networkCheckLabel}-backend`;
@@ -169,14 +173,15 @@ function expiringJob(image: string, nodes: number): object {
 /** It requests nothing and has no priority, so it fits on a full node and never preempts a pod. */
 function podSpec(image: string, portName: string | undefined): object {
   return {
-    restartPolicy: "Never",
+    // A healthy node can fail to start a container, as when runc cannot freeze a cgroup v1 under load.
+    restartPolicy: "OnFailure",
     terminationGracePeriodSeconds: 0,
     automountServiceAccountToken: false,
     enableServiceLinks: false,
     tolerations: [{ operator: "Exists" }],
     containers: [
       {
-        name: "check",
+        name: containerName,
         image,
         imagePullPolicy: "IfNotPresent",
         args: [`-dns.port=${String(podPort)}`],
@@ -195,11 +200,24 @@ function podSpec(image: string, portName: string | undefined): object {
   };
 }
 
-function assertNotFailed({ spec, status }: Pod): void {
-  if (status?.phase !== "Failed") return;
-  const exit = status.containerStatuses?.[0]?.state?.terminated;
-  const why = status.message ?? exit?.message ?? `its container exited with code ${String(exit?.exitCode)}`;
-  const node = spec?.nodeName ?? "";
+/** The check's own container, unless it runs. A webhook may have added others. */
+function stoppedContainer({ status }: Pod): ContainerStatus | undefined {
+  return status?.containerStatuses?.find(({ name, state }) => name === containerName && !state?.running);
+}
+
+/** Why the container's last attempt failed, from the third one on. */
+function repeatedFailure({ restartCount = 0, state = {}, lastState }: ContainerStatus): string | undefined {
+  const awaitsRestart = ["RunContainerError", "CrashLoopBackOff"].includes(state.waiting?.reason ?? "");
+  const exit = (awaitsRestart ? lastState : state)?.terminated;
+  if (restartCount < 2 || exit === undefined) return undefined;
+  return exit.message ?? `its container exited with code ${String(exit.exitCode)}`;
+}
+
+function assertNotFailed(pod: Pod): void {
+  const container = stoppedContainer(pod);
+  const why = container && repeatedFailure(container);
+  if (why === undefined) return;
+  const node = pod.spec?.nodeName ?? "";
   throw new KeelsonError("KEELSON_NODE_NOT_READY", `Cannot start a pod on node "${node}": ${why}`, {
     fix: `Run \`kubectl describe node ${node}\`, and check the kubelet's log with \`keelson logs\``,
   });

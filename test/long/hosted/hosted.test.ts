@@ -4,12 +4,14 @@ import { parse } from "yaml";
 import { applyObjects } from "../../../internal/kube/apply.ts";
 import { kubeClient, type KubeClient } from "../../../internal/kube/client.ts";
 import { nthAddress } from "../../../internal/machines/free-subnet.ts";
+import { SshPool } from "../../../internal/ssh/pool.ts";
 import { extraImageRecipe } from "../../../internal/toolchain/image-recipes.ts";
 import { defaultKubernetes } from "../../../internal/toolchain/versions.ts";
 import { succeed } from "../../support/harness/command.ts";
 import { HostedLab } from "../../support/hosted/hosted-lab.ts";
 import { checkedRequest, denial, startWebhook } from "../../support/hosted/webhook.ts";
 import { describeLong } from "../../support/harness/long.ts";
+import { withFailingStarts } from "../../support/clusters/failing-starts.ts";
 import { previousKubernetes } from "../../support/clusters/previous-kubernetes.ts";
 import { skipWithoutLocalMachines } from "../../support/harness/skip.ts";
 import { waitForText } from "../../support/harness/wait-for-text.ts";
@@ -323,7 +325,7 @@ describeLong("Two hosted clusters on a LocalCluster, with one worker each", func
     assert.match(stdout, /^ok +blue +cp1 +blue-/m);
   });
 
-  // The next test removes this cluster, so it does not retry an upgrade that failed.
+  // This comes late, because the tests that follow would retry an upgrade that failed.
   it("are upgraded to the next minor version, one at a time", async () => {
     await kubectl("blue", "create", "configmap", "kept");
     const others = await podsOf("edge", "hosted-red");
@@ -342,6 +344,25 @@ describeLong("Two hosted clusters on a LocalCluster, with one worker each", func
     assert.equal(await podsOf("edge", "hosted-red"), others);
     await waitForApp("blue");
     await waitForLogs("blue");
+  });
+
+  it("encrypt their Secrets although etcdctl's container fails to start twice", async () => {
+    const { name, connection } = lab.cluster("edge").workers[0]!;
+    const blue = { kubernetes: defaultKubernetes, hardening: "cis" as const };
+    const pool = new SshPool();
+
+    try {
+      // An update of the worker would repair its runc.
+      const failures = await withFailingStarts(pool.get(name, connection!), "etcdctl", 2, () =>
+        lab.up({ tenants: { ...tenants, blue } }, "--skip-preview", "--exclude", "**:WorkerNode::edge-w1"),
+      );
+      assert.equal(failures, 2);
+    } finally {
+      await pool.close();
+    }
+
+    assert.doesNotMatch(await kubectl("edge", "get", "pods", "--namespace=hosted-blue"), /etcdctl/);
+    await kubectl("blue", "get", "configmap", "kept");
   });
 
   it("are removed from the host cluster with their volumes", async () => {

@@ -3,6 +3,7 @@ import { checkNetwork, defineCluster, openOperation } from "../../../bootstrap/i
 import { defaultKubernetes } from "../../../clusters/kubernetes-versions.ts";
 import type { Settings } from "../../e2e/programs/ha/index.ts";
 import { installNftables, setRules } from "../../support/clusters/drop-rules.ts";
+import { withFailingStarts } from "../../support/clusters/failing-starts.ts";
 import { MetalStack, type TimedRun } from "../../support/clusters/metal-stack.ts";
 import { skipWithoutLocalMachines } from "../../support/harness/skip.ts";
 
@@ -81,6 +82,21 @@ describe("the network check of a hardened cluster with tainted nodes", function 
     await checkOnlyCp1();
 
     assert.deepEqual(await checkedNodes(), ["cp1"]);
+  });
+
+  it("passes if the container runtime fails to start the pod twice", async () => {
+    const failures = await withFailingStarts(stack.runner("cp1"), "check", 2, checkOnlyCp1);
+
+    assert.equal(failures, 2);
+    assert.deepEqual(await checkedNodes(), ["cp1"]);
+  });
+
+  it("names the error of a container runtime that keeps failing", async () => {
+    await withFailingStarts(stack.runner("cp1"), "check", 100, () =>
+      assert.rejects(checkOnlyCp1(), /Cannot start a pod on node "cp1": .*unable to freeze/),
+    );
+
+    assert.deepEqual(await checkedNodes(), []);
   });
 
   it("waits for a kube-proxy that learns of the Service late, as after an API server's restart", async () => {
