@@ -48,7 +48,7 @@ export async function etcdctl(
 }
 
 interface PodResult {
-  readonly outcome: "succeeded" | "failed" | "notStarted";
+  readonly outcome: "succeeded" | "failed" | "startError";
   /** The end of the log, or the container runtime's error. */
   readonly output: string;
 }
@@ -57,7 +57,10 @@ interface PodResult {
 async function runPod(...args: Parameters<typeof runPodOnce>): Promise<PodResult> {
   for (let attempt = 1; ; attempt += 1) {
     const result = await runPodOnce(...args);
-    if (result.outcome !== "notStarted" || attempt === startAttempts) return result;
+    // containerd also reports a StartError for some failures after the command has begun.
+    const hasNotRun =
+      result.outcome === "startError" && result.output.includes("failed to create containerd task");
+    if (!hasNotRun || attempt === startAttempts) return result;
   }
 }
 
@@ -83,7 +86,7 @@ async function runPodOnce(
   const exit = containerStatuses.find((each) => each.name === name)?.state?.terminated;
   const result: PodResult =
     exit?.reason === "StartError"
-      ? { outcome: "notStarted", output: exit.message ?? exit.reason }
+      ? { outcome: "startError", output: exit.message ?? exit.reason }
       : { outcome: phase === "Succeeded" ? "succeeded" : "failed", output: await api.logs(ref, name, 50) };
   await api.delete(Pod, ref);
   return result;

@@ -43,8 +43,10 @@ export function nodeObstacle(node: Node | undefined, mayBeStarting: boolean): st
 
 /** Why a pod of the check will not start, unless the cause may be the node's network or its container runtime. Pure. */
 export function podObstacle({ status = {} }: Pod): string | undefined {
-  if (status.phase === "Failed" && status.reason !== undefined)
-    return `the kubelet rejected the pod (${status.reason})`;
+  if (status.phase === "Failed")
+    return status.reason === undefined
+      ? "the pod was stopped"
+      : `the kubelet rejected the pod (${status.reason})`;
   // A webhook may have changed the pod's image, or added a container.
   const reason = [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])]
     .map(({ state }) => state?.waiting?.reason ?? "")

@@ -78,6 +78,7 @@ describe("the network check of a cordoned node", () => {
     ],
     "the disk is full": [{ conditions: [ready, { type: "DiskPressure", status: "True" }] }, /disk pressure/],
     "the kubelet rejects the pod": [{ pod: { phase: "Failed", reason: "OutOfcpu" } }, /OutOfcpu/],
+    "the pod is being deleted": [{ pod: { phase: "Failed" } }, /was stopped/],
     "the image is missing": [
       { pod: { containerStatuses: [{ state: { waiting: { reason: "ErrImagePull" } } }] } },
       /ErrImagePull/,
