@@ -129,7 +129,8 @@ describe(`The guide to a first cluster, with ${artifacts} artifacts`, function (
       "CI= TERM=xterm NO_COLOR=1 script -qfec 'stty cols 120 rows 30; node_modules/.bin/keelson up --yes' /dev/null",
     );
 
-    assert.match(screen, /edge\/w2 +packages +\d+s +install packages.*edge\/w2 +done .*Done/s);
+    // The second time is the expected one, from the first update.
+    assert.match(screen, /edge\/w2 +packages +\d+s +\d+s +install packages.*edge\/w2 +done .*Done/s);
     assert.doesNotMatch(screen, /\[\d+(;\d+)*m/);
   });
 
