@@ -59,13 +59,14 @@ const answeredByPool = new WeakMap<Operation["pool"], Set<string>>();
  */
 export async function openClient(
   { pool }: Pick<Operation, "pool">,
-  { kubeconfig, controlPlane, apiPort = defaultApiPort, isDirect = false }: TunnelAccess,
+  { kubeconfig, controlPlane, leaving = [], apiPort = defaultApiPort, isDirect = false }: TunnelAccess,
   options: Pick<KubeClientOptions, "maxWaiting" | "retries"> = {},
 ): Promise<KubeClient> {
   if (isDirect) return kubeClient({ kubeconfig, ...options });
   const answered = answeredByPool.get(pool) ?? new Set();
   answeredByPool.set(pool, answered);
-  const dials = controlPlane
+  const hosts = [...controlPlane, ...leaving];
+  const dials = hosts
     .toSorted(
       (left, right) => Number(answered.has(right.nodeAddress)) - Number(answered.has(left.nodeAddress)),
     )
@@ -78,7 +79,7 @@ export async function openClient(
       };
     });
   const usable = await renewedOnHost(kubeconfig, () =>
-    controlPlane.flatMap(({ name, connection }) => (connection ? [pool.get(name, connection)] : [])),
+    hosts.flatMap(({ name, connection }) => (connection ? [pool.get(name, connection)] : [])),
   );
   return kubeClient({ kubeconfig: usable, dials, serverName: apiServerName, ...options });
 }

@@ -201,6 +201,8 @@ export type ApplyControlPlane = (
 export interface ClusterAccess {
   readonly kubeconfig: string;
   readonly controlPlane: readonly ReachableHost[];
+  /** Control plane hosts that this run has yet to remove. They only serve to reach the API. @default [] */
+  readonly leaving?: readonly ReachableHost[];
   /** The port on which the API servers listen. @default 6443 */
   readonly apiPort?: number;
   /** True for a hosted control plane, which has no hosts and is reached at its kubeconfig's address. @default false */

@@ -4,7 +4,7 @@ import { pickDefined } from "../../../internal/validation/pick-defined.ts";
 import type { Bootstrap } from "../core/backend.ts";
 import { trustsPreviousCas } from "./admin-kubeconfig.ts";
 import type { ControlPlaneInputs, PriorControlPlane } from "./control-plane-properties.ts";
-import { hostClusterOf } from "./host-cluster.ts";
+import { currentHostCluster } from "./host-cluster.ts";
 import {
   clusterOrPlaceholder,
   identityOrPlaceholder,
@@ -50,15 +50,15 @@ export async function requestOf(
 
 /** The operations that take the request: those for hosts, or those for a hosted control plane. */
 export async function operationsOf(
-  { backend }: Call,
+  call: Call,
   { cluster: { hosted }, on, pods }: ControlPlaneInputs,
 ): Promise<Pick<Bootstrap, "applyControlPlane" | "pendingControlPlane">> {
-  if (hosted === undefined || on === undefined || pods === undefined) return backend.bootstrap;
-  const { applyHostedControlPlane, pendingHostedControlPlane } = await backend.hosted();
+  if (hosted === undefined || on === undefined || pods === undefined) return call.backend.bootstrap;
+  const { applyHostedControlPlane, pendingHostedControlPlane } = await call.backend.hosted();
   const complete = (request: ControlPlaneRequest): HostedRequest => ({
     ...request,
     cluster: { ...request.cluster, hosted },
-    on: hostClusterOf(on),
+    on: currentHostCluster(call, on),
     pods,
   });
   return {

@@ -1,6 +1,7 @@
 import { accessThrough } from "../../../bootstrap/api/cluster-api.ts";
 import type { HostCluster } from "../../../bootstrap/hosted/context.ts";
 import type { Change } from "../core/changes.ts";
+import type { Call } from "../core/resource.ts";
 import {
   clusterOrPlaceholder,
   type HostRecord,
@@ -8,6 +9,7 @@ import {
   type UnversionedCluster,
 } from "../hosts/hosts.ts";
 import { hostsSchema, nonEmptyText, resourceInputs } from "../core/schemas.ts";
+import { accessAfterUpdate } from "./replaced-hosts.ts";
 
 /** The cluster on which a hosted control plane runs, in a resource's inputs. */
 export interface HostClusterInputs {
@@ -39,6 +41,12 @@ export function hostClusterOf({ kubeconfig = "", managed, restored }: HostCluste
     preload: { cluster, nodes: toReachableHosts(managed.preloaded ?? {}) },
     ...(restored !== undefined && { isRestored: true }),
   };
+}
+
+/** Like `hostClusterOf`, in a run that may replace the host cluster's control plane hosts. */
+export function currentHostCluster(call: Call, on: HostClusterInputs): HostCluster {
+  const host = hostClusterOf(on);
+  return { ...host, access: accessAfterUpdate(call, on.clusterId, host.access) };
 }
 
 /** Whether a change below the input `on` only affects how the host cluster is reached. */

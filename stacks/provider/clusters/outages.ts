@@ -11,6 +11,7 @@ import { diffResource } from "../core/diff.ts";
 import { behindChangedFirewall, waitForFirewall } from "../hosts/firewall-change.ts";
 import type { AnyResource, Call, Prior } from "../core/resource.ts";
 import { toValue } from "../core/values.ts";
+import { allowsNewCluster } from "./replaced-hosts.ts";
 
 /** The input of the resource that stands for a cluster's API. Diff must ignore it. */
 export interface Reachability {
@@ -29,12 +30,13 @@ type Outputs = Record<string, unknown>;
  * - A change that has failed defers no host, because it may be what broke that host.
  * - Neither does an upgrade, or a change of the endpoint's mode.
  * - If the run changes `sshFrom`, a preview uses the recorded state of what it cannot reach, and an update waits for the rule.
+ * - With `allowNewCluster`, a preview does not need the API, because the update may start a new one.
  */
 export function withOutageRules(resource: AnyResource): AnyResource {
   return {
     ...resource,
     create: (call, inputs) =>
-      throughFirewall(call, inputs, { outputs: {} }, () => resource.create(call, inputs)),
+      whenReachable(call, inputs, { outputs: {} }, () => resource.create(call, inputs)),
     read: (call, prior) => {
       const read: DeferredRead = { inputs: prior.inputs, hosts: [] };
       readsOf(call).set(`${resource.type} ${prior.id}`, read);
@@ -51,7 +53,7 @@ export function withOutageRules(resource: AnyResource): AnyResource {
         });
     },
     update: (call, inputs, prior) =>
-      throughFirewall(call, inputs, {}, async () => {
+      whenReachable(call, inputs, {}, async () => {
         const found = isOnlyUnread(resource, inputs, prior)
           ? await readAgain(resource, call, { ...prior, inputs, lastCompleted: inputs })
           : undefined;
@@ -68,7 +70,8 @@ export function isOutage(error: unknown): error is KeelsonError {
   );
 }
 
-async function throughFirewall<Result>(
+/** Runs a step whose hosts or API an earlier step of this run may make reachable. Its preview then returns `recorded`. */
+async function whenReachable<Result>(
   call: Call,
   inputs: unknown,
   recorded: Result,
@@ -76,17 +79,27 @@ async function throughFirewall<Result>(
 ): Promise<Result> {
   const { operation } = call;
   const blocked = behindChangedFirewall(call, inputs);
-  if (blocked.length === 0) return work();
-  if (!operation.preview) await waitForFirewall(operation, blocked);
+  if (blocked.length > 0 && !operation.preview) await waitForFirewall(operation, blocked);
   try {
     return await work();
   } catch (error) {
     if (!operation.preview || !isOutage(error)) throw error;
-    operation.onSilence?.(
-      "This update changes sshFrom, and hosts are unreachable until then, so the preview cannot list or check their changes",
-    );
+    if (blocked.length > 0)
+      operation.onSilence?.(
+        "This update changes sshFrom, and hosts are unreachable until then, so the preview cannot list or check their changes",
+      );
+    else if (error.code === "KEELSON_API_UNAVAILABLE" && followsNewCluster(call, inputs))
+      operation.onSilence?.(
+        "The API is unreachable and allowNewCluster is set, so the preview cannot list the changes that follow those of the control plane",
+      );
+    else throw error;
     return recorded;
   }
+}
+
+/** A resource follows the control plane if it takes its kubeconfig. */
+function followsNewCluster(call: Call, inputs: unknown): boolean {
+  return textAt(inputs, "kubeconfig") !== "" && allowsNewCluster(call, textAt(inputs, "clusterId"));
 }
 
 /** The hosts that a read has deferred. */

@@ -2,6 +2,7 @@ import type { ClusterAccess } from "../../../bootstrap/host/operation.ts";
 import type { RemovalRequest } from "../../../bootstrap/workers/remove-worker.ts";
 import { type Problem, ProblemsError } from "../../../internal/errors.ts";
 import { withClusterLease } from "./cluster-lease.ts";
+import { accessBeforeUpdate } from "./replaced-hosts.ts";
 import { clusterAccessOf, type HostRecord, clusterOrPlaceholder, toReachableHost } from "../hosts/hosts.ts";
 import { ownsMachine } from "../hosts/machine-owner.ts";
 import type { Call } from "../core/resource.ts";
@@ -130,12 +131,13 @@ function isAddressInUse(hosts: HostRecord, address: string): boolean {
 
 /** Undefined for the state of an older keelson, which has no identity among these inputs. */
 export async function createAdminAccess(
-  { backend }: Call,
-  { cluster, hosts, identity }: ClusterHostsInputs,
+  call: Call,
+  { cluster, clusterId, hosts, identity }: ClusterHostsInputs,
 ): Promise<ClusterAccess | undefined> {
   if (identity === undefined) return undefined;
   const known = clusterOrPlaceholder(cluster);
-  const { kubeconfig } = await backend.mintKubeconfig(identity, known);
+  const { kubeconfig } = await call.backend.mintKubeconfig(identity, known);
   const controlPlaneHosts = Object.entries(hosts).filter(([, { role }]) => role === "controlPlane");
-  return clusterAccessOf(known, kubeconfig, Object.fromEntries(controlPlaneHosts));
+  const access = clusterAccessOf(known, kubeconfig, Object.fromEntries(controlPlaneHosts));
+  return accessBeforeUpdate(call, clusterId, access);
 }

@@ -1,4 +1,5 @@
 import { withClusterLease } from "../clusters/cluster-lease.ts";
+import { accessAfterUpdate } from "../clusters/replaced-hosts.ts";
 import {
   clusterAccessOf,
   type HostRecord,
@@ -53,7 +54,7 @@ export const clusterEndpoint: Resource<ClusterEndpointInputs, object> = {
 async function finishEndpointChange(call: Call, inputs: ClusterEndpointInputs): Promise<void> {
   const { cluster, clusterId = "", kubeconfig = "", controlPlane, hosts } = inputs;
   const known = clusterOrPlaceholder(cluster);
-  const access = clusterAccessOf(known, kubeconfig, controlPlane);
+  const access = accessAfterUpdate(call, clusterId, clusterAccessOf(known, kubeconfig, controlPlane));
   const { operation, backend, warn } = await withClusterLease(call, { name: known.name, clusterId, access });
   const silent = await backend.bootstrap.completeEndpointChange(operation, {
     cluster: known,

@@ -1,6 +1,7 @@
 import type { ApplyClusterServices } from "../../../bootstrap/host/operation.ts";
 import type { Cluster } from "../../../clusters/cluster.ts";
 import { withClusterLease } from "../clusters/cluster-lease.ts";
+import { accessAfterUpdate } from "../clusters/replaced-hosts.ts";
 import {
   type HostRecord,
   type RestoreMarker,
@@ -53,7 +54,10 @@ export const clusterServices: Resource<ClusterServicesInputs, ClusterServicesOut
       ? Promise.resolve({})
       : apply(call, inputs),
   async read(call, { inputs }) {
-    const pending = await call.backend.bootstrap.pendingClusterServices(call.operation, requestOf(inputs));
+    const pending = await call.backend.bootstrap.pendingClusterServices(
+      call.operation,
+      requestOf(call, inputs),
+    );
     if (pending === undefined) return "unchanged";
     // Ill health must not hold up the workers, whose repair may be its cure. A failed update is resumed anyway.
     const waits = pending.filter(({ kind }) => kind === "wait").map(({ what }) => what);
@@ -78,7 +82,7 @@ export function declaredCluster(
 }
 
 async function apply(call: Call, inputs: ClusterServicesInputs): Promise<Partial<ClusterServicesOutputs>> {
-  const request = requestOf(inputs);
+  const request = requestOf(call, inputs);
   const { cluster, access } = request;
   const { clusterId = "" } = inputs;
   const { operation, backend } = await withClusterLease(call, { name: cluster.name, clusterId, access });
@@ -86,11 +90,11 @@ async function apply(call: Call, inputs: ClusterServicesInputs): Promise<Partial
   return { pending: [] };
 }
 
-function requestOf(inputs: ClusterServicesInputs): Parameters<ApplyClusterServices>[1] {
-  const { cluster, kubeconfig = "", controlPlane } = inputs;
+function requestOf(call: Call, inputs: ClusterServicesInputs): Parameters<ApplyClusterServices>[1] {
+  const { cluster, clusterId, kubeconfig = "", controlPlane } = inputs;
   const known = clusterOrPlaceholder(cluster);
   return {
     cluster: known,
-    access: clusterAccessOf(known, kubeconfig, controlPlane),
+    access: accessAfterUpdate(call, clusterId, clusterAccessOf(known, kubeconfig, controlPlane)),
   };
 }

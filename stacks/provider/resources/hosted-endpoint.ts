@@ -1,5 +1,4 @@
 import { openClient } from "../../../bootstrap/api/cluster-api.ts";
-import type { Operation } from "../../../bootstrap/host/operation.ts";
 import { hostClusterProblems, type HostNeeds } from "../../../bootstrap/hosted/check-host-cluster.ts";
 import { listPending } from "../../../bootstrap/plan/pending.ts";
 import type { Cluster, Hosting } from "../../../clusters/cluster.ts";
@@ -10,7 +9,7 @@ import { isRestoreFinished } from "../hosts/diff-rules.ts";
 import { deleteUnlessGone } from "../apps/gone-cluster.ts";
 import {
   type HostClusterInputs,
-  hostClusterOf,
+  currentHostCluster,
   hostClusterSchema,
   isHostClusterAccess,
 } from "../clusters/host-cluster.ts";
@@ -69,17 +68,17 @@ export const hostedEndpoint: Resource<HostedEndpointInputs, HostedEndpointOutput
   async create(call, inputs) {
     await requireSuitableHost(call, inputs);
     const mayHoldData = inputs.restored !== undefined || inputs.adopted === true;
-    return { outputs: await apply(call.operation, inputs, { mayHoldData }) };
+    return { outputs: await apply(call, inputs, { mayHoldData }) };
   },
-  update({ operation }, inputs, prior) {
+  update(call, inputs, prior) {
     requireSamePlace(inputs, prior);
     // What the restored host cluster will have is not known, and it may be down until then.
-    if (operation.preview && inputs.on.restored !== undefined) return Promise.resolve({});
-    return apply(operation, inputs, { mayHoldData: true, current: prior.outputs.ip });
+    if (call.operation.preview && inputs.on.restored !== undefined) return Promise.resolve({});
+    return apply(call, inputs, { mayHoldData: true, current: prior.outputs.ip });
   },
-  async read({ operation }, { lastCompleted, outputs }) {
-    const pending = await listPending(operation, lastCompleted.cluster.name, (quiet) =>
-      apply(quiet, lastCompleted, { mayHoldData: true, current: outputs.ip }),
+  async read(call, { lastCompleted, outputs }) {
+    const pending = await listPending(call.operation, lastCompleted.cluster.name, (operation) =>
+      apply({ ...call, operation }, lastCompleted, { mayHoldData: true, current: outputs.ip }),
     );
     return pending === undefined ? "unchanged" : { pending };
   },
@@ -95,8 +94,8 @@ export const hostedEndpoint: Resource<HostedEndpointInputs, HostedEndpointOutput
       byHand: `If the host cluster still exists, run \`kubectl delete namespace ${namespace}\` there`,
     };
     await deleteUnlessGone(call, deletion, async () => {
-      await removeBackups(operation, hostClusterOf(on).access.controlPlane, namespace);
-      await withHost(operation, on, (client) =>
+      await removeBackups(operation, currentHostCluster(call, on).access.controlPlane, namespace);
+      await withHost(call, on, (client) =>
         deleteHostedNamespace({ operation, client, name: cluster.name, namespace }),
       );
     });
@@ -111,7 +110,7 @@ function withCurrentAccess(call: Call, on: HostClusterInputs): HostClusterInputs
 }
 
 async function apply(
-  operation: Operation,
+  call: Call,
   { cluster, on, address, service, nodePorts }: HostedEndpointInputs,
   before: { readonly mayHoldData: boolean; readonly current?: string | undefined },
 ): Promise<Partial<HostedEndpointOutputs>> {
@@ -119,16 +118,13 @@ async function apply(
   if (problems.length > 0) throw new ProblemsError(`declare cluster "${cluster.name}"`, problems);
   const { applyHostedEndpoint } = await hosted();
   const request = { ...cluster.hosted, name: cluster.name, address, service, nodePorts, ...before };
-  const ip = await withHost(operation, on, (client) => applyHostedEndpoint(operation, client, request));
+  const ip = await withHost(call, on, (client) => applyHostedEndpoint(call.operation, client, request));
   return { pending: [], ...(ip !== undefined && { ip }) };
 }
 
-async function requireSuitableHost(
-  { operation }: Call,
-  { cluster, on, needs }: HostedEndpointInputs,
-): Promise<void> {
-  const problems = await withHost(operation, on, async (client) =>
-    client ? hostClusterProblems(client, { ...needs, on: cluster.hosted.on }, operation.signal) : [],
+async function requireSuitableHost(call: Call, { cluster, on, needs }: HostedEndpointInputs): Promise<void> {
+  const problems = await withHost(call, on, async (client) =>
+    client ? hostClusterProblems(client, { ...needs, on: cluster.hosted.on }, call.operation.signal) : [],
   );
   if (problems.length > 0) throw new ProblemsError(`host cluster "${cluster.name}"`, problems);
 }
@@ -158,13 +154,13 @@ function requireSamePlace(
 }
 
 async function withHost<Result>(
-  operation: Operation,
+  call: Call,
   on: HostClusterInputs,
   work: (client: KubeClient | undefined) => Promise<Result>,
 ): Promise<Result> {
-  const { access } = hostClusterOf(on);
+  const { access } = currentHostCluster(call, on);
   const client =
-    access.kubeconfig === "" ? undefined : await openClient(operation, access, { maxWaiting: 4 });
+    access.kubeconfig === "" ? undefined : await openClient(call.operation, access, { maxWaiting: 4 });
   try {
     return await work(client);
   } finally {

@@ -10,6 +10,7 @@ import type { Origin } from "../../../internal/toolchain/settings.ts";
 import { anyText, dependingOn, number } from "../../../internal/validation/schema.ts";
 import { withoutArtifacts } from "../core/artifacts.ts";
 import { withClusterLease } from "../clusters/cluster-lease.ts";
+import { accessAfterUpdate } from "../clusters/replaced-hosts.ts";
 import { deleteUnlessGone } from "../apps/gone-cluster.ts";
 import {
   type HostInputs,
@@ -276,7 +277,7 @@ async function requestOf(call: Call, inputs: WorkerNodeInputs): Promise<WorkerRe
     clusterId,
     caCertificate:
       caCertificate ?? (await identityOrPlaceholder(call, undefined, cluster.name)).ca.certificate,
-    access: clusterAccessOf(known, kubeconfig, controlPlane),
+    access: accessAfterUpdate(call, clusterId, clusterAccessOf(known, kubeconfig, controlPlane)),
     host: toReachableHost(name, host),
     ...(drain === undefined ? {} : { drain }),
     ...(maxUnavailable === undefined ? {} : { maxUnavailable }),

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import type { Settings } from "../../e2e/programs/ha/index.ts";
+import { upAsPreviewed } from "../../support/engine/up-as-previewed.ts";
 import { succeed } from "../../support/harness/command.ts";
 import { MetalStack } from "../../support/clusters/metal-stack.ts";
 import { skipWithoutLocalMachines } from "../../support/harness/skip.ts";
@@ -39,6 +40,11 @@ describe("a cluster's etcd data", function () {
     };
   }
 
+  /** With its preview, whose failure would block the repair. */
+  async function up(settings: Settings): Promise<void> {
+    succeed(await stack.pulumi(["up", "--yes"], settings));
+  }
+
   /** Checks through that host's API server that this is still the original cluster. */
   async function assertSame(host: string, ...nodes: readonly string[]): Promise<void> {
     const found = await stack.run(
@@ -57,14 +63,14 @@ describe("a cluster's etcd data", function () {
   }
 
   it("moves to the host that replaces the only control plane host, even with allowNewCluster", async () => {
-    await stack.up(cluster(["cp1"], { allowNewCluster: true }));
+    await up(cluster(["cp1"], { allowNewCluster: true }));
     await stack.run("cp1", `${kubectl} create namespace precious`);
     assert.match(
       await stack.run("cp1", "cat /etc/kubernetes/manifests/etcd.yaml"),
       /initial-cluster-state=existing/,
     );
 
-    await stack.up(cluster(["cp2"], { allowNewCluster: true }));
+    await upAsPreviewed(stack, cluster(["cp2"], { allowNewCluster: true }));
 
     await assertSame("cp2", "cp2", "w1");
     assert.deepEqual(await members("cp2"), ["cp2"]);
@@ -74,12 +80,12 @@ describe("a cluster's etcd data", function () {
 
   it("stays on a host that was unreachable when a new cluster replaced it, and returns with that host", async () => {
     await stack.powerOff("cp2");
-    await stack.up(cluster(["cp1"], { allowNewCluster: true }));
+    await up(cluster(["cp1"], { allowNewCluster: true }));
     assert.equal(await stack.run("cp1", `${kubectl} get namespace precious --ignore-not-found`), "");
     await stack.powerOn("cp2");
     await stack.powerOff("cp1");
 
-    await stack.up(cluster(["cp2"]));
+    await up(cluster(["cp2"]));
 
     await assertSame("cp2", "cp2", "w1");
     await stack.reinstall("cp1");
@@ -88,12 +94,12 @@ describe("a cluster's etcd data", function () {
   it("is restored to one of three hosts that lost it, and that host starts no cluster of its own", async () => {
     await stack.boot("cp3");
     const three = cluster(["cp1", "cp2", "cp3"]);
-    await stack.up(three);
+    await up(three);
     for (const lost of ["cp2", "cp3"]) {
       await stack.run(lost, loseData);
       assert.doesNotMatch(await stack.run(lost, "ls /var/lib/etcd/member"), /keelson/);
 
-      await stack.up(three);
+      await up(three);
 
       await assertSame(lost, "cp1", "cp2", "cp3", "w1");
       assert.deepEqual(await members("cp1"), ["cp1", "cp2", "cp3"]);
@@ -103,7 +109,7 @@ describe("a cluster's etcd data", function () {
 
   it("is reported as lost when the only control plane host has lost it", async () => {
     const one = cluster(["cp1"]);
-    await stack.up(one);
+    await up(one);
     await stack.run("cp1", loseData);
 
     const run = await stack.pulumi(["up", "--yes", "--skip-preview"], one);
@@ -116,8 +122,8 @@ describe("a cluster's etcd data", function () {
   it("is abandoned with allowNewCluster, and the next run joins the workers to the new cluster", async () => {
     const anew = cluster(["cp1"], { allowNewCluster: true });
 
-    await stack.up(anew);
-    await stack.up(anew);
+    await up(anew);
+    await up(anew);
 
     assert.equal(await stack.run("cp1", `${kubectl} get namespace precious --ignore-not-found`), "");
     assert.match(await stack.run("cp1", `${kubectl} get nodes`), /^cp1 +Ready.*\nw1 +Ready/m);

@@ -1,0 +1,49 @@
+// Until a run has updated a control plane, its API may run only on hosts that the program no longer declares.
+import type { ClusterAccess } from "../../../bootstrap/host/operation.ts";
+import { mayExist } from "../core/prior.ts";
+import type { Call, Recorded } from "../core/resource.ts";
+import { type HostRecord, toReachableHosts } from "../hosts/hosts.ts";
+
+interface Membership {
+  readonly hosts: HostRecord;
+  readonly allowNewCluster?: boolean;
+}
+
+/** Adds the control plane hosts that this run removes. For steps that precede the control plane's update. */
+export function accessBeforeUpdate(
+  call: Call,
+  clusterId: string | undefined,
+  access: ClusterAccess,
+): ClusterAccess {
+  const recorded = mayExist(controlPlaneOf(call, clusterId), "nodeAddress", ({ hosts }) =>
+    toReachableHosts(hosts),
+  );
+  const declared = access.controlPlane.filter(({ connection }) => connection !== undefined);
+  const leaving = recorded.filter((host) =>
+    declared.every(({ nodeAddress }) => nodeAddress !== host.nodeAddress),
+  );
+  return leaving.length === 0 ? access : { ...access, leaving };
+}
+
+/** For steps that follow the control plane's update. A preview has not made that update. */
+export function accessAfterUpdate(
+  call: Call,
+  clusterId: string | undefined,
+  access: ClusterAccess,
+): ClusterAccess {
+  return call.operation.preview ? accessBeforeUpdate(call, clusterId, access) : access;
+}
+
+/** Whether this run may start an empty cluster in place of one whose data is lost. */
+export function allowsNewCluster(call: Call, clusterId: string): boolean {
+  return controlPlaneOf(call, clusterId)?.declaredInputs()?.allowNewCluster === true;
+}
+
+function controlPlaneOf(
+  { recorded }: Call,
+  clusterId: string | undefined,
+): Recorded<Membership, object> | undefined {
+  return recorded<Membership, object>({ type: "keelson:index:ControlPlane" }).find(
+    ({ id }) => id === clusterId,
+  );
+}

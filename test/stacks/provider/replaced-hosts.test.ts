@@ -1,0 +1,67 @@
+import assert from "node:assert/strict";
+import type { ClusterAccess } from "../../../bootstrap/host/operation.ts";
+import { KeelsonError } from "../../../internal/errors.ts";
+import type { ValueRecord } from "../../../stacks/provider/core/values.ts";
+import { Harness } from "./support/harness.ts";
+import { clusterHosts, controlPlane, services, worker } from "./support/inputs.ts";
+
+describe("a run that replaces the only control plane host", () => {
+  const hosts = {
+    cp2: { ...(controlPlane().hosts["cp1"] as ValueRecord), nodeName: "cp2", nodeAddress: "10.0.0.12" },
+  };
+  const followers = [
+    ["ClusterServices", "applyClusterServices", services()],
+    ["WorkerNode", "applyWorker", worker()],
+    ["ClusterEndpoint", "completeEndpointChange", { ...services(), hosts: clusterHosts().hosts }],
+  ] as const;
+  let harness: Harness;
+
+  beforeEach(async () => {
+    harness = await Harness.start();
+  });
+
+  afterEach(() => {
+    harness.stop();
+  });
+
+  async function replaceHost(more: ValueRecord = {}): Promise<void> {
+    const state = { ...(await harness.create("ControlPlane", controlPlane())), inputs: controlPlane() };
+    const inputs = { ...controlPlane(), hosts, ...more };
+    await harness.check("ControlPlane", inputs);
+    await harness.diff("ControlPlane", state, inputs);
+  }
+
+  for (const [type, operation, inputs] of followers) {
+    const changed = { ...inputs, controlPlane: hosts };
+
+    it(`previews ${type} through the old host, and updates it through the new one`, async () => {
+      const state = { ...(await harness.create(type, inputs)), inputs };
+      const routes: string[] = [];
+      Object.assign(harness.world.bootstrap, {
+        [operation]: (_: unknown, { access }: { access: ClusterAccess }) => {
+          routes.push([...access.controlPlane, ...(access.leaving ?? [])].map(({ name }) => name).join());
+          return Promise.resolve([]);
+        },
+      });
+      await replaceHost();
+
+      await harness.update(type, state, changed, true);
+      await harness.update(type, state, changed);
+
+      assert.deepEqual(routes, ["cp2,cp1", "cp2"]);
+    });
+
+    it(`previews ${type} without an API only with allowNewCluster`, async () => {
+      const state = { ...(await harness.create(type, inputs)), inputs };
+      const outage = new KeelsonError("KEELSON_API_UNAVAILABLE", "Cannot reach the API server");
+      Object.assign(harness.world.bootstrap, { [operation]: () => Promise.reject(outage) });
+      await assert.rejects(harness.update(type, state, changed, true), /Cannot reach/);
+
+      await replaceHost({ allowNewCluster: true });
+      await harness.update(type, state, changed, true);
+
+      assert.match(harness.notes.join(), /allowNewCluster is set, so the preview cannot list/);
+      await assert.rejects(harness.update(type, state, changed), /Cannot reach/);
+    });
+  }
+});
