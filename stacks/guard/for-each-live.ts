@@ -33,13 +33,18 @@ export function readLive(
   return forEachLive(cluster, objects, (_, live) => Promise.resolve(live));
 }
 
+/** The kubeconfig with which the program reads a cluster. Undefined if a preview does not know the cluster or its route. */
+export function liveKubeconfig(cluster: Cluster): Promise<string | undefined> {
+  // Reading `cluster.provider` would start Pulumi's Kubernetes plugin, which the "set" engine does not need.
+  return promiseOf(traitsOf(cluster).localKubeconfig?.() ?? cluster.kubeconfig);
+}
+
 /** Connects to a cluster for the duration of `work`. Undefined under mocks, and if a preview does not know the cluster. */
 export async function withLiveCluster<Result>(
   cluster: Cluster,
   work: (session: Session) => Promise<Result>,
 ): Promise<Result | undefined> {
-  // Reading `cluster.provider` would start Pulumi's Kubernetes plugin, which the "set" engine does not need.
-  const kubeconfig = await promiseOf(traitsOf(cluster).localKubeconfig?.() ?? cluster.kubeconfig);
+  const kubeconfig = await liveKubeconfig(cluster);
   if (kubeconfig === undefined || isMocked()) return undefined;
   return await withClusterSession({ name: cluster.name, kubeconfig }, work);
 }

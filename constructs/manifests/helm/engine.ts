@@ -32,7 +32,7 @@ export interface LiveCluster {
   readonly name: string;
   /** Whether nothing will be applied that this run renders. */
   readonly isPreview: boolean;
-  /** False in the preview that creates the cluster. */
+  /** False in a preview that creates the cluster, or does not know the route to it. */
   readonly exists: () => Promise<boolean>;
   /** Sends a GET request for each path. */
   readonly get: (paths: readonly string[]) => Promise<ReadonlyMap<string, ApiAnswer>>;

@@ -5,7 +5,7 @@ import type { KubeObject } from "../../../../internal/kube/model/object.ts";
 import { isKept } from "../../../../internal/kube/model/retention.ts";
 import { relayGet } from "../../../../internal/kube/relay.ts";
 import type { Cluster } from "../../../cluster/cluster.ts";
-import { readLive, withLiveCluster } from "../../../guard/for-each-live.ts";
+import { liveKubeconfig, readLive, withLiveCluster } from "../../../guard/for-each-live.ts";
 import { isDrivenByFleet } from "../../../provider/backend/watched-clusters.ts";
 import { promiseOf } from "../../../pulumi-internals/promise-of.ts";
 import type { LateValues } from "../../../rendering/late-values.ts";
@@ -16,7 +16,7 @@ export function liveCluster(cluster: Cluster, late: LateValues): LiveCluster {
     name: cluster.name,
     // `keelson fleet` rolls out what its previews have rendered.
     isPreview: pulumi.runtime.isDryRun() && !isDrivenByFleet(),
-    exists: async () => (await promiseOf(cluster.kubeconfig)) !== undefined,
+    exists: async () => (await liveKubeconfig(cluster)) !== undefined,
     get: async (paths) => {
       const answers = new Map<string, ApiAnswer>();
       await withLiveCluster(cluster, async ({ client }) => {
