@@ -65,19 +65,19 @@ export async function openClient(
   if (isDirect) return kubeClient({ kubeconfig, ...options });
   const answered = answeredByPool.get(pool) ?? new Set();
   answeredByPool.set(pool, answered);
-  const hosts = [...controlPlane, ...leaving];
-  const dials = hosts
+  const hosts = controlPlane
     .toSorted(
       (left, right) => Number(answered.has(right.nodeAddress)) - Number(answered.has(left.nodeAddress)),
     )
-    .flatMap(({ name, connection, nodeAddress }) => {
-      if (connection === undefined) return [];
-      return async () => {
-        const stream = await pool.get(name, connection).dial(nodeAddress, apiPort);
-        answered.add(nodeAddress);
-        return stream;
-      };
-    });
+    .concat(leaving);
+  const dials = hosts.flatMap(({ name, connection, nodeAddress }) => {
+    if (connection === undefined) return [];
+    return async () => {
+      const stream = await pool.get(name, connection).dial(nodeAddress, apiPort);
+      answered.add(nodeAddress);
+      return stream;
+    };
+  });
   const usable = await renewedOnHost(kubeconfig, () =>
     hosts.flatMap(({ name, connection }) => (connection ? [pool.get(name, connection)] : [])),
   );

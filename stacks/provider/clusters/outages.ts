@@ -97,9 +97,13 @@ async function whenReachable<Result>(
   }
 }
 
-/** A resource follows the control plane if it takes its kubeconfig. */
+/** A resource follows the control plane whose kubeconfig it takes. A hosted one takes that of its host cluster in `on`. */
 function followsNewCluster(call: Call, inputs: unknown): boolean {
-  return textAt(inputs, "kubeconfig") !== "" && allowsNewCluster(call, textAt(inputs, "clusterId"));
+  return [[], ["on"]].some(
+    (path) =>
+      textAt(inputs, ...path, "kubeconfig") !== "" &&
+      allowsNewCluster(call, textAt(inputs, ...path, "clusterId")),
+  );
 }
 
 /** The hosts that a read has deferred. */

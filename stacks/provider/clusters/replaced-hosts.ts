@@ -15,8 +15,10 @@ export function accessBeforeUpdate(
   clusterId: string | undefined,
   access: ClusterAccess,
 ): ClusterAccess {
-  const recorded = mayExist(controlPlaneOf(call, clusterId), "nodeAddress", ({ hosts }) =>
-    toReachableHosts(hosts),
+  // With --run-program, the preflight check runs before the provider has seen the control plane.
+  const prior = recordOf(call, "ControlPlane", clusterId) ?? recordOf(call, "ClusterHosts", clusterId);
+  const recorded = mayExist(prior, "nodeAddress", ({ hosts }) =>
+    toReachableHosts(hosts).filter(({ role }) => role === "controlPlane"),
   );
   const declared = access.controlPlane.filter(({ connection }) => connection !== undefined);
   const leaving = recorded.filter((host) =>
@@ -36,14 +38,13 @@ export function accessAfterUpdate(
 
 /** Whether this run may start an empty cluster in place of one whose data is lost. */
 export function allowsNewCluster(call: Call, clusterId: string): boolean {
-  return controlPlaneOf(call, clusterId)?.declaredInputs()?.allowNewCluster === true;
+  return recordOf(call, "ControlPlane", clusterId)?.declaredInputs()?.allowNewCluster === true;
 }
 
-function controlPlaneOf(
+function recordOf(
   { recorded }: Call,
+  kind: "ControlPlane" | "ClusterHosts",
   clusterId: string | undefined,
 ): Recorded<Membership, object> | undefined {
-  return recorded<Membership, object>({ type: "keelson:index:ControlPlane" }).find(
-    ({ id }) => id === clusterId,
-  );
+  return recorded<Membership, object>({ type: `keelson:index:${kind}` }).find(({ id }) => id === clusterId);
 }

@@ -132,12 +132,13 @@ function isAddressInUse(hosts: HostRecord, address: string): boolean {
 /** Undefined for the state of an older keelson, which has no identity among these inputs. */
 export async function createAdminAccess(
   call: Call,
-  { cluster, clusterId, hosts, identity }: ClusterHostsInputs,
+  { cluster, clusterId, hosts, identity, restored }: ClusterHostsInputs,
 ): Promise<ClusterAccess | undefined> {
   if (identity === undefined) return undefined;
   const known = clusterOrPlaceholder(cluster);
   const { kubeconfig } = await call.backend.mintKubeconfig(identity, known);
   const controlPlaneHosts = Object.entries(hosts).filter(([, { role }]) => role === "controlPlane");
   const access = clusterAccessOf(known, kubeconfig, Object.fromEntries(controlPlaneHosts));
-  return accessBeforeUpdate(call, clusterId, access);
+  // Before a restore, a removed host is considered lost.
+  return restored === undefined ? accessBeforeUpdate(call, clusterId, access) : access;
 }

@@ -31,6 +31,25 @@ describe("a run that replaces the only control plane host", () => {
     await harness.diff("ControlPlane", state, inputs);
   }
 
+  it("checks an upgrade's drains through the old host before the control plane was read", async () => {
+    const inputs = clusterHosts();
+    const state = { ...(await harness.create("ClusterHosts", inputs)), inputs };
+    const changed = { ...inputs, cluster: controlPlane("1.36.8")["cluster"]!, hosts };
+    let leaving: ClusterAccess["leaving"];
+    harness.world.bootstrap.checkDrains = (_, { access }) => {
+      ({ leaving } = access);
+      return Promise.resolve();
+    };
+    await harness.diff("ClusterHosts", state, changed);
+
+    await harness.update("ClusterHosts", state, changed);
+
+    assert.deepEqual(
+      leaving?.map(({ name }) => name),
+      ["cp1"],
+    );
+  });
+
   for (const [type, operation, inputs] of followers) {
     const changed = { ...inputs, controlPlane: hosts };
 
