@@ -21,7 +21,7 @@ export type { IgnoredField } from "./plan/ignored-fields.ts";
 export type { Adoption, DriftRule } from "./plan/plan.ts";
 export { dependsOnAnnotation } from "../internal/kube/model/order.ts";
 export { preview } from "./preview/preview.ts";
-export type { Preview } from "./preview/preview.ts";
+export type { Preview, PreviewOptions } from "./preview/preview.ts";
 export { remove } from "./apply/remove.ts";
 export type { RemoveOptions } from "./apply/remove.ts";
 export { ConflictError, RefusedError } from "./api/send.ts";

@@ -144,7 +144,8 @@ function describeNote({ object, note }: Preview): readonly string[] {
   return note === undefined ? [] : [`! ${object}: ${note}`];
 }
 
-function whyUnverified(rejectedBy: string | undefined): string {
+function whyUnverified({ rejectedBy, awaitsCrd }: Preview): string {
+  if (awaitsCrd === true) return "its CRD changes first";
   return rejectedBy === undefined
     ? "its CRD or namespace does not exist yet"
     : `${rejectedBy} rejects it, and is deleted first`;
@@ -161,11 +162,11 @@ function describe(preview: Preview, fields: readonly string[]): readonly string[
 }
 
 function remarkOn(preview: Preview): string | undefined {
-  const { hook, runsAgain, isVerified, rejectedBy, replaces, movesTo, comesFrom } = preview;
+  const { hook, runsAgain, isVerified, replaces, movesTo, comesFrom } = preview;
   if (movesTo !== undefined) return `moves to workload "${movesTo}"`;
   if (comesFrom !== undefined) return `moves here from workload "${comesFrom}"`;
   if (hook !== undefined) return `runs as a ${hook} hook`;
   if (runsAgain === true) return "runs again, because it has failed or changed";
-  if (!isVerified) return `not validated by a dry run: ${whyUnverified(rejectedBy)}`;
+  if (!isVerified) return `not validated by a dry run: ${whyUnverified(preview)}`;
   return replaces && `replaces ${replaces}`;
 }

@@ -1,4 +1,5 @@
 import { type KubeObject, nameOf } from "../../internal/kube/model/object.ts";
+import { isCrd } from "../../internal/kube/model/order-rules.ts";
 import { hasRejected } from "../../internal/kube/model/restrictions.ts";
 import { parallel } from "../../internal/waiting/parallel.ts";
 import type { ApplyOptions } from "../apply/apply.ts";
@@ -23,7 +24,7 @@ import { describeUnblocking } from "../apply/unblock-workload.ts";
 import type { Release } from "../inventory/desired.ts";
 import { isMigration } from "../plan/job-plan.ts";
 import { type Difference, differenceOf } from "./effects.ts";
-import { itemsAt, valueAt } from "../../internal/kube/model/fields.ts";
+import { itemsAt, text, valueAt } from "../../internal/kube/model/fields.ts";
 
 const irreversible = { note: "a rollback does not undo what this Job changes" };
 const deletedAfterMove = { note: "a workload that moves still uses it, so the next update deletes it" };
@@ -35,10 +36,12 @@ export interface Preview extends Difference {
   readonly action: Action;
   /** Conflicts with other field managers that would make the apply fail. */
   readonly conflicts: readonly FieldConflict[];
-  /** False if no dry run was possible, because the same set first has to create the object's CRD or namespace, or delete a restriction. */
+  /** False if no dry run was possible, because the update first has to create the object's namespace, create or change its CRD, or delete a restriction. */
   readonly isVerified: boolean;
   /** The restriction that rejects the dry run, and that the release deletes first. @default - none */
   readonly rejectedBy?: string;
+  /** Whether the dry run was rejected, and the update first changes the object's CRD. @default false */
+  readonly awaitsCrd?: boolean;
   /** The data that is deleted with a pruned object, or because of which an object is kept. @default - none */
   readonly losses?: readonly Loss[];
   /** The phase in which the object runs as a Helm hook. Hooks get no dry run. @default - it is not a hook */
@@ -53,6 +56,12 @@ export interface Preview extends Difference {
   readonly note?: string;
 }
 
+/** The options of `apply`, and what precedes it. */
+export interface PreviewOptions extends ApplyOptions {
+  /** The kinds, such as `example.org/Widget`, whose CRDs another app changes before this one is applied. @default [] */
+  readonly changingKinds?: readonly string[];
+}
+
 /**
  * Reports for each object what `apply` would do with the same arguments, without changing anything. It uses a
  * server-side dry run, so the result includes the API server's defaults, validation and admission control.
@@ -63,7 +72,7 @@ export interface Preview extends Difference {
 export async function preview(
   cluster: TargetCluster,
   objects: readonly KubeObject[],
-  options: ApplyOptions,
+  options: PreviewOptions,
 ): Promise<readonly Preview[]> {
   const session = openSession(cluster, objects, options);
   const rules = rulesOf(options);
@@ -75,22 +84,7 @@ export async function preview(
   );
   warnOfSkippedHooks(session, uninstalls);
   const dropped = leftovers.map(({ object }) => object);
-  const previews = await parallel(
-    steps,
-    {
-      what: `preview the changes to cluster "${cluster.name}"`,
-      where: ({ wanted }) => wanted.key,
-      limit: session.limit,
-      ...signalOf(session),
-    },
-    async (step) => ({
-      ...(await previewStep(session, step, rules, dropped).catch((error: unknown) =>
-        previewRejected(step, restrictions, error),
-      )),
-      ...noteOn(step, release),
-      ...(step.comesFrom !== undefined && { action: "changed" as const, comesFrom: step.comesFrom }),
-    }),
-  );
+  const previews = await previewSteps(session, steps, { rules, dropped, release, restrictions }, options);
   return [
     ...hooks.runs.flatMap(({ pre }) => previewHooks(pre)),
     ...previews,
@@ -101,23 +95,83 @@ export async function preview(
   ];
 }
 
-/** Throws the error of a dry run, unless it comes from a restriction that the release deletes before it applies anything. */
+/** The kinds whose CRDs, among these objects, get another `spec`. */
+export function changedKinds(objects: readonly KubeObject[], previews: readonly Preview[]): string[] {
+  const changed = previews
+    .filter(
+      ({ action, changes }) => action === "changed" && changes.some(({ path }) => path.startsWith("spec.")),
+    )
+    .map(({ object }) => object);
+  // A chart may give a CRD a namespace, which only a preview against the cluster drops.
+  const keysOf = (crd: KubeObject): string[] => [keyOf(crd), `${kindOf(crd)} ${crd.metadata.name}`];
+  return objects
+    .filter((object) => isCrd(object) && keysOf(object).some((key) => changed.includes(key)))
+    .map((crd) => `${text(crd, "spec.group")}/${text(crd, "spec.names.kind")}`);
+}
+
+interface ReleaseFacts {
+  readonly rules: Rules;
+  readonly release: Release;
+  readonly dropped: readonly KubeObject[];
+  readonly restrictions: readonly Restriction[];
+}
+
+/** CRDs get their dry runs first, because their changes decide whether the rejection of a custom resource counts. */
+async function previewSteps(
+  session: Session,
+  steps: readonly Step[],
+  { rules, release, dropped, restrictions }: ReleaseFacts,
+  { changingKinds = [] }: PreviewOptions,
+): Promise<readonly Preview[]> {
+  const options = {
+    what: `preview the changes to cluster "${session.cluster}"`,
+    where: ({ wanted }: Step) => wanted.key,
+    limit: session.limit,
+    ...signalOf(session),
+  };
+  const previewOne = async (step: Step, kinds: readonly string[]): Promise<Preview> => ({
+    ...(await previewStep(session, step, rules, dropped).catch((error: unknown) =>
+      previewRejected(session, step, { restrictions, kinds }, error),
+    )),
+    ...noteOn(step, release),
+    ...(step.comesFrom !== undefined && { action: "changed" as const, comesFrom: step.comesFrom }),
+  });
+  const crds = steps.filter(({ wanted }) => isCrd(wanted.object));
+  const ofCrds = await parallel(crds, options, (step) => previewOne(step, []));
+  const definitions = crds.map(({ wanted }) => wanted.object);
+  const kinds = [...changingKinds, ...changedKinds(definitions, ofCrds)];
+  return parallel(steps, options, async (step) => ofCrds[crds.indexOf(step)] ?? previewOne(step, kinds));
+}
+
+/** Throws the error of a dry run, unless the update first deletes the restriction or changes the CRD that may be its cause. */
 function previewRejected(
-  { wanted, live }: Step,
-  restrictions: readonly Restriction[],
+  session: Session,
+  step: Step,
+  {
+    restrictions,
+    kinds,
+  }: { readonly restrictions: readonly Restriction[]; readonly kinds: readonly string[] },
   error: unknown,
 ): Preview {
   if (!(error instanceof RefusedError)) throw error;
   const cause = restrictions.find(
     ({ object, successors }) => successors.length === 0 && hasRejected(object, error.message),
   );
-  if (cause === undefined) throw error;
-  const rejectedBy = nameOf(cause.object);
+  if (cause !== undefined) return { ...withoutDryRun(step), rejectedBy: nameOf(cause.object) };
+  const { key, object } = step.wanted;
+  // No CRD grants a permission.
+  if (error.status === 403 || !kinds.includes(kindOf(object))) throw error;
+  const message = `the update fails unless the new CRD accepts what the current one rejects. ${error.message}`;
+  session.emit({ type: "warning", object: key, message });
+  return { ...withoutDryRun(step), awaitsCrd: true };
+}
+
+function withoutDryRun({ wanted, live }: Step): Preview {
   const action = live === undefined ? "created" : "changed";
   const difference = differenceOf(live, wanted.object);
-  // Without a dry run, the API server's defaults would look like removed fields.
+  // The API server's defaults would look like removed fields.
   const changes = difference.changes.filter(({ after }) => after !== undefined);
-  return { object: wanted.key, action, ...difference, changes, conflicts: [], isVerified: false, rejectedBy };
+  return { object: wanted.key, action, ...difference, changes, conflicts: [], isVerified: false };
 }
 
 function noteOn({ wanted, live, isUpToDate, drift }: Step, release: Release): Pick<Preview, "note"> {

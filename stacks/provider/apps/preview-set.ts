@@ -7,6 +7,7 @@ import {
   shortestDistinctSecret,
   summaryOf,
 } from "../../../delivery/preview/format-previews.ts";
+import { changedKinds } from "../../../delivery/preview/preview.ts";
 import type { ApplyOptions, KubeObject, Preview, TargetCluster } from "../../../delivery/index.ts";
 import { missingPrerequisites } from "../../../delivery/plan/prerequisites.ts";
 import { openSession } from "../../../delivery/api/session.ts";
@@ -53,7 +54,9 @@ export async function previewSet(
   options: ApplyOptions,
 ): Promise<boolean> {
   try {
-    const previews = await call.backend.delivery.preview(target, objects, options);
+    const changingKinds = call.backend.delivery.changingKinds.get(change.inputs.cluster) ?? [];
+    const previews = await call.backend.delivery.preview(target, objects, { ...options, changingKinds });
+    rememberKinds(call, change, changedKinds(objects, previews));
     show(call, change, previews, [objects, ...(await deployedReleases(call, change.prior))]);
     return true;
   } catch (error) {
@@ -90,13 +93,19 @@ export async function previewFromState(call: Call, change: SetChange, why: strin
   }
   const oldestFirst = (await deployedReleases(call, prior)).toReversed();
   const caveat = `Compared with the state, without validation or drift, because ${why}`;
-  show(
-    call,
-    change,
-    compareReleases(oldestFirst, objects, inputs.inventory, declaredBeside(call, inputs)),
-    [objects, ...oldestFirst],
-    caveat,
-  );
+  const previews = compareReleases(oldestFirst, objects, inputs.inventory, declaredBeside(call, inputs));
+  rememberKinds(call, change, changedKinds(objects, previews));
+  show(call, change, previews, [objects, ...oldestFirst], caveat);
+}
+
+/** The sets that depend on this one are previewed later, and still meet the cluster's current CRDs. */
+function rememberKinds(
+  { backend }: Call,
+  { inputs: { cluster } }: SetChange,
+  kinds: readonly string[],
+): void {
+  const { changingKinds } = backend.delivery;
+  changingKinds.set(cluster, [...(changingKinds.get(cluster) ?? []), ...kinds]);
 }
 
 /**

@@ -73,6 +73,8 @@ export interface DeliveryMemory {
   readonly skippedClusters: Map<string, Set<string>>;
   /** The first cluster for which a preview has shown an app's changes, by their digest. */
   readonly shownPreviews: Map<string, string>;
+  /** The kinds whose CRDs the previewed sets change, by cluster. */
+  readonly changingKinds: Map<string, readonly string[]>;
   /** The IDs of the sets whose DeletionGuard was deleted. */
   readonly unguardedSets: Set<string>;
   readonly rollouts: KnownRollouts;
@@ -84,6 +86,7 @@ export function deliveryMemory(): DeliveryMemory {
     unreachableClusters: new Map(),
     skippedClusters: new Map(),
     shownPreviews: new Map(),
+    changingKinds: new Map(),
     unguardedSets: new Set(),
     rollouts: new Map(),
   };

@@ -177,6 +177,25 @@ describeLong("Custom resources and their operators on a real API server", () => 
     });
   }
 
+  it("previews a field or version that the release adds to the CRD, but no field that stays unknown", async () => {
+    await operator.apply([definitionWith(["size"]), widget("one", { size: "S" })]);
+    const coloured = widget("one", { size: "S", colour: "red" });
+
+    const [, withField] = await operator.preview([definitionWith(["size", "colour"]), coloured]);
+    const [, withVersion] = await operator.preview([
+      definitionWith(["size", "colour"], ["v1", "v2"]),
+      { ...coloured, apiVersion: "example.org/v2" },
+    ]);
+
+    assert.deepEqual([withField?.isVerified, withVersion?.isVerified], [false, false]);
+    assert.deepEqual(
+      withField?.changes.map(({ path }) => path),
+      ["spec.colour"],
+    );
+    const sameSchema = annotated(definitionWith(["size"]), { release: "2" });
+    await assert.rejects(operator.preview([sameSchema, coloured]), /colour: field not declared in schema/u);
+  });
+
   it("names the kinds and namespaces that neither the cluster nor the app provides", async () => {
     const session = openSession(other.cluster, [], {});
     const objects = [widget("one"), configMap("settings")];
@@ -193,7 +212,7 @@ describeLong("Custom resources and their operators on a real API server", () => 
   });
 });
 
-describeLong("Webhooks and their servers, with Pulumi and a real API server", () => {
+describeLong("Operators and webhooks, with Pulumi and a real API server", () => {
   const ref = { name: "webhook", namespace: "shop" };
   const Configuration = clusterKind(
     "admissionregistration.k8s.io/v1",
@@ -247,6 +266,35 @@ describeLong("Webhooks and their servers, with Pulumi and a real API server", ()
     });
   }
 
+  it("adds a field to a CRD and uses it in one update, also in a Workload that depends on it", async () => {
+    const release = (spec: object): Program => {
+      const app = { engine: "set", items: [] } as const;
+      const dependent = { ...widget("one", spec), metadata: { name: "one" } };
+      const workloads = [
+        { ...app, name: "shop", objects: [definitionWith(Object.keys(spec)), widget("one", spec)] },
+        { ...app, name: "team", objects: [dependent], dependsOn: ["shop"] },
+      ];
+      return { cluster: { name: "edge" }, workloads };
+    };
+    const first = await stack.run(["up", "--yes"], release({ size: "S" }));
+    assert.ok(first.isOk, first.output);
+    const spec = { size: "S", colour: "red" };
+
+    const { isOk, output } = await stack.run(["up", "--yes"], release(spec));
+
+    assert.ok(isOk, output);
+    assert.match(output, /Widget team\/one \(not validated by a dry run: its CRD changes first\)/u);
+    assert.match(output, /unless the new CRD accepts .*colour: field not declared/u);
+    const { items } = await stack.client.request<{ items: KubeObject[] }>({
+      path: "/apis/example.org/v1/widgets",
+      query: { fieldSelector: "metadata.name=one" },
+    });
+    assert.deepEqual(
+      items.map((each) => each["spec"]),
+      [spec, spec],
+    );
+  });
+
   it("creates a configuration after its server is ready, and replaces a dependency without its dependents", async () => {
     assert.equal(await serve(stack.up(program("objects"))), false);
     const uids = async (): Promise<readonly string[]> =>
@@ -273,3 +321,13 @@ describeLong("Webhooks and their servers, with Pulumi and a real API server", ()
     assert.deepEqual(await uids(), before);
   });
 });
+
+/** The CRD of Widgets whose `spec` has only these fields. */
+function definitionWith(fields: readonly string[], names = ["v1"]): KubeObject {
+  const properties = Object.fromEntries(fields.map((field) => [field, { type: "string" }]));
+  const schema = {
+    openAPIV3Schema: { type: "object", properties: { spec: { type: "object", properties } } },
+  };
+  const versions = names.map((name) => ({ name, served: true, storage: name === "v1", schema }));
+  return { ...widgetDefinition(), spec: { ...(widgetDefinition()["spec"] as object), versions } };
+}

@@ -30,6 +30,8 @@ export interface App {
   readonly allowRemoval?: boolean;
   readonly adopts?: boolean;
   readonly wait?: boolean;
+  /** The names of earlier Workloads. */
+  readonly dependsOn?: readonly string[];
   /** More objects, which the engine waits for as usual. */
   readonly objects?: readonly KubeObject[];
   /** Pairs of these objects, as `Kind/name`. The first depends on the second. */
@@ -69,6 +71,7 @@ export function declareProgram(
     ...rest,
   });
   const cluster = isOwn ? ownCluster(name, existing) : existing;
+  const declared = new Map<string, Workload>();
   for (const app of workloads) {
     const { name, engine, items, namespace, borrows, isNested, allowRemoval, adopts, wait } = app;
     const args = {
@@ -86,11 +89,11 @@ export function declareProgram(
         addObjects(chart, app);
       },
     };
-    new Workload(
-      name,
-      args,
-      isNested ? { parent: new pulumi.ComponentResource("test:index:Team", name) } : {},
-    );
+    const options = {
+      ...(isNested && { parent: new pulumi.ComponentResource("test:index:Team", name) }),
+      ...(app.dependsOn && { dependsOn: app.dependsOn.flatMap((each) => declared.get(each) ?? []) }),
+    };
+    declared.set(name, new Workload(name, args, options));
   }
 }
 

@@ -26,6 +26,7 @@ export class FakeDelivery implements Delivery {
   readonly unreachableClusters = new Map<string, KeelsonError>();
   readonly shownPreviews = new Map<string, string>();
   readonly skippedClusters = new Map<string, Set<string>>();
+  readonly changingKinds = new Map<string, readonly string[]>();
   readonly unguardedSets = new Set<string>();
   readonly rollouts = new Map();
   isWatched: Delivery["isWatched"] = () => true;
