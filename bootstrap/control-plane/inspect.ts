@@ -9,6 +9,7 @@ import type { ClusterApi } from "../api/cluster-api.ts";
 import { supplyFor } from "../artifacts/supply.ts";
 import { findSnapshot, type FoundSnapshot } from "../backup/find-snapshot.ts";
 import { chooseInitHost } from "./choose-init-host.ts";
+import { requireSameApiPort } from "./fixed-port.ts";
 import { validateHosts } from "./skipped-hosts.ts";
 import { needingAllHosts } from "../host/defer.ts";
 import { candidatesOf } from "./init-candidates.ts";
@@ -66,11 +67,12 @@ export async function inspectControlPlane(
   const ownCa = caHashes(identity.ca.certificate);
   const snapshot = await snapshotToRestore(operation, request, [...seen, ...leaving]);
   // A ready API server may belong to another cluster. The preflight check explains that better than a TLS error would.
-  const isServing = all.some(
-    (facts) => facts?.kubernetes.apiReady === true && ownCa.includes(facts.kubernetes.caSha256 ?? ""),
-  );
+  const serving = all
+    .filter((facts) => facts !== undefined)
+    .filter(({ kubernetes }) => kubernetes.apiReady && ownCa.includes(kubernetes.caSha256 ?? ""));
   // During a restore, the data on the hosts is outdated, and so is any API server that serves it.
-  const isApiAvailable = isServing && snapshot === undefined;
+  const isApiAvailable = serving.length > 0 && snapshot === undefined;
+  if (isApiAvailable) requireSameApiPort(cluster, serving);
   const lineage = lineageOf(identity, all, snapshot !== undefined);
   const entrance = temporaryEndpoint(request, lineage, seen, leaving);
   const coming = {

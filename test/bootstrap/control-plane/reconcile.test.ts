@@ -26,6 +26,16 @@ describe("reconcileControlPlane", function () {
     assert.deepEqual(await plane.run(three), []);
   });
 
+  it("refuses another port for running API servers, but not for their load balancer", async () => {
+    const plane = await SimulatedControlPlane.of("cp1");
+    await plane.run(["cp1"]);
+
+    plane.endpoint = { mode: "address", host: "10.0.0.11", port: 8443 };
+    await assert.rejects(plane.run(["cp1"], { preview: true }), /port .* from 6443 to 8443/);
+    plane.endpoint = { mode: "external", host: "api.example.com", port: 8443 };
+    assert.notDeepEqual(await plane.run(["cp1"], { preview: true }), []);
+  });
+
   it("prepares all hosts before the second one joins", async () => {
     const plane = await SimulatedControlPlane.of(...three);
 
