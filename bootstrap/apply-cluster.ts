@@ -8,7 +8,14 @@ import { applyControlPlane } from "./control-plane/control-plane.ts";
 import { knownCaCertificates, mintKubeconfig } from "./identity/identity.ts";
 import { checkNetwork } from "./network-check/check-network.ts";
 import { inspectHosts } from "./preflight/inspect-hosts.ts";
-import type { ControlPlaneState, Operation, ReachableHost, Restore } from "./host/operation.ts";
+import { tolerateOutageInPreview } from "./api/preview-outage.ts";
+import type {
+  ClusterAccess,
+  ControlPlaneState,
+  Operation,
+  ReachableHost,
+  Restore,
+} from "./host/operation.ts";
 import { completeEndpointChange } from "./services/settle-endpoint.ts";
 import { applyWorker } from "./workers/worker.ts";
 import { checkDrains } from "./upgrade/check-drains.ts";
@@ -62,7 +69,8 @@ async function apply(operation: Operation, request: Request): Promise<ControlPla
   if (isUpgrade && restore === undefined) {
     const { kubeconfig } = await mintKubeconfig(identity, cluster);
     const policies = Object.fromEntries(hosts.map(({ nodeName }) => [nodeName, {}]));
-    await checkDrains(operation, { cluster, policies, access: { kubeconfig, controlPlane, apiPort } });
+    const access = { kubeconfig, controlPlane, leaving: removed, apiPort };
+    await checkDrains(operation, { cluster, policies, access });
   }
   const controlPlaneRequest = {
     cluster,
@@ -74,11 +82,33 @@ async function apply(operation: Operation, request: Request): Promise<ControlPla
     ...(restore && { restore }),
   };
   const state = await applyControlPlane(operation, controlPlaneRequest);
-  const access = {
-    kubeconfig: state.kubeconfig,
-    controlPlane,
-    apiPort,
-  };
+  const leaving = operation.preview ? removed : [];
+  try {
+    await applyThroughApi(operation, request, {
+      kubeconfig: state.kubeconfig,
+      controlPlane,
+      leaving,
+      apiPort,
+    });
+  } catch (error) {
+    tolerateOutageInPreview(operation, error);
+    operation.onIntent({
+      host: cluster.name,
+      what: "check the system services and workers, once the API is back",
+    });
+  }
+  return state;
+}
+
+/** The steps that follow the control plane. */
+async function applyThroughApi(
+  operation: Operation,
+  { cluster, identity, hosts }: Request,
+  access: ClusterAccess,
+): Promise<void> {
+  const { clusterId } = identity;
+  const caCertificate = knownCaCertificates(identity);
+  const workers = hosts.filter(({ role }) => role === "worker");
   await applyClusterServices(operation, { cluster, access });
   await parallel(
     workers,
@@ -88,5 +118,4 @@ async function apply(operation: Operation, request: Request): Promise<ControlPla
   await completeEndpointChange(operation, { cluster, clusterId, access, hosts });
   // Nothing records a failed check here, so it runs every time, and is not reported as a change.
   await checkNetwork({ ...operation, onIntent: () => undefined }, { cluster, access, hosts });
-  return state;
 }

@@ -2,6 +2,7 @@ import { KeelsonError } from "../../internal/errors.ts";
 import { KubeApi } from "../../internal/kube/api.ts";
 import { scaled } from "../../internal/waiting/timeout-scale.ts";
 import { waitFor } from "../../internal/waiting/wait.ts";
+import { tolerateOutageInPreview } from "../api/preview-outage.ts";
 import { admitAcrossFirewalls } from "./admit-across-firewalls.ts";
 import { needsCleanupBeforeInit } from "./choose-init-host.ts";
 import { cleanupIntent, cleanUpControlPlaneHost } from "./clean-up-host.ts";
@@ -85,7 +86,11 @@ export async function previewMembers(
   for (const { membership, step } of predicted) reportVotes(context, membership, step);
   for (const each of hosts) await previewHost(context, each, steps);
   for (const step of steps) {
-    if (step.kind === "leave") await previewHostRemoval(context, step);
+    if (step.kind === "leave")
+      await previewHostRemoval(context, step).catch((error: unknown) => {
+        tolerateOutageInPreview(operation, error);
+        operation.onIntent({ host: hostNameOf(step), what: "remove the host, once the API is back" });
+      });
     if (step.kind === "remove" && !step.declaredHost)
       operation.onIntent({ host: subjectOf(step), what: staleIntent });
   }

@@ -8,6 +8,7 @@ import { nameOf } from "../../internal/kube/model/object.ts";
 import type { RetryPolicy } from "../../internal/kube/retry-policy.ts";
 import { waitFor } from "../../internal/waiting/wait.ts";
 import { clusterApi, updateRetries } from "../api/cluster-api.ts";
+import { tolerateOutageInPreview } from "../api/preview-outage.ts";
 import { deleteLeaderLeases, removeStaleNodes, restartKubelets } from "../control-plane/after-restore.ts";
 import { releaseLostVolumes } from "../control-plane/lost-volumes.ts";
 import type { Operation } from "../host/operation.ts";
@@ -55,9 +56,7 @@ export async function prepareApi(
     await releaseLostVolumes(context);
   };
   await withApi(request, prepare, updateRetries(operation, cluster.name)).catch((error: unknown) => {
-    // The previewed run may be the one that brings the load balancer back.
-    if (!preview || !KeelsonError.is(error) || error.code !== "KEELSON_API_UNAVAILABLE") throw error;
-    operation.onSilence?.(error.message);
+    tolerateOutageInPreview(operation, error);
   });
 }
 

@@ -6,6 +6,7 @@ import { ConfigMap } from "../../internal/kube/model/kinds.ts";
 import { yamlText } from "../../internal/validation/yaml-text.ts";
 import { parallel } from "../../internal/waiting/parallel.ts";
 import { accessThrough, clusterApi, openClient, updateRetries } from "../api/cluster-api.ts";
+import { tolerateOutageInPreview } from "../api/preview-outage.ts";
 import type { ApplyControlPlane, Operation, ReachableHost } from "../host/operation.ts";
 import { mintKubeconfig } from "../identity/identity.ts";
 import { renewalKey } from "../renewal/phase.ts";
@@ -14,7 +15,6 @@ import type { Pass } from "./passes.ts";
 import { waitForTokenReaders, renewTokens } from "./tokens.ts";
 import type { TokenHost } from "./tokens.ts";
 import { workerKeys } from "./worker-keys.ts";
-import { KeelsonError } from "../../internal/errors.ts";
 import { removeOldCasFromAggregation } from "./aggregated.ts";
 
 type Request = Parameters<ApplyControlPlane>[1];
@@ -41,6 +41,8 @@ export async function updateClients(
       changeWorker(operation, { cluster, clusterId, caCertificate: ca.certificate, host }, steps, access),
     );
     await updateClusterInfo(operation, request, client);
+  } catch (error) {
+    tolerateOutageInPreview(operation, error);
   } finally {
     client.close();
   }
@@ -59,18 +61,21 @@ export async function finishRotation(operation: Operation, request: Request): Pr
   try {
     await removeOldCasFromAggregation(operation, client, { ...request.identity, name: request.cluster.name });
   } catch (error) {
-    // The previewed run may be the one that brings the API back.
-    const isUnavailable = KeelsonError.is(error) && error.code === "KEELSON_API_UNAVAILABLE";
-    if (!isUnavailable || !operation.preview) throw error;
+    tolerateOutageInPreview({ preview: operation.preview }, error);
   } finally {
     client.close();
   }
 }
 
-async function clientOf(operation: Operation, { cluster, identity, hosts }: Request): Promise<KubeClient> {
+async function clientOf(
+  operation: Operation,
+  { cluster, identity, hosts, removed = [] }: Request,
+): Promise<KubeClient> {
   const { kubeconfig } = await mintKubeconfig(identity, cluster);
   const retries = updateRetries(operation, cluster.name);
-  return openClient(operation, accessThrough(cluster, kubeconfig, hosts), { retries });
+  // In a preview, the hosts that the run removes may still be the only ones with an API server.
+  const leaving = operation.preview ? removed : [];
+  return openClient(operation, { ...accessThrough(cluster, kubeconfig, hosts), leaving }, { retries });
 }
 
 async function onHosts(

@@ -11,7 +11,6 @@ import { diffResource } from "../core/diff.ts";
 import { behindChangedFirewall, waitForFirewall } from "../hosts/firewall-change.ts";
 import type { AnyResource, Call, Prior } from "../core/resource.ts";
 import { toValue } from "../core/values.ts";
-import { allowsNewCluster } from "./replaced-hosts.ts";
 
 /** The input of the resource that stands for a cluster's API. Diff must ignore it. */
 export interface Reachability {
@@ -30,7 +29,7 @@ type Outputs = Record<string, unknown>;
  * - A change that has failed defers no host, because it may be what broke that host.
  * - Neither does an upgrade, or a change of the endpoint's mode.
  * - If the run changes `sshFrom`, a preview uses the recorded state of what it cannot reach, and an update waits for the rule.
- * - With `allowNewCluster`, a preview does not need the API, because the update may start a new one.
+ * - The preview of what follows a control plane does not need its API, because the update may repair that first.
  */
 export function withOutageRules(resource: AnyResource): AnyResource {
   return {
@@ -88,9 +87,9 @@ async function whenReachable<Result>(
       operation.onSilence?.(
         "This update changes sshFrom, and hosts are unreachable until then, so the preview cannot list or check their changes",
       );
-    else if (error.code === "KEELSON_API_UNAVAILABLE" && followsNewCluster(call, inputs))
+    else if (error.code === "KEELSON_API_UNAVAILABLE" && followsControlPlane(inputs))
       operation.onSilence?.(
-        "The API is unreachable and allowNewCluster is set, so the preview cannot list the changes that follow those of the control plane",
+        `The preview cannot list or check the changes that need the API, and the update fails unless it repairs the API first: ${error.message}`,
       );
     else throw error;
     return recorded;
@@ -98,12 +97,8 @@ async function whenReachable<Result>(
 }
 
 /** A resource follows the control plane whose kubeconfig it takes. A hosted one takes that of its host cluster in `on`. */
-function followsNewCluster(call: Call, inputs: unknown): boolean {
-  return [[], ["on"]].some(
-    (path) =>
-      textAt(inputs, ...path, "kubeconfig") !== "" &&
-      allowsNewCluster(call, textAt(inputs, ...path, "clusterId")),
-  );
+function followsControlPlane(inputs: unknown): boolean {
+  return textAt(inputs, "kubeconfig") !== "" || textAt(inputs, "on", "kubeconfig") !== "";
 }
 
 /** The hosts that a read has deferred. */

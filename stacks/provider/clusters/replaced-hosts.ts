@@ -6,7 +6,6 @@ import { type HostRecord, toReachableHosts } from "../hosts/hosts.ts";
 
 interface Membership {
   readonly hosts: HostRecord;
-  readonly allowNewCluster?: boolean;
 }
 
 /** Adds the control plane hosts that this run removes. For steps that precede the control plane's update. */
@@ -34,11 +33,6 @@ export function accessAfterUpdate(
   access: ClusterAccess,
 ): ClusterAccess {
   return call.operation.preview ? accessBeforeUpdate(call, clusterId, access) : access;
-}
-
-/** Whether this run may start an empty cluster in place of one whose data is lost. */
-export function allowsNewCluster(call: Call, clusterId: string): boolean {
-  return recordOf(call, "ControlPlane", clusterId)?.declaredInputs()?.allowNewCluster === true;
 }
 
 function recordOf(

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import type { ApplyControlPlane } from "../../../bootstrap/host/operation.ts";
 import { createIdentity, openOperation, rotateIdentity } from "../../../bootstrap/index.ts";
 import { rotate } from "../../../bootstrap/rotation/rotate.ts";
+import { KeelsonError } from "../../../internal/errors.ts";
 import { BackupHost } from "../../support/bootstrap/backup-host.ts";
 import { cluster, clusterHost } from "../../support/bootstrap/bootstrap.ts";
 import { startEmptyApi } from "../../support/bootstrap/empty-api.ts";
@@ -12,25 +13,33 @@ type Request = Parameters<ApplyControlPlane>[1];
 describe("a CA rotation that meets another operation in one run", () => {
   const cp1 = { ...clusterHost("controlPlane"), connection: { address: "127.0.0.1", port: 1, user: "root" } };
 
+  const refuse = (): Promise<never> =>
+    Promise.reject(new KeelsonError("KEELSON_HOST_UNREACHABLE", "Connection refused"));
+
   /** Rotates the CAs of a running host, and returns the request of each pass and the run's warnings. */
-  async function rotateWith(other: Partial<Request>) {
+  async function rotateWith(other: Partial<Request>, { preview = false, isApiDown = false } = {}) {
     const former = await createIdentity(cluster.name);
     const identity = await rotateIdentity(former);
     const api = await startEmptyApi(former, identity);
     const host = Object.assign(new BackupHost(), { dialer: api.dialer });
     host.put("/etc/kubernetes/pki/ca.key", former.ca.privateKey);
     host.put("/etc/kubernetes/pki/ca.crt", former.ca.certificate);
-    const blank = Object.assign(new BackupHost(), { host: "cp4", dialer: api.dialer });
+    const blank = Object.assign(new BackupHost(), { host: "cp4", dialer: preview ? refuse : api.dialer });
+    if (isApiDown) host.dialer = refuse;
+    const silences: string[] = [];
+    const onSilence = (why: string): void => void silences.push(why);
     const passes: Request[] = [];
-    const apply: ApplyControlPlane = (_, request) => {
+    const apply: ApplyControlPlane = ({ onIntent }, request) => {
+      onIntent({ host: "cp1", what: "write the CAs" });
       passes.push(request);
       const left = (request.removed ?? []).map(({ name }) => `${name} was not reset`);
       return Promise.resolve({ kubeconfig: "", caCertificate: "", expires: "", left });
     };
     try {
       const request = { cluster, identity, hosts: [cp1], ...other };
-      const { left } = await rotate(openOperation({ pool: fakePool(host, blank) }), request, apply);
-      return { passes, left };
+      const operation = { ...openOperation({ pool: fakePool(host, blank) }), preview, onSilence };
+      const { left } = await rotate(operation, request, apply);
+      return { passes, left, silences };
     } finally {
       api.stop();
       host.remove();
@@ -70,6 +79,21 @@ describe("a CA rotation that meets another operation in one run", () => {
       );
     });
   }
+
+  it("is previewed through a host that the run replaces", async () => {
+    const { silences } = await rotateWith(
+      { hosts: [{ ...cp1, name: "cp4" }], removed: [cp1] },
+      { preview: true },
+    );
+
+    assert.deepEqual(silences, []);
+  });
+
+  it("is previewed while the API is down, so that the update can repair it", async () => {
+    const { silences } = await rotateWith({}, { preview: true, isApiDown: true });
+
+    assert.match(silences.join(), /Connection refused/);
+  });
 
   it("may create an empty cluster only in the first pass", async () => {
     const { passes } = await rotateWith({ exists: false, allowNewCluster: true });

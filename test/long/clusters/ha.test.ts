@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import type { ControlPlaneState } from "../../../bootstrap/index.ts";
 import { HaFleet } from "../../support/clusters/ha-fleet.ts";
+import { stopApiServer } from "../../support/clusters/stop-api-server.ts";
 import { skipWithoutLocalMachines } from "../../support/harness/skip.ts";
 
 describe("a cluster with three control plane hosts", function () {
@@ -52,6 +53,23 @@ describe("a cluster with three control plane hosts", function () {
     assert.match(done.state.left?.join() ?? "", /^Host cp1 is unreachable and was not reset/);
     assert.deepEqual(await fleet.members("cp2"), ["cp2", "cp3", "cp4"]);
     assert.deepEqual(await fleet.nodes(done.state), ["cp2", "cp3", "cp4", "w1"]);
+  });
+
+  it("previews and replaces a dead host while the other API servers are stopped", async () => {
+    await fleet.reinstall("cp1");
+    await fleet.powerOff("cp4");
+    for (const name of ["cp2", "cp3"]) await fleet.run(name, stopApiServer);
+    const wanted = ["cp1", "cp2", "cp3"];
+
+    const previewed = await fleet.apply(wanted, { preview: true });
+    const done = await fleet.apply(wanted);
+
+    assert.ok(
+      previewed.intents.includes("cp4: remove the host, once the API is back"),
+      previewed.intents.join("\n"),
+    );
+    assert.deepEqual(await fleet.members("cp2"), wanted);
+    assert.deepEqual(await fleet.nodes(done.state), [...wanted, "w1"]);
   });
 });
 

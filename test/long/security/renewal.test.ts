@@ -17,6 +17,7 @@ import {
 } from "../../support/clusters/expire-certificates.ts";
 import { askApp } from "../../support/clusters/failover.ts";
 import { MetalStack } from "../../support/clusters/metal-stack.ts";
+import { stopApiServer } from "../../support/clusters/stop-api-server.ts";
 import { succeed } from "../../support/harness/command.ts";
 import { skipWithoutLocalMachines } from "../../support/harness/skip.ts";
 
@@ -248,7 +249,7 @@ describe("the certificates of a cluster that nobody attends to", function () {
     assert.doesNotMatch(doctor.output, /KEELSON_API|Unauthorized|log in/);
   });
 
-  it("are repaired by one up after all have expired", async () => {
+  it("are repaired by one up after all have expired, which also changes a worker", async () => {
     await stopTimers();
     await kubectl(
       `annotate nodes --all --overwrite keelson.dev/serving-certificate=${new Date().toISOString()}`,
@@ -259,6 +260,7 @@ describe("the certificates of a cluster that nobody attends to", function () {
     await on(planes, containers.call(["stop_components", "etcd"], { BINARIES_PATH: paths.binaries }));
     await stack.run("w1", "systemctl restart kubelet");
     await assert.rejects(kubectl("get nodes"));
+    settings = { ...settings, pools: { general: { hosts: stack.hosts("w1"), labels: { tier: "web" } } } };
 
     succeed(await stack.pulumi(["up", "--yes"], settings));
 
@@ -268,6 +270,7 @@ describe("the certificates of a cluster that nobody attends to", function () {
       client.close();
     });
     await assertWorks("repaired");
+    assert.equal(await kubectl("get nodes -l tier=web -o name"), "node/w1\n");
     succeed(await stack.pulumi(["preview", "--expect-no-changes"], settings));
   });
 
@@ -279,7 +282,7 @@ describe("the certificates of a cluster that nobody attends to", function () {
     const stop = ["stop_components", "kube-scheduler", "etcd"] as const;
     await on(planes, containers.call(stop, { BINARIES_PATH: paths.binaries }));
 
-    await stack.up(settings);
+    succeed(await stack.pulumi(["up", "--yes"], settings));
 
     await assertWorks("revived");
   });
@@ -295,14 +298,19 @@ describe("the certificates of a cluster that nobody attends to", function () {
     await assertWorks("restarted");
   });
 
-  it("are renewed with a new key after a CA rotation", async () => {
+  it("are renewed with a new key after a CA rotation, whose runs each find the API stopped", async () => {
     const digestOf = (path: string): Promise<string> => stack.run("w1", `sha256sum <${path}`);
     const before = await digestOf(paths.renewalKey);
     const rotated = { ...settings, keyGeneration: 2 };
+    const repairAndRotate = async (): Promise<void> => {
+      await stopTimers();
+      await on(planes, stopApiServer);
+      succeed(await stack.pulumi(["up", "--yes"], rotated));
+    };
 
-    await stack.up(rotated);
+    await repairAndRotate();
     const renewalKey = await digestOf(paths.renewalKey);
-    await stack.up(rotated);
+    await repairAndRotate();
     await stopTimers();
     await stack.run("w1", `${paths.renewalScript} now`);
 

@@ -4,7 +4,7 @@ import { waitFor } from "../../../internal/waiting/wait.ts";
 import { buildKubeconfig } from "../../../stacks/provider/clusters/managed-kubeconfig.ts";
 import type { ValueRecord } from "../../../stacks/provider/core/values.ts";
 import { Harness, InitFailed, type State } from "./support/harness.ts";
-import { clusterHosts, services, worker } from "./support/inputs.ts";
+import { clusterHosts, controlPlane, services, worker } from "./support/inputs.ts";
 
 describe("an unreachable host or cluster", () => {
   const outage = new KeelsonError("KEELSON_API_UNAVAILABLE", "Cannot reach the API server");
@@ -166,14 +166,17 @@ describe("an unreachable host or cluster", () => {
     assert.ok(harness.world.changes.includes("w1: join"));
   });
 
-  it("passes the preview of a change only if the run also changes sshFrom", async () => {
-    const behind = (sshFrom: string, tier: string): ValueRecord =>
-      worker({ labels: { tier }, connection: { address: "10.0.0.21", sshFrom } });
-    const state = await unread("WorkerNode", behind("203.0.113.7/32", "a"));
+  it("passes the preview of an upgrade only if the run also changes sshFrom", async () => {
+    const behind = (sshFrom: string, kubernetes: string): ValueRecord => ({
+      ...worker({ connection: { address: "10.0.0.21", sshFrom } }),
+      cluster: controlPlane(kubernetes)["cluster"]!,
+    });
+    const state = await unread("WorkerNode", behind("203.0.113.7/32", "1.35.4"));
+    failWith(new KeelsonError("KEELSON_HOST_UNREACHABLE", "Cannot reach 10.0.0.21:22"));
 
-    await harness.update("WorkerNode", state, behind("198.51.100.9/32", "b"), true);
+    await harness.update("WorkerNode", state, behind("198.51.100.9/32", "1.36.8"), true);
     await assert.rejects(
-      harness.update("WorkerNode", state, behind("203.0.113.7/32", "b"), true),
+      harness.update("WorkerNode", state, behind("203.0.113.7/32", "1.36.8"), true),
       /Cannot reach/,
     );
   });
@@ -194,6 +197,17 @@ describe("an unreachable host or cluster", () => {
   const api = { name: "hub", server: "https://127.0.0.1:1", authority: "" };
   const kubeconfig = buildKubeconfig(api, { token: "the-admin-token" });
   const hosted = { name: "team", hosted: { on: "hub", namespace: "team" } };
+
+  it("passes the preview of a hosted cluster, since the run may repair its host cluster", async () => {
+    const on = { clusterId: "hub-1", kubeconfig };
+    const inputs = { cluster: hosted, on, service: {}, needs: { storageClass: "" } };
+
+    await harness.create("HostedEndpoint", inputs, { preview: true });
+
+    assert.match(harness.notes.join(), /the update fails unless it repairs the API first/);
+    await assert.rejects(harness.create("HostedEndpoint", inputs), /KEELSON_API_UNAVAILABLE/);
+  });
+
   const deletions = {
     AdminAccess: { inputs: api, outputs: { kubeconfig } },
     HostedEndpoint: { inputs: { cluster: hosted, on: { clusterId: "hub-1", kubeconfig } }, outputs: {} },

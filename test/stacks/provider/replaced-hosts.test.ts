@@ -24,9 +24,9 @@ describe("a run that replaces the only control plane host", () => {
     harness.stop();
   });
 
-  async function replaceHost(more: ValueRecord = {}): Promise<void> {
+  async function replaceHost(): Promise<void> {
     const state = { ...(await harness.create("ControlPlane", controlPlane())), inputs: controlPlane() };
-    const inputs = { ...controlPlane(), hosts, ...more };
+    const inputs = { ...controlPlane(), hosts };
     await harness.check("ControlPlane", inputs);
     await harness.diff("ControlPlane", state, inputs);
   }
@@ -70,16 +70,14 @@ describe("a run that replaces the only control plane host", () => {
       assert.deepEqual(routes, ["cp2,cp1", "cp2"]);
     });
 
-    it(`previews ${type} without an API only with allowNewCluster`, async () => {
+    it(`previews ${type} without an API, which its update needs`, async () => {
       const state = { ...(await harness.create(type, inputs)), inputs };
       const outage = new KeelsonError("KEELSON_API_UNAVAILABLE", "Cannot reach the API server");
       Object.assign(harness.world.bootstrap, { [operation]: () => Promise.reject(outage) });
-      await assert.rejects(harness.update(type, state, changed, true), /Cannot reach/);
 
-      await replaceHost({ allowNewCluster: true });
       await harness.update(type, state, changed, true);
 
-      assert.match(harness.notes.join(), /allowNewCluster is set, so the preview cannot list/);
+      assert.match(harness.notes.join(), /the update fails unless it repairs the API first: Cannot reach/);
       await assert.rejects(harness.update(type, state, changed), /Cannot reach/);
     });
   }
