@@ -14,7 +14,7 @@ import { initialize } from "../phases/initialize.ts";
 import { nodeSettings } from "../phases/node.ts";
 import { HeadStart } from "./head-start.ts";
 import { redirectWorkers } from "./redirect-workers.ts";
-import { controlPlanePlan, preparationPlan, servingPlan } from "../plan/plan.ts";
+import { apiRecoveryPlan, controlPlanePlan, preparationPlan, servingPlan } from "../plan/plan.ts";
 import { updateKubeadmConfig } from "./update-kubeadm-config.ts";
 import { plannedChanges, runPlan } from "../plan/run-plan.ts";
 import type { PlanTarget, Step } from "../plan/run-plan.ts";
@@ -85,6 +85,7 @@ const controlPlaneSteps: readonly Record<"update" | "preview", Action | undefine
   },
   // Each worker's own preview lists its new endpoint.
   { update: redirectWorkers, preview: undefined },
+  { update: recoverApiServers, preview: listedPerHost },
   { update: (context, { drifted }) => oneByOne(context, drifted, controlPlanePlan), preview: listedPerHost },
   { update: storeConfig, preview: storeConfig },
   { update: (_, { ahead }) => ahead.end(), preview: undefined },
@@ -108,6 +109,11 @@ async function startRun(context: ControlPlaneContext): Promise<Run> {
 function repairMembers(context: ControlPlaneContext, { drifted }: Run): Promise<unknown> {
   if (context.isApiAvailable) return oneByOne(context, drifted, servingPlan);
   return onHosts(context, drifted, ({ target }) => runPlan(context.operation, target, preparationPlan));
+}
+
+/** An etcd member is changed only beside a ready API server, so a run that did not wait here would skip that change. */
+async function recoverApiServers(context: ControlPlaneContext, { drifted }: Run): Promise<void> {
+  if (!context.isApiAvailable) await oneByOne(context, drifted, apiRecoveryPlan);
 }
 
 /** An API that was down is back once its hosts are repaired. */

@@ -104,16 +104,21 @@ export const preparationPlan: readonly Step<ControlPlaneView & NodeView>[] = [
   [withHooks("certificates", certificates)],
   [trustedCas],
   [kubeletRunning],
-  [withHooks("controlPlane", etcdMember)],
+];
+
+/** Brings back the API server of a prepared host. */
+export const apiRecoveryPlan: readonly Step<ControlPlaneView & NodeView>[] = [
+  [withRepeatedHooks("controlPlane", apiServerRepair)],
+  [apiReady],
 ];
 
 /** Makes an existing control plane host ready for others to join through it, with the SANs that they will use. */
 export const servingPlan: readonly Step<ControlPlaneView & NodeView>[] = [
   ...preparationPlan,
+  [withHooks("controlPlane", etcdMember)],
   [wantedSans, virtualAddress],
   [withRepeatedHooks("controlPlane", componentVersions)],
-  [withRepeatedHooks("controlPlane", apiServerRepair)],
-  [apiReady],
+  ...apiRecoveryPlan,
   [withRepeatedHooks("certificates", apiCertificate)],
 ];
 

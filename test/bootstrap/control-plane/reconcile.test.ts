@@ -242,6 +242,18 @@ describe("reconcileControlPlane", function () {
     assert.deepEqual(await plane.run(three), []);
   });
 
+  it("changes etcd's members in the run that brings all API servers back", async () => {
+    const plane = await SimulatedControlPlane.of(...three);
+    await plane.run(three);
+    plane.settings = { etcd: { quotaBackendBytes: 4 * 1024 ** 3 } };
+    for (const name of three) plane.host(name).changeOutOfBand({ apiReady: false });
+
+    await plane.run(three);
+
+    for (const name of three)
+      assert.deepEqual(plane.host(name).podArgs.get("etcd"), { "quota-backend-bytes": ["4294967296"] });
+  });
+
   it("never gets to the second host with a flag that the first one refuses", async () => {
     const plane = await SimulatedControlPlane.of(...three);
     await plane.run(three);
