@@ -32,12 +32,14 @@ export interface RemovalRequest extends WorkerRequest {
   readonly deletesMachine?: boolean;
   /** Whether `applyWorker` follows for the same node name: the worker counts against `maxUnavailable` until then. @default false */
   readonly hasSuccessor?: boolean;
+  /** Whether `applyWorker` follows under any node name. @default false */
+  readonly isReplaced?: boolean;
 }
 
 /**
  * Removes a worker from its cluster: checks its local volumes, drains it if its pods can run elsewhere, resets the host
  * if it belongs to the cluster, and deletes the Node. This works if the host is unreachable, and also without the API
- * unless the machine is deleted. A host that is now declared under another name is left alone.
+ * unless the machine is deleted or the worker is replaced. A host that is now declared under another name is left alone.
  *
  * @returns warnings about abandoned volumes and about what could not be cleaned up
  * @throws ProblemsError with every local volume, or every pod that cannot be evicted; nothing was changed
@@ -85,7 +87,7 @@ export async function removeWorker(
 
 async function checkVolumes(
   { signal, preview }: Operation,
-  { host, access, drain: policy, deletesMachine, hasSuccessor }: RemovalRequest,
+  { host, access, drain: policy, deletesMachine, hasSuccessor, isReplaced }: RemovalRequest,
   client: KubeClient | undefined,
 ): Promise<readonly string[]> {
   const force = policy?.force === true;
@@ -97,15 +99,16 @@ async function checkVolumes(
     const alternatives = `. To accept the loss, ${consent}${isRenameable ? rename : ""}`;
     return guardLocalVolumes(client, { nodeNames: [host.nodeName], force, alternatives, signal });
   }
-  if (deletesMachine !== true || force || access.kubeconfig === "") return [];
+  if ((deletesMachine !== true && isReplaced !== true) || force || access.kubeconfig === "") return [];
   // The run may be the one that starts or restores the control plane.
   if (preview)
     return [
       `The API server is unreachable, so the local volumes of node "${host.nodeName}" are checked only when it is removed`,
     ];
+  const action = deletesMachine === true ? "delete the machine of" : "replace";
   throw new KeelsonError(
     "KEELSON_API_UNAVAILABLE",
-    `Cannot delete the machine of node "${host.nodeName}": the API server is unreachable, so its local volumes cannot be checked`,
+    `Cannot ${action} node "${host.nodeName}": the API server is unreachable, so its local volumes cannot be checked`,
     { fix: `Repair the control plane first. To accept the loss of any volumes, ${consent}` },
   );
 }

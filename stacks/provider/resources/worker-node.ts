@@ -244,6 +244,7 @@ async function removalOf(
     ...request,
     deletesMachine: ownsMachine(inputs.host),
     hasSuccessor: successor?.host.nodeName === inputs.host.nodeName,
+    isReplaced: successor !== undefined,
   };
 }
 

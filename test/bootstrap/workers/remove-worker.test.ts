@@ -194,6 +194,7 @@ describe("removeWorker", () => {
       /checked only when it is removed/,
     );
     await assert.rejects(removeWithoutApi({ deletesMachine: true }), /local volumes cannot be checked/);
+    await assert.rejects(removeWithoutApi({ isReplaced: true }), /Cannot replace node/);
     assert.ok(!wasReset());
     await removeWithoutApi({ deletesMachine: true, drain: { force: true } });
     assert.ok(wasReset());

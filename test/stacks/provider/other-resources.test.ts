@@ -386,7 +386,7 @@ describe("what a resource knows of the rest of its run", () => {
       const policy = { drain: { force: true }, maxUnavailable: 2 };
       provider.check(urnOf("WorkerNode"), { ...worker(), generation: 2, ...policy });
 
-      assert.partialDeepStrictEqual(await removal(), { hasSuccessor: true, ...policy });
+      assert.partialDeepStrictEqual(await removal(), { hasSuccessor: true, isReplaced: true, ...policy });
     });
   });
 });
