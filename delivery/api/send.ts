@@ -1,7 +1,7 @@
 import { KeelsonError, messageOf } from "../../internal/errors.ts";
 import { failureOf, hasStatus, KubeError } from "../../internal/kube/errors.ts";
 import { nameOf, type KubeObject } from "../../internal/kube/model/object.ts";
-import { keyOf } from "../../internal/kube/model/object-id.ts";
+import { groupOf, keyOf } from "../../internal/kube/model/object-id.ts";
 import { retry } from "../../internal/waiting/retry.ts";
 import type { Session } from "./session.ts";
 
@@ -30,6 +30,8 @@ export class RefusedError extends KeelsonError {
   readonly status: number | undefined;
   /** The fields that the API server rejected, each with a reason such as `FieldValueDuplicate`. */
   readonly causes: readonly { readonly field: string; readonly reason: string }[];
+  /** Whether another version of the object's CRD might accept it. */
+  readonly mayDependOnCrd: boolean;
 
   constructor(what: string, error: KeelsonError, mask: (text: string) => string) {
     // The API server quotes the values that it rejects, including secrets.
@@ -37,6 +39,7 @@ export class RefusedError extends KeelsonError {
     super(error.code, `Cannot ${what}: ${reason}`, { fix: error.fix });
     this.name = "RefusedError";
     this.status = error instanceof KubeError ? error.status : undefined;
+    this.mayDependOnCrd = isInvalid(error) || failureOf(error) === "missing";
     this.causes =
       error instanceof KubeError ? error.causes.map(({ field, reason }) => ({ field, reason })) : [];
   }
@@ -83,6 +86,9 @@ export async function sendObject(
     const failure = failureOf(error);
     // Admission updates the namespace's ResourceQuota, so parallel applies of different objects can conflict.
     if (failure === "conflict") return attempts <= 5 ? 0 : undefined;
+    // An API server loads a CRD's new schema shortly after it is stored, and no condition shows when.
+    if (!dryRun && isInvalid(error) && groupOf(object.apiVersion).includes("."))
+      return attempts <= 4 ? 250 * attempts : undefined;
     if (failure !== "missing" || !isExpected || performance.now() > deadline) return undefined;
     session.emit({ type: "waiting", why: session.mask(`${nameOf(object)}: ${messageOf(error)}`) });
     return 250 * attempts;
@@ -93,6 +99,11 @@ export async function sendObject(
     if (hasStatus(error, 409) && isFieldConflict(error)) throw conflictOf(what, error);
     throw isRefusal(error) ? new RefusedError(what, error, session.mask) : error;
   }
+}
+
+/** Server-side apply reports an unknown field with 500, and an invalid value with 422. */
+function isInvalid(error: unknown): boolean {
+  return failureOf(error) === "final" && (hasStatus(error, 500) || hasStatus(error, 422));
 }
 
 const ownerInQuotes = /^conflict with "(.*?)"/u;

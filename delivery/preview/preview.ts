@@ -159,8 +159,7 @@ function previewRejected(
   );
   if (cause !== undefined) return { ...withoutDryRun(step), rejectedBy: nameOf(cause.object) };
   const { key, object } = step.wanted;
-  // No CRD grants a permission.
-  if (error.status === 403 || !kinds.includes(kindOf(object))) throw error;
+  if (!error.mayDependOnCrd || !kinds.includes(kindOf(object))) throw error;
   const message = `the update fails unless the new CRD accepts what the current one rejects. ${error.message}`;
   session.emit({ type: "warning", object: key, message });
   return { ...withoutDryRun(step), awaitsCrd: true };

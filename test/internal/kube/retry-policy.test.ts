@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { sendObject } from "../../../delivery/api/send.ts";
+import { sendObject, type SendOptions } from "../../../delivery/api/send.ts";
 import { type DeliveryEvent, openSession } from "../../../delivery/api/session.ts";
 import { KeelsonError } from "../../../internal/errors.ts";
 import { KubeError } from "../../../internal/kube/errors.ts";
@@ -54,6 +54,17 @@ describe("The retries of an apply", () => {
     });
   }
 
+  it("continue briefly while an API server may still have the previous schema, but not in a dry run", async () => {
+    const object = { ...configMap("one"), apiVersion: "networking.k8s.io/v1", kind: "NetworkPolicy" };
+    const stale = [refusal(500, undefined, ""), refusal(422)];
+    const isRefused = async (errors: Error[], dryRun = false): Promise<boolean> =>
+      KeelsonError.is((await applyAfter(errors, { dryRun }, object)).result);
+
+    assert.equal(await isRefused([...stale]), false);
+    assert.equal(await isRefused([...stale], true), true);
+    assert.equal(await isRefused([...stale, ...stale, ...stale]), true);
+  });
+
   it("report why they wait, without the value of a Secret", async () => {
     const { events } = await applyAfter([
       refusal(409),
@@ -94,7 +105,11 @@ describe("The retries of an apply", () => {
 const token = "a-token-of-a-hook";
 
 /** Applies a ConfigMap to a server whose first writes fail with these errors. */
-async function applyAfter(errors: Error[], options: { readonly isExpected?: boolean } = {}) {
+async function applyAfter(
+  errors: Error[],
+  options: Partial<SendOptions> = {},
+  object = configMap("settings"),
+) {
   const server = new MemoryCluster();
   const events: DeliveryEvent[] = [];
   const request: typeof server.client.request = async (wanted) => {
@@ -106,7 +121,7 @@ async function applyAfter(errors: Error[], options: { readonly isExpected?: bool
   const cluster = { name: "edge", client: { ...server.client, request } };
   const session = openSession(cluster, [], { onEvent: (event) => void events.push(event) });
   session.addSecrets([secret("hook", { token })]);
-  const sending = sendObject(session, configMap("settings"), { manager: "test", force: false, ...options });
+  const sending = sendObject(session, object, { manager: "test", force: false, ...options });
   const result = await sending.catch((error: unknown) => error);
   return { result, events, stored: server.names("configmaps") };
 }
