@@ -87,9 +87,10 @@ export async function removeWorker(
 
 async function checkVolumes(
   { signal, preview }: Operation,
-  { host, access, drain: policy, deletesMachine, hasSuccessor, isReplaced }: RemovalRequest,
+  request: RemovalRequest,
   client: KubeClient | undefined,
 ): Promise<readonly string[]> {
+  const { host, access, drain: policy, deletesMachine, hasSuccessor } = request;
   const force = policy?.force === true;
   const when = hasSuccessor === true ? "" : " and run `pulumi up` once before you remove the worker";
   const consent = `set drain.force on its pool${when}`;
@@ -99,18 +100,23 @@ async function checkVolumes(
     const alternatives = `. To accept the loss, ${consent}${isRenameable ? rename : ""}`;
     return guardLocalVolumes(client, { nodeNames: [host.nodeName], force, alternatives, signal });
   }
-  if ((deletesMachine !== true && isReplaced !== true) || force || access.kubeconfig === "") return [];
+  const action = actionThatNeedsApi(request);
+  if (action === undefined || force || access.kubeconfig === "") return [];
   // The run may be the one that starts or restores the control plane.
   if (preview)
     return [
       `The API server is unreachable, so the local volumes of node "${host.nodeName}" are checked only when it is removed`,
     ];
-  const action = deletesMachine === true ? "delete the machine of" : "replace";
   throw new KeelsonError(
     "KEELSON_API_UNAVAILABLE",
     `Cannot ${action} node "${host.nodeName}": the API server is unreachable, so its local volumes cannot be checked`,
     { fix: `Repair the control plane first. To accept the loss of any volumes, ${consent}` },
   );
+}
+
+function actionThatNeedsApi({ deletesMachine, isReplaced }: RemovalRequest): string | undefined {
+  if (deletesMachine === true) return "delete the machine of";
+  return isReplaced === true ? "replace" : undefined;
 }
 
 function isTakenOver(
