@@ -23,6 +23,7 @@ import { isJob, isRunning } from "../../internal/kube/model/job.ts";
 import { describeUnblocking } from "../apply/unblock-workload.ts";
 import type { Release } from "../inventory/desired.ts";
 import { isMigration } from "../plan/job-plan.ts";
+import { describeCrdChange } from "./crd-effects.ts";
 import { type Difference, differenceOf } from "./effects.ts";
 import { itemsAt, text, valueAt } from "../../internal/kube/model/fields.ts";
 
@@ -176,7 +177,7 @@ function withoutDryRun({ wanted, live }: Step): Preview {
 function noteOn({ wanted, live, isUpToDate, drift }: Step, release: Release): Pick<Preview, "note"> {
   if (drift !== undefined) return {};
   if (live === undefined) return !isUpToDate && isMigration(wanted, release) ? irreversible : {};
-  const note = describeUnblocking(live);
+  const note = isCrd(live) ? describeCrdChange(live, wanted.object) : describeUnblocking(live);
   return note === undefined ? {} : { note };
 }
 

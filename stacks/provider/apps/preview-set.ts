@@ -75,7 +75,7 @@ export async function previewSet(
         `${target.name}: cannot validate the app's changes, because the cluster lacks ${missing.join(", ")}. The update fails unless a new add-on, or a resource in the Workload's dependsOn, creates what is missing`,
       );
     }
-    await previewFromState(call, change, "the cluster is not ready for them");
+    await previewFromState(call, change, "the cluster is not ready for these objects");
     return false;
   }
 }

@@ -31,7 +31,9 @@ export async function readLiveState(
     return found === "gone" ? found : merged(found === "unchanged" ? {} : found, call.silence);
   } catch (error) {
     const reason = call.explain(error);
-    call.warn(`Could not read the live state, so an update is pending: ${reason}`);
+    call.warn(
+      `Could not read the live state with the inputs of the last update, so an update is pending: ${reason}`,
+    );
     return merged({}, reason);
   }
 }

@@ -196,6 +196,21 @@ describeLong("Custom resources and their operators on a real API server", () => 
     await assert.rejects(operator.preview([sameSchema, coloured]), /colour: field not declared in schema/u);
   });
 
+  it("names the fields that a CRD removes, and the storage version that prevents a rollback", async () => {
+    await operator.apply([definitionWith(["size", "colour"])]);
+    await other.apply([widget("one", { size: "S", colour: "red" })]);
+    const noteOn = async (crd: KubeObject): Promise<string> => (await operator.preview([crd]))[0]?.note ?? "";
+    const [smaller, newer] = [definitionWith(["size"]), definitionWith(["size"], ["v1", "v2"], "v2")];
+
+    assert.equal(await noteOn(widgetDefinition()), "");
+    assert.equal(await noteOn(smaller), "every Widget in the cluster loses .spec.colour");
+    assert.match(await noteOn(newer), /^v2 becomes the storage version/u);
+
+    await operator.apply([newer]);
+    await assert.rejects(operator.apply([smaller]), /status\.storedVersions/u);
+    assert.deepEqual(await other.spec(widget("one")), { size: "S" });
+  });
+
   it("names the kinds and namespaces that neither the cluster nor the app provides", async () => {
     const session = openSession(other.cluster, [], {});
     const objects = [widget("one"), configMap("settings")];
@@ -323,11 +338,11 @@ describeLong("Operators and webhooks, with Pulumi and a real API server", () => 
 });
 
 /** The CRD of Widgets whose `spec` has only these fields. */
-function definitionWith(fields: readonly string[], names = ["v1"]): KubeObject {
+function definitionWith(fields: readonly string[], names = ["v1"], stored = "v1"): KubeObject {
   const properties = Object.fromEntries(fields.map((field) => [field, { type: "string" }]));
   const schema = {
     openAPIV3Schema: { type: "object", properties: { spec: { type: "object", properties } } },
   };
-  const versions = names.map((name) => ({ name, served: true, storage: name === "v1", schema }));
+  const versions = names.map((name) => ({ name, served: true, storage: name === stored, schema }));
   return { ...widgetDefinition(), spec: { ...(widgetDefinition()["spec"] as object), versions } };
 }
