@@ -6,11 +6,12 @@ import {
   updateConfigMap,
   isNodeLocalEndpoint,
   joinConfigUpdates,
+  signingConfigUpdates,
 } from "../services/kubeadm-config-maps.ts";
 import { grantKubeletAccess } from "../upgrade/kubelet-access.ts";
 
 /**
- * Updates the API server's certificate names, its generated files and the version in kubeadm's stored configuration, and
+ * Updates the API server's certificate names, its generated files, the signing CA and the version in kubeadm's stored configuration, and
  * grants the RBAC permissions that new certificates need. Joining control plane hosts depend on both. `kubeadm init` does
  * this itself.
  */
@@ -32,8 +33,9 @@ export async function updateKubeadmConfig(context: ControlPlaneContext): Promise
     operation.signal,
   ))
     await updateConfigMap(operation, client, { cluster, record });
-  for (const record of await apiServerConfigUpdates(client, cluster, operation.signal))
-    await updateConfigMap(operation, client, { cluster, record });
+  for (const updatesOf of [apiServerConfigUpdates, signingConfigUpdates])
+    for (const record of await updatesOf(client, cluster, operation.signal))
+      await updateConfigMap(operation, client, { cluster, record });
 }
 
 /** kube-proxy uses the stored endpoint, and workers get their local load balancers only later in the run. */

@@ -19,6 +19,7 @@ import { type KubeadmComponent, kubeadmComponent } from "../kubeadm/component.ts
 import { recordedBurst } from "../kubeadm/controller-burst.ts";
 import { recordedKubeletCaArgs } from "../kubeadm/kubelet-ca.ts";
 import { removedKubeadmGates } from "../kubeadm/removed-gates.ts";
+import { argsWithSigningCa, recordedSigningCa } from "../kubeadm/signing-ca.ts";
 import type { Operation } from "../host/operation.ts";
 
 /**
@@ -167,6 +168,25 @@ export function apiServerConfigUpdates(
   return planUpdate(client, { ...kubeadmConfig, what, changes }, signal);
 }
 
+/** The update that makes the controller manager of a joining host sign with the same CA file as the others. */
+export function signingConfigUpdates(
+  client: KubeClient,
+  cluster: Cluster,
+  signal: AbortSignal,
+): Promise<readonly ConfigMapUpdate[]> {
+  const changes: ConfigMapEdit["changes"] = (text) => {
+    const args = argsWithSigningCa(cluster, text);
+    return args === undefined
+      ? []
+      : [[["controllerManager", "extraArgs"], args.length > 0 ? args : undefined]];
+  };
+  return planUpdate(
+    client,
+    { ...kubeadmConfig, what: `${kubeadmConfig.what} (signing CA)`, changes },
+    signal,
+  );
+}
+
 /** Patches the ConfigMap, or only reports the intent in a preview. */
 export async function updateConfigMap(
   { preview, onIntent, signal }: Operation,
@@ -238,7 +258,7 @@ function componentChanges(
 ): readonly (readonly [readonly string[], unknown])[] {
   const own = {
     apiServer: recordedKubeletCaArgs(before),
-    controllerManager: recordedBurst(before),
+    controllerManager: { ...recordedBurst(before), ...recordedSigningCa(before) },
     scheduler: {},
   };
   const ofEtcd = [["etcd", "local", "extraArgs"], etcdArgs({ cluster })] as const;

@@ -3,10 +3,13 @@ import { parse, stringify } from "yaml";
 import { obsoleteEndpoint } from "../../../bootstrap/phases/obsolete-endpoint.ts";
 import {
   joinConfigUpdates,
+  signingConfigUpdates,
   endpointConfigUpdates,
   withActiveEndpoint,
 } from "../../../bootstrap/services/kubeadm-config-maps.ts";
 import { apiServerNames } from "../../../bootstrap/api/api-names.ts";
+import { createIdentity, rotateIdentity } from "../../../bootstrap/index.ts";
+import { withKeys } from "../../../bootstrap/identity/component-keys.ts";
 import { blankFacts } from "../../../bootstrap/facts/blank.ts";
 import { completeEndpoint } from "../../../clusters/endpoint.ts";
 import { etcdImageTag } from "../../../clusters/kubernetes-versions.ts";
@@ -57,6 +60,29 @@ describe("the records of an endpoint", () => {
   });
   const info = (server: string): object => ({
     kubeconfig: stringify({ clusters: [{ cluster: { server } }] }),
+  });
+
+  it("give a joining host the signing CA of a rotated cluster, and then need no other update", async () => {
+    const declared = { ...local, controlPlane: { controllerManager: { extraArgs: { v: 2 } } } };
+    const rotated = withKeys(declared, await rotateIdentity(await createIdentity("edge")));
+    const flags = [
+      { name: "kube-api-burst", value: "250" },
+      { name: "v", value: "2" },
+    ];
+    const stored = { controlPlaneEndpoint: "127.0.0.1:7443", controllerManager: { extraArgs: flags }, etcd };
+    const before = await apiWith({ "kubeadm-config": { ClusterConfiguration: stringify(stored) } });
+
+    const [added] = await signingConfigUpdates(before, rotated, signal);
+
+    assert.match(
+      added?.data["ClusterConfiguration"] ?? "",
+      /cluster-signing-cert-file\s+value: \S+issuing-ca/,
+    );
+    const after = await apiWith({ "kubeadm-config": added!.data });
+    assert.deepEqual(await signingConfigUpdates(after, rotated, signal), []);
+    assert.deepEqual(await endpointConfigUpdates(after, declared, signal), []);
+    const [removed] = await signingConfigUpdates(after, declared, signal);
+    assert.deepEqual(parse(removed?.data["ClusterConfiguration"] ?? ""), stored);
   });
 
   it("are those that kubeadm made, and keep what is not the endpoint's", async () => {
