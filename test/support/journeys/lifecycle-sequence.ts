@@ -2,20 +2,18 @@ import fc from "fast-check";
 import { defaultKubernetes } from "../../../clusters/kubernetes-versions.ts";
 import { waitFor } from "../../../internal/waiting/wait.ts";
 import { waitForApp } from "../../../scripts/local/clusters.ts";
-import { killAt } from "../../support/clusters/killable-run.ts";
-import { previousKubernetes } from "../../support/clusters/previous-kubernetes.ts";
-import { assertHardenedCluster } from "../../support/hardening/cis.ts";
-import type { HardenedStack, Hosts } from "../../support/hardening/hardened-stack.ts";
-import { succeed } from "../../support/harness/command.ts";
-import { LifecycleStory, type Snapshot } from "../../support/journeys/lifecycle-story.ts";
+import { killAt } from "../clusters/killable-run.ts";
+import { previousKubernetes } from "../clusters/previous-kubernetes.ts";
+import { assertHardenedCluster } from "../hardening/cis.ts";
+import type { HardenedStack, Hosts } from "../hardening/hardened-stack.ts";
+import { succeed } from "../harness/command.ts";
+import { LifecycleStory, type Snapshot } from "./lifecycle-story.ts";
 
-const chosen = process.env["KEELSON_SEED"];
-const seeds = chosen === undefined ? [1, 2, 3] : [Number(chosen)];
-
-for (const seed of seeds) {
+/** Declares the tests of one sequence. Each has its own file, because it takes half an hour and passes are recorded by file. */
+export function describeLifecycleSequence(usualSeed: number): void {
+  const seed = Number(process.env["KEELSON_SEED"] ?? usualSeed);
   describe(`a hardened cluster in the sequence of seed ${String(seed)}`, function () {
     this.timeout(900_000);
-    this.bail(true);
     const story = new LifecycleStory(`story${String(seed)}`, { isSchedulable: true });
     const steps = stepsOf(story);
     let unencrypted: Snapshot;

@@ -1,0 +1,3 @@
+import { describeLifecycleSequence } from "../../support/journeys/lifecycle-sequence.ts";
+
+describeLifecycleSequence(1);
