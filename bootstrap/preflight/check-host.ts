@@ -162,12 +162,14 @@ function checkPorts({ cluster, host, facts }: PreflightInput): HostProblem[] {
   ]);
   const balances = facts.units[balancerUnit.name]?.active === true;
   const told = new Set([...clusterProcesses, ...(facts.kubernetes.strangers ?? [])]);
+  // `ss` cannot name a process that is starting or exiting. A component that crashes must not block its own repair.
+  if (facts.owner !== undefined) told.add("");
   return facts.listening
     .filter(({ port, process }) => needed.has(port) && !told.has(process))
     .filter(({ port }) => port !== endpointPort || !balances)
     .map(({ port, process }) => [
       "KEELSON_HOST_PORT_TAKEN",
-      `"${process}" listens on port ${String(port)}, which Kubernetes needs`,
+      `${process === "" ? "an unknown process" : `"${process}"`} listens on port ${String(port)}, which Kubernetes needs`,
     ]);
 }
 

@@ -10,9 +10,9 @@ export function afterReset(facts: HostFacts, network: Network): HostFacts {
   const { kubernetes, images } = blankFacts({ name: facts.hostname });
   const { former } = facts.kubernetes;
   const balances = facts.units[balancerUnit.name]?.active === true;
-  const listening = facts.listening.filter(
-    ({ process }) => process !== "kubelet" && (!balances || process !== "haproxy"),
-  );
+  // A kubelet that is starting or exiting has no name in the facts.
+  const stopped = ["kubelet", "", ...(balances ? ["haproxy"] : [])];
+  const listening = facts.listening.filter(({ process }) => !stopped.includes(process));
   const registries = Object.entries(facts.registries ?? {}).filter(([, { isOurs }]) => !isOurs);
   const { found = {}, owned = [] } = facts.hostFiles ?? {};
   const unowned = Object.entries(found).filter(([path]) => !owned.includes(path));

@@ -3,6 +3,7 @@ import fc from "fast-check";
 import { blankFacts } from "../../../bootstrap/facts/blank.ts";
 import { checkHost, checkAcrossHosts } from "../../../bootstrap/preflight/check-host.ts";
 import type { PreflightInput } from "../../../bootstrap/preflight/input.ts";
+import { afterReset } from "../../../bootstrap/workers/after-reset.ts";
 import type { HostFacts } from "../../../clusters/facts.ts";
 import { cluster, clusterHost, identity } from "../../support/bootstrap/bootstrap.ts";
 
@@ -107,6 +108,25 @@ describe("checkHost", () => {
       check({ owner, listening, addresses, routes, ...kubernetes({ caSha256: ourCa, etcdData: true }) }),
       [],
     );
+  });
+
+  it("accepts the port of an exiting process on a host of the cluster, also when it predicts a reset", () => {
+    const listening = [6443, 2379, 10250].map((port) => ({ port, process: "" }));
+    const facts = { ...blankFacts(clusterHost("controlPlane")), owner, listening };
+
+    assert.deepEqual(check(facts), []);
+    assert.deepEqual(check(afterReset(facts, cluster.network)), []);
+  });
+
+  it("refuses an unknown listener on a new host, and another program on a host of the cluster", () => {
+    const host = clusterHost("controlPlane");
+    const facts = { ...blankFacts(host), listening: [{ port: 6443, process: "" }] };
+    const [problem] = checkHost({ cluster, clusterId: identity.clusterId, caSha256: ourCa, host, facts });
+
+    assert.equal(problem?.message, "an unknown process listens on port 6443, which Kubernetes needs");
+    assert.deepEqual(check({ owner, listening: [{ port: 6443, process: "nginx" }] }), [
+      "KEELSON_HOST_PORT_TAKEN",
+    ]);
   });
 
   it("tells which address a host has that the cluster's policy would pick", () => {
