@@ -1,17 +1,14 @@
 import { architectures } from "../../internal/toolchain/artifact.ts";
 import { selectAddress, describePolicy, isAllowed } from "../../clusters/address-policy.ts";
-import { enclosingCidr, formatCidr, overlaps, parseCidr } from "../../clusters/cidr.ts";
-import type { Cidr } from "../../clusters/cidr.ts";
 import { apiPortOf } from "../../clusters/endpoint.ts";
 import type { HostFacts } from "../../clusters/facts.ts";
 import { minSchedulableMemoryMiB } from "../../clusters/settings/reservations.ts";
 import type { Problem } from "../../internal/errors.ts";
 import { checkHostEndpoint } from "./check-endpoint.ts";
-import { rangesOf } from "../../clusters/settings/dual-stack.ts";
 import { clusterInterfaces } from "../facts/ipv6.ts";
 import { checkDualStack } from "./check-dual-stack.ts";
 import { checkFeatureGates } from "./check-feature-gates.ts";
-import { withoutRoutesToPods } from "./check-host-gateway.ts";
+import { checkNetworkOverlap } from "./check-network-overlap.ts";
 import { checkFirewall } from "./check-firewall.ts";
 import { checkFolders } from "./check-folders.ts";
 import { checkSpace } from "./check-space.ts";
@@ -192,45 +189,6 @@ function checkNodeAddress({ cluster, host, facts }: PreflightInput): HostProblem
     problems.push(["KEELSON_INVALID_INPUT", message]);
   }
   return problems;
-}
-
-/** The pod and service CIDRs must not overlap the host's networks. Interfaces that the cluster created do not count. */
-function checkNetworkOverlap({ cluster, facts }: PreflightInput): HostProblem[] {
-  const { network } = cluster;
-  // A third-party CNI may give its interfaces and routes any name.
-  if (network.cni === "none" && facts.kubernetes.kubeletConf) return [];
-  const pods = rangesOf(network, "podCidr");
-  const routes = withoutRoutesToPods(facts, pods);
-  const ranges = [
-    ...pods.map((text) => ["pod", text] as const),
-    ...rangesOf(network, "serviceCidr").map((text) => ["service", text] as const),
-  ];
-  const problems: HostProblem[] = [];
-  for (const [what, text] of ranges) {
-    const range = parseCidr(text);
-    if (!range) continue;
-    for (const taken of networksOf({ ...facts, routes })) {
-      if (!overlaps(range, taken)) continue;
-      const message = `its network ${formatCidr(taken)} overlaps the ${what} CIDR ${text}`;
-      problems.push(["KEELSON_NETWORK_OVERLAP", message]);
-    }
-  }
-  return problems;
-}
-
-function networksOf({ addresses, routes }: HostFacts): readonly Cidr[] {
-  const own = addresses
-    .filter((entry) => !clusterInterfaces.test(entry.interface))
-    .map(({ address, prefixLength }) => enclosingCidr(address, prefixLength));
-  const routed = routes
-    .filter((route) => route.destination !== "default" && !clusterInterfaces.test(route.interface))
-    .map(({ destination }) =>
-      destination.includes("/")
-        ? parseCidr(destination)
-        : enclosingCidr(destination, destination.includes(":") ? 128 : 32),
-    );
-  const ranges = [...own, ...routed].filter((range) => range !== undefined);
-  return [...new Map(ranges.map((range) => [formatCidr(range), range])).values()];
 }
 
 /**

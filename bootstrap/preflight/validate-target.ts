@@ -19,7 +19,7 @@ export function validateTarget<View extends HostView>(
   steps: readonly (readonly Phase<View>[])[],
   options: { readonly caSha256: readonly string[]; readonly isRestore?: boolean },
 ): void {
-  const input = { ...view, ...options };
+  const input = { ...view, ...options, isRepeat: true };
   const all = checkHost(input);
   if (all.length === 0) return;
   // Steps can be planned only for a host that is ours.

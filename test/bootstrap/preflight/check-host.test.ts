@@ -97,6 +97,44 @@ describe("checkHost", () => {
     });
   }
 
+  for (const [what, cni, destination, first, repeated] of [
+    ["a route to pods", "none", "10.244.1.0/24", "reboot", "accepted"],
+    ["a route to Services", "none", "10.96.0.0/24", "reboot", "accepted"],
+    ["a route that contains the pod range", "none", "10.244.0.0/14", "refused", "refused"],
+    ["a route into the pod range", "canal", "10.244.1.0/24", "refused", "refused"],
+  ] as const) {
+    it(`tells whether a CNI plugin may have left ${what}, with cni "${cni}"`, () => {
+      const host = clusterHost("worker");
+      const facts = { ...blankFacts(host), routes: [{ destination, interface: "cilium_host" }] };
+      const network = { ...cluster.network, cni };
+      const input = {
+        cluster: { ...cluster, network },
+        clusterId: identity.clusterId,
+        caSha256: ourCa,
+        host,
+        facts,
+      };
+
+      const outcomes = [false, true].map((isRepeat) => {
+        const [problem] = checkHost({ ...input, isRepeat });
+        if (problem === undefined) return "accepted";
+        assert.equal(problem.code, "KEELSON_NETWORK_OVERLAP");
+        return problem.fix?.includes("reboot the host") ? "reboot" : "refused";
+      });
+
+      assert.deepEqual(outcomes, [first, repeated]);
+    });
+  }
+
+  it("refuses a node address in the pod range right before a join, also with another CNI plugin", () => {
+    const network = { ...cluster.network, cni: "none", podCidr: "10.0.0.0/16" } as const;
+    const facts = { addresses: [address("10.0.0.11", 24)] };
+
+    assert.deepEqual(check(facts, { cluster: { ...cluster, network }, isRepeat: true }), [
+      "KEELSON_NETWORK_OVERLAP",
+    ]);
+  });
+
   it("accepts a running host of the cluster with its own ports, networks and CA", () => {
     const listening = ["kube-apiserver", "etcd", "kubelet"].map((process, index) => ({
       port: [6443, 2379, 10250][index] ?? 0,

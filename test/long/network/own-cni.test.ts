@@ -6,6 +6,7 @@ import { type CommandResult, succeed } from "../../support/harness/command.ts";
 import { describeLong } from "../../support/harness/long.ts";
 import { onMachine } from "../../support/clusters/on-machine.ts";
 import { PodLab } from "../../support/apps/pod-lab.ts";
+import { eventually } from "../../support/platform/gateway-requests.ts";
 
 const engines = ["set", "objects"] as const;
 type Engine = (typeof engines)[number];
@@ -157,6 +158,27 @@ describeLong("Helm charts with running pods, on a cluster whose CNI plugin is a 
     assert.doesNotMatch(output, /not probed|not checked/u);
     assert.deepEqual(await kubeProxyTraces(), []);
     succeed(await pulumi(["preview", "--expect-no-changes"]));
+  });
+
+  it("recreates a worker in one up, although the plugin's interfaces and routes outlast the reset", async () => {
+    const worker = `${lab.fleet}-lab-w1`;
+    // A reset removes flannel's interfaces, so these stand in for Cilium's.
+    await onMachine(
+      worker,
+      `ip link add cilium_host type veth peer name cilium_net && ip link set cilium_net up && ip link set cilium_host up &&
+      ip address add 10.244.200.7/32 dev cilium_host && ip route add 10.244.200.0/24 dev cilium_host`,
+    );
+    const uidOfNode = async () =>
+      succeed(await lab.kubectl("get", "node/w1", "-o=jsonpath={.metadata.uid}")).stdout;
+    const before = await uidOfNode();
+
+    succeed(await pulumi(["up", "--yes", "--replace", "**:WorkerNode::**"]));
+
+    assert.notEqual(await uidOfNode(), before);
+    assert.match(await onMachine(worker, "ip route"), /dev cilium_host/u);
+    await eventually(async () => {
+      succeed(await askDatabase("set", "migrations"));
+    }, 120);
   });
 
   it("destroys the cluster with its apps", async () => {
