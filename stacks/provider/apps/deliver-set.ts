@@ -165,7 +165,8 @@ async function applyRelease(
   const services = await (wait
     ? awaitAddresses(call, session.client, objects, { ...inputs, ...wait })
     : readServices(session.client, objects, inventory.namespace));
-  return { ...done, version: result.release, services };
+  const { addressPool: awaitedPool } = inputs;
+  return { ...done, version: result.release, services, ...(awaitedPool && { awaitedPool }) };
 }
 
 /** Unchanged Services get the full wait for their addresses only from the run that resumes their release or moves them. */

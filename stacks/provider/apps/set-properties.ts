@@ -25,7 +25,7 @@ export interface AppliedSetInputs extends SetSources {
   readonly maxUnreachable?: number;
   /** Whether to wait until its Services have the addresses of their load balancers. */
   readonly awaitsAddresses?: boolean;
-  /** MetalLB's ranges, if a Service has no address in them yet. Other ranges update the set, which waits for that address. */
+  /** MetalLB's ranges, if a Service may have no address in them yet. Other ranges update the set, which waits for that address. */
   readonly addressPool?: readonly string[];
   /** The Helm releases that move to another set in this run, so that their delete hooks must not run. */
   readonly movedReleases?: readonly string[];
@@ -67,6 +67,8 @@ export interface AppliedSetOutputs extends PendingChanges, AppLocation {
   readonly version: string;
   readonly objects: number;
   readonly services: SetServices;
+  /** The last `addressPool` that was applied. A program can read only the outputs of the state. */
+  readonly awaitedPool?: readonly string[];
 }
 
 /** A set as an earlier run left it. */

@@ -123,8 +123,9 @@ export function hasChosenAddress(object: object): boolean {
 function isStale(service: Service, pool: readonly string[] | undefined): boolean {
   const isFromPool = service.metadata.annotations?.["metallb.io/ip-allocated-from-pool"] === poolName;
   if ((isFromPool || hasChosenAddress(service)) && lacksRequestedAddress(service)) return true;
-  const { loadBalancer = "" } = loadBalancerAddressOf(service.status);
-  return isFromPool && pool !== undefined && !isInRanges(loadBalancer, pool);
+  // MetalLB reassigns both addresses of a dual-stack Service if one of them leaves the pool.
+  const assigned = service.status?.loadBalancer?.ingress ?? [];
+  return isFromPool && pool !== undefined && assigned.some(({ ip = "" }) => !isInRanges(ip, pool));
 }
 
 /** With the PROXY protocol, OpenStack reports an address as a name such as `10.0.0.5.nip.io`. */

@@ -45,7 +45,9 @@ export const appliedSet: Resource<AppliedSetInputs, AppliedSetOutputs> = {
     "access",
     "clusterUid",
     "ownerId",
+    "awaitedPool",
   ],
+  optionalOutputs: ["awaitedPool"],
   secretOutputs: ["access"],
   // Format 2 has the credentials in the state. An older keelson would use stale ones from the release store.
   // Format 3 has the secret values beside `manifests`. An older keelson would not find them.

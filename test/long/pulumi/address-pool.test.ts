@@ -16,17 +16,19 @@ import { type RealApiServer, startRealApiServer } from "../../support/kube/real-
 const program = `
 import { ApiObject } from "cdk8s";
 import { ExistingCluster, Platform, Workload } from "keelson/stacks";
-const { kubeconfig, addresses, bgp, hasApps } = JSON.parse(process.env.TEST_INPUT);
+const { kubeconfig, addresses, bgp, hasApps, isDualStack } = JSON.parse(process.env.TEST_INPUT);
 const edge = new ExistingCluster("edge", { kubeconfig, profile: { kubernetes: "1.35" } });
 const platform = new Platform(edge, { loadBalancer: { addresses, bgp }, gateway: hasApps, wait: false });
-const service = (chart, name, annotations) =>
+const service = (chart, name, annotations, ipFamilyPolicy) =>
   new ApiObject(chart, name, {
     apiVersion: "v1",
     kind: "Service",
     metadata: { name, annotations },
-    spec: { type: "LoadBalancer", ports: [{ port: 80 }] },
+    spec: { type: "LoadBalancer", ports: [{ port: 80 }], ipFamilyPolicy },
   });
 const app = (chart) => [service(chart, "web", {}), service(chart, "admin", { "metallb.io/address-pool": "own" })];
+const dualApp = (chart) => service(chart, "web", {}, "PreferDualStack");
+export const dual = isDualStack ? new Workload("dual", { clusters: [platform], app: dualApp }).addresses.edge.web.loadBalancer : undefined;
 const shop = hasApps ? new Workload("shop", { clusters: [platform], app }) : undefined;
 platform.gatewayAddress.apply((address) => console.log("DNS record for " + address));
 export const gateway = platform.gatewayAddress;
@@ -48,7 +50,9 @@ describeLong("A change of the load balancer, with the real engine and MetalLB's 
   }
 
   before(async () => {
-    server = await startRealApiServer();
+    server = await startRealApiServer({
+      flags: ["--service-cluster-ip-range=10.96.0.0/16,fd00:10:96::/112"],
+    });
     project = await EngineProject.create({ program });
     await project.must("prod", ["stack", "init"]);
     await run(up, ["192.0.2.0/28"], false);
@@ -130,5 +134,25 @@ describeLong("A change of the load balancer, with the real engine and MetalLB's 
     const { output } = await run(["stack", "output", "--json", "--show-secrets"], moved);
     assert.deepEqual(JSON.parse(output), { gateway, web, admin });
     await run([...up, "--expect-no-changes"], moved);
+  });
+
+  it("outputs the IPv4 address that a dual-stack Service gets when its IPv6 range changes", async () => {
+    const runDual = (args: readonly string[], ...more: readonly string[]): Promise<EngineResult> => {
+      const input = { kubeconfig: server.kubeconfig, hasApps: true, isDualStack: true };
+      const TEST_INPUT = JSON.stringify({ ...input, addresses: [...more, "198.51.100.0/28"] });
+      return project.must("prod", args, { env: { TEST_INPUT } });
+    };
+    await runDual(up, "2001:db8:1::/124");
+    await runDual([...up, "--expect-no-changes"], "2001:db8:1::/124");
+    // MetalLB takes a new address from the first range that has one.
+    const moved = ["192.0.2.0/28", "2001:db8:2::/124"];
+
+    await runDual([...up, "--parallel", "1"], ...moved);
+
+    const live = await new KubeApi(server.client).get(Service, { namespace: "dual", name: "web" });
+    const [ipv4, ipv6] = live?.status?.loadBalancer?.ingress?.map(({ ip }) => ip) ?? [];
+    assert.match([ipv4, ipv6].join(), /^192\.0\.2\.\d+,2001:db8:2::/u);
+    assert.equal((await runDual(["stack", "output", "dual", "--show-secrets"])).output.trim(), ipv4);
+    await runDual([...up, "--expect-no-changes"], ...moved);
   });
 });

@@ -3,9 +3,11 @@ import { awaitAddresses } from "../../../stacks/provider/apps/set-services.ts";
 import { MemoryCluster } from "../../support/kube/memory-cluster.ts";
 
 describe("The wait for a load balancer's address", () => {
-  const moved = { addressPool: ["10.0.1.0/28"] };
+  const moved = { addressPool: ["10.0.1.0/28", "fd00::/16"] };
+  const movedIpv6 = { addressPool: ["10.0.0.0/16", "fd00:2::/124"] };
   for (const [pool, expected, change, ofSet, ofService] of [
     ["platform", "10.0.1.5", "the platform's pool has moved", moved, {}],
+    ["platform", "10.0.1.5", "only the IPv6 range has moved", movedIpv6, {}],
     ["own", "10.0.0.5", "the platform's pool has moved", moved, {}],
     ["platform", "10.0.1.5", "that address was chosen", {}, { loadBalancerIP: "10.0.1.5" }],
   ] as const)
@@ -20,9 +22,12 @@ describe("The wait for a load balancer's address", () => {
         metadata,
         spec: { type: "LoadBalancer", ...ofService },
       };
-      const addresses = ["10.0.0.5", "10.0.1.5"];
+      const addresses = [
+        ["10.0.0.5", "fd00:1::5"],
+        ["10.0.1.5", "fd00:2::5"],
+      ];
       const find = (): ReturnType<typeof cluster.client.find> => {
-        const status = { loadBalancer: { ingress: [{ ip: addresses.shift() }] } };
+        const status = { loadBalancer: { ingress: addresses.shift()?.map((ip) => ({ ip })) } };
         cluster.objects.set(path, { ...service, status });
         return cluster.client.find(path);
       };
