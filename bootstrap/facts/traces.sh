@@ -19,6 +19,12 @@ pod_network_links() {
   list /sys/class/net | grep -E '^(cni0|flannel|cali|vxlan.calico|kube-)'
 }
 
+# Prints the family and name of each nftables table. Since 3.32, Calico creates calico-arp in iptables mode too.
+pod_network_tables() {
+  nft list tables | sed 's/^table //' |
+    grep -E ' (kube-proxy|calico|calico-arp|flannel-ipv4|flannel-ipv6|cni_hostport)$'
+}
+
 calico_sets() {
   ipset list -n | grep '^cali'
 }
@@ -35,7 +41,7 @@ trace_facts() {
   section namespaces
   list /run/netns | grep '^cni-'
   section tables
-  nft list tables | grep -E ' (kube-proxy|calico|flannel)'
+  pod_network_tables | sed 's/^/table /'
   nft list chains | grep -oE 'chain (cali-|KUBE-|FLANNEL|CNI-)[^ ]*' | head -n 5
   section sets
   calico_sets

@@ -77,11 +77,7 @@ remove_table() {
 
 remove_pod_network() {
   for link in $(pod_network_links); do ip link delete "$link"; done
-  for family in ip ip6; do
-    for table in kube-proxy flannel-ipv4 flannel-ipv6 cni_hostport; do
-      nft delete table "$family" "$table"
-    done
-  done
+  pod_network_tables | while read -r table; do nft "delete table $table"; done
   # The routes of the host-gw backend are on the host's own interface. Canal renames the file during a start.
   sed -n 's/^FLANNEL_NETWORK=//p' /run/flannel/subnet.env* | while read -r pods; do
     ip route flush root "$pods"

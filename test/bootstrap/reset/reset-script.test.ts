@@ -64,6 +64,26 @@ describe("the reset of a host", () => {
     assert.deepEqual(host.files, ["/etc/secrets/own.yaml"]);
   });
 
+  it("deletes every nftables table of the pod network that it reports, and no others", () => {
+    const ours = ["ip kube-proxy", "ip6 flannel-ipv6", "ip cni_hostport", "ip calico", "arp calico-arp"];
+    const others = ["inet filter", "inet calico-allowlist"];
+    host.write([...ours, ...others].map((table) => `/run/tables/${table}`));
+    host.stub(
+      "nft",
+      `cd /run/tables && call="$*" && case $call in
+        "list tables") printf 'table %s\\n' * ;;
+        "delete table "*) rm "\${call#delete table }" ;;
+      esac`,
+    );
+    const found = residue(host.gatherFacts());
+
+    reset(host, "worker");
+
+    assert.deepEqual(found.toSorted(), ours.map((table) => `table ${table}`).sort());
+    assert.deepEqual(host.files, others.map((table) => `/run/tables/${table}`).sort());
+    assert.deepEqual(residue(host.gatherFacts()), []);
+  });
+
   it("stops the containers of its own containerd, and no others", () => {
     reset(host.write(ofCluster), "worker");
 

@@ -168,6 +168,8 @@ describeLong("Helm charts with running pods, on a cluster whose CNI plugin is a 
       `ip link add cilium_host type veth peer name cilium_net && ip link set cilium_net up && ip link set cilium_host up &&
       ip address add 10.244.200.7/32 dev cilium_host && ip route add 10.244.200.0/24 dev cilium_host`,
     );
+    // Calico's own chart creates these. The default pod network has the second one from Calico 3.32 on.
+    await onMachine(worker, "nft 'add table ip calico; add table arp calico-arp'");
     const uidOfNode = async () =>
       succeed(await lab.kubectl("get", "node/w1", "-o=jsonpath={.metadata.uid}")).stdout;
     const before = await uidOfNode();
@@ -176,6 +178,7 @@ describeLong("Helm charts with running pods, on a cluster whose CNI plugin is a 
 
     assert.notEqual(await uidOfNode(), before);
     assert.match(await onMachine(worker, "ip route"), /dev cilium_host/u);
+    assert.doesNotMatch(await onMachine(worker, "nft list tables"), /calico/u);
     await eventually(async () => {
       succeed(await askDatabase("set", "migrations"));
     }, 120);
