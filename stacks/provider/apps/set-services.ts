@@ -104,7 +104,7 @@ export async function awaitAddresses(
     if (!KeelsonError.is(error) || error.code !== "KEELSON_TIMEOUT") throw error;
     const fix = pending.some(hasChosenAddress)
       ? `The load balancer has not assigned gateway.address. Run \`kubectl describe service --namespace ${namespace}\` to see why. If it ignores a Service's loadBalancerIP, remove the option and set its annotation with gateway.patch`
-      : "Run `kubectl describe service` to see why. With MetalLB, check that platform.loadBalancer.addresses has a free address";
+      : "Run `kubectl describe service` to see why. With MetalLB, check that platform.loadBalancer.addresses has a free address of each family that the Service requires";
     if (wait) throw new KeelsonError(error.code, `${cluster}: ${error.message}`, { fix, cause: error });
     warn(`${cluster}: ${error.message}. ${fix}`);
     // The cause may be an unreachable API server, which must not leave the outputs empty.
