@@ -264,6 +264,8 @@ export interface WorkerRequest {
    * false
    */
   readonly afterReset?: boolean;
+  /** Whether the host has passed `inspectHosts`, so that networks in the pod range may be a CNI plugin's. @default false */
+  readonly isInspected?: boolean;
 }
 
 /**

@@ -17,7 +17,7 @@ const reboot =
   "If a CNI plugin left this network on the host, reboot the host. Otherwise, choose a network.podCidr and network.serviceCidr that overlap no host network";
 
 /** The pod and service CIDRs must not overlap the host's networks. Interfaces that the cluster created do not count. */
-export function checkNetworkOverlap({ cluster, host, facts, isRepeat }: PreflightInput): HostProblem[] {
+export function checkNetworkOverlap({ cluster, host, facts, isInspected }: PreflightInput): HostProblem[] {
   const { network } = cluster;
   // A third-party CNI may give its interfaces and routes any name, so a reset cannot remove them either.
   const hasOwnPlugin = network.cni === "none";
@@ -38,7 +38,7 @@ export function checkNetworkOverlap({ cluster, host, facts, isRepeat }: Prefligh
         hasOwnPlugin && containsRange(text, formatCidr(taken)) && !contains(taken, host.nodeAddress);
       if (!mayBeFromPlugin) problems.push(["KEELSON_NETWORK_OVERLAP", message]);
       // A node that is recreated has been reset since the first check.
-      else if (isRepeat !== true) problems.push(["KEELSON_NETWORK_OVERLAP", message, reboot]);
+      else if (isInspected !== true) problems.push(["KEELSON_NETWORK_OVERLAP", message, reboot]);
     }
   }
   return problems;

@@ -15,8 +15,8 @@ export interface PreflightInput {
   readonly facts: HostFacts;
   /** Whether the run replaces the cluster's data with a snapshot, which allows an earlier version. @default false */
   readonly isRestore?: boolean;
-  /** Whether the checks run right before the host's first change, instead of when it is declared. @default false */
-  readonly isRepeat?: boolean;
+  /** Whether the host has passed `inspectHosts` for this cluster before. @default false */
+  readonly isInspected?: boolean;
 }
 
 /** A failed check. The message is printed after the host's name; without a fix, the code's default is shown. */

@@ -6,6 +6,7 @@ import { imageArchives, images } from "../phases/images.ts";
 import { packages } from "../phases/packages.ts";
 import { kubeletVersion } from "../upgrade/kubelet-version.ts";
 import { checkHost, type HostWork, isJoined } from "./check-host.ts";
+import type { PreflightInput } from "./input.ts";
 
 /**
  * Repeats the preflight checks right before a host's first change, since time has passed since `inspectHosts`. On a host
@@ -17,9 +18,9 @@ export function validateTarget<View extends HostView>(
   { onWarning }: Operation,
   view: View,
   steps: readonly (readonly Phase<View>[])[],
-  options: { readonly caSha256: readonly string[]; readonly isRestore?: boolean },
+  options: Pick<PreflightInput, "caSha256" | "isRestore" | "isInspected">,
 ): void {
-  const input = { ...view, ...options, isRepeat: true };
+  const input = { ...view, ...options };
   const all = checkHost(input);
   if (all.length === 0) return;
   // Steps can be planned only for a host that is ours.

@@ -165,6 +165,7 @@ async function targetOf(
     windows = [],
     maxUnavailable = 1,
     afterReset = false,
+    isInspected = false,
     access,
     peers = access?.controlPlane ?? [],
   }: Omit<WorkerRequest, "access"> & Partial<Pick<WorkerRequest, "access">>,
@@ -216,7 +217,7 @@ async function targetOf(
     },
     gatherNode: async (view) => ({ ...view, node: await api?.node(host.nodeName) }),
     validate: (view, steps) => {
-      validateTarget(operation, view, steps, { caSha256: caHashes(caCertificate) });
+      validateTarget(operation, view, steps, { caSha256: caHashes(caCertificate), isInspected });
     },
   };
 }

@@ -280,6 +280,7 @@ async function requestOf(call: Call, inputs: WorkerNodeInputs): Promise<WorkerRe
       caCertificate ?? (await identityOrPlaceholder(call, undefined, cluster.name)).ca.certificate,
     access: accessAfterUpdate(call, clusterId, clusterAccessOf(known, kubeconfig, controlPlane)),
     host: toReachableHost(name, host),
+    isInspected: inputs.isLate !== true,
     ...(drain === undefined ? {} : { drain }),
     ...(maxUnavailable === undefined ? {} : { maxUnavailable }),
     ...(soak && { soak }),

@@ -115,8 +115,8 @@ describe("checkHost", () => {
         facts,
       };
 
-      const outcomes = [false, true].map((isRepeat) => {
-        const [problem] = checkHost({ ...input, isRepeat });
+      const outcomes = [false, true].map((isInspected) => {
+        const [problem] = checkHost({ ...input, isInspected });
         if (problem === undefined) return "accepted";
         assert.equal(problem.code, "KEELSON_NETWORK_OVERLAP");
         return problem.fix?.includes("reboot the host") ? "reboot" : "refused";
@@ -130,7 +130,7 @@ describe("checkHost", () => {
     const network = { ...cluster.network, cni: "none", podCidr: "10.0.0.0/16" } as const;
     const facts = { addresses: [address("10.0.0.11", 24)] };
 
-    assert.deepEqual(check(facts, { cluster: { ...cluster, network }, isRepeat: true }), [
+    assert.deepEqual(check(facts, { cluster: { ...cluster, network }, isInspected: true }), [
       "KEELSON_NETWORK_OVERLAP",
     ]);
   });
