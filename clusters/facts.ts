@@ -118,6 +118,8 @@ export interface Ipv6Facts {
   /** The sysctl `accept_ra` of each interface for which the kernel itself handles router advertisements. */
   readonly acceptRa: Readonly<Record<string, number>>;
   readonly hasDefaultRoute: boolean;
+  /** `addr_gen_mode` or `stable_secret`, if that sysctl gives new interfaces other link-local addresses than EUI-64. */
+  readonly linkLocalSysctl?: string;
   /** True if ufw is configured with `IPV6=no`. */
   readonly isOffInUfw?: true;
 }

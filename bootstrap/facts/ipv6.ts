@@ -32,6 +32,7 @@ export function parseIpv6({ lines, text }: Sections): Pick<HostFacts, "ipv6"> {
       isForwarding: setting("all", "forwarding") === 1,
       acceptRa: Object.fromEntries(advertised.map(({ link }) => [link, setting(link, "accept_ra")])),
       hasDefaultRoute: text("ipv6DefaultRoutes") !== "",
+      ...(text("linkLocalSysctl") !== "" && { linkLocalSysctl: text("linkLocalSysctl") }),
       ...(text("ufwIpv6") !== "" && { isOffInUfw: true }),
     },
   };

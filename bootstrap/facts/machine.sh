@@ -49,6 +49,10 @@ basic_facts() {
   ip -6 route show default
   section ipv6Settings
   grep -H . /proc/sys/net/ipv6/conf/*/accept_ra /proc/sys/net/ipv6/conf/*/forwarding | grep -v /conf/cali
+  section linkLocalSysctl
+  # The secret is readable only if it is set, and then overrides the mode.
+  grep -l '[^0]' /proc/sys/net/ipv6/conf/default/stable_secret /proc/sys/net/ipv6/conf/default/addr_gen_mode |
+    sed 's|.*/||; q'
   section listening
   printf '%s\n' "$listening"
   section disks

@@ -17,7 +17,7 @@ import { asWarning } from "./validate-target.ts";
 import { hostFaults } from "../host/defer.ts";
 import { checkHostGateway } from "./check-host-gateway.ts";
 import { checkPodRange } from "./check-pod-range.ts";
-import { checkProcessor } from "./check-processor.ts";
+import { checkOfficialCalico } from "./check-official-calico.ts";
 import type { InspectHosts, Operation, ReachableHost } from "../host/operation.ts";
 import { waitForCloudInit } from "../phases/first-boot.ts";
 import { modulePackage } from "../packages/module-package.ts";
@@ -66,7 +66,7 @@ export const inspectHosts: InspectHosts = async (operation, request) => {
     const input = { cluster, clusterId, owner, caSha256, host, facts, isRestore };
     problems.push(...hostProblems(input, reconfigured));
     problems.push(...(await checkAirGap(operation, { cluster, host, facts })));
-    problems.push(...(await checkProcessor(operation, { cluster, host, facts, controlPlane })));
+    problems.push(...(await checkOfficialCalico(operation, { cluster, host, facts, controlPlane })));
   }
   const kernels = await Promise.all(
     hosts.map((host) => checkProxy(operation, cluster, host, read[host.name])),

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { parseFacts } from "../../../bootstrap/facts/parse.ts";
-import { checkProcessor } from "../../../bootstrap/preflight/check-processor.ts";
+import { checkOfficialCalico } from "../../../bootstrap/preflight/check-official-calico.ts";
 import type { Cluster } from "../../../clusters/cluster.ts";
 import type { Origin } from "../../../internal/toolchain/settings.ts";
 import { blankView, cluster, clusterHost, operationOn } from "../../support/bootstrap/bootstrap.ts";
@@ -13,13 +13,13 @@ async function problems(
   flags: string,
   origin: Origin,
   changes: Partial<Cluster> = {},
-  present = "",
+  more: object = {},
 ): Promise<string> {
-  const sections = { uname: "6.1.0 x86_64", cpuFlags: flags, present, end: "" };
+  const sections = { uname: "6.1.0 x86_64", cpuFlags: flags, ...more, end: "" };
   const output = Object.entries(sections).map(([name, text]) => `\u001e${name}\n${text}\n`);
   const bundle = { ...blankView("worker").bundle, origin };
   const { operation } = operationOn([], { bundle: () => Promise.resolve(bundle) });
-  const found = await checkProcessor(operation, {
+  const found = await checkOfficialCalico(operation, {
     cluster: { ...cluster, ...changes },
     host: { ...clusterHost("worker"), connection: undefined },
     facts: parseFacts(output.join(""), 0),
@@ -44,6 +44,28 @@ describe("the preflight check of the processor", () => {
   it("accepts any processor without the official Calico, and on a node that has joined", async () => {
     assert.equal(await problems(kvm64, "build"), "");
     assert.equal(await problems(kvm64, "upstream", { network: { ...cluster.network, cni: "none" } }), "");
-    assert.equal(await problems(kvm64, "upstream", {}, "/etc/kubernetes/kubelet.conf"), "");
+    assert.equal(await problems(kvm64, "upstream", {}, { present: "/etc/kubernetes/kubelet.conf" }), "");
+  });
+});
+
+describe("the preflight check of link-local addresses", () => {
+  const ipv6 = { podCidr: "fd00:10:244::/56", serviceCidr: "fd00:10:96::/112" };
+  const dualStack = { network: { ...cluster.network, ipv6 } };
+  const addresses = "2: eth0    inet6 fd00:1::21/64 scope global";
+
+  for (const linkLocalSysctl of ["addr_gen_mode", "stable_secret"]) {
+    it(`refuses ${linkLocalSysctl} only for the official Calico in a dual-stack cluster`, async () => {
+      const sections = { addresses, linkLocalSysctl };
+
+      const refused = await problems(nehalem, "upstream", dualStack, sections);
+
+      assert.match(refused, new RegExp(`conf\\.default\\.${linkLocalSysctl}, .*reboot`));
+      assert.equal(await problems(nehalem, "build", dualStack, sections), "");
+      assert.equal(await problems(nehalem, "upstream", {}, sections), "");
+    });
+  }
+
+  it("accepts the kernel's default", async () => {
+    assert.equal(await problems(nehalem, "upstream", dualStack, { addresses }), "");
   });
 });
