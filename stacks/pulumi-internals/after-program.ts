@@ -6,7 +6,7 @@ import { promiseOf } from "./promise-of.ts";
 import { inlineWorkspace, isProgramProcess } from "./workspace.ts";
 import { getStore } from "./runtime-store.ts";
 
-/** With this exit code, Pulumi's language host adds no message of its own. */
+/** With this exit code, Pulumi's language host adds no message of its own. After the last step, the engine adds a short one. */
 const failedAfterLogging = 32;
 
 const failedResources: pulumi.Resource[] = [];

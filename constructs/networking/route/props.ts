@@ -28,6 +28,7 @@ export interface Resilience {
   readonly timeoutSeconds?: number;
   /**
    * How many times to retry on another pod after a connection failure. A request that reached a pod is never retried.
+   * If no pod can be reached, Traefik 3.7.6 and later repeat these attempts up to 16 times.
    *
    * @default 15
    */
