@@ -44,6 +44,8 @@ has() {
 place_files() {
   for mode in "${!drafts_by_mode[@]}"; do chmod "$mode" ${drafts_by_mode[$mode]}; done
   test_binaries
+  # A service is restarted if its binary is newer than its process, but a download keeps upstream's date.
+  touch "${unflushed[@]}"
   if [ -n "$ORIGIN" ]; then
     echo "$ORIGIN" >"$ORIGIN_PATH"
     unflushed+=("$ORIGIN_PATH")

@@ -1,7 +1,15 @@
 import assert from "node:assert/strict";
 import { execFileSync, spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  statSync,
+  utimesSync,
+  writeFileSync,
+} from "node:fs";
 import { createServer, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { type Delivery, stagingPathOf } from "../../../bootstrap/artifacts/delivery.ts";
@@ -159,6 +167,8 @@ describe("the scripts with which a host downloads files [needs curl, apt and pyt
     it(`downloads an archive once for all its members and removes it, ${hasTar ? "with" : "without"} tar`, async function () {
       if (!hasTar && spawnSync("python3", ["--version"]).status !== 0) skipBecause(this, "needs python3");
       for (const name of ["kubelet", "kubeadm", "unused"]) put(`release/bin/${name}`, binary(name));
+      const built = new Date("2020-01-01");
+      utimesSync(host.path("release/bin/kubelet"), built, built);
       const archive = execFileSync("tar", ["-cz", "-C", host.path("release"), "."]);
       served.set("/release.tgz", archive);
       const deliveries = [host.delivery("kubelet", "1".repeat(64)), host.delivery("kubeadm", "2".repeat(64))];
@@ -180,6 +190,7 @@ describe("the scripts with which a host downloads files [needs curl, apt and pyt
       assert.deepEqual(asked, ["/release.tgz"]);
       assert.deepEqual(readdirSync(host.path("bin")).sort(), ["kubeadm", "kubelet"]);
       assert.deepEqual(readdirSync(host.path("state/downloads")), []);
+      assert.ok(statSync(host.path("bin/kubelet")).mtime > built, "a running service would not be restarted");
       assert.match(readFileSync(host.path("state/sums"), "utf8"), /^2{64} .*\/kubeadm$/m);
     });
 
