@@ -19,7 +19,7 @@ pod_network_links() {
   list /sys/class/net | grep -E '^(cni0|flannel|cali|vxlan.calico|kube-)'
 }
 
-# Prints the family and name of each nftables table. Since 3.32, Calico creates calico-arp in iptables mode too.
+# Prints the family and name of each nftables table. Calico 3.32 creates calico-arp in iptables mode too.
 pod_network_tables() {
   nft list tables | sed 's/^table //' |
     grep -E ' (kube-proxy|calico|calico-arp|flannel-ipv4|flannel-ipv6|cni_hostport)$'
