@@ -18,6 +18,15 @@ const patient = {
 /** Under emulation, building the OpenAPI document can take longer than the default minute. */
 const apiServer = { extraArgs: { "request-timeout": "5m" } };
 
+/** On slow cores, probes time out while the system pods start, and every restart adds to the load. */
+function tolerantProbes(name: string, others = {}) {
+  const probe = { failureThreshold: 120 };
+  return { spec: { containers: [{ name, startupProbe: probe, livenessProbe: probe, ...others }] } };
+}
+
+/** By default, the kubelet makes a TLS handshake for this probe every second. */
+const readinessProbe = { periodSeconds: 10 };
+
 describe("a control plane with its own kernel", function () {
   this.timeout(2_700_000);
   this.bail(true);
@@ -40,7 +49,12 @@ describe("a control plane with its own kernel", function () {
     await vm.finishSetup();
     settings = {
       timeoutScale,
-      controlPlane: { hosts: { cp1: vm.host }, apiServer, controllerManager: patient, scheduler: patient },
+      controlPlane: {
+        hosts: { cp1: vm.host },
+        apiServer: { ...apiServer, patch: tolerantProbes("kube-apiserver", { readinessProbe }) },
+        controllerManager: { ...patient, patch: tolerantProbes("kube-controller-manager") },
+        scheduler: { ...patient, patch: tolerantProbes("kube-scheduler", { readinessProbe }) },
+      },
       pools: { general: { hosts: stack.hosts("w1") } },
     };
   });
