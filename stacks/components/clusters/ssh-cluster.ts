@@ -28,7 +28,8 @@ import { resolveCluster, type SshClusterSpec } from "./ssh-cluster-spec.ts";
 export interface SshCluster extends Cluster {
   /**
    * When the cluster's certificates expire, in ISO 8601: `authorities` for the CAs, and `hosts` for the earliest one on
-   * each control plane host. `pulumi up` renews a host's certificates during their last 60 days.
+   * each control plane host. Hosts renew their own certificates 90 days before they expire, and `pulumi up` renews
+   * those with fewer than 60 days left.
    */
   readonly certificates: pulumi.Output<CertificateExpiry>;
 }
