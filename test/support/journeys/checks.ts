@@ -27,7 +27,8 @@ export async function assertNodes(cluster: HardenedStack): Promise<void> {
     ...cluster.hosts.planes.flatMap(() => ["apiserver", "controller-manager", "scheduler"]),
     ...nodes.map(() => "proxy"),
   ];
-  // A kubelet replaces a mirror pod some time after the static pod.
+  // A kubelet replaces a mirror pod some time after the static pod, and Kubernetes' pod garbage collector takes up to
+  // 80 seconds to remove the kube-proxy pod of a deleted Node.
   await eventually(async () => {
     const rows = await cluster.kubectl("get nodes --no-headers | awk '{ print $1, $2, $5 }'");
     assert.deepEqual(rows.trim().split("\n"), nodes.map((name) => `${name} Ready ${version}`).toSorted());
@@ -38,7 +39,7 @@ export async function assertNodes(cluster: HardenedStack): Promise<void> {
       images.match(/kube-(apiserver|controller-manager|scheduler|proxy):\S+/g)?.toSorted(),
       components.map((name) => `kube-${name}:${version}`).toSorted(),
     );
-  }, 60);
+  }, 120);
 }
 
 /** The app answers with the declared release at every node. */
