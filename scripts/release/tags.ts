@@ -5,6 +5,7 @@ export const earlyReleases: Readonly<Record<string, string>> = {
   "0.3.0": "155048ff7ea1ed134657092f291d4295572f6415",
   "0.4.0": "479e0aa9b303d27325b4a3e4625710d640f85d9b",
   "0.4.1": "276f072c7ff6fb69e530470a3becfdf1ee5af0bf",
+  "0.5.0": "3f16eac81c6e654df134c1f8e8948345740c6acf",
 };
 
 /** The commit of an earlier release. A clone may have no tags. */
