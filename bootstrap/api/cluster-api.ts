@@ -60,7 +60,7 @@ const answeredByPool = new WeakMap<Operation["pool"], Set<string>>();
 export async function openClient(
   { pool }: Pick<Operation, "pool">,
   { kubeconfig, controlPlane, leaving = [], apiPort = defaultApiPort, isDirect = false }: TunnelAccess,
-  options: Pick<KubeClientOptions, "maxWaiting" | "retries"> = {},
+  options: Pick<KubeClientOptions, "maxWaiting" | "retries" | "timeoutScale"> = {},
 ): Promise<KubeClient> {
   if (isDirect) return kubeClient({ kubeconfig, ...options });
   const answered = answeredByPool.get(pool) ?? new Set();

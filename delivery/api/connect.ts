@@ -17,7 +17,7 @@ export const forManyClusters = { maxWaiting: 5 } as const;
  */
 export function connectCluster(
   kubeconfig: string,
-  options: Pick<KubeClientOptions, "env" | "maxWaiting"> = {},
+  options: Pick<KubeClientOptions, "env" | "maxWaiting" | "timeoutScale"> = {},
 ): Promise<KubeClient> {
   return kubeClient({ maxWaiting: 2, ...options, kubeconfig, connectingMs });
 }

@@ -18,7 +18,12 @@ export interface RecordedAccess {
   readonly machine?: KnownMachine | undefined;
   /** @default - the API server is reached directly */
   readonly ssh?: SshRoute;
+  /** The cluster's `timeoutScale`, for each request. @default 1 */
+  readonly timeoutScale?: number;
 }
+
+/** What a client for a recorded cluster needs. */
+export type ClientAccess = Pick<RecordedAccess, "kubeconfig" | "ssh" | "timeoutScale">;
 
 /** How to reach a cluster's API servers through SSH. This is a secret. */
 export interface SshRoute {

@@ -41,6 +41,8 @@ export interface KubeClientOptions {
    * @default - the request's timeout
    */
   readonly connectingMs?: number;
+  /** Multiplies the timeout of every request, and `connectingMs`. @default 1 */
+  readonly timeoutScale?: number | undefined;
   /**
    * The environment variables of a credential plugin. Their HTTPS_PROXY is tried if there is no direct connection.
    * @default - a plugin gets `process.env`, and HTTPS_PROXY is not used
@@ -65,6 +67,7 @@ export function kubeClient(options: KubeClientOptions): Promise<KubeClient> {
 
 function openClient(options: KubeClientOptions): KubeClient {
   const { serverName: servername, dials, retries, maxWaiting = 0, connectingMs = Infinity } = options;
+  const { timeoutScale = 1 } = options;
   const read = readAccess(options.kubeconfig, options, options.env);
   const access = servername === undefined ? read : { ...read, tls: { ...read.tls, servername } };
   const agent = new DialingAgent(access, {
@@ -74,7 +77,8 @@ function openClient(options: KubeClientOptions): KubeClient {
   });
   const once = async <Answer>(wanted: KubeRequest, report?: ReportProblem): Promise<Answer> => {
     const { headers } = await access.credentials();
-    return sendRequest<Answer>({ access, agent, headers, connectingMs, ...(report && { report }) }, wanted);
+    const context = { access, agent, headers, connectingMs, timeoutScale, ...(report && { report }) };
+    return sendRequest<Answer>(context, wanted);
   };
   const withLogin = async <Answer>(wanted: KubeRequest, report: ReportProblem): Promise<Answer> => {
     try {

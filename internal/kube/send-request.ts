@@ -22,6 +22,7 @@ export interface RequestContext {
   readonly agent: DialingAgent;
   readonly headers: Credentials["headers"];
   readonly connectingMs: number;
+  readonly timeoutScale: number;
   readonly report?: ReportProblem;
 }
 
@@ -34,7 +35,7 @@ const unhealthyStatuses = new Set([500, 504]);
  * @throws the errors of `KubeClient.request`
  */
 export function sendRequest<Answer>(context: RequestContext, request: KubeRequest): Promise<Answer> {
-  const { access, agent, headers, connectingMs, report } = context;
+  const { access, agent, headers, connectingMs, timeoutScale, report } = context;
   const { method = "GET", path, query, body, contentType = "application/json" } = request;
   const search = query === undefined ? "" : `?${new URLSearchParams(query).toString()}`;
   const payload = body === undefined ? undefined : Buffer.from(yamlSafeJson(body));
@@ -78,8 +79,8 @@ export function sendRequest<Answer>(context: RequestContext, request: KubeReques
         });
       },
     );
-    const timeoutMs = request.timeoutMs ?? scaled(defaultTimeoutMs);
-    agent.limitConnecting(outgoing, Math.min(timeoutMs, connectingMs), () => {
+    const timeoutMs = (request.timeoutMs ?? scaled(defaultTimeoutMs)) * timeoutScale;
+    agent.limitConnecting(outgoing, Math.min(timeoutMs, connectingMs * timeoutScale), () => {
       report?.("unreachable");
       fail(new Error("the connection attempt timed out"));
       outgoing.destroy();

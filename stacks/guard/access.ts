@@ -41,8 +41,10 @@ export function accessInput({
   cluster,
   engine,
 }: Pick<DeclaredApp, "cluster" | "engine">): pulumi.Output<string> {
+  const { machine, managed } = traitsOf(cluster);
+  const timeoutScale = managed?.cluster.timeoutScale;
   return pulumi
-    .secret({ name: cluster.name, machine: traitsOf(cluster).machine, ...engine.routeTo(cluster) })
+    .secret({ name: cluster.name, machine, timeoutScale, ...engine.routeTo(cluster) })
     .apply((access) => packAccess(access as RecordedAccess));
 }
 

@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { openClient } from "../../bootstrap/api/cluster-api.ts";
 import { connectCluster } from "../../delivery/api/connect.ts";
-import type { RecordedAccess, SshRoute } from "../../fleet/store/stack-records.ts";
+import type { ClientAccess, SshRoute } from "../../fleet/store/stack-records.ts";
 import { KubeApi } from "../../internal/kube/api.ts";
 import type { KubeClient, KubeClientOptions } from "../../internal/kube/client.ts";
 import { SshPool } from "../../internal/ssh/pool.ts";
@@ -19,28 +19,28 @@ const dialDeadlineMs = 4000;
  * @throws the errors of `kubeClient`
  */
 export function connectRecorded(
-  { kubeconfig, ssh }: Pick<RecordedAccess, "kubeconfig" | "ssh">,
+  { kubeconfig, ssh, timeoutScale = 1 }: ClientAccess,
   { maxWaiting = 2 }: Pick<KubeClientOptions, "maxWaiting"> = {},
 ): Promise<KubeClient> {
   return ssh === undefined
-    ? connectCluster(kubeconfig, { env: runEnvironment(), maxWaiting })
-    : connectThroughSsh(kubeconfig, ssh, maxWaiting);
+    ? connectCluster(kubeconfig, { env: runEnvironment(), maxWaiting, timeoutScale })
+    : connectThroughSsh(kubeconfig, ssh, { maxWaiting, timeoutScale });
 }
 
 async function connectThroughSsh(
   kubeconfig: string,
   { apiPort, hosts }: SshRoute,
-  maxWaiting: number,
+  options: { readonly maxWaiting: number; readonly timeoutScale: number },
 ): Promise<KubeClient> {
   const knownHosts = join(stateDirectory(), "known_hosts");
   const pool = new SshPool({
     knownHosts,
     defersPins: true,
-    dialDeadlineMs,
+    dialDeadlineMs: dialDeadlineMs * options.timeoutScale,
     beforeDial: assertHostMachineRunning,
   });
   const controlPlane = Object.entries(hosts).map(([name, host]) => ({ name, ...host }));
-  const client = await openClient({ pool }, { kubeconfig, controlPlane, apiPort }, { maxWaiting });
+  const client = await openClient({ pool }, { kubeconfig, controlPlane, apiPort }, options);
   const opened = openFirstConnection(client);
   return {
     request: async (request) => (await opened()).request(request),

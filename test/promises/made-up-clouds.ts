@@ -49,8 +49,8 @@ export async function startClouds(): Promise<MadeUpClouds> {
     toRecorded: (text) => text.replaceAll(server, recorded.server).replaceAll(authority, recorded.authority),
     attach: ({ world: { delivery } }) => {
       const others = delivery.connect;
-      const connect: typeof others = (kubeconfig, ...rest) =>
-        kubeconfig.includes(server) ? kubeClient({ kubeconfig }) : others(kubeconfig, ...rest);
+      const connect: typeof others = (access) =>
+        access.kubeconfig.includes(server) ? kubeClient(access) : others(access);
       Object.assign(delivery, { connect });
     },
     stop: api.stop,

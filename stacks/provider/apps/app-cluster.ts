@@ -33,7 +33,7 @@ export async function onCluster<Result>(
   if (earlierError !== undefined) throw earlierError;
   const access = unpackAccess(packed);
   await assertApiMachineRunning(access);
-  const client = await delivery.connect(access.kubeconfig, access.ssh);
+  const client = await delivery.connect(access);
   try {
     const reader = mode === "read" ? readingOnce(client, responsesOf(call, packed)) : client;
     return await work(openSession({ name: access.name, client: reader }, [], { signal }));

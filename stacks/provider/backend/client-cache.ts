@@ -11,14 +11,14 @@ interface CachedClient {
 }
 
 /**
- * Caches clients by kubeconfig and route, and keeps them connected for a while after `close`. A run reads a set and applies it a
+ * Caches clients by their settings, and keeps them connected for a while after `close`. A run reads a set and applies it a
  * moment later, and a new connection costs as much as ten requests.
  */
 export function cacheClients(open: Delivery["connect"], idleMs: number = defaultIdleMs): Delivery["connect"] {
   const all = new Map<string, CachedClient>();
-  return async (kubeconfig, ssh) => {
-    const key = JSON.stringify([kubeconfig, ssh]);
-    const used: CachedClient = all.get(key) ?? { client: open(kubeconfig, ssh), users: 0 };
+  return async (access) => {
+    const key = JSON.stringify([access.kubeconfig, access.ssh, access.timeoutScale]);
+    const used: CachedClient = all.get(key) ?? { client: open(access), users: 0 };
     all.set(key, used);
     used.users += 1;
     clearTimeout(used.end);

@@ -61,8 +61,5 @@ export function realBackend(): ProviderBackend {
 
 function sharedClients(): ProviderBackend["delivery"]["connect"] {
   const [options, idleMs] = isDrivenByFleet() ? [forManyClusters, fleetIdleMs] : [];
-  return cacheClients(
-    (kubeconfig, ssh) => connectRecorded({ kubeconfig, ...(ssh && { ssh }) }, options),
-    idleMs,
-  );
+  return cacheClients((access) => connectRecorded(access, options), idleMs);
 }

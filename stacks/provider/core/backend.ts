@@ -16,7 +16,7 @@ import type { checkNetwork } from "../../../bootstrap/network-check/check-networ
 import type { Cluster } from "../../../clusters/cluster.ts";
 import type * as delivery from "../../../delivery/index.ts";
 import type { KeelsonError } from "../../../internal/errors.ts";
-import type { SshRoute } from "../../../fleet/store/stack-records.ts";
+import type { ClientAccess } from "../../../fleet/store/stack-records.ts";
 import type { Identity } from "../../../clusters/identity.ts";
 import type { withExportedImage } from "../../../internal/machines/container/engine-images.ts";
 import type { DriverKind, MachineDriver, MachineSpec } from "../../../internal/machines/driver.ts";
@@ -60,7 +60,7 @@ export interface Delivery
     reference: string,
     options: { readonly signal: AbortSignal },
   ) => Promise<Pick<delivery.ReleaseStore, "get" | "readRecord" | "listRecords">>;
-  readonly connect: (kubeconfig: string, ssh?: SshRoute) => Promise<delivery.KubeClient>;
+  readonly connect: (access: ClientAccess) => Promise<delivery.KubeClient>;
   /** Whether this run checks a cluster for drift even if its release is unchanged. */
   readonly isWatched: (cluster: string) => boolean;
 }

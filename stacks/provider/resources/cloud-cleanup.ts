@@ -107,7 +107,7 @@ async function withResources(
   { kubeconfig = "", ssh, driver, isManaged = false }: CloudCleanupInputs,
   work: Work,
 ): Promise<void> {
-  const client = await backend.delivery.connect(kubeconfig, ssh);
+  const client = await backend.delivery.connect({ kubeconfig, ...(ssh && { ssh }) });
   const resources =
     driver === undefined ? cloudLoadBalancers(client) : cloudVolumes(client, driver, isRetained);
   try {

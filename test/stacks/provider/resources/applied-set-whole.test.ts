@@ -33,7 +33,7 @@ describe("An applied set, from the store to the API", () => {
     const whole: Delivery = {
       ...delivery,
       openStore: () => Promise.resolve(store),
-      connect: (kubeconfig) => delivery.kubeClient({ kubeconfig }),
+      connect: ({ kubeconfig }) => delivery.kubeClient({ kubeconfig }),
       isWatched: () => true,
       ...deliveryMemory(),
     };

@@ -44,7 +44,10 @@ describe("A new set in a bulk update", () => {
     process.env[bulkVariable] = "reserve";
     const { delivery } = harness.world;
     const { id, outputs } = await harness.create("AppliedSet", inputs);
-    const client = { ...(await delivery.connect("")), find: () => Promise.resolve({ metadata: inventory }) };
+    const client = {
+      ...(await delivery.connect({ kubeconfig: "" })),
+      find: () => Promise.resolve({ metadata: inventory }),
+    };
 
     await harness.update("AppliedSet", { id, inputs, outputs }, inputs);
     Object.assign(delivery, { connect: () => Promise.resolve(client) });
@@ -55,7 +58,10 @@ describe("A new set in a bulk update", () => {
 
   it("is not reserved where an inventory is already, which a rollback would then delete unjudged", async () => {
     const { delivery } = harness.world;
-    const client = { ...(await delivery.connect("")), find: () => Promise.resolve({ metadata: inventory }) };
+    const client = {
+      ...(await delivery.connect({ kubeconfig: "" })),
+      find: () => Promise.resolve({ metadata: inventory }),
+    };
     Object.assign(delivery, { connect: () => Promise.resolve(client) });
 
     await harness.create("AppliedSet", inputs);
