@@ -27,6 +27,10 @@ function tolerantProbes(name: string, others = {}) {
 /** By default, the kubelet makes a TLS handshake for this probe every second. */
 const readinessProbe = { periodSeconds: 10 };
 
+/** Context switches are costly to emulate. These settings save a third of them, and last until the next boot. */
+const longerTimeSlices =
+  "cd /sys/kernel/debug/sched && echo NO_WAKEUP_PREEMPTION >features && echo 20000000 >base_slice_ns";
+
 describe("a control plane with its own kernel", function () {
   this.timeout(2_700_000);
   this.bail(true);
@@ -71,6 +75,8 @@ describe("a control plane with its own kernel", function () {
   });
 
   it("is completed by the next up, and the app answers on its node port", async () => {
+    await vm.run(longerTimeSlices);
+
     await stack.up({ ...settings, release: "1" });
 
     assert.match(await appAnswer(vm), /demo/);
