@@ -214,6 +214,7 @@ export class KubeApi {
     return this.#request({
       ...options,
       path: `${collectionPath(Service, namespace)}/${target}/proxy${path}`,
+      isTimeoutFixed: true,
     });
   }
 

@@ -41,7 +41,7 @@ export interface KubeClientOptions {
    * @default - the request's timeout
    */
   readonly connectingMs?: number;
-  /** Multiplies the timeout of every request, and `connectingMs`. @default 1 */
+  /** Multiplies the timeouts of requests, and `connectingMs`. Not for use within `withTimeoutScale`. @default 1 */
   readonly timeoutScale?: number | undefined;
   /**
    * The environment variables of a credential plugin. Their HTTPS_PROXY is tried if there is no direct connection.

@@ -26,6 +26,8 @@ export interface KubeRequest {
   readonly signal?: AbortSignal;
   /** The timeout of one attempt, in milliseconds. @default 15000 */
   readonly timeoutMs?: number;
+  /** Whether the timeout judges an app, so that a client's `timeoutScale` must not extend it. @default false */
+  readonly isTimeoutFixed?: boolean;
 }
 
 /** A client that belongs to the caller, who closes it. */

@@ -79,7 +79,8 @@ export function sendRequest<Answer>(context: RequestContext, request: KubeReques
         });
       },
     );
-    const timeoutMs = (request.timeoutMs ?? scaled(defaultTimeoutMs)) * timeoutScale;
+    const factor = request.isTimeoutFixed === true ? 1 : timeoutScale;
+    const timeoutMs = (request.timeoutMs ?? scaled(defaultTimeoutMs)) * factor;
     agent.limitConnecting(outgoing, Math.min(timeoutMs, connectingMs * timeoutScale), () => {
       report?.("unreachable");
       fail(new Error("the connection attempt timed out"));

@@ -2,6 +2,8 @@ import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
 import { WebService } from "../../constructs/index.ts";
+import { KubeApi } from "../../internal/kube/api.ts";
+import { Namespace } from "../../internal/kube/model/kinds.ts";
 import { BareMetalCluster, Workload } from "../../stacks/index.ts";
 import { realBackend } from "../../stacks/provider/backend/real-backend.ts";
 import { unpackAccess } from "../../stacks/state/app-location.ts";
@@ -24,7 +26,10 @@ describe("An app on a cluster whose API server is slow", () => {
   });
 
   /** Sends a request as the provider does, with what the program has recorded for the app. */
-  async function request(settings: { timeoutScale?: number }) {
+  async function request(
+    settings: { timeoutScale?: number },
+    send = (api: KubeApi): Promise<unknown> => api.get(Namespace, "default"),
+  ) {
     const hosts = { cp1: { address: "192.0.2.11" } };
     new Workload("shop", {
       clusters: [new BareMetalCluster("edge", { ...settings, controlPlane: { hosts, schedulable: true } })],
@@ -36,7 +41,7 @@ describe("An app on a cluster whose API server is slow", () => {
     const access = unpackAccess(String(pulumi.runtime.unwrapRpcSecret(set?.inputs["access"])));
     const client = await realBackend().delivery.connect({ ...access, kubeconfig: served.kubeconfig });
     try {
-      return await client.request({ path: "/version", timeoutMs: 200 });
+      return await send(new KubeApi(client, undefined, 200));
     } finally {
       client.close();
     }
@@ -47,6 +52,12 @@ describe("An app on a cluster whose API server is slow", () => {
   });
 
   it("waits longer by the cluster's timeoutScale", async () => {
-    assert.match(JSON.stringify(await request({ timeoutScale: 20 })), /gitVersion/);
+    assert.match(JSON.stringify(await request({ timeoutScale: 20 })), /"name":"default"/);
+  });
+
+  it("gets no more time to answer a health probe", async () => {
+    const probe = (api: KubeApi) => api.proxy({ namespace: "default", name: "web", port: 80 }, "/readyz");
+
+    await assert.rejects(request({ timeoutScale: 20 }, probe), { message: /timed out/ });
   });
 });

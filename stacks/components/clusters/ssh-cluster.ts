@@ -146,7 +146,11 @@ function upgradedBy(
     inputs: pulumi.output<unknown>([parent.urn, spec.cluster, allHosts(withoutLateWorkers(spec.hosts))]),
     resources: [...nodes, ...checks, ...Object.values(workers)],
     nodeNames: Object.values(allHosts(hosts)).map(({ nodeName }) => nodeName),
-    access: pulumi.output({ kubeconfig: controlPlane.kubeconfig, ...ssh }),
+    access: pulumi.output({
+      kubeconfig: controlPlane.kubeconfig,
+      ...ssh,
+      ...pickDefined(spec.cluster, ["timeoutScale"]),
+    }),
   };
 }
 

@@ -18,7 +18,8 @@ import { pause } from "../../../internal/waiting/pause.ts";
 import { promiseOf } from "../../pulumi-internals/promise-of.ts";
 import { connectRecorded } from "../../state/connect-recorded.ts";
 import { type Member, type Members, settle } from "./members.ts";
-import type { ApiAccess, RecordedCluster } from "./recorded-clusters.ts";
+import type { RecordedCluster } from "./recorded-clusters.ts";
+import type { ClientAccess } from "../../../fleet/store/stack-records.ts";
 
 /** How long a gate waits for this run's changes to machines or apps. They may depend on a cluster that waits for it. */
 const patienceMs = 60_000;
@@ -138,7 +139,7 @@ async function atMost(ms: number, work: Promise<unknown>, signal?: AbortSignal):
 }
 
 async function withClient(
-  access: ApiAccess | undefined,
+  access: ClientAccess | undefined,
   work: (client: KubeClient) => Promise<ClusterGateResult>,
 ): Promise<ClusterGateResult> {
   if (access?.kubeconfig === undefined) return { state: "silent" };

@@ -4,7 +4,8 @@ import type { AppProbes } from "../../../fleet/health/cluster-gate.ts";
 import { currentRun } from "../../pulumi-internals/current-run.ts";
 import { promiseOf } from "../../pulumi-internals/promise-of.ts";
 import { stateBeforeRun } from "../../sdk/stack-facts.ts";
-import { type ApiAccess, type RecordedCluster, recordedClusters } from "./recorded-clusters.ts";
+import { type RecordedCluster, recordedClusters } from "./recorded-clusters.ts";
+import type { ClientAccess } from "../../../fleet/store/stack-records.ts";
 
 /** A cluster whose Kubernetes version keelson sets. */
 export interface Member {
@@ -25,7 +26,7 @@ export interface DeclaredMember {
   /** The resources that upgrade it. */
   readonly resources: readonly pulumi.Resource[];
   readonly nodeNames: readonly string[];
-  readonly access: pulumi.Output<ApiAccess>;
+  readonly access: pulumi.Output<ClientAccess>;
 }
 
 const runs = new WeakMap<object, Members>();

@@ -1,14 +1,11 @@
 import { apiPortOf } from "../../../clusters/endpoint.ts";
 import { compareVersions } from "../../../clusters/kubernetes-versions.ts";
-import type { RecordedAccess } from "../../../fleet/store/stack-records.ts";
+import type { ClientAccess } from "../../../fleet/store/stack-records.ts";
 import { text, valueAt } from "../../../internal/kube/model/fields.ts";
 import { managedTypes, sharedKey } from "../../provider/core/stack-facts.ts";
 import type { SharedControlPlane } from "../../provider/hosts/stored-control-planes.ts";
 import type { StoredResource } from "../../pulumi-internals/stack-state.ts";
 import { scopeBelow } from "../../pulumi-internals/urn.ts";
-
-/** How the program reaches a cluster's API. */
-export type ApiAccess = Pick<RecordedAccess, "kubeconfig" | "ssh">;
 
 /** A running cluster as the state had it before this run. */
 export interface RecordedCluster {
@@ -16,7 +13,7 @@ export interface RecordedCluster {
   readonly version: string;
   /** The version of its last complete update. */
   readonly completed: string;
-  readonly access: ApiAccess;
+  readonly access: ClientAccess;
 }
 
 /**
@@ -71,6 +68,10 @@ function recordOf({ outputs }: StoredResource, admitted: string): RecordedCluste
   return {
     version: versions.toSorted(compareVersions).at(-1) ?? cluster.kubernetes,
     completed: cluster.kubernetes,
-    access: { kubeconfig: text(outputs, "kubeconfig"), ...(cluster.hosted === undefined && { ssh }) },
+    access: {
+      kubeconfig: text(outputs, "kubeconfig"),
+      ...(cluster.hosted === undefined && { ssh }),
+      ...(cluster.timeoutScale !== undefined && { timeoutScale: cluster.timeoutScale }),
+    },
   };
 }
