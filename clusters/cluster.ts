@@ -37,7 +37,7 @@ export interface Cluster {
   readonly artifacts?: ArtifactSettings;
   /** Image overrides for CoreDNS, kube-proxy and the CNI. @default - the images that this keelson release pins */
   readonly images?: ClusterImages;
-  /** Multiplies every timeout, for slow hosts: from 1 to 20. @default 1 */
+  /** Multiplies the default timeouts, for slow hosts: from 1 to 20. @default 1 */
   readonly timeoutScale?: number;
   /**
    * Whether a node that shuts down first gives its pods 45 seconds to stop. Changing it restarts the kubelets.
