@@ -3,15 +3,23 @@ import { parseArgs } from "node:util";
 import { endToEndFiles } from "./testing/e2e.ts";
 import { isInGate } from "./testing/gate.ts";
 import { gateInputs, modelInputs } from "./testing/inputs.ts";
+import {
+  classifyFailures,
+  formatUnclassified,
+  knownFailures,
+  saveFailures,
+} from "./testing/long-failures.ts";
 import { selectFiles, shardOf, UsageError } from "./testing/long-plan.ts";
 import { runCommand, runSuite, sharedOptions, sharedUsage } from "./testing/long-run.ts";
 import { prepareTools } from "./testing/prepare-computer.ts";
 import { currentRevision, revisionsSince } from "./testing/revision.ts";
 
 const usage = `Usage: npm run test:long -- [options] [file or name…]
+       npm run test:long -- --cause product|test|load --note TEXT [--save] ID…
 
 Runs the files of test/e2e and test/long that have not passed at this commit, the one with the oldest pass first.
 It leaves out those of npm run test:gate. Files that you name always run.
+With --cause, it runs nothing, and sets the cause of recorded failures, also of the gate's.
 
   --shard 2/4      only the second of four parts
   --except a,b     leave out these files
@@ -26,10 +34,18 @@ await runCommand(usage, async (run) => {
       shard: { type: "string", default: "1/1" },
       except: { type: "string" },
       since: { type: "string" },
+      cause: { type: "string" },
+      note: { type: "string" },
     },
   });
   if (values.help) {
     process.stdout.write(usage);
+    return true;
+  }
+  if (values.cause !== undefined || values.note !== undefined) {
+    await classifyFailures(positionals, values);
+    if (values.save) await saveFailures();
+    process.stdout.write(formatUnclassified(await knownFailures()) || "Every failure has a cause\n");
     return true;
   }
   const hasNames = positionals.length > 0;

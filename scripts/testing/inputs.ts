@@ -2,7 +2,7 @@
 // count for every commit with the same digest.
 import { createHash } from "node:crypto";
 import { isInGate } from "./gate.ts";
-import { git, passesFile } from "./revision.ts";
+import { git, recordFiles } from "./revision.ts";
 
 /** This test checks the model against old code. */
 const modelTest = "test/long/pulumi/model-finds-faults.test.ts";
@@ -29,7 +29,7 @@ export function gateInputs(cwd = "."): Promise<string | undefined> {
   return digestOf(cwd, (path) => {
     if (/^test\/.*\.test\.ts$/.test(path)) return isInGate(path);
     if (/^(docs\/.*|[^/]*)\.md$/.test(path)) return testedPages.test(path);
-    return path !== passesFile;
+    return !recordFiles.includes(path);
   });
 }
 

@@ -1,11 +1,19 @@
 import { KeelsonError } from "../../internal/errors.ts";
+import { currentLoad } from "../../test/support/harness/current-load.ts";
 import { secondsWithoutBuilds } from "./build-time.ts";
 import { cleanUpAfterDeadRuns, endToEndFiles, runE2eFile } from "./e2e.ts";
 import { inputsOf } from "./inputs.ts";
+import {
+  formatCauses,
+  formatUnclassified,
+  knownFailures,
+  recordFailure,
+  saveFailures,
+} from "./long-failures.ts";
 import { knownResults, savePasses } from "./long-passes.ts";
 import { fits, pendingFiles, UsageError } from "./long-plan.ts";
 import { formatResults, recordRun, resultsFile } from "./long-results.ts";
-import { currentCommit, currentRevision, passesFile, revisionOfRun } from "./revision.ts";
+import { currentCommit, currentRevision, failuresFile, passesFile, revisionOfRun } from "./revision.ts";
 import { TestRun } from "./run.ts";
 import { Totals } from "./totals.ts";
 
@@ -22,8 +30,8 @@ export const sharedOptions = {
 export const sharedUsage = `  --minutes 90     start no file that would end later, judging by its last pass
   --again          also run the files that have passed
   --no-bail        run a file's remaining tests after a failure
-  --report         only show each file's last result
-  --save           write the passes to ${passesFile}, to commit them
+  --report         only show each file's last result, and the recorded failures
+  --save           write the passes to ${passesFile} and the failures to ${failuresFile}, to commit them
 `;
 
 type Options = Readonly<{ minutes: string } & Record<"again" | "no-bail" | "report" | "save", boolean>>;
@@ -63,12 +71,17 @@ export async function runSuite(suite: Suite, options: Options, run: TestRun): Pr
     throw new UsageError(`--minutes takes a positive number, not "${options.minutes}"`);
   if (!options.report) await runFiles(suite, options, run);
   const results = await knownResults();
-  if (options.save) await savePasses(passesFile, await endToEndFiles(), results, accepted);
+  if (options.save) {
+    await savePasses(passesFile, await endToEndFiles(), results, accepted);
+    await saveFailures();
+  }
 
   const pending = pendingFiles(files, results, accepted);
   const passed = files.filter((file) => !pending.includes(file));
   const seconds = passed.reduce((sum, file) => sum + (results[file]?.lastPass?.seconds ?? 0), 0);
   process.stdout.write(`\n${formatResults(files, results)}\n`);
+  const failures = await knownFailures();
+  process.stdout.write(`${options.report ? formatCauses(failures) : ""}${formatUnclassified(failures)}`);
   process.stdout.write(
     `${passed.length} of ${files.length} files have passed ${suite.when}, in ${Math.round(seconds / 60)} min without builds\n`,
   );
@@ -80,6 +93,8 @@ export async function runSuite(suite: Suite, options: Options, run: TestRun): Pr
 async function runFiles(suite: Suite, options: Options, run: TestRun): Promise<void> {
   const deadline = Date.now() + Number(options.minutes) * 60_000;
   const known = await knownResults();
+  // A damaged record should stop the command now, and not after hours of tests.
+  await knownFailures();
   const files = suite.named ?? pendingFiles(suite.files, known, options.again ? [] : suite.accepted);
   if (files.length === 0) return;
   if (process.env["MOCHA_OPTIONS"])
@@ -103,10 +118,13 @@ async function runAndRecord(file: string, bail: boolean, { children, totals }: T
   totals.add(own.report);
   // An interrupted file has neither passed nor failed.
   if (children.interrupted) return;
-  const { failures: _, ...summary } = own.report;
+  const { failures, ...summary } = own.report;
   const tested =
     inputs !== undefined && inputs === (await inputsOf(file))
       ? { revision: await currentCommit(), inputs }
       : { revision: await revisionOfRun(before) };
-  await recordRun(resultsFile, file, { ...summary, ...tested, seconds, date: new Date().toISOString() });
+  const date = new Date().toISOString();
+  await recordRun(resultsFile, file, { ...summary, ...tested, seconds, date });
+  for (const { name, load = currentLoad() } of failures)
+    await recordFailure({ file, test: name, revision: tested.revision, date, load });
 }

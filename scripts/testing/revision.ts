@@ -2,8 +2,14 @@ import { execFile } from "node:child_process";
 import { createHash } from "node:crypto";
 import { promisify } from "node:util";
 
-/** The committed record of passes. A change to it is no change to what was tested. */
+/** The committed record of passes. */
 export const passesFile = "test/long/passes.json";
+
+/** The committed record of failures. */
+export const failuresFile = "test/long/failures.jsonl";
+
+/** A change to these files is no change to what was tested. */
+export const recordFiles: readonly string[] = [passesFile, failuresFile];
 
 /** The checkout's commit, such as `4b637150ab`. */
 export function currentCommit(cwd = "."): Promise<string> {
@@ -13,9 +19,11 @@ export function currentCommit(cwd = "."): Promise<string> {
 /** The checkout's commit. Uncommitted changes add their digest, as in `4b637150ab+1a2b3c`. */
 export async function currentRevision(cwd = "."): Promise<string> {
   const commit = await currentCommit(cwd);
-  const added = (await git(cwd, "ls-files", "-z", "--others", "--exclude-standard")).split("\0").slice(0, -1);
+  const tested = ["--", ...recordFiles.map((file) => `:!${file}`)];
+  const untracked = await git(cwd, "ls-files", "-z", "--others", "--exclude-standard", ...tested);
+  const added = untracked.split("\0").slice(0, -1);
   const contents = added.length > 0 ? await git(cwd, "hash-object", "--", ...added) : "";
-  const changes = (await git(cwd, "diff", "--binary", "HEAD", "--", `:!${passesFile}`)) + contents;
+  const changes = (await git(cwd, "diff", "--binary", "HEAD", ...tested)) + contents;
   if (changes === "") return commit;
   return `${commit}+${createHash("sha256").update(changes).digest("hex").slice(0, 6)}`;
 }

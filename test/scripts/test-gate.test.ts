@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { execFileSync, spawnSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { buildLock, withLock } from "../../internal/toolchain/lock.ts";
@@ -8,7 +8,9 @@ import { findGateObstacles } from "../../scripts/release/require-gate.ts";
 import { fillsCache, secondsWithoutBuilds } from "../../scripts/testing/build-time.ts";
 import { gatePatterns } from "../../scripts/testing/gate.ts";
 import { gateInputs } from "../../scripts/testing/inputs.ts";
+import { knownFailures, ownFailuresFile } from "../../scripts/testing/long-failures.ts";
 import { recordRun, resultsFile } from "../../scripts/testing/long-results.ts";
+import { currentCommit, currentRevision, failuresFile } from "../../scripts/testing/revision.ts";
 
 type Files = Readonly<Record<string, string>>;
 
@@ -112,6 +114,7 @@ describe("A repository with a gate", function () {
   for (const [what, files, isKept] of [
     ["the version", manifests("1.1.0"), true],
     ["the changelog and a guide", { "CHANGELOG.md": "", "docs/guides/a.md": "" }, true],
+    ["the record of failures", { [failuresFile]: "" }, true],
     ["a test outside the gate", { [model]: "" }, true],
     ["a dependency that has the same version", manifests("1.1.0", "1.1.0"), false],
     ["a tutorial", { "docs/getting-started/a.md": "" }, false],
@@ -147,6 +150,40 @@ describe("A repository with a gate", function () {
 
     commit({ "test/support/model/steps.ts": "" });
     assert.match(run("long", 0, "--report"), /^0 of 1 files/m);
+  });
+
+  it("records a failure, shows it until it has a cause, and saves it without its message or paths", async () => {
+    commit({ [first]: 'it(`reads ${process.cwd()}/a`, () => { throw new Error("password-1"); });' });
+    const [revision, inputs] = [await currentCommit(root), await gateInputs(root)];
+
+    const output = run("long", 1, first);
+    const { id, date, load, ...failure } = (await knownFailures(root))[0]!;
+
+    assert.deepEqual(failure, { file: first, test: "reads a", revision });
+    const line = `${id}  ${first} at ${revision} on ${date.slice(0, 10)}, with load ${load}: reads a`;
+    for (const text of [output, run("gate", 1, "--report")]) assert.ok(text.includes(line), text);
+
+    run("long", 0, "--cause", "product", "--note", "A drain hangs", "--save", id);
+    rmSync(join(root, ownFailuresFile));
+
+    const report = run("gate", 1, "--report");
+    assert.ok(report.includes(`${first}: product 1, test 0, load 0`) && !report.includes(id), report);
+    assert.doesNotMatch(readFileSync(join(root, failuresFile), "utf8"), /password-1|keelson-gate-/);
+    assert.deepEqual([await currentRevision(root), await gateInputs(root)], [revision, inputs]);
+  });
+
+  it("keeps the failure of a file that cannot be loaded after the file has passed", async () => {
+    commit({ [first]: "throw new Error();" });
+    run("long", 1, first);
+    commit({ [first]: passing });
+
+    assert.match(run("long", 0, "--save", first), /^Failures without a cause:$/m);
+
+    rmSync(join(root, ownFailuresFile));
+    assert.deepEqual(
+      (await knownFailures(root)).map(({ file }) => file),
+      [first],
+    );
   });
 
   it("records no time while the run builds", async () => {

@@ -4,6 +4,7 @@ import { relative } from "node:path";
 import { inspect } from "node:util";
 
 import { extendTimeoutsDuringBuilds } from "./build-timeouts.ts";
+import { currentLoad } from "./current-load.ts";
 import { skipReason } from "./skip.ts";
 
 /** The totals of one Mocha run. `scripts/test.ts` adds them up. */
@@ -21,6 +22,8 @@ export interface RunReport extends RunSummary {
 export interface Failure {
   readonly name: string;
   readonly evidence: string;
+  /** As `currentLoad` gave it when the test failed. @default - the failure is not a test's */
+  readonly load?: number;
 }
 
 /** How long the process may take to exit after its last test. */
@@ -94,7 +97,9 @@ class SummaryReporter {
   #endIfStuck(): void {
     setTimeout(() => {
       this.#summary.failed += 1;
-      process.stdout.write(`  FAILED the tests left open: ${process.getActiveResourcesInfo().join(", ")}\n`);
+      const open = process.getActiveResourcesInfo().join(", ");
+      this.#failures.push({ name: "the tests leave nothing open", evidence: open });
+      process.stdout.write(`  FAILED the tests left open: ${open}\n`);
       for (const command of openChildren()) process.stdout.write(`    ${command}\n`);
       this.#write();
       process.exit(1);
@@ -129,7 +134,7 @@ class SummaryReporter {
 
   #fail(test: Mocha.Runnable, error: unknown): void {
     this.#summary.failed += 1;
-    this.#failures.push({ name: test.fullTitle(), evidence: String(error) });
+    this.#failures.push({ name: test.fullTitle(), evidence: String(error), load: currentLoad() });
     this.#print(`FAILED ${test.fullTitle()} (${seconds(test.duration)})`);
     const evidence =
       typeof error === "string" ? error : inspect(error, { depth: 4, maxStringLength: 8000, colors: false });
