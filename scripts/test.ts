@@ -1,14 +1,14 @@
-import { mkdtemp, rm } from "node:fs/promises";
-import { availableParallelism, tmpdir } from "node:os";
-import { join } from "node:path";
+import { availableParallelism } from "node:os";
 import { parseArgs } from "node:util";
 import pMap from "p-map";
 
+import type { Environment } from "./testing/children.ts";
 import { staticChecks, runCheck } from "./testing/static-checks.ts";
 import { runMocha } from "./testing/mocha.ts";
 import { runNamedFiles } from "./testing/named-files.ts";
 import { TestRun } from "./testing/run.ts";
-import { bareEnvironment, markedTests, mayNeedCloudSdks, unitTestGroups } from "./testing/tiers.ts";
+import { markedTests, mayNeedCloudSdks, unitTestGroups } from "./testing/tiers.ts";
+import { withUnitEnvironment } from "./testing/unit-environment.ts";
 
 const usage = `Usage: npm test                  static checks, and the tests that need only Node
        npm test -- FILE…         only these test files, of any tier
@@ -31,38 +31,29 @@ if (values.help) {
   if (await installCloudSdks()) await runNamedFiles(positionals, run);
   run.finish();
 } else {
-  await runTier(values["no-checks"] ? [] : Object.keys(staticChecks));
+  await withUnitEnvironment((env) => runTier(values["no-checks"] ? [] : Object.keys(staticChecks), env));
   run.finish(
     `${values["no-checks"] ? "static checks (npm run check); " : ""}ShellCheck, test/e2e and the tests marked ` +
       "[needs …] (npm run test:e2e); test/long (npm run test:gate, npm run test:long)",
   );
 }
 
-async function runTier(checks: readonly string[]): Promise<void> {
-  const folder = await mkdtemp(join(tmpdir(), "keelson-unit-"));
-  try {
-    const env = await bareEnvironment(folder);
-    // In a new clone, the first groups run while npm installs.
-    const hasSdks = installCloudSdks();
-    const check = async (name: string): Promise<void> => {
-      if ((await hasSdks) && !children.interrupted) await runCheck(name, children, totals);
-    };
-    const test = async ([name, files]: readonly [string, readonly string[]]): Promise<void> => {
-      if ((mayNeedCloudSdks(name) && !(await hasSdks)) || children.interrupted) return;
-      await runMocha({ name, args: [...files, markedTests, "--invert"], env, brief: true }, children, totals);
-    };
-    // The checks keep a processor busy, while tests wait for about half of their time.
-    const cores = Math.min(availableParallelism(), 6);
-    const waiting = checks.values();
-    const runChecks = () => pMap(waiting, check, { concurrency: Math.ceil(cores / 2) });
-    // If the tests end first, their processors take some of the remaining checks.
-    await Promise.all([
-      runChecks(),
-      pMap(unitTestGroups(), test, { concurrency: cores + 1 }).then(runChecks),
-    ]);
-  } finally {
-    await rm(folder, { recursive: true, force: true });
-  }
+async function runTier(checks: readonly string[], env: Environment): Promise<void> {
+  // In a new clone, the first groups run while npm installs.
+  const hasSdks = installCloudSdks();
+  const check = async (name: string): Promise<void> => {
+    if ((await hasSdks) && !children.interrupted) await runCheck(name, children, totals);
+  };
+  const test = async ([name, files]: readonly [string, readonly string[]]): Promise<void> => {
+    if ((mayNeedCloudSdks(name) && !(await hasSdks)) || children.interrupted) return;
+    await runMocha({ name, args: [...files, markedTests, "--invert"], env, brief: true }, children, totals);
+  };
+  // The checks keep a processor busy, while tests wait for about half of their time.
+  const cores = Math.min(availableParallelism(), 6);
+  const waiting = checks.values();
+  const runChecks = () => pMap(waiting, check, { concurrency: Math.ceil(cores / 2) });
+  // If the tests end first, their processors take some of the remaining checks.
+  await Promise.all([runChecks(), pMap(unitTestGroups(), test, { concurrency: cores + 1 }).then(runChecks)]);
 }
 
 /** Returns whether they are installed. Otherwise the run has failed, or was interrupted. */

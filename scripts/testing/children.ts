@@ -1,8 +1,11 @@
 import { spawn } from "node:child_process";
 import type { ChildProcess } from "node:child_process";
 
+/** Changes to this process's variables. `undefined` removes one. */
+export type Environment = Readonly<Record<string, string | undefined>>;
+
 export interface ChildOptions {
-  readonly env?: Readonly<Record<string, string>>;
+  readonly env?: Environment;
   /**
    * Collects the output and does not show it.
    *

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 
 import type { RunReport } from "../../test/support/harness/summary-reporter.ts";
-import type { ChildResult, Children } from "./children.ts";
+import type { ChildResult, Children, Environment } from "./children.ts";
 import { secondsSince } from "./run.ts";
 import type { Totals } from "./totals.ts";
 
@@ -11,7 +11,7 @@ export interface MochaRun {
   /** Shown if mocha itself fails. */
   readonly name: string;
   readonly args: readonly string[];
-  readonly env?: Readonly<Record<string, string>>;
+  readonly env?: Environment;
   /** Shows the output only at the end, and in one piece. @default - as `brief` */
   readonly quiet?: boolean;
   /** Shows one line instead of the output if all tests pass. @default false */

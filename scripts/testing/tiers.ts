@@ -1,6 +1,4 @@
-import { accessSync, constants, globSync, lstatSync, readFileSync } from "node:fs";
-import { mkdir, readdir, symlink } from "node:fs/promises";
-import { delimiter, join, resolve } from "node:path";
+import { globSync, readFileSync } from "node:fs";
 
 const mark = "[needs ";
 
@@ -9,10 +7,6 @@ const mark = "[needs ";
  * to `npm run test:e2e`.
  */
 export const markedTests = `--fgrep=${mark}`;
-
-/** The binaries that `npm test` must not need. */
-const systemBinaries =
-  /^(apt.*|dpkg.*|curl|wget|openssl|ssh.*|python.*|sudo|systemd.*|go|micromamba|pulumi.*|helm|kubectl)$/;
 
 /** These groups import no cloud SDK. They are slow, and start first. */
 const withoutCloudSdks = ["test/internal", "test/bootstrap"];
@@ -46,34 +40,4 @@ export function unitTestGroups(): ReadonlyMap<string, readonly string[]> {
 /** Whether a group of unit tests must wait until the cloud SDKs are installed. */
 export function mayNeedCloudSdks(group: string): boolean {
   return !withoutCloudSdks.includes(group);
-}
-
-/**
- * The environment of a computer that has neither the system binaries nor a toolchain cache. With it, a test that needs one
- * of them fails for its author too.
- *
- * @param folder an empty folder, which the caller removes
- */
-export async function bareEnvironment(folder: string): Promise<Readonly<Record<string, string>>> {
-  const bin = join(folder, "bin");
-  await mkdir(bin);
-  const sources = (process.env["PATH"] ?? "").split(delimiter).map((each) => resolve(each));
-  for (const source of sources.filter(isListable)) {
-    for (const name of await readdir(source)) {
-      const link = join(bin, name);
-      if (!systemBinaries.test(name) && !lstatSync(link, { throwIfNoEntry: false }))
-        await symlink(join(source, name), link);
-    }
-  }
-  return { PATH: bin, KEELSON_CACHE: join(folder, "cache"), KEELSON_SOURCES: "path,cache" };
-}
-
-/** A PATH often names folders that are missing, or that belong to another user. */
-function isListable(folder: string): boolean {
-  try {
-    accessSync(join(folder, "/"), constants.R_OK);
-    return true;
-  } catch {
-    return false;
-  }
 }
