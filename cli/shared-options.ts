@@ -1,5 +1,5 @@
 // The options and arguments that several commands have. CONTRIBUTING.md gives the rules for their names.
-import { Argument, InvalidArgumentError, Option } from "commander";
+import { Argument, type Command, InvalidArgumentError, Option } from "commander";
 
 /** An option without a value, which is false unless it is given. */
 export function flag(flags: string, description: string): Option {
@@ -46,6 +46,20 @@ export function seconds(text: string): number {
   if (!/^[1-9]\d*$/.test(text) || Number(text) > 86_400)
     throw new InvalidArgumentError("Expected a whole number of seconds, from 1 to 86400.");
   return Number(text);
+}
+
+/**
+ * Adds the last argument of a command that runs another one: all remaining words, including those that look like options.
+ * A `--` may set them apart, which commander would keep. Later ones belong to the other command.
+ */
+export function passThrough(command: Command, description: string): Command {
+  return command
+    .argument("[command...]", description)
+    .passThroughOptions()
+    .hook("preAction", () => {
+      const given = command.processedArgs.at(-1) as string[];
+      if (given[0] === "--") given.shift();
+    });
 }
 
 export function oneCluster(): Argument {

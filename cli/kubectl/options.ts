@@ -1,4 +1,5 @@
 import type { Command } from "commander";
+import { passThrough } from "../shared-options.ts";
 import { type StackArguments, stackOptions } from "../stack/options.ts";
 
 export interface KubectlArguments extends StackArguments {
@@ -8,13 +9,11 @@ export interface KubectlArguments extends StackArguments {
 }
 
 export function addKubectl(parent: Command, run: (args: KubectlArguments) => Promise<void>): void {
-  stackOptions(parent.command("kubectl"))
+  const kubectl = stackOptions(parent.command("kubectl"))
     .description("Run kubectl on a cluster of the stack, through any reachable control plane host")
-    .argument("<cluster>", "Cluster name")
-    .argument("[command...]", "Arguments of kubectl")
-    // Options after the cluster belong to kubectl.
-    .passThroughOptions()
-    .action((cluster: string, command: readonly string[], values: StackArguments) =>
+    .argument("<cluster>", "Cluster name");
+  passThrough(kubectl, "Arguments of kubectl").action(
+    (cluster: string, command: readonly string[], values: StackArguments) =>
       run({ ...values, cluster, command }),
-    );
+  );
 }

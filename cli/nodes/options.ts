@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import { flag, repeatable } from "../shared-options.ts";
+import { flag, passThrough, repeatable } from "../shared-options.ts";
 import { type StackArguments, stackOptions } from "../stack/options.ts";
 
 export interface SshArguments extends StackArguments {
@@ -26,15 +26,13 @@ export interface NodeCommands {
 /** Adds `keelson ssh` and `keelson logs`. */
 export function addNodes(parent: Command, run: NodeCommands): void {
   const host = ["<host>", "Host name in the program, node name, or <cluster>/<host>"] as const;
-  stackOptions(parent.command("ssh"))
+  const ssh = stackOptions(parent.command("ssh"))
     .description("Open an SSH session on a host of the stack, or run a command on it")
-    .argument(...host)
-    .argument("[command...]", "Command to run (default: a login shell)")
-    // Options after the host belong to the remote command.
-    .passThroughOptions()
-    .action((name: string, command: readonly string[], values: StackArguments) =>
+    .argument(...host);
+  passThrough(ssh, "Command to run (default: a login shell)").action(
+    (name: string, command: readonly string[], values: StackArguments) =>
       run.ssh({ ...values, host: name, command }),
-    );
+  );
   stackOptions(parent.command("logs"))
     .description("Show the kubelet and containerd logs of a host")
     .argument(...host)
