@@ -24,7 +24,8 @@ export const errorCodes = {
   KEELSON_HOST_AUTH_FAILED: "Check the SSH user and private key",
   KEELSON_HOST_KEY_CHANGED:
     "If the host was reinstalled, update its hostKey. Otherwise find out which machine is at that address",
-  KEELSON_HOST_SUDO_FAILED: "Allow the SSH user to run sudo or doas, or set sudoPassword",
+  KEELSON_HOST_SUDO_FAILED:
+    "If sudo asks for a password, run `pulumi config set --secret sudoPassword` and then `pulumi up`. The program must pass that secret as ssh.sudoPassword, as those of `keelson init` do. Otherwise allow the SSH user to run sudo or doas",
   KEELSON_HOST_UNSUPPORTED: "Use a supported operating system and architecture",
   KEELSON_HOST_FOREIGN_CLUSTER:
     "Reset the host with the tool that installed its cluster, or use another host",

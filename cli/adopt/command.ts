@@ -13,6 +13,7 @@ import { takeOverObjects } from "../stack/take-over-objects.ts";
 import { withPool } from "../stack/with-pool.ts";
 import { updateCommand } from "../stack/update-command.ts";
 import { withSecretFile } from "../stack/with-secret-file.ts";
+import { passwordPrompt, withSudoPassword } from "../sudo-password.ts";
 import { hostedInCluster, hostedOnHost } from "./hosted.ts";
 import type { AdoptArguments } from "./options.ts";
 import { programFor } from "./program.ts";
@@ -25,8 +26,9 @@ export async function runAdopt(args: AdoptArguments, signal: AbortSignal): Promi
   if (args.hostKubeconfig !== undefined)
     return takeOver(args, undefined, await hostedInCluster(args.hostKubeconfig, signal), signal);
   const { address } = args;
-  const connection = connectionOf(args);
+  const login = connectionOf(args);
   return withPool(async (pool) => {
+    const connection = await withSudoPassword({ pool, signal }, login, passwordPrompt());
     const runner = pool.get(address, connection);
     const found = await readIdentity(address, runner, signal);
     if (!args.printProgram)

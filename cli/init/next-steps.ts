@@ -10,7 +10,12 @@ export function nextSteps(
   passphraseFile: string | undefined,
 ): readonly string[] {
   const needsStack = answers.stack === undefined && answers.template !== "constructs";
-  const steps = [...(needsStack ? createStack : []), ...keySteps(answers), ...deploySteps(answers)];
+  const steps = [
+    ...(needsStack ? createStack : []),
+    ...keySteps(answers),
+    ...sudoSteps(answers),
+    ...deploySteps(answers),
+  ];
   const needsPassphrase = passphraseFile !== undefined && steps.some((step) => step.includes("pulumi "));
   return [
     ...(folder === "." ? [] : [`cd ${quote(folder)}`]),
@@ -34,6 +39,12 @@ function keySteps({ controlPlane, key }: Answers): readonly string[] {
     "# make sure that index.ts lists your own hosts, not the 10.0.0.x examples: keelson installs Kubernetes on them",
     "pulumi config set --secret sshKey <~/.ssh/id_ed25519",
   ];
+}
+
+/** `keelson init` contacts no host, so it cannot know whether sudo asks. */
+function sudoSteps({ user }: Answers): readonly string[] {
+  if (user === "root") return [];
+  return ["pulumi config set --secret sudoPassword    # only if sudo asks the SSH user for a password"];
 }
 
 function deploySteps({ template, key, workers: [worker = ""] }: Answers): readonly string[] {

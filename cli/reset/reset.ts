@@ -4,11 +4,12 @@ import type { OwnerToken } from "../../clusters/facts.ts";
 import { KeelsonError } from "../../internal/errors.ts";
 import { printable } from "../../internal/ssh/printable.ts";
 import type { Connection } from "../../internal/ssh/runner.ts";
+import { type AskPassword, withSudoPassword } from "../sudo-password.ts";
 import type { ResetArguments } from "./options.ts";
 
 export interface Prompts {
   readonly confirm: (message: string) => Promise<boolean>;
-  readonly password: (message: string) => Promise<string>;
+  readonly password: AskPassword | undefined;
 }
 
 export interface Terminal {
@@ -31,7 +32,8 @@ export async function resetByAddress(
   terminal: Terminal,
 ): Promise<void> {
   const name = request.connection.address;
-  const { connection, owner } = await logIn(operation, request.connection, terminal);
+  const connection = await withSudoPassword(operation, request.connection, terminal.ask?.password);
+  const owner = await readOwner(operation.pool.get(name, connection), operation.signal);
   checkOwner(name, owner, request.cluster);
   const reset = async (preview: boolean): Promise<void> => {
     const outcome = await resetHost({ ...operation, preview }, owner.clusterId, { name, connection });
@@ -45,23 +47,6 @@ export async function resetByAddress(
   if (!request.yes) await confirmReset(name, terminal);
   await reset(false);
   terminal.print(`${name} was reset and can join a cluster again`);
-}
-
-async function logIn(
-  { pool, signal }: Operation,
-  connection: Connection,
-  { ask }: Terminal,
-): Promise<{ readonly connection: Connection; readonly owner: OwnerToken | undefined }> {
-  const { address } = connection;
-  try {
-    return { connection, owner: await readOwner(pool.get(address, connection), signal) };
-  } catch (error) {
-    const wantsPassword =
-      KeelsonError.is(error) && error.code === "KEELSON_HOST_SUDO_FAILED" && /password/i.test(error.message);
-    if (!wantsPassword || ask === undefined) throw error;
-    const withPassword = { ...connection, sudoPassword: await ask.password(`sudo password on ${address}`) };
-    return { connection: withPassword, owner: await readOwner(pool.get(address, withPassword), signal) };
-  }
 }
 
 function checkOwner(name: string, owner: OwnerToken | undefined, cluster: string | undefined): asserts owner {

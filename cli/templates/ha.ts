@@ -17,6 +17,8 @@ const s3 = bucket && {
 
 // Only an encrypted SSH key needs this.
 const passphrase = config.getSecret("sshKeyPassphrase");
+// Only a user whose sudo asks for a password needs this: pulumi config set --secret sudoPassword
+const sudoPassword = config.getSecret("sudoPassword");
 
 const edge = new BareMetalCluster("edge", {
   kubernetes: "KUBERNETES_VERSION",
@@ -24,6 +26,7 @@ const edge = new BareMetalCluster("edge", {
     user: config.get("sshUser") ?? "root",
     privateKey: config.requireSecret("sshKey"),
     ...(passphrase && { passphrase }),
+    ...(sudoPassword && { sudoPassword }),
   },
   // Encrypts Secrets and writes an audit log. To check the result, run: npx keelson doctor --cis
   hardening: "cis",

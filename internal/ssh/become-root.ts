@@ -21,7 +21,7 @@ export const rootProbe = shellFile(import.meta.url, "./root-probe.sh");
 /**
  * Chooses how to become root from the probe's output.
  *
- * @throws KeelsonError KEELSON_HOST_SUDO_FAILED if there is none
+ * @throws KeelsonError KEELSON_HOST_SUDO_FAILED if there is none, as a SudoPasswordMissing if a password may help
  */
 export function rootMethod(
   host: string,
@@ -36,7 +36,17 @@ export function rootMethod(
     return { how: "sudoWithPassword", password, wantsTerminal };
   if (offers.has("doas")) return { how: "doas" };
   const said = probe.stderr.trimEnd().split("\n").at(-1) ?? "";
-  throw sudoFailed(host, said === "" ? "neither sudo nor doas is installed" : said);
+  if (offers.has("has-sudo")) throw new SudoPasswordMissing(host, said || "sudo failed without a password");
+  throw sudoFailed(host, said || "neither sudo nor doas is installed", noSudoFix);
+}
+
+const noSudoFix = "Install sudo and allow the SSH user to run it, or log in as root";
+
+/** The host has sudo, which runs nothing without a password. Each implementation of sudo says so in other words. */
+export class SudoPasswordMissing extends KeelsonError {
+  constructor(host: string, reason: string) {
+    super("KEELSON_HOST_SUDO_FAILED", cannotBecomeRoot(host, reason));
+  }
 }
 
 /** The command line that runs a script as root. sudo prints `prompt` when it wants the password. */
@@ -63,6 +73,10 @@ function inTerminal({ wantsTerminal }: Terminal, line: string): string {
 
 /** The error of a host on which a command cannot become root. */
 export function sudoFailed(host: string, reason: string, fix?: string): KeelsonError {
-  const message = `Cannot become root on ${host}: ${printable(reason)}`;
+  const message = cannotBecomeRoot(host, reason);
   return new KeelsonError("KEELSON_HOST_SUDO_FAILED", message, fix === undefined ? {} : { fix });
+}
+
+function cannotBecomeRoot(host: string, reason: string): string {
+  return `Cannot become root on ${host}: ${printable(reason)}`;
 }

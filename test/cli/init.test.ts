@@ -108,6 +108,20 @@ describe("keelson init", () => {
     });
   }
 
+  for (const template of ["metal", "servers", "ha"]) {
+    it(`says how to store the sudo password of a user, which the program of "${template}" reads`, async () => {
+      const said = await init("-t", template, "--user", "ubuntu");
+
+      assert.match(said, /pulumi stack init dev\n[^]*config set --secret sudoPassword [^]*npx keelson up/);
+      assert.match(await read("index.ts"), /const sudoPassword = config\.getSecret\("sudoPassword"\)/);
+      assert.match(await read("index.ts"), /ssh: \{\n( {4}.*\n)* {4}.*\{ sudoPassword \}/);
+    });
+  }
+
+  it("asks root for no sudo password", async () => {
+    assert.doesNotMatch(await init("-t", "metal"), /sudo/);
+  });
+
   for (const [template, jobs] of [
     ["cloud", "preview,up,drift,doctor,backups"],
     ["fleet", "preview,release,approve,drift,doctor"],

@@ -5,7 +5,7 @@ import { addReset, type ResetArguments } from "../../cli/reset/options.ts";
 import { type Prompts, resetByAddress } from "../../cli/reset/reset.ts";
 import { KeelsonCommand } from "../../cli/keelson-command.ts";
 import type { OwnerToken } from "../../clusters/facts.ts";
-import { KeelsonError } from "../../internal/errors.ts";
+import { SudoPasswordMissing } from "../../internal/ssh/become-root.ts";
 import type { Connection } from "../../internal/ssh/runner.ts";
 import { identity, operationOn } from "../support/bootstrap/bootstrap.ts";
 import { FakeRunner } from "../support/ssh/fake-runner.ts";
@@ -83,10 +83,7 @@ describe("keelson reset", () => {
 
   it("asks for the password that sudo wants", async () => {
     const host = new SimulatedHost(address, { owner });
-    const refusal = new KeelsonError(
-      "KEELSON_HOST_SUDO_FAILED",
-      "Cannot become root: a password is required",
-    );
+    const refusal = new SudoPasswordMissing(address, "sudo: interactive authentication is required");
     const locked = new FakeRunner(address, [[/./, () => Promise.reject(refusal)]]);
     const { operation } = operationOn([host]);
     const get = (_: string, { sudoPassword }: Connection): FakeRunner =>

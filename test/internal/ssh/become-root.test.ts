@@ -102,6 +102,7 @@ describe("becoming root", () => {
       assert.ok(KeelsonError.is(error));
       assert.equal(error.code, "KEELSON_HOST_SUDO_FAILED");
       assert.equal(error.message, "Cannot become root on box: sudo: a password is required");
+      assert.match(error.fix, /`pulumi config set --secret sudoPassword`/);
       return true;
     });
   });

@@ -86,7 +86,7 @@ describe("The installation, from a clone without tags", function () {
     const again = await user.type(`${init} a/edge ${options}`);
     const other = await user.try(`${init} b/edge ${options}`);
 
-    assert.match(again, /pulumi config set --secret sshKeyPassphrase/);
+    assert.match(again, /pulumi config set --secret sshKeyPassphrase\n.*--secret sudoPassword/);
     assert.match(other.output, /already has that stack/);
     assert.match(await user.type("cat a/edge/Pulumi.dev.yaml"), /sshUser: ops.*sshKey:\s+secure:/s);
     assert.equal(await user.type("stat -c %a state/passphrases/edge"), "600\n");

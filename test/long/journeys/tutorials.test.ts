@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
+import { join } from "node:path";
 import { FirstCluster } from "../../support/clusters/first-cluster.ts";
 import { skipWithoutLocalMachines } from "../../support/harness/skip.ts";
 import { assertCommit, assertRenders } from "../../support/package/project-checks.ts";
-import { Tutorial } from "../../support/package/tutorial.ts";
+import { answerOnTerminal, Tutorial } from "../../support/package/tutorial.ts";
+import { findSecret } from "../../support/secrets/secret-search.ts";
 
 const installation = new Tutorial("installation");
 
@@ -18,11 +20,20 @@ describe("The tutorials, from a repository without tags", function () {
 
   after(() => guide.close());
 
+  it("name the command that stores the sudo password, to a reader who has skipped it", async () => {
+    await guide.createProject();
+
+    const { exitCode, output } = await guide.user.try("npx keelson up --yes");
+
+    assert.notEqual(exitCode, 0);
+    assert.match(output, /Cannot become root[^]*`pulumi config set --secret sudoPassword`/);
+  });
+
   it("lead from two hosts to an app that answers, in at most six commands", async () => {
     assert.ok(guide.page.commandsUpTo(/^curl/).length <= 6);
 
     // The stand-in for nginx answers with the name of its pod.
-    assert.match(await guide.follow(), /web-\w+-\w+/);
+    assert.match(await guide.createCluster(), /web-\w+-\w+/);
   });
 
   it("leave a stack that kubectl and pulumi can use", async () => {
@@ -30,6 +41,46 @@ describe("The tutorials, from a repository without tags", function () {
 
     assert.equal(said.match(/ Ready /g)?.length, 2, said);
     assert.ok(said.includes(`http://${guide.machines[1]!.address}:30080`), said);
+  });
+
+  for (const [command, expected] of [
+    ["ssh cp1 -- id -un", /^ubuntu\n$/],
+    ["logs w1 --unit kubelet", /kubelet\[\d+\]/],
+    ["kubectl edge -- get nodes", /w1 +Ready/],
+    ["doctor", /edge/],
+    ["snapshot create", /edge/],
+    ["patch --preview", /w1/],
+    ["reboot --preview", /w1/],
+  ] as const) {
+    it(`leave a stack with which "keelson ${command}" works for a user whose sudo needs a password`, async () => {
+      assert.match(await guide.user.type(`npx keelson ${command}`), expected);
+    });
+  }
+
+  for (const [command, expected] of [
+    ["reset HOST --preview", /is control.plane node "cp1"/],
+    ["adopt HOST --print-program", /new BareMetalCluster\("edge"/],
+  ] as const) {
+    it(`leave hosts for which "keelson ${command}" asks for the sudo password`, async () => {
+      const { user, sudoPassword } = guide.login;
+      const line = `npx keelson ${command.replace("HOST", guide.machines[0]!.address)} --user ${user} --key ~/.ssh/id_ed25519`;
+
+      const screen = await answerOnTerminal(guide.user, line, "sudo password on", `${sudoPassword}\r`);
+
+      assert.match(screen, expected);
+      assert.ok(!screen.includes(sudoPassword));
+    });
+  }
+
+  it("leave the sudo password unencrypted in neither the project's settings nor the state", async () => {
+    const places = ["platform/Pulumi.dev.yaml", ".pulumi/stacks", ".pulumi/history", ".local/state"];
+
+    const found = await findSecret(
+      guide.login.sudoPassword,
+      places.map((place) => join(guide.user.home, place)),
+    );
+
+    assert.deepEqual(found, []);
   });
 
   it("lead to the first manifests in three commands", async () => {

@@ -8,6 +8,7 @@ import type { Machine } from "../../../internal/machines/driver.ts";
 import { SshPool } from "../../../internal/ssh/pool.ts";
 import type { Runner } from "../../../internal/ssh/runner.ts";
 import type { BareMetalHost } from "../../../stacks/components/clusters/bare-metal-cluster.ts";
+import { addSudoUser, newSudoUser } from "./sudo-user.ts";
 
 /** A machine that no stack owns: its declaration for a program, and the test's own access to it. */
 export interface BareHost {
@@ -38,7 +39,7 @@ export async function bareHosts<Name extends string>(
     names.map((name) => localMachines().create({ name: `${fleet}-${name}`, fleet })),
   );
   const passphrase = randomBytes(12).toString("hex");
-  const sudoPassword = randomBytes(12).toString("hex");
+  const operator = newSudoUser("ops");
   const locked = await makeKey(join(keys, "locked"), passphrase);
   const strange = await makeKey(join(keys, "strange"), "");
   const pool = new SshPool();
@@ -49,10 +50,10 @@ export async function bareHosts<Name extends string>(
   });
   const [, second, third] = all as [BareHost, BareHost, BareHost];
   await second.runner.run("cat >> /root/.ssh/authorized_keys", { stdin: locked.publicKey });
-  await third.runner.run(operator, { stdin: `ops:${sudoPassword}\n` });
+  await addSudoUser(third.machine, operator);
   const logins: Readonly<Record<number, BareMetalHost["ssh"]>> = {
     1: { privateKey: locked.privateKey, passphrase },
-    2: { user: "ops", sudoPassword },
+    2: operator,
   };
   const told = all.map((host, index) => [names[index], withLogin(host, logins[index])] as const);
   return {
@@ -60,7 +61,7 @@ export async function bareHosts<Name extends string>(
     strangeKey: strange.privateKey,
     secrets: [
       passphrase,
-      sudoPassword,
+      operator.sudoPassword,
       locked.privateKey,
       strange.privateKey,
       ...new Set(machines.map(({ privateKey }) => privateKey)),
@@ -68,11 +69,6 @@ export async function bareHosts<Name extends string>(
     close: () => pool.close(),
   };
 }
-
-const operator = `set -e
-useradd --create-home --groups sudo --shell /bin/sh ops
-chpasswd
-cp -r /root/.ssh /home/ops/.ssh && chown -R ops: /home/ops/.ssh`;
 
 function withLogin(host: BareHost, login: BareMetalHost["ssh"]): BareHost {
   return { ...host, declared: { ...host.declared, ssh: { ...host.declared.ssh, ...login } } };

@@ -7,12 +7,15 @@ import { NewUser } from "../harness/new-user.ts";
 import { Tutorial } from "../package/tutorial.ts";
 import { publishRepository } from "../package/plain-repository.ts";
 import { gatewayOf, Upstream } from "../upstream/upstream.ts";
+import { addSudoUser, newSudoUser } from "./sudo-user.ts";
 
 const fleet = "guide";
 
 /** Follows the first-cluster guide as a reader would, from a repository without tags and with local machines as hosts. */
 export class FirstCluster {
   readonly machines: Machine[] = [];
+  /** The guide's user on the hosts. */
+  readonly login = newSudoUser("ubuntu");
   user!: NewUser;
   /** Undefined with official artifacts. */
   upstream: Upstream | undefined;
@@ -45,7 +48,9 @@ export class FirstCluster {
   /** Boots more machines. */
   async boot(count: number): Promise<void> {
     const names = Array.from({ length: count }, (_, index) => `${fleet}-${this.machines.length + index + 1}`);
-    this.machines.push(...(await Promise.all(names.map((name) => localMachines().create({ name, fleet })))));
+    const booted = await Promise.all(names.map((name) => localMachines().create({ name, fleet })));
+    await Promise.all(booted.map((machine) => addSudoUser(machine, this.login)));
+    this.machines.push(...booted);
   }
 
   /** The program that `keelson init` has written, with the test's download sites. */
@@ -64,10 +69,20 @@ export class FirstCluster {
 
   /** Types the guide's commands up to the request to the app, and returns the app's answer. */
   async follow(): Promise<string> {
+    await this.createProject();
+    return await this.createCluster();
+  }
+
+  async createProject(): Promise<void> {
     await this.page.follow(this.user, "Create a project");
     const written = await readFile(join(this.user.home, "platform/index.ts"), "utf8");
     this.#program = written.replace("  pools:", `  ...${JSON.stringify(this.#settings)},\n  pools:`);
     await this.user.write("platform/index.ts", this.#program);
+  }
+
+  /** Stores the sudo password first. */
+  async createCluster(): Promise<string> {
+    await this.page.follow(this.user, "Store the sudo password", this.login.sudoPassword);
     return (await this.page.follow(this.user, "Create the cluster")).at(-1)!;
   }
 

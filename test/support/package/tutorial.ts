@@ -23,13 +23,22 @@ export class Tutorial {
     return commands.slice(0, index + 1);
   }
 
-  /** Types the commands of a section and writes its files. Returns the output of each step. */
-  async follow(user: NewUser, heading: string): Promise<readonly string[]> {
+  /**
+   * Types the commands of a section and writes its files. Returns the output of each step.
+   *
+   * @param secret - What the reader types when Pulumi asks for the value of a secret.
+   */
+  async follow(user: NewUser, heading: string, secret = ""): Promise<readonly string[]> {
     const steps = stepsOf(this.#text.split(/^##+ /m).find((text) => text.startsWith(`${heading}\n`)) ?? "");
     assert.notEqual(steps.length, 0, `the section "${heading}" has no commands`);
     const outputs: string[] = [];
-    for (const step of steps)
-      outputs.push(await (step.endsWith("keelson up") ? confirmOnTerminal(user, step) : user.type(step)));
+    const type = (step: string): Promise<string> => {
+      if (step.endsWith("keelson up")) return answerOnTerminal(user, step, "Make these changes?", "y");
+      if (/^pulumi config set --secret \w+$/.test(step))
+        return answerOnTerminal(user, step, "value:", `${secret}\r`);
+      return user.type(step);
+    };
+    for (const step of steps) outputs.push(await type(step));
     return outputs;
   }
 }
@@ -44,10 +53,16 @@ function stepsOf(markdown: string): readonly string[] {
   });
 }
 
-async function confirmOnTerminal(user: NewUser, command: string): Promise<string> {
+/** Runs a command that must succeed on a terminal, types the answer to its question, and returns the screen's text. */
+export async function answerOnTerminal(
+  user: NewUser,
+  command: string,
+  question: string,
+  answer: string,
+): Promise<string> {
   const when: Intervention = {
-    isDue: (output) => output.includes("Make these changes?"),
-    act: (child) => void child.stdin?.write("y"),
+    isDue: (output) => output.includes(question),
+    act: (child) => void child.stdin?.write(answer),
   };
   const onTerminal = `TERM=dumb script -qfec ${quote(`stty cols 200 rows 50; ${command}`)} /dev/null`;
   return succeed(await user.try(onTerminal, { input: true, when })).stdout;
