@@ -22,6 +22,7 @@ await resolveBundle(defaultKubernetes, { extraImages: ["demo"], onProgress: prin
 // Whoever installs keelson gets the provider built.
 await buildIfChanged();
 const story = await HaScenario.open("bench-ha", undefined, await packedProgram("ha", "test/e2e/programs"));
+story.stack.updateFlags = ["--skip-preview"];
 try {
   const { log } = await story.create();
   if (!options.create) await live();

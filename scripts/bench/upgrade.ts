@@ -52,6 +52,7 @@ async function measure(
     planes,
     await packedProgram("ha", "test/e2e/programs"),
   );
+  story.stack.updateFlags = ["--skip-preview"];
   try {
     story.kubernetes = former;
     await story.release("1", "make the cluster, with the app");

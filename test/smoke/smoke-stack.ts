@@ -7,6 +7,7 @@ import { runUp } from "../../cli/up/command.ts";
 import { KeelsonError, throwIfAborted } from "../../internal/errors.ts";
 import { waitFor } from "../../internal/waiting/wait.ts";
 import type { PulumiRunner } from "../../stacks/pulumi-cli/runner.ts";
+import { skipPreview } from "../support/engine/skip-preview.ts";
 
 const directory = import.meta.dirname;
 const quiet = ["--non-interactive", "--color=never"];
@@ -73,7 +74,13 @@ export class SmokeStack {
 
   async #destroy(): Promise<boolean> {
     for (let attempt = 0; attempt < 3; attempt++) {
-      const command = ["destroy", "--yes", "--skip-preview", "--continue-on-error", ...this.#flags];
+      const command = [
+        "destroy",
+        "--yes",
+        skipPreview({ because: "nothing may hold up the deletion of what costs money" }),
+        "--continue-on-error",
+        ...this.#flags,
+      ];
       if ((await this.#pulumi.run(command)) === 0) return true;
     }
     return false;

@@ -45,7 +45,7 @@ describeLong('The example "home-server", on one machine with one address', () =>
   async function pulumi(...args: readonly string[]): Promise<string> {
     const env = { TEST_SETTINGS: JSON.stringify(settings), TEST_TSIG_KEY: bind?.key ?? "" };
     const result = await pulumiStack(project, stack)(args, { env });
-    output += result.output;
+    output += result.preview + result.output;
     return succeed(result).stdout;
   }
 
@@ -78,7 +78,7 @@ describeLong('The example "home-server", on one machine with one address', () =>
     settings = { images: await writeChartImages(folder), charts: await publicCharts() };
     await rm(configuration, { force: true });
     await pulumi("stack", "init");
-    await pulumi("up", "--yes", "--skip-preview");
+    await pulumi("up", "--yes");
     const outputs = await pulumi("stack", "output", "--json", "--show-secrets");
     const shown = JSON.parse(outputs) as Record<"kubeconfig" | "address", string>;
     [address, output] = [shown.address, ""];
@@ -166,7 +166,7 @@ describeLong('The example "home-server", on one machine with one address', () =>
   it("gets a certificate for an Ingress with either of cert-manager's annotations", async () => {
     settings = { ...settings, annotated: true };
 
-    await pulumi("up", "--yes", "--skip-preview");
+    await pulumi("up", "--yes");
 
     for (const name of ["tls-acme.own", "cluster-issuer.own"])
       await eventually(async () => {
@@ -188,7 +188,7 @@ describeLong('The example "home-server", on one machine with one address', () =>
   it("loses the records of removed apps", async () => {
     settings = { ...settings, withoutApps: true };
 
-    await pulumi("up", "--yes", "--skip-preview");
+    await pulumi("up", "--yes");
 
     for (const name of ["podinfo", "www", "admin"])
       await eventually(() => assert.rejects(visit(name), { code: "ENOTFOUND" }));

@@ -43,7 +43,7 @@ describeLong("The mesh constructs, with Istio's sidecars", () => {
       succeed(await stack(["stack", "init"]));
     }
     const env = { TEST_KUBECONFIG: lab.kubeconfigPath, TEST_PROGRAM: JSON.stringify(program) };
-    succeed(await stack([...args, "--yes", "--skip-preview"], { env }));
+    succeed(await stack([...args, "--yes"], { env }));
   }
 
   async function podOf(name: string, namespace = "shop"): Promise<KubeObject> {

@@ -27,7 +27,7 @@ describeLong("The platform of a cluster with one control plane and one worker", 
     const { output: planned } = succeed(await pulumi(["preview"]));
     assert.match(planned, /AppliedSet lab\/lab-load-balancer create/);
     assert.match(planned, /AppliedSet lab\/lab-gateway create/);
-    succeed(await pulumi(["up", "--yes", "--skip-preview"]));
+    succeed(await pulumi(["up", "--yes"]));
     kubeconfig = await output<string>("kubeconfig");
   });
 
@@ -80,26 +80,26 @@ describeLong("The platform of a cluster with one control plane and one worker", 
   });
 
   it("removes an add-on with its objects, and keeps its CRDs and everything else", async () => {
-    succeed(await pulumi(["up", "--yes", "--skip-preview"], { env: { TEST_WITHOUT: "gateway" } }));
+    succeed(await pulumi(["up", "--yes"], { env: { TEST_WITHOUT: "gateway" } }));
     await waitForReply({ address: await balancer() });
     assert.equal(await find("/api/v1/namespaces/keelson-gateway"), undefined);
     const definitions = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
     assert.ok(await find(`${definitions}/httproutes.gateway.networking.k8s.io`), "others may have routes");
 
     const env = { TEST_WITHOUT: "gateway,loadBalancer" };
-    succeed(await pulumi(["up", "--yes", "--skip-preview"], { env }));
+    succeed(await pulumi(["up", "--yes"], { env }));
     assert.equal(await find("/api/v1/namespaces/keelson-load-balancer"), undefined);
     assert.ok(await find(`${definitions}/ipaddresspools.metallb.io`), "others may have pools");
     assert.ok(await find("/apis/apps/v1/namespaces/shop/deployments/web"));
 
-    succeed(await pulumi(["up", "--yes", "--skip-preview"]));
+    succeed(await pulumi(["up", "--yes"]));
     await waitForReply({ address: await output<string>("gateway"), host: "shop.example.com" });
   });
 
   for (const engine of ["objects", "set"]) {
     it(`leaves a newer CRD of an existing cluster unchanged, with the "${engine}" engine`, async () => {
       const env = { TEST_WITHOUT: "gateway" };
-      succeed(await pulumi(["up", "--yes", "--skip-preview"], { env }));
+      succeed(await pulumi(["up", "--yes"], { env }));
       const all = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
       const [name, version] = [
         "grpcroutes.gateway.networking.k8s.io",

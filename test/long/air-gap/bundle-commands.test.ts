@@ -86,7 +86,7 @@ describe("An air-gap bundle on a computer with nothing installed and no network"
     assert.match(missing.output, /Cannot include ".*no": it does not exist/);
   });
 
-  const up = "pulumi up --yes --skip-preview --non-interactive --stack prod";
+  const up = "pulumi up --yes --non-interactive --stack prod";
   const flip = "printf '\\377\\0\\377' | dd of=edge.tar bs=1 seek=300000000 conv=notrunc";
   const otherKey = "openssl ecparam -name prime256v1 -genkey | openssl pkey -pubout >public.pem";
   const refusals = [

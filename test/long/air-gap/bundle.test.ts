@@ -103,7 +103,7 @@ describe("A cluster and its app behind an air gap", () => {
     await typed("true", unpackCommands(name, `${name}.tar`));
   }
 
-  const up = "pulumi up --yes --skip-preview --non-interactive --stack prod";
+  const up = "pulumi up --yes --non-interactive --stack prod";
   const kubectl = (words: string): Promise<string> =>
     run("cp1", `kubectl --kubeconfig ${paths.adminConf} ${words}`);
   /** kube-proxy refuses connections until it has seen the ready pod, up to a second after keelson has. */
@@ -196,7 +196,7 @@ describe("A cluster and its app behind an air gap", () => {
   });
 
   async function destroy(): Promise<void> {
-    await typed("pulumi destroy --yes --skip-preview --non-interactive --stack prod");
+    await typed("pulumi destroy --yes --non-interactive --stack prod");
 
     for (const name of ["cp1", "w1"] as const) {
       const facts = await gatherFacts(runner(name), { files: [], units: {}, traces: true });

@@ -10,6 +10,7 @@ import { succeed } from "../../support/harness/command.ts";
 import { MetalStack } from "../../support/clusters/metal-stack.ts";
 import { type S3Server, startS3Server } from "../../support/s3/s3-server.ts";
 import { skipWithoutLocalMachines } from "../../support/harness/skip.ts";
+import { skipPreview } from "../../support/engine/skip-preview.ts";
 
 const kubectl = "/usr/local/bin/kubectl --kubeconfig /etc/kubernetes/admin.conf";
 const encryptionPath = "/etc/encryption/config.yaml";
@@ -82,12 +83,19 @@ describe("a cluster that lost its control plane, a worker and its stack's state"
     assert.match(verified, /^ok +ha +s3:\/\/backups\/ha /m);
   });
 
-  it("reports what a restore needs, and a plain up does no harm", async () => {
+  it("reports what a restore needs, and an update does no harm", async () => {
     await Promise.all([stack.powerOff("cp1"), stack.powerOff("w2")]);
     succeed(await stack.pulumi(["stack", "rm", "--yes", "--force"], remaining));
     succeed(await stack.pulumi(["stack", "init"], remaining));
 
-    const up = await stack.pulumi(["up", "--yes", "--skip-preview"], remaining);
+    const up = await stack.pulumi(
+      [
+        "up",
+        "--yes",
+        skipPreview({ because: "the restore must cope with the state that a refused update leaves" }),
+      ],
+      remaining,
+    );
     const keyless = await stack.keelson(["restore", "ha", "--yes"], remaining);
     const curlless = await stack.keelson(
       ["restore", "ha", "--recovery-key", keyFile, "--preview"],

@@ -13,7 +13,7 @@ import { resticImage } from "../../../constructs/workloads/volume-backup/restic.
 import { resolveResticImage } from "../../tools/restic-image.ts";
 
 const namespaces = ["shop", "ledger", "legacy"];
-const up = ["up", "--yes", "--skip-preview"];
+const up = ["up", "--yes"];
 
 describe("apps with volume backups that lost all machines and their stack's state", function () {
   this.timeout(900_000);

@@ -8,6 +8,7 @@ import { EngineProject } from "../../support/engine/project.ts";
 import { useFileTrees } from "../../support/harness/file-tree.ts";
 import { describeLong } from "../../support/harness/long.ts";
 import { type RealApiServer, startRealApiServer } from "../../support/kube/real-api-server.ts";
+import { skipPreview } from "../../support/engine/skip-preview.ts";
 
 const found = 'found: {{ lookup "v1" "Namespace" "" "default" | empty | not | quote }}';
 const templates = {
@@ -73,7 +74,11 @@ describeLong("The renders of a program's charts", () => {
     const env = { PATH: `${folder}${delimiter}${project.environment(folder)["PATH"] ?? ""}` };
     await project.must("prod", ["stack", "init"]);
 
-    await project.must("prod", ["up", "--yes", "--skip-preview"], { env });
+    await project.must(
+      "prod",
+      ["up", "--yes", skipPreview({ because: "the test counts the renders of one run of the program" })],
+      { env },
+    );
 
     const read = (namespace: string, resource: string): Promise<unknown> =>
       server.client.request({ path: `/api/v1/namespaces/${namespace}/${resource}/notes` });

@@ -60,7 +60,6 @@ const hooks = [
 describeLong("HelmChart, with Pulumi and a real API server", () => {
   const stack = new ChartStack();
   const { up, settings } = stack;
-  const once = { flags: ["--skip-preview"] };
 
   async function live() {
     const secret = await stack.server.client.find<KubeObject>("/api/v1/namespaces/default/secrets/db");
@@ -101,7 +100,7 @@ describeLong("HelmChart, with Pulumi and a real API server", () => {
       assert.equal(output.includes("pulumi:providers:kubernetes"), engine === "objects", output);
 
       writeFileSync(join(chart, "crds/bases.yaml"), crdFile("second"));
-      succeed(await up({ engine, chart, valuesFiles, values: { host: "two" } }, once));
+      succeed(await up({ engine, chart, valuesFiles, values: { host: "two" } }));
       const crd = await stack.server.client.find(
         "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/bases.example.com",
       );
@@ -119,9 +118,9 @@ describeLong("HelmChart, with Pulumi and a real API server", () => {
         body: { metadata: { name: "redis" }, stringData: { password: login } },
       });
 
-      const created = succeed(await up(program, { flags: ["--skip-preview", "--diff"] }));
+      const created = succeed(await up(program, { flags: ["--diff"] }));
       const first = await live();
-      succeed(await up(program, { flags: ["--skip-preview", "--expect-no-changes"] }));
+      succeed(await up(program, { flags: ["--expect-no-changes"] }));
       const refused = await stack.preview({ ...program, values: { major: "18" } });
       await stack.server.client.request({
         method: "PATCH",

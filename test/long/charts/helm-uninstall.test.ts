@@ -16,7 +16,7 @@ describeLong("The delete hooks of a HelmChart, with Pulumi and a real API server
 
   beforeEach(async () => {
     program = { engine: "set", chart: writeChart(stack.folder, files) };
-    const { output } = succeed(await up(program, { flags: ["--skip-preview"] }));
+    const { output } = succeed(await up(program));
     assert.doesNotMatch(output, /hook-skipped/u);
   });
 
@@ -43,9 +43,9 @@ describeLong("The delete hooks of a HelmChart, with Pulumi and a real API server
     ["it is taken out of its Workload", { shop: { hasChart: false } }],
   ] as const) {
     it(`are previewed and run when ${title}`, async () => {
-      const { output } = succeed(await up({ ...program, workloads }));
+      const { preview } = succeed(await up({ ...program, workloads }));
 
-      assert.match(output, /default\/wipe \(?runs as a pre-delete hook/u);
+      assert.match(preview, /default\/wipe \(?runs as a pre-delete hook/u);
       assert.deepEqual(stack.ran, ["wipe one", "wipe"]);
     });
   }
@@ -62,7 +62,7 @@ describeLong("The delete hooks of a HelmChart, with Pulumi and a real API server
     const chart = writeChart(stack.folder, { ...files, "templates/check.yaml": needed });
     const workloads = { shop: { hasChart: false }, store: { namespace: "kube-public" } };
 
-    const { output } = succeed(await up({ ...program, chart, workloads }, { flags: ["--skip-preview"] }));
+    const { output } = succeed(await up({ ...program, chart, workloads }));
 
     assert.deepEqual(stack.ran, [], output);
     assert.notEqual(await stack.settings("kube-public"), undefined);
@@ -77,10 +77,10 @@ describeLong("The delete hooks of a HelmChart, with Pulumi and a real API server
     ];
 
     for (const workloads of moves) {
-      const { output } = succeed(await up({ ...program, workloads }));
+      const { preview, output } = succeed(await up({ ...program, workloads }));
       assert.deepEqual(stack.ran, [], output);
-      assert.doesNotMatch(output, /runs as a pre-delete hook/u);
-      assert.match(output, /delete hooks of Helm release "db" .* do not run/u);
+      assert.doesNotMatch(preview + output, /runs as a pre-delete hook/u);
+      assert.match(preview + output, /delete hooks of Helm release "db" .* do not run/u);
     }
     succeed(await destroy());
 

@@ -38,7 +38,7 @@ describeLong("Manifests, with Pulumi and a real API server", () => {
     it(`applies a folder with the "${engine}" engine, and deletes nothing when a file becomes empty`, async () => {
       const env = { KEELSON_STATE: tree({}), TEST_KUBECONFIG: server.kubeconfigPath, TEST_ENGINE: engine };
       const up = (content: Readonly<Record<string, string>>) =>
-        pulumi(["up", "--yes", "--skip-preview"], { env: { ...env, TEST_MANIFESTS: tree(content) } });
+        pulumi(["up", "--yes"], { env: { ...env, TEST_MANIFESTS: tree(content) } });
       succeed(await pulumi(["stack", "init"], { env }));
       succeed(await up(files));
 

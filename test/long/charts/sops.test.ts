@@ -86,7 +86,8 @@ describeLong("Files that are encrypted with SOPS", () => {
     try {
       await project.must("prod", ["stack", "init"]);
 
-      const { output } = await project.must("prod", ["up", "--yes", "--diff"], { home: "kept" });
+      const run = await project.must("prod", ["up", "--yes", "--diff"], { home: "kept" });
+      const output = run.preview + run.output;
 
       const expected = {
         whole: password,

@@ -69,7 +69,7 @@ describeLong('The add-ons that are set to "cloud", with Pulumi and a real API se
       TEST_KUBECONFIG: server.kubeconfigPath,
       TEST_PROGRAM: JSON.stringify(program),
     };
-    return stack([command, "--yes", "--skip-preview"], { env: { ...settings, ...env } });
+    return stack([command, "--yes"], { env: { ...settings, ...env } });
   }
 
   function create(resource: string, body: object): Promise<unknown> {

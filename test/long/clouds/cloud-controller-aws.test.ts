@@ -143,7 +143,7 @@ describeLong("AWS's cloud controller, with moto and local machines", () => {
   it("deletes that load balancer and its security group before the machines, in a destroy", async () => {
     account.onTerminate = () => controller?.stop();
 
-    succeed(await stack.pulumi("destroy", "--yes", "--skip-preview"));
+    succeed(await stack.pulumi("destroy", "--yes"));
 
     assert.deepEqual((await moto.call("elb", "DescribeLoadBalancers"))("LoadBalancerName"), []);
     assert.deepEqual((await moto.call("ec2", "DescribeSecurityGroups"))("groupName"), ["default"]);

@@ -44,7 +44,7 @@ describeLong("the SSH keys of cloud machines behind a bastion, after a new secre
     await machines.run(worker, "mkdir /root/.ssh/authorized_keys.new");
     await stack.set({ secretGeneration: 2 });
 
-    const { exitCode, output } = await stack.pulumi("up", "--yes", "--skip-preview");
+    const { exitCode, output } = await stack.pulumi("up", "--yes");
 
     await machines.run(worker, "rm -r /root/.ssh/authorized_keys.new");
     assert.notEqual(exitCode, 0, output);

@@ -130,7 +130,7 @@ for (const cloud of emulatedClouds) {
     });
 
     it("leaves nothing behind", async () => {
-      succeed(await stack.pulumi("destroy", "--yes", "--skip-preview"));
+      succeed(await stack.pulumi("destroy", "--yes"));
 
       assert.deepEqual(api.list(), []);
     });

@@ -82,7 +82,7 @@ describeLong("machines behind a bastion, with the real Pulumi engine and simulat
   });
 
   it("leave nothing behind that costs money", async () => {
-    succeed(await stack.pulumi("destroy", "--yes", "--skip-preview"));
+    succeed(await stack.pulumi("destroy", "--yes"));
 
     assert.deepEqual(api.list(), []);
   });

@@ -8,6 +8,7 @@ import { EksService } from "../../support/clouds/eks-service.ts";
 import { type CommandResult, succeed } from "../../support/harness/command.ts";
 import { describeLong } from "../../support/harness/long.ts";
 import { startRealApiServer } from "../../support/kube/real-api-server.ts";
+import { skipPreview } from "../../support/engine/skip-preview.ts";
 
 const zones = ["eu-central-1a", "eu-central-1b"];
 
@@ -51,14 +52,7 @@ describeLong("an autoscaled EKS pool, with the real engine and a fake AWS plugin
 
   function up(more: Partial<EksClusterArgs> = {}, ...flags: readonly string[]): Promise<CommandResult> {
     const args = { kubernetes: "1.35", zones, autoscaler: false, pools: { general: pool }, ...more };
-    return stack.pulumi(
-      "up",
-      "--yes",
-      "--skip-preview",
-      "--config",
-      `cluster=${JSON.stringify(args)}`,
-      ...flags,
-    );
+    return stack.pulumi("up", "--yes", "--config", `cluster=${JSON.stringify(args)}`, ...flags);
   }
   const groups = (): readonly string[] => Object.keys(eks.sizes);
   const sizes = (): readonly number[] => Object.values(eks.sizes);
@@ -109,7 +103,10 @@ describeLong("an autoscaled EKS pool, with the real engine and a fake AWS plugin
     const before = [...eks.made.keys()];
 
     for (const attempt of ["first", "second"]) {
-      const { output } = await up({ privateNodes: true, cidr: "172.20.0.0/16" });
+      const { output } = await up(
+        { privateNodes: true, cidr: "172.20.0.0/16" },
+        skipPreview({ because: "a refused update must not record the new range" }),
+      );
 
       assert.match(
         output,
@@ -122,7 +119,7 @@ describeLong("an autoscaled EKS pool, with the real engine and a fake AWS plugin
   });
 
   it("is destroyed completely, and the Service is deleted while the cluster and its nodes still exist", async () => {
-    succeed(await stack.pulumi("destroy", "--yes", "--skip-preview"));
+    succeed(await stack.pulumi("destroy", "--yes"));
 
     for (const type of ["eks/cluster:Cluster", "eks/nodeGroup:NodeGroup"])
       assert.ok(atDeletion?.includes(type), type);
@@ -173,7 +170,7 @@ describeLong("an EKS cluster whose user gets another address, with a real API se
   });
 
   it("fails an update, and names apiFrom", async () => {
-    const { exitCode, output } = await stack.pulumi("up", "--yes", "--skip-preview");
+    const { exitCode, output } = await stack.pulumi("up", "--yes");
 
     assert.notEqual(exitCode, 0, output);
     assert.match(output, /error: .*apiFrom/);
@@ -190,12 +187,12 @@ describeLong("an EKS cluster whose user gets another address, with a real API se
 
   it("is destroyed without its API only if the user declares it gone", async () => {
     mine = "192.0.2.1/32";
-    const refused = await stack.pulumi("destroy", "--yes", "--skip-preview");
+    const refused = await stack.pulumi("destroy", "--yes");
     assert.notEqual(refused.exitCode, 0, refused.output);
     assert.match(refused.output, /PULUMI_K8S_DELETE_UNREACHABLE/);
 
     process.env["PULUMI_K8S_DELETE_UNREACHABLE"] = "true";
-    succeed(await stack.pulumi("destroy", "--yes", "--skip-preview"));
+    succeed(await stack.pulumi("destroy", "--yes"));
 
     assert.deepEqual([...eks.made.keys()], []);
   });

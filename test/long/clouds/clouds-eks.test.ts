@@ -99,7 +99,7 @@ describeLong("an EKS cluster, with a fake AWS plugin", () => {
   it("is destroyed completely without a valid IAM token", async () => {
     eks.tokens.expireAll();
 
-    succeed(await stack.pulumi("destroy", "--yes", "--skip-preview"));
+    succeed(await stack.pulumi("destroy", "--yes"));
 
     assert.deepEqual([...eks.made.keys(), ...eks.workers], []);
   });

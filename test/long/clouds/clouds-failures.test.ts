@@ -13,7 +13,7 @@ describeLong("OpenStack machines when the cloud fails, with the real Pulumi plug
   let stack: CloudStack;
   const servers = (): number => api.list().filter((name) => name.startsWith("servers/")).length;
   const failedUp = async (): Promise<string> => {
-    const { exitCode, output } = await stack.pulumi("up", "--yes", "--skip-preview");
+    const { exitCode, output } = await stack.pulumi("up", "--yes");
     assert.notEqual(exitCode, 0, output);
     return output;
   };
@@ -87,13 +87,13 @@ describeLong("OpenStack machines when the cloud fails, with the real Pulumi plug
       succeed(await runCommand("sh", ["-c", ...commands], { env: api.env }));
     }
     assert.equal(servers(), 3);
-    succeed(await stack.pulumi("refresh", "--yes", "--skip-preview", "--clear-pending-creates"));
+    succeed(await stack.pulumi("refresh", "--yes", "--clear-pending-creates"));
     await stack.up();
     assert.equal(servers(), 4);
   });
 
   it("leave nothing behind", async () => {
-    succeed(await stack.pulumi("destroy", "--yes", "--skip-preview"));
+    succeed(await stack.pulumi("destroy", "--yes"));
 
     assert.deepEqual(api.list(), []);
   });

@@ -73,7 +73,7 @@ describeLong("one fleet of a local cluster, Hetzner, OpenStack and EKS", () => {
   });
 
   it("leaves all clouds empty", async () => {
-    succeed(await stack.pulumi("destroy", "--yes", "--skip-preview"));
+    succeed(await stack.pulumi("destroy", "--yes"));
 
     assert.deepEqual([...hetzner.list(), ...openstack.list(), ...eks.made.keys()], []);
   });

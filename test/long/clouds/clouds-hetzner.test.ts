@@ -47,7 +47,7 @@ describeLong("a cluster on servers of Hetzner Cloud", function () {
 
   it("names sshFrom when it locks this computer out, and changes a label in the run that corrects it", async () => {
     await stack.up("--config", "sshFrom=203.0.113.7/32");
-    const { exitCode, output } = await stack.pulumi("up", "--yes", "--skip-preview");
+    const { exitCode, output } = await stack.pulumi("up", "--yes");
     assert.notEqual(exitCode, 0, output);
     assert.match(output, /check that sshFrom includes/);
 
@@ -94,7 +94,7 @@ describeLong("a cluster on servers of Hetzner Cloud", function () {
   });
 
   it("leaves nothing behind that costs money", async () => {
-    succeed(await stack.pulumi("destroy", "--yes", "--skip-preview"));
+    succeed(await stack.pulumi("destroy", "--yes"));
 
     assert.deepEqual(api.list(), []);
   });

@@ -7,6 +7,7 @@ import { HetznerApi } from "../../support/clouds/hetzner-api.ts";
 import { LoopbackMachines } from "../../support/clouds/loopback-machines.ts";
 import { describeLong } from "../../support/harness/long.ts";
 import { skipBecause } from "../../support/harness/skip.ts";
+import { skipPreview } from "../../support/engine/skip-preview.ts";
 
 const names = ["general-1", "general-2", "general-3"];
 
@@ -46,7 +47,13 @@ describeLong("a pool of Hetzner Cloud machines, with the real Pulumi engine", ()
   });
 
   it("refuses another SSH port before the firewall changes", async () => {
-    const { output } = await stack.pulumi("up", "--yes", "--skip-preview", "--config", "port=22");
+    const { output } = await stack.pulumi(
+      "up",
+      "--yes",
+      skipPreview({ because: "the update must refuse by itself" }),
+      "--config",
+      "port=22",
+    );
 
     await stack.set({ port: 2220 });
     assert.match(output, /Set ssh\.port back to 2220/);
@@ -136,7 +143,13 @@ describeLong("a pool of Hetzner Cloud machines, with the real Pulumi engine", ()
     const stops: string[] = [];
     api.onPowerOff = (name) => void stops.push(`${name.slice(5, 8)} with cp1 ${api.server("edge-cp1").size}`);
 
-    const { output } = await stack.pulumi("up", "--yes", "--skip-preview", "--config", "size=cx23");
+    const { output } = await stack.pulumi(
+      "up",
+      "--yes",
+      skipPreview({ because: "the update must refuse by itself" }),
+      "--config",
+      "size=cx23",
+    );
     await stack.up("--config", "size=cx43");
 
     assert.match(output, /Hetzner cannot shrink a disk/);
@@ -146,7 +159,13 @@ describeLong("a pool of Hetzner Cloud machines, with the real Pulumi engine", ()
   it("refuses to move the control plane, also without a preview", async () => {
     const before = api.list();
 
-    const { output } = await stack.pulumi("up", "--yes", "--skip-preview", "--config", "location=ash");
+    const { output } = await stack.pulumi(
+      "up",
+      "--yes",
+      skipPreview({ because: "the update must refuse by itself" }),
+      "--config",
+      "location=ash",
+    );
 
     assert.match(output, /Cannot move the control plane .* cp1 is in "fsn1", cp2 is in "fsn1"/);
     assert.deepEqual(api.list(), before);
@@ -159,7 +178,7 @@ describeLong("a pool of Hetzner Cloud machines, with the real Pulumi engine", ()
     await api.lose("edge-cp3");
     api.soldOut = "hel1";
 
-    succeed(await stack.pulumi("refresh", "--yes", "--skip-preview"));
+    succeed(await stack.pulumi("refresh", "--yes"));
     succeed(await stack.pulumi("up", "--yes", "--config", "locations=fsn1,nbg1"));
 
     assert.deepEqual(places(), ["fsn1", "fsn1", "nbg1"]);
@@ -167,7 +186,7 @@ describeLong("a pool of Hetzner Cloud machines, with the real Pulumi engine", ()
   });
 
   it("leaves nothing behind that costs money", async () => {
-    succeed(await stack.pulumi("destroy", "--yes", "--skip-preview"));
+    succeed(await stack.pulumi("destroy", "--yes"));
 
     assert.deepEqual(api.list(), []);
   });

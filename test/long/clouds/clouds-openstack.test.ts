@@ -84,7 +84,7 @@ describeLong("a cluster with three control plane hosts on OpenStack, with the re
   });
 
   it("leaves nothing behind", async () => {
-    succeed(await stack.pulumi("destroy", "--yes", "--skip-preview"));
+    succeed(await stack.pulumi("destroy", "--yes"));
 
     assert.deepEqual(api.list(), []);
   });

@@ -5,11 +5,12 @@ import { LoopbackMachines } from "../../support/clouds/loopback-machines.ts";
 import { succeed } from "../../support/harness/command.ts";
 import { describeLong } from "../../support/harness/long.ts";
 import { skipBecause } from "../../support/harness/skip.ts";
+import { skipPreview } from "../../support/engine/skip-preview.ts";
 
 describeLong("the forced replacement of a control plane's cloud machines", () => {
   let api: HetznerApi;
   let stack: CloudStack;
-  const up = ["up", "--yes", "--skip-preview"];
+  const up = ["up", "--yes", skipPreview({ because: "the update must refuse by itself" })];
   const first = "**:Server::edge-cp1";
   const servers = (): string[] => api.list().filter((name) => name.startsWith("servers/"));
 
@@ -63,7 +64,7 @@ describeLong("the forced replacement of a control plane's cloud machines", () =>
     assertRefused(...up, "--target-replace", first, "--config", "deleteFirst=false"));
 
   it("does not keep the cluster from being destroyed", async () => {
-    succeed(await stack.pulumi("destroy", "--yes", "--skip-preview"));
+    succeed(await stack.pulumi("destroy", "--yes"));
 
     assert.deepEqual(api.list(), []);
   });

@@ -107,7 +107,7 @@ describeLong(
           on("cp1", `${kubectl} label --overwrite namespace default lost=hel1`).catch(() => undefined),
       });
 
-      succeed(await stack.pulumi("refresh", "--yes", "--skip-preview"));
+      succeed(await stack.pulumi("refresh", "--yes"));
       succeed(await stack.pulumi("up", "--yes", "--config", "locations=fsn1,nbg1"));
 
       assert.deepEqual((await nodes()).slice(0, 3), ["cp1 fsn1 Ready", "cp2 nbg1 Ready", "cp3 fsn1 Ready"]);
@@ -171,7 +171,7 @@ describeLong(
     it("is destroyed with its volumes", async () => {
       await stack.up("--config", "force=false");
 
-      succeed(await stack.pulumi("destroy", "--yes", "--skip-preview"));
+      succeed(await stack.pulumi("destroy", "--yes"));
 
       assert.deepEqual(api.list(), []);
       for (const kind of ["server", "network", "firewall", "placement-group", "ssh-key"])

@@ -90,13 +90,13 @@ describeLong("a pool with maxSurge, with the real Pulumi engine and simulated no
   });
 
   it("leaves nothing behind that costs money", async () => {
-    succeed(await stack.pulumi("destroy", "--yes", "--skip-preview"));
+    succeed(await stack.pulumi("destroy", "--yes"));
 
     assert.deepEqual(api.list(), []);
   });
 
   function up(...args: readonly string[]): ReturnType<CloudStack["pulumi"]> {
-    return stack.pulumi("up", "--yes", "--skip-preview", ...args);
+    return stack.pulumi("up", "--yes", ...args);
   }
 
   function steps(): readonly string[] {

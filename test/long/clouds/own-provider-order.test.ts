@@ -5,6 +5,7 @@ import { succeed } from "../../support/harness/command.ts";
 import { describeLong } from "../../support/harness/long.ts";
 import { skipBecause } from "../../support/harness/skip.ts";
 import { SimulatedNodes } from "../../support/simulated-nodes/nodes.ts";
+import { skipPreview } from "../../support/engine/skip-preview.ts";
 
 describeLong("a program's own machines, with the real Pulumi engine and simulated nodes", () => {
   let hypervisor: Hypervisor;
@@ -59,24 +60,27 @@ describeLong("a program's own machines, with the real Pulumi engine and simulate
 
     assert.deepEqual(hypervisor.events, []);
     succeed(await stack.pulumi("preview", "--expect-no-changes"));
-    succeed(await stack.pulumi("destroy", "--yes", "--skip-preview"));
+    succeed(await stack.pulumi("destroy", "--yes"));
   });
 
   it("refuses to replace the only control plane host, but destroys it", async () => {
     succeed(await up({ isFixedControlPlane: true }));
 
-    const { output } = await up({ fixedSize: "small" });
+    const { output } = await up(
+      { fixedSize: "small" },
+      skipPreview({ because: "the update must refuse by itself" }),
+    );
 
     assert.match(output, /Cannot replace the only control plane machine/);
     assert.deepEqual(hypervisor.events, ["create fixed"]);
-    succeed(await stack.pulumi("destroy", "--yes", "--skip-preview"));
+    succeed(await stack.pulumi("destroy", "--yes"));
     assert.deepEqual(hypervisor.vms, []);
   });
 
-  function up(changes: typeof config): ReturnType<CloudStack["pulumi"]> {
+  function up(changes: typeof config, ...more: readonly string[]): ReturnType<CloudStack["pulumi"]> {
     config = { ...config, ...changes };
     const flags = Object.entries(config).map(([key, value]) => `--config=${key}=${String(value)}`);
-    return stack.pulumi("up", "--yes", "--skip-preview", ...flags);
+    return stack.pulumi("up", "--yes", ...flags, ...more);
   }
 
   function eventsOf(name: string): readonly string[] {

@@ -12,6 +12,7 @@ import { runCommand, succeed } from "../../support/harness/command.ts";
 import { describeLong } from "../../support/harness/long.ts";
 import { skipWithoutLocalMachines } from "../../support/harness/skip.ts";
 import { PackedLibrary } from "../../support/package/packed-library.ts";
+import { skipPreview } from "../../support/engine/skip-preview.ts";
 
 const project = {
   name: "own-provider",
@@ -95,7 +96,7 @@ describeLong("a machine provider in a project that has installed the package", (
   it("creates the cluster although the workers take 90 seconds to boot", async () => {
     hypervisor.bootSeconds = (label) => (label === "lab-cp1" ? 3 : 90);
 
-    await pulumi("up", "--yes", "--skip-preview");
+    await pulumi("up", "--yes");
 
     hypervisor.bootSeconds = () => 3;
     kubeconfig = await pulumi("stack", "output", "kubeconfig", "--show-secrets");
@@ -143,7 +144,7 @@ describeLong("a machine provider in a project that has installed the package", (
     await configure({ fixedSize: "small", deletesFirst: "false" });
 
     await assert.rejects(
-      pulumi("up", "--yes", "--skip-preview"),
+      pulumi("up", "--yes", skipPreview({ because: "the update must refuse by itself" })),
       /which it replaces, still runs at its address/,
     );
 
@@ -152,7 +153,7 @@ describeLong("a machine provider in a project that has installed the package", (
   });
 
   it("destroys every VM", async () => {
-    await pulumi("destroy", "--yes", "--skip-preview");
+    await pulumi("destroy", "--yes");
 
     assert.deepEqual(hypervisor.vms, []);
   });

@@ -27,7 +27,7 @@ describeLong("the count of an autoscaled pool, with the real Pulumi engine", () 
 
   it("is kept by later updates once the autoscaler has set it", async () => {
     const env = { [poolCountsVariable]: '{"edge/general":4}' };
-    succeed(await pulumiStack("pool-count", "test")(["up", "--yes", "--skip-preview"], { env }));
+    succeed(await pulumiStack("pool-count", "test")(["up", "--yes"], { env }));
 
     await stack.up();
 

@@ -5,6 +5,7 @@ import { describeLong } from "../../support/harness/long.ts";
 import type { Inventory, Machine } from "../../support/local-clouds/api.ts";
 import { LocalCloud, type Outcome, skipWithoutLocalClouds } from "../../support/local-clouds/local-cloud.ts";
 import { Program } from "../../support/local-clouds/program.ts";
+import { skipPreview } from "../../support/engine/skip-preview.ts";
 
 /** `zonesAt` is where the managed cluster's program gets the new zone. */
 const clouds = [
@@ -40,7 +41,7 @@ for (const { name, service, size, zone, zonesAt } of clouds) {
     async function update(): Promise<void> {
       const before = latest;
       await cloud.declare(machines, managed);
-      latest = await cloud.must("up", "--yes", "--skip-preview");
+      latest = await cloud.must("up", "--yes");
       assert.deepEqual(Object.keys(latest.members).sort(), Object.keys(before.members).sort());
       assert.deepEqual(controlPlaneOf(latest), controlPlaneOf(before));
     }
@@ -64,7 +65,12 @@ for (const { name, service, size, zone, zonesAt } of clouds) {
     it("refuses to replace the managed cluster, and neither creates nor deletes anything", async () => {
       const replace = ["--replace", `**${clusterTypes[service]}::cloud`];
 
-      const { output, resources } = await cloud.run("up", "--yes", "--skip-preview", ...replace);
+      const { output, resources } = await cloud.run(
+        "up",
+        "--yes",
+        skipPreview({ because: "the update must refuse by itself" }),
+        ...replace,
+      );
 
       assert.match(output, /Cannot replace managed cluster "cloud"/);
       assert.deepEqual(resources, latest.resources);
@@ -118,7 +124,11 @@ for (const { name, service, size, zone, zonesAt } of clouds) {
       machines.edit(/(zones: \[.*?\]|location: "\w+")(?=, sshFrom)/, elsewhere);
       await cloud.declare(machines, managed);
 
-      const { code, output, resources } = await cloud.run("up", "--yes", "--skip-preview");
+      const { code, output, resources } = await cloud.run(
+        "up",
+        "--yes",
+        skipPreview({ because: "the update must refuse by itself" }),
+      );
 
       assert.notEqual(code, 0, output);
       assert.match(output, /Cannot move the control plane/);
@@ -126,7 +136,7 @@ for (const { name, service, size, zone, zonesAt } of clouds) {
     });
 
     it("leaves nothing after destroy", async () => {
-      const { resources } = await cloud.must("destroy", "--yes", "--skip-preview");
+      const { resources } = await cloud.must("destroy", "--yes");
 
       assert.deepEqual(resources, []);
     });

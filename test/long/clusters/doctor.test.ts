@@ -67,7 +67,7 @@ describe("keelson doctor with a real API server", function () {
     };
     project = await EngineProject.create({ program, env });
     await project.must(undefined, ["stack", "init", "dev"]);
-    await project.must("dev", ["up", "--yes", "--skip-preview"]);
+    await project.must("dev", ["up", "--yes"]);
     npx = await stubBinaries({
       // A plugin replaces kubectl's process, so its parent is keelson.
       "kubectl-hangup": 'ls "$KUBECONFIG"; kill -HUP "$PPID"; exec sleep 10',

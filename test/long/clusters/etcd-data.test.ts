@@ -4,6 +4,7 @@ import { upAsPreviewed } from "../../support/engine/up-as-previewed.ts";
 import { succeed } from "../../support/harness/command.ts";
 import { MetalStack } from "../../support/clusters/metal-stack.ts";
 import { skipWithoutLocalMachines } from "../../support/harness/skip.ts";
+import { skipPreview } from "../../support/engine/skip-preview.ts";
 
 const kubectl = "/usr/local/bin/kubectl --kubeconfig /etc/kubernetes/admin.conf";
 const etcdctl =
@@ -40,11 +41,6 @@ describe("a cluster's etcd data", function () {
     };
   }
 
-  /** With its preview, whose failure would block the repair. */
-  async function up(settings: Settings): Promise<void> {
-    succeed(await stack.pulumi(["up", "--yes"], settings));
-  }
-
   /** Checks through that host's API server that this is still the original cluster. */
   async function assertSame(host: string, ...nodes: readonly string[]): Promise<void> {
     const found = await stack.run(
@@ -63,7 +59,7 @@ describe("a cluster's etcd data", function () {
   }
 
   it("moves to the host that replaces the only control plane host, even with allowNewCluster", async () => {
-    await up(cluster(["cp1"], { allowNewCluster: true }));
+    await stack.up(cluster(["cp1"], { allowNewCluster: true }));
     await stack.run("cp1", `${kubectl} create namespace precious`);
     assert.match(
       await stack.run("cp1", "cat /etc/kubernetes/manifests/etcd.yaml"),
@@ -80,12 +76,12 @@ describe("a cluster's etcd data", function () {
 
   it("stays on a host that was unreachable when a new cluster replaced it, and returns with that host", async () => {
     await stack.powerOff("cp2");
-    await up(cluster(["cp1"], { allowNewCluster: true }));
+    await stack.up(cluster(["cp1"], { allowNewCluster: true }));
     assert.equal(await stack.run("cp1", `${kubectl} get namespace precious --ignore-not-found`), "");
     await stack.powerOn("cp2");
     await stack.powerOff("cp1");
 
-    await up(cluster(["cp2"]));
+    await stack.up(cluster(["cp2"]));
 
     await assertSame("cp2", "cp2", "w1");
     await stack.reinstall("cp1");
@@ -94,12 +90,12 @@ describe("a cluster's etcd data", function () {
   it("is restored to one of three hosts that lost it, and that host starts no cluster of its own", async () => {
     await stack.boot("cp3");
     const three = cluster(["cp1", "cp2", "cp3"]);
-    await up(three);
+    await stack.up(three);
     for (const lost of ["cp2", "cp3"]) {
       await stack.run(lost, loseData);
       assert.doesNotMatch(await stack.run(lost, "ls /var/lib/etcd/member"), /keelson/);
 
-      await up(three);
+      await stack.up(three);
 
       await assertSame(lost, "cp1", "cp2", "cp3", "w1");
       assert.deepEqual(await members("cp1"), ["cp1", "cp2", "cp3"]);
@@ -109,10 +105,13 @@ describe("a cluster's etcd data", function () {
 
   it("is reported as lost when the only control plane host has lost it", async () => {
     const one = cluster(["cp1"]);
-    await up(one);
+    await stack.up(one);
     await stack.run("cp1", loseData);
 
-    const run = await stack.pulumi(["up", "--yes", "--skip-preview"], one);
+    const run = await stack.pulumi(
+      ["up", "--yes", skipPreview({ because: "the update itself must leave the host's data alone" })],
+      one,
+    );
 
     assert.notEqual(run.exitCode, 0);
     assert.match(run.output, /cp1: has lost the etcd data of cluster "ha"/);
@@ -122,8 +121,8 @@ describe("a cluster's etcd data", function () {
   it("is abandoned with allowNewCluster, and the next run joins the workers to the new cluster", async () => {
     const anew = cluster(["cp1"], { allowNewCluster: true });
 
-    await up(anew);
-    await up(anew);
+    await stack.up(anew);
+    await stack.up(anew);
 
     assert.equal(await stack.run("cp1", `${kubectl} get namespace precious --ignore-not-found`), "");
     assert.match(await stack.run("cp1", `${kubectl} get nodes`), /^cp1 +Ready.*\nw1 +Ready/m);

@@ -9,9 +9,10 @@ import { describeLong } from "../../support/harness/long.ts";
 import { pulumiStack } from "../../support/engine/pulumi-cli.ts";
 import { skipWithoutLocalMachines } from "../../support/harness/skip.ts";
 import { waitForText } from "../../support/harness/wait-for-text.ts";
+import { skipPreview } from "../../support/engine/skip-preview.ts";
 
 const kubectl = "kubectl --kubeconfig /etc/kubernetes/admin.conf";
-const up = ["up", "--yes", "--skip-preview"];
+const up = ["up", "--yes"];
 const matchExpressions = [{ key: "kubernetes.io/hostname", operator: "In", values: ["w1"] }];
 const volume = {
   apiVersion: "v1",
@@ -89,7 +90,12 @@ describeLong("the forced replacement of the resources of a running cluster", fun
     const refused: string[] = [];
 
     for (const { urn } of deployment.resources) {
-      const { exitCode, output } = await pulumi([...up, "--replace", urn]);
+      const { exitCode, output } = await pulumi([
+        ...up,
+        skipPreview({ because: "the update must refuse by itself" }),
+        "--replace",
+        urn,
+      ]);
 
       const name = /\w+::[^:]+$/.exec(urn)?.[0] ?? urn;
       console.log(`      ${name}: ${exitCode === 0 ? "replaced" : "refused"}`);

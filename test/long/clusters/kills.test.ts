@@ -18,6 +18,7 @@ import { phasesWithWork } from "../../support/bootstrap/phases-with-work.ts";
 import { succeed } from "../../support/harness/command.ts";
 import { pulumiStack } from "../../support/engine/pulumi-cli.ts";
 import { skipWithoutLocalMachines } from "../../support/harness/skip.ts";
+import { skipPreview } from "../../support/engine/skip-preview.ts";
 
 const project = "one-cluster";
 const stack = "kills";
@@ -75,8 +76,9 @@ const stops = [...boundaries.filter((stop) => !(stop in damages)), ...Object.key
 describe("a run that is killed", function () {
   this.timeout(1_200_000);
   const pulumi = pulumiStack(project, stack);
-  const up: Start = (env) => pulumi(["up", "--yes", "--skip-preview"], { env });
-  const upOneByOne: Start = (env) => pulumi(["up", "--yes", "--skip-preview", "--parallel", "1"], { env });
+  const atOnce = skipPreview({ because: "the test kills the update at a given step" });
+  const up: Start = (env) => pulumi(["up", "--yes", atOnce], { env });
+  const upOneByOne: Start = (env) => pulumi(["up", "--yes", atOnce, "--parallel", "1"], { env });
 
   before(async function () {
     skipWithoutLocalMachines(this);
@@ -106,7 +108,7 @@ describe("a run that is killed", function () {
   }
 
   it("converges after all the kills", async () => {
-    succeed(await up({}));
+    succeed(await pulumi(["up", "--yes"]));
 
     assert.deepEqual(await readyNodes(), ["cp1", "w1"]);
   });
@@ -122,7 +124,7 @@ describe("a run that is killed", function () {
   });
 
   it("leaves nothing when its cluster is destroyed one resource at a time", async () => {
-    succeed(await pulumi(["destroy", "--yes", "--skip-preview", "--parallel", "1", "--remove"]));
+    succeed(await pulumi(["destroy", "--yes", "--parallel", "1", "--remove"]));
 
     assert.deepEqual(await localMachines().list(fleet), []);
   });

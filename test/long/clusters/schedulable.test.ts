@@ -5,6 +5,7 @@ import { askApp } from "../../support/clusters/failover.ts";
 import { MetalStack } from "../../support/clusters/metal-stack.ts";
 import { succeed } from "../../support/harness/command.ts";
 import { skipWithoutLocalMachines } from "../../support/harness/skip.ts";
+import { skipPreview } from "../../support/engine/skip-preview.ts";
 
 const role = "node-role.kubernetes.io/control-plane";
 const excluded = "node.kubernetes.io/exclude-from-external-load-balancers";
@@ -126,7 +127,10 @@ describe("a control plane that runs apps", function () {
   it("is drained when its host is replaced, and loses a volume only with consent", async () => {
     await kubectl(`apply -f - <<'END'\n${volume}\nEND`);
     server = "cp2";
-    const refused = await stack.pulumi(["up", "--yes", "--skip-preview"], cluster({ schedulable: true }));
+    const refused = await stack.pulumi(
+      ["up", "--yes", skipPreview({ because: "the update must refuse by itself" })],
+      cluster({ schedulable: true }),
+    );
     assert.match(refused.output, /claim demo\/notes[^]*controlPlane\.drain\.force/);
     assert.doesNotMatch(await stack.run("cp2", "ls /etc/kubernetes/manifests || true"), /etcd/);
 

@@ -9,6 +9,7 @@ import { succeed } from "../../support/harness/command.ts";
 import { KillableRun } from "../../support/clusters/killable-run.ts";
 import { MetalStack, type TimedRun } from "../../support/clusters/metal-stack.ts";
 import { skipWithoutLocalMachines } from "../../support/harness/skip.ts";
+import { skipPreview } from "../../support/engine/skip-preview.ts";
 
 const fleet = "tworuns";
 const kubectl = "/usr/local/bin/kubectl --kubeconfig /etc/kubernetes/admin.conf";
@@ -56,7 +57,8 @@ describe("two runs on one cluster, with state in two backends", function () {
     succeed(await other(["stack", "import", "--file", exported], settings));
   }
 
-  const up = ["up", "--yes", "--skip-preview"];
+  const atOnce = skipPreview({ because: "the second update must start while the first holds the lock" });
+  const up = ["up", "--yes", atOnce];
 
   it("makes the second wait for the first, and both succeed", async () => {
     const first = new KillableRun((env) => stack.pulumi(up, cluster(["w1", "w2"]), env));
@@ -78,7 +80,7 @@ describe("two runs on one cluster, with state in two backends", function () {
     await first.until("the first holds the cluster", holder);
 
     const update = await other(up, cluster(["w1"], { tier: "third" }));
-    const destroy = await other(["destroy", "--yes", "--skip-preview"], cluster(["w1"]));
+    const destroy = await other(["destroy", "--yes", atOnce], cluster(["w1"]));
 
     for (const { exitCode, output } of [update, destroy]) {
       assert.notEqual(exitCode, 0);

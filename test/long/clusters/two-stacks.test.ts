@@ -22,7 +22,7 @@ describeLong("Two stacks of one project and one computer", () => {
     succeed(await dev.up(shared));
     succeed(await prod.up(shared));
 
-    succeed(await dev.pulumi(["destroy", "--yes", "--skip-preview"], shared));
+    succeed(await dev.pulumi(["destroy", "--yes"], shared));
 
     assert.equal(await dev.image("eu1"), undefined);
     assert.equal(await prod.image("eu1"), "ghcr.io/acme/web:1");

@@ -27,7 +27,7 @@ describe(`Kubernetes ${unlisted}, a patch that keelson does not list`, function 
       app: "nginxinc/nginx-unprivileged:1.29" as const,
       registries: { "docker.io": { mirrors: [{ url: hosts.upstream.url }] } },
     };
-    succeed(await hosts.try(`pulumi up --yes --skip-preview ${flags}`, settings));
+    succeed(await hosts.try(`pulumi up --yes ${flags}`, settings));
   }
 
   async function assertRuns(version: string): Promise<void> {

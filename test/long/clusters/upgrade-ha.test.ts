@@ -9,6 +9,7 @@ import type { TimedRun } from "../../support/clusters/metal-stack.ts";
 import { defaultKubernetes } from "../../../clusters/kubernetes-versions.ts";
 import { skipWithoutLocalMachines } from "../../support/harness/skip.ts";
 import { type Disruptions, watchUpgrade } from "../../support/clusters/upgrade-watch.ts";
+import { skipPreview } from "../../support/engine/skip-preview.ts";
 
 const kubectl = "kubectl --kubeconfig /etc/kubernetes/admin.conf";
 const workers = ["w1", "w2"];
@@ -54,14 +55,14 @@ describe("the upgrade of three control plane hosts and two workers with an app, 
     await rm(folder, { recursive: true });
   });
 
-  const up = (env = {}): Promise<TimedRun> =>
-    story.stack.pulumi(["up", "--yes", "--skip-preview"], story.settings(), env);
+  const up = (env = {}, ...flags: readonly string[]): Promise<TimedRun> =>
+    story.stack.pulumi(["up", "--yes", ...flags], story.settings(), env);
   const ask = (words: string): Promise<string> => story.stack.run("cp1", `${kubectl} ${words}`);
 
   it("is refused before any change while a pod would block a drain", async () => {
     await ask(`run naked --image=keelson.dev/demo:1 --overrides='{"spec":{"nodeName":"w2"}}'`);
 
-    const { output } = await up();
+    const { output } = await up({}, skipPreview({ because: "the update must refuse by itself" }));
 
     assert.match(output, /default\/naked on w2.*has no controller/);
     assert.match(await ask("version"), /Server Version: v1\.34\.4/);
@@ -71,7 +72,12 @@ describe("the upgrade of three control plane hosts and two workers with an app, 
   for (const [index, [what, intent, intoMs]] of deaths.entries()) {
     it(`reaches ${what}, and is killed during it`, async () => {
       const file = join(folder, String(index));
-      const run = new KillableRun((env) => up({ ...env, KEELSON_TEST_INTENTS: file }));
+      const run = new KillableRun((env) =>
+        up(
+          { ...env, KEELSON_TEST_INTENTS: file },
+          skipPreview({ because: "the test kills the update at a given step" }),
+        ),
+      );
 
       await run.until(what, async () => {
         await pause(100);

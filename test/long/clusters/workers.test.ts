@@ -6,6 +6,7 @@ import { killAt } from "../../support/clusters/killable-run.ts";
 import { MetalStack } from "../../support/clusters/metal-stack.ts";
 import { skipWithoutLocalMachines } from "../../support/harness/skip.ts";
 import { watch } from "../../support/apps/watch.ts";
+import { skipPreview } from "../../support/engine/skip-preview.ts";
 
 const kubectl = "kubectl --kubeconfig /etc/kubernetes/admin.conf";
 const app = "app.kubernetes.io/name=demo";
@@ -27,7 +28,10 @@ describe("workers that are added, removed and recreated", function () {
     const [{ namespace }] = await pods();
     await ask(`-n ${namespace} create pdb keeps-all --selector=${app} --min-available=100%`);
 
-    const { exitCode, output } = await stack.pulumi(["up", "--yes", "--skip-preview"], withW1());
+    const { exitCode, output } = await stack.pulumi(
+      ["up", "--yes", skipPreview({ because: "the update must refuse by itself" })],
+      withW1(),
+    );
 
     assert.notEqual(exitCode, 0);
     assert.match(output, /KEELSON_DRAIN_BLOCKED/);
@@ -127,7 +131,11 @@ describe("workers that are added, removed and recreated", function () {
   for (const title of ["drain", "reset"]) {
     it(`resumes after a kill at "${title}" on a worker that is being removed`, async () => {
       await killAt(`WorkerNode:${title}`, title === "drain" ? "run" : "provider", (env) =>
-        stack.pulumi(["up", "--yes", "--skip-preview"], withW1(), env),
+        stack.pulumi(
+          ["up", "--yes", skipPreview({ because: "the test kills the update at a given step" })],
+          withW1(),
+          env,
+        ),
       );
     });
   }

@@ -72,7 +72,7 @@ for (const cloud of emulatedClouds) {
     });
 
     it("leaves nothing behind", async () => {
-      succeed(await stack.pulumi("destroy", "--yes", "--skip-preview"));
+      succeed(await stack.pulumi("destroy", "--yes"));
 
       assert.deepEqual(api.list(), []);
     });

@@ -16,10 +16,11 @@ import { describeLong } from "../../support/harness/long.ts";
 import { killTree } from "../../support/harness/process-tree.ts";
 import { skipBecause, skipWithoutLocalMachines } from "../../support/harness/skip.ts";
 import { hasCommit, sourcesOf } from "../../support/package/commit-sources.ts";
+import { skipPreview } from "../../support/engine/skip-preview.ts";
 
 const commit = "479e0aa9";
 const image = "ghcr.io/stefanprodan/podinfo:6.9.2";
-const up = ["up", "--yes", "--skip-preview"];
+const up = ["up", "--yes"];
 const namespace = "shop";
 
 const program = `
@@ -123,7 +124,11 @@ describeLong(`keelson migrate on a running stack of ${commit}`, () => {
     project = await EngineProject.create({ program, env });
     for (const each of [earlier, project]) cleanUp.push(() => each.remove());
     await earlier.must("prod", ["stack", "init"]);
-    await earlier.must("prod", up, { env: { TEST_KEYS: "a,b,old" } });
+    await earlier.must(
+      "prod",
+      [...up, skipPreview({ because: "the preview of an earlier release cannot be fixed any more" })],
+      { env: { TEST_KEYS: "a,b,old" } },
+    );
     await copyFile(join(earlier.folder, "Pulumi.prod.yaml"), join(project.folder, "Pulumi.prod.yaml"));
     const expired = (await api.list(Job, { namespace })).find(({ metadata }) =>
       metadata.name.startsWith("expired"),
@@ -187,7 +192,11 @@ describeLong(`keelson migrate on a running stack of ${commit}`, () => {
     assert.match(killed.output, /- ConfigMap shop\/old.*handed over/su);
     assert.doesNotMatch(killed.output, /runs as|runs again|value of|correct horse/u);
 
-    const { code, output } = await project.run("prod", up, { env: { TEST_KEYS: "a,b,old" } });
+    const { code, output } = await project.run(
+      "prod",
+      [...up, skipPreview({ because: "the update must refuse by itself" })],
+      { env: { TEST_KEYS: "a,b,old" } },
+    );
 
     assert.notEqual(code, 0);
     assert.match(output, /migration to the "set" engine was interrupted/u);

@@ -16,12 +16,13 @@ import { earlierRelease } from "../../support/package/earlier-release.ts";
 import { type EngineOptions, EngineProject } from "../../support/engine/project.ts";
 import { describeLong } from "../../support/harness/long.ts";
 import { skipBecause, skipWithoutLocalMachines } from "../../support/harness/skip.ts";
+import { skipPreview } from "../../support/engine/skip-preview.ts";
 
 const commit = revisionOf("0.3.0");
 const fleet = "migration";
 /** Each engine's Workload has the engine's name, and answers on this port. */
 const ports = { objects: 30_080, set: 30_081 };
-const up = ["up", "--yes", "--skip-preview"];
+const up = ["up", "--yes"];
 
 /** The upgrade notes of 0.4.0 name Canal, kube-proxy and the pods of constructs. Those of a chart must stay. */
 const isReplaced = (pod: string): boolean => /^(kube-system (canal|kube-proxy)|(objects|set) web)-/.test(pod);
@@ -130,7 +131,11 @@ describeLong(`A stack on bare metal created by keelson 0.3.0`, () => {
     laptop = { env: { KEELSON_STATE: join(project.folder, "../laptop") } };
 
     await old.must("prod", ["stack", "init"]);
-    await old.must("prod", up, laptop);
+    await old.must(
+      "prod",
+      [...up, skipPreview({ because: "the preview of an earlier release cannot be fixed any more" })],
+      laptop,
+    );
     await copyFile(join(old.folder, "Pulumi.prod.yaml"), join(project.folder, "Pulumi.prod.yaml"));
     await untilServing();
     await kubectl("wait pods --all -A --for condition=Ready --timeout 180s");
@@ -200,7 +205,7 @@ describeLong(`A stack on bare metal created by keelson 0.3.0`, () => {
   });
 
   it("is destroyed from an empty home folder, which resets its hosts", async () => {
-    await project.must("prod", ["destroy", "--yes", "--skip-preview"]);
+    await project.must("prod", ["destroy", "--yes"]);
 
     for (const machine of [cp1, w1]) {
       const facts = await gatherFacts(pool.get(machine.name, machine), {

@@ -12,7 +12,6 @@ import { describeLong } from "../../support/harness/long.ts";
 import { ServedCluster } from "../../support/kube/served-cluster.ts";
 
 const secrets = "/api/v1/namespaces/default/secrets";
-const confirmed = ["--yes", "--skip-preview"];
 
 describeLong("The recorded Helm release of 0.3.0, with the real engine", () => {
   let cluster: ServedCluster;
@@ -67,10 +66,10 @@ describeLong("The recorded Helm release of 0.3.0, with the real engine", () => {
     assert.deepEqual([password(), [...hooks]], [recorded.secrets[0]!.data, []]);
 
     await cluster.client.request({ method: "DELETE", path: `${secrets}/db` });
-    await project.must("prod", ["up", ...confirmed]);
+    await project.must("prod", ["up", "--yes"]);
     assert.deepEqual(password(), recorded.secrets[0]!.data);
 
-    await project.must("prod", ["destroy", ...confirmed]);
+    await project.must("prod", ["destroy", "--yes"]);
     assert.deepEqual([[...hooks], objectsOf("Secret")], [["pre-delete", "post-delete"], []]);
   });
 
@@ -91,7 +90,7 @@ describeLong("The recorded Helm release of 0.3.0, with the real engine", () => {
       AWS_CONTAINER_AUTHORIZATION_TOKEN: "container-token",
     };
 
-    await project.must("prod", ["destroy", ...confirmed], {
+    await project.must("prod", ["destroy", "--yes"], {
       env: { ...aws.env, ...role, KEELSON_STORE_KEY: storeKey },
     });
 

@@ -21,6 +21,7 @@ import { describeLong } from "../../support/harness/long.ts";
 import { pulumiStack } from "../../support/engine/pulumi-cli.ts";
 import { skipBecause, skipWithoutLocalMachines } from "../../support/harness/skip.ts";
 import { watch } from "../../support/apps/watch.ts";
+import { skipPreview } from "../../support/engine/skip-preview.ts";
 
 const root = join(import.meta.dirname, "../../..");
 const project = "older-version";
@@ -57,7 +58,13 @@ for (const release of releases) {
       // The cluster keeps its version, so this checkout needs these binaries anyway, and the commit can borrow them.
       await resolveBundle(earlier.kubernetes, { extraImages: ["demo"] });
       succeed(await pulumiOf(earlier, ["stack", "init"]));
-      succeed(await pulumiOf(earlier, ["up", "--yes", "--skip-preview"]));
+      succeed(
+        await pulumiOf(earlier, [
+          "up",
+          "--yes",
+          skipPreview({ because: "the preview of an earlier release cannot be fixed any more" }),
+        ]),
+      );
       // This file contains the salt of the stack's secrets.
       await copyFile(join(earlier.folder, configuration), join(root, configuration));
       made = await resources();
@@ -117,8 +124,7 @@ for (const release of releases) {
       (await list<Pod>("/api/v1/pods"))
         .filter(({ metadata }) => metadata.namespace in ports)
         .map(({ metadata, status }) => [metadata.uid, status.containerStatuses?.[0]?.restartCount]);
-    const up = async (env = {}): Promise<CommandResult> =>
-      succeed(await today(["up", "--yes", "--skip-preview"], { env }));
+    const up = async (env = {}): Promise<CommandResult> => succeed(await today(["up", "--yes"], { env }));
     /** Asserts that no request to the apps fails during the work. */
     const whileResponding = async <Result>(work: () => Promise<Result>): Promise<Result> => {
       const watches = Object.values(ports).map((port) => watch(() => version(port)));
@@ -149,7 +155,7 @@ for (const release of releases) {
     });
 
     it("is refreshed, and has nothing to do afterwards", async () => {
-      succeed(await today(["refresh", "--yes", "--skip-preview"]));
+      succeed(await today(["refresh", "--yes"]));
 
       succeed(await today(["preview", "--expect-no-changes"]));
     });
@@ -180,7 +186,7 @@ for (const release of releases) {
     }
 
     it("is destroyed", async () => {
-      succeed(await today(["destroy", "--yes", "--skip-preview"]));
+      succeed(await today(["destroy", "--yes"]));
 
       assert.deepEqual(await localMachines().list(fleet), []);
     });
@@ -194,7 +200,6 @@ const cluster = new ExistingCluster("edge", { kubeconfig: process.env.TEST_KUBEC
 const app = (chart) => new RawObject(chart, "settings", { apiVersion: "v1", kind: "ConfigMap", metadata: { name: "settings" }, data: { v: process.env.TEST_VERSION ?? "1" } });
 const ignoreAll = ({ props, opts }) => ({ props, opts: { ...opts, ignoreChanges: ["*"] } });
 new Workload("shop", { clusters: [cluster], engine: "set", app }, { transformations: process.env.TEST_IGNORE ? [ignoreAll] : [] });`;
-  const confirmed = ["--yes", "--skip-preview"];
   const given = process.env["TEST_CHECKOUT"];
   let checkout: string;
   let cluster: ServedCluster;
@@ -245,7 +250,11 @@ new Workload("shop", { clusters: [cluster], engine: "set", app }, { transformati
     await projects.old.must("prod", ["stack", "init"]);
     for (const each of Object.values(projects))
       await copyFile(join(projects.old.folder, "Pulumi.prod.yaml"), join(each.folder, "Pulumi.prod.yaml"));
-    await projects.old.must("prod", ["up", ...confirmed]);
+    await projects.old.must("prod", [
+      "up",
+      "--yes",
+      skipPreview({ because: "the preview of an earlier release cannot be fixed any more" }),
+    ]);
     assert.ok(settingsUid());
   });
 
@@ -258,20 +267,20 @@ new Workload("shop", { clusters: [cluster], engine: "set", app }, { transformati
   it("keeps its resources and its provider through a preview, an update and a refresh", async () => {
     const [before, uid] = [await stored(), settingsUid()];
 
-    const { output } = await projects.current.must("prod", ["up", "--yes"]);
-    await projects.current.must("prod", ["refresh", ...confirmed]);
+    const { preview, output } = await projects.current.must("prod", ["up", "--yes"]);
+    await projects.current.must("prod", ["refresh", "--yes"]);
 
-    assert.doesNotMatch(output, /replace|delete|warning/);
+    assert.doesNotMatch(preview + output, /replace|delete|warning/);
     assert.deepEqual([await stored(), settingsUid()], [before, uid]);
     for (const env of [{}, { TEST_IGNORE: "*" }])
       await projects.current.must("prod", ["preview", "--expect-no-changes"], { env });
-    await projects.current.must("prod", ["destroy", ...confirmed]);
+    await projects.current.must("prod", ["destroy", "--yes"]);
     assert.equal(settingsUid(), undefined);
   });
 
   it("is refreshed and destroyed before its first update", async () => {
-    await projects.current.must("prod", ["refresh", ...confirmed]);
-    await projects.current.must("prod", ["destroy", ...confirmed]);
+    await projects.current.must("prod", ["refresh", "--yes"]);
+    await projects.current.must("prod", ["destroy", "--yes"]);
 
     assert.deepEqual([await stored(), settingsUid()], [[], undefined]);
   });
@@ -333,8 +342,7 @@ interface Exported {
 }
 
 function pulumiOf({ folder, env }: EarlierRelease, args: readonly string[]): Promise<CommandResult> {
-  const where = ["-C", join(folder, program), "--stack", "test", "--non-interactive"];
-  return runCommand(process.execPath, [join(folder, "scripts/pulumi.ts"), ...args, ...where], { env });
+  return pulumiStack(join(folder, program), "test", folder)(args, { env });
 }
 
 function keelson(

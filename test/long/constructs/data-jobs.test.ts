@@ -38,7 +38,7 @@ describeLong("Data jobs on their operators", () => {
       stack(args, { env: { TEST_KUBECONFIG: lab.kubeconfigPath, TEST_PROGRAM: JSON.stringify(program) } });
   }
 
-  const up = ["up", "--yes", "--skip-preview"];
+  const up = ["up", "--yes"];
   const logsOf = async (namespace: string, ...pod: readonly string[]): Promise<string> =>
     succeed(await lab.kubectl("logs", "--namespace", namespace, "--tail=-1", ...pod)).stdout;
 

@@ -17,7 +17,7 @@ interface Acknowledged {
 
 describeLong("The Patroni example, when the primary's machine loses power", () => {
   const lab = new PodLab("patroni", "test");
-  const up = ["up", "--yes", "--skip-preview"];
+  const up = ["up", "--yes"];
   const inShop = async (...args: readonly string[]): Promise<string> =>
     succeed(await lab.kubectl("--namespace=shop", ...args)).stdout.trim();
   const query = (pod: string, sql: string): Promise<string> =>

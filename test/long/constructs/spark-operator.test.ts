@@ -67,7 +67,7 @@ describeLong("Kubeflow's Spark operator, from its own chart and with imported co
     });
   }
 
-  const up = (changes: Changes) => pulumi(["up", "--yes", "--skip-preview"], changes);
+  const up = (changes: Changes) => pulumi(["up", "--yes"], changes);
   const names = async (...args: readonly string[]) =>
     (await lab.list(...args)).map(({ metadata }) => metadata.name);
 
@@ -88,7 +88,7 @@ describeLong("Kubeflow's Spark operator, from its own chart and with imported co
   }
 
   async function destroyCompletely(changes: Changes): Promise<void> {
-    succeed(await pulumi(["destroy", "--yes", "--skip-preview"], changes));
+    succeed(await pulumi(["destroy", "--yes"], changes));
 
     assert.deepEqual(await names("sparkapplications", "--all-namespaces"), []);
     const kinds = "namespaces,clusterroles,mutatingwebhookconfigurations,validatingwebhookconfigurations";

@@ -77,7 +77,7 @@ describeLong("StoredSecret with External Secrets Operator", () => {
     return { TEST_RELEASE: JSON.stringify(release), TEST_TIMEOUT: String(timeoutSeconds) };
   }
 
-  const up = ["up", "--yes", "--skip-preview"];
+  const up = ["up", "--yes"];
   const deploy = (props: Partial<StoredSecretProps>): Promise<EngineResult> =>
     project.must("prod", up, { env: environment(props) });
   const pods = async (): Promise<readonly unknown[]> =>

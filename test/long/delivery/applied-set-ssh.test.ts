@@ -64,7 +64,7 @@ describeLong('The "set" engine behind a bastion, with Pulumi and a real API serv
 
   it("recovers with the right key, and removes the app", async () => {
     succeed(await fleet.up(settings()));
-    succeed(await fleet.pulumi(["destroy", "--yes", "--skip-preview"], settings()));
+    succeed(await fleet.pulumi(["destroy", "--yes"], settings()));
 
     assert.equal(await fleet.image("eu1"), undefined);
   });

@@ -5,6 +5,7 @@ import { succeed } from "../../support/harness/command.ts";
 import { FleetStack } from "../../support/fleet/fleet-stack.ts";
 import { describeLong } from "../../support/harness/long.ts";
 import { findSecret } from "../../support/secrets/secret-search.ts";
+import { skipPreview } from "../../support/engine/skip-preview.ts";
 
 describeLong('The "set" engine, with Pulumi and real API servers', () => {
   let fleet: FleetStack;
@@ -106,10 +107,15 @@ describeLong('The "set" engine, with Pulumi and real API servers', () => {
   });
 
   it("reports the object that the cluster rejects, and recovers on the next run", async () => {
-    const { exitCode, output } = await fleet.up({
-      image: "ghcr.io/acme/web:3",
-      password: "x".repeat(1_100_000),
-    });
+    const { exitCode, output } = await fleet.up(
+      {
+        image: "ghcr.io/acme/web:3",
+        password: "x".repeat(1_100_000),
+      },
+      skipPreview({
+        because: "the next run must recover from a failed update, which the preview would prevent",
+      }),
+    );
     assert.notEqual(exitCode, 0);
     assert.match(output, /Secret shop\/web-env/);
     assert.doesNotMatch(output, /xxxxx/);
@@ -120,7 +126,7 @@ describeLong('The "set" engine, with Pulumi and real API servers', () => {
   });
 
   it("removes everything on destroy", async () => {
-    succeed(await fleet.pulumi(["destroy", "--yes", "--skip-preview"]));
+    succeed(await fleet.pulumi(["destroy", "--yes"]));
 
     assert.deepEqual(await images(), [undefined, undefined]);
     const path = "/api/v1/namespaces/shop/secrets";

@@ -8,6 +8,7 @@ import type { Item, Program } from "../../support/data/program.ts";
 import { programFolder, RealStack } from "../../support/data/real-stack.ts";
 import { dataScenarios, shop } from "../../support/data/scenarios.ts";
 import { describeLong } from "../../support/harness/long.ts";
+import { skipPreview } from "../../support/engine/skip-preview.ts";
 
 const root = join(import.meta.dirname, "../../..");
 
@@ -122,7 +123,13 @@ describeLong("App data, with Pulumi and a real API server", () => {
       "test/support/delivery/objects.ts",
     ]);
     const made = await stack.run(
-      ["up", "--yes", "-C", join(earlier, programFolder)],
+      [
+        "up",
+        "--yes",
+        skipPreview({ because: "the preview of an earlier release cannot be fixed any more" }),
+        "-C",
+        join(earlier, programFolder),
+      ],
       program({ name: "edge" }, items),
     );
     await rm(earlier, { recursive: true });

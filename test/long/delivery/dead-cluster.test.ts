@@ -31,7 +31,7 @@ describeLong("A dead cluster that has the same app as a live one", function () {
 
   async function up(kubeconfigs: object, apps: readonly string[], more = {}): Promise<void> {
     const env = { TEST_INPUT: JSON.stringify({ kubeconfigs, apps }), ...more };
-    await project.must("prod", ["up", "--yes", "--skip-preview"], { env });
+    await project.must("prod", ["up", "--yes"], { env });
   }
 
   it("is not taken for the live one's former name when it is removed while an app is added", async () => {

@@ -275,7 +275,7 @@ describeLong("Operators and webhooks, with Pulumi and a real API server", () => 
 
   for (const engine of ["objects", "set"] as const) {
     it(`deploys a server that needs its webhook configuration with the "${engine}" engine`, async () => {
-      const update = stack.up(program(engine, caInjection()));
+      const update = stack.run(["up", "--yes"], program(engine, caInjection()));
 
       assert.equal(await serve(update, { needsConfiguration: true }), true);
     });
@@ -311,7 +311,7 @@ describeLong("Operators and webhooks, with Pulumi and a real API server", () => 
   });
 
   it("creates a configuration after its server is ready, and replaces a dependency without its dependents", async () => {
-    assert.equal(await serve(stack.up(program("objects"))), false);
+    assert.equal(await serve(stack.run(["up", "--yes"], program("objects"))), false);
     const uids = async (): Promise<readonly string[]> =>
       [await api.read(Deployment, ref), await api.read(Configuration, "widgets")].map(
         ({ metadata }) => metadata.uid ?? "",
@@ -320,7 +320,7 @@ describeLong("Operators and webhooks, with Pulumi and a real API server", () => 
 
     const urn =
       "urn:pulumi:test::edited::keelson:index:Workload$kubernetes:core/v1:LimitRange::edge/shop/LimitRange/shop/defaults";
-    const update = stack.run(["up", "--yes", "--skip-preview", "--replace", urn], program("objects"));
+    const update = stack.run(["up", "--yes", "--replace", urn], program("objects"));
     // Pulumi deletes in the foreground, and no garbage collector runs here.
     const limits = { name: "defaults", namespace: "shop" };
     await api.waitFor(LimitRange, limits, {

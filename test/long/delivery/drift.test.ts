@@ -7,6 +7,7 @@ import { pendingIn, previewOf, upAsPreviewed } from "../../support/engine/up-as-
 import { succeed } from "../../support/harness/command.ts";
 import { MetalStack } from "../../support/clusters/metal-stack.ts";
 import { skipWithoutLocalMachines } from "../../support/harness/skip.ts";
+import { skipPreview } from "../../support/engine/skip-preview.ts";
 
 const fleet = "drift";
 const kubectl = "/usr/local/bin/kubectl --kubeconfig /etc/kubernetes/admin.conf";
@@ -52,7 +53,7 @@ describe("a cluster that drifts", function () {
 
   /** The pending changes that `pulumi refresh` finds, as `host: what`. */
   async function found(settings: Settings): Promise<readonly string[]> {
-    succeed(await stack.pulumi(["refresh", "--yes", "--skip-preview"], settings));
+    succeed(await stack.pulumi(["refresh", "--yes"], settings));
     return pendingIn(stack, settings);
   }
 
@@ -133,7 +134,7 @@ describe("a cluster that drifts", function () {
     await stack.reinstall("w2");
 
     assert.ok((await found(before)).includes("w2: check the host again: its SSH host key changed"));
-    const { exitCode, output } = await stack.pulumi(["up", "--yes", "--skip-preview"], before);
+    const { exitCode, output } = await stack.pulumi(["up", "--yes"], before);
     assert.notEqual(exitCode, 0);
     assert.match(output, /KEELSON_HOST_KEY_CHANGED/);
 
@@ -211,7 +212,10 @@ describe("a cluster that drifts", function () {
         await stack.run("cp1", `${etcdctl} alarm disarm`);
         await fill(`/fill/${String(round)}-$i`, round === 0 ? 1_000_000 : 100_000);
       }
-      const { exitCode, output } = await stack.pulumi(["up", "--yes", "--skip-preview"], last());
+      const { exitCode, output } = await stack.pulumi(
+        ["up", "--yes", skipPreview({ because: "the next run must resume the update that has failed" })],
+        last(),
+      );
       assert.notEqual(exitCode, 0);
       assert.match(output, /KEELSON_ETCD_FULL/);
 

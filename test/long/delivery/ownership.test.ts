@@ -3,6 +3,7 @@ import type { KubeObject } from "../../../internal/kube/model/object.ts";
 import { EngineProject, type EngineResult } from "../../support/engine/project.ts";
 import { describeLong } from "../../support/harness/long.ts";
 import { ServedCluster } from "../../support/kube/served-cluster.ts";
+import { skipPreview } from "../../support/engine/skip-preview.ts";
 
 const program = `
 import { ApiObject } from "cdk8s";
@@ -20,8 +21,8 @@ const args = { clusters: [edge, ...west], engine: ENGINE, namespace: { name: NAM
 new Workload(NAME, args, { aliases: ALIAS ? [{ name: ALIAS }] : [] });
 export const { digestKey } = edge;`;
 
-const up = "up --yes --skip-preview";
-const destroy = "destroy --yes --skip-preview";
+const up = "up --yes";
+const destroy = "destroy --yes";
 const namespace = "/api/v1/namespaces/shop";
 
 // The model-based test covers what can happen by accident. These are the procedures that the manual describes.
@@ -37,8 +38,12 @@ for (const engine of ["set", "objects"]) {
       const { code, output } = await run(...args);
       assert.equal(code, 0, output);
     };
-    const refuses = async (reason: RegExp, ...args: Parameters<typeof run>): Promise<void> => {
-      const { code, output } = await run(...args);
+    const refuses = async (reason: RegExp, stack: string, words: string, env = {}): Promise<void> => {
+      const { code, output } = await run(
+        stack,
+        `${words} ${skipPreview({ because: "the update must refuse by itself" })}`,
+        env,
+      );
       assert.notEqual(code, 0, output);
       assert.match(output, reason);
     };

@@ -14,8 +14,10 @@ import { type RealApiServer, startRealApiServer } from "../../support/kube/real-
 import { hasCommit, sourcesOf } from "../../support/package/commit-sources.ts";
 import { findSecret } from "../../support/secrets/secret-search.ts";
 import { commentFor } from "../../support/delivery/preview-comment.ts";
+import { skipPreview } from "../../support/engine/skip-preview.ts";
 
-const up = ["up", "--yes", "--skip-preview"];
+const up = ["up", "--yes"];
+const failingUp = [...up, skipPreview({ because: "the test reads the update's own error" })];
 const [password, nextPassword, configured] = [
   "marker-0f3a9c-one",
   "marker-77be21-two",
@@ -128,7 +130,7 @@ describeLong("The preview of an app, with the real engine", function () {
     const kubeconfig = `${server.kubeconfig}\n`;
 
     for (const other of [{ tag: "3" }, { tag: "2", password: nextPassword, kubeconfig }]) {
-      const { output } = await pulumi([...up, "--plan", plan], other, false);
+      const { output } = await pulumi([...failingUp, "--plan", plan], other, false);
 
       assert.match(output, /violates plan: properties changed: ~~release\[[^\]]*\]$/mu);
       await assertNoSecret(output);
@@ -152,7 +154,7 @@ describeLong("The preview of an app, with the real engine", function () {
     await post(`${base}ies`, "quote", { spec: { matchConstraints, validations } });
     await post(`${base}ybindings`, "quote", { spec: { policyName: "quote", validationActions: ["Deny"] } });
 
-    for (const args of [up, ["preview"]]) {
+    for (const args of [failingUp, ["preview"]]) {
       const { output } = await pulumi(args, { password: nextPassword }, false);
 
       assert.match(output, /weak: \[secret\]/u);
@@ -169,7 +171,7 @@ describeLong("The preview of an app, with the real engine", function () {
     await post(`${base}ies`, "cookie", { spec: { matchConstraints, validations } });
     await post(`${base}ybindings`, "cookie", { spec: { policyName: "cookie", validationActions: ["Deny"] } });
 
-    const { output } = await pulumi(up, { generation: 3 }, false);
+    const { output } = await pulumi(failingUp, { generation: 3 }, false);
 
     assert.match(output, /stale: \[secret\]/u);
     await assertNoSecret(output);
@@ -181,7 +183,12 @@ describeLong("The preview of an app, with the real engine", function () {
     const older = await createStack({ checkout });
     const name = "older";
     try {
-      await pulumi(up, { name }, true, older);
+      await pulumi(
+        [...up, skipPreview({ because: "the preview of an earlier release cannot be fixed any more" })],
+        { name },
+        true,
+        older,
+      );
       const before = await deployment(name);
       await writeFile(join(folder, "state.json"), (await older.must("prod", ["stack", "export"])).output);
       await writeFile(

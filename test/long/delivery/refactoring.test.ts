@@ -8,12 +8,13 @@ import { runCommand, succeed } from "../../support/harness/command.ts";
 import { describeLong } from "../../support/harness/long.ts";
 import { ControlledCluster } from "../../support/kube/controlled-cluster.ts";
 import { bundledProgram } from "../../support/model/bundle-program.ts";
+import { skipPreview } from "../../support/engine/skip-preview.ts";
 
 type Apps = Readonly<Record<string, AppSettings>>;
 
 const root = join(import.meta.dirname, "../../..");
-const up = "up --yes --skip-preview";
-const destroy = "destroy --yes --skip-preview";
+const up = "up --yes";
+const destroy = "destroy --yes";
 const unchanged = "preview --expect-no-changes";
 
 describeLong("Refactored Workloads, with the real engine, API server and controllers", () => {
@@ -47,9 +48,9 @@ describeLong("Refactored Workloads, with the real engine, API server and control
     const expecting =
       (succeeds: boolean) =>
       async (...args: Parameters<typeof run>) => {
-        const { code, output } = await run(...args);
+        const { code, preview, output } = await run(...args);
         assert.equal(code === 0, succeeds, output);
-        return output;
+        return preview + output;
       };
     return { run, must: expecting(true), fails: expecting(false) };
   }
@@ -88,7 +89,7 @@ describeLong("Refactored Workloads, with the real engine, API server and control
     ];
 
     for (const apps of steps) {
-      const output = await stack.must("up --yes", apps);
+      const output = await stack.must(up, apps);
 
       assert.match(output, /Deployment \S+ \(moves here from workload "\w+"\)/);
       assert.doesNotMatch(output, /Deletes|Restarts|Runs /);
@@ -126,7 +127,10 @@ describeLong("Refactored Workloads, with the real engine, API server and control
     const merged = { shop: { services: ["web", "api"] } };
 
     assert.match(await stack.fails(up, { ...split, ...merged }), /workload "backend" declares it too/);
-    const early = await stack.fails(`${up} --target **AppliedSet::edge/backend`, merged);
+    const early = await stack.fails(
+      `${up} ${skipPreview({ because: "the update must refuse by itself" })} --target **AppliedSet::edge/backend`,
+      merged,
+    );
 
     assert.match(early, /has moved to workload "shop", which has not applied it yet/);
     assert.equal(await identities(), original);

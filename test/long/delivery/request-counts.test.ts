@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { EngineProject } from "../../support/engine/project.ts";
 import { describeLong } from "../../support/harness/long.ts";
 import { ServedCluster } from "../../support/kube/served-cluster.ts";
+import { skipPreview } from "../../support/engine/skip-preview.ts";
 
 const program = `
 import { WebService } from "keelson/constructs";
@@ -41,7 +42,11 @@ describeLong("The requests of `pulumi up` to one cluster", function () {
       const before = cluster.connections;
       const env = { TEST_INPUT: JSON.stringify({ kubeconfig: cluster.kubeconfig, image }) };
 
-      await project.must("prod", ["up", "--yes", "--skip-preview"], { env });
+      await project.must(
+        "prod",
+        ["up", "--yes", skipPreview({ because: "the test counts the requests of the update alone" })],
+        { env },
+      );
 
       const live = cluster.objects.get("/apis/apps/v1/namespaces/shop/deployments/web");
       assert.ok(JSON.stringify(live).includes(image));

@@ -30,6 +30,7 @@ import { hasCommit } from "../../support/package/commit-sources.ts";
 import { earlierRelease } from "../../support/package/earlier-release.ts";
 import { eventually } from "../../support/platform/gateway-requests.ts";
 import { binaryOf, freeAddress } from "../../support/platform/monitoring-binaries.ts";
+import { skipPreview } from "../../support/engine/skip-preview.ts";
 
 const first: Properties = {
   scale: { replicas: 4 },
@@ -177,7 +178,7 @@ describeLong(
     }
 
     /** Deploys a release, and fails if the service ever has less capacity than both releases allow. */
-    async function change(next: Properties, ...flags: readonly string[]): Promise<void> {
+    async function change(next: Properties): Promise<void> {
       const floor = Math.min(minimumOf(current), minimumOf(next));
       const shortages = new Set<string>();
       cluster.onPods = async (pods) => {
@@ -188,7 +189,7 @@ describeLong(
         }
       };
       current = next;
-      succeed(await stack.run(next, "up", "--yes", ...flags));
+      succeed(await stack.up(next));
       await settled();
       assert.deepEqual([...shortages], []);
     }
@@ -210,14 +211,14 @@ describeLong(
     }
 
     it("turns autoscaling on, and off again with the same replicas, after a preview", async () => {
-      await change({ ...first, scale: { autoscale: { min: 4, max: 6 } } }, "--skip-preview");
+      await change({ ...first, scale: { autoscale: { min: 4, max: 6 } } });
       await scaleToMaximum();
 
       for (const args of [
         ["up", "--target=**::lab/objects/ServiceAccount/objects/web"],
         ["refresh", "--run-program"],
       ]) {
-        succeed(await stack.run(first, ...args, "--yes", "--skip-preview"));
+        succeed(await stack.run(first, ...args, "--yes"));
         assert.equal((await cluster.api.list(HorizontalPodAutoscaler)).length, 2, args.join(" "));
       }
 
@@ -225,7 +226,7 @@ describeLong(
     });
 
     it("ends a return to an earlier version only once its pods have replaced the others", async () => {
-      await change({ ...first, version: 2 }, "--skip-preview");
+      await change({ ...first, version: 2 });
 
       succeed(await stack.up(first));
 
@@ -240,13 +241,13 @@ describeLong(
 
     for (const next of releasesFrom(first, 10)) {
       it(`keeps its capacity on the way to ${JSON.stringify(next).replaceAll('"', "")}`, async () => {
-        await change(next, "--skip-preview");
+        await change(next);
         await scaleToMaximum();
       });
     }
 
     it("names a larger volume of a StatefulService in the preview, and accepts it after the steps", async () => {
-      await change({ ...first, disk: "1Gi" }, "--skip-preview");
+      await change({ ...first, disk: "1Gi" });
       succeed(await stack.run(current, "preview", "--expect-no-changes"));
       const larger = { ...current, disk: "2Gi" } as const;
 
@@ -262,7 +263,7 @@ describeLong(
           assert.equal(await cluster.api.get(StatefulSet, { namespace, name: "db" }), undefined);
         });
       }
-      await change(larger, "--skip-preview");
+      await change(larger);
     });
   },
 );
@@ -285,7 +286,14 @@ describeLong("Jobs that an earlier version of keelson has run, on both engines",
     try {
       const configuration = join(releasesProgram, "Pulumi.jobs.yaml");
       await copyFile(join(import.meta.dirname, "../../..", configuration), join(folder, configuration));
-      const args = ["-C", join(folder, releasesProgram), "up", "--yes", "--skip-preview", "--stack=jobs"];
+      const args = [
+        "-C",
+        join(folder, releasesProgram),
+        "up",
+        "--yes",
+        skipPreview({ because: "the preview of an earlier release cannot be fixed any more" }),
+        "--stack=jobs",
+      ];
       succeed(
         await runCommand(process.execPath, [join(folder, "scripts/pulumi.ts"), ...args], {
           env: { ...env, ...stack.env({ replicas: 2 }) },

@@ -88,7 +88,7 @@ describe(`The guide to a first cluster, with ${artifacts} artifacts`, function (
     });
   }
 
-  for (const command of ["preview", "up --yes", "up --yes --refresh --skip-preview"]) {
+  for (const command of ["preview", "up --yes", "up --yes --refresh"]) {
     it(`changes no host and downloads nothing in "${command}" from an arm64 client with an empty cache`, async () => {
       await guide.user.write("arm64/node", arm64Node);
       await guide.user.write("arm64/claim.cjs", arm64Claim);
@@ -147,7 +147,7 @@ describe(`The guide to a first cluster, with ${artifacts} artifacts`, function (
   it("leaves hosts that the high-availability template can reuse", async () => {
     await guide.boot(2);
     const addresses = guide.machines.map(({ address }) => address);
-    await guide.user.type("pulumi destroy --yes --skip-preview");
+    await guide.user.type("pulumi destroy --yes");
 
     const said = await guide.user
       .type(`npx keelson init ../ha -t ha --control-plane ${addresses.slice(0, 3).join()} --workers ${addresses.slice(3).join()}

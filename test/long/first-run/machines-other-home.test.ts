@@ -16,8 +16,8 @@ const program = `
 import { LocalMachine } from "${import.meta.resolve("../../../stacks/sdk/resources.ts")}";
 for (const name of (process.env.MACHINES ?? "homes-1").split(",")) new LocalMachine(name, { name, fleet: "${fleet}" });
 `;
-const up = ["up", "--yes", "--skip-preview"];
-const destroy = ["destroy", "--yes", "--skip-preview"];
+const up = ["up", "--yes"];
+const destroy = ["destroy", "--yes"];
 
 describeLong("local machines, from an empty home folder", () => {
   let project: EngineProject;

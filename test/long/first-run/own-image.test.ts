@@ -19,7 +19,7 @@ describe("pods from an image that a LocalCluster loads from an archive", () => {
 
   const run = (args: readonly string[], file = archive): Promise<CommandResult> =>
     lab.pulumi(args, { env: { TEST_ARCHIVE: file, TEST_ENV_FILE: join(folder, ".env") } });
-  const up = ["up", "--yes", "--skip-preview"];
+  const up = ["up", "--yes"];
   const kubectl = async (...args: readonly string[]): Promise<string> =>
     succeed(await lab.kubectl("--namespace=apps", ...args)).stdout.trim();
   const inClient = (...words: readonly string[]): Promise<string> =>

@@ -75,7 +75,7 @@ describe("Projects created by keelson init, from the packed library", function (
     assert.match(unfit.output, /mandatory.*relation-errors.*\[port-missing\]/s);
     assert.equal(await find(), undefined);
     assert.match(
-      await user.type("TAG=1 TARGET=http npm run up -- --yes --skip-preview"),
+      await user.type("TAG=1 TARGET=http npm run up -- --yes"),
       /advisory.*\[health-undeclared\]/s,
     );
     assert.ok(await find());

@@ -89,7 +89,7 @@ describe("The npm package in stock cdk8s and Pulumi projects", function () {
       assert.ok(!output.includes(password));
       assert.deepEqual(await findSecret(password, [state.path]), []);
       assert.ok(!existsSync(join(home, "node_modules/@pulumi/kubernetes")));
-      await pulumi("destroy --yes --skip-preview --remove");
+      await pulumi("destroy --yes --remove");
     });
 
     it("compiles the manual's programs against the shipped declarations", async () => {

@@ -35,7 +35,7 @@ describe("pulumi up on local machines", function () {
   });
 
   const up = (options?: CommandOptions, ...more: string[]): Promise<CommandResult> =>
-    pulumi(["up", "--yes", "--skip-preview", ...more], options);
+    pulumi(["up", "--yes", ...more], options);
 
   it("previews a new cluster in full and creates nothing", async () => {
     const { output } = succeed(await pulumi(["preview"]));

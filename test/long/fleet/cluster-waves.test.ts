@@ -21,9 +21,7 @@ const kubectl = "kubectl --kubeconfig /etc/kubernetes/admin.conf";
 const pulumi = pulumiStack(project, "test");
 
 function up(settings: WavesSettings): Promise<CommandResult> {
-  return pulumi(["up", "--yes", "--skip-preview"], { env: { TEST_SETTINGS: JSON.stringify(settings) } }).then(
-    shown,
-  );
+  return pulumi(["up", "--yes"], { env: { TEST_SETTINGS: JSON.stringify(settings) } }).then(shown);
 }
 
 function reboot(options?: RunOptions): Promise<CommandResult> {

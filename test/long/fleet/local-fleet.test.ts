@@ -18,6 +18,7 @@ import { skipWithoutLocalMachines } from "../../support/harness/skip.ts";
 import { itServesAcrossClusters } from "../../support/apps/cluster-set-cases.ts";
 import { untilAnswered, type Watched, watch } from "../../support/apps/watch.ts";
 import { eventually } from "../../support/platform/gateway-requests.ts";
+import { skipPreview } from "../../support/engine/skip-preview.ts";
 
 const project = "local-fleet";
 const machinesOf = fleetName(project, "test");
@@ -44,7 +45,7 @@ describeLong("Apps across three local clusters", () => {
     // Neither the nodes' addresses nor the ports of the exported service are known yet.
     const { output: planned } = succeed(await clusters(["preview"]));
     assert.match(planned, /EndpointSlice.*two\/all\/orders\/api\/one.*create/);
-    succeed(await clusters(["up", "--yes", "--skip-preview"]));
+    succeed(await clusters(["up", "--yes"]));
     const read = async (output: string): Promise<unknown> =>
       JSON.parse(succeed(await clusters(["stack", "output", output, "--json", "--show-secrets"])).stdout);
     addresses = (await read("addresses")) as typeof addresses;
@@ -187,7 +188,7 @@ describeLong("Apps across three local clusters", () => {
       release: Release,
       args: readonly string[] = [],
       when?: Intervention,
-    ): Promise<CommandResult> => run(release, ["up", "--yes", "--skip-preview", ...args], when);
+    ): Promise<CommandResult> => run(release, ["up", "--yes", ...args], when);
 
     const imageOf = async (name: string): Promise<string> => {
       const path = "/apis/apps/v1/namespaces/counter/deployments/web";
@@ -253,7 +254,12 @@ describeLong("Apps across three local clusters", () => {
       await arrive({ one: "3", two: "3" });
 
       // This time the cluster is unreachable from the start.
-      const next = await up({ version: "4" }, ["--continue-on-error"]);
+      const next = await up({ version: "4" }, [
+        "--continue-on-error",
+        skipPreview({
+          because: "the unreachable cluster may fail the preview, which would hold back the others",
+        }),
+      ]);
       assert.notEqual(next.exitCode, 0, next.output);
       assert.match(next.output, /three\/counter/);
       await arrive({ one: "4", two: "4" });

@@ -169,7 +169,7 @@ describeLong("Flux with an export", () => {
   }
 
   it("gets an app that Pulumi has deployed only once Pulumi has forgotten it", async () => {
-    const up = ["up", "--yes", "--skip-preview"];
+    const up = ["up", "--yes"];
     await project.must("prod", up, { env: environment() });
 
     const refused = await project.run("prod", up, { env: environment({ isStatusPushed: false }) });

@@ -56,7 +56,7 @@ describeLong(
     before(async function () {
       skipWithoutLocalMachines(this);
       await lab.open(defaultKubernetes);
-      await lab.up(first, "--skip-preview");
+      await lab.up(first);
     });
 
     afterEach(async function () {
@@ -191,7 +191,7 @@ describeLong(
     });
 
     it("replace a member of etcd whose folder is gone, without stopping the others", async () => {
-      await lab.up({ tenants: { ...lab.program.tenants, trio } }, "--skip-preview");
+      await lab.up({ tenants: { ...lab.program.tenants, trio } });
       const others = ["get", "pods", "etcd-0", "etcd-2", "--output=jsonpath={.items[*].metadata.uid}"];
       const before = await inTrio(...others);
       await write("trio", "replaced");
@@ -201,7 +201,7 @@ describeLong(
         inTrio("events", "--for=pod/etcd-1"),
       );
 
-      const { output } = await lab.up(lab.program, "--skip-preview");
+      const { output } = await lab.up(lab.program);
 
       assert.match(output, /replace member etcd-1 of etcd/);
       const key = "/registry/secrets/default/replaced";
@@ -230,10 +230,7 @@ describeLong(
     it("encrypt the Secrets of a running cluster", async () => {
       await write("trio", "plain");
 
-      await lab.up(
-        { tenants: { ...lab.program.tenants, trio: { ...trio, hardening: "cis" } } },
-        "--skip-preview",
-      );
+      await lab.up({ tenants: { ...lab.program.tenants, trio: { ...trio, hardening: "cis" } } });
 
       const read = ["exec", "etcd-0", "--", "etcdctl", "get", "/registry/secrets/default/plain"];
       assert.match(await inTrio(...read), /k8s:enc:secretbox:v1:/);

@@ -7,7 +7,7 @@ import type { Settings } from "../../e2e/programs/hosted-processes/index.ts";
 import { type CommandResult, runCommand, succeed } from "../../support/harness/command.ts";
 import { ProcessHost, timeoutScale } from "../../support/hosted/process-host.ts";
 import { describeLong } from "../../support/harness/long.ts";
-import { pulumiStack } from "../../support/engine/pulumi-cli.ts";
+import { type PulumiResult, pulumiStack } from "../../support/engine/pulumi-cli.ts";
 
 const project = join(import.meta.dirname, "../../e2e/programs/hosted-processes");
 const namespace = "/api/v1/namespaces/hosted-team";
@@ -19,7 +19,7 @@ describeLong("A HostedCluster with the real Pulumi engine, on a host cluster wit
       ["test", "rescue", "adopted"].map((name) => rm(join(project, `Pulumi.${name}.yaml`), { force: true })),
     );
   const env = (): Record<string, string> => ({ TEST_SETTINGS: join(host.folder, "settings.json") });
-  const pulumi = (args: readonly string[], stack = "test"): Promise<CommandResult> =>
+  const pulumi = (args: readonly string[], stack = "test"): Promise<PulumiResult> =>
     pulumiStack("hosted-processes", stack)(args, { env: env() });
   const keelson = (args: readonly string[], stack = "test"): Promise<CommandResult> =>
     runCommand(process.execPath, ["cli/main.ts", ...args, "-C", project, "-s", stack], { env: env() });
@@ -78,10 +78,10 @@ describeLong("A HostedCluster with the real Pulumi engine, on a host cluster wit
       controlPlane: { backup: {}, scheduler: { resources: { requests: { cpu: "0.5" } } } },
     });
 
-    const { output } = succeed(await pulumi(["up", "--yes"]));
+    const { preview, output } = succeed(await pulumi(["up", "--yes"]));
 
-    assert.match(output, /start etcd.*start kube-apiserver/s);
-    assert.match(output, /Konnectivity agent/);
+    assert.match(preview + output, /start etcd.*start kube-apiserver/s);
+    assert.match(preview + output, /Konnectivity agent/);
     kubeconfig = succeed(await keelson(["kubeconfig"])).stdout;
     assert.ok(kubeconfig.includes(`https://${address()}:6443`));
     assert.equal(await has("kube-system"), true);
@@ -163,7 +163,7 @@ describeLong("A HostedCluster with the real Pulumi engine, on a host cluster wit
   });
 
   it("is deleted with its namespace", async () => {
-    succeed(await pulumi(["destroy", "--yes", "--skip-preview"]));
+    succeed(await pulumi(["destroy", "--yes"]));
 
     assert.equal(await host.api.client.find(namespace), undefined);
     assert.deepEqual(host.node.pods("hosted-team"), []);

@@ -91,7 +91,7 @@ describeLong("Two hosted clusters on a LocalCluster, with one worker each", func
   });
 
   it("are created with their host cluster in one update, and run a Workload", async () => {
-    await lab.up({ tenants }, "--skip-preview", "--continue-on-error");
+    await lab.up({ tenants }, "--continue-on-error");
 
     for (const name of ["red", "blue"]) {
       await waitForApp(name);
@@ -220,7 +220,7 @@ describeLong("Two hosted clusters on a LocalCluster, with one worker each", func
     const sourceRanges = [workerOf("red"), nthAddress(`${balancer}/24`, 1)].map((each) => `${each}/32`);
     const red = { controlPlane: { service: { sourceRanges } } };
 
-    const { output } = await lab.up({ tenants: { ...tenants, red } }, "--skip-preview");
+    const { output } = await lab.up({ tenants: { ...tenants, red } });
 
     assert.match(output, /sourceRanges must include the workers/);
     for (const port of [6443, 8132])
@@ -330,7 +330,7 @@ describeLong("Two hosted clusters on a LocalCluster, with one worker each", func
     await kubectl("blue", "create", "configmap", "kept");
     const others = await podsOf("edge", "hosted-red");
 
-    await lab.up({ tenants: { ...tenants, blue: { kubernetes: defaultKubernetes } } }, "--skip-preview");
+    await lab.up({ tenants: { ...tenants, blue: { kubernetes: defaultKubernetes } } });
 
     assert.match(
       await kubectl("blue", "get", "--raw=/version"),
@@ -354,7 +354,7 @@ describeLong("Two hosted clusters on a LocalCluster, with one worker each", func
     try {
       // An update of the worker would repair its runc.
       const failures = await withFailingStarts(pool.get(name, connection!), "etcdctl", 2, () =>
-        lab.up({ tenants: { ...tenants, blue } }, "--skip-preview", "--exclude", "**:WorkerNode::edge-w1"),
+        lab.up({ tenants: { ...tenants, blue } }, "--exclude", "**:WorkerNode::edge-w1"),
       );
       assert.equal(failures, 2);
     } finally {
@@ -369,10 +369,10 @@ describeLong("Two hosted clusters on a LocalCluster, with one worker each", func
     const owners = ["get", "persistentvolumes", "--output=jsonpath={.items[*].spec.claimRef.namespace}"];
     assert.match(await kubectl("edge", ...owners), /hosted-blue/);
 
-    const { output } = await lab.up({ tenants: { red: {} } });
+    const { preview, output } = await lab.up({ tenants: { red: {} } });
 
-    assert.match(output, /Cluster "blue" will be deleted with etcd's volumes.*^Updating/ms);
-    assert.doesNotMatch(output, /Cluster "red" will be deleted/);
+    assert.match(preview, /Cluster "blue" will be deleted with etcd's volumes/);
+    assert.doesNotMatch(preview + output, /Cluster "red" will be deleted/);
     assert.equal(await kubectl("edge", "get", "namespace", "hosted-blue", "--ignore-not-found"), "");
     await waitForText("the volume to be deleted", /^hosted-red$/, () => kubectl("edge", ...owners));
     await waitForApp("red");

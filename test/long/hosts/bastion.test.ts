@@ -140,9 +140,9 @@ describe("a cluster of which only the bastion is routable", function () {
   });
 
   const up = (wanted: Settings, ...more: string[]): Promise<CommandResult> =>
-    evidence.run(["up", "--yes", "--skip-preview", ...more], wanted);
+    evidence.run(["up", "--yes", ...more], wanted);
   const destroy = (...more: string[]): Promise<CommandResult> =>
-    evidence.run(["destroy", "--yes", "--skip-preview", ...more], settings("goodbye", "w1"));
+    evidence.run(["destroy", "--yes", ...more], settings("goodbye", "w1"));
 
   function machine(name: Name): Machine {
     const found = machines.get(name);

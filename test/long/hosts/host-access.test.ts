@@ -11,7 +11,7 @@ const { cp1, w1 } = JSON.parse(process.env.HOSTS);
 const registries = JSON.parse(process.env.REGISTRIES ?? "{}");
 if (cp1) new BareMetalCluster("edge", { registries, controlPlane: { hosts: { cp1 } }, pools: { general: { hosts: { w1 } } } });
 `;
-const up = ["up", "--yes", "--skip-preview"];
+const up = ["up", "--yes"];
 const withDefaults = (value: string): string[] => [...up, "--config", `keelson:defaults=${value}`];
 
 describeLong("access to hosts, with the real engine and simulated hosts", () => {
@@ -74,7 +74,7 @@ describeLong("access to hosts, with the real engine and simulated hosts", () => 
     w1.drift();
 
     await fails(up, /KEELSON_HOST_AUTH_FAILED/, revoked);
-    await project.must("test", ["up", "--yes"], current());
+    await project.must("test", up, current());
 
     assert.ok(cp1.isHealthy && w1.isHealthy);
   });
@@ -93,9 +93,9 @@ describeLong("access to hosts, with the real engine and simulated hosts", () => 
     });
     const options = { ...current(), env: { ...current().env, REGISTRIES } };
 
-    const { output } = await project.must("test", ["up", "--yes"], options);
+    const { preview, output } = await project.must("test", up, options);
 
-    assert.match(output, /w1: its changes stay pending/);
+    assert.match(preview + output, /w1: its changes stay pending/);
     await project.must("test", up, current());
   });
 

@@ -19,6 +19,7 @@ import type { CommandResult } from "../../support/engine/pulumi-cli.ts";
 import { findSecret, type SecretSighting } from "../../support/secrets/secret-search.ts";
 import { skipWithoutLocalMachines } from "../../support/harness/skip.ts";
 import type { Settings } from "../../e2e/programs/bare-metal/index.ts";
+import { skipPreview } from "../../support/engine/skip-preview.ts";
 
 const project = "bare-metal";
 const fleet = "metal";
@@ -49,8 +50,9 @@ describe("a bare-metal cluster on hosts that the stack does not own", function (
   });
 
   const preview = (settings: Settings): Promise<CommandResult> => evidence.run(["preview"], settings);
-  const up = (settings: Settings): Promise<CommandResult> =>
-    evidence.run(["up", "--yes", "--skip-preview"], settings);
+  const up = (settings: Settings): Promise<CommandResult> => evidence.run(["up", "--yes"], settings);
+  const upAlone = (settings: Settings): Promise<CommandResult> =>
+    evidence.run(["up", "--yes", skipPreview({ because: "the update must refuse by itself" })], settings);
   const sh = async (name: Name, command: string): Promise<string> =>
     (await all.hosts[name].runner.run(command)).stdout;
   const fingerprints = (of: readonly Name[] = names): Promise<readonly (readonly string[])[]> =>
@@ -90,7 +92,7 @@ describe("a bare-metal cluster on hosts that the stack does not own", function (
 
     for (const [command, run] of [
       ["preview", preview],
-      ["up", up],
+      ["up", upAlone],
     ] as const) {
       it(`reports every problem in one "pulumi ${command}" and changes no host`, async () => {
         const { exitCode, output } = await run(wrong());
@@ -146,7 +148,7 @@ describe("a bare-metal cluster on hosts that the stack does not own", function (
     it("refuses to create a new cluster on a blank replacement host, and changes neither host", async () => {
       const before = await fingerprints(["cp1", "spare"]);
       const replaced = { ...cluster("w1"), controlPlane: { hosts: { cp1: all.hosts.spare.declared } } };
-      for (const { exitCode, output } of [await preview(replaced), await up(replaced)]) {
+      for (const { exitCode, output } of [await preview(replaced), await upAlone(replaced)]) {
         assert.notEqual(exitCode, 0);
         assert.match(output, /- cp1: has no etcd data, .*\[KEELSON_CLUSTER_MAY_EXIST\]/);
       }
@@ -219,7 +221,7 @@ describe("a bare-metal cluster on hosts that the stack does not own", function (
     it("destroys the cluster, resets the reachable hosts and reports the unreachable one", async () => {
       await localMachines().powerOff(all.hosts.spare.machine.name);
       await freezeContainer(all.hosts.cp1.runner);
-      const { output } = succeed(await evidence.run(["destroy", "--yes", "--skip-preview"], cluster()));
+      const { output } = succeed(await evidence.run(["destroy", "--yes"], cluster()));
 
       assert.match(output, /warning: .*not reset: spare/);
       for (const name of ["cp1", "w1"] as const) {

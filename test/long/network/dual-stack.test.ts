@@ -181,7 +181,7 @@ describe("a dual-stack cluster behind ufw and firewalld", function () {
     const again = withClient(2);
     assert.match((await upAsPreviewed(stack, again)).join("\n"), /^client: open in ufw/m);
 
-    succeed(await stack.pulumi(["destroy", "--yes", "--skip-preview"], again));
+    succeed(await stack.pulumi(["destroy", "--yes"], again));
 
     assert.equal(await routes(), "");
     assert.doesNotMatch(await stack.run("cp1", "ufw status"), /fd00:10:244|8472/);

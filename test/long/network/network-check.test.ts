@@ -51,7 +51,7 @@ describe("the network check of a hardened cluster with tainted nodes", function 
   }
 
   async function failedUpdate(): Promise<TimedRun> {
-    const run = await stack.pulumi(["up", "--yes", "--skip-preview"], settings(three));
+    const run = await stack.pulumi(["up", "--yes"], settings(three));
     assert.notEqual(run.exitCode, 0, run.stdout);
     return run;
   }

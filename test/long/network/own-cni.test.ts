@@ -2,11 +2,12 @@ import assert from "node:assert/strict";
 import { conditionsOf, text } from "../../../internal/kube/model/fields.ts";
 import { localMachines } from "../../../internal/machines/index.ts";
 import type { Versions } from "../../e2e/programs/own-cni/index.ts";
-import { type CommandResult, succeed } from "../../support/harness/command.ts";
+import { succeed } from "../../support/harness/command.ts";
 import { describeLong } from "../../support/harness/long.ts";
 import { onMachine } from "../../support/clusters/on-machine.ts";
 import { PodLab } from "../../support/apps/pod-lab.ts";
 import { eventually } from "../../support/platform/gateway-requests.ts";
+import type { PulumiResult } from "../../support/engine/pulumi-cli.ts";
 
 const engines = ["set", "objects"] as const;
 type Engine = (typeof engines)[number];
@@ -17,14 +18,14 @@ describeLong("Helm charts with running pods, on a cluster whose CNI plugin is a 
   let versions: Versions = { set: "1", objects: "1" };
   let hasKubeProxy = false;
 
-  function pulumi(args: readonly string[], changes: Partial<Versions> = {}): Promise<CommandResult> {
+  function pulumi(args: readonly string[], changes: Partial<Versions> = {}): Promise<PulumiResult> {
     versions = { ...versions, ...changes };
     return lab.pulumi(args, {
       env: { TEST_VERSIONS: JSON.stringify(versions), TEST_KUBE_PROXY: String(hasKubeProxy) },
     });
   }
 
-  const up = (changes: Partial<Versions>) => pulumi(["up", "--yes", "--skip-preview"], changes);
+  const up = (changes: Partial<Versions>) => pulumi(["up", "--yes"], changes);
 
   /** The API server forwards this request through the pod network, from the control plane host to the worker. */
   const askDatabase = (engine: Engine, path: string) =>
@@ -99,7 +100,7 @@ describeLong("Helm charts with running pods, on a cluster whose CNI plugin is a 
   }
 
   it("changes nothing in a second up", async () => {
-    succeed(await pulumi(["up", "--yes", "--skip-preview", "--expect-no-changes"]));
+    succeed(await pulumi(["up", "--yes", "--expect-no-changes"]));
 
     for (const engine of engines) await assertMigrated(engine, "1");
   });
@@ -152,10 +153,10 @@ describeLong("Helm charts with running pods, on a cluster whose CNI plugin is a 
   it("removes kube-proxy and its rules from the running cluster, as the preview says", async () => {
     hasKubeProxy = false;
 
-    const { output } = succeed(await pulumi(["up", "--yes"]));
+    const { preview, output } = succeed(await pulumi(["up", "--yes"]));
 
-    assert.match(output, /remove kube-proxy and its rules on the nodes/u);
-    assert.doesNotMatch(output, /not probed|not checked/u);
+    assert.match(preview, /remove kube-proxy and its rules on the nodes/u);
+    assert.doesNotMatch(preview + output, /not probed|not checked/u);
     assert.deepEqual(await kubeProxyTraces(), []);
     succeed(await pulumi(["preview", "--expect-no-changes"]));
   });
@@ -185,7 +186,7 @@ describeLong("Helm charts with running pods, on a cluster whose CNI plugin is a 
   });
 
   it("destroys the cluster with its apps", async () => {
-    succeed(await pulumi(["destroy", "--yes", "--skip-preview"]));
+    succeed(await pulumi(["destroy", "--yes"]));
 
     assert.deepEqual(await localMachines().list(lab.fleet), []);
   });

@@ -129,7 +129,7 @@ describe("the pod network", function () {
     assert.deepEqual(await transport(), { port: undefined, directRoutes: 1, mtu: 1500 });
     await assertServesWithIptables();
 
-    succeed(await stack.pulumi(["destroy", "--yes", "--skip-preview"], settings));
+    succeed(await stack.pulumi(["destroy", "--yes"], settings));
 
     assert.equal(await stack.run("cp1", "ip route show root 10.244.0.0/16"), "");
     assert.doesNotMatch(await stack.run("w1", "ip route; nft list tables"), /10\.244\.|cni_hostport/);
@@ -142,7 +142,7 @@ describe("the pod network", function () {
 sed 's/numgen .*/masquerade/' | /usr/sbin/nft -f -`;
     await stack.runner("cp1").write("/usr/local/bin/nft", nft, { mode: 0o755 });
 
-    const refused = await stack.pulumi(["up", "--yes", "--skip-preview"], cluster({ proxyMode: "nftables" }));
+    const refused = await stack.pulumi(["up", "--yes"], cluster({ proxyMode: "nftables" }));
 
     assert.match(refused.stdout, /nftables mode needs nft_numgen/);
     await stack.run("cp1", "test ! -e /etc/keelson");

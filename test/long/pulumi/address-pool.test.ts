@@ -12,6 +12,7 @@ import { settings } from "../../../internal/toolchain/settings.ts";
 import { EngineProject, type EngineResult } from "../../support/engine/project.ts";
 import { describeLong } from "../../support/harness/long.ts";
 import { type RealApiServer, startRealApiServer } from "../../support/kube/real-api-server.ts";
+import { skipPreview } from "../../support/engine/skip-preview.ts";
 
 const program = `
 import { ApiObject } from "cdk8s";
@@ -36,7 +37,7 @@ export const web = shop?.addresses.edge.web.loadBalancer;
 export const admin = shop?.addresses.edge.admin.loadBalancer;`;
 
 const namespace = "keelson-load-balancer";
-const up = ["up", "--yes", "--skip-preview"];
+const up = ["up", "--yes"];
 
 describeLong("A change of the load balancer, with the real engine and MetalLB's controller,", function () {
   this.timeout(900_000);
@@ -108,7 +109,16 @@ describeLong("A change of the load balancer, with the real engine and MetalLB's 
     const bgp = { asn: 64512, peers: [{ address: "198.18.0.1", asn: 64513 }] };
     const input = { kubeconfig: server.kubeconfig, addresses: ["192.0.2.0/28"], bgp };
     const env = { TEST_INPUT: JSON.stringify(input) };
-    const failed = await project.run("prod", up, { env });
+    const failed = await project.run(
+      "prod",
+      [
+        ...up,
+        skipPreview({
+          because: "the test needs the state of a failed update, which the preview would prevent",
+        }),
+      ],
+      { env },
+    );
     assert.match(failed.output, /no-peers/u);
     await server.client.request({ method: "DELETE", path: `${base}ybindings/no-peers` });
 

@@ -34,7 +34,7 @@ describeLong("A release that has failed, with the real engine", function () {
 
   async function up(images: object, succeeds: boolean, ...flags: string[]): Promise<EngineResult> {
     const env = { TEST_INPUT: JSON.stringify({ kubeconfig: cluster.kubeconfig, images }) };
-    const result = await project.run("prod", ["up", "--yes", "--skip-preview", ...flags], { env });
+    const result = await project.run("prod", ["up", "--yes", ...flags], { env });
     assert.equal(result.code === 0, succeeds, result.output);
     return result;
   }

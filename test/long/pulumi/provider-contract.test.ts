@@ -2,12 +2,12 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { resources } from "../../../stacks/provider/resources/index.ts";
 import { coveredTypes, type Scene, scenes } from "../../support/contract/scenes.ts";
-import { ContractStack, up } from "../../support/contract/stack.ts";
+import { ContractStack, up, upAlone } from "../../support/contract/stack.ts";
 import { describeLong } from "../../support/harness/long.ts";
 import { brokenImage } from "../../support/kube/served-cluster.ts";
 
 const runProgram = { PULUMI_RUN_PROGRAM: "true" };
-const destroy = ["destroy", "--yes", "--skip-preview"];
+const destroy = ["destroy", "--yes"];
 
 describeLong("the provider's contract with the Pulumi engine", () => {
   it("covers every resource type", () => {
@@ -63,7 +63,7 @@ function creation({ killsOfUp }: Scene, { empty, deployed }: Stacks): void {
     await stack.changingNothing(() => stack.must(["preview"]));
 
     // Pulumi loses track of a cloud resource whose creation runs at the moment of the kill.
-    for (const change of killsOfUp) await stack.kill([...up, "--parallel", "1"], change);
+    for (const change of killsOfUp) await stack.kill([...upAlone, "--parallel", "1"], change);
 
     await stack.converge();
   });
@@ -98,7 +98,7 @@ function repair({ deployed }: Stacks): void {
 
     stack.world.isFailing = true;
     const failed = await stack.keepingData(() =>
-      stack.run([...up, "--continue-on-error"], { edit: { image: brokenImage } }),
+      stack.run([...upAlone, "--continue-on-error"], { edit: { image: brokenImage } }),
     );
     stack.world.isFailing = false;
 
@@ -121,7 +121,7 @@ function replacement({ replaceable, irreplaceable }: Scene, { deployed }: Stacks
       const flags = await stack.select("--replace", [selector]);
 
       await stack.changingNothing(async () => {
-        await stack.refuses([...up, ...flags, "--continue-on-error"], { env: runProgram });
+        await stack.refuses([...upAlone, ...flags, "--continue-on-error"], { env: runProgram });
         await stack.refuses(["preview", ...flags]);
       });
     });
@@ -141,7 +141,7 @@ function replacement({ replaceable, irreplaceable }: Scene, { deployed }: Stacks
     const flags = await stack.select("--replace", replaceable);
     await stack.changingNothing(() => stack.must(["preview", ...flags]));
 
-    await stack.keepingData(() => stack.kill([...up, ...flags], "before deletions"));
+    await stack.keepingData(() => stack.kill([...upAlone, ...flags], "before deletions"));
 
     assert.ok((await stack.project.resources(stack.name)).some((each) => each.delete === true));
     await stack.converge();
@@ -157,8 +157,8 @@ function managedReplacement({ empty, deployed, discard }: Stacks): void {
 
     await stack.changingNothing(async () => {
       await stack.refuses(["preview", "--replace", cluster]);
-      await stack.refuses([...up, "--replace", cluster, "--continue-on-error"], { env: runProgram });
-      await stack.refuses([...up, "--target-replace", cluster]);
+      await stack.refuses([...upAlone, "--replace", cluster, "--continue-on-error"], { env: runProgram });
+      await stack.refuses([...upAlone, "--target-replace", cluster]);
     });
 
     await stack.changingNothing(() => stack.must([...up, "--expect-no-changes", "--target", cluster]));
@@ -169,7 +169,7 @@ function managedReplacement({ empty, deployed, discard }: Stacks): void {
     const earlier = ["--file", join(stack.project.folder, "state.json")];
     await stack.must(["stack", "export", ...earlier]);
 
-    await stack.refuses([...up, "--replace", "**aws:iam/role:Role::edge-plane"]);
+    await stack.refuses([...upAlone, "--replace", "**aws:iam/role:Role::edge-plane"]);
 
     await stack.refuses(["preview"]);
     await stack.must(["stack", "import", ...earlier]);
@@ -201,7 +201,7 @@ function renaming({ name }: Scene, { deployed }: Stacks): void {
       const stack = await deployed();
 
       await stack.changingNothing(() => stack.refuses(["preview"], { edit }));
-      await stack.refuses([...up, "--continue-on-error"], { edit, env: runProgram });
+      await stack.refuses([...upAlone, "--continue-on-error"], { edit, env: runProgram });
     });
 
   if (name === "apps")
@@ -269,7 +269,7 @@ function removal({ name, killOfDestroy }: Scene, { empty, deployed, discard }: S
       const stack = await deployed();
 
       await stack.keepingData(() =>
-        stack.run([...up, "--continue-on-error"], { ...removed, env: runProgram }),
+        stack.run([...upAlone, "--continue-on-error"], { ...removed, env: runProgram }),
       );
 
       await stack.converge();
@@ -294,7 +294,7 @@ function removal({ name, killOfDestroy }: Scene, { empty, deployed, discard }: S
 
       await stack.changingNothing(async () => {
         const edit = { hasApps: false, name: "shop" };
-        const { output } = await stack.run([...up, "--continue-on-error"], { edit, env: runProgram });
+        const { output } = await stack.run([...upAlone, "--continue-on-error"], { edit, env: runProgram });
         assert.match(output, /KEELSON_(HOST_OWNED|REMOVAL_REFUSED)/);
       });
       await discard();

@@ -171,7 +171,7 @@ describeLong("The Automation API and the state's fallback", function () {
     const state = { outputs: { login: { password: "hunter2" } }, names: ["platform-prod"] };
     try {
       await project.must("prod", ["stack", "init"]);
-      await project.must("prod", ["up", "--yes", "--skip-preview"]);
+      await project.must("prod", ["up", "--yes"]);
 
       assert.partialDeepStrictEqual(await preview(), { ...state, direct: true });
       await removeStateFunction();

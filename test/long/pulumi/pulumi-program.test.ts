@@ -8,7 +8,7 @@ import { ServedCluster } from "../../support/kube/served-cluster.ts";
 import { SimulatedNode } from "../../support/simulated-hosts/host.ts";
 import { simulatedProvider } from "../../support/simulated-hosts/provider.ts";
 
-const up = ["up", "--yes", "--skip-preview"];
+const up = ["up", "--yes"];
 const imports = `
 import * as pulumi from "@pulumi/pulumi";
 import { RawObject, WebService } from "keelson/constructs";
@@ -100,7 +100,7 @@ describeLong("A Pulumi program", function () {
     assert.doesNotMatch(output, /replace/);
     assert.deepEqual(observe(), before);
     await project.must("prod", ["preview", "--expect-no-changes"]);
-    await project.must("prod", ["destroy", "--yes", "--skip-preview"]);
+    await project.must("prod", ["destroy", "--yes"]);
     assert.equal(host.state.etcd, undefined);
   });
 
@@ -117,7 +117,7 @@ describeLong("A Pulumi program", function () {
     await project.must("shop", [...up, "--config", "infra=organization/platform/prod"]);
 
     assert.ok(cluster.objects.has(deployment));
-    await project.must("shop", ["destroy", "--yes", "--skip-preview"]);
+    await project.must("shop", ["destroy", "--yes"]);
     assert.ok(!cluster.objects.has(deployment) && host.isHealthy);
   });
 

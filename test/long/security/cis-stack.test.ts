@@ -37,7 +37,7 @@ describeLong("The CIS controls of an ExistingCluster, with Pulumi and a real API
       succeed(await pulumi(["stack", "init"], { env }));
       const file = join(tree({}), "report.html");
       const empty = [await keelson("doctor"), await keelson("report", "-o", file)];
-      succeed(await pulumi(["up", "--yes", "--skip-preview"], { env }));
+      succeed(await pulumi(["up", "--yes"], { env }));
 
       const results = parseResults(succeed(await keelson("doctor", "--json")).stdout);
       assert.match((await keelson("report", "-o", `${file}/in`)).output, /its folder does not exist/);

@@ -13,6 +13,7 @@ import { HardenedStack } from "../../support/hardening/hardened-stack.ts";
 import { KillableRun } from "../../support/clusters/killable-run.ts";
 import { skipWithoutLocalMachines } from "../../support/harness/skip.ts";
 import { type Watch, watch } from "../../support/apps/watch.ts";
+import { skipPreview } from "../../support/engine/skip-preview.ts";
 
 /** The changes in which a run is killed, in their order, and how many milliseconds into each. */
 const deaths = [
@@ -57,10 +58,14 @@ describe("a running cluster of three control plane hosts and two workers that is
     it(`reaches ${what}, and is killed during it`, async () => {
       const file = join(cluster.folder, String(index));
       const run = new KillableRun((env) =>
-        cluster.stack.pulumi(["up", "--yes", "--skip-preview"], cluster.settings(), {
-          ...env,
-          KEELSON_TEST_INTENTS: file,
-        }),
+        cluster.stack.pulumi(
+          ["up", "--yes", skipPreview({ because: "the test kills the update at a given step" })],
+          cluster.settings(),
+          {
+            ...env,
+            KEELSON_TEST_INTENTS: file,
+          },
+        ),
       );
 
       await run.until(what, async () => {

@@ -204,7 +204,7 @@ describeLong("OIDC with kubelogin, oidc-provider and a real API server", () => {
       await pulumi("stack", "init");
       await pulumi("up", "--yes");
       assert.deepEqual(await deployments(), ["web-objects", "web-set"]);
-      await pulumi("up", "--yes", "--skip-preview", "--refresh", "--expect-no-changes");
+      await pulumi("up", "--yes", "--refresh", "--expect-no-changes");
       for (const token of jobTokens.slice(0, 3)) assert.deepEqual(await findSecret(token, [state]), []);
     } finally {
       await rm(join(import.meta.dirname, `../../e2e/programs/ci-deploy/Pulumi.${stack}.yaml`), {

@@ -114,7 +114,7 @@ describe("a worker with its own kernel", function () {
   });
 
   it("is reset by destroy, and has its swap back", async () => {
-    const { output } = succeed(await stack.pulumi(["destroy", "--yes", "--skip-preview"], settings));
+    const { output } = succeed(await stack.pulumi(["destroy", "--yes"], settings));
 
     assert.doesNotMatch(output, /not reset/);
     assert.equal(

@@ -74,7 +74,7 @@ export function itServesAcrossClusters({ pulumi, workerOf, kubeconfigOf }: Membe
     const { output } = succeed(await pulumi(["preview"], { env }));
     assert.match(output, /EndpointSlice.*two\/all\/orders\/api\/one.*delete/);
 
-    succeed(await pulumi(["up", "--yes", "--skip-preview"], { env }));
+    succeed(await pulumi(["up", "--yes"], { env }));
 
     assert.deepEqual(await namesAt("two", slices), []);
     assert.deepEqual(await namesAt("two", services), []);

@@ -41,6 +41,6 @@ export class ReleaseStack<Release> {
   }
 
   up(release: Release, ...flags: readonly string[]): Promise<CommandResult> {
-    return this.run(release, "up", "--yes", "--skip-preview", ...flags);
+    return this.run(release, "up", "--yes", ...flags);
   }
 }

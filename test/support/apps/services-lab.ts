@@ -23,7 +23,7 @@ export class ServicesLab extends PodLab {
     const env = { TEST_SCENARIOS: scenarios.join(",") };
     let up: CommandResult;
     const open = async (): Promise<void> => {
-      up = await this.pulumi(["up", "--yes", "--skip-preview", "--continue-on-error"], { env });
+      up = await this.pulumi(["up", "--yes", "--continue-on-error"], { env });
       if (up.exitCode !== 0) console.log(up.output);
       await this.connect();
       const services = await this.list("services", "--namespace=keelson-gateway");

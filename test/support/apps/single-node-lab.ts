@@ -21,7 +21,7 @@ export class SingleNodeLab extends PodLab {
   /** Creates the cluster, imports image archives into its node, and runs more shell commands there. */
   async start(archives: readonly FileDigest[], ...commands: readonly string[]): Promise<void> {
     const env = { TEST_WORKERS: "0", TEST_STORAGE: String(this.#hasStorage) };
-    succeed(await this.pulumi(["up", "--yes", "--skip-preview"], { env }));
+    succeed(await this.pulumi(["up", "--yes"], { env }));
     await this.connect();
     if (!this.#hasStorage)
       succeed(await this.kubectl("taint", "node", "cp1", "node-role.kubernetes.io/control-plane-"));

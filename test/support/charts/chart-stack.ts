@@ -7,7 +7,7 @@ import { hasStatus } from "../../../internal/kube/errors.ts";
 import type { KubeObject } from "../../../internal/kube/model/object.ts";
 import { type ChartProgram, useHelm } from "./charts.ts";
 import { type CommandResult, runCommand, succeed } from "../harness/command.ts";
-import { pulumiStack } from "../engine/pulumi-cli.ts";
+import { type PulumiResult, pulumiStack } from "../engine/pulumi-cli.ts";
 import { type RealApiServer, startRealApiServer } from "../kube/real-api-server.ts";
 
 interface RunOptions {
@@ -45,7 +45,7 @@ export class ChartStack {
     });
   }
 
-  readonly up = (program: ChartProgram, options: RunOptions = {}): Promise<CommandResult> =>
+  readonly up = (program: ChartProgram, options: RunOptions = {}): Promise<PulumiResult> =>
     this.#run("up", { ...options, env: { ...options.env, TEST_PROGRAM: JSON.stringify(program) } });
 
   readonly preview = (program: ChartProgram): Promise<CommandResult> =>
@@ -59,15 +59,15 @@ export class ChartStack {
   readonly settings = (namespace = "default"): Promise<KubeObject | undefined> =>
     this.server.client.find<KubeObject>(`/api/v1/namespaces/${namespace}/configmaps/db`);
 
-  #run(verb: string, { flags = [], failing = "", env }: RunOptions): Promise<CommandResult> {
+  #run(verb: string, { flags = [], failing = "", env }: RunOptions): Promise<PulumiResult> {
     const command = this.#pulumi([verb, ...(verb === "preview" ? [] : ["--yes"]), ...flags], {
       env: { ...env, KEELSON_STATE: this.folder, TEST_KUBECONFIG: this.server.kubeconfigPath },
     });
     return this.#withJobs(command, failing);
   }
 
-  async #withJobs(command: Promise<CommandResult>, failing: string): Promise<CommandResult> {
-    let result: CommandResult | undefined;
+  async #withJobs<Result extends CommandResult>(command: Promise<Result>, failing: string): Promise<Result> {
+    let result: Result | undefined;
     while ((result = await Promise.race([command, setTimeout(300, undefined)])) === undefined) {
       await this.#runJobs(failing).catch((error: unknown) => {
         if (!hasStatus(error, 404)) throw error;

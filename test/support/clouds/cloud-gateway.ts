@@ -112,7 +112,7 @@ export function describeCloudGateway(cloud: "hetzner" | "openstack"): void {
       const replies = await during(
         shop,
         async () => {
-          const { exitCode, output } = await stack.pulumi("up", "--yes", "--skip-preview");
+          const { exitCode, output } = await stack.pulumi("up", "--yes");
           assert.notEqual(exitCode, 0, output);
           assert.equal(
             await kubectl("-n shop get canary web-release -o 'jsonpath={.status.phase}'"),
@@ -159,7 +159,7 @@ export function describeCloudGateway(cloud: "hetzner" | "openstack"): void {
     });
 
     it("leaves the API empty", async () => {
-      succeed(await stack.pulumi("destroy", "--yes", "--skip-preview"));
+      succeed(await stack.pulumi("destroy", "--yes"));
 
       assert.deepEqual(api.list(), []);
     });

@@ -1,9 +1,10 @@
 import { cp, readFile, rm, writeFile } from "node:fs/promises";
 import { join, relative } from "node:path";
-import { type CommandResult, type Intervention, runCommand, succeed } from "../harness/command.ts";
+import { type CommandResult, type Intervention, succeed } from "../harness/command.ts";
 import type { EarlierRelease } from "../package/earlier-release.ts";
-import { runScript } from "../engine/pulumi-cli.ts";
+import { type PulumiResult, pulumiStack, runScript } from "../engine/pulumi-cli.ts";
 import { withTestImage } from "../package/test-image.ts";
+import { skipPreview } from "../engine/skip-preview.ts";
 
 const root = join(import.meta.dirname, "../../..");
 const plugins = join(import.meta.dirname, "bin");
@@ -44,24 +45,25 @@ export class CloudStack {
   }
 
   /** Runs Pulumi. Does not throw on failure. */
-  pulumi(...args: readonly string[]): Promise<CommandResult> {
-    return runScript("pulumi.ts", this.#words(args), { env: this.#env });
+  pulumi(...args: readonly string[]): Promise<PulumiResult> {
+    return pulumiStack(this.#folder, "test")(args, { env: this.#env });
   }
 
   /** Runs `pulumi up` with an earlier commit, which has a copy of this project. */
   async upWith({ folder, env }: EarlierRelease): Promise<CommandResult> {
     const copy = join(folder, relative(root, this.#folder));
     await cp(this.#folder, copy, { recursive: true });
-    const words = this.#words(["up", "--yes", "--skip-preview"], copy);
-    const options = { env: { ...this.#env, ...env } };
-    return succeed(
-      await runCommand(process.execPath, [join(folder, "scripts/pulumi.ts"), ...words], options),
-    );
+    const args = [
+      "up",
+      "--yes",
+      skipPreview({ because: "the preview of an earlier release cannot be fixed any more" }),
+    ];
+    return succeed(await pulumiStack(copy, "test", folder)(args, { env: { ...this.#env, ...env } }));
   }
 
   /** Runs `pulumi up` with an intervention. */
   disturbedUp(when: Intervention): Promise<CommandResult> {
-    return runScript("pulumi.ts", this.#words(["up", "--yes", "--skip-preview"]), { env: this.#env, when });
+    return pulumiStack(this.#folder, "test")(["up", "--yes"], { env: this.#env, when });
   }
 
   keelson(command: string, ...args: readonly string[]): Promise<CommandResult> {
@@ -71,17 +73,13 @@ export class CloudStack {
     return runScript("../cli/main.ts", words, { env: this.#env });
   }
 
-  #words(args: readonly string[], folder = this.#folder): readonly string[] {
-    return ["-C", folder, ...args, "--stack", "test", "--non-interactive"];
-  }
-
   async set(values: Readonly<Record<string, string | number>>): Promise<void> {
     for (const [key, value] of Object.entries(values))
       succeed(await this.pulumi("config", "set", key, String(value)));
   }
 
-  async up(...args: readonly string[]): Promise<CommandResult> {
-    return succeed(await this.pulumi("up", "--yes", "--skip-preview", ...args));
+  async up(...args: readonly string[]): Promise<PulumiResult> {
+    return succeed(await this.pulumi("up", "--yes", ...args));
   }
 
   async output<Value>(name: string): Promise<Value> {

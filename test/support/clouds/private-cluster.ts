@@ -81,7 +81,7 @@ export function describePrivateCluster(cloud: string, { start, env, sizes }: Emu
     });
 
     it("leaves nothing behind that costs money", async () => {
-      succeed(await stack.pulumi("destroy", "--yes", "--skip-preview"));
+      succeed(await stack.pulumi("destroy", "--yes"));
 
       assert.deepEqual(api.list(), []);
     });

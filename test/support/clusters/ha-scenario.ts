@@ -103,7 +103,7 @@ export class HaScenario {
   }
 
   async destroy(): Promise<TimedRun> {
-    const run = await this.stack.pulumi(["destroy", "--yes", "--skip-preview"], this.settings());
+    const run = await this.stack.pulumi(["destroy", "--yes", ...this.stack.updateFlags], this.settings());
     succeed(run);
     this.times.push(["destroy", run.seconds]);
     return run;

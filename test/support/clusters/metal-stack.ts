@@ -8,11 +8,12 @@ import type { Runner } from "../../../internal/ssh/runner.ts";
 import type { BareMetalHost } from "../../../stacks/components/clusters/bare-metal-cluster.ts";
 import type { Settings as HaSettings } from "../../e2e/programs/ha/index.ts";
 import { type Intervention, runCommand, succeed } from "../harness/command.ts";
-import { type CommandResult, pulumiStack } from "../engine/pulumi-cli.ts";
+import { type CommandResult, type PulumiResult, pulumiStack } from "../engine/pulumi-cli.ts";
 
 /** A Pulumi run's output, duration and engine event log. */
-export interface TimedRun extends CommandResult {
+export interface TimedRun extends PulumiResult {
   readonly seconds: number;
+  /** Like `output`, this leaves out the preview before an update. */
   readonly log: string;
 }
 
@@ -22,6 +23,8 @@ const withEvents = new Set(["up", "preview", "refresh", "destroy"]);
 /** Machines that no stack owns, and a stack that creates a cluster on them with the real Pulumi engine. */
 export class MetalStack<Settings extends object = HaSettings> {
   readonly pool = new SshPool();
+  /** Further flags of every update. A benchmark skips the preview with them. */
+  updateFlags: readonly string[] = [];
   readonly #fleet: string;
   readonly #project: string;
   readonly #folder: string;
@@ -151,14 +154,13 @@ export class MetalStack<Settings extends object = HaSettings> {
     const logged = withEvents.has(args[0] ?? "") ? [...args, "--event-log", events] : args;
     const result = await this.#pulumi(logged, { env });
     const seconds = (performance.now() - start) / 1000;
-    return { ...result, seconds, log: await readFile(events, "utf8").catch(() => "") };
+    const log = await readFile(events, "utf8").catch(() => "");
+    return { ...result, seconds, log: result.preview === "" ? log : afterPreview(log) };
   }
 
-  /** `pulumi up`, which must succeed. */
+  /** A plain `pulumi up`, which must succeed and change nothing that its preview did not show. */
   async up(settings: Settings, ...args: readonly string[]): Promise<TimedRun> {
-    const result = await this.pulumi(["up", "--yes", "--skip-preview", ...args], settings);
-    succeed(result);
-    return result;
+    return succeed(await this.pulumi(["up", "--yes", ...this.updateFlags, ...args], settings));
   }
 
   /** Runs `keelson` with the program's settings and extra environment variables. */
@@ -194,4 +196,9 @@ export class MetalStack<Settings extends object = HaSettings> {
   async kubeconfig(): Promise<string> {
     return succeed(await this.#pulumi(["stack", "output", "kubeconfig", "--show-secrets"])).stdout;
   }
+}
+
+/** The engine numbers the events of the update from 0 again. */
+function afterPreview(log: string): string {
+  return log.slice(log.lastIndexOf('\n{"sequence":0,') + 1);
 }

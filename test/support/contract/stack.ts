@@ -9,6 +9,7 @@ import { simulatedProvider } from "../simulated-hosts/provider.ts";
 import type { ProgramSettings } from "./program.ts";
 import type { Scene } from "./scenes.ts";
 import { World } from "./world.ts";
+import { skipPreview } from "../engine/skip-preview.ts";
 
 export interface CommandOptions extends Pick<EngineOptions, "env" | "kill"> {
   /** Changes the program for this command. */
@@ -17,8 +18,11 @@ export interface CommandOptions extends Pick<EngineOptions, "env" | "kill"> {
 
 const refusal = /KEELSON_(REMOVAL_REFUSED|HOST_OWNED|OBJECT_FOREIGN)/;
 
-/** Without its own preview, an update relies on the guards alone. */
-export const up = ["up", "--yes", "--skip-preview"];
+export const up = ["up", "--yes"];
+export const upAlone = [
+  ...up,
+  skipPreview({ because: "the update must refuse, fail or be killed by itself" }),
+];
 
 /** A scene's stack. Every command gets a new home folder, and every check looks at the `World`. */
 export class ContractStack {

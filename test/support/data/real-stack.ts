@@ -8,9 +8,14 @@ import { type RealApiServer, startRealApiServer } from "../kube/real-api-server.
 import { collectGarbage, createData, installDatabases } from "./controllers.ts";
 import type { Program } from "./program.ts";
 import type { DataStack, Outcome } from "./scenarios.ts";
+import { skipPreview } from "../engine/skip-preview.ts";
+import type { Previewed } from "../engine/compare-with-preview.ts";
 
 /** Relative to the repository. */
 export const programFolder = "test/e2e/programs/edited";
+const unpreviewed = skipPreview({
+  because: "the scenarios test the update's own guards, on which `keelson fleet` relies",
+});
 const configuration = join(import.meta.dirname, "../../..", programFolder, "Pulumi.test.yaml");
 
 /** A stack with the real Pulumi and its Kubernetes provider, on a real API server. The test fakes the controllers. */
@@ -51,11 +56,11 @@ export class RealStack implements DataStack {
 
   up(program: Program): Promise<Outcome> {
     // As in `keelson fleet`, the engine continues with deletions after a failed step.
-    return this.run(["up", "--yes", "--skip-preview", "--continue-on-error"], program);
+    return this.run(["up", "--yes", unpreviewed, "--continue-on-error"], program);
   }
 
   destroy(): Promise<Outcome> {
-    return this.run(["destroy", "--yes", "--skip-preview", "--continue-on-error"]);
+    return this.run(["destroy", "--yes", unpreviewed, "--continue-on-error"]);
   }
 
   async forget(urn: string): Promise<void> {
@@ -69,12 +74,12 @@ export class RealStack implements DataStack {
   }
 
   /** Collects garbage while a command runs, and lets the controllers finish afterwards. */
-  async during(command: Promise<CommandResult>): Promise<Outcome> {
-    let result: CommandResult | undefined;
+  async during(command: Promise<CommandResult & Partial<Previewed>>): Promise<Outcome> {
+    let result: Awaited<typeof command> | undefined;
     while ((result = await Promise.race([command, setTimeout(300, undefined)])) === undefined)
       await collectGarbage(this.client);
     // An orphan is deleted in one pass, and loses its finalizer in the next.
     for (const step of [collectGarbage, collectGarbage, createData]) await step(this.client);
-    return { isOk: result.exitCode === 0, output: result.output };
+    return { isOk: result.exitCode === 0, output: (result.preview ?? "") + result.output };
   }
 }

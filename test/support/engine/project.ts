@@ -8,6 +8,7 @@ import { stringify } from "yaml";
 import { linkPlugins, type Pulumi, resolvePulumi } from "../../../internal/toolchain/pulumi.ts";
 import { cacheDirectory } from "../../../internal/toolchain/settings.ts";
 import { killTree } from "../harness/process-tree.ts";
+import { compareWithPreview, type Previewed } from "./compare-with-preview.ts";
 
 const root = join(import.meta.dirname, "../../..");
 const projectName = "platform";
@@ -45,7 +46,7 @@ export interface EngineOptions {
   readonly kill?: AbortSignal | undefined;
 }
 
-export interface EngineResult {
+export interface EngineResult extends Previewed {
   /** Null if the engine was killed. */
   readonly code: number | null;
   readonly output: string;
@@ -92,12 +93,22 @@ export class EngineProject {
     return new EngineProject(base, pulumi, env);
   }
 
-  /** Runs `pulumi` on a stack. Without a stack, the arguments must name it. */
-  async run(
+  /** Runs `pulumi` on a stack. Without a stack, the arguments must name it. An update is compared with its preview. */
+  run(
     stack: string | undefined,
     args: readonly string[],
     options: EngineOptions = {},
   ): Promise<EngineResult> {
+    return compareWithPreview(args, options, (words, more) =>
+      this.#start(stack, words, { ...options, ...more }),
+    );
+  }
+
+  async #start(
+    stack: string | undefined,
+    args: readonly string[],
+    options: EngineOptions,
+  ): Promise<Omit<EngineResult, "preview">> {
     const homes = join(this.#base, "homes");
     const home = options.home === undefined ? await mkdtemp(join(homes, "new-")) : join(homes, options.home);
     await linkPlugins(join(home, ".pulumi"), this.#pulumi);

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { readFile, rm } from "node:fs/promises";
+import { rm } from "node:fs/promises";
 import { randomUUID } from "node:crypto";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -7,21 +7,33 @@ import type { Settings } from "../../e2e/programs/ha/index.ts";
 import { type CommandResult, succeed } from "../harness/command.ts";
 import type { Start } from "../clusters/killable-run.ts";
 import type { MetalStack } from "../clusters/metal-stack.ts";
+import { comparable, type HostStep, intentsOf, isChange, isSummary, readHostSteps } from "./host-steps.ts";
 
 /**
- * Runs `pulumi preview`, then `pulumi up`, and asserts that the update made exactly the previewed changes. Waits are not
+ * Runs a plain `pulumi up`, and asserts more than every update does: it made exactly the previewed changes. Waits are not
  * compared: they change nothing, and a preview cannot predict whether one will be needed.
  * Returns the changes as sorted `host: what` lines.
  */
 export async function upAsPreviewed(stack: MetalStack, settings: Settings): Promise<readonly string[]> {
-  const previewed = await recordRun("preview", (env) => stack.pulumi(["preview"], settings, env));
-  succeed(previewed);
-  const made = await recordRun("work", (env) =>
-    stack.pulumi(["up", "--yes", "--skip-preview"], settings, env),
-  );
-  succeed(made);
+  const { previewed, made } = await recordUpdate(stack, settings);
   assertAsPreviewed(previewed, made);
   return made.intents.filter(isChange);
+}
+
+/** An update and its preview. */
+export interface Update {
+  readonly previewed: RecordedRun;
+  readonly made: RecordedRun;
+}
+
+/** Runs a plain `pulumi up`, which must succeed, and records the intents of its preview and its update. */
+export async function recordUpdate(stack: MetalStack, settings: Settings): Promise<Update> {
+  const { result, steps } = await record((env) => stack.pulumi(["up", "--yes"], settings, env));
+  succeed(result);
+  return {
+    previewed: { ...result, output: result.preview, intents: intentsOf(steps, "preview") },
+    made: { ...result, intents: intentsOf(steps, "work") },
+  };
 }
 
 /**
@@ -30,7 +42,7 @@ export async function upAsPreviewed(stack: MetalStack, settings: Settings): Prom
  */
 export function assertAsPreviewed(previewed: RecordedRun, made: RecordedRun): void {
   const changesOf = ({ intents }: RecordedRun): readonly string[] =>
-    comparable(previewed.intents.some(createsKeys) ? intents.map(withoutKeyNames) : intents);
+    comparable(intents, { hasNewKeys: previewed.intents.some(createsKeys) });
   const planned = changesOf(previewed).filter((intent) => !isSummary(intent));
   const done = changesOf(made);
   const differences = [
@@ -55,30 +67,6 @@ function without(intents: readonly string[], others: readonly string[]): readonl
 /** The preview of a new cluster or of a rotation uses throwaway keys. */
 function createsKeys(intent: string): boolean {
   return /: (create new CAs|initialize the control plane .* with kubeadm$)/.test(intent);
-}
-
-/** An EncryptionConfiguration's file is named after its keys. */
-function withoutKeyNames(intent: string): string {
-  return intent.replaceAll(/(?<=\/encryption-[\w-]*)[0-9a-f]{8}/g, "KEY");
-}
-
-function isSummary(intent: string): boolean {
-  return /^[^:]+: (then |reconcile after the cluster has been restored)/.test(intent);
-}
-
-/**
- * A drain names the pods that its Node has at that moment, and an earlier drain of the same run may add some. The size of
- * a file is shown only where it is already known.
- */
-function comparable(intents: readonly string[]): readonly string[] {
-  return intents
-    .filter(isChange)
-    .map((intent) => intent.replace(/(: drain the Node): .*/, "$1").replace(/ \(\d+ MiB\)$/, ""));
-}
-
-/** Whether an intent changes a host or the cluster's own objects. An app's preview is a diff, and has no intents. */
-function isChange(intent: string): boolean {
-  return !/: (wait until|update the objects of app) /.test(intent);
 }
 
 /** The changes that a preview lists. */
@@ -109,13 +97,16 @@ export interface RecordedRun extends CommandResult {
 
 /** Runs a preview or an update, and records its intents. Does not throw on failure. */
 export async function recordRun(mode: "preview" | "work", run: Start): Promise<RecordedRun> {
+  const { result, steps } = await record(run);
+  return { ...result, intents: intentsOf(steps, mode) };
+}
+
+async function record<Result>(
+  run: (env: Readonly<Record<string, string>>) => Promise<Result>,
+): Promise<{ readonly result: Result; readonly steps: readonly HostStep[] }> {
   const file = join(tmpdir(), `keelson-intents-${randomUUID()}`);
   try {
-    const result = await run({ KEELSON_TEST_INTENTS: file });
-    const lines = (await readFile(file, "utf8").catch(() => "")).split("\n").filter(Boolean);
-    const all = lines.map((line) => JSON.parse(line) as { mode: string; host: string; what: string });
-    const intents = all.filter((each) => each.mode === mode).map(({ host, what }) => `${host}: ${what}`);
-    return { ...result, intents: intents.sort() };
+    return { result: await run({ KEELSON_TEST_INTENTS: file }), steps: await readHostSteps(file) };
   } finally {
     await rm(file, { force: true });
   }

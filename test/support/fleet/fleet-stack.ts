@@ -80,7 +80,7 @@ export class FleetStack {
   }
 
   up(settings: Partial<FleetSettings> = {}, ...args: readonly string[]): Promise<CommandResult> {
-    return this.pulumi(["up", "--yes", "--skip-preview", ...args], settings);
+    return this.pulumi(["up", "--yes", ...args], settings);
   }
 
   /** Runs `keelson fleet`. */

@@ -89,7 +89,7 @@ export class HardenedStack {
 
   async runAgain(): Promise<void> {
     await this.stack.waitForRollout(this.#hosts.planes[0] ?? "");
-    const args = ["up", "--yes", "--skip-preview", "--diff", "--expect-no-changes"];
+    const args = ["up", "--yes", "--diff", "--expect-no-changes"];
     const { exitCode, output } = await this.stack.pulumi(args, this.settings());
     if (exitCode !== 0) this.unfinished += `${JSON.stringify(this.options)}\n${output}\n`;
   }

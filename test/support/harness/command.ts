@@ -13,7 +13,7 @@ export interface CommandResult {
 }
 
 /** Asserts that a command succeeded, and returns its result. */
-export function succeed(result: CommandResult): CommandResult {
+export function succeed<Result extends CommandResult>(result: Result): Result {
   assert.equal(result.exitCode, 0, result.output);
   return result;
 }

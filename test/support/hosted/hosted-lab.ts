@@ -11,7 +11,7 @@ import { resolveBundle } from "../../../internal/toolchain/index.ts";
 import { resolve } from "../../../internal/toolchain/resolve.ts";
 import type { HostedProgram } from "../../e2e/programs/hosted/index.ts";
 import { type CommandResult, runCommand, succeed } from "../harness/command.ts";
-import { pulumiStack } from "../engine/pulumi-cli.ts";
+import { type PulumiResult, pulumiStack } from "../engine/pulumi-cli.ts";
 
 const project = join(import.meta.dirname, "../../e2e/programs/hosted");
 
@@ -42,7 +42,7 @@ export class HostedLab {
       await rm(path, { recursive: true, force: true });
   }
 
-  pulumi(...args: readonly string[]): Promise<CommandResult> {
+  pulumi(...args: readonly string[]): Promise<PulumiResult> {
     return pulumiStack("hosted", this.#stack)(args, { env: this.#env() });
   }
 
@@ -53,7 +53,7 @@ export class HostedLab {
   }
 
   /** Updates the stack, and takes its clusters from the state even if that fails. */
-  async up(program: HostedProgram, ...flags: readonly string[]): Promise<CommandResult> {
+  async up(program: HostedProgram, ...flags: readonly string[]): Promise<PulumiResult> {
     this.program = program;
     const result = await this.pulumi("up", "--yes", ...flags);
     await this.readState();

@@ -10,7 +10,7 @@ export const crashingApp: Incident = {
   title: "a crashing app",
   async start(lab) {
     lab.program.isBillingBroken = true;
-    const { exitCode, output } = await lab.type("pulumi up --yes --skip-preview");
+    const { exitCode, output } = await lab.up();
     assert.notEqual(exitCode, 0, output);
     return { kind: "app", where: "app billing" };
   },
@@ -19,7 +19,7 @@ export const crashingApp: Incident = {
   async afterSwap(lab, { output }) {
     assert.match(await lab.kubectl(`get node ${lab.program.worker}`), / Ready /);
     const [, command = ""] = /`(pulumi up --exclude [^`]+)`/.exec(output) ?? assert.fail(output);
-    succeed(await lab.type(`${command} --yes --skip-preview`));
+    succeed(await lab.type(`${command} --yes`));
     await lab.assertNodes();
   },
   tests: {
@@ -28,7 +28,7 @@ export const crashingApp: Incident = {
         /^pulumi up --target .*/m.exec(await readFile(guide, "utf8")) ?? assert.fail("no command");
       lab.program.release += 1;
 
-      succeed(await lab.type(`${command} --yes --skip-preview`));
+      succeed(await lab.type(`${command} --yes`));
 
       await lab.assertShopAnswers();
     },

@@ -43,7 +43,7 @@ export class IncidentLab {
   async create(): Promise<void> {
     await this.stack.boot(...this.program.servers, this.program.worker);
     await this.stack.run(smallDisk.host, mountSmallDisk);
-    succeed(await this.type("pulumi up --yes --skip-preview", 840));
+    succeed(await this.type("pulumi up --yes", 840));
   }
 
   /** Runs a user's command. The default deadline ends a run that sits out one of keelson's ten-minute waits. */
@@ -60,7 +60,6 @@ export class IncidentLab {
     }
   }
 
-  /** An update with its preview. */
   up(): Promise<TimedResult> {
     return this.type("pulumi up --yes");
   }

@@ -8,6 +8,7 @@ import { assertHardenedCluster } from "../hardening/cis.ts";
 import type { HardenedStack, Hosts } from "../hardening/hardened-stack.ts";
 import { succeed } from "../harness/command.ts";
 import { LifecycleStory, type Snapshot } from "./lifecycle-story.ts";
+import { skipPreview } from "../engine/skip-preview.ts";
 
 /** Declares the tests of one sequence. Each has its own file, because it takes half an hour and passes are recorded by file. */
 export function describeLifecycleSequence(usualSeed: number): void {
@@ -79,7 +80,11 @@ function stepsOf(story: LifecycleStory): Readonly<Record<string, () => Promise<u
 
 async function killAndResume(cluster: HardenedStack): Promise<void> {
   await killAt("WorkerNode:join", "run", (env) =>
-    cluster.stack.pulumi(["up", "--yes", "--skip-preview"], cluster.settings(), env),
+    cluster.stack.pulumi(
+      ["up", "--yes", skipPreview({ because: "the test kills the update at a given step" })],
+      cluster.settings(),
+      env,
+    ),
   );
   await cluster.stack.up(cluster.settings());
 }

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { messageOf } from "../../../internal/errors.ts";
 import type { Settings } from "../../e2e/programs/ha/index.ts";
 import type { Start } from "../clusters/killable-run.ts";
-import { assertAsPreviewed, type RecordedRun, recordRun } from "../engine/up-as-previewed.ts";
+import { assertAsPreviewed, recordRun, recordUpdate, type Update } from "../engine/up-as-previewed.ts";
 import { HardenedStack, type Hosts } from "../hardening/hardened-stack.ts";
 import { succeed } from "../harness/command.ts";
 import { skipWithoutLocalMachines } from "../harness/skip.ts";
@@ -13,6 +13,8 @@ import {
   assertNothingPending,
   assertPodsStart,
 } from "./checks.ts";
+
+export type { Update };
 
 /** An edit of the program. What it leaves out stays as it is. */
 type Edit = Partial<Settings & Hosts>;
@@ -26,12 +28,6 @@ export interface Contents {
 export interface Snapshot extends Contents {
   /** Its name, or its path on this computer. */
   readonly name: string;
-}
-
-/** An update and its preview. */
-export interface Update {
-  readonly previewed: RecordedRun;
-  readonly made: RecordedRun;
 }
 
 /** A cluster with an app on local machines, which is checked after each step. Create it inside a `describe`. */
@@ -99,14 +95,12 @@ export class LifecycleStory {
     await cluster.declare({ planes, workers });
   }
 
-  /** Runs `pulumi preview` and `pulumi up`. */
+  /** Runs a plain `pulumi up`. */
   async update(edit: Edit = {}): Promise<Update> {
     await this.edit(edit);
-    const pulumi =
-      (...args: readonly string[]): Start =>
-      (env) =>
-        this.cluster.stack.pulumi(args, this.cluster.settings(), env);
-    return this.#run(pulumi("preview"), pulumi("up", "--yes", "--skip-preview"));
+    const update = await recordUpdate(this.cluster.stack, this.cluster.settings());
+    this.#updates.push(update);
+    return update;
   }
 
   contents(): Contents {

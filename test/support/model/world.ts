@@ -27,6 +27,7 @@ import {
 import { imageOf, isReady } from "./pods.ts";
 import type { ProgramFile } from "./program.ts";
 import { changedField, type Command, type Disturbance, type Event, type StackMove } from "./steps.ts";
+import { skipPreview } from "../engine/skip-preview.ts";
 
 type HostId = "controlPlane" | "worker" | "spare";
 
@@ -217,7 +218,7 @@ export class World {
     const inventories = [...cluster.objects.keys()].filter((path) => path.includes("/shop/secrets/"));
     for (const path of inventories)
       await patch(cluster, path, { metadata: { annotations: { "keelson.dev/owner": null } } });
-    return { code: 0, output: "" };
+    return { code: 0, output: "", preview: "" };
   }
 
   async #disturb(stack: StackId, event: Disturbance): Promise<void> {
@@ -399,10 +400,15 @@ function podsOn(cluster: LivePod["cluster"], controllers: Controllers | undefine
   );
 }
 
+const unpreviewed = skipPreview({
+  because:
+    "the model predicts what each command changes before it fails, and a preview is a command of its own",
+});
+
 function argumentsOf({ run, replace, ...command }: Command): readonly string[] {
   const flags = {
     "--yes": run !== "preview",
-    "--skip-preview": run !== "preview" && run !== "cancel",
+    [unpreviewed]: run !== "preview" && run !== "cancel",
     "--refresh": command.refresh,
     "--run-program": command.runProgram === "flag",
     "--continue-on-error": command.continueOnError,

@@ -60,7 +60,7 @@ export class PlatformLab {
       ...changes,
       platform: { ...this.#changes.platform, ...changes.platform },
     };
-    return await this.pulumi("up", "--yes", "--skip-preview");
+    return await this.pulumi("up", "--yes");
   }
 
   machine(node: string): string {

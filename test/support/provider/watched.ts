@@ -7,8 +7,8 @@ export function watched(resource: AnyResource): AnyResource {
   const onPhase = stopAt(resource.type);
   const seen = (call: Call, mode = call.operation.preview ? "preview" : "work"): Call => {
     const { operation } = call;
-    const onIntent: typeof operation.onIntent = (intent) => {
-      recordIntent(mode, intent);
+    const onIntent: typeof operation.onIntent = (intent, phase) => {
+      recordIntent(mode, intent, phase);
       operation.onIntent(intent);
     };
     return { ...call, operation: { ...operation, onIntent, ...(onPhase && { onPhase }) } };

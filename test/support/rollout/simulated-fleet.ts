@@ -131,7 +131,7 @@ export class SimulatedFleet {
   }
 
   up(flags: readonly string[] = [], options?: EngineOptions): Promise<EngineResult> {
-    return this.run(["up", "--yes", "--skip-preview", ...flags], options);
+    return this.run(["up", "--yes", ...flags], options);
   }
 
   async stop(): Promise<void> {

@@ -39,7 +39,7 @@ export class Evidence {
     const events = join(this.folder, `events-${name}.json`);
     const env = { PULUMI_DEBUG_COMMANDS: "true", TEST_SETTINGS: await this.#write(settings) };
     const result = await this.#pulumi([...args, "--event-log", events], { env });
-    await this.keep(`output-${name}.txt`, result.output);
+    await this.keep(`output-${name}.txt`, result.preview + result.output);
     return result;
   }
 

@@ -4,6 +4,7 @@ import type { Settings } from "../../e2e/programs/ha/index.ts";
 import { ask } from "../apps/app-answers.ts";
 import type { MetalStack } from "../clusters/metal-stack.ts";
 import type { VirtualMachine } from "./virtual-machine.ts";
+import { skipPreview } from "../engine/skip-preview.ts";
 
 /** Emulation is some ten times slower than the computer. */
 export const timeoutScale = 5;
@@ -21,7 +22,10 @@ export async function upWithPowerCut(
   const reached = vm.run(
     `renice -n -20 $$ >/dev/null; until ${when}; do sleep 0.5; done; sync $(mktemp -p /root)`,
   );
-  const up = stack.pulumi(["up", "--yes", "--skip-preview"], settings);
+  const up = stack.pulumi(
+    ["up", "--yes", skipPreview({ because: "the test cuts the power at a given step of the update" })],
+    settings,
+  );
   const early = await Promise.race([reached.then(() => undefined), up]);
   assert.equal(early?.output, undefined, `up ended before ${when}`);
   await vm.cutPower();
