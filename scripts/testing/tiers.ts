@@ -1,4 +1,5 @@
 import { globSync, readFileSync } from "node:fs";
+import { matchesGlob, relative } from "node:path";
 
 const mark = "[needs ";
 
@@ -26,6 +27,14 @@ export function markedTestFiles(): readonly string[] {
   );
   // Any file may run a shared suite.
   return marked.every((file) => file.endsWith(".test.ts")) ? marked.sort() : ["test/**/*.test.ts"];
+}
+
+/** Whether these files, folders or patterns, as mocha takes them, can have marked tests. */
+export function hasMarkedTests(paths: readonly string[]): boolean {
+  const marked = globSync([...markedTestFiles()]);
+  return paths
+    .map((path) => relative(".", path))
+    .some((path) => marked.some((file) => matchesGlob(file, path) || file.startsWith(`${path}/`)));
 }
 
 /** The unit test files by folder, such as `test/cli`. Each group runs in a process of its own. */

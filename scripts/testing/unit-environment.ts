@@ -12,8 +12,11 @@ const posixTools = `[ awk basename cat chgrp chmod chown cksum cmp comm cp cut d
 /** What host scripts also use, and what no Linux distribution installs without: coreutils, util-linux, tar and gzip. */
 const baseTools = `base64 flock gzip install mktemp nproc seq setsid sha256sum stat sync tac tar truncate yes`;
 
+/** Without /proc, keelson reads a process's start time from `ps`. A Linux container often lacks it. */
+const platformTools = process.platform === "linux" ? [] : ["ps"];
+
 /** The only binaries of the computer that a unit test finds, besides Node. */
-const allowedTools = `git ${posixTools} ${baseTools}`.split(/\s+/);
+const allowedTools = [...`git ${posixTools} ${baseTools}`.split(/\s+/), ...platformTools];
 
 /** The variables with which a developer or CI controls the tests themselves. */
 const allowedVariables = /^(CI|KEELSON_SEED|KEELSON_UPDATE_GOLDEN|MOCHA_OPTIONS|NODE_COMPILE_CACHE|TEST_.*)$/;

@@ -5,8 +5,7 @@ import { type CommandResult, runCommand } from "../support/harness/command.ts";
 import { useFileTrees } from "../support/harness/file-tree.ts";
 import { ServedCluster } from "../support/kube/served-cluster.ts";
 
-describe("The exit code of keelson doctor", function () {
-  this.timeout(120_000);
+describe("The exit code of keelson doctor", () => {
   const tree = useFileTrees();
   const server = { urn: "urn:pulumi:dev::shop::hcloud:a:Server::cp1", type: "hcloud:a:Server" };
 

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { vendorPackage } from "../../cli/init/source.ts";
 
-describe("The copy of keelson in a new project", () => {
+describe("The copy of keelson in a new project [needs npm]", () => {
   let folder: string;
 
   async function write(name: string, content: unknown): Promise<void> {

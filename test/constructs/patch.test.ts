@@ -41,8 +41,7 @@ const document = fc.record(
 );
 
 describe("A patch", () => {
-  it("appears in the output as it is, or is reported as lost", function () {
-    this.timeout(60_000);
+  it("appears in the output as it is, or is reported as lost", () => {
     fc.assert(
       fc.property(patch, (value) => {
         const service = webService({ patch: { deployment: value } });

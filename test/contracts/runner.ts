@@ -331,8 +331,8 @@ export function shellRunnerContract(make: () => Promise<Subject>): void {
   });
 
   it("gives every command a plain environment", async () => {
-    const { stdout } = await subject.runner.run('umask; echo "$LC_ALL"; command -v mount');
-    assert.match(stdout, /^0022\nC\n\/.*mount\n$/);
+    const { stdout } = await subject.runner.run('umask; echo "$LC_ALL"; echo "$PATH"');
+    assert.match(stdout, /^0022\nC\n.*:\/usr\/sbin:\/usr\/bin:\/sbin:\/bin\n$/);
   });
 }
 

@@ -14,9 +14,7 @@ const service: KubeObject = {
   spec: { ports: [{ port: 80 }] },
 };
 
-describe("Delivery while the etcd of an API server fails it", function () {
-  this.timeout(20_000);
-
+describe("Delivery while the etcd of an API server fails it", () => {
   let server: MemoryCluster;
   let client: KubeClient;
 

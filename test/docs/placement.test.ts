@@ -19,6 +19,6 @@ describe("The page about placement", () => {
 
       assert.equal(result.stderr, "");
       assert.equal(result.stdout.trim(), output.trim());
-    }).timeout(60_000);
+    });
   }
 });

@@ -134,7 +134,7 @@ describe("The programs of a page", () => {
     const problems = checkSnippets(process.cwd(), snippets);
 
     assert.match(problems.join("\n"), /^bad\.md:6: .*KEELSON_NONSENSE.*\nesm\.md:5: .*CommonJS.*$/);
-  }).timeout(120_000);
+  });
 
   it("must run under mocks, without the network", () => {
     const imports = `import { App, Chart } from "cdk8s";
@@ -159,7 +159,7 @@ describe("The programs of a page", () => {
       problems.join("\n"),
       /^output:4: too late\nconstruct:4: .*99999.*\nnetwork:4: .*not use the network/s,
     );
-  }).timeout(120_000);
+  });
 });
 
 describe("findForbidden()", () => {

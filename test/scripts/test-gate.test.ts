@@ -29,8 +29,7 @@ function manifests(version: string, dependency = "1.0.0"): Files {
   };
 }
 
-describe("A repository with a gate", function () {
-  this.timeout(180_000);
+describe("A repository with a gate", () => {
   let root: string;
 
   const git = (...args: readonly string[]): unknown =>

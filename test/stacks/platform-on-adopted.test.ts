@@ -107,8 +107,7 @@ describe("the platform of an adopted cluster", () => {
     assert.deepEqual(engine.warnings, []);
   });
 
-  it('is previewed object by object while the API is down, with the "objects" engine', async function () {
-    this.timeout(60_000);
+  it('is previewed object by object while the API is down, with the "objects" engine', async () => {
     await server.stop();
 
     await run({ preview: true, defaults: "compatible" });

@@ -15,9 +15,7 @@ function run(...flags: readonly string[]): { readonly cache: string; readonly mo
 }
 
 describe("keelson/preload", () => {
-  it("turns on Node's compile cache, and loads or replaces no module of Pulumi", function () {
-    this.timeout(60_000);
-
+  it("turns on Node's compile cache, and loads or replaces no module of Pulumi", () => {
     const preloaded = run("--import=keelson/preload");
 
     assert.equal(run().cache, "");

@@ -44,7 +44,7 @@ describe("the scripts with which hosts pass uploaded files on", () => {
     assert.equal(said.toString(), `${kubelet}\n`);
   });
 
-  it("installs from a host's own copies, compressed or not, and removes them on a worker", async () => {
+  it("installs from a host's own copies, compressed or not, and removes them on a worker [needs bash]", async () => {
     const { deliveries, copies } = wanted(holder);
 
     const { code, tail } = await holder.install(deliveries, stageFromOwn(copies, { keeps: false }));
@@ -54,7 +54,7 @@ describe("the scripts with which hosts pass uploaded files on", () => {
     assert.ok(!existsSync(holder.path(`state/uploads/${kubelet}`)));
   });
 
-  it("removes an own copy that is damaged, so that it is uploaded again", async () => {
+  it("removes an own copy that is damaged, so that it is uploaded again [needs bash]", async () => {
     writeFileSync(holder.path(`state/uploads/${kubeadm}`), "damaged");
     const { deliveries, copies } = wanted(holder);
 

@@ -21,9 +21,7 @@ const histories = fc.record({
 });
 type History = typeof histories extends fc.Arbitrary<infer Value> ? Value : never;
 
-describe("snapshots on a tight disk [needs curl and openssl]", function () {
-  this.timeout(300_000);
-
+describe("snapshots on a tight disk [needs curl and openssl]", () => {
   it("succeed whenever the disk can hold one beside the latest, and otherwise lose none", async () => {
     const steps = (["none", "up"] as const).map((destination) => ({ space: 9216, destination }));
     const atTheReserve = { earlier: 9, isFirstKept: false, steps };

@@ -35,8 +35,7 @@ function caKeyIn(snapshot: Buffer, key = ""): string {
   return execFileSync("sh", ["-c", script], { input: snapshot, env, stdio: "pipe" }).toString();
 }
 
-describe("the keys of snapshots [needs openssl]", function () {
-  this.timeout(60_000);
+describe("the keys of snapshots [needs openssl]", () => {
   let first: Identity;
   let second: Identity;
   let third: Identity;

@@ -8,8 +8,7 @@ import { FaultyBucket } from "../../support/s3/faulty-bucket.ts";
 
 const [hour, gib] = [3600, 1024 ** 2];
 
-describe("the history of snapshots [needs curl and openssl]", function () {
-  this.timeout(120_000);
+describe("the history of snapshots [needs curl and openssl]", () => {
   let host: BackupHost;
   let bucket: FaultyBucket;
   let to: Awaited<ReturnType<FaultyBucket["start"]>>;

@@ -7,10 +7,7 @@ const three = ["cp1", "cp2", "cp3"];
 const markIntent =
   "write a marker file which records that this host has a working etcd member (etcd's data is not changed)";
 
-describe("finding the host that has a cluster's data", function () {
-  // Whole plans; on a busy computer they take long.
-  this.timeout(60_000);
-
+describe("finding the host that has a cluster's data", () => {
   for (const allowNewCluster of [false, true]) {
     it(`queries the only host when another replaces it, ${allowNewCluster ? "also if" : "unless"} a new cluster is allowed`, async () => {
       const plane = await SimulatedControlPlane.of("cp1", "cp2");

@@ -4,10 +4,7 @@ import { SimulatedControlPlane } from "../../support/bootstrap/simulated-control
 
 const three = ["cp1", "cp2", "cp3"];
 
-describe("the joins of control-plane hosts", function () {
-  // Whole plans; on a busy computer they take long.
-  this.timeout(60_000);
-
+describe("the joins of control-plane hosts", () => {
   it("start the third join once the second host votes, while its setup continues", async () => {
     const plane = await SimulatedControlPlane.of(...three);
     plane.holdJoins(3);

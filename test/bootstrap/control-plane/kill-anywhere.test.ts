@@ -16,10 +16,7 @@ const declaredHosts = fc
   .chain((pairs) => fc.shuffledSubarray(others, { minLength: 2 * pairs, maxLength: 2 * pairs }))
   .map((some) => [...some, anchor]);
 
-describe("a control plane whose runs are killed", function () {
-  // Many runs of whole plans; on a busy computer they take long.
-  this.timeout(120_000);
-
+describe("a control plane whose runs are killed", () => {
   for (const [point, members] of [
     ["cp1: certificates made", []],
     ["cp1: etcd began", one],

@@ -3,9 +3,7 @@ import { SimulatedControlPlane } from "../../support/bootstrap/simulated-control
 
 const three = ["cp1", "cp2", "cp3"];
 
-describe("etcd maintenance", function () {
-  // Whole plans; on a busy computer they take long.
-  this.timeout(60_000);
+describe("etcd maintenance", () => {
   const gigabyte = 1000 ** 3;
 
   it("frees space as previewed, one member at a time and the leader last, and clears the alarm", async () => {

@@ -10,10 +10,7 @@ import { SimulatedControlPlane } from "../../support/bootstrap/simulated-control
 
 const three = ["cp1", "cp2", "cp3"];
 
-describe("reconcileControlPlane", function () {
-  // Many runs of whole plans; on a busy computer they take long.
-  this.timeout(120_000);
-
+describe("reconcileControlPlane", () => {
   it("previews exactly the changes that create three control plane hosts, and then has nothing to do", async () => {
     const plane = await SimulatedControlPlane.of(...three);
 

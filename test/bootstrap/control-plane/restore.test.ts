@@ -22,10 +22,7 @@ function give(plane: SimulatedControlPlane, host: string, ...snapshots: readonly
   for (const name of snapshots) plane.host(host).files.set(`${backupFolder}/${name}`, Buffer.alloc(0));
 }
 
-describe("a control plane that is restored", function () {
-  // Runs of whole plans; on a busy computer they take long.
-  this.timeout(120_000);
-
+describe("a control plane that is restored", () => {
   it("restores on the host with the newest snapshot and rejoins the others, as previewed", async () => {
     const plane = await living();
 

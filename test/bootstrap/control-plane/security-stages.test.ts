@@ -13,10 +13,7 @@ import {
 
 const ownFile = { apiServer: { extraArgs: { "encryption-provider-config": `${paths.pki}/own.yaml` } } };
 
-describe("the encryption of a control plane's Secrets", function () {
-  // Many runs of whole plans; on a busy computer they take long.
-  this.timeout(120_000);
-
+describe("the encryption of a control plane's Secrets", () => {
   it("previews the first stage host by host and the others in short, and changes nothing", async () => {
     const plane = await running(three, unharden);
     harden(plane);

@@ -23,7 +23,7 @@ function leaving(nodeName: string, changes: Partial<Parameters<typeof withDrainS
     nodeName,
     pool: "general",
     maxUnavailable: 1,
-    deadlineMs: 5000,
+    deadlineMs: 60_000,
     pauseMs: 1,
     signal: new AbortController().signal,
     nodes: () => Promise.resolve(new Map([["a", nodeOf(true)]])),

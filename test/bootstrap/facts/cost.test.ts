@@ -1,34 +1,24 @@
 import assert from "node:assert/strict";
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { release, tmpdir } from "node:os";
-import { join } from "node:path";
 import { factsRequest, gatherFacts } from "../../../bootstrap/facts/gather.ts";
-import { parseFacts } from "../../../bootstrap/facts/parse.ts";
-import { factsScript } from "../../../bootstrap/facts/script.ts";
 import type { FactsRequest } from "../../../bootstrap/facts/script.ts";
 import { requiredKernelFeatures } from "../../../bootstrap/facts/kernel.ts";
-import type { HostFacts } from "../../../clusters/facts.ts";
-import { CountedShell } from "../../support/bootstrap/counted-shell.ts";
+import { HostTree } from "../../support/bootstrap/host-tree.ts";
 import { FakeRunner } from "../../support/ssh/fake-runner.ts";
 
 /** A process costs a host two milliseconds, and a cluster of five hosts is looked at fifty times while it is made. */
 describe("gathering a host's facts", () => {
-  const folder = mkdtempSync(join(tmpdir(), "keelson-look-"));
-  const files = Array.from({ length: 60 }, (_, index) => join(folder, `file ${String(index)}`));
-  const shell = new CountedShell();
+  const files = Array.from({ length: 60 }, (_, index) => `/etc/files/file ${String(index)}`);
+  const release = "6.1.0-18-amd64";
+  let tree: HostTree;
 
-  const look = (request: FactsRequest): { facts: HostFacts; programs: string[] } => {
-    const { stdout, programs } = shell.run(["-s"], factsScript(request));
-    // What is joined by pipes starts in any order.
-    return { facts: parseFacts(stdout, Date.now()), programs: [...programs].sort() };
-  };
+  const look = (request: FactsRequest) => tree.countFacts(request);
 
-  before(() => {
-    for (const file of files) writeFileSync(file, file);
+  beforeEach(() => {
+    tree = new HostTree().write([...files, "/proc/uptime"]).stub("uname", `echo ${release} x86_64`);
+    tree.stub("getent", "").run("echo '0000 T nft_do_chain' >/proc/kallsyms");
   });
-  after(() => {
-    shell.close();
-    rmSync(folder, { recursive: true });
+  afterEach(() => {
+    tree.close();
   });
 
   it("starts few processes", () => {
@@ -50,16 +40,24 @@ describe("gathering a host's facts", () => {
     const request = { files: [], units: {} };
     const first = look(request);
     const { kernelFeatures } = first.facts;
-    const builtIn = Object.keys(requiredKernelFeatures).filter((name) => kernelFeatures[name] === "builtin");
-    // Where each of them is a folder, nobody needs to read them.
-    const isUnclear = Object.keys(requiredKernelFeatures).some((name) => !existsSync(`/sys/module/${name}`));
+    const builtIn = ["nf_tables"];
 
-    const again = look({ ...request, kernel: { release: release(), builtIn } });
+    const again = look({ ...request, kernel: { release, builtIn } });
     const booted = look({ ...request, kernel: { release: "another", builtIn } });
 
+    assert.equal(kernelFeatures["nf_tables"], "builtin");
     assert.deepEqual(again.facts.kernelFeatures, kernelFeatures);
-    assert.equal(first.programs.length - again.programs.length, isUnclear ? 1 : 0);
+    assert.equal(first.programs.length - again.programs.length, 1);
     assert.deepEqual(booted.programs, first.programs);
+  });
+
+  it("does not read them if the kernel has a folder for each feature", () => {
+    const request = { files: [], units: {} };
+    const unclear = look(request);
+
+    tree.write(Object.keys(requiredKernelFeatures).map((name) => `/sys/module/${name}/uevent`));
+
+    assert.equal(look(request).programs.length, unclear.programs.length - 1);
   });
 
   it("hands what it found out about the kernel on to the next one at the same host", async () => {

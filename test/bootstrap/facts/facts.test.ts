@@ -1,68 +1,65 @@
 import assert from "node:assert/strict";
-import { spawnSync } from "node:child_process";
-import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { hostname, tmpdir } from "node:os";
-import { join } from "node:path";
 import { parseFacts } from "../../../bootstrap/facts/parse.ts";
 import { factsScript } from "../../../bootstrap/facts/script.ts";
 import { sha256 } from "../../../bootstrap/host/view.ts";
 import { testCertificate } from "../../stacks/provider/support/fake-backend.ts";
+import { HostTree } from "../../support/bootstrap/host-tree.ts";
 
 describe("factsScript", () => {
-  const folder = mkdtempSync(join(tmpdir(), "keelson-facts-"));
-  const file = join(folder, "it's a file");
-  writeFileSync(file, "content", { mode: 0o640 });
-  after(() => {
-    rmSync(folder, { recursive: true });
+  let tree: HostTree;
+  beforeEach(() => {
+    // The measurement's time limit would let a busy computer finish no write.
+    tree = new HostTree().write(["/var/lib/other"]).stub("timeout", 'shift; exec "$@"');
+  });
+  afterEach(() => {
+    tree.close();
   });
 
-  it("reads this computer with a plain shell", () => {
-    const script = factsScript({ files: [file, join(folder, "none")], units: {}, traces: true });
-    const { stdout, stderr } = spawnSync("sh", ["-s"], { input: script, encoding: "utf8" });
-    const facts = parseFacts(stdout, Date.now());
-    assert.equal(stderr, "");
-    assert.equal(facts.hostname, hostname());
-    assert.deepEqual(facts.files, { [file]: { sha256: sha256("content"), mode: "640" } });
-    assert.ok(facts.cpus > 0 && facts.memoryMiB > 0);
+  it("reads a host with a plain shell", () => {
+    const file = "/etc/it's a file";
+    tree.write([file, "/proc/sys/kernel/hostname"]).stub("nproc", "echo 4");
+    tree.run(
+      `chmod 640 "${file}"; echo cp1 >/proc/sys/kernel/hostname; echo "MemTotal: 2097152 kB" >/proc/meminfo`,
+    );
+
+    const facts = tree.gatherFacts({ files: [file, "/etc/none"] });
+
+    assert.deepEqual([facts.hostname, facts.cpus, facts.memoryMiB], ["cp1", 4, 2048]);
+    assert.deepEqual(facts.files, { [file]: { sha256: sha256(`content of ${file}`), mode: "640" } });
     assert.ok(Math.abs(facts.clockOffsetMs) < 60_000);
+    assert.equal(
+      tree.run(`exec 2>&1 >/dev/null\n${factsScript({ files: [file], units: {}, traces: true })}`),
+      "",
+    );
   });
 
   it("measures a disk only when it is asked to, and leaves nothing behind", () => {
-    const script = factsScript({ files: [], units: {}, syncLatency: true });
-    const { stdout } = spawnSync("sh", ["-s"], { input: script, encoding: "utf8" });
-    const isBlank = !existsSync("/etc/kubernetes/kubelet.conf") && !existsSync("/var/lib/etcd/member");
-    const mayWrite = process.getuid?.() === 0 && isBlank;
-    assert.equal(parseFacts(stdout, Date.now()).syncMs !== undefined, mayWrite);
-    assert.ok(!existsSync("/var/lib/.keelson-sync-latency"));
+    assert.equal(tree.gatherFacts().syncMs, undefined);
+    assert.notEqual(tree.gatherFacts({ syncLatency: true }).syncMs, undefined);
+    assert.deepEqual(tree.files, ["/var/lib/other"]);
   });
 
-  describe("of a kubelet", () => {
-    const etc = join(folder, "etc/kubernetes");
-    const pki = join(folder, "var/lib/kubelet/pki");
-    const hasCredentials = (): boolean => {
-      const script = factsScript({ files: [], units: {} });
-      const here = script.replaceAll(/\/(etc\/kubernetes|var\/lib\/kubelet\/pki)\//g, `${folder}/$1/`);
-      const { stdout } = spawnSync("sh", ["-s"], { input: here, encoding: "utf8" });
-      return parseFacts(stdout.replaceAll(folder, ""), Date.now()).kubernetes.kubeletConf;
-    };
-    before(() => {
-      mkdirSync(etc, { recursive: true });
-      mkdirSync(pki, { recursive: true });
+  for (const data of ["/etc/kubernetes/kubelet.conf", "/var/lib/etcd/member/wal"]) {
+    it(`does not measure a disk once there is ${data}`, () => {
+      assert.equal(tree.write([data]).gatherFacts({ syncLatency: true }).syncMs, undefined);
     });
+  }
 
-    it("takes a kubeconfig for credentials only when the certificate that it names is there", () => {
-      assert.ok(!hasCredentials());
-      writeFileSync(join(etc, "kubelet.conf"), "    client-certificate: /var/lib/kubelet/pki/x.pem\n");
-      assert.ok(!hasCredentials());
-      writeFileSync(join(pki, "kubelet-client-current.pem"), "certificate and key");
-      assert.ok(hasCredentials());
-    });
+  const hasCredentials = (): boolean => tree.gatherFacts().kubernetes.kubeletConf;
+  const writeKubeconfig = (line: string): string =>
+    tree.run(`mkdir -p /etc/kubernetes/ && echo '    ${line}' >/etc/kubernetes/kubelet.conf`);
 
-    it("takes a kubeconfig that holds its certificate for credentials", () => {
-      rmSync(join(pki, "kubelet-client-current.pem"));
-      writeFileSync(join(etc, "kubelet.conf"), "    client-certificate-data: eA==\n");
-      assert.ok(hasCredentials());
-    });
+  it("takes a kubeconfig for credentials only when the certificate that it names is there", () => {
+    assert.ok(!hasCredentials());
+    writeKubeconfig("client-certificate: /var/lib/kubelet/pki/x.pem");
+    assert.ok(!hasCredentials());
+    tree.write(["/var/lib/kubelet/pki/kubelet-client-current.pem"]);
+    assert.ok(hasCredentials());
+  });
+
+  it("takes a kubeconfig that holds its certificate for credentials", () => {
+    writeKubeconfig("client-certificate-data: eA==");
+    assert.ok(hasCredentials());
   });
 
   it("refuses truncated output", () => {

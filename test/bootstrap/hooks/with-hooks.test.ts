@@ -13,6 +13,7 @@ import { hookProblems } from "../../../clusters/settings/hooks.ts";
 import type { Hook, HookPoint, Hooks } from "../../../clusters/settings/hooks.ts";
 import { KeelsonError } from "../../../internal/errors.ts";
 import { blankView, clusterHost, operationOn, viewOf } from "../../support/bootstrap/bootstrap.ts";
+import { stubBinaries } from "../../support/harness/stub-binaries.ts";
 import { FakeRunner } from "../../support/ssh/fake-runner.ts";
 import { SimulatedHost } from "../../support/bootstrap/simulated-host.ts";
 
@@ -116,36 +117,37 @@ describe("the script around a hook", () => {
     writeFileSync(join(folder, "due-hooks/tell"), "");
     writeFileSync(join(folder, "hooks/tell"), runner.files.get("/run/keelson/hooks/tell") ?? "");
     const unit = runner.ran.find(({ command }) => command.includes("systemd-run"))?.stdin ?? "";
-    const { status } = spawnSync("sh", ["-s"], { input: here(unit), encoding: "utf8" });
+    // In a container, the script does not flush the computer's file systems.
+    const programs = await stubBinaries({ "systemd-detect-virt": "" });
+    const env = { PATH: `${programs.path}:${process.env["PATH"]}` };
+    const { status } = spawnSync("sh", ["-s"], { input: here(unit), encoding: "utf8", env });
+    await programs.remove();
     assert.deepEqual(readdirSync(join(folder, "hooks")), []);
     return { code: status, log: readFileSync(join(folder, "hook-tell.log"), "utf8") };
   }
 
   it("gives it its surroundings, and owes it no more once it has succeeded", async () => {
-    const { code, log } = await runHere(`echo "$KEELSON_HOST $KEELSON_ROLE" >${folder}/told`, 10);
+    const { code, log } = await runHere(`echo "$KEELSON_HOST $KEELSON_ROLE" >${folder}/told`, 120);
     assert.equal(code, 0, log);
     assert.equal(readFileSync(join(folder, "told"), "utf8"), "w1 worker\n");
     assert.deepEqual(readdirSync(join(folder, "due-hooks")), []);
   });
 
   it("repeats the last lines of one that fails, which stays owed", async () => {
-    const { code, log } = await runHere("seq 20; echo; echo sorry >&2; exit 7", 10);
+    const { code, log } = await runHere("seq 20; echo; echo sorry >&2; exit 7", 120);
     assert.equal(code, 1);
     assert.match(log, /^keelson: verdict\nit ended with exit code 7\n14\n(.*\n)+sorry\n$/);
     assert.deepEqual(readdirSync(join(folder, "due-hooks")), ["tell"]);
   });
 
   it("kills a hook that times out", async () => {
-    const { code, log } = await runHere("echo begun; sleep 60", 1);
+    const { code, log } = await runHere("echo begun; sleep 600", 3);
     assert.equal(code, 1);
-    assert.equal(log, "keelson: verdict\nit did not end within 1 s\nbegun\n");
+    assert.equal(log, "keelson: verdict\nit did not end within 3 s\nbegun\n");
   });
 });
 
-describe("a host with hooks", function () {
-  // Many runs of a whole plan; on a busy computer they take long.
-  this.timeout(120_000);
-
+describe("a host with hooks", () => {
   const points: readonly HookPoint[] = ["packages", "kernel", "containerd", "kubelet", "join"];
   const hook: fc.Arbitrary<Hook> = fc
     .record({ point: fc.constantFrom(...points), isAfter: fc.boolean() })

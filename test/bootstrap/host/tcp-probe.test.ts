@@ -16,7 +16,7 @@ function outputOf(script: string, input = ""): string {
 }
 
 describe("an endpoint's address in a script", () => {
-  it("tells a port that is open from one that is not", async () => {
+  it("tells a port that is open from one that is not [needs bash]", async () => {
     const server = createServer((socket) => socket.end());
     await once(server.listen(0, "127.0.0.1"), "listening");
     const { port } = server.address() as AddressInfo;

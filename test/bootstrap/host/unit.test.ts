@@ -96,9 +96,7 @@ describe("runUnit", () => {
     }
   }
 
-  it("waits for a unit that systemd-run has left behind, also while systemd does not answer", async function () {
-    this.timeout(20_000);
-
+  it("waits for a unit that systemd-run has left behind, also while systemd does not answer", async () => {
     const { code, tail } = await runScript({
       "systemd-run": "exit 0",
       systemctl: `cd "$(dirname "$0")"; echo >>asked

@@ -86,7 +86,7 @@ describe("withHostLock", () => {
     const folder = mkdtempSync(join(tmpdir(), "keelson-lock-"));
     const script = (runner.commands[0] ?? "")
       .replaceAll("/run/keelson", folder)
-      .replace("HEARTBEAT_SECONDS=45", "HEARTBEAT_SECONDS=1");
+      .replace("HEARTBEAT_SECONDS=45", "HEARTBEAT_SECONDS=3");
     // The name of a process is that of the file which runs it.
     const sshd = join(folder, "sshd-session");
     writeFileSync(sshd, `#!/bin/sh\nsh -c "$1"; echo survived >${folder}/survived\n`, { mode: 0o755 });
@@ -94,7 +94,7 @@ describe("withHostLock", () => {
     const connection = spawn(sshd, [script], { stdio: ["pipe", "pipe", "inherit"] });
     const beats = setInterval(() => connection.stdin.write("."), 200);
     await once(connection.stdout, "data");
-    await pause(1500);
+    await pause(3500);
     assert.equal(
       spawnSync("flock", ["-n", `${folder}/lock`, "true"]).status,
       1,

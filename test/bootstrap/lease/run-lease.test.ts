@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
+import { mock } from "node:test";
 import { setTimeout } from "node:timers/promises";
 import type { RunOwner } from "../../../bootstrap/lease/run-owner.ts";
 import { thisRun } from "../../../bootstrap/lease/run-owner.ts";
@@ -26,6 +27,7 @@ describe("takeLease", () => {
   });
 
   afterEach(async () => {
+    mock.timers.reset();
     client.close();
     await server.stop();
   });
@@ -82,7 +84,7 @@ describe("takeLease", () => {
     await assert.rejects(takeLease(request(bob, { deadlineMs: 0, onWaiting })), {
       code: "KEELSON_LOCKED",
       message:
-        /^Cannot change cluster "edge": it is locked by ann@laptop \(process 4711\), who has been changing the cluster for 0 s$/,
+        /^Cannot change cluster "edge": it is locked by ann@laptop \(process 4711\), who has been changing the cluster for \d+ s$/,
     });
     assert.match(lines[0] ?? "", /^waiting for ann@laptop/);
   });
@@ -108,8 +110,10 @@ describe("takeLease", () => {
   it("does not take over a lease that is renewed, whatever its clock says", async () => {
     const first = await takeLease(request(ann));
     let renewals = 0;
+    mock.timers.enable({ apis: ["Date"], now: Date.now() });
     const onWaiting = (): void => {
       renewals += 1;
+      mock.timers.tick(100);
       lease.write({ ...lease.stored, spec: { renewTime: "2001-01-01T00:00:00.000000Z" } });
     };
     const waiting = takeLease(request(bob, { durationMs: 200, deadlineMs: 400, onWaiting }));

@@ -1,9 +1,7 @@
 import assert from "node:assert/strict";
 import { persist } from "../../../bootstrap/network-check/persist.ts";
 
-describe("the attempts of the network check", function () {
-  this.timeout(20_000);
-
+describe("the attempts of the network check", () => {
   it("keep a Service's deadline for a DNS probe that has failed together with it", async () => {
     const both = ["service", "dns"];
     const rounds = [both, both, both, ["dns"], []];

@@ -47,9 +47,7 @@ function opening(changes: FirewallFacts, wanted = inOffice): Promise<string> {
   );
 }
 
-describe("the firewall phase", function () {
-  this.timeout(180_000);
-
+describe("the firewall phase", () => {
   it("leaves a host without a firewall alone", () => {
     assert.deepEqual(firewall.plan(blankView("controlPlane")), []);
   });

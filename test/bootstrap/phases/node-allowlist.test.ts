@@ -12,8 +12,7 @@ const ofNode = (address: string): string[] => [`tcp 10250 from ${address}`, `udp
 const ofControlPlane = (address: string): string[] => [`tcp 2379-2380 from ${address}`, ...ofNode(address)];
 
 for (const manager of ["ufw", "firewalld"] as const) {
-  describe(`the node allowlist with ${manager}`, function () {
-    this.timeout(180_000);
+  describe(`the node allowlist with ${manager}`, () => {
     let host: FirewallHost;
     beforeEach(() => {
       host = new FirewallHost(manager);

@@ -80,14 +80,18 @@ describe("the packages phase", () => {
       const programs = await stubBinaries({
         // As a package's script would; systemctl itself says that it is offline and does nothing.
         "apt-get": `case "$*" in *install*) systemctl start haproxy.service;; esac`,
-        ls: "",
+        "systemd-detect-virt": "",
         systemctl: `[ "$SYSTEMD_OFFLINE" = 1 ] || echo "$*"`,
       });
       try {
         const env = { ...process.env, PATH: `${programs.path}:${process.env["PATH"] ?? ""}` };
         const script = callShell("packages/apt.sh", ["install_packages", ...names], apt.variables);
 
-        const { code, stdout } = await execute("sh", ["-c", script], { env });
+        const { code, stdout } = await execute(
+          "sh",
+          ["-c", script.replaceAll("/var/lib/apt/lists", programs.path)],
+          { env },
+        );
 
         assert.equal(code, 0);
         assert.equal(stdout, names.includes("apparmor") ? "start apparmor.service\n" : "");

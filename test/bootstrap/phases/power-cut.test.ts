@@ -68,7 +68,7 @@ describe("a host that loses its page cache in a power cut", () => {
   }
 
   it("completes a control plane whose files are empty, and marks it only when they are on disk", async () => {
-    host.stub("kubeadm", kubeadm([...ofJoin, ...ofInit]));
+    host.stub("kubeadm", kubeadm([...ofJoin, ...ofInit])).stub("unshare", "");
     host.write([...ofJoin, ...ofInit, `${paths.etcdData}/member/snap/db`]);
     host.run(`for f in ${[...ofInit.slice(1), paths.kubeletCertificate].join(" ")}; do : >$f; done`);
     host.stub(

@@ -121,10 +121,7 @@ function changesFor(wanted: Endpoint = cluster.endpoint): Partial<View> {
   return { cluster: moved, apiNames: apiServerNames(moved, hosts) };
 }
 
-describe("runPlan", function () {
-  // Many runs of a whole plan; on a busy computer they take long.
-  this.timeout(120_000);
-
+describe("runPlan", () => {
   it("previews exactly the changes that the update makes, and touches nothing for it", async () => {
     await fc.assert(
       fc.asyncProperty(startingFacts, host, endpoint, async (facts, changes, wantedEndpoint) => {

@@ -23,8 +23,7 @@ function warningsFor(
   }
 }
 
-describe("a firewall that keelson does not configure", function () {
-  this.timeout(60_000);
+describe("a firewall that keelson does not configure", () => {
   const counter = "counter packets 0 bytes 0";
 
   for (const [title, name, policy, rules, expected] of [

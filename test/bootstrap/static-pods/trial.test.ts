@@ -25,8 +25,7 @@ echo $! >pid`,
   sync: "",
 };
 
-describe("the trial of a static pod's manifest", function () {
-  this.timeout(60_000);
+describe("the trial of a static pod's manifest", () => {
   let host: StubBinaries;
   const path = (name: string): string => join(host.path, name);
   const read = (name: string): string => readFileSync(path(name), "utf8").trim();

@@ -66,10 +66,7 @@ function ignoreDeath(error: unknown): void {
   if (!(error instanceof Error) || !error.message.includes("died")) throw error;
 }
 
-describe("a worker whose runs are killed", function () {
-  // Many runs of a whole plan; on a busy computer they take long.
-  this.timeout(120_000);
-
+describe("a worker whose runs are killed", () => {
   it("joins whichever step of an earlier join was the last", async () => {
     const smooth = new SimulatedHost("w1");
     const whole = new KillSwitch();

@@ -52,7 +52,7 @@ describe("The waves of keelson patch", () => {
 });
 
 // Cluster "a" has nothing left to do. The worker of "b" cannot be read, so that cluster is due.
-describe("keelson reboot in waves", () => {
+describe("keelson reboot in waves [needs the loopback addresses of Linux]", () => {
   let apis: Record<"a" | "b", ServedCluster>;
   let worker: SimulatedNode;
   let pool: SshPool;

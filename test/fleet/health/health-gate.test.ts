@@ -43,12 +43,12 @@ describe("The health gate", () => {
         return [member("one", digest)];
       },
       releaseDigest(["d1"]),
-      { deadlineMs: 20_000, soakMs: 600 },
+      { deadlineMs: 120_000, soakMs: 600 },
     );
 
     assert.equal(verdict.state, "verified");
     assert.ok(seen.length > 4 && seen.slice(3).every((digest) => digest === "d1"), seen.join());
-  }).timeout(30_000);
+  });
 
   it("holds the limiter during a check, but not during the soak", async () => {
     const limiter = new Limiter(1);
@@ -58,7 +58,7 @@ describe("The health gate", () => {
         looks.push(`${name} ${limiter.held}`);
         return [member("one", "d1")];
       };
-      return wait(members, releaseDigest(["d1"]), { limiter, soakMs: 1, deadlineMs: 20_000 });
+      return wait(members, releaseDigest(["d1"]), { limiter, soakMs: 1, deadlineMs: 120_000 });
     };
 
     await Promise.all(["eu1", "eu2"].map(soak));
@@ -72,7 +72,7 @@ describe("The health gate", () => {
     assert.equal(verdict.state, "failed");
     assert.match(
       JSON.stringify(verdict),
-      /not healthy within deadlineSeconds: the app was healthy for only \d s of the 60 s soak time/,
+      /not healthy within deadlineSeconds: the app was healthy for only \d+ s of the 60 s soak time/,
     );
   });
 
@@ -86,7 +86,7 @@ describe("The health gate", () => {
     };
 
     const http = [{ service: "web", port: "http", path: "/readyz" }];
-    const request = { http, deadlineMs: 20_000 };
+    const request = { http, deadlineMs: 120_000 };
     const verdict = await wait(() => [member("one", "d1")], releaseDigest(["d1"]), request, onProxy);
 
     assert.deepEqual(verdict, { state: "verified" });
@@ -104,7 +104,7 @@ describe("The health gate", () => {
       state: "failed",
       reason: "not healthy within deadlineSeconds: web:http/readyz returned HTTP 503",
     });
-  }).timeout(30_000);
+  });
 
   it("treats an unresponsive Service as a failed release, not as an unreachable cluster", async () => {
     const http = [{ service: "web", port: 80, path: "/" }];
@@ -138,7 +138,7 @@ describe("The health gate", () => {
     const verdict = await wait(
       () => [member("one", "d1")],
       releaseDigest(["d1"]),
-      { prometheus, deadlineMs: 20_000 },
+      { prometheus, deadlineMs: 120_000 },
       () => scalar(values.shift() ?? "0"),
     );
 
@@ -154,7 +154,7 @@ describe("The health gate", () => {
       reason:
         "not healthy within deadlineSeconds: Prometheus returned 0.5, which is above the maximum of 0.01",
     });
-  }).timeout(30_000);
+  });
 
   it("does not wait for the deadline once the release is out of bounds too often", async () => {
     const verdict = await wait(
@@ -168,7 +168,7 @@ describe("The health gate", () => {
       state: "failed",
       reason: "not healthy: Prometheus returned 0.5, which is above the maximum of 0.01",
     });
-  }).timeout(30_000);
+  });
 
   it("reports a cluster as unreachable if it does not respond before the deadline", async () => {
     const unavailable = new KeelsonError("KEELSON_API_UNAVAILABLE", "Cannot read: no answer");

@@ -243,7 +243,7 @@ describe("A query of Prometheus in a cluster", () => {
       client.close();
       await server.stop();
     }
-  }).timeout(30_000);
+  });
 });
 
 function answerWith(status: number, body: unknown): (response: ServerResponse) => void {

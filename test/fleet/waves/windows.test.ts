@@ -103,7 +103,7 @@ describe("Maintenance windows", () => {
       }),
       { numRuns: 40 },
     );
-  }).timeout(60_000);
+  });
 
   const berlin = { from: "22:00", to: "04:00", timeZone: "Europe/Berlin" };
   for (const [title, window, date, minutes] of [

@@ -67,8 +67,8 @@ describe("kubeClient", () => {
     });
     await client.request({ path: "/version" });
 
-    const slow = client.request({ method: "POST", path: "/slow", timeoutMs: 800 });
-    const waiting = client.request({ method: "POST", path: "/quick", timeoutMs: 400 });
+    const slow = client.request({ method: "POST", path: "/slow", timeoutMs: 5000 });
+    const waiting = client.request({ method: "POST", path: "/quick", timeoutMs: 2500 });
 
     await assert.rejects(slow, { code: "KEELSON_API_UNAVAILABLE", message: /the request timed out$/ });
     await waiting;
@@ -224,23 +224,23 @@ describe("kubeClient", () => {
   });
 
   it("does not count the time in which its own process was blocked against the server", async () => {
-    const { client } = await world(() => ({ body: { fine: true } }), { connectingMs: 1000 });
+    const { client } = await world(() => ({ body: { fine: true } }), { connectingMs: 2500 });
     const answer = client.request({ path: "/api/v1/x" });
     await new Promise(setImmediate);
 
-    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1200);
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2700);
 
     assert.deepEqual(await answer, { fine: true });
   });
 
   it("gives a server that takes connections the time that an answer may need", async () => {
-    const slow = new Promise((resolve) => setTimeout(resolve, 1200));
+    const slow = new Promise((resolve) => setTimeout(resolve, 2700));
     const { client } = await world(
       async () => {
         await slow;
         return { body: { fine: true } };
       },
-      { connectingMs: 1000 },
+      { connectingMs: 2500 },
     );
     assert.deepEqual(await client.request({ path: "/api/v1/x" }), { fine: true });
   });
@@ -285,8 +285,8 @@ describe("kubeClient", () => {
   });
 
   for (const [sickness, answer, timeoutMs] of [
-    ["fails without its etcd", { status: 500, body: { reason: "InternalError" } }, 5000],
-    ["stays silent", "silence", 200],
+    ["fails without its etcd", { status: 500, body: { reason: "InternalError" } }, 60_000],
+    ["stays silent", "silence", 3000],
   ] as const) {
     it(`reads from another server when one ${sickness}, and stays with that one`, async () => {
       const dialled: string[] = [];

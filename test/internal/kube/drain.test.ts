@@ -208,7 +208,7 @@ describe("drain", () => {
       };
       const { client, server, cordons } = await node(pods, evict, { budgets: [budget] });
 
-      await drain(client, "w1", { force, retryMs: 1, timeoutSeconds: 5 });
+      await drain(client, "w1", { force, retryMs: 1, timeoutSeconds: 60 });
 
       assert.deepEqual([pods, cordons()], [[], [true]]);
       assert.ok(server.seen.every(({ method }) => method !== "DELETE"));

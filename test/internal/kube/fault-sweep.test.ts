@@ -43,8 +43,7 @@ let updateClient: KubeClient;
 let former: Identity;
 let rotated: Identity;
 
-describe("A fault in any API request", function () {
-  this.timeout(120_000);
+describe("A fault in any API request", () => {
   skipPauses();
 
   before(async () => {

@@ -92,5 +92,5 @@ describe("a client whose API server should be up already", () => {
       client.close();
       await server.stop();
     }
-  }).timeout(30_000);
+  });
 });

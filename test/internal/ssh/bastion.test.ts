@@ -31,7 +31,7 @@ describe("an SSH host behind a bastion", () => {
     const box = pool.get("box", hosts.login(inner.port, { bastion: hosts.login(bastion.port) }));
 
     assert.equal((await box.run("echo inside")).stdout, "inside\n");
-  }).timeout(30_000);
+  });
 
   it("shares the bastion's connection with its neighbours", async () => {
     const bastion = await hosts.server();

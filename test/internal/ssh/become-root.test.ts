@@ -116,7 +116,7 @@ describe("becoming root", () => {
     });
   });
 
-  describe("where sudo insists on a terminal", () => {
+  describe("where sudo insists on a terminal [needs script]", () => {
     const insistent = (then: string): string =>
       [
         `sh -c ': </dev/tty' 2>/dev/null || { echo "sudo: sorry, you must have a tty to run sudo" >&2; exit 1; }`,

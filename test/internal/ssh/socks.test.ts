@@ -105,5 +105,5 @@ describe("a SOCKS listener", () => {
 });
 
 function take(socket: Socket, length: number): Promise<Buffer> {
-  return new ByteReader(socket, AbortSignal.timeout(5000)).take(length);
+  return new ByteReader(socket, AbortSignal.timeout(60_000)).take(length);
 }

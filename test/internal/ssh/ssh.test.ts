@@ -124,7 +124,7 @@ describe("an SSH host", () => {
       await assert.rejects(runner.run("true"), { code: "KEELSON_HOST_UNREACHABLE", message: /timed out/ });
 
       assert.equal(attempts, 1);
-    }).timeout(30_000);
+    });
 
     it("is waited for only once, and used when it is back", async () => {
       const { port, stop } = await startSshServer({ authorized: [] });
@@ -210,7 +210,7 @@ describe("an SSH host", () => {
     it("is reached once it listens", async () => {
       const { port, stop } = await startSshServer({ authorized: [] });
       await stop();
-      const running = hosts.runner(port, {}, { dialDeadlineMs: 8000 }).run("echo up");
+      const running = hosts.runner(port, {}, { dialDeadlineMs: 60_000 }).run("echo up");
       await hosts.server({ port });
       assert.equal((await running).stdout, "up\n");
     });

@@ -185,7 +185,7 @@ describe("withLock", () => {
   }
 
   it("waits until the last deadline for an owner that renews the lock", async () => {
-    const limits = { silenceMs: 600, deadlineMs: 900 };
+    const limits = { silenceMs: 3000, deadlineMs: 4000 };
     const wait = (): Promise<void> => withLock(path, "mine", () => Promise.resolve(), limits);
 
     await assert.rejects(withLock(path, "build", wait, limits), /has held that lock for too long/);

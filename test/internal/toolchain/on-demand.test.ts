@@ -39,7 +39,7 @@ printf '#!/bin/sh\\necho "built, with $*"\\n' >"$2"`;
     await writeFile(join(directory, "bin/go"), go, { mode: 0o755 });
     const env = {
       ...process.env,
-      PATH: `${join(directory, "bin")}:/usr/bin:/bin`,
+      PATH: `${join(directory, "bin")}:${process.env["PATH"]}`,
       KEELSON_SOURCES: "cache,build",
     };
     const plugin = await resolveOnDemand(name, { cache, env });

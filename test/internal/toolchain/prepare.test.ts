@@ -22,7 +22,7 @@ describe("prepare", () => {
       wasEnded = true;
     };
 
-    const env = { PATH: `${join(directory, "bin")}:/usr/bin:/bin` };
+    const env = { PATH: `${join(directory, "bin")}:${process.env["PATH"]}` };
     const cache = join(directory, "cache");
     const attempt = prepare({
       kubernetes: "1.35.4",

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 
 describe("startTime", () => {
-  it("is the same in every time zone on macOS, so that a lock's owner is not taken for dead", () => {
+  it("is the same in every time zone on macOS, so that a lock's owner is not taken for dead [needs ps]", () => {
     const program = `
       import { startTime } from "./internal/toolchain/processes.ts";
       Object.defineProperty(process, "platform", { value: "darwin" });

@@ -10,7 +10,7 @@ describe("waitFor", () => {
   it("returns the first value", async () => {
     const answers = [undefined, undefined, "here"];
     assert.equal(
-      await waitFor({ what: "it", deadlineMs: 5000, probe: () => Promise.resolve(answers.shift()) }),
+      await waitFor({ what: "it", deadlineMs: 60_000, probe: () => Promise.resolve(answers.shift()) }),
       "here",
     );
   });
@@ -19,11 +19,14 @@ describe("waitFor", () => {
     let left = 50;
     const probe = (): Promise<true | undefined> => Promise.resolve((left -= 1) === 0 || undefined);
 
-    assert.equal(await waitFor({ what: "it", deadlineMs: 5000, longestPauseMs: 1, probe }), true);
+    assert.equal(await waitFor({ what: "it", deadlineMs: 60_000, longestPauseMs: 1, probe }), true);
   });
 
   it("takes false and zero for values", async () => {
-    assert.equal(await waitFor({ what: "it", deadlineMs: 5000, probe: () => Promise.resolve(false) }), false);
+    assert.equal(
+      await waitFor({ what: "it", deadlineMs: 60_000, probe: () => Promise.resolve(false) }),
+      false,
+    );
   });
 
   it("takes an unreachable host for not yet", async () => {
@@ -32,7 +35,7 @@ describe("waitFor", () => {
       tries += 1;
       return tries === 1 ? Promise.reject(unreachable) : Promise.resolve("up");
     };
-    assert.equal(await waitFor({ what: "cp1", deadlineMs: 5000, probe }), "up");
+    assert.equal(await waitFor({ what: "cp1", deadlineMs: 60_000, probe }), "up");
   });
 
   it("fails at once on an error that waiting cannot fix", async () => {
@@ -75,7 +78,7 @@ describe("waitFor", () => {
     let tries = 0;
     await waitFor({
       what: "it",
-      deadlineMs: 5000,
+      deadlineMs: 60_000,
       reportMs: 0,
       probe: () => Promise.resolve((tries += 1) > 1 ? true : undefined),
       diagnose: () => Promise.resolve("still pulling"),

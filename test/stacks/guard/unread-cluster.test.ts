@@ -34,6 +34,6 @@ describe("A guard that cannot read a cluster which the provider reaches", () => 
       assert.match(output, /is unreachable, so it may be the same one/u);
       assert.ok(!isOk);
       assert.ok([...cluster.objects.keys()].some((path) => path.endsWith("/configmaps/settings")));
-    }).timeout(60_000);
+    });
   }
 });

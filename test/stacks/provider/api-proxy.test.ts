@@ -42,7 +42,7 @@ describe("the SSH proxy to a cluster's API", () => {
     const login = [Buffer.from([5, 1, 2, 1]), field("edge"), field(password)];
     socket.write(Buffer.concat([...login, Buffer.from([5, 1, 0, 1, 10, 0, 0, 1, 0, 1])]));
     try {
-      return (await new ByteReader(socket, AbortSignal.timeout(5000)).take(17)).subarray(14).toString();
+      return (await new ByteReader(socket, AbortSignal.timeout(60_000)).take(17)).subarray(14).toString();
     } finally {
       socket.destroy();
     }

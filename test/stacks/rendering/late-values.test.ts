@@ -20,9 +20,7 @@ const readings = fc.array(fc.array(reading, { minLength: values.length, maxLengt
   maxLength: 3,
 });
 
-describe("A late value that changes", function () {
-  this.timeout(120_000);
-
+describe("A late value that changes", () => {
   it("restarts the pods that read it once, and changes nothing else", async () => {
     await fc.assert(
       fc.asyncProperty(readings, fc.nat(values.length - 1), async (app, changed) => {

@@ -10,6 +10,7 @@ import { identityFiles } from "../../../bootstrap/phases/identity-files.ts";
 import type { Identity } from "../../../clusters/identity.ts";
 import type { BackupSettings } from "../../../clusters/settings/backup.ts";
 import { blankView, cluster, identity } from "./bootstrap.ts";
+import { withTestPath } from "../harness/test-path.ts";
 import { FakeRunner } from "../ssh/fake-runner.ts";
 
 const record = "/var/lib/record.json";
@@ -81,14 +82,14 @@ export class BackupHost extends FakeRunner {
   }
 
   #inside(script: string): string {
-    return script.replaceAll(
+    return withTestPath(script).replaceAll(
       /\/(?=etc\/|var\/lib\/|var\/log\/|run\/keelson|usr\/local\/bin)/g,
       `${this.#root}/`,
     );
   }
 
   async #shell(command: string, stdin = ""): Promise<{ exitCode: number; stdout: string; stderr: string }> {
-    const env = { PATH: `${this.#root}${paths.binaries}:/usr/bin:/bin` };
+    const env = { PATH: `${this.#root}${paths.binaries}:${process.env["PATH"]}` };
     const child = spawn("sh", ["-c", this.#inside(command)], { cwd: this.#root, env });
     child.stdin.on("error", () => undefined).end(this.#inside(stdin));
     const [stdout, stderr] = await Promise.all([

@@ -24,16 +24,15 @@ export class CountedShell {
   readonly #log = join(this.#folder, "log");
 
   /** Each binary is a link to a wrapper that logs its name and executes the real one. */
-  constructor() {
+  constructor(path = process.env["PATH"] ?? "") {
     const note = join(this.#folder, "note");
-    const real = places.join(":");
     mkdirSync(this.#bin);
     writeFileSync(
       note,
-      `#!/bin/sh\nname=\${0##*/}; echo "$name" >>${this.#log}; PATH=${real} exec "$name" "$@"\n`,
+      `#!/bin/sh\nname=\${0##*/}; echo "$name" >>${this.#log}; PATH='${path}' exec "$name" "$@"\n`,
       { mode: 0o755 },
     );
-    for (const name of new Set(places.flatMap(namesIn))) symlinkSync(note, join(this.#bin, name));
+    for (const name of new Set(path.split(":").flatMap(namesIn))) symlinkSync(note, join(this.#bin, name));
   }
 
   run(args: readonly string[], input: string): Counted {
@@ -46,8 +45,6 @@ export class CountedShell {
     rmSync(this.#folder, { recursive: true });
   }
 }
-
-const places = ["/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin", "/sbin", "/bin"];
 
 function namesIn(place: string): readonly string[] {
   try {

@@ -26,8 +26,7 @@ export class FirewallHost {
     this.know({});
     const runner = new FakeRunner("cp1", [[/^/, (line, stdin) => this.run(line === "sh -s" ? stdin : line)]]);
     runner.write = (path, content) => {
-      // The script's own PATH would lead it to the programs of this computer.
-      this.tree.run(`cat >${path} <<'END_OF_FILE'\n${String(content).replace(/ PATH=\S+/, "")}END_OF_FILE`);
+      this.tree.run(`cat >${path} <<'END_OF_FILE'\n${String(content)}END_OF_FILE`);
       return Promise.resolve();
     };
     this.context = { runner, signal: new AbortController().signal, log: () => undefined };

@@ -10,16 +10,21 @@ import { factsScript, type FactsRequest } from "../../../bootstrap/facts/script.
 import { readSections } from "../../../bootstrap/facts/sections.ts";
 import type { Change } from "../../../bootstrap/host/view.ts";
 import type { HostFacts } from "../../../clusters/facts.ts";
+import { CountedShell } from "./counted-shell.ts";
+import { withTestPath } from "../harness/test-path.ts";
 import { FakeRunner } from "../ssh/fake-runner.ts";
 
 /** A host's file system in a temporary folder. Paths in host scripts are rewritten to point into it. */
 export class HostTree {
   readonly #root = mkdtempSync(join(tmpdir(), "keelson-tree-"));
   readonly #bin = join(this.#root, "stand-ins");
+  readonly #path = `${this.#bin}:${process.env["PATH"]}`;
 
   /** Commands that would act outside the tree are replaced by stubs that only log the call. */
   constructor() {
     mkdirSync(this.#bin);
+    // Scripts open connections with these, which would reach this computer's ports.
+    this.stub("bash", "exit 1").stub("curl", "exit 7");
     const programs = [
       "systemctl",
       "umount",
@@ -71,10 +76,9 @@ export class HostTree {
   }
 
   run(script: string): string {
-    const env = { PATH: `${this.#bin}:/usr/bin:/bin:/usr/sbin:/sbin` };
     return execFileSync("sh", ["-s"], {
       input: this.#inside(script),
-      env,
+      env: { PATH: this.#path },
       encoding: "utf8",
       stdio: ["pipe", "pipe", "ignore"],
     });
@@ -100,6 +104,20 @@ export class HostTree {
   gatherFacts(more: Partial<FactsRequest> = {}): HostFacts {
     const output = this.run(factsScript({ files: [], units: {}, settings: true, traces: true, ...more }));
     return parseFacts(output.replaceAll(this.#root, ""), Date.now());
+  }
+
+  /** Gathers the facts of exactly this request, and lists the binaries that this starts, in alphabetical order. */
+  countFacts(request: FactsRequest): { readonly facts: HostFacts; readonly programs: readonly string[] } {
+    const shell = new CountedShell(this.#path);
+    try {
+      const { stdout, programs } = shell.run(["-s"], this.#inside(factsScript(request)));
+      return {
+        facts: parseFacts(stdout.replaceAll(this.#root, ""), Date.now()),
+        programs: programs.toSorted(),
+      };
+    } finally {
+      shell.close();
+    }
   }
 
   /** Gathers only the facts about the firewall, which takes a tenth of the processes. */
@@ -134,7 +152,7 @@ export class HostTree {
 
   /** Rewrites every path in a text to point into the tree. A path that is missed would refer to the real system. */
   #inside(text: string): string {
-    const inside = text.replaceAll(
+    const inside = withTestPath(text).replaceAll(
       /(?<![\w.}*-])\/(etc|var|run|opt|usr|sys|proc|lib)(?=\/)/g,
       `${this.#root}/$1`,
     );

@@ -1,4 +1,6 @@
 import { randomBytes, randomInt, randomUUID } from "node:crypto";
+import { once } from "node:events";
+import { createServer } from "node:net";
 import type { KubeObject } from "../../../internal/kube/model/object.ts";
 import {
   type Answer,
@@ -12,8 +14,7 @@ import { type Groups, MemoryCluster, refusal } from "./memory-cluster.ts";
 /** A Deployment with this image never becomes ready. Any other is ready at once. */
 export const brokenImage = "registry.example/web:broken";
 
-/** Below the ephemeral range, so that no other test's server gets the port while a cluster is unreachable. */
-const port = 16443;
+type Place = Pick<ServedCluster, "address" | "port">;
 
 export const moreKinds: Groups = {
   "/api/v1": {
@@ -39,6 +40,7 @@ export const moreKinds: Groups = {
  */
 export class ServedCluster {
   readonly address: string;
+  readonly port: number;
   /** The Kubernetes version that it reports. */
   version = "1.35.0";
   /** Runs before each request is handled. */
@@ -51,14 +53,15 @@ export class ServedCluster {
   #isReachable = true;
   #reconcile: (() => void) | undefined;
 
-  private constructor(address: string) {
+  private constructor({ address, port }: Place) {
     this.address = address;
+    this.port = port;
   }
 
-  static async start(
-    address = `127.${randomInt(64, 128)}.${randomBytes(2).join(".")}`,
-  ): Promise<ServedCluster> {
-    const cluster = new ServedCluster(address);
+  /** @param place - That of a cluster which has stopped. By default, a new one. */
+  static async start(place?: Place): Promise<ServedCluster> {
+    const { address, port } = place ?? (await freePlace());
+    const cluster = new ServedCluster({ address, port });
     cluster.#server = await startApiServer((request) => cluster.#serve(request), { host: address, port });
     for (const name of ["default", "kube-system"]) {
       const body = { apiVersion: "v1", kind: "Namespace", metadata: { name } };
@@ -79,7 +82,7 @@ export class ServedCluster {
 
   /** A kubeconfig with the token that is valid now. */
   get kubeconfig(): string {
-    return kubeconfigFor(`https://${this.address}:${port}`, this.#server.certificate, this.#token);
+    return kubeconfigFor(`https://${this.address}:${this.port}`, this.#server.certificate, this.#token);
   }
 
   /** How many TLS connections it has accepted. */
@@ -145,6 +148,23 @@ export class ServedCluster {
     this.#reconcile?.();
     return answer;
   }
+}
+
+async function freePlace(): Promise<Place> {
+  // macOS has only one loopback address.
+  const address =
+    process.platform === "linux" ? `127.${randomInt(64, 128)}.${randomBytes(2).join(".")}` : "127.0.0.1";
+  // Below the ephemeral range, so that no other test's server gets the port while a cluster is unreachable.
+  const port = randomInt(20_000, 30_000);
+  const server = createServer();
+  try {
+    await once(server.listen(port, address), "listening");
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === "EADDRINUSE") return await freePlace();
+    throw error;
+  }
+  await once(server.close(), "close");
+  return { address, port };
 }
 
 export function meetsPreconditions(object: KubeObject | undefined, options: unknown = {}): boolean {

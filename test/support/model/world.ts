@@ -302,7 +302,7 @@ export class World {
   async #replaceCluster(stack: StackId, sameAddress: boolean): Promise<void> {
     const old = this.#clusters[stack];
     await old.stop();
-    this.#clusters[stack] = await ServedCluster.start(sameAddress ? old.address : undefined);
+    this.#clusters[stack] = await ServedCluster.start(sameAddress ? old : undefined);
     this.#controllers[stack] = new Controllers(this.#clusters[stack]);
   }
 

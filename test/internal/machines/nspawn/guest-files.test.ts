@@ -18,10 +18,7 @@ const fleet = {
 };
 const spec = { fleet: "edge", name: "w1" };
 
-describe("ensureGuestFiles [needs ssh-keygen]", function () {
-  // Every test makes keys, which takes as long as it takes.
-  this.timeout(120_000);
-
+describe("ensureGuestFiles [needs ssh-keygen]", () => {
   let layout: Layout;
   let mask = 0;
   const paths = () => machinePaths(layout, spec.fleet, spec.name);

@@ -89,7 +89,7 @@ describe("the project and tools of an air-gap bundle", () => {
     function shell(cwd: string, script: string): { status: number | null; stdout: string; stderr: string } {
       return spawnSync("sh", ["-ec", script], {
         cwd,
-        env: { PATH: "/usr/bin:/bin", HOME: cwd },
+        env: { PATH: process.env["PATH"], HOME: cwd },
         encoding: "utf8",
       });
     }

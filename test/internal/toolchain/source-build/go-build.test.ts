@@ -49,7 +49,7 @@ for package; do
   esac
 done`;
     await writeFile(join(directory, "bin/go"), text, { mode: 0o755 });
-    const PATH = `${join(directory, "bin")}:/usr/bin:/bin`;
+    const PATH = `${join(directory, "bin")}:${process.env["PATH"]}`;
     return settings({ cache: join(directory, "cache"), env: { PATH, ...env }, planned });
   }
 

@@ -159,5 +159,5 @@ describe("An applied set, from the store to the API", () => {
       { host: "edge", what: `apply release ${release}`, kind: "postponed", release },
     ]);
     assert.match(harness.notes.join("\n"), /"edge" is unreachable/);
-  }).timeout(30_000);
+  });
 });
