@@ -47,7 +47,8 @@ export class Members {
   }
 
   async #add(index: number): Promise<BenchMember> {
-    const cluster = await ServedCluster.start(`${this.#network}.${Math.floor(index / 256)}.${index % 256}`);
+    const address = `${this.#network}.${Math.floor(index / 256)}.${index % 256}`;
+    const cluster = await ServedCluster.start({ address });
     this.#clusters.push(cluster);
     const port = /(?<=https:\/\/[\d.]+:)\d+/u;
     const roundTripMs = this.#roundTripsMs[index % this.#roundTripsMs.length] ?? 0;

@@ -58,9 +58,10 @@ export class ServedCluster {
     this.port = port;
   }
 
-  /** @param place - That of a cluster which has stopped. By default, a new one. */
-  static async start(place?: Place): Promise<ServedCluster> {
-    const { address, port } = place ?? (await freePlace());
+  /** By default, it gets a new address and a free port. */
+  static async start(place: Partial<Place> = {}): Promise<ServedCluster> {
+    const address = place.address ?? newAddress();
+    const port = place.port ?? (await freePort(address));
     const cluster = new ServedCluster({ address, port });
     cluster.#server = await startApiServer((request) => cluster.#serve(request), { host: address, port });
     for (const name of ["default", "kube-system"]) {
@@ -150,21 +151,23 @@ export class ServedCluster {
   }
 }
 
-async function freePlace(): Promise<Place> {
+function newAddress(): string {
   // macOS has only one loopback address.
-  const address =
-    process.platform === "linux" ? `127.${randomInt(64, 128)}.${randomBytes(2).join(".")}` : "127.0.0.1";
+  return process.platform === "linux" ? `127.${randomInt(64, 128)}.${randomBytes(2).join(".")}` : "127.0.0.1";
+}
+
+async function freePort(address: string): Promise<number> {
   // Below the ephemeral range, so that no other test's server gets the port while a cluster is unreachable.
   const port = randomInt(20_000, 30_000);
   const server = createServer();
   try {
     await once(server.listen(port, address), "listening");
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === "EADDRINUSE") return await freePlace();
+    if ((error as NodeJS.ErrnoException).code === "EADDRINUSE") return await freePort(address);
     throw error;
   }
   await once(server.close(), "close");
-  return { address, port };
+  return port;
 }
 
 export function meetsPreconditions(object: KubeObject | undefined, options: unknown = {}): boolean {
