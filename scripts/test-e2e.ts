@@ -6,22 +6,25 @@ import { runMocha } from "./testing/mocha.ts";
 import { runNamedFiles } from "./testing/named-files.ts";
 import { prepareComputer } from "./testing/prepare-computer.ts";
 import { TestRun } from "./testing/run.ts";
+import { scriptTestFiles } from "./testing/script-tests.ts";
 import { markedTestFiles, markedTests } from "./testing/tiers.ts";
+import { uutilsLauncher } from "./testing/uutils.ts";
 
-const usage = `Usage: npm run test:e2e            the real Pulumi engine and clusters; needs Linux and root
-       npm run test:e2e -- FILE…   only these test files
+const usage = `Usage: npm run test:e2e                       the real Pulumi engine and clusters; needs Linux and root
+       npm run test:e2e -- FILE…              only these test files
+       npm run test:e2e -- --uutils [FILE…]   only the tests of host scripts, or these files, with uutils as coreutils
 `;
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
-  options: { help: { type: "boolean", default: false } },
+  options: { help: { type: "boolean", default: false }, uutils: { type: "boolean", default: false } },
 });
 const run = new TestRun();
 const { children, totals } = run;
 
 try {
   if (values.help) process.stdout.write(usage);
-  else await runTier();
+  else await (values.uutils ? runOnlyWithUutils() : runTier());
 } catch (error) {
   if (!KeelsonError.is(error)) throw error;
   process.stderr.write(`${error.message}\n${error.fix}\n`);
@@ -35,10 +38,28 @@ async function runTier(): Promise<void> {
     run.finish();
     return;
   }
-  await runE2eFiles(await e2eFiles("test/e2e"), run, [runSystemTests, runChecks]);
+  await runE2eFiles(await e2eFiles("test/e2e"), run, [runScriptTests, runSystemTests, runChecks]);
   run.finish(
     "static checks and other unit tests (npm test); test/long and the slow cases of test/e2e (npm run test:gate, npm run test:long)",
   );
+}
+
+async function runOnlyWithUutils(): Promise<void> {
+  if (positionals.length === 0) {
+    await runScriptTests();
+    run.finish();
+    return;
+  }
+  const launcher = await uutilsLauncher();
+  process.exitCode = (await children.node(["scripts/test.ts", ...positionals], { launcher })).exitCode;
+}
+
+/** Ubuntu 26.04 has uutils in place of GNU's coreutils. */
+async function runScriptTests(): Promise<void> {
+  await run.stage("Tests of host scripts with uutils", async () => {
+    const [args, launcher] = [scriptTestFiles(), await uutilsLauncher()];
+    await runMocha({ name: "host scripts with uutils", args, launcher, brief: true }, children, totals);
+  });
 }
 
 async function runSystemTests(): Promise<void> {

@@ -12,6 +12,12 @@ export interface ChildOptions {
    * @default false
    */
   readonly quiet?: boolean;
+  /**
+   * A command that prepares the process, and then executes its further arguments.
+   *
+   * @default []
+   */
+  readonly launcher?: readonly string[];
 }
 
 export interface ChildResult {
@@ -40,7 +46,8 @@ export class Children {
   /** Runs a Node script of this repository until it exits. One that a signal killed has exit code 1. */
   async node(args: readonly string[], options: ChildOptions = {}): Promise<ChildResult> {
     const quiet = options.quiet === true;
-    const child = spawn(process.execPath, args, {
+    const [program = "", ...words] = [...(options.launcher ?? []), process.execPath, ...args];
+    const child = spawn(program, words, {
       detached: true,
       env: { ...process.env, ...options.env },
       stdio: ["ignore", quiet ? "pipe" : "inherit", quiet ? "pipe" : "inherit"],

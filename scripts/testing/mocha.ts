@@ -16,6 +16,8 @@ export interface MochaRun {
   readonly quiet?: boolean;
   /** Shows one line instead of the output if all tests pass. @default false */
   readonly brief?: boolean;
+  /** See `ChildOptions`. @default [] */
+  readonly launcher?: readonly string[];
 }
 
 /** Runs mocha once and adds its summary; a run that ends without one is a failure. Returns whether all passed. */
@@ -37,7 +39,7 @@ export async function runMocha(run: MochaRun, children: Children, totals: Totals
 }
 
 async function execute(
-  { args, env = {}, brief = false, quiet = brief }: MochaRun,
+  { args, env = {}, brief = false, quiet = brief, launcher = [] }: MochaRun,
   children: Children,
 ): Promise<ChildResult & { readonly summary: RunReport | undefined }> {
   const directory = await mkdtemp(join(tmpdir(), "keelson-mocha-"));
@@ -49,6 +51,7 @@ async function execute(
     const result = await children.node(["node_modules/mocha/bin/mocha.js", ...args, ...options], {
       env,
       quiet,
+      launcher,
     });
     return { ...result, summary: await readSummary(path) };
   } finally {
