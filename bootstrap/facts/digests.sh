@@ -17,7 +17,7 @@ digests() {
   [ -n "$sums" ] || [ ! -e "$SUMS_PATH" ] || sums=$(cat "$SUMS_PATH")$newline
   IFS=$newline
   set -f
-  stats=$(stat -Lc '%i:%s:%.9Y:%.9Z %f %a %n' "$@")
+  stats=$(stat_existing '%i:%s:%.9Y:%.9Z %f %a %n' "$@")
   set --
   for line in $stats; do
     key=${line%% *} line=${line#* }
@@ -37,17 +37,19 @@ digests() {
   done
   unset IFS
   set +f
-  [ $# -eq 0 ] || sha256sum "$@"
+  [ $# -eq 0 ] || probe sha256sum "$@"
 }
 
 # host_file_facts PATH...: the `files` of the program, and those that it has removed.
 host_file_facts() {
   section hostFiles
   [ $# -gt 0 ] || [ -s "$OWNED_FILES_PATH" ] || return 0
+  owned_files=
+  [ ! -e "$OWNED_FILES_PATH" ] || owned_files=$(probe cat "$OWNED_FILES_PATH")
   IFS=$newline
   set -f
   # shellcheck disable=SC2046 # One argument per line.
-  digests $(printf '%s\n' "$@" | cat - "$OWNED_FILES_PATH" | sort -u)
+  digests $(printf '%s\n' "$@" "$owned_files" | probe sort -u)
   unset IFS
   set +f
 }

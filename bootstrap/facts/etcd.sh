@@ -9,8 +9,11 @@
 etcd_facts() {
   section etcdLost
   [ -s "$INITIALIZED_PATH" ] && [ ! -s "$ETCD_MARK_PATH" ] || return 0
+  database=$ETCD_DATA_PATH/member/snap/db
+  [ -e "$database" ] || { echo yes && return; }
   # kubeadm writes these keys once, at init, and an API server does not recreate them in an empty etcd.
-  grep -qsaF -e /registry/configmaps/kube-system/kubeadm-config \
+  search grep -qaF -e /registry/configmaps/kube-system/kubeadm-config \
     -e /registry/configmaps/kube-system/kubelet-config \
-    -e /registry/configmaps/kube-public/cluster-info "$ETCD_DATA_PATH/member/snap/db" || echo yes
+    -e /registry/configmaps/kube-public/cluster-info "$database"
+  [ $? != 1 ] || echo yes
 }

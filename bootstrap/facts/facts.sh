@@ -1,5 +1,6 @@
 # Reads a host, of whatever distribution. It needs a POSIX shell, coreutils, findutils and iproute2, changes
-# nothing, and prints sections that begin with a record separator and their name.
+# nothing, and prints sections that begin with a record separator and their name. A command whose failure
+# could pass for "nothing found" runs through `probe` or `search` of sections.sh.
 #
 # Variables:
 #   WHOLE_FILES   "section path" for each file that is printed verbatim
@@ -25,7 +26,7 @@
 file_facts() {
   section sysctls
   eval "set -- $SYSCTLS"
-  stat -c '%n %a' "$@"
+  stat_existing '%n %a' "$@"
   section files
   eval "set -- $FILES"
   [ "$SETTINGS" = false ] || set -- "$@" "$DOWNLOADS_PATH"/*.tar
@@ -33,13 +34,13 @@ file_facts() {
   eval "set -- $MODES"
   [ $# -gt 0 ] || return 0
   section modes
-  stat -Lc '%n %a' "$@"
+  stat_existing '%n %a' "$@"
 }
 
 # listed_unit_facts UNIT...
 listed_unit_facts() {
   section listedUnits
-  systemctl list-units --plain --no-legend --state=active,activating,deactivating "$@"
+  ask_systemd list-units --plain --no-legend --state=active,activating,deactivating "$@"
 }
 
 settings_facts() {
@@ -80,4 +81,4 @@ gather() {
 
 export LC_ALL=C PATH="$PATH:/usr/local/sbin:/usr/local/bin:/usr/sbin:/sbin"
 # The script arrives on standard input, so no command in it may read from there.
-gather </dev/null 2>/dev/null
+gather </dev/null 2>/dev/null 4>&1

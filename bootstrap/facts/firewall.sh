@@ -9,7 +9,7 @@
 
 forwarding_facts() {
   section firewallRefusals
-  [ ! -e "$REFUSALS_FILE" ] || cat "$REFUSALS_FILE"
+  [ ! -e "$REFUSALS_FILE" ] || probe cat "$REFUSALS_FILE"
   if [ -d /etc/firewalld ] && systemctl is-active -q firewalld; then
     section firewalldStrict
     grep -iE '^\s*StrictForwardPorts\s*=\s*(yes|true)' /etc/firewalld/firewalld.conf

@@ -7,8 +7,8 @@
 . ./sections.sh
 
 folder_facts() {
-  read_mounts
   section mountTable
+  read_mounts || unknown read_mounts $?
   printf '%s' "$mounts"
   section mountUnits
   for unit in /etc/systemd/system/*.wants/*.mount /etc/systemd/system/*.requires/*.mount; do

@@ -3,6 +3,7 @@ import type { HostFacts } from "../../clusters/facts.ts";
 import type { Runner } from "../../internal/ssh/runner.ts";
 import { filesFor } from "../../internal/toolchain/bundle/bundle.ts";
 import type { Bundle } from "../../internal/toolchain/bundle/bundle.ts";
+import { pause } from "../../internal/waiting/pause.ts";
 import { deliveryOf } from "../artifacts/delivery.ts";
 import { declaredFiles } from "../host-files/declared-files.ts";
 import { paths } from "../host/paths.ts";
@@ -28,20 +29,38 @@ import type { KnownKernel } from "./kernel.ts";
 import { parseFacts } from "./parse.ts";
 import { factsScript } from "./script.ts";
 import type { FactsRequest } from "./script.ts";
+import { readSections } from "./sections.ts";
 
-/** Reads a host with one command and changes nothing. */
+/** A probe also fails if a file goes while it is read, or while systemd or firewalld restarts. */
+const retryPausesMs = [500, 2000];
+
+/**
+ * Reads a host with one command and changes nothing.
+ *
+ * @throws KeelsonError KEELSON_HOST_UNREACHABLE, also if a fact stays unknown
+ */
 export async function gatherFacts(
   runner: Runner,
   request: FactsRequest,
   signal?: AbortSignal,
 ): Promise<HostFacts> {
-  const started = Date.now();
   const kernel = kernels.get(runner);
-  const { stdout } = await runner.run("sh -s", {
+  const options = {
     stdin: factsScript({ ...request, ...(kernel && { kernel }) }),
     ...(signal && { signal }),
-  });
-  const facts = parseFacts(stdout, (started + Date.now()) / 2);
+  };
+  const read = async (): Promise<readonly [output: string, middleMs: number]> => {
+    const started = Date.now();
+    const { stdout } = await runner.run("sh -s", options);
+    return [stdout, (started + Date.now()) / 2];
+  };
+  let answer = await read();
+  for (const pauseMs of retryPausesMs) {
+    if (readSections(answer[0]).failures.length === 0) break;
+    await pause(pauseMs, signal);
+    answer = await read();
+  }
+  const facts = parseFacts(...answer);
   const features = Object.entries(facts.kernelFeatures);
   const builtIn = features.flatMap(([name, state]) => (state === "builtin" ? [name] : []));
   kernels.set(runner, { release: facts.kernel, builtIn });

@@ -10,7 +10,7 @@
 
 host_state_facts() {
   section hostPackages
-  eval "installed_packages $HOST_PACKAGES"
+  eval "probe installed_packages $HOST_PACKAGES"
   section hostModules
   for name in $HOST_MODULES; do
     ! is_module_loaded "$name" || echo "$name"

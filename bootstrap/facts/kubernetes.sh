@@ -22,7 +22,7 @@ kubernetes_facts() {
   kubelet_has_joined && echo "$KUBELET_CONF_PATH"
   section routerIds
   for file in /etc/keepalived/*.conf; do
-    [ -e "$file" ] && sed -n 's/^ *virtual_router_id *//p' "$file"
+    [ -e "$file" ] && probe sed -n 's/^ *virtual_router_id *//p' "$file"
   done
   section manifests
   list "$MANIFESTS_PATH"
@@ -79,13 +79,13 @@ certificate_facts() {
   for file in $CERTIFICATES; do
     [ -f "$file" ] && echo "$file" && set -- "$@" "$file"
   done
-  [ $# -eq 0 ] || sed -sn '/-BEGIN CERTIFICATE/F;/-BEGIN CERTIFICATE/,/-END CERTIFICATE/p' "$@"
+  [ $# -eq 0 ] || probe sed -sn '/-BEGIN CERTIFICATE/F;/-BEGIN CERTIFICATE/,/-END CERTIFICATE/p' "$@"
   section kubeconfigs
   set --
   for file in $KUBECONFIGS; do
     [ -f "$file" ] && echo "$file:" && set -- "$@" "$file"
   done
-  [ $# -eq 0 ] || grep -HE '^ *(server|client-certificate-data|certificate-authority-data): ' "$@"
+  [ $# -eq 0 ] || search grep -HE '^ *(server|client-certificate-data|certificate-authority-data): ' "$@"
 }
 
 is_managed_registry_file() {
@@ -107,5 +107,5 @@ registry_facts() {
   done
   section registries
   [ $# -gt 0 ] || return 0
-  if [ "$with_digests" = true ]; then digests "$@"; else stat -Lc '- %a %n' "$@"; fi
+  if [ "$with_digests" = true ]; then digests "$@"; else stat_existing '- %a %n' "$@"; fi
 }

@@ -17,19 +17,17 @@
 
 # Sets $now, $uptime, $kernel and $listening, which other sections use too.
 basic_facts() {
-  now=$(date +%s.%N)
-  read -r uptime _ </proc/uptime
-  kernel=$(uname -rm)
-  # A process chooses its own name, which must not start a section.
-  listening=$(ss -Htlnp | tr -d '\036')
   section clock
+  now=$(probe date +%s.%N)
+  read -r uptime _ </proc/uptime
   echo "$now"
   section uname
+  kernel=$(probe uname -rm)
   echo "$kernel"
   section virtualization
-  systemd-detect-virt
+  ! is_installed systemd-detect-virt || search systemd-detect-virt
   section cpus
-  nproc
+  probe nproc
   section cpuFlags
   while read -r key _ flags; do
     [ "$key" = flags ] && echo "$flags" && break
@@ -41,9 +39,9 @@ basic_facts() {
     read -r mtu <"$link/mtu" && echo "0: ${link##*/}: mtu $mtu"
   done
   section addresses
-  ip -o address show
+  ! is_installed ip || probe ip -o address show
   section routes
-  ip route show
+  ! is_installed ip || probe ip route show
   ip -6 route show
   section ipv6DefaultRoutes
   ip -6 route show default
@@ -54,6 +52,9 @@ basic_facts() {
   grep -l '[^0]' /proc/sys/net/ipv6/conf/default/stable_secret /proc/sys/net/ipv6/conf/default/addr_gen_mode |
     sed 's|.*/||; q'
   section listening
+  listening=
+  # A process chooses its own name, which must not start a section.
+  ! is_installed ss || listening=$(probe ss -Htlnp | probe tr -d '\036')
   printf '%s\n' "$listening"
   section disks
   df -m --output=file,source,size,used,avail,pcent,target \
@@ -106,9 +107,11 @@ environment_facts() {
 # Reads files, because the ufw and firewalld commands start Python.
 firewall_facts() {
   section ufw
-  if [ -e /etc/ufw/ufw.conf ] && grep -qsi '^ENABLED=yes' /etc/ufw/ufw.conf; then
+  if [ -e /etc/ufw/ufw.conf ] && search grep -qi '^ENABLED=yes' /etc/ufw/ufw.conf; then
     echo active
-    grep -h '^### tuple' /etc/ufw/user.rules /etc/ufw/user6.rules
+    for file in /etc/ufw/user.rules /etc/ufw/user6.rules; do
+      [ ! -e "$file" ] || search grep '^### tuple' "$file"
+    done
     # Before 0.36.2, ufw supports VRRP only through a hand-written rule in before.rules.
     grep -qsE '^-A ufw-before-input (.* )?-p (vrrp|112) .*-j ACCEPT' /etc/ufw/before.rules &&
       echo '### tuple ### allow vrrp any 0.0.0.0/0 any 0.0.0.0/0 in'
@@ -119,11 +122,11 @@ firewall_facts() {
   if [ -d /etc/firewalld ] && systemctl is-active -q firewalld; then
     echo active
     bus=org.fedoraproject.FirewallD1
-    busctl call "$bus" /org/fedoraproject/FirewallD1 "$bus" getDefaultZone
-    busctl call "$bus" /org/fedoraproject/FirewallD1 "$bus.zone" getActiveZones
+    probe busctl call "$bus" /org/fedoraproject/FirewallD1 "$bus" getDefaultZone
+    probe busctl call "$bus" /org/fedoraproject/FirewallD1 "$bus.zone" getActiveZones
     for file in /etc/firewalld/zones/*.xml; do
       echo "zone $file"
-      cat "$file"
+      [ ! -f "$file" ] || probe cat "$file"
       echo
     done
   fi
@@ -152,13 +155,18 @@ kernel_facts() {
   fi
 }
 
+# A host that has not booted with systemd has no units, and the preflight checks refuse it.
+ask_systemd() {
+  if [ -d /run/systemd/system ]; then probe systemctl "$@"; else systemctl "$@"; fi
+}
+
 # unit_facts UNIT...
 unit_facts() {
   [ $# -gt 0 ] || return 0
   section clocks
   echo "$now $uptime"
   section units
-  units=$(systemctl show -p Id,ActiveState,UnitFileState,NeedDaemonReload,MainPID "$@")
+  units=$(ask_systemd show -p Id,ActiveState,UnitFileState,NeedDaemonReload,MainPID "$@")
   printf '%s\n' "$units"
   section processes
   for property in $units; do
@@ -172,7 +180,7 @@ unit_facts() {
   printf '%s\n' "$@"
   section changes
   eval "set -- $UNIT_FILES"
-  stat -Lc '%.9Y %n' "$@"
+  stat_existing '%.9Y %n' "$@"
 }
 
 # name_facts NAME...

@@ -31,16 +31,19 @@ import { parsePreexisting } from "./preexisting.ts";
 import { lacksMemoryCgroup, parseNames, parseOs, parseSecurity, parseTimeService } from "./environment.ts";
 import { parseSwap } from "./swap.ts";
 import { parseSync } from "./sync-latency.ts";
+import { parseTraces } from "./traces.ts";
 import { parseUnits } from "./units.ts";
+import { requireKnownFacts } from "./unknown.ts";
 
 /**
  * Reads the output of the facts script.
  *
  * @param middleMs this computer's clock halfway through the script, in milliseconds since 1970
- * @throws KeelsonError KEELSON_COMMAND_FAILED if the output is truncated
+ * @throws KeelsonError KEELSON_COMMAND_FAILED if the output is truncated; KEELSON_HOST_UNREACHABLE if a fact is unknown
  */
 export function parseFacts(output: string, middleMs: number): HostFacts {
   const sections = readSections(output);
+  requireKnownFacts(sections);
   const { text, lines } = sections;
   const owner = parseOwnerRecord(text("owner"));
   const os = parseOs(sections);
@@ -98,20 +101,9 @@ export function parseFacts(output: string, middleMs: number): HostFacts {
     ...(owner && { owner }),
     kubernetes: parseKubernetes(sections),
     images: { names: lines("images"), archives: lines("archives") },
-    traces: traceSections.flatMap(lines),
+    traces: parseTraces(sections),
   };
 }
-
-const traceSections = [
-  "mounts",
-  "interfaces",
-  "namespaces",
-  "tables",
-  "sets",
-  "folders",
-  "credentials",
-  "ourConfig",
-];
 
 function architecture(machine: string): string {
   return { x86_64: "amd64", aarch64: "arm64" }[machine] ?? machine;

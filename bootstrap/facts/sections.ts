@@ -1,4 +1,5 @@
 import { KeelsonError } from "../../internal/errors.ts";
+import { printable } from "../../internal/ssh/printable.ts";
 import { splitWholeFiles } from "./whole-files.ts";
 
 /** The output of the facts script, by section. */
@@ -9,7 +10,21 @@ export interface Sections {
   readonly lines: (name: string) => string[];
   /** The same, with the spaces at the start and end of the section: a path may end in one. */
   readonly exactLines: (name: string) => string[];
+  /** Whether the script has printed the section. */
+  readonly has: (name: string) => boolean;
+  /** The commands that failed. The text of their sections is incomplete. */
+  readonly failures: readonly ProbeFailure[];
 }
+
+export interface ProbeFailure {
+  readonly section: string;
+  /** Such as `ss failed with exit code 1 (Cannot open netlink socket)`. */
+  readonly cause: string;
+}
+
+/** What `unknown` in sections.sh prints. It can come in the middle of a line. */
+// oxlint-disable-next-line no-control-regex -- The record separator is the script's own.
+const failureRecord = /\u001e!(\S*) (\S+) (\d+) ?(.*)\n/g;
 
 /**
  * Splits the script's output into sections.
@@ -19,6 +34,7 @@ export interface Sections {
 export function readSections(output: string): Sections {
   const sections = new Map(
     output
+      .replaceAll(failureRecord, "")
       .split("\u001e")
       .slice(1)
       .map((section): [string, string] => {
@@ -42,5 +58,12 @@ export function readSections(output: string): Sections {
     text: (name) => exact(name).trim(),
     lines: (name) => linesOf(exact(name).trim()),
     exactLines: (name) => linesOf(exact(name)),
+    has: (name) => sections.has(name),
+    failures: [...output.matchAll(failureRecord)].map(
+      ([, section = "", program = "", status = "", error = ""]) => ({
+        section,
+        cause: printable(`${program} failed with exit code ${status}${error === "" ? "" : ` (${error})`}`),
+      }),
+    ),
   };
 }

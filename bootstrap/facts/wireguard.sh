@@ -13,5 +13,5 @@ wireguard_facts() {
   # flannel's own devices give the port up.
   [ ! -e /sys/class/net/flannel-wg ] || return 0
   ! ip -details link show flannel.1 | grep -q " dstport $WIREGUARD_PORT " || return 0
-  [ -z "$(ss -Hlun "sport = :$WIREGUARD_PORT")" ] || echo taken
+  ! is_installed ss || [ -z "$(probe ss -Hlun "sport = :$WIREGUARD_PORT")" ] || echo taken
 }

@@ -10,6 +10,7 @@
 #   KEPT_PATH, OWNED_FILES_PATH, CONTAINERD_CONFIG_PATH, CONTAINERD_DROP_INS_PATH, BINARIES_PATH  see paths.ts
 
 . ../host-files/backups.sh
+. ../host/lines.sh
 . ./node-health.sh
 
 kept=$KEPT_PATH/containerd
@@ -32,12 +33,13 @@ validate() {
   done
   eval "set -- $WRITTEN"
   for path; do cp "$STAGED/${path##*/}" "$trial/" || exit; done
-  sed "s|$CONTAINERD_DROP_INS_PATH|$trial|" "$CONTAINERD_CONFIG_PATH" >"$trial/config"
+  sed "s|$CONTAINERD_DROP_INS_PATH|$trial|" "$CONTAINERD_CONFIG_PATH" >"$trial/config" || exit
   "$BINARIES_PATH/containerd" --config "$trial/config" config dump >"$trial/dump" 2>"$trial/errors" ||
     refuse "containerd rejected the configuration, so no drop-in was changed" \
       "$(sed "/level=warning/d; s|$trial|$CONTAINERD_DROP_INS_PATH|g" "$trial/errors" |
         tail -n 3 | cut -c 1-400)"
-  for binary in $(default_runtime_binaries); do
+  binaries=$(default_runtime_binaries) || exit
+  for binary in $binaries; do
     command -v "$binary" >/dev/null ||
       refuse "the default runtime needs \"$binary\", which the host does not have, so no drop-in was changed"
   done
@@ -45,7 +47,7 @@ validate() {
 
 # Without these, the node stays Ready and no pod starts.
 default_runtime_binaries() {
-  name=$(sed -n "s/^ *default_runtime_name = '\(.*\)'/\1/p" "$trial/dump")
+  name=$(sed -n "s/^ *default_runtime_name = '\(.*\)'/\1/p" "$trial/dump") || return
   shim='' is_default=false
   while read -r key _ value; do
     value=${value#\'} value=${value%\'}
@@ -68,7 +70,7 @@ back_up_drop_ins() {
   # shellcheck disable=SC2174 # The folders above it exist.
   mkdir -p -m 700 "$KEPT_PATH" && rm -rf "$kept.part" &&
     cp -a "$CONTAINERD_DROP_INS_PATH/." "$kept.part" || return
-  grep -s "$drop_in_pattern" "$OWNED_FILES_PATH" >"$kept.part/.owned"
+  select_lines "$OWNED_FILES_PATH" "$drop_in_pattern" >"$kept.part/.owned" || return
   flush "$kept.part" && mv "$kept.part" "$kept" && flush "$kept"
 }
 
@@ -78,7 +80,8 @@ install_drop_ins() {
   disown_files "$@"
   eval "set -- $WRITTEN"
   for path; do
-    grep -qsxF "$path" "$OWNED_FILES_PATH" || own_files "$path" || return
+    recorded=$(select_lines "$OWNED_FILES_PATH" -xF -e "$path") || return
+    [ -n "$recorded" ] || own_files "$path" || return
     copy "$STAGED/${path##*/}" "$path" || return
   done
 }
@@ -92,13 +95,14 @@ restart_containerd() {
 
 # Restores only keelson's own drop-ins, since an operator may keep its files in the same folder.
 roll_back_drop_ins() {
-  touch "$OWNED_FILES_PATH"
-  grep -h "$drop_in_pattern" "$OWNED_FILES_PATH" "$kept/.owned" | while IFS= read -r path; do
+  ours=$(select_lines "$OWNED_FILES_PATH" "$drop_in_pattern" && cat "$kept/.owned") || return
+  [ -z "$ours" ] || printf '%s\n' "$ours" | while IFS= read -r path; do
     for file in "$path" "$path$backup"; do
       if [ -e "$kept/${file##*/}" ]; then copy "$kept/${file##*/}" "$file"; else rm -f "$file"; fi
     done
   done
-  grep -v "$drop_in_pattern" "$OWNED_FILES_PATH" | cat - "$kept/.owned" >"$OWNED_FILES_PATH.part"
+  { select_lines "$OWNED_FILES_PATH" -v "$drop_in_pattern" && cat "$kept/.owned"; } \
+    >"$OWNED_FILES_PATH.part" || return
   replace_file "$OWNED_FILES_PATH.part" "$OWNED_FILES_PATH" && flush "$CONTAINERD_DROP_INS_PATH" || return
   restart_containerd
   code=$?

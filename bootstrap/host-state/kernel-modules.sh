@@ -4,13 +4,15 @@
 #   REPORT_MARKER  the first line of a failure report
 
 . ../host/installed.sh
+. ../host/lines.sh
 
 # load_modules NAME...: after a failure, it unloads those that it has loaded.
 load_modules() {
   # modprobe loads a blacklisted module by its name, but systemd skips it at boot.
-  blacklisted=$(modprobe -c | sed -n 's/^blacklist //p')
+  settings=$(modprobe -c) && blacklisted=$(printf '%s\n' "$settings" | sed -n 's/^blacklist //p') || return
   for name; do
-    printf '%s\n' "$blacklisted" | grep -qxF "$(echo "$name" | tr - _)" || continue
+    spelled=$(echo "$name" | tr - _) || return
+    is_listed "$spelled" "$blacklisted" || continue
     fix='override its file in /etc/modprobe.d with "files"'
     printf '%s\n' "$REPORT_MARKER" "module \"$name\" is blacklisted and would not load at boot; $fix" >&2
     return 1

@@ -7,6 +7,7 @@
 #   BINARIES_PATH       see paths.ts
 
 . ../host/kubelet.sh
+. ../host/lines.sh
 
 # containerd keeps running if the plugin that serves the kubelet rejects its configuration.
 containerd_serves_kubelet() {
@@ -30,7 +31,7 @@ lasting_problems() {
   good_checks=0
   deadline=$(($(date +%s) + RECOVERY_SECONDS))
   while :; do
-    problems=$(node_problems | grep -vxF -e "$1")
+    problems=$(node_problems | while read -r line; do is_listed "$line" "$1" || echo "$line"; done)
     if [ -z "$problems" ]; then good_checks=$((good_checks + 1)); else good_checks=0; fi
     [ "$good_checks" -lt 3 ] || return 0
     [ -z "$problems" ] || [ "$(date +%s)" -lt "$deadline" ] || break

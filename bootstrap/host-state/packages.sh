@@ -5,12 +5,14 @@
 
 . ../host/flush.sh
 . ../host/installed.sh
+. ../host/lines.sh
 
 # own_packages NAME...: runs before the installation, so that an interrupted one is on record too.
 own_packages() {
   touch "$OWNED_PACKAGES_PATH" || return
   for name; do
-    [ -n "$(installed_packages "$name")" ] || grep -qxF "$name" "$OWNED_PACKAGES_PATH" ||
+    installed=$(installed_packages "$name") || return
+    [ -n "$installed" ] || grep -qxF "$name" "$OWNED_PACKAGES_PATH" ||
       echo "$name" >>"$OWNED_PACKAGES_PATH" || return
   done
   flush "$OWNED_PACKAGES_PATH"
@@ -18,21 +20,23 @@ own_packages() {
 
 # disown_packages NAME...
 disown_packages() {
-  grep -vxF -e "$(printf '%s\n' "$@")" "$OWNED_PACKAGES_PATH" >"$OWNED_PACKAGES_PATH.part"
-  replace_file "$OWNED_PACKAGES_PATH.part" "$OWNED_PACKAGES_PATH"
+  remove_lines "$OWNED_PACKAGES_PATH" "$@"
 }
 
 # After a failed installation: somebody else may install these later.
 disown_missing_packages() {
   for name; do
-    [ -n "$(installed_packages "$name")" ] || disown_packages "$name" || return
+    installed=$(installed_packages "$name") || return
+    [ -n "$installed" ] || disown_packages "$name" || return
   done
 }
 
 # apt would also remove what depends on a package, or install a replacement for it.
 apt_can_remove() {
   plan=$(apt-get --simulate remove "$@") || return
-  ! printf '%s\n' "$plan" | sed -nE 's/^(Remv|Inst) ([^ :]*).*/\2/p' | grep -qvxF -e "$(printf '%s\n' "$@")"
+  printf '%s\n' "$plan" | while read -r action package _; do
+    case $action in Remv | Inst) is_listed "${package%:*}" "$(printf '%s\n' "$@")" || exit ;; esac
+  done
 }
 
 # remove_unneeded MANAGER NAME...: removes all of them, or else none with the status 99.
@@ -56,10 +60,12 @@ uninstall_packages() {
   # An interrupted installation of these needs no other repair. Earlier steps have finished any other one.
   [ ! -e "$INSTALLING_PATH" ] || [ "$manager" != apt ] || dpkg --force-confold --configure -a || return
   rm -f "$INSTALLING_PATH"
-  owned=$(installed_packages "$@" | grep -xFf "$OWNED_PACKAGES_PATH")
+  installed=$(installed_packages "$@") &&
+    owned=$(select_lines "$OWNED_PACKAGES_PATH" -xF -e "$installed") || return
   # shellcheck disable=SC2086 # One argument per package.
   if [ -n "$owned" ] && ! remove_unneeded "$manager" $owned; then
-    for name in $(installed_packages $owned); do
+    installed=$(installed_packages $owned) || return
+    for name in $installed; do
       remove_unneeded "$manager" "$name" || [ $? = 99 ] || return
     done
   fi

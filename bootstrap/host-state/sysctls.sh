@@ -6,6 +6,7 @@
 #   RUN_PATH, ORIGINAL_SYSCTLS_PATH, DECLARED_SYSCTLS_PATH  see paths.ts
 
 . ../host/flush.sh
+. ../host/lines.sh
 . ./node-health.sh
 . ./undo.sh
 
@@ -29,7 +30,8 @@ set_sysctl() {
   [ -f "$(sysctl_path "$1")" ] ||
     refuse "the kernel has no sysctl \"$1\"; if a module provides it, add that to kernelModules"
   before=$(read_sysctl "$1" 2>&1) || refuse "sysctl \"$1\" cannot be read ($before)"
-  if ! cut -d ' ' -f 1 "$ORIGINAL_SYSCTLS_PATH" | grep -qxF "$1"; then
+  recorded=$(cut -d ' ' -f 1 "$ORIGINAL_SYSCTLS_PATH") || refuse "$ORIGINAL_SYSCTLS_PATH cannot be read"
+  if ! is_listed "$1" "$recorded"; then
     echo "$1" >>"$added"
     printf '%s %s\n' "$1" "$before" >>"$ORIGINAL_SYSCTLS_PATH" && flush "$ORIGINAL_SYSCTLS_PATH" || exit
   fi

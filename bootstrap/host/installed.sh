@@ -1,15 +1,22 @@
 # Reads a host's packages, kernel modules, sysctls and logind. Nothing here changes the host.
 
 # installed_packages NAME...: prints the names that are installed, or that an installed package provides.
+# It fails if the package database cannot be read.
 installed_packages() (
   [ $# -gt 0 ] || exit 0
   if command -v apt-get >/dev/null && [ -s /var/lib/dpkg/status ]; then
     # shellcheck disable=SC2016 # dpkg-query expands the fields.
-    all=$(dpkg-query -W -f '${db:Status-Status} ${package} ${provides}\n' | sed -n 's/^installed //p' |
-      tr ', ' '[\n*]')
-    for name; do ! printf '%s\n' "$all" | grep -qxF "$name" || echo "$name"; done
-  else
-    for name; do ! rpm -q --whatprovides "$name" >/dev/null 2>&1 || echo "$name"; done
+    all=$(dpkg-query -W -f '${db:Status-Status} ${package} ${provides}\n') &&
+      all=$(printf '%s\n' "$all" | sed -n '/^installed /{ s///; s/[, ]/ /g; p; }') || exit
+    for name; do
+      case " $all " in *[[:space:]]"$name"[[:space:]]*) echo "$name" ;; esac
+    done
+  elif command -v rpm >/dev/null; then
+    # rpm has the same status for a missing package and for a damaged database.
+    rpm -qa --nodigest --nosignature >/dev/null || exit
+    for name; do
+      if rpm -q --whatprovides "$name" >/dev/null; then echo "$name"; else [ $? = 1 ] || exit 1; fi
+    done
   fi
 )
 

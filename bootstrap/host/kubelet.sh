@@ -13,7 +13,9 @@ is_empty() {
 # left any of its files empty.
 kubelet_has_joined() {
   [ -s "$KUBELET_CONF_PATH" ] || return 1
-  [ -s "$KUBELET_CERTIFICATE_PATH" ] || grep -q client-certificate-data "$KUBELET_CONF_PATH" || return 1
+  # Callers delete a kubelet.conf that has not joined, so one that cannot be read counts as joined.
+  [ -s "$KUBELET_CERTIFICATE_PATH" ] || grep -q client-certificate-data "$KUBELET_CONF_PATH" || [ $? != 1 ] ||
+    return 1
   # If a configuration change is unverified, the next run rewrites the file anyway.
   ! is_empty "$KUBELET_CONFIG_PATH" || [ -s "$KEPT_PATH/kubelet.yaml" ] || return 1
   ! is_empty "$KUBELET_FLAGS_PATH" && ! is_empty "$KUBELET_INSTANCE_CONFIG_PATH" &&

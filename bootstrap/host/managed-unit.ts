@@ -2,7 +2,7 @@ import { shellFile } from "../../internal/shell/shell-file.ts";
 import type { HostFacts } from "../../clusters/facts.ts";
 import { command } from "../../internal/shell/quote.ts";
 import { differs, perform, writeFiles } from "./view.ts";
-import { enableUnit } from "./unit.ts";
+import { enableUnit, listRunningUnits } from "./unit.ts";
 import type { Change, WantedFile } from "./view.ts";
 
 const scriptRewrite = shellFile(import.meta.url, "./rewrite-script.sh");
@@ -68,7 +68,9 @@ export function removeUnit(facts: HostFacts, { name, what, paths, table }: Manag
     {
       intent: `remove ${what}`,
       work: async ({ runner, signal }) => {
-        const stop = command`systemctl disable --quiet --now ${name} || true`;
+        // systemctl also fails for a unit whose file is already gone.
+        const hasEnded = `{ running=$(${listRunningUnits([name])}) && [ -z "$running" ]; }`;
+        const stop = `${command`systemctl disable --quiet --now ${name} || systemctl stop ${name}`} || ${hasEnded} || exit`;
         const unload = table === undefined ? "" : command`nft delete table ${table.split(" ")} || true; `;
         await runner.run(`${stop}; ${unload}${command`rm -f ${paths}`}; systemctl daemon-reload`, { signal });
       },

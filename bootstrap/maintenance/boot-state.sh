@@ -4,9 +4,10 @@
 
 # The start of process 1, because a container shares the boot time of its host. Both counters are in 1/100 s.
 boot_time() {
-  read -r uptime _ </proc/uptime
-  started=$(sed 's/.*) //' /proc/1/stat | cut -d ' ' -f 20)
-  echo $(($(date +%s) - ${uptime%.*} + started / 100))
+  read -r uptime _ </proc/uptime && read -r fields </proc/1/stat && now=$(date +%s) || return
+  # shellcheck disable=SC2086 # One argument per field.
+  set -- ${fields##*) }
+  echo $((now - ${uptime%.*} + ${20} / 100))
 }
 
 # A container runs the kernel of its host, whatever it has installed.
@@ -17,7 +18,8 @@ print_kernels() {
   done
   # With systemd-boot or GRUB's BLS variant, SUSE keeps no kernel under such a name.
   for file in /usr/lib/modules/*/vmlinuz /usr/lib/modules/*/Image; do
-    [ ! -e "$file" ] || echo "installedKernel $(basename "${file%/*}")"
+    folder=${file%/*}
+    [ ! -e "$file" ] || echo "installedKernel ${folder##*/}"
   done
   file=$(grubby --default-kernel 2>/dev/null)
   case $file in */vmlinuz-*) echo "defaultKernel ${file##*/vmlinuz-}" ;; esac
@@ -33,22 +35,29 @@ print_requests() {
 
 # Debian's names of the packages below. dpkg writes a package's list of files whenever it unpacks the package.
 print_dpkg() {
-  for name in "linux-image-$(uname -r)" libc6 linux-firmware systemd dbus dbus-broker dbus-daemon \
+  for name in "linux-image-$kernel" libc6 linux-firmware systemd dbus dbus-broker dbus-daemon \
     amd64-microcode intel-microcode; do
     for file in "/var/lib/dpkg/info/$name.list" "/var/lib/dpkg/info/$name":*.list; do
-      [ ! -e "$file" ] || echo "package $name $(stat -c %Y "$file")"
+      [ ! -e "$file" ] || stat -c "package $name %Y" "$file" || exit
     done
   done
-  if [ -n "$(ls /var/lib/dpkg/updates)" ] ||
-    dpkg-query -W -f '${db:Status-Abbrev}\n' | grep -q '^.[HUFWt]'; then
-    echo "interrupted dpkg"
-  fi
+  is_dpkg_finished || echo "interrupted dpkg"
+}
+
+# A database that cannot be read needs the repair too, and must not hold up a reboot.
+is_dpkg_finished() {
+  for file in /var/lib/dpkg/updates/*; do [ ! -e "$file" ] || return; done
+  states=$(dpkg-query -W -f '${db:Status-Abbrev}\n') || return
+  printf '%s\n' "$states" | grep -q '^.[HUFWt]'
+  [ $? = 1 ]
 }
 
 # The packages that `dnf needs-restarting -r` checks. That command is a plugin, which minimal images lack.
 print_rpm() {
+  # rpm has the same status for a missing package and for a damaged database.
+  rpm -qa --nodigest --nosignature >/dev/null || exit
   rpm -q --qf 'package %{NAME} %{INSTALLTIME}\n' kernel kernel-core kernel-rt glibc linux-firmware systemd \
-    dbus dbus-broker dbus-daemon microcode_ctl | grep '^package [^ ]* [0-9]*$'
+    dbus dbus-broker dbus-daemon microcode_ctl | sed -n '/^package [^ ]* [0-9]*$/p' || exit
 }
 
 print_manager() {
@@ -68,9 +77,10 @@ is_stopping() {
       org.freedesktop.login1.Manager PreparingForShutdown)" = "b true" ]
 } 2>/dev/null
 
-echo "bootId $(cat /proc/sys/kernel/random/boot_id)"
-echo "bootTime $(boot_time)"
-echo "kernel $(uname -r)"
+boot_id=$(cat /proc/sys/kernel/random/boot_id) && booted=$(boot_time) && kernel=$(uname -r) || exit
+echo "bootId $boot_id"
+echo "bootTime $booted"
+echo "kernel $kernel"
 print_kernels
 print_requests
 print_manager

@@ -17,7 +17,8 @@ describe_host() {
   fi
   [ ! -e "$ALLOWLIST_SCRIPT" ] || echo allowlist
   [ ! -e "$KUBELET_CONF" ] || echo joined
-  [ -z "$(ss -Hltn 'sport = :2380')" ] || echo etcd
+  peer_port=$(ss -Hltn 'sport = :2380') || return
+  [ -z "$peer_port" ] || echo etcd
 }
 
 # observe CHAINS SECONDS: creates the table of probe-table.ts. A timer deletes it, in case this run is killed.

@@ -25,20 +25,24 @@ simulate_upgrade() {
 
 # The packages of which a security suite has a newer version. The newest version may be in another suite.
 security_packages() {
-  simulate_upgrade | sed -n 's/^Inst \([^ ]*\) \[\([^]]*\)\] .*/\1 \2/p' | while read -r name installed; do
-    apt-cache -c "$config" madison "$name" | grep -e '-security[/ ].*Packages$' |
-      while read -r _ _ version _; do
-        if dpkg --compare-versions "$version" gt "$installed"; then echo "$name" && break; fi
-      done
+  plan=$(simulate_upgrade) || return
+  printf '%s\n' "$plan" | while read -r action name installed _; do
+    case "$action $installed" in 'Inst ['*']') installed=${installed#?} ;; *) continue ;; esac
+    versions=$(apt-cache -c "$config" madison "$name") || exit
+    printf '%s\n' "$versions" | while read -r _ _ version _ source; do
+      case $source in *-security[/\ ]*Packages) ;; *) continue ;; esac
+      dpkg --compare-versions "$version" gt "${installed%?}" && echo "$name" && break
+      [ $? = 1 ] || exit 1
+    done || exit
   done
 }
 
 # upgrade [OPTION...]
 upgrade() {
   if [ "$SECURITY" = true ]; then
-    simulate_upgrade >/dev/null || return
-    # shellcheck disable=SC2046 # One argument per package.
-    get "$@" --fix-broken --no-remove --only-upgrade install $(security_packages)
+    names=$(security_packages) || return
+    # shellcheck disable=SC2086 # One argument per package.
+    get "$@" --fix-broken --no-remove --only-upgrade install $names
   else
     get "$@" --fix-broken --no-remove --with-new-pkgs upgrade
   fi

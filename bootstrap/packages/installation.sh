@@ -31,7 +31,8 @@ install_durably() {
 # The packages that rpm has recorded since the installation began, dependencies included. rpm does not flush
 # their files.
 recent_rpm_packages() {
-  rpm -qa --qf '%{INSTALLTIME} %{NAME}\n' | while read -r time name; do
-    [ "$name" = gpg-pubkey ] || [ "$time" -lt "$(stat -c %Y "$INSTALLING_PATH")" ] || echo "$name"
+  began=$(stat -c %Y "$INSTALLING_PATH") && all=$(rpm -qa --qf '%{INSTALLTIME} %{NAME}\n') || return
+  printf '%s\n' "$all" | while read -r time name; do
+    [ "$name" = gpg-pubkey ] || [ "${time:-0}" -lt "$began" ] || echo "$name"
   done
 }

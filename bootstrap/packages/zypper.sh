@@ -10,7 +10,8 @@ install_packages() {
 }
 
 repair_packages() {
-  # shellcheck disable=SC2046 # One argument per package.
-  set -- $(recent_rpm_packages)
+  recent=$(recent_rpm_packages) || return
+  # shellcheck disable=SC2086 # One argument per package.
+  set -- $recent
   [ $# -eq 0 ] || LC_ALL=C zypper --non-interactive --quiet in --force --no-recommends "$@" || [ $? -ge 100 ]
 }

@@ -34,7 +34,9 @@ install_kubelet_pair() (
   umask 077
   file=$KUBELET_PATH/pki/kubelet-client-$(date +%Y-%m-%d-%H-%M-%S).pem
   for part in certificate key; do
-    sed -n "s/^ *client-$part-data: *//p" "$FOLDER/conf/kubelet.conf" | base64 -d
+    encoded=$(sed -n "s/^ *client-$part-data: *//p" "$FOLDER/conf/kubelet.conf")
+    : "${encoded:?kubeadm wrote no client $part}"
+    printf '%s\n' "$encoded" | base64 -d
   done >"$file"
   sync -d "$file"
   ln -sfn "$file" "$KUBELET_CERTIFICATE_PATH"

@@ -5,6 +5,7 @@
 #   FIREWALL_UNDO_PATH  see paths.ts
 
 . ../host/flush.sh
+. ../host/lines.sh
 . ./firewall-command.sh
 
 export LC_ALL=C
@@ -25,7 +26,6 @@ add_rules() {
 remove_rules() {
   for undo; do
     remove_rule "$undo" || exit "$REFUSED"
-    grep -vxF -e "$undo" "$FIREWALL_UNDO_PATH" >"$FIREWALL_UNDO_PATH.part"
-    replace_file "$FIREWALL_UNDO_PATH.part" "$FIREWALL_UNDO_PATH"
+    remove_lines "$FIREWALL_UNDO_PATH" "$undo" || exit
   done
 }

@@ -6,6 +6,7 @@
 #   GRACEFUL_SHUTDOWN        the lines of a kubelet configuration that turn it on
 #   INIT_CONFIG_PATH, ETCD_DATA_PATH  see paths.ts
 
+. ../host/lines.sh
 . ../kubeadm/etcd-seed.sh
 . ./kubeadm-files.sh
 
@@ -15,7 +16,8 @@
 keep_graceful_shutdown() {
   eval "set -- $GRACEFUL_SHUTDOWN"
   for line; do
-    grep -qsxF "$line" "$ETCD_DATA_PATH/member/snap/db" || return 0
+    count=$(select_lines "$ETCD_DATA_PATH/member/snap/db" -cxF -e "$line") || exit
+    [ "${count:-0}" != 0 ] || return 0
   done
   printf '%s\n' "$@" >>"$INIT_CONFIG_PATH"
 }

@@ -38,7 +38,7 @@ async function renew(view: NodeView, { runner, signal }: ChangeContext): Promise
       what: `the kubelet of "${name}" to get a new client certificate`,
       deadlineMs: 90_000,
       signal,
-      probe: async () => ((await runner.run(newest, { signal })).stdout === before ? undefined : true),
+      probe: async () => !["", before].includes((await runner.run(newest, { signal })).stdout) || undefined,
       diagnose: (within) => diagnoseKubelet({ runner, signal: within }),
     });
     await runner.run(flushKubeadmFiles(), { signal });
@@ -49,4 +49,4 @@ async function renew(view: NodeView, { runner, signal }: ChangeContext): Promise
 }
 
 /** The symlink's target. The kubelet writes a new file for each certificate. */
-const newest = command`readlink -f ${paths.kubeletCertificate} || true`;
+const newest = command`readlink -f ${paths.kubeletCertificate} || [ ! -e ${paths.kubeletCertificate} ]`;

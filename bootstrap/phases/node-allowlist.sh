@@ -53,17 +53,20 @@ command_for() {
 
 # Finds nodes where flannel has noted them: in the forwarding table of VXLAN, or as gateways with host-gw.
 # Finds control plane hosts among the endpoints that kube-proxy has for the Service "kubernetes". Sets $wanted
-# to rules.
+# to rules, and $is_complete to whether every probe has succeeded.
 discover_nodes() {
-  nodes=$(
-    __LIST_PEERS__
-    [ -z "$POD_CIDR" ] ||
-      ip -4 route show root "$POD_CIDR" | sed -n '/ dev flannel\./d; s/.* via \([0-9.]*\) .*/\1/p'
-  )
-  api_servers=$(nft list chains ip 2>/dev/null |
-    sed -n 's#.*-default/kubernetes/tcp/https__\([0-9.]*\)/.*#\1#p')
-  [ -n "$api_servers" ] || api_servers=$(iptables-save -t nat 2>/dev/null |
-    sed -n 's#.*"default/kubernetes:https -> \([0-9.]*\):.*#\1#p')
+  is_complete=true routed=
+  tunneled=$(__LIST_PEERS__) || is_complete=false
+  [ -z "$POD_CIDR" ] ||
+    routed=$(addresses_in '/ dev flannel\./d; s/.* via \([0-9.]*\) .*/\1/p' \
+      ip -4 route show root "$POD_CIDR") || is_complete=false
+  nodes=$tunneled${routed:+ $routed}
+  api_servers=$(addresses_in 's#.*-default/kubernetes/tcp/https__\([0-9.]*\)/.*#\1#p' nft list chains ip) ||
+    is_complete=false
+  if [ -z "$api_servers" ] && command -v iptables-save >/dev/null; then
+    api_servers=$(addresses_in 's#.*"default/kubernetes:https -> \([0-9.]*\):.*#\1#p' iptables-save -t nat) ||
+      is_complete=false
+  fi
   wanted=$({
     for address in $CONTROL_PLANES $api_servers; do
       for port in $CONTROL_PLANE_PORTS $NODE_PORTS; do echo "$port $address"; done
@@ -71,7 +74,14 @@ discover_nodes() {
     for address in $nodes; do
       for port in $NODE_PORTS; do echo "$port $address"; done
     done
-  } | grep -v " $OWN_ADDRESS\$" | sort -u)
+  } | grep -v " $OWN_ADDRESS\$" | sort -u) || is_complete=false
+}
+
+# addresses_in SED_SCRIPT COMMAND...: fails if the command does.
+addresses_in() {
+  filter=$1
+  shift
+  listing=$("$@" 2>/dev/null) && printf '%s\n' "$listing" | sed -n "$filter"
 }
 
 # Adds the wanted rules that the firewall lacks. A rule that is already there is not recorded, because it may
@@ -99,9 +109,9 @@ remove_all_rules() {
 }
 
 # Counts the minutes for which each rule has not been wanted. Nothing counts while no address is found,
-# because the host has then just booted and the API is down.
+# because the host has then just booted and the API is down, or while a probe fails.
 count_absences() {
-  [ -n "$nodes$api_servers" ] && [ -s "$ALLOWLIST_PATH" ] || return 0
+  "$is_complete" && [ -n "$nodes$api_servers" ] && [ -s "$ALLOWLIST_PATH" ] || return 0
   touch "$absent"
   printf '%s\n' "$wanted" | grep -vxFf - "$ALLOWLIST_PATH" >"$absent.now"
   grep -xFf "$absent.now" "$absent" >"$absent.part"

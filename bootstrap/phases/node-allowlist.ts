@@ -18,11 +18,11 @@ const service = shellFile(import.meta.url, "./node-allowlist.sh");
 /** How the service lists the other ends of flannel's tunnel, and how it notices a change. WireGuard has no events for that. */
 const peerCommands = {
   none: {
-    list: String.raw`bridge fdb show dev flannel.1 2>/dev/null | sed -n 's/.* dst \([0-9.]*\) .*/\1/p'`,
+    list: String.raw`addresses_in 's/.* dst \([0-9.]*\) .*/\1/p' bridge fdb show dev flannel.1 || [ ! -e /sys/class/net/flannel.1 ]`,
     watch: "ip -4 monitor route",
   },
   wireguard: {
-    list: String.raw`wg show flannel-wg endpoints 2>/dev/null | sed -n 's/.*[[:space:]]\([0-9.]*\):[0-9]*$/\1/p'`,
+    list: String.raw`addresses_in 's/.*[[:space:]]\([0-9.]*\):[0-9]*$/\1/p' wg show flannel-wg endpoints || [ ! -e /sys/class/net/flannel-wg ]`,
     watch: `while sleep 3; do now=$(wg show flannel-wg endpoints 2>/dev/null); [ "$now" = "\${last:-}" ] || echo start; last=$now; done`,
   },
 };

@@ -11,8 +11,9 @@ set -eu
 export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin
 
 node_rules() {
-  [ -z "$ROUTED_CIDR" ] ||
-    ip -4 route show root "$ROUTED_CIDR" | sed -n 's/.* via \([0-9.]*\) .*/ip saddr \1 accept/p'
+  [ -n "$ROUTED_CIDR" ] || return 0
+  routes=$(ip -4 route show root "$ROUTED_CIDR") || return
+  printf '%s\n' "$routes" | sed -n 's/.* via \([0-9.]*\) .*/ip saddr \1 accept/p'
 }
 
 # Replaces the table atomically. The chain runs before kube-proxy and the portmap plugin translate addresses,

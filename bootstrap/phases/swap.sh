@@ -9,6 +9,8 @@
 set -eu
 swapoff -a
 [ ! -f "$FSTAB_PATH" ] || edit_file "$FSTAB_PATH" 's/^\s*[^#[:space:]]\S*\s\+\S\+\s\+swap\s/# keelson: &/'
-# shellcheck disable=SC2046 # One argument per unit.
-mask_units $(systemctl list-units --plain --no-legend --all --type=swap | cut -d ' ' -f 1) "$@"
+units=$(systemctl list-units --plain --no-legend --all --type=swap)
+units=$(printf '%s\n' "$units" | cut -d ' ' -f 1)
+# shellcheck disable=SC2086 # One argument per unit.
+mask_units $units "$@"
 systemctl daemon-reload

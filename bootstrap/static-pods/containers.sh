@@ -4,16 +4,18 @@
 
 # kill_container COMPONENT: the kubelet restarts it.
 kill_container() {
-  for container in $(containers_of "$1"); do
+  containers=$(containers_of "$1") || return
+  for container in $containers; do
     "$BINARIES_PATH/ctr" -n k8s.io tasks kill --signal SIGTERM "$container" 2>/dev/null || true
   done
 }
 
-# stop_components COMPONENT...: stops them one at a time while the kubelet is stopped.
+# stop_components COMPONENT...: stops them one at a time while the kubelet is stopped. It fails if
+# containerd cannot tell what runs.
 stop_components() (
   for name; do
-    containers=$(containers_of "$name" | tr '\n' ' ')
-    for pid in $(running_tasks "$containers" 2>/dev/null); do
+    containers=$(containers_of "$name") && pids=$(running_tasks "$containers") || exit
+    for pid in $pids; do
       stop_process "$name" "$pid" 2>/dev/null
     done
   done
@@ -27,9 +29,10 @@ containers_of() {
 
 # running_tasks CONTAINER_IDS: prints their process IDs.
 running_tasks() {
-  "$BINARIES_PATH/ctr" -n k8s.io tasks ls | while read -r id pid state; do
+  tasks=$("$BINARIES_PATH/ctr" -n k8s.io tasks ls) || return
+  printf '%s\n' "$tasks" | while read -r id pid state; do
     case " $1 $state" in
-      *" $id "*RUNNING) echo "$pid" ;;
+      *[[:space:]]"$id"[[:space:]]*RUNNING) echo "$pid" ;;
     esac
   done
 }
@@ -43,10 +46,14 @@ stop_process() {
     sleep 0.1
     tenths=$((tenths + 1))
     if [ "$1" = kube-apiserver ]; then
-      if [ "$closed_tenths" -gt 0 ] || ! ss -Hltnp | grep -q "pid=$2,"; then
+      if [ "$closed_tenths" -gt 0 ] || has_closed_ports "$2"; then
         closed_tenths=$((closed_tenths + 1))
       fi
     fi
     if [ "$closed_tenths" -ge 20 ] || [ "$tenths" -ge 300 ]; then kill -KILL "$2"; fi
   done
+}
+
+has_closed_ports() {
+  ports=$(ss -Hltnp) && case $ports in *"pid=$1,"*) false ;; esac
 }

@@ -12,7 +12,9 @@ export function scriptTestFiles(): readonly string[] {
     readFileSync(file, "utf8").includes("shellFile(import.meta.url"),
   );
   // The modules of bootstrap call each other's scripts. Elsewhere, a feature is one folder.
-  const folders = new Set(modules.map((file) => (file.startsWith("bootstrap/") ? "bootstrap" : testedIn(file))));
+  const folders = new Set(
+    modules.map((file) => (file.startsWith("bootstrap/") ? "bootstrap" : testedIn(file))),
+  );
   const files = globSync([...folders].map((folder) => `test/${folder}/**/*.test.ts`));
   return files.filter((file) => !isEndToEnd(file) && startsProcesses(file, new Set())).sort();
 }

@@ -16,11 +16,14 @@ main() {
   section servingCertificate
   certificates "$SERVING_CERTIFICATE"
   found=
+  own_network=$(readlink "$PROC/self/ns/net") || fail "the host's network namespace cannot be read"
   for name in $PROCESS_NAMES; do
-    for comm in $(cd "$PROC" && grep -lsx "$(printf %.15s "$name")" [0-9]*/comm); do
-      pid=${comm%/comm}
+    short_name=$(printf %.15s "$name")
+    for process in "$PROC"/[0-9]*; do
+      pid=${process##*/}
+      read -r command_name <"$process/comm" && [ "$command_name" = "$short_name" ] || continue
       # Only the host's network namespace counts, so that a tenant's own etcd is not taken for the cluster's.
-      [ "$(readlink "$PROC/$pid/ns/net")" = "$(readlink "$PROC/self/ns/net")" ] || continue
+      [ "$(readlink "$PROC/$pid/ns/net")" = "$own_network" ] || continue
       print_process
       # A process that ended meanwhile would seem to have no flags, and so to use its defaults.
       [ -z "$(arguments)" ] || found="$found $name:$pid"
@@ -32,19 +35,31 @@ main() {
 }
 
 print_file_group() {
-  section "$1"
+  group=$1
+  section "$group"
   shift
-  find -H "$@" -exec stat -L -c '%a %U:%G %f %n' {} + | clean
+  for path; do
+    [ -e "$path" ] || continue
+    # The files that were read say nothing about the others.
+    listing=$(find -H "$path" ! -xtype l -exec stat -L -c '%a %U:%G %f %n' {} +) &&
+      printf '%s\n' "$listing" | clean || printf '\036!%s find %s\n' "$group" $?
+  done
+}
+
+fail() {
+  echo "$1" >&3
+  exit 1
 }
 
 # The configuration formats that `document` prints have no field for a credential.
 print_process() {
-  flags=$({
-    [ "$name" != etcd ] || etcd_environment
-    arguments
-  } | allowed_flags) || exit 1
+  # Flags that are missing would count as their defaults.
+  if ! words=$({ [ "$name" != etcd ] || etcd_environment; } && arguments); then
+    [ ! -e "$PROC/$pid/root" ] || fail "the flags of $name cannot be read"
+  fi
+  flags=$(printf '%s\n' "$words" | allowed_flags) || fail "the flags of $name cannot be read"
   section "$pid:flags"
-  printf '%s\n' "$flags" | clean
+  printf '%s\n' "$flags" | clean || fail "the flags of $name cannot be read"
   case $name in
     kube-apiserver) print_api_server ;;
     kube-scheduler) show document config ;;
@@ -127,7 +142,8 @@ arguments() { tr '\n\0' ' \n' <"$PROC/$pid/cmdline"; }
 
 # Prints etcd's environment variables as flags.
 etcd_environment() {
-  tr '\n\0' ' \n' <"$PROC/$pid/environ" |
+  environment=$(tr '\n\0' ' \n' <"$PROC/$pid/environ") || return
+  printf '%s\n' "$environment" |
     awk -F= '/^ETCD_[A-Z_]+=./ { print "--" tolower(substr($1, 6)) substr($0, length($1) + 1) }'
 }
 
@@ -183,4 +199,4 @@ for tool in awk find grep readlink sed stat tr; do
     exit 1
   fi
 done
-main 2>/dev/null </dev/null
+main 3>&2 2>/dev/null </dev/null

@@ -34,7 +34,10 @@ export class Host {
     return all.flatMap((each) => (each.startsWith(`${name}:`) ? [each.slice(name.length + 1)] : []));
   }
 
+  /** @throws MissingEvidence unless all files of the group could be read */
   files(group: FileGroup): readonly FileMode[] {
+    const failure = this.#sections.failures.find(({ section }) => section === group);
+    if (failure !== undefined) throw new MissingEvidence(failure.cause);
     return parseModes(this.#sections.text(group));
   }
 

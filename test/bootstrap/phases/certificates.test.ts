@@ -54,12 +54,16 @@ function scriptOf(simulated: SimulatedHost): string {
 }
 
 /** Runs a renewal with a kubeadm that only creates the files, and returns the commands that it started. */
-function runInTree(script: string): string {
+function runInTree(
+  script: string,
+  kubeconfig = "client-certificate-data: eA==\nclient-key-data: eA==",
+): string {
   const cas = ["ca", "front-proxy-ca", "etcd/ca"].map((name) => `${paths.pki}/${name}`);
   const tree = new HostTree().write([...cas.flatMap((ca) => [`${ca}.crt`, `${ca}.key`]), paths.servingKey]);
   const kubeadm = `cd /run/keelson/certificates; pair=pki/$(echo "$4" | sed s,^etcd-,etcd/,)
-if [ "$3" = certs ]; then touch "$pair.crt" "$pair.key"; else touch "conf/$4.conf"; fi`;
+if [ "$3" = certs ]; then touch "$pair.crt" "$pair.key"; else echo '${kubeconfig}' >"conf/$4.conf"; fi`;
   try {
+    tree.run(`mkdir -p ${paths.binaries} && install /dev/null ${paths.binaries}/ctr`);
     tree
       .stub("kubeadm", kubeadm)
       .stub("systemctl", "")
@@ -125,6 +129,14 @@ describe("certificates", () => {
         assert.ok(log.slice(0, placed).includes(`sync -d ${path.replace(/crt$/, "key")}.new\n`), path);
     }
     assert.match(log, /^sync -d \S+kubelet-client-[\d-]+\.pem\n.*\nsystemctl restart kubelet\.service\n$/m);
+  });
+
+  it("does not give the kubelet a certificate without a key", async () => {
+    const host = joinedHost("controlPlane");
+    host.expire(over);
+    await runTwice(host, "controlPlane", [certificates]);
+
+    assert.throws(() => runInTree(scriptOf(host), "client-certificate-data: eA=="));
   });
 
   it("does nothing to a host that is no control plane yet", () => {

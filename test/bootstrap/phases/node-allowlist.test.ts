@@ -90,6 +90,25 @@ for (const manager of ["ufw", "firewalld"] as const) {
       assertRules(ofControlPlane("10.0.0.12"), ofNode("10.0.0.22"));
     });
 
+    for (const [probe, know] of [
+      ["bridge", { vxlan: ["10.0.0.22"], apiServers: ["10.0.0.12"] }],
+      ["ip", { hostGw: ["10.0.0.22"], apiServers: ["10.0.0.12"] }],
+      ["nft", { vxlan: ["10.0.0.12"], apiServers: ["10.0.0.22"] }],
+    ] as const) {
+      if (manager !== "ufw") continue;
+      it(`shuts out no node while ${probe} fails`, async () => {
+        host.tree.write(["/sys/class/net/flannel.1"]);
+        host.know(know);
+        await install();
+        const before = host.rules;
+        host.tree.stub(probe, "exit 2");
+
+        host.runService(10);
+
+        assertRules([...before]);
+      });
+    }
+
     it("restores rules that the firewall has lost, and waits while it is off", async () => {
       await install();
       host.tree.run(

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { spawnSync } from "node:child_process";
+import { execFileSync, spawnSync } from "node:child_process";
 import { paths } from "../../../bootstrap/host/paths.ts";
 import { signServing } from "../../../bootstrap/identity/sign-certificates.ts";
 import { hostScript } from "../../../cli/cis/evidence/host-script.ts";
@@ -7,6 +7,7 @@ import { Host } from "../../../cli/cis/evidence/host.ts";
 import { evidenceOf, resultOf } from "../../support/hardening/cis-evidence.ts";
 import { CisHost } from "../../support/hardening/cis-host.ts";
 import { skipBecause } from "../../support/harness/skip.ts";
+import { stubBinaries } from "../../support/harness/stub-binaries.ts";
 import { testCa } from "../../support/secrets/test-ca.ts";
 
 const key = "c2VjcmV0LWtleS1vZi10aGUtY2x1c3Rlci0xMjM0NTY3OA==";
@@ -121,6 +122,28 @@ describe("The CIS host script", () => {
 
     assert.deepEqual([status, stdout, stderr], [1, "", "awk is not installed\n"]);
   });
+
+  for (const [tool, script, cause] of [
+    ["stat", 'PATH=${PATH#*:}; stat "$@"; exit 1', /find failed with exit code 1/],
+    ["readlink", "exit 1", /network namespace cannot be read/],
+    [
+      "tr",
+      'case $1 in *0) exit 1 ;; esac; PATH=${PATH#*:} exec tr "$@"',
+      /the flags of kube-apiserver cannot be read/,
+    ],
+  ] as const) {
+    it(`does not judge by what is left if ${tool} fails`, async () => {
+      const stubs = await stubBinaries({ [tool]: script });
+      const env = { PATH: `${stubs.path}:${process.env["PATH"] ?? ""}` };
+      const options = { input: hostScript(tree.root), env, encoding: "utf8", stdio: "pipe" } as const;
+
+      try {
+        assert.throws(() => new Host(execFileSync("sh", ["-s"], options)).files("pki"), cause);
+      } finally {
+        await stubs.remove();
+      }
+    });
+  }
 
   it("refuses output that ends early", () => {
     assert.throws(() => new Host(output.slice(0, -10)), { code: "KEELSON_COMMAND_FAILED" });

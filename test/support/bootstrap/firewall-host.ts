@@ -59,7 +59,7 @@ export class FirewallHost {
     );
     const chain = (address: string): string =>
       `  chain endpoint-5OJB2KTY-default/kubernetes/tcp/https__${address}/6443 {`;
-    this.tree.stub("nft", print(apiServers.map(chain)));
+    this.tree.stub("nft", print(apiServers.map(chain))).stub("iptables-save", "");
   }
 
   /** Makes the firewall refuse every command that contains the text. Without one, it accepts them again. */

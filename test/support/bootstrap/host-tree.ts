@@ -14,6 +14,8 @@ import { CountedShell } from "./counted-shell.ts";
 import { withTestPath } from "../harness/test-path.ts";
 import { FakeRunner } from "../ssh/fake-runner.ts";
 
+const mountTable = "/proc/self/mounts";
+
 /** A host's file system in a temporary folder. Paths in host scripts are rewritten to point into it. */
 export class HostTree {
   readonly #root = mkdtempSync(join(tmpdir(), "keelson-tree-"));
@@ -25,20 +27,22 @@ export class HostTree {
     mkdirSync(this.#bin);
     // Scripts open connections with these, which would reach this computer's ports.
     this.stub("bash", "exit 1").stub("curl", "exit 7");
+    mkdirSync(join(this.#root, "proc/self"), { recursive: true });
+    writeFileSync(join(this.#root, mountTable), "");
     const programs = [
       "systemctl",
       "umount",
-      "ip",
       "nft",
       "ipset",
       "busctl",
       "modprobe",
-      "ss",
       "ufw",
       "systemd-detect-virt",
     ];
     // A script in the tree must not flush the real file systems.
     this.stub("sync", "");
+    // The host has no addresses, routes or open ports.
+    this.stub("ss", "").stub("ip", 'case $* in *" show") ;; *) exit 1 ;; esac');
     for (const name of [
       ...programs,
       ...["iptables", "ip6tables"].flatMap((tool) => [`${tool}-save`, `${tool}-restore`]),
@@ -134,7 +138,7 @@ export class HostTree {
     const paths = entries.flatMap((entry) => (entry.isFile() ? [join(entry.parentPath, entry.name)] : []));
     return paths
       .map((path) => path.slice(this.#root.length))
-      .filter((path) => path !== "/log" && !path.startsWith("/stand-ins/"))
+      .filter((path) => path !== "/log" && path !== mountTable && !path.startsWith("/stand-ins/"))
       .map((path) => {
         const content = readFileSync(join(this.#root, path), "utf8");
         return content === `content of ${path}` ? path : `${path}: ${content.trim()}`;
