@@ -57,8 +57,13 @@ basic_facts() {
   ! is_installed ss || listening=$(probe ss -Htlnp | probe tr -d '\036')
   printf '%s\n' "$listening"
   section disks
-  df -m --output=file,source,size,used,avail,pcent,target \
-    / /var/lib "$CONTAINERD_DATA_PATH" "$KUBELET_PATH" "$ETCD_DATA_PATH" "$STATE_PATH" "$BINARIES_PATH"
+  set -- /
+  for folder in /var/lib "$CONTAINERD_DATA_PATH" "$KUBELET_PATH" "$ETCD_DATA_PATH" "$STATE_PATH" \
+    "$BINARIES_PATH"; do
+    [ ! -e "$folder" ] || set -- "$@" "$folder"
+  done
+  # The df of uutils has no option -m.
+  probe df -B 1048576 --output=file,source,size,used,avail,pcent,target "$@"
 }
 
 is_masked() {

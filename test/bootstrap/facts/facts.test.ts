@@ -33,6 +33,18 @@ describe("factsScript", () => {
     );
   });
 
+  it("reads the size of the disks of the folders that exist", () => {
+    const { disks } = tree.gatherFacts();
+
+    assert.deepEqual(
+      disks.map(({ path, sizeMiB }) => [path, sizeMiB > 0]),
+      [
+        ["/", true],
+        ["/var/lib", true],
+      ],
+    );
+  });
+
   it("measures a disk only when it is asked to, and leaves nothing behind", () => {
     assert.equal(tree.gatherFacts().syncMs, undefined);
     assert.notEqual(tree.gatherFacts({ syncLatency: true }).syncMs, undefined);

@@ -15,7 +15,10 @@ const component = `pod-${randomBytes(4).toString("hex")}`;
 const stubs = {
   systemctl: `cd "\${0%/*}"; echo "$1" >>calls
 [ "$1" = start ] || exit 0
-ln -sf "$(command -v sleep)" ${component}
+# A shell stands for the component, because the sleep of uutils does not run under another name.
+[ -p idle ] || mkfifo idle
+echo 'read -r _ <idle' | tee 60 >61
+ln -sf "$(command -v sh)" ${component}
 ./${component} "$(cat manifests/${component}.yaml)" >/dev/null 2>&1 &
 echo $! >pid`,
   ctr: `case $3 in containers) echo c1 ;; tasks) echo "c1 $(cat "\${0%/*}/pid") RUNNING" ;; esac`,
