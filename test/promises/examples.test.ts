@@ -8,10 +8,10 @@ import { promisify } from "node:util";
 import * as pulumi from "@pulumi/pulumi";
 import { waitFor } from "../../internal/waiting/wait.ts";
 import { mockedClouds } from "../support/clouds/mocked-clouds.ts";
-import { versions } from "./recording-engine.ts";
+import { releasesWith } from "./recording-engine.ts";
 
 /** The examples of each version; `npm run types` compiles them, too. */
-for (const version of versions) {
+for (const version of releasesWith("examples")) {
   const examples = join(import.meta.dirname, version, "examples");
 
   describe(`the examples of ${version}`, () => {

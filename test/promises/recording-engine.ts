@@ -1,11 +1,17 @@
-import { readdirSync } from "node:fs";
+import { globSync } from "node:fs";
+import { dirname } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
 import { isValueRecord, reveal, Secret, type Value } from "../../stacks/provider/core/values.ts";
 import { fromStruct } from "../../stacks/provider/protocol/wire.ts";
 import type { MadeUpClouds } from "./made-up-clouds.ts";
 
-/** The versions whose promises are kept, each in a folder of its name. */
-export const versions = readdirSync(import.meta.dirname).filter((name) => /^\d+\.\d+\.\d+$/.test(name));
+/**
+ * The releases that have recorded this file or folder, each in a folder of its name. A release without a version number
+ * is named after its commit, and records only what differs from the version before it.
+ */
+export function releasesWith(name: string): readonly string[] {
+  return globSync(`*/${name}`, { cwd: import.meta.dirname }).map(dirname).toSorted();
+}
 
 /** A version's program, which has a resource of every kind; its argument is the release store. */
 export async function programOf(version: string): Promise<(store: string) => unknown> {

@@ -17,7 +17,7 @@ import { SimulatedHost } from "../support/bootstrap/simulated-host.ts";
 import { Harness } from "../stacks/provider/support/harness.ts";
 import { bootMachines, type MadeUpClouds, startClouds } from "./made-up-clouds.ts";
 import { replaceHosting } from "./made-up-hosting.ts";
-import { versions, labelOf, programOf, type Recorded, runProgram } from "./recording-engine.ts";
+import { labelOf, programOf, type Recorded, releasesWith, runProgram } from "./recording-engine.ts";
 
 const host = readFileSync(new URL("../golden/hosts/debian-12.facts", import.meta.url), "utf8");
 const debian = host.replace(/^=== /gm, "\u001e");
@@ -37,7 +37,7 @@ const mayChange: Readonly<Record<string, readonly string[]>> = {
   ClusterIdentity: ["recoverable"],
 };
 
-for (const version of versions) {
+for (const version of releasesWith("states.json")) {
   describe(`a stack that ${version} made`, () => {
     let states = readStates(version);
     let harness: Harness;
