@@ -33,7 +33,7 @@ export const kubernetesMinors: readonly KubernetesMinor[] = [
     buildablePatches: [4],
     schemaPatch: 4,
     endOfLife: "2026-10-27",
-    coredns: "1.13.1",
+    coredns: "1.13.2",
     pause: "3.10.1",
     go: "1.25.0",
     featureGates: { removed: "", lockedOn: "", lockedOff: "" },
@@ -45,7 +45,7 @@ export const kubernetesMinors: readonly KubernetesMinor[] = [
     buildablePatches: [4, 12],
     schemaPatch: 12,
     endOfLife: "2027-02-28",
-    coredns: "1.13.1",
+    coredns: "1.13.2",
     pause: "3.10.1",
     go: "1.25.0",
     featureGates: {
@@ -67,7 +67,7 @@ export const kubernetesMinors: readonly KubernetesMinor[] = [
     buildablePatches: [3, 8],
     schemaPatch: 8,
     endOfLife: "2027-06-28",
-    coredns: "1.14.2",
+    coredns: "1.14.7",
     pause: "3.10.2",
     go: "1.26.0",
     featureGates: {
@@ -91,7 +91,7 @@ export const kubernetesMinors: readonly KubernetesMinor[] = [
     buildablePatches: [3],
     schemaPatch: 3,
     endOfLife: "2027-10-28",
-    coredns: "1.14.2",
+    coredns: "1.14.7",
     pause: "3.10.2",
     go: "1.26.0",
     featureGates: {

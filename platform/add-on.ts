@@ -72,6 +72,8 @@ export interface PlatformCluster extends TrafficSource {
   readonly canBeDefaultClass?: ((name: string) => Late<string>) | undefined;
   /** Chooses a value by the origin of the nodes' images. @default - the nodes pull the official ones */
   readonly byOrigin?: ((values: Readonly<Record<Origin, string>>) => string | Late<string>) | undefined;
+  /** The patch of an official image that the cluster's air-gap bundle has. @default - it has no bundle */
+  readonly bundledImage?: ((name: string) => string | undefined) | undefined;
 }
 
 /** What an add-on knows about the cluster and the other add-ons. */

@@ -22,7 +22,7 @@ export const imageKeys = Object.fromEntries(
 /** The schema of an image that a program names. */
 export const pinnedImage = text(
   /^[a-z\d][\w.:/-]*(:(?!latest$)\w[\w.-]{0,127}|@sha256:[\da-f]{64})$/,
-  'an image with a digest or a tag other than "latest", such as docker.io/library/traefik:v3.7.20',
+  'an image with a digest or a tag other than "latest", such as docker.io/library/traefik:v3.7.23',
 );
 
 export const imagesSchema = object(
@@ -30,9 +30,14 @@ export const imagesSchema = object(
   Object.fromEntries(Object.keys(imageKeys).map((key) => [key, pinnedImage])),
 );
 
-/** The full name of an add-on's image: the override if there is one, else the pinned official image. */
-export function imageName(image: ExtraImage, overrides: PlatformImages = {}): ImageName {
-  return imageOverride(image, overrides) ?? (extraImageRecipe(image).name as ImageName);
+/** The full name of an add-on's image: the override, else the patch in the air-gap bundle, else the pinned official image. */
+export function imageName(
+  image: ExtraImage,
+  overrides: PlatformImages = {},
+  bundledImage?: (name: string) => string | undefined,
+): ImageName {
+  const { name } = extraImageRecipe(image);
+  return imageOverride(image, overrides) ?? ((bundledImage?.(name) ?? name) as ImageName);
 }
 
 /** The program's override for an image, if it has one. */

@@ -47,7 +47,7 @@ export function planAddOns(spec: PlatformSpec, cluster: PlatformCluster): readon
   const { implementation = defaultImplementation } = typeof spec.gateway === "object" ? spec.gateway : {};
   const context: PlatformContext = {
     ...cluster,
-    image: (image) => imageName(image, spec.images),
+    image: (image) => imageName(image, spec.images, cluster.bundledImage),
     gateway: implementation,
     gatewayHosts: issuedHosts(spec.gateway),
     hasIngress: isRecord(spec.gateway) && Boolean(spec.gateway["ingress"]),

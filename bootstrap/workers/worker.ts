@@ -1,3 +1,4 @@
+import { highestVersions } from "../../clusters/runtime-versions.ts";
 import { hostStateSettings } from "../../clusters/settings/host-state.ts";
 import type { KubeClient } from "../../internal/kube/client.ts";
 import { clusterApi, openClient, updateRetries } from "../api/cluster-api.ts";
@@ -116,7 +117,7 @@ async function isUpToDate(
   const node = await api.node(host.nodeName);
   const isAsWanted =
     node?.ready === true &&
-    hasExpectedVersions(node, cluster.kubernetes) &&
+    hasExpectedVersions(node, cluster) &&
     hasServingCertificates(node, cluster) &&
     nodePatch(wantedNode({ host, cluster }), clusterId, node) === undefined;
   if (!isAsWanted) return false;
@@ -132,10 +133,13 @@ function hasServingCertificates(node: NodeFacts, { hosted }: WorkerRequest["clus
 
 /** A newer keelson can bring a new containerd although the program has not changed. */
 function hasExpectedVersions(
-  { kubeletVersion, containerd = versions.containerd }: NodeFacts,
-  kubernetes: string,
+  { kubeletVersion, containerd }: NodeFacts,
+  { kubernetes, artifacts }: WorkerRequest["cluster"],
 ): boolean {
-  return kubeletVersion === kubernetes && containerd === versions.containerd;
+  const expected = [versions.containerd, versions.containerdBuilt].map(
+    (shipped) => highestVersions([{ containerd: shipped }, artifacts?.minVersions]).containerd,
+  );
+  return kubeletVersion === kubernetes && (containerd === undefined || expected.includes(containerd));
 }
 
 /** The preview of a new cluster has no kubeconfig and no API yet. */

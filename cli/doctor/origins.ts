@@ -40,8 +40,8 @@ export async function cacheOrigins(cache: string): Promise<readonly string[]> {
 }
 
 /**
- * The cache names an artifact after the version that can be built, but the image that it was extracted from may be
- * newer.
+ * Releases up to 0.5.0 named a download after the version that can be built, although the image that it was extracted
+ * from may be newer.
  */
 function downloadedVersion({ pins }: Readonly<Record<string, unknown>>): string | undefined {
   return /:v(\d+\.\d+\.\d+)"/.exec(JSON.stringify(pins ?? {}))?.[1];

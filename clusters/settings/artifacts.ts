@@ -1,7 +1,9 @@
 import type { Problem } from "../../internal/errors.ts";
 import { properties } from "../../internal/validation/property-names.ts";
-import { flag, list, object, oneOf, text } from "../../internal/validation/schema.ts";
+import { flag, list, object, oneOf, refine, type Schema, text } from "../../internal/validation/schema.ts";
 import { problemsOf } from "../../internal/validation/validate.ts";
+import { compareVersions, minorOf } from "../kubernetes-versions.ts";
+import { type RuntimeVersions, shippedRuntime } from "../runtime-versions.ts";
 
 /** Where a cluster's binaries and images come from, and how they reach its hosts. */
 export interface ArtifactSettings {
@@ -16,6 +18,15 @@ export interface ArtifactSettings {
   readonly mirror?: string;
   /** With `upload`, hosts download nothing: they receive artifacts over SSH and from each other. @default "auto" */
   readonly transfer?: "auto" | "upload";
+  /**
+   * The oldest containerd and runc that the hosts may run, for a fix that is newer than your keelson release. The hosts get
+   * this patch, or the one that keelson ships if that is later. Changing it restarts containerd, but no pod.
+   *
+   * @default - the versions that keelson ships
+   * @example
+   * minVersions: { containerd: "2.3.10" }
+   */
+  readonly minVersions?: RuntimeVersions;
   /** Installs everything from an air-gap bundle, and downloads nothing. @default - no bundle is used */
   readonly bundle?: AirGapSettings;
 }
@@ -85,13 +96,14 @@ const settings = object(
       secret: true,
     }),
     transfer: oneOf("auto", "upload"),
+    minVersions: object({}, { containerd: minVersion("containerd"), runc: minVersion("runc") }),
     bundle,
   },
 );
 
 const image = text(
   /^[a-z0-9][\w.:/-]*(:\w[\w.-]{0,127}|@sha256:[0-9a-f]{64})$/,
-  "an image with a tag or digest, such as registry.k8s.io/coredns/coredns:v1.14.2",
+  "an image with a tag or digest, such as registry.k8s.io/coredns/coredns:v1.14.7",
 );
 
 const images = object({}, Object.fromEntries(imageKeys.map((key) => [key, image])));
@@ -101,6 +113,7 @@ export const artifactProperties = properties<ArtifactSettings>({
   origin: true,
   mirror: true,
   transfer: true,
+  minVersions: true,
   bundle: true,
 });
 
@@ -112,4 +125,15 @@ export function artifactProblems(artifacts: ArtifactSettings = {}): readonly Pro
 /** Validates `images`. */
 export function imageProblems(overrides: ClusterImages = {}): readonly Problem[] {
   return problemsOf(images, overrides, "images");
+}
+
+/** An earlier minor is accepted, so that a program keeps working when keelson ships the next one. */
+function minVersion(name: keyof RuntimeVersions): Schema<string> {
+  const shipped = shippedRuntime[name];
+  const version = text(/^(0|[1-9]\d*)(\.(0|[1-9]\d*)){2}$/, `a version without "v", such as "${shipped}"`);
+  return refine(version, (wanted) => {
+    if (compareVersions(minorOf(wanted), minorOf(shipped)) <= 0) return [];
+    const message = `expected a patch of ${minorOf(shipped)}, got "${wanted}". A later minor needs a later keelson`;
+    return [{ message }];
+  });
 }

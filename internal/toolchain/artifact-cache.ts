@@ -1,6 +1,6 @@
 import { chmod, mkdir, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import type { AnyArtifact, ResolvedArtifact } from "./artifact.ts";
+import { type AnyArtifact, downloadedVersionOf, type ResolvedArtifact } from "./artifact.ts";
 import { artifactFolder, upstreamFolder } from "./go-module.ts";
 import { withLock } from "./lock.ts";
 import { pinNames } from "./official-downloads.ts";
@@ -106,11 +106,12 @@ async function readRecord(artifact: AnyArtifact, directory: string): Promise<Cac
 }
 
 function fromRecord(
-  { name, version }: AnyArtifact,
+  artifact: AnyArtifact,
   { source, files }: CacheRecord,
   directory: string,
   isCached: boolean,
 ): ResolvedArtifact {
   const entries = files.map((file) => [file.path, { ...file, path: join(directory, file.path) }] as const);
-  return { name, version, source, isCached, directory, files: Object.fromEntries(entries) };
+  const version = source === "download" ? downloadedVersionOf(artifact) : artifact.version;
+  return { name: artifact.name, version, source, isCached, directory, files: Object.fromEntries(entries) };
 }

@@ -23,7 +23,10 @@ export interface DownloadSites {
 /** A set of binaries that are versioned, downloaded and built together. */
 export interface Artifact {
   readonly name: string;
+  /** The release that is built, or taken from conda-forge. */
   readonly version: string;
+  /** The release that `download` fetches. @default - `version` */
+  readonly downloadedVersion?: string;
   readonly target: Target;
   /** File names of the binaries. */
   readonly files: readonly string[];
@@ -107,6 +110,11 @@ export function hostTarget(arch: Arch = "amd64"): Target {
 /** The same artifact for hosts of that architecture. */
 export function forHosts<Kind extends AnyArtifact>(artifact: Kind, arch: Arch): Kind {
   return { ...artifact, target: hostTarget(arch) };
+}
+
+/** The release that the artifact's official download has. */
+export function downloadedVersionOf({ version, downloadedVersion = version }: AnyArtifact): string {
+  return downloadedVersion;
 }
 
 /** An artifact that is on the local disk and has been verified. */

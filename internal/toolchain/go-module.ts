@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import { readdir, readFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import type { AnyArtifact, Artifact } from "./artifact.ts";
+import { type AnyArtifact, type Artifact, downloadedVersionOf } from "./artifact.ts";
 import { officialSites } from "./settings.ts";
 
 const modules = fileURLToPath(new URL("./modules/", import.meta.url));
@@ -24,10 +24,11 @@ export async function artifactFolder(artifact: AnyArtifact): Promise<string> {
 }
 
 /** Where an official download is kept, below `artifacts` of the cache. It depends on no Go module and no mirror. */
-export function upstreamFolder({ name, version, target, files, download }: AnyArtifact): string {
+export function upstreamFolder(artifact: AnyArtifact): string {
+  const { name, target, files, download } = artifact;
   const recipe = JSON.stringify({ files, download: download?.(officialSites, target) });
   const digest = createHash("sha256").update(recipe).digest("hex").slice(0, 12);
-  return `${name}/${version}-${target.os}-${target.arch}-${digest}`;
+  return `${name}/${downloadedVersionOf(artifact)}-${target.os}-${target.arch}-${digest}`;
 }
 
 /** Whether keelson has a Go module to build the artifact from. A Kubernetes patch that it does not list has none. */

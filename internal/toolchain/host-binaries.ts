@@ -34,18 +34,19 @@ export function etcd(version: string): Artifact {
 }
 
 /** containerd, ctr and the runc shim. */
-export function containerd(): Artifact {
-  const version = versions.containerd;
+export function containerd(downloadedVersion: string = versions.containerd): Artifact {
+  const version = versions.containerdBuilt;
   const files = ["containerd", "ctr", "containerd-shim-runc-v2"];
   const module = "github.com/containerd/containerd/v2";
   return {
     name: "containerd",
     version,
+    downloadedVersion,
     target: hostTarget(),
     files,
     download: ({ github }, { arch }) => {
       // The usual archive needs glibc 2.35, which Rocky Linux 9 lacks.
-      const url = `${github}/containerd/containerd/releases/download/v${version}/containerd-static-${version}-linux-${arch}.tar.gz`;
+      const url = `${github}/containerd/containerd/releases/download/v${downloadedVersion}/containerd-static-${downloadedVersion}-linux-${arch}.tar.gz`;
       const members = Object.fromEntries(files.map((file) => [file, `bin/${file}`]));
       return { kind: "archive", archive: { url, checksums: `${url}.sha256sum` }, members };
     },
@@ -61,15 +62,16 @@ export function containerd(): Artifact {
 }
 
 /** The low-level container runtime. */
-export function runc(): Artifact {
+export function runc(downloadedVersion: string = versions.runc): Artifact {
   const version = versions.runc;
   return {
     name: "runc",
     version,
+    downloadedVersion,
     target: hostTarget(),
     files: ["runc"],
     download: ({ github }, { arch }) => {
-      const base = `${github}/opencontainers/runc/releases/download/v${version}`;
+      const base = `${github}/opencontainers/runc/releases/download/v${downloadedVersion}`;
       const checked = { url: `${base}/runc.${arch}`, checksums: `${base}/runc.sha256sum` };
       return { kind: "files", files: { runc: checked } };
     },

@@ -65,6 +65,7 @@ export function calicoCni(): Artifact {
   return {
     name: "calico-cni",
     version,
+    downloadedVersion: versions.calico,
     target: hostTarget(),
     files: ["calico"],
     download: () => ({

@@ -26,15 +26,22 @@ export interface ImageRecipe<Programs = AnyArtifact> {
   readonly isPublic: boolean;
 }
 
-/** The names that manifests and kubeadm use. */
-export function imageNames(release: KubernetesRelease): BundleImages {
-  const calicoNode = `quay.io/calico/node:v${versions.calico}`;
+/**
+ * The names that manifests and kubeadm use.
+ *
+ * @param choose may replace each official name
+ */
+export function imageNames(
+  release: KubernetesRelease,
+  choose = (name: string): string => name,
+): BundleImages {
+  const calicoNode = choose(`quay.io/calico/node:v${versions.calico}`);
   return {
-    pause: `registry.k8s.io/pause:${release.pause}`,
-    coredns: `registry.k8s.io/coredns/coredns:v${release.coredns}`,
-    etcd: `registry.k8s.io/etcd:${release.etcd}${release.etcdSuffix}`,
+    pause: choose(`registry.k8s.io/pause:${release.pause}`),
+    coredns: choose(`registry.k8s.io/coredns/coredns:v${release.coredns}`),
+    etcd: choose(`registry.k8s.io/etcd:${release.etcd}${release.etcdSuffix}`),
     kubeProxy: `registry.k8s.io/kube-proxy:v${release.kubernetes}`,
-    flannel: `ghcr.io/flannel-io/flannel:v${versions.flannel}`,
+    flannel: choose(`ghcr.io/flannel-io/flannel:v${versions.flannel}`),
     calicoNode,
     // The plugin is a file of the bundle, so no node needs an image that brings it.
     calicoCni: calicoNode,

@@ -2,7 +2,14 @@ import { existsSync } from "node:fs";
 import { chmod, mkdir, rename, rm } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { KeelsonError } from "../errors.ts";
-import type { AnyArtifact, Artifact, ChecksummedFile, Download, Target } from "./artifact.ts";
+import {
+  type AnyArtifact,
+  type Artifact,
+  type ChecksummedFile,
+  type Download,
+  downloadedVersionOf,
+  type Target,
+} from "./artifact.ts";
 import { uncachedArtifacts } from "./source-build/build-plan.ts";
 import { DownloadError, redactedUrl } from "./download/download-error.ts";
 import { withProgress } from "./download/progress.ts";
@@ -111,8 +118,10 @@ async function withDownload(
   const downloaded = join(cache, "downloads", `${sha256.slice(0, 12)}-${file}`);
   const work = async (): Promise<void> => {
     if (!existsSync(downloaded) || (await sha256Of(downloaded)) !== sha256) {
-      await withProgress(`Downloading ${artifact.name} ${artifact.version}: ${file}`, progress, (onBytes) =>
-        downloader.file(checked.url, downloaded, { sha256, signal, progress, onBytes }),
+      await withProgress(
+        `Downloading ${artifact.name} ${downloadedVersionOf(artifact)}: ${file}`,
+        progress,
+        (onBytes) => downloader.file(checked.url, downloaded, { sha256, signal, progress, onBytes }),
       );
     }
     await recordPin(official, sha256, toolchain);

@@ -30,13 +30,13 @@ export const officialImages: Readonly<Record<string, OfficialImage>> = {
   },
   // Its binary has the file capability for port 53. A built one lacks it, and relies on containerd's unprivileged ports.
   "registry.k8s.io/coredns/coredns": {
-    releases: ["1.13.1", "1.14.2"],
+    releases: ["1.13.2", "1.14.7"],
     source: "coredns/coredns Dockerfile",
     ...startsAt("coredns"),
     user: "nonroot:nonroot",
   },
   "ghcr.io/flannel-io/flannel": {
-    releases: ["0.28.4"],
+    releases: ["0.28.11"],
     source: "flannel-io/flannel images/Dockerfile",
     ...startsAt("opt/bin/flanneld"),
     tools: ["sh", "base64", "cat", "cp", "grep", "ip", "mkdir", "mv", "rm", "sleep", "tr", "iptables", "nft"],

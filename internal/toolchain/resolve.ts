@@ -1,7 +1,7 @@
 import { buildableKubernetes } from "../../clusters/kubernetes-versions.ts";
 import { KeelsonError } from "../errors.ts";
 import { cachedOrCreated, readCached } from "./artifact-cache.ts";
-import type { AnyArtifact, Artifact, ResolvedArtifact } from "./artifact.ts";
+import { type AnyArtifact, type Artifact, downloadedVersionOf, type ResolvedArtifact } from "./artifact.ts";
 import { installFromCondaForge } from "./source-build/conda-forge.ts";
 import { isUnreachable } from "./download/download-error.ts";
 import { buildFromSource } from "./source-build/go-build.ts";
@@ -87,7 +87,7 @@ async function fromUpstream(
   toolchain: Toolchain,
   makers: ArtifactFactories,
 ): Promise<ResolvedArtifact> {
-  const { name, version, target } = artifact;
+  const { name, target } = artifact;
   return await cachedOrCreated(artifact, { ...toolchain, origin: "upstream" }, async (draft) => {
     const download = artifact.download?.(toolchain.places, target);
     if (download === undefined || "wheel" in artifact)
@@ -96,7 +96,7 @@ async function fromUpstream(
         "it has no official download",
         'Set the cluster\'s artifacts.origin to "build"',
       );
-    requireDownloads(`download ${name} ${version}`, toolchain);
+    requireDownloads(`download ${name} ${downloadedVersionOf(artifact)}`, toolchain);
     await makers.download(artifact, download, draft, toolchain);
   });
 }

@@ -61,7 +61,8 @@ export function sopsArtifact(): Artifact {
   const version = versions.sops;
   return {
     name: "sops",
-    version,
+    version: versions.sopsPackaged,
+    downloadedVersion: version,
     target: localTarget(),
     files: ["sops"],
     // Earlier versions cannot read from stdin.
@@ -92,7 +93,8 @@ function helm(): Artifact {
   const version = versions.helm;
   return {
     name: "helm",
-    version,
+    version: versions.helmPackaged,
+    downloadedVersion: version,
     target: localTarget(),
     files: ["helm"],
     download: (places, { os, arch }) => {
@@ -136,6 +138,7 @@ function pulumiLanguage(): Artifact {
   return {
     name: "pulumi-language-nodejs",
     version,
+    downloadedVersion: versions.pulumi,
     target: localTarget(),
     files: ["pulumi-language-nodejs"],
     installed: supportedPulumi,

@@ -1,8 +1,8 @@
 import { releaseOfTag, startsAt } from "../../internal/toolchain/pinned-image.ts";
 import type { Upstream } from "../upstream.ts";
 
-const tag = "v1.21.3";
-const releases = ["1.21.3"];
+const tag = "v1.21.4";
+const releases = ["1.21.4"];
 const build = {
   module: "cert-manager",
   version: "1.21.3",

@@ -4,13 +4,14 @@ import type { Upstream } from "../upstream.ts";
 /** The release of the Gateway API whose CRDs the add-on installs. */
 export const gatewayApi = { module: "sigs.k8s.io/gateway-api", release: "1.6.0" };
 
+const traefikTag = "v3.7.23";
 const contourTag = "v1.33.8";
 
 export const upstream: Upstream = {
   images: {
     traefik: {
       repository: "docker.io/library/traefik",
-      tag: "v3.7.20",
+      tag: traefikTag,
       dockerfile: {
         releases: ["3.7"],
         source: "traefik/traefik-library-image v3.7/alpine/Dockerfile",
@@ -90,8 +91,7 @@ export const upstream: Upstream = {
     },
     "traefik-crds.ts": {
       module: "github.com/traefik/traefik/v3",
-      // The newest patch that is available as a Go module. Traefik's migration guide lists no CRD change up to 3.7.20.
-      release: "3.7.13",
+      release: releaseOfTag(traefikTag),
       license: "MIT",
       folder: "docs/content/reference/dynamic-configuration/traefik.io_",
       // Traefik waits for all of these CRDs, whether they are used or not.

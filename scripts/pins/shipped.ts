@@ -1,6 +1,6 @@
 import { releases as postgresReleases, standardImage } from "../../constructs/postgres/cluster.ts";
 import { resticImage } from "../../constructs/workloads/volume-backup/restic.ts";
-import type { AnyArtifact } from "../../internal/toolchain/artifact.ts";
+import { type AnyArtifact, downloadedVersionOf } from "../../internal/toolchain/artifact.ts";
 import { bundleBinaries } from "../../internal/toolchain/bundle/contents.ts";
 import { hasModule } from "../../internal/toolchain/go-module.ts";
 import {
@@ -10,10 +10,10 @@ import {
   imageRecipes,
 } from "../../internal/toolchain/image-recipes.ts";
 import { releaseOfTag } from "../../internal/toolchain/pinned-image.ts";
-import { officialSites } from "../../internal/toolchain/settings.ts";
 import type { CondaPackage } from "../../internal/toolchain/source-build/conda-forge.ts";
 import { sopsArtifact, toolArtifact, tools } from "../../internal/toolchain/tools.ts";
 import { kubernetesVersions, releaseOf } from "../../internal/toolchain/versions.ts";
+import type { Vendor } from "../../platform/cloud/vendor.ts";
 import { vendors } from "../../platform/cloud/vendors.ts";
 import { resticArtifact } from "../../test/tools/restic-image.ts";
 import { sparkOperatorArtifact } from "../../test/tools/spark-operator.ts";
@@ -51,21 +51,28 @@ export function shipped(): readonly Shipped[] {
   ];
 }
 
+/** The cloud vendors' Helm charts whose version keelson chooses. */
+export function shippedCharts(): readonly Pick<Shipped, "name" | "version">[] {
+  return vendorParts().flatMap((part) =>
+    "chart" in part ? { name: part.chart, version: part.version } : [],
+  );
+}
+
+function vendorParts(): readonly Vendor[keyof Vendor][] {
+  return Object.values(vendors).flatMap(({ loadBalancer, storage }) => [loadBalancer, storage]);
+}
+
 /** PostgreSQL's tags move with each rebuild, and a cloud vendor need not publish for both architectures. */
 function unpinnedImages(): readonly Shipped[] {
-  const ofVendors = Object.values(vendors)
-    .flatMap(({ loadBalancer, storage }) => [loadBalancer, storage])
-    .flatMap((part) => ("images" in part ? Object.values(part.images) : []));
+  const ofVendors = vendorParts().flatMap((part) => ("images" in part ? Object.values(part.images) : []));
   return [...Object.values(postgresReleases).map(standardImage), ...ofVendors].map((each) =>
     image(shortName(each), each),
   );
 }
 
 function download(binaries: AnyArtifact): readonly Shipped[] {
-  const source = binaries.download?.(officialSites, binaries.target);
-  if (source === undefined) return [];
-  // An artifact's own version is that of its build, so the address tells which one users get.
-  const version = releaseOfTag(JSON.stringify(source));
+  if (binaries.download === undefined) return [];
+  const version = downloadedVersionOf(binaries);
   return [{ name: binaries.name, version, tested: testedVersion(binaries), binaries }];
 }
 

@@ -28,6 +28,8 @@ export interface ClusterTraits {
   readonly addressPool?: AddressPool;
   /** Chooses a value by the origin of its nodes' images. */
   readonly byOrigin?: PlatformCluster["byOrigin"];
+  /** Chooses the patch of an add-on's image that its air-gap bundle has. */
+  readonly bundledImage?: PlatformCluster["bundledImage"];
   /** Whether the platform's cloud controller does, whose cleanup deletes the Services. @default false */
   readonly hasCloudController?: boolean;
   /** The prefix of the StorageClasses whose claims the platform's cleanup deletes. @default - there is no cleanup */

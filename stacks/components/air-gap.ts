@@ -4,12 +4,14 @@ import type { Registries } from "../../clusters/settings/registries.ts";
 import { type AirGapSettings, artifactProblems } from "../../clusters/settings/artifacts.ts";
 import { isLateToken } from "../../constructs/values/late.ts";
 import { type Problem, ProblemsError } from "../../internal/errors.ts";
+import { patchAmong, unverifiedImages } from "../../internal/toolchain/air-gap/earlier-images.ts";
 import { fullImageName, isExternal } from "../../internal/toolchain/air-gap/image-name.ts";
 import { collectedNeeds, type ImageUse, type ProgramNeeds } from "../../internal/toolchain/air-gap/needs.ts";
 import { settings } from "../../internal/toolchain/settings.ts";
 import { releaseOf } from "../../internal/toolchain/versions.ts";
 import { pickDefined } from "../../internal/validation/pick-defined.ts";
 import { problemsOf } from "../../internal/validation/validate.ts";
+import type { PlatformCluster } from "../../platform/add-on.ts";
 import { currentRun, isMocked } from "../pulumi-internals/current-run.ts";
 import { imagesOf } from "../rendering/images.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
@@ -62,6 +64,15 @@ export function withAirGapBundle(name: string, args: SshClusterArgs): SshCluster
     digest,
   };
   return { ...args, artifacts: { ...args.artifacts, bundle } };
+}
+
+/** Chooses the patch of an add-on's image that the cluster's air-gap bundle has. `declareImages` checks the result. */
+export function bundledImages({ artifacts }: SshClusterArgs): PlatformCluster["bundledImage"] {
+  const file = artifacts?.bundle?.file;
+  // A new bundle gets this release's images, whatever the bundle that the program names has.
+  if (typeof file !== "string" || collectedNeeds() !== undefined || isMocked()) return undefined;
+  const available = unverifiedImages(file);
+  return (name) => patchAmong(available, name);
 }
 
 /**
@@ -162,8 +173,8 @@ async function verify(name: string, cluster: BundledCluster, args: SshClusterArg
   const { hosts, appImages } = bundle.contents;
   // The preflight checks know the hosts' architectures, and the version of a cluster that names none.
   const { kubernetes = defaultVersionIn(bundle.contents), extraImages = [] } = args;
-  const { files } = await hostContents(bundle, {
-    release: releaseOf(kubernetes),
+  const { files } = hostContents(bundle, {
+    release: { ...releaseOf(kubernetes), minVersions: args.artifacts?.minVersions },
     arch: hosts[0]?.arch ?? "amd64",
     extraImages,
   });

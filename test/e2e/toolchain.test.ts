@@ -39,7 +39,7 @@ describe("the toolchain", function () {
       assert.equal((await ask("kubeadm", "version", "-o", "short")).trim(), `v${kubernetes}`);
       assert.match(await ask("kubelet", "--version"), new RegExp(`v${kubernetes}$`, "m"));
       assert.match(await ask("kubectl", "version", "--client"), new RegExp(`v${kubernetes}`));
-      assert.match(await ask("containerd", "--version"), new RegExp(`v${versions.containerd}`));
+      assert.match(await ask("containerd", "--version"), new RegExp(`v${versions.containerdBuilt}`));
       assert.match(await ask("runc", "--version"), new RegExp(`${versions.runc}[^]*libseccomp`));
       assert.match(await ask("etcdctl", "version"), new RegExp(etcd));
     });

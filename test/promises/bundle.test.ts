@@ -3,6 +3,7 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { Layout, type Manifest } from "../../internal/toolchain/air-gap/layout.ts";
+import { openTrusted } from "../../internal/toolchain/air-gap/trust.ts";
 import { Bundles } from "../../internal/toolchain/bundle/bundles.ts";
 import { sampleImage } from "../support/air-gap/sample-bundle.ts";
 import { useFileTrees } from "../support/harness/file-tree.ts";
@@ -31,6 +32,21 @@ for (const [version, recorded] of Object.entries({ "0.3.0": first, "0.4.0": seco
       const index = await (await Layout.open(pathOf(sampleImage))).file("index.json");
       const [image] = (JSON.parse(index.toString()) as Manifest).manifests!;
       assert.equal(image?.annotations?.["io.containerd.image.name"], sampleImage);
+    });
+
+    it("has every image that the cluster's system pods are given", async () => {
+      const { kubernetes, ...trust } = recorded;
+      const packed = await readFile(join(import.meta.dirname, version, "bundle.tar.gz"));
+      const file = join(tree({ "edge.tar": gunzipSync(packed) }), "edge.tar");
+      const cluster = { name: "edge", artifacts: { bundle: { file, ...trust } } };
+
+      const { images } = await new Bundles({ cache: tree({}), env: {} }).get(kubernetes, { cluster });
+
+      const { images: stored } = await openTrusted(cluster.artifacts.bundle);
+      assert.deepEqual(
+        Object.values(images).filter((image) => !stored.has(image)),
+        [],
+      );
     });
   });
 }

@@ -1,4 +1,5 @@
 import { join } from "node:path";
+import { highestVersions } from "../../../clusters/runtime-versions.ts";
 import { KeelsonError } from "../../errors.ts";
 import type { Arch } from "../artifact.ts";
 import { type Bundle, type BundleFile, withoutUpstream } from "../bundle/bundle.ts";
@@ -30,6 +31,8 @@ export async function collectHosts(
 ): Promise<{ readonly hosts: readonly HostContents[]; readonly files: readonly Blob[] }> {
   const extraImages = [...new Set(clusters.flatMap((cluster) => cluster.extraImages))].sort();
   const releases = [...clusters.map((cluster) => cluster.kubernetes), ...kubernetes].map(releaseOf);
+  // A bundle has one set of binaries per Kubernetes version, which must satisfy every cluster.
+  const minVersions = highestVersions(clusters.map(({ artifacts }) => artifacts?.minVersions));
   const hosts: HostContents[] = [];
   const blobs: Blob[] = [];
   let origin = commonOrigin(clusters);
@@ -38,7 +41,10 @@ export async function collectHosts(
       options.onProgress?.(`Adding Kubernetes ${release.kubernetes} for ${arch}`);
       const bundles = new Bundles({ ...options, extraImages, origin }, makers);
       const host = { arch, role: "controlPlane", installedOrigin: () => Promise.resolve(undefined) } as const;
-      const bundle = await bundles.get(release.kubernetes, { cluster: { name: "" }, host });
+      const bundle = await bundles.get(release.kubernetes, {
+        cluster: { name: "", artifacts: { minVersions } },
+        host,
+      });
       const files: StoredFile[] = [];
       for (const file of bundle.files) {
         const { size, blob } = await store(bundle, file, arch, images);
@@ -48,7 +54,7 @@ export async function collectHosts(
         if (blob) blobs.push(blob);
       }
       origin = bundle.origin ?? "upstream";
-      const revision = await revisionOf(release, arch, origin);
+      const revision = await revisionOf({ ...release, minVersions }, arch, origin);
       const digests = bundles.used?.digests ?? {};
       hosts.push({ kubernetes: release.kubernetes, arch, origin, revision, digests, files });
     }

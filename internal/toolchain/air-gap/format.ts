@@ -56,7 +56,7 @@ export interface Contents {
 export interface HostContents extends ArtifactRecord {
   readonly kubernetes: string;
   readonly arch: Arch;
-  /** Differs between keelson releases that install other binaries or images for this version. */
+  /** Differs between keelson releases that install other binaries or images. Releases up to 0.5.0 compare it with their own. */
   readonly revision: string;
   readonly files: readonly StoredFile[];
 }

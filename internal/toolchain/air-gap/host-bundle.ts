@@ -3,10 +3,11 @@ import { createWriteStream } from "node:fs";
 import { rename } from "node:fs/promises";
 import { join } from "node:path";
 import { pipeline } from "node:stream/promises";
+import { minorOf } from "../../../clusters/kubernetes-versions.ts";
 import { KeelsonError } from "../../errors.ts";
-import type { Arch } from "../artifact.ts";
-import type { ArtifactRecord, Bundle, BundleFile } from "../bundle/bundle.ts";
-import { bundleBinaries, digestOf, revisionOf } from "../bundle/contents.ts";
+import { type Arch, downloadedVersionOf } from "../artifact.ts";
+import type { ArtifactRecord, Bundle, BundleFile, BundleImages } from "../bundle/bundle.ts";
+import { belowMinimum, bundleBinaries, digestOf } from "../bundle/contents.ts";
 import { cachedFile } from "../cached-file.ts";
 import {
   type ExtraImage,
@@ -17,14 +18,15 @@ import {
 } from "../image-recipes.ts";
 import { type Descriptor, type Image, readBlob, writeArchive } from "../oci.ts";
 import type { Toolchain } from "../settings.ts";
-import type { KubernetesRelease } from "../versions.ts";
-import { damaged, hexOf, type HostContents, type StoredFile } from "./format.ts";
+import type { HostRelease } from "../versions.ts";
+import { patchAmong } from "./earlier-images.ts";
+import { type Contents, damaged, hexOf, type HostContents, type StoredFile } from "./format.ts";
 import type { AirGapBundle } from "./read.ts";
 import { verifyOnce } from "./trust.ts";
 
 /** What the hosts of one architecture in a cluster need. */
 export interface WantedHost {
-  readonly release: KubernetesRelease;
+  readonly release: HostRelease;
   readonly arch: Arch;
   readonly extraImages: readonly ExtraImage[];
   readonly preloadImages: boolean;
@@ -47,7 +49,7 @@ export async function hostBundleIn(
 ): Promise<{ readonly bundle: Bundle; readonly record: ArtifactRecord }> {
   const { release, arch, preloadImages } = wanted;
   await verifyOnce(airGap, toolchain);
-  const { origin, digests, files: own } = await hostContents(airGap, wanted);
+  const { origin, digests, files: own } = hostContents(airGap, wanted);
   const stored = [...own, ...(preloadImages ? appImages(airGap, own, arch) : [])];
   const packages = packagesIn(airGap, arch);
   const byPath = new Map(
@@ -76,21 +78,22 @@ export async function hostBundleIn(
     files,
     prepare,
     digest: digestOf(files),
-    images: imageNames(release),
+    images: imageNamesIn(airGap.contents, release),
     ...(packages && { packages: { os: packages.os, file: describe(packages.file) } }),
   };
   return { bundle, record: { origin, digests } };
 }
 
 /**
- * The binaries and images of a Kubernetes version, with the wanted extra images only.
+ * The binaries and images of a Kubernetes version, with the wanted extra images only. They may be other patches than
+ * this release ships, so that the bundles that users have stay usable.
  *
  * @throws KeelsonError KEELSON_ARTIFACT_UNAVAILABLE if the air-gap bundle lacks any of them
  */
-export async function hostContents(
+export function hostContents(
   { layout, contents }: AirGapBundle,
   { release, arch, extraImages }: Omit<WantedHost, "preloadImages">,
-): Promise<HostContents> {
+): HostContents {
   const lacks = (state: string, fix: string): KeelsonError =>
     new KeelsonError("KEELSON_ARTIFACT_UNAVAILABLE", `Cannot use bundle "${layout.path}": ${state}`, { fix });
   const found = contents.hosts.find((each) => each.kubernetes === release.kubernetes && each.arch === arch);
@@ -102,21 +105,18 @@ export async function hostContents(
       `Create it again with \`keelson bundle create --kubernetes ${release.kubernetes} --arch ${archs}\``,
     );
   }
-  // The revision of a build also changes with its recipes, which must not invalidate the bundles that users have.
-  const isUsable =
-    found.origin === "build"
-      ? hasVersionsOf(release, found)
-      : found.revision === (await revisionOf(release, arch, found.origin));
-  if (!isUsable) {
+  if (!hasMinorsOf(release, found)) {
     throw lacks(
       `it was created by keelson ${contents.keelson}, which installs other binaries and images than this release`,
       "Run the project that the bundle contains, or create the bundle again with this release",
     );
   }
+  const tooOld = belowMinimum(release, found.files);
+  if (tooOld.length > 0) throw lacks(`it has ${tooOld.join(", and ")}`, "Create it again from this program");
   const expected = extraImages.filter((name) => found.origin === "upstream" || isBuildable(name));
   const missing = expected
     .map((name) => extraImageRecipe(name).name)
-    .filter((image) => !found.files.some(({ images }) => images?.includes(image)));
+    .filter((image) => patchAmong(imagesOf(found), image) === undefined);
   if (missing.length > 0)
     throw lacks(`it does not have the images ${missing.join(", ")}`, "Create it again from this program");
   const isWanted = ({ isExtra, name }: StoredFile): boolean =>
@@ -133,14 +133,25 @@ export function defaultVersionIn({
   return found?.kubernetes ?? defaultKubernetes;
 }
 
-function hasVersionsOf(release: KubernetesRelease, { arch, files }: HostContents): boolean {
-  const images = new Set(files.flatMap((file) => file.images ?? []));
+/** The names that manifests and kubeadm use on a cluster that installs from the bundle. */
+export function imageNamesIn({ hosts }: Contents, release: HostRelease): BundleImages {
+  const available = hosts.filter(({ kubernetes }) => kubernetes === release.kubernetes).flatMap(imagesOf);
+  return imageNames(release, (name) => patchAmong(available, name) ?? name);
+}
+
+function hasMinorsOf(release: HostRelease, found: HostContents): boolean {
+  const { arch, origin, files } = found;
   return (
-    imageRecipes(release).every(({ name }) => images.has(name)) &&
-    bundleBinaries(release, arch).every(({ file, artifact }) =>
-      files.some(({ name, version }) => name === file && version === artifact.version),
-    )
+    imageRecipes(release).every(({ name }) => patchAmong(imagesOf(found), name) !== undefined) &&
+    bundleBinaries(release, arch).every(({ file, artifact }) => {
+      const minor = minorOf(origin === "build" ? artifact.version : downloadedVersionOf(artifact));
+      return files.some(({ name, version }) => name === file && minorOf(version) === minor);
+    })
   );
+}
+
+function imagesOf({ files }: HostContents): readonly string[] {
+  return files.flatMap(({ images = [] }) => images);
 }
 
 /** The names of the images among these files that every node gets. */

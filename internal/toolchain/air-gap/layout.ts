@@ -18,7 +18,7 @@ interface Member {
 }
 
 /** These limits bound the memory that a file can claim before its signature is checked. */
-const limits = { members: 200_000, documentBytes: 32 * 2 ** 20 };
+export const limits = { members: 200_000, documentBytes: 32 * 2 ** 20 };
 
 /** Reads an OCI layout in a tar archive that keelson has written, without unpacking it. */
 export class Layout {

@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
-import { placeholderFile, bundleBinaries } from "./contents.ts";
+import { KeelsonError } from "../../errors.ts";
+import { belowMinimum, placeholderFile, bundleBinaries } from "./contents.ts";
 import { type BundleEntry, createBinary, neededBy, type BundleSpec } from "./entry.ts";
 import type { BundleFile } from "./bundle.ts";
 import { recipeDigest } from "../go-module.ts";
@@ -17,9 +18,21 @@ const archives = [
   { role: "controlPlane", name: "control-plane-images" },
 ] as const;
 
-/** The files of a bundle that is built from source. There is one image archive per role, and one per extra image. */
+/**
+ * The files of a bundle that is built from source. There is one image archive per role, and one per extra image.
+ *
+ * @throws KeelsonError KEELSON_ARTIFACT_UNAVAILABLE if the cluster asks for a later patch than can be built
+ */
 export function builtEntries(wanted: BundleSpec): Promise<readonly BundleEntry[]> {
   const { release, arch, extraImages } = wanted;
+  const tooOld = belowMinimum(release, bundleBinaries(release).map(placeholderFile));
+  if (tooOld.length > 0) {
+    throw new KeelsonError(
+      "KEELSON_ARTIFACT_UNAVAILABLE",
+      `Cannot build the hosts' binaries from source: keelson can build only ${tooOld.join(", and only ")}`,
+      { fix: 'Set artifacts.origin to "upstream" to use the official downloads, or remove that minimum' },
+    );
+  }
   const programs = neededBy(wanted, bundleBinaries(release, arch)).map(async (program) => ({
     file: placeholderFile(program),
     pin: `build/${program.file}-${await recipeDigest(program.artifact)}`,

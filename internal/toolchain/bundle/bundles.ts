@@ -1,16 +1,18 @@
 import { join } from "node:path";
+import type { AirGapSettings } from "../../../clusters/settings/artifacts.ts";
 import { KeelsonError } from "../../errors.ts";
 import { pickDefined } from "../../validation/pick-defined.ts";
+import type { AirGapBundle } from "../air-gap/read.ts";
 import { assembleBundle } from "./assemble.ts";
 import { bundleFolder, placeholderFile, bundleBinaries, revisionOf } from "./contents.ts";
 import type { BundleFactories, BundleSpec } from "./entry.ts";
-import type { ArtifactRecord, Bundle, BundleRequest } from "./bundle.ts";
+import type { ArtifactRecord, Bundle, BundleImages, BundleRequest } from "./bundle.ts";
 import { Downloader } from "../download/downloader.ts";
 import { type ExtraImage, imageNames } from "../image-recipes.ts";
 import { chooseOrigin, type ChosenOrigin } from "../origin.ts";
 import { fallBackToBuild } from "../resolve.ts";
 import { type Origin, settings, type Toolchain, type ToolchainOptions } from "../settings.ts";
-import { releaseOf } from "../versions.ts";
+import { type HostRelease, releaseOf } from "../versions.ts";
 
 export interface BundlesOptions extends ToolchainOptions {
   /** Additional images that every node gets. @default - none */
@@ -57,19 +59,13 @@ export class Bundles {
    * @throws KeelsonError KEELSON_ARTIFACT_UNAVAILABLE for a version that is not supported, and whatever a download or build throws
    */
   async get(kubernetes: string, { cluster, host }: BundleRequest): Promise<Bundle> {
-    const release = releaseOf(kubernetes);
+    const release = { ...releaseOf(kubernetes), minVersions: cluster.artifacts?.minVersions };
     if (host === undefined) {
-      await this.#verifyAirGapBundle(cluster);
+      const images = await this.#imageNames(release, cluster);
       const files = bundleBinaries(release).map(placeholderFile);
-      return {
-        kubernetes: release.kubernetes,
-        digest: "",
-        directory: "",
-        files,
-        images: imageNames(release),
-      };
+      return { kubernetes: release.kubernetes, digest: "", directory: "", files, images };
     }
-    const key = [release.kubernetes, host.arch, host.role].join();
+    const key = JSON.stringify([release, host.arch, host.role]);
     const bundle = this.#bundles.get(key) ?? this.#describe(release, cluster, host);
     this.#bundles.set(key, bundle);
     // A failure is not remembered: the cause may be fixed before the next request.
@@ -85,14 +81,11 @@ export class Bundles {
     const source = cluster.artifacts?.bundle;
     if (source === undefined) return await this.#assemble(release, cluster, host);
     const { extraImages = [], recorded } = this.#options;
-    const { openTrusted } = await import("../air-gap/trust.ts");
     const { hostBundleIn } = await import("../air-gap/host-bundle.ts");
-    const opened = await openTrusted(source).catch((error: unknown) => {
-      if (!KeelsonError.is(error) || source.digest === undefined || recorded === undefined) throw error;
-      return error;
-    });
+    const opened = await this.#open(source);
     if (KeelsonError.is(opened)) {
-      // A refresh has the previous run's inputs, whose bundle may be gone. The recorded digests describe its files.
+      if (recorded === undefined) throw opened;
+      // The recorded digests describe its files.
       const described = await this.#assemble(release, cluster, host, { sources: [] }).catch(() => {
         throw opened;
       });
@@ -104,12 +97,26 @@ export class Bundles {
     return bundle;
   }
 
-  /** A Pulumi program verifies its air-gap bundle itself, and passes on the digest. Other callers have not. */
-  async #verifyAirGapBundle({ artifacts }: BundleRequest["cluster"]): Promise<void> {
+  /** An air-gap bundle of an earlier release has other patches of some images. */
+  async #imageNames(release: HostRelease, { artifacts }: BundleRequest["cluster"]): Promise<BundleImages> {
     const source = artifacts?.bundle;
-    if (source === undefined || source.digest !== undefined) return;
-    const { openTrusted, verifyOnce } = await import("../air-gap/trust.ts");
-    await verifyOnce(await openTrusted(source), settings(this.#options));
+    if (source === undefined) return imageNames(release);
+    const opened = await this.#open(source);
+    if (KeelsonError.is(opened)) return imageNames(release);
+    const { verifyOnce } = await import("../air-gap/trust.ts");
+    const { imageNamesIn } = await import("../air-gap/host-bundle.ts");
+    // A Pulumi program verifies its air-gap bundle itself, and passes on the digest. Other callers have not.
+    if (source.digest === undefined) await verifyOnce(opened, settings(this.#options));
+    return imageNamesIn(opened.contents, release);
+  }
+
+  /** A refresh or a removal has the previous run's inputs, whose bundle may be gone. It gets the error as the result. */
+  async #open(source: AirGapSettings): Promise<AirGapBundle | KeelsonError> {
+    const { openTrusted } = await import("../air-gap/trust.ts");
+    return await openTrusted(source).catch((error: unknown) => {
+      if (!KeelsonError.is(error) || source.digest === undefined) throw error;
+      return error;
+    });
   }
 
   async #assemble(

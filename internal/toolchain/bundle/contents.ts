@@ -1,4 +1,6 @@
 import { createHash } from "node:crypto";
+import { compareVersions } from "../../../clusters/kubernetes-versions.ts";
+import { runtimeVersions } from "../../../clusters/runtime-versions.ts";
 import { type Arch, type Artifact, forHosts } from "../artifact.ts";
 import type { BundleFile, BundleRole } from "./bundle.ts";
 import { recipeDigest } from "../go-module.ts";
@@ -9,7 +11,7 @@ import { imageDigest } from "../images.ts";
 import { kubernetesNode } from "../kubernetes.ts";
 import { officialSites, type Origin } from "../settings.ts";
 import { kubectl } from "../tools.ts";
-import type { KubernetesRelease } from "../versions.ts";
+import type { HostRelease } from "../versions.ts";
 
 /** One binary of a bundle. */
 export interface BundleBinary {
@@ -20,7 +22,7 @@ export interface BundleBinary {
 }
 
 /** The binaries of a Kubernetes version that hosts get as files. */
-export function bundleBinaries(release: KubernetesRelease, arch: Arch = "amd64"): readonly BundleBinary[] {
+export function bundleBinaries(release: HostRelease, arch: Arch = "amd64"): readonly BundleBinary[] {
   const node = (artifact: Artifact, file: string): BundleBinary => ({
     artifact: forHosts(artifact, arch),
     file,
@@ -36,10 +38,12 @@ export function bundleBinaries(release: KubernetesRelease, arch: Arch = "amd64")
     kind: "cniPlugin",
   });
   const kubernetes = kubernetesNode(release.kubernetes);
+  const runtime = runtimeVersions(release.minVersions);
+  const daemon = containerd(runtime.containerd);
   return [
     ...kubernetes.files.map((file) => node(kubernetes, file)),
-    ...containerd().files.map((file) => node(containerd(), file)),
-    node(runc(), "runc"),
+    ...daemon.files.map((file) => node(daemon, file)),
+    node(runc(runtime.runc), "runc"),
     server(kubectl(release.kubernetes), "kubectl"),
     server(etcd(release.etcd), "etcdctl"),
     server(etcd(release.etcd), "etcdutl"),
@@ -54,9 +58,22 @@ export function placeholderFile({ artifact, file, kind, role }: BundleBinary): B
   return { name: file, kind, path, version: artifact.version, source: "build", size: 0, sha256: "", role };
 }
 
+/** Describes each of these binaries that is older than the cluster's `artifacts.minVersions` allows. Pure. */
+export function belowMinimum(
+  { minVersions = {} }: HostRelease,
+  files: readonly Pick<BundleFile, "name" | "version">[],
+): readonly string[] {
+  const minimums: Readonly<Record<string, string | undefined>> = { ...minVersions };
+  return files.flatMap(({ name, version }) => {
+    const minimum = minimums[name] ?? version;
+    if (compareVersions(version, minimum) >= 0) return [];
+    return `${name} ${version}, but artifacts.minVersions.${name} is ${minimum}`;
+  });
+}
+
 /** The folder of a bundle below `bundles` in the cache. The name changes whenever the contents do. */
 export async function bundleFolder(
-  release: KubernetesRelease,
+  release: HostRelease,
   arch: Arch = "amd64",
   origin: Origin = "build",
 ): Promise<string> {
@@ -74,8 +91,8 @@ export async function bundleFolder(
 const revisions = new Map<string, Promise<string>>();
 
 /** Like `bundleFolder`, but computed once, because every worker of a fleet asks for it. */
-export function revisionOf(release: KubernetesRelease, arch: Arch, origin: Origin): Promise<string> {
-  const key = [release.kubernetes, arch, origin].join();
+export function revisionOf(release: HostRelease, arch: Arch, origin: Origin): Promise<string> {
+  const key = JSON.stringify([release, arch, origin]);
   const revision = revisions.get(key) ?? bundleFolder(release, arch, origin);
   revisions.set(key, revision);
   return revision;

@@ -7,7 +7,7 @@ import type { composeFromSource } from "../images.ts";
 import { linkOrCopy } from "../link.ts";
 import { resolveArtifact } from "../resolve.ts";
 import type { Toolchain } from "../settings.ts";
-import type { KubernetesRelease } from "../versions.ts";
+import type { HostRelease } from "../versions.ts";
 
 /** A file of a bundle, and how it is created. */
 export interface BundleEntry {
@@ -21,7 +21,7 @@ export interface BundleEntry {
 
 /** Specifies the contents of a bundle. */
 export interface BundleSpec {
-  readonly release: KubernetesRelease;
+  readonly release: HostRelease;
   readonly arch: Arch;
   readonly role: "controlPlane" | "worker";
   readonly extraImages: readonly ExtraImage[];

@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
 import { KeelsonError } from "../../errors.ts";
+import { downloadedVersionOf } from "../artifact.ts";
 import { builtExtraImage } from "./built-entries.ts";
 import { type BundleBinary, placeholderFile, bundleBinaries } from "./contents.ts";
 import { type BundleEntry, createBinary, neededBy, type BundleSpec } from "./entry.ts";
@@ -40,10 +41,9 @@ async function programEntry(
   const { member } = upstream;
   const sha256 = member === undefined ? upstream.sha256 : derive(upstream.sha256, wanted.arch, member);
   const create = createBinary(program, wanted);
-  // The image may be of a later release than the one that can be built.
-  const version = "image" in upstream && { version: versionOf(upstream.image) };
+  const version = downloadedVersionOf(program.artifact);
   return {
-    file: { ...placeholderFile(program), ...version, source: "download", sha256, upstream },
+    file: { ...placeholderFile(program), version, source: "download", sha256, upstream },
     pin,
     create:
       "image" in upstream

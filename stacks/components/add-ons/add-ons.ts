@@ -32,7 +32,7 @@ export type AddressesInUse = Readonly<Record<string, pulumi.Input<string>>>;
 /** What the program knows about the cluster that gets the add-ons. */
 export interface ClusterEnvironment extends Pick<
   PlatformCluster,
-  "lookUpCrd" | "canBeDefaultClass" | "byOrigin" | "managedBy" | "cloud" | "isDualStack"
+  "lookUpCrd" | "canBeDefaultClass" | "byOrigin" | "bundledImage" | "managedBy" | "cloud" | "isDualStack"
 > {
   /** The load balancer of a pool that leads to the gateway. @default - none */
   readonly entrance?: PoolEntrance<pulumi.Input<string>> | undefined;
@@ -87,6 +87,7 @@ export function planPlatform(
     lookUpCrd,
     canBeDefaultClass,
     byOrigin: environment.byOrigin,
+    bundledImage: environment.bundledImage,
   });
   if (!isSelfManaged) return plans;
   // `lacks` is part of the plans, so a cluster without any add-on has none: its owner equips it by other means.

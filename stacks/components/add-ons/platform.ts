@@ -54,6 +54,7 @@ export class Platform extends pulumi.ComponentResource implements Cluster {
       appNodes,
       lookUpCrd,
       byOrigin: traitsOf(cluster).byOrigin,
+      bundledImage: traitsOf(cluster).bundledImage,
       isDualStack: cluster.profile.dualStack,
       managedBy,
     });

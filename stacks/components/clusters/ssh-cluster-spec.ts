@@ -68,7 +68,7 @@ export function resolveCluster(
   name: string,
   args: SshClusterArgs,
   given: SshClusterHosts,
-  lookups: Pick<ClusterEnvironment, "lookUpCrd" | "canBeDefaultClass" | "byOrigin">,
+  lookups: Pick<ClusterEnvironment, "lookUpCrd" | "canBeDefaultClass" | "byOrigin" | "bundledImage">,
 ): SshClusterSpec {
   const { hosted } = given;
   const network = { ...defaultNetwork, ...args.network };

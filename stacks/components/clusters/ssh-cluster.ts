@@ -7,7 +7,7 @@ import { promiseOf } from "../../pulumi-internals/promise-of.ts";
 import { readStackStateSync } from "../../pulumi-internals/stack-state-sync.ts";
 import type { HostRecordArgs } from "../../sdk/resources.ts";
 import type { CertificateExpiry } from "../../provider/clusters/certificate-expiry.ts";
-import { recordNodes } from "../air-gap.ts";
+import { bundledImages, recordNodes } from "../air-gap.ts";
 import { apiPortOf } from "../../../clusters/endpoint.ts";
 import { sshRoute } from "./api-proxy.ts";
 import { type DeclaredMember, Members } from "../rollout/members.ts";
@@ -57,7 +57,8 @@ export function declareCluster(
     // A hosted control plane may record no `artifacts`, which every preview would then treat as unknown.
     return late(pulumi.unsecret(controlPlane.kubeconfig.apply(choose)));
   };
-  const spec = resolveCluster(name, args, given, { ...lookups, byOrigin });
+  const bundledImage = bundledImages(args);
+  const spec = resolveCluster(name, args, given, { ...lookups, byOrigin, bundledImage });
   const kubernetes = Members.current().join({
     name,
     labels: args.labels ?? {},
@@ -105,6 +106,7 @@ export function declareCluster(
   recordTraits(cluster, {
     readCrd: lookups.lookUpCrd,
     byOrigin,
+    bundledImage,
     localKubeconfig: api.kubeconfig,
     // An app can start while the network is checked.
     nodes: resources.nodes,

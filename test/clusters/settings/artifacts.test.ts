@@ -22,6 +22,21 @@ describe("artifact settings", () => {
     assert.doesNotMatch(JSON.stringify(problems), /hunter2/);
   });
 
+  it("accepts a minimum of the shipped minor or an earlier one", () => {
+    assert.deepEqual(artifactProblems({ minVersions: { containerd: "2.3.100", runc: "1.0.0" } }), []);
+  });
+
+  for (const containerd of ["v2.3.10", "2.3", "2.3.010", "2.3.10/../x", "2.100.0", "3.0.0", 2.3]) {
+    it(`refuses the minimum ${JSON.stringify(containerd)}`, () => {
+      const problems = artifactProblems({ minVersions: { containerd } } as never);
+
+      assert.deepEqual(
+        problems.map(({ where }) => where),
+        ["artifacts.minVersions.containerd"],
+      );
+    });
+  }
+
   it("refuses an image override without a tag, and an add-on that does not exist", () => {
     const problems = imageProblems({ coredns: "registry.example:5000/coredns", kubeproxy: "a:1" } as never);
 

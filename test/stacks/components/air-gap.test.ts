@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import type { AirGapSettings } from "../../../clusters/settings/artifacts.ts";
 import { RawObject, WebService } from "../../../constructs/index.ts";
+import { platformImages } from "../../../internal/toolchain/platform-images.ts";
 import { BareMetalCluster, Workload } from "../../../stacks/index.ts";
 import { SampleBundles, sampleImage, withHosts } from "../../support/air-gap/sample-bundle.ts";
 import { type MockedEngine, mockEngine } from "../../support/engine/mocked-engine.ts";
@@ -94,6 +95,24 @@ describe("a cluster with an air-gap bundle", () => {
 
     await engine.valueOf(addresses);
     assert.ok(engine.find("edge/shop").dependsOn.includes("edge-w1"));
+  });
+
+  it("runs the patch of an add-on that a bundle of an earlier release has", async () => {
+    const pinned = platformImages.traefik as { tag: string };
+    const [today, earlier] = [pinned.tag, pinned.tag.replace(/\d+$/, "0")];
+    const clusters = [{ ...withHosts.clusters[0]!, extraImages: ["traefik" as const] }];
+    pinned.tag = earlier;
+    const bundle = await samples.create({ clusters }).finally(() => (pinned.tag = today));
+
+    const { gatewayAddress } = new BareMetalCluster("edge", {
+      controlPlane: { schedulable: true, hosts: { cp1: { address: "10.0.0.11" } } },
+      platform: { gateway: { hostPorts: true }, engine: "objects" },
+      artifacts: { bundle },
+    });
+    await engine.valueOf(gatewayAddress!);
+
+    const images = JSON.stringify(engine.registered).match(/library\/traefik:[^"]+/g);
+    assert.deepEqual([...new Set(images)], [`library/traefik:${earlier}`]);
   });
 
   it("accepts an image that the nodes can pull", async () => {

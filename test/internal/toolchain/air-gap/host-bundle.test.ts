@@ -48,7 +48,7 @@ describe("the files of a host in an air-gap bundle", () => {
     return join(bundle.directory, file!.path);
   }
 
-  it("may be built with another recipe, but not have another version of a binary or an image", async () => {
+  it("may have another recipe or patch, but not another minor of a binary or an image", async () => {
     const airGap = await openTrusted(source);
     const wanted = { release: releaseOf(defaultKubernetes), arch: "amd64", extraImages: [] } as const;
     const changed = (from: RegExp, to: string) => {
@@ -58,9 +58,33 @@ describe("the files of a host in an air-gap bundle", () => {
       return hostContents({ ...airGap, contents }, wanted);
     };
 
-    assert.equal((await changed(/"revision":"[^"]*"/g, '"revision":"other"')).revision, "other");
-    await assert.rejects(changed(/flannel:v[\d.]+/g, "flannel:v0.1.0"), /other binaries and images/);
-    await assert.rejects(changed(/(?<="name":"runc"[^}]*"version":")[\d.]+/g, "0.1"), /other binaries/);
+    assert.equal(changed(/"revision":"[^"]*"/g, '"revision":"other"').revision, "other");
+    assert.match(JSON.stringify(changed(/(?<=flannel:v\d+\.\d+\.)\d+/g, "0")), /flannel:v\d+\.\d+\.0"/);
+    assert.throws(() => changed(/flannel:v[\d.]+/g, "flannel:v0.1.0"), /other binaries and images/);
+    assert.throws(() => changed(/(?<="name":"runc"[^}]*"version":")[\d.]+/g, "0.1"), /other binaries/);
+  });
+
+  it("are refused if they are older than the cluster's minimum", async () => {
+    const host = {
+      arch: "amd64",
+      role: "worker",
+      installedOrigin: () => Promise.resolve(undefined),
+    } as const;
+    const artifacts = { bundle: source, minVersions: { runc: "1.4.99" } };
+
+    await assert.rejects(computer().get(defaultKubernetes, { cluster: { name: "edge", artifacts }, host }), {
+      message: /it has runc [\d.]+, but artifacts\.minVersions\.runc is 1\.4\.99$/,
+      fix: "Create it again from this program",
+    });
+  });
+
+  it("are collected in the highest version that one of the clusters asks for", async () => {
+    const clusters = ["1.4.100", "1.4.99"].map((runc) => ({
+      ...withHosts.clusters[0]!,
+      artifacts: { minVersions: { runc } },
+    }));
+
+    await assert.rejects(samples.create({ clusters }), /artifacts\.minVersions\.runc is 1\.4\.100$/);
   });
 
   for (const arch of ["amd64", "arm64"] as const) {

@@ -107,6 +107,51 @@ describe("the bundles of a cluster", () => {
     assert.equal(bundle.files.find(({ name }) => name === "calico")?.version, versions.calico);
   });
 
+  for (const [title, minVersions, expected] of [
+    ["the shipped runtime by default", {}, [versions.containerd, versions.runc]],
+    [
+      "the later patches that a cluster asks for",
+      { containerd: "2.3.100", runc: "1.4.99" },
+      ["2.3.100", "1.4.99"],
+    ],
+    [
+      "the shipped runtime if the minimum is older",
+      { containerd: "2.3.1", runc: "1.3.99" },
+      [versions.containerd, versions.runc],
+    ],
+  ] as const) {
+    it(`have ${title}`, async () => {
+      const cluster = { name: "edge", artifacts: { minVersions } };
+
+      const bundle = await computer(upstream.url).get(defaultKubernetes, { ...request("amd64"), cluster });
+      const runtime = bundle.files.filter(({ name }) => name === "containerd" || name === "runc");
+      await bundle.prepare!(runtime);
+
+      assert.deepEqual(
+        runtime.map(({ version }) => version),
+        expected,
+      );
+      const asked = JSON.stringify(upstream.requests);
+      assert.ok(asked.includes(`/containerd-static-${expected[0]}-linux-amd64.tar.gz"`), asked);
+      assert.ok(asked.includes(`/v${expected[1]}/runc.amd64"`), asked);
+    });
+  }
+
+  it("are not built if the cluster's minimum is later than what can be built", async () => {
+    const artifacts = { origin: "build", minVersions: { containerd: "2.3.100" } } as const;
+
+    const bundle = computer(nowhere, {}, fakeBuilds).get(defaultKubernetes, {
+      ...request("amd64"),
+      cluster: { name: "edge", artifacts },
+    });
+
+    await assert.rejects(bundle, {
+      message: /can build only containerd [\d.]+, but artifacts\.minVersions\.containerd is 2\.3\.100$/,
+      fix: /artifacts\.origin to "upstream"/,
+    });
+    assert.deepEqual(built, []);
+  });
+
   it("download only the files that are prepared, and tell their content's digest", async () => {
     const bundle = await computer(upstream.url).get(defaultKubernetes, request("arm64"));
     const wanted = bundle.files.filter(({ name }) => ["ctr", "calico", "pause"].includes(name));

@@ -67,7 +67,7 @@ describe("resolveBundle", () => {
     for (const name of Object.values(images) as string[]) assert.ok(inArchives.includes(name), name);
     assert.ok(inArchives.includes("registry.k8s.io/kube-apiserver:v1.35.4"));
     assert.equal(images.etcd, "registry.k8s.io/etcd:3.6.14-0");
-    assert.equal(images.coredns, "registry.k8s.io/coredns/coredns:v1.13.1");
+    assert.equal(images.coredns, "registry.k8s.io/coredns/coredns:v1.13.2");
   });
 
   it("creates nothing the second time", async () => {
