@@ -2,6 +2,7 @@
 import { join } from "node:path";
 import { defaultKubernetes } from "../clusters/kubernetes-versions.ts";
 import { findSupportObstacles } from "./kubernetes/support-left.ts";
+import { findPatchObstacles } from "./pins/newer-patches.ts";
 import { findObstacles, prepareRelease } from "./release/prepare-release.ts";
 import { findGateObstacles } from "./release/require-gate.ts";
 import { earlyReleases } from "./release/tags.ts";
@@ -20,6 +21,7 @@ const obstacles = [
   ...findObstacles(root),
   ...(await findGateObstacles(root)),
   ...findSupportObstacles(defaultKubernetes, new Date()),
+  ...(await findPatchObstacles()),
 ];
 for (const obstacle of obstacles) process.stderr.write(`${obstacle}\n`);
 if (obstacles.length > 0) {
