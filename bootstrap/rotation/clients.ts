@@ -2,7 +2,7 @@ import { parse } from "yaml";
 import type { Identity } from "../../clusters/identity.ts";
 import { KubeApi } from "../../internal/kube/api.ts";
 import type { KubeClient } from "../../internal/kube/client.ts";
-import { ConfigMap } from "../../internal/kube/model/kinds.ts";
+import { ConfigMap, Pod } from "../../internal/kube/model/kinds.ts";
 import { yamlText } from "../../internal/validation/yaml-text.ts";
 import { parallel } from "../../internal/waiting/parallel.ts";
 import { accessThrough, clusterApi, openClient, updateRetries } from "../api/cluster-api.ts";
@@ -41,13 +41,18 @@ export async function updateClients(
       changeWorker(operation, { cluster, clusterId, caCertificate: ca.certificate, host }, steps, access),
     );
     await updateClusterInfo(operation, request, client);
+    if (pass === 2 && !operation.preview) {
+      await onHosts(operation, request, (host, nodeName) =>
+        renewTokens(host, rotated, (signal) =>
+          new KubeApi(client, signal).list(Pod, { fields: { "spec.nodeName": nodeName } }),
+        ),
+      );
+    }
   } catch (error) {
     tolerateOutageInPreview(operation, error);
   } finally {
     client.close();
   }
-  if (pass === 2 && !operation.preview)
-    await onHosts(operation, request, (host) => renewTokens(host, rotated));
 }
 
 /** Waits until no pod still uses a token signed with the old key. */
@@ -81,12 +86,12 @@ async function clientOf(
 async function onHosts(
   operation: Operation,
   { hosts, ahead = [] }: Request,
-  work: (host: TokenHost) => Promise<void>,
+  work: (host: TokenHost, nodeName: string) => Promise<void>,
 ): Promise<void> {
   const what = options(operation, "rotate the service account tokens of pods");
-  await parallel([...hosts, ...ahead], what, async ({ name, connection }) => {
+  await parallel([...hosts, ...ahead], what, async ({ name, nodeName, connection }) => {
     if (connection === undefined) return;
-    await work({ name, runner: operation.pool.get(name, connection), signal: operation.signal });
+    await work({ name, runner: operation.pool.get(name, connection), signal: operation.signal }, nodeName);
   });
 }
 

@@ -51,9 +51,9 @@ export async function readInstalledCas(
 
 async function readCa(runner: Runner, signal: AbortSignal): Promise<InstalledCa[]> {
   const key = `${paths.pki}/ca.key`;
-  const { stdout } = await runner.run(command`sha256sum ${[key, caPaths.ca]} 2>/dev/null || true`, {
-    signal,
-  });
+  // A host that seems to have no CA would let the rotation skip to its last pass.
+  const ask = command`sha256sum ${[key, caPaths.ca]} || [ ! -f ${key} ] || [ ! -f ${caPaths.ca} ]`;
+  const { stdout } = await runner.run(ask, { signal });
   const [first, second] = stdout.trim().split("\n");
   if (first?.endsWith(key) !== true || second === undefined) return [];
   return [{ key: first.slice(0, 64), certificates: second.slice(0, 64) }];

@@ -16,8 +16,14 @@ authorize() {
 # revoke PUBLIC_KEY...: removes keys for every user, because clouds give them to several.
 revoke() {
   for file in /root/.ssh/authorized_keys /home/*/.ssh/authorized_keys; do
+    [ -f "$file" ] || continue
     for key; do
-      if grep -qsF "$key" "$file"; then edit_file "$file" "\\|$key|d" || return; fi
+      grep -qF "$key" "$file"
+      case $? in
+        0) edit_file "$file" "\\|$key|d" || return ;;
+        1) ;;
+        *) return 1 ;;
+      esac
     done
   done
 }

@@ -1,54 +1,50 @@
-# Finds the service account tokens on a host that a former key signed. A projected volume may also hold tokens
-# of other issuers, which no rotation changes.
+# Reports the start of each token on a host, undecoded and without its signature, as "PATH\0PARTS.\n".
+# tokens.ts decides what that means. Each function fails if it cannot read a file that exists.
 #
-#   FORMER_KEY_IDS  the `kid` of each former key
-#   CNI_CONFIG_PATH, KUBELET_PATH, POD_LOGS_PATH
+#   PLUGIN_TOKEN  the CNI plugin's copy of Canal's token
+#   KUBELET_PATH, POD_LOGS_PATH
 
-plugin_token=$CNI_CONFIG_PATH/calico-token
+export LC_ALL=C
 
-list_stale_tokens() {
-  {
-    pod_tokens
-    ls "$plugin_token" 2>/dev/null
-  } | while read -r token; do
-    if is_stale "$token"; then echo "$token"; fi
-  done
+# The API server's headers have about 100 characters.
+header='^eyJ[A-Za-z0-9_-]{1,250}\.'
+
+list_headers() {
+  scan_volumes '[^/]+' "$header" || return
+  [ -e "$PLUGIN_TOKEN" ] || return 0
+  # This file is always meant to be a token, so it is listed even if it has no header.
+  start=$(grep -aoE -m 1 "$header" "$PLUGIN_TOKEN") || [ $? = 1 ] || fail "cannot read $PLUGIN_TOKEN"
+  printf '%s\0%s\n' "$PLUGIN_TOKEN" "${start:-.}"
 }
-
-# Gives the CNI plugin its pod's new token, if there is one yet, and lists what is still stale.
-renew_plugin_token() {
-  if [ -e "$plugin_token" ] && is_stale "$plugin_token"; then
-    pod_tokens | while read -r token; do
-      if ! is_stale "$token" && is_of_canal "$token"; then
-        (umask 077 && cat "$token" >"$plugin_token.new" && mv -f "$plugin_token.new" "$plugin_token")
-        break
-      fi
-    done
-  fi
-  list_stale_tokens
-}
-
-pod_tokens() { grep -ls '^eyJ' "$KUBELET_PATH"/pods/*/volumes/kubernetes.io~projected/*/*; }
 
 # Any pod can mount a file that claims to be Canal's token. The kubelet names log folders NAMESPACE_POD_UID.
-is_of_canal() {
-  below=${1#"$KUBELET_PATH"/pods/}
-  ls -d "$POD_LOGS_PATH"/kube-system_canal-*_"${below%%/*}" >/dev/null 2>&1 &&
-    has_text 2 "$1" ':kube-system:canal"'
-}
-
-is_stale() {
-  for key_id in $FORMER_KEY_IDS; do
-    if has_text 1 "$1" "\"kid\":\"$key_id\""; then return 0; fi
+list_canal_claims() {
+  for folder in "$POD_LOGS_PATH"/kube-system_canal-*_*; do
+    [ ! -d "$folder" ] || scan_volumes "${folder##*_}" "${header}[A-Za-z0-9_-]+\\." || return
   done
-  return 1
 }
 
-# has_text PART FILE TEXT: whether the header (1) or the claims (2) of a token contain a text.
-has_text() {
-  encoded=$(cut -d . -f "$1" <"$2" | tr '_-' '/+')
-  case $(printf '%s===' "$encoded" | base64 -d 2>/dev/null) in
-    *"$3"*) return 0 ;;
-    *) return 1 ;;
-  esac
+# copy_to_plugin FILE
+copy_to_plugin() {
+  umask 077 && cat "$1" >"$PLUGIN_TOKEN.new" && mv -f "$PLUGIN_TOKEN.new" "$PLUGIN_TOKEN"
+}
+
+# scan_volumes POD_UID PATTERN: both are regular expressions. The search enters only projected volumes, because
+# a dead network volume would block it. There it follows the kubelet's links, and skips the folders behind
+# them, which may be outdated. A file that has vanished with its pod is no error.
+scan_volumes() (
+  [ -e "$KUBELET_PATH/pods" ] || exit 0
+  cd "$KUBELET_PATH/pods" || exit
+  # shellcheck disable=SC2016 # The inner shell expands the variables.
+  find -L . -ignore_readdir_race -regextype posix-extended -mindepth 1 \
+    \( ! -regex "\\./$1(/volumes(/kubernetes\\.io~projected(/.*)?)?)?" -o -name '..*' \) -prune -o \
+    -type f -exec sh -c '
+      search() { grep -aoHZE -m 1 "$0" "$@" || [ $? = 1 ]; }
+      search "$@" 2>/dev/null || for file; do search "$file" || [ ! -e "$file" ] || exit; done' "$2" {} + ||
+    fail "cannot read the projected volumes in $KUBELET_PATH/pods"
+)
+
+fail() {
+  echo "$1" >&2
+  exit 1
 }

@@ -17,7 +17,10 @@ describe("a CA rotation that meets another operation in one run", () => {
     Promise.reject(new KeelsonError("KEELSON_HOST_UNREACHABLE", "Connection refused"));
 
   /** Rotates the CAs of a running host, and returns the request of each pass and the run's warnings. */
-  async function rotateWith(other: Partial<Request>, { preview = false, isApiDown = false } = {}) {
+  async function rotateWith(
+    other: Partial<Request>,
+    { preview = false, isApiDown = false, isUnreadable = false } = {},
+  ) {
     const former = await createIdentity(cluster.name);
     const identity = await rotateIdentity(former);
     const api = await startEmptyApi(former, identity);
@@ -26,6 +29,7 @@ describe("a CA rotation that meets another operation in one run", () => {
     host.put("/etc/kubernetes/pki/ca.crt", former.ca.certificate);
     const blank = Object.assign(new BackupHost(), { host: "cp4", dialer: preview ? refuse : api.dialer });
     if (isApiDown) host.dialer = refuse;
+    if (isUnreadable) host.standIn("sha256sum", "echo 'Input/output error' >&2; exit 1");
     const silences: string[] = [];
     const onSilence = (why: string): void => void silences.push(why);
     const passes: Request[] = [];
@@ -93,6 +97,10 @@ describe("a CA rotation that meets another operation in one run", () => {
     const { silences } = await rotateWith({}, { preview: true, isApiDown: true });
 
     assert.match(silences.join(), /Connection refused/);
+  });
+
+  it("does not skip to the last pass if a host's CA cannot be read", async () => {
+    await assert.rejects(rotateWith({}, { isUnreadable: true }), /Input\/output error/);
   });
 
   it("may create an empty cluster only in the first pass", async () => {

@@ -80,7 +80,9 @@ export interface PodVolume {
   readonly hostPath?: { readonly path?: string; readonly type?: string };
   readonly persistentVolumeClaim?: { readonly claimName: string };
   readonly secret?: { readonly secretName: string };
-  readonly projected?: { readonly sources?: readonly { readonly serviceAccountToken?: object }[] };
+  readonly projected?: {
+    readonly sources?: readonly { readonly serviceAccountToken?: { readonly path: string } }[];
+  };
   readonly ephemeral?: object;
 }
 
