@@ -27,7 +27,7 @@ export LC_ALL=C HOME=/root PATH="$BINARIES_PATH:/usr/local/sbin:/usr/sbin:/usr/b
 . ./schedule.sh
 
 main() {
-  now=$(date +%s)
+  now=$(date +%s) || exit
   # shellcheck source=/dev/null
   . "$BACKUP_HOME/places"
   case ${1:-} in
@@ -112,8 +112,10 @@ take() {
   version=${version:-$KUBERNETES}
   printf '{"version":%s,"clusterId":"%s","host":"%s","kubernetes":"%s","taken":%s,"etcd":%s}\n' \
     "$FORMAT" "$CLUSTER_ID" "$NODE_NAME" "$version" "$now" "$status" >about.json
-  # about.json comes last, so its presence proves that the archive is complete.
-  tar -c snapshot.db pki about.json | gzip -1 | seal sealed "$version"
+  # about.json comes last, so its presence proves that the archive is not cut short. But tar continues after
+  # a file that it cannot read.
+  { tar -c snapshot.db pki about.json && : >archived; } | gzip -1 | seal sealed "$version"
+  [ -e archived ] || fail "tar cannot archive the snapshot: check the disk of $FOLDER"
   if ! is_whole sealed || ! unseal sealed | tar -tz | grep -qx about.json; then
     fail "the encrypted snapshot failed a test decryption"
   fi
@@ -130,7 +132,12 @@ save_from_etcd() {
   etcd --command-timeout=1800s snapshot save snapshot.db >/dev/null
 }
 
-database_size() { etcd endpoint status --write-out=fields | sed -n 's/^"DBSize" : //p'; }
+database_size() {
+  fields=$(etcd --command-timeout=30s endpoint status --write-out=fields) || return
+  bytes=$(echo "$fields" | sed -n 's/^"DBSize" : //p')
+  [ -n "$bytes" ] || fail "etcd does not report the size of its database"
+  echo "$bytes"
+}
 
 # An etcd snapshot is a member's database file followed by its digest.
 save_from_file() {
@@ -191,7 +198,8 @@ list_place() { "$1" list "$CLUSTER_ID-"; }
 
 read_back() {
   "$1" get "$2" "$FOLDER/.copy" || return
-  if [ "$(digest <"$FOLDER/.copy" | hex)" != "$(digest <"$FOLDER/$2" | hex)" ]; then
+  copy_sum=$(sha256sum <"$FOLDER/.copy") && own_sum=$(sha256sum <"$FOLDER/$2") || return
+  if [ "$copy_sum" != "$own_sum" ]; then
     "$1" drop "$2"
     fail "the uploaded copy differs from the snapshot"
   fi

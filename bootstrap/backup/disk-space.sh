@@ -3,8 +3,9 @@
 #   FOLDER
 
 require_space() {
-  [ "$(free_space)" -ge "$(needed_space)" ] ||
-    fail "$FOLDER has $(($(free_space) / 1024)) MiB left, but a snapshot of $((size / 1048576)) MiB" \
+  measure_disk || fail "df cannot measure the free space in $FOLDER: check that disk"
+  [ "$free" -ge "$(needed_space)" ] ||
+    fail "$FOLDER has $((free / 1024)) MiB left, but a snapshot of $((size / 1048576)) MiB" \
       "needs $(($(needed_space) / 1024)) MiB: free up space on that disk"
 }
 
@@ -12,18 +13,17 @@ require_space() {
 # destination also has, and then its oldest snapshots, which the destinations get first if they are up.
 make_room() {
   rm -rf "$FOLDER/.new" "$FOLDER/.copy"
-  size=$(database_size)
-  if [ ! -d "$FOLDER" ] || [ -z "$size" ] || has_room; then return 0; fi
+  [ -d "$FOLDER" ] && size=$(database_size) && lacks_room || return 0
   prune place_0 "" "" || return
   elsewhere=$(for_each_destination list_place "")
   for old in $(expendable); do
-    if has_room; then return 0; fi
+    lacks_room || return 0
     if echo "$elsewhere" | grep -qxF "$old"; then place_0 drop "$old"; fi
   done
   # The history stays if other files have filled the disk so far that no snapshot would replace it.
-  [ $(($(free_space) + $(expendable_space))) -ge "$(needed_space)" ] || return 0
+  measure_disk && gain=$(expendable_space) && [ $((free + gain)) -ge "$(needed_space)" ] || return 0
   for old in $(expendable); do
-    if has_room; then return 0; fi
+    lacks_room || return 0
     for_each_destination hand_over "$old"
     place_0 drop "$old"
     echo "deleted $old from $FOLDER to make room"
@@ -36,18 +36,23 @@ hand_over() { copy_to "$@" upload; }
 
 # The kubelet evicts pods below 15% of free space, so old snapshots must not fill a disk that far. A folder
 # that takes less than a twentieth of the disk is not the cause.
-has_room() {
-  free=$(free_space)
-  total=$(df -Pk "$FOLDER" | awk 'END { print $2 }')
-  [ "$free" -ge "$(needed_space)" ] || return 1
-  [ $((free - size / 1024)) -ge $((total * 15 / 100)) ] ||
-    [ "$(du -sk "$FOLDER/" | cut -f 1)" -lt $((total / 20)) ]
+# What cannot be measured is no reason to delete.
+lacks_room() {
+  measure_disk || return 1
+  [ "$free" -ge "$(needed_space)" ] || return 0
+  [ $((free - size / 1024)) -lt $((total * 15 / 100)) ] &&
+    used=$(du -sk "$FOLDER/") && [ "${used%%[!0-9]*}" -ge $((total / 20)) ]
 }
 
 # The snapshot, its test restore and the archive each take up to $size bytes, and 256 MiB must remain.
 needed_space() { echo $((size * 3 / 1024 + 262144)); }
 
-free_space() { df -Pk "$FOLDER" | awk 'END { print $4 }'; }
+# Sets $total and $free, or fails.
+measure_disk() {
+  amounts=$(df -Pk "$FOLDER" | awk '$2 ~ /^[0-9]+$/ && $4 ~ /^-?[0-9]+$/ { print $2, $4 }')
+  total=${amounts% *} free=${amounts#* }
+  [ -n "$amounts" ]
+}
 
 # The host's snapshots, oldest first, except the latest and those that are marked to stay.
 expendable() {

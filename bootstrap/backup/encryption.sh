@@ -16,7 +16,8 @@ seal() {
 
 # is_whole FILE: whether the file is complete, unchanged and encrypted with this key.
 is_whole() {
-  [ "$(head -c -32 "$1" | tag | hex)" = "$(tail -c 32 "$1" | hex)" ]
+  stored_tag=$(tail -c 32 "$1" | hex)
+  [ -n "$stored_tag" ] && [ "$(head -c -32 "$1" | tag | hex)" = "$stored_tag" ]
 }
 
 # unseal FILE: prints the decrypted data. Format 1 had no header line.

@@ -17,9 +17,14 @@ export interface Header {
   readonly envelope: string | undefined;
 }
 
-/** Shell that prints the header of a file, and nothing for a snapshot of format 1, which starts with binary data. */
+/**
+ * Shell that prints the header of a file, and nothing for a snapshot of format 1, which starts with binary data. It fails
+ * if the file cannot be read.
+ */
 export function printHeader(path: string): string {
-  return command`head -c ${headerBytes} ${path} | head -n 1 | { grep -a ${`^${magic} `} || true; }`;
+  const start = `${magic} `;
+  const hasNone = command`start=$(head -c ${start.length} ${path}) && [ "$start" != ${start} ]`;
+  return `${command`head -c ${headerBytes} ${path} | head -n 1 | grep -a ${`^${start}`}`} || { ${hasNone}; }`;
 }
 
 /** The header of a snapshot on a host, or on this computer; undefined for format 1, which has none. */

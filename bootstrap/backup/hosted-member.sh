@@ -53,7 +53,7 @@ running_version() {
 report() {
   taken=$(recorded taken) failed=0
   case $taken in *[!0-9]*) taken=0 ;; esac
-  [ -z "$(recorded failure)" ] || failed=1
+  failure=$(recorded failure) && [ -z "$failure" ] || failed=1
   {
     printf "keelson_hosted_backup_%s{hosted_in=\"$NAMESPACE\"} %s\n" \
       taken_seconds "${taken:-0}" every_seconds "$EVERY_SECONDS" failed "$failed"

@@ -1,6 +1,6 @@
 import { completeBackup } from "../../clusters/settings/backup.ts";
 import type { Cluster } from "../../clusters/cluster.ts";
-import { KeelsonError } from "../../internal/errors.ts";
+import { CommandError, KeelsonError } from "../../internal/errors.ts";
 import type { Runner } from "../../internal/ssh/runner.ts";
 import type { Operation, ReachableHost } from "../host/operation.ts";
 import { listCopies } from "./copies.ts";
@@ -42,6 +42,11 @@ export async function listSnapshots(
         const held = found.map((each) => ({ ...each, host: name, path: `${folder}/${each.name}`, runner }));
         return { runner, held };
       } catch (error) {
+        // A broken disk must not keep a restore from the snapshots elsewhere, to which this host still has access.
+        if (error instanceof CommandError && onSilence) {
+          onSilence(error.message);
+          return { runner, held: [] };
+        }
         if (!KeelsonError.is(error) || error.code !== "KEELSON_HOST_UNREACHABLE") throw error;
         onSilence?.(error.message);
         return undefined;

@@ -42,6 +42,7 @@ copy_encryption_config() {
   [ -n "$config" ] || return 0
   for root in $(host_processes kube-apiserver | sed 's,.*,/proc/&/root,') ""; do
     if cp "$root$config" pki/encryption.yaml 2>/dev/null; then break; fi
+    [ ! -e "$root$config" ] || fail "cannot copy $config, without which a restore cannot read the Secrets"
   done
 }
 
@@ -50,6 +51,8 @@ running_version() {
   read_api_server_manifest 's/^ *image: .*:v\([0-9]*\.[0-9]*\.[0-9]*\).*/\1/p' | head -n 1
 }
 
-read_api_server_manifest() { sed -n "$1" "$MANIFESTS_PATH/kube-apiserver.yaml" 2>/dev/null || true; }
+read_api_server_manifest() {
+  [ ! -e "$MANIFESTS_PATH/kube-apiserver.yaml" ] || sed -n "$1" "$MANIFESTS_PATH/kube-apiserver.yaml"
+}
 
 main "$@"

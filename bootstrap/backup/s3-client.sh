@@ -47,8 +47,9 @@ s3_list() {
       echo "the response is not an S3 object listing" >&2
       return 1
     fi
-    xml_value Key "$page" | sed 's|.*/||'
-    [ "$(xml_value IsTruncated "$page")" = true ] || return 0
+    objects=$(xml_value Key "$page") && is_truncated=$(xml_value IsTruncated "$page") || return
+    [ -z "$objects" ] || printf '%s\n' "$objects" | sed 's|.*/||' || return
+    [ "$is_truncated" = true ] || return 0
     next="continuation-token=$(xml_value NextContinuationToken "$page" | percent_encode)&"
     case $next in
       "$from" | *'=&')
@@ -86,7 +87,9 @@ s3_signed_headers() {
 
 # xml_value ELEMENT FILE: prints the text of each such element.
 xml_value() {
-  tr '<' '\n' <"$2" | sed -n "s/^$1>//p" | sed 's/&lt;/</g; s/&gt;/>/g; s/&quot;/"/g; s/&amp;/\&/g'
+  elements=$(tr '<' '\n' <"$2") || return
+  printf '%s\n' "$elements" |
+    sed -e "/^$1>/!d" -e "s/^$1>//" -e 's/&lt;/</g; s/&gt;/>/g; s/&quot;/"/g; s/&amp;/\&/g'
 }
 
 percent_encode() {

@@ -11,13 +11,17 @@ export interface Snapshot {
   readonly bytes?: number;
 }
 
-/** The cluster's snapshots in a folder of a host, the newest first. */
+/**
+ * The cluster's snapshots in a folder of a host, the newest first.
+ *
+ * @throws CommandError if the folder exists and cannot be listed
+ */
 export async function snapshotsOn(
   runner: Runner,
   { clusterId, folder }: { readonly clusterId: string; readonly folder: string },
   signal?: AbortSignal,
 ): Promise<readonly Snapshot[]> {
-  const find = command`find ${`${folder}/`} -maxdepth 1 -type f -name ${`${clusterId}-*${suffix}`} -printf ${"%f %s\\n"} 2>/dev/null || true`;
+  const find = command`find ${`${folder}/`} -ignore_readdir_race -maxdepth 1 -type f -name ${`${clusterId}-*${suffix}`} -printf ${"%f %s\\n"} || [ ! -e ${folder} ]`;
   const { stdout } = await runner.run(find, { ...(signal && { signal }) });
   return stdout
     .split("\n")

@@ -147,9 +147,10 @@ async function chooseHost(
   const known = (await Promise.all(looks)).filter((each) => each !== undefined);
   const [best] = known.flatMap(({ status }) => (status ? followersFirst(status, known) : []));
   if (best) return { ...best, mode: "now" };
-  const survivor = await chooseSurvivor(known, identity.clusterId, signal);
+  const unreadable: string[] = [];
+  const survivor = await chooseSurvivor(known, identity.clusterId, signal, (why) => unreadable.push(why));
   if (survivor === undefined) {
-    const state = "no reachable control plane host has its etcd data";
+    const state = unreadable.join("; ") || "no reachable control plane host has its etcd data";
     throw new KeelsonError(
       "KEELSON_QUORUM_LOST",
       `Cannot take a snapshot of cluster "${cluster.name}": ${state}`,
@@ -158,6 +159,7 @@ async function chooseHost(
       },
     );
   }
+  for (const why of unreadable) onSilence?.(why);
   onSilence?.(
     `etcd has no quorum: the snapshot is taken from the data on "${survivor.host.name}", which may lack the latest changes`,
   );

@@ -32,6 +32,8 @@ require_space_for_download() {
 # require_space BYTES: fails unless 256 MiB remain free after writing that much.
 require_space() {
   needed=$(($1 / 1048576 + 256))
-  free=$(df -Pm "$STATE_PATH" | awk 'END { print $4 }')
+  # The df of uutils has no option -m.
+  free=$(df -Pk "$STATE_PATH" | awk 'END { if (NR) print int($4 / 1024) }')
+  [ -n "$free" ] || fail "df cannot measure the free space in $STATE_PATH: check that disk"
   [ "$free" -ge "$needed" ] || fail "$STATE_PATH has $free MiB free, but a test restore needs $needed MiB"
 }
