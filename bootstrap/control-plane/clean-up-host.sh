@@ -34,7 +34,7 @@ move_data_aside() {
 [ ! -e "$BACKUP_TIMER_PATH" ] || systemctl disable --quiet --now "$BACKUP_TIMER"
 rm -f "$INITIALIZED_PATH" "$INIT_CONFIG_PATH"
 flush "$INITIALIZED_PATH"
-read_mounts
+read_mounts || exit
 remove_pods
 eval "set -- $FILES"
 rm -f "$@"

@@ -20,8 +20,8 @@ back_up_entry() {
   is_staged_snapshot "$1" || back_up mv "$1"
 }
 
-read_mounts
 set -e
+read_mounts
 # shellcheck disable=SC2174 # Only the last folder needs the mode.
 mkdir -p -m 755 /etc/keelson
 for file; do

@@ -26,7 +26,7 @@ own_files() {
   mkdir -p /etc/keelson
   for file; do
     [ ! -e "$file" ] || back_up copy "$file" || return
-    printf '%s\n' "$file" >>"$OWNED_FILES_PATH"
+    printf '%s\n' "$file" >>"$OWNED_FILES_PATH" || return
   done
   flush "$OWNED_FILES_PATH"
 }
@@ -35,20 +35,25 @@ own_files() {
 # interrupted removal resumes.
 disown_files() {
   for file; do
-    rm -f "$file"
-    restore_backup "$file"
+    # A list that cannot be read or written must not be replaced by an empty one.
+    grep -vxF "$file" "$OWNED_FILES_PATH" >"$OWNED_FILES_PATH.part" || [ $? = 1 ] || return
+    rm -f "$file" && restore_backup "$file" || return
     flush "$file"
-    grep -vxF "$file" "$OWNED_FILES_PATH" >"$OWNED_FILES_PATH.part"
-    replace_file "$OWNED_FILES_PATH.part" "$OWNED_FILES_PATH"
+    replace_file "$OWNED_FILES_PATH.part" "$OWNED_FILES_PATH" || return
   done
+}
+
+# For a reset, which goes on after a failure: adds a backup that stays to $unrestored.
+try_restore() {
+  restore_backup "$1" || unrestored="${unrestored:-} $1$backup"
 }
 
 # For a reset: restores what back-up-preexisting.sh has backed up.
 restore_preexisting() {
   [ -f "$FORMER_PATH" ] || return 0
   while IFS= read -r file; do
-    for entry in "$file"/*"$backup"; do restore_backup "${entry%"$backup"}"; done
-    restore_backup "$file"
+    for entry in "$file"/*"$backup"; do try_restore "${entry%"$backup"}"; done
+    try_restore "$file"
   done <"$FORMER_PATH"
 }
 
@@ -57,6 +62,6 @@ restore_owned_files() {
   [ -f "$OWNED_FILES_PATH" ] || return 0
   while IFS= read -r file; do
     rm -f "$file"
-    restore_backup "$file"
+    try_restore "$file"
   done <"$OWNED_FILES_PATH"
 }

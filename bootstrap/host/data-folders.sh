@@ -1,5 +1,5 @@
 # Finds and removes the cluster's files in folders that may be mount points or symbolic links, or lie below
-# one. Call `read_mounts` first.
+# one. Call `read_mounts` first, and delete nothing if it fails: every mount would look like a plain folder.
 #
 # Variables:
 #   KUBELET_PATH, CONTAINERD_DATA_PATH, ETCD_DATA_PATH, STATE_PATH, POD_LOGS_PATH, CNI_CONFIG_PATH,
@@ -45,7 +45,7 @@ is_system_folder() {
 # - shared: a mount point or a link, so it may hold other files too.
 # - network: on a network volume. The search stops there, because a dead server would block it.
 # - system: a link to a folder of the operating system.
-# - broken: behind a link whose target does not exist.
+# - broken: behind a link whose target does not exist or cannot be read.
 resolve_folder() {
   target='' rest=${1#/} kind=plain links=0
   while [ -n "$rest" ]; do
@@ -58,7 +58,10 @@ resolve_folder() {
       target=$target${rest:+/$rest} kind=network
       return 0
     fi
-    [ ! -L "$target" ] || follow_link
+    if [ -L "$target" ] && ! follow_link; then
+      kind=broken
+      return 0
+    fi
   done
   if [ "$links" -gt 0 ] && [ -L "$1" ]; then
     kind=shared
@@ -75,7 +78,7 @@ resolve_folder() {
 follow_link() {
   links=$((links + 1))
   [ "$links" -le 40 ] || return 0
-  name=$(readlink "$target")
+  name=$(readlink "$target") || return
   case $name in /*) target='' ;; *) target=${target%/*} ;; esac
   rest=$name${rest:+/$rest}
 }
@@ -156,7 +159,7 @@ unmount_listed() {
 
 # empty_folder FOLDER: deletes the cluster's entries. The caller checks what remains.
 empty_folder() {
-  points=$newline$(all_mount_points)
+  points=$newline$(all_mount_points) || return
   for_each_entry "$1" delete_entry
 }
 

@@ -11,4 +11,8 @@ flush_system
 find -H /etc/keelson -xdev -mindepth 1 ! -name owner.json -delete
 rm -f /etc/keelson/owner.json || exit
 rmdir /etc/keelson
-flush /etc/keelson
+flush /etc/keelson || exit
+# Reported last, because a repeated reset would delete the files that are back.
+[ -n "${unrestored:-}" ] || exit 0
+echo "the host is reset, but these backups of your files remain, so rename them yourself:$unrestored" >&2
+exit 1

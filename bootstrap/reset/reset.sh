@@ -55,8 +55,9 @@ stop_containers() {
   # It deletes that folder if runc was killed while it created the container, which may have left it frozen.
   for scope in $(frozen_cgroups | grep -o 'cri-containerd-[0-9a-f]*\.scope'); do set -- "$@" "$scope"; done
   kill_units "$@"
-  systemctl list-units --plain --no-legend --state=active 'cri-containerd-*.scope' 'crio-*.scope' |
-    grep -q . || systemctl stop kubepods.slice
+  # The slice may also hold the containers of another runtime.
+  others=$(systemctl list-units --plain --no-legend --state=active 'cri-containerd-*.scope' 'crio-*.scope') &&
+    [ -z "$others" ] && systemctl stop kubepods.slice
   systemctl disable --quiet containerd.service
   systemctl kill --kill-who=all --signal=KILL containerd.service
   systemctl stop containerd.service
@@ -102,14 +103,21 @@ remove_data() {
   [ "$ROLE" != controlPlane ] || empty_folder "$ETCD_DATA_PATH"
 }
 
+# The caller's check does not cover binaries, and their list is deleted below.
 remove_binaries() {
-  sed -n 's/^[^ ]* [^ ]* //p' "$SUMS_PATH" | grep -E "^($BINARIES_PATH|$CNI_PLUGINS_PATH)/" | remove_listed
+  if [ -f "$SUMS_PATH" ]; then
+    binaries=$(sed -nE "s#^[^ ]* [^ ]* (($BINARIES_PATH|$CNI_PLUGINS_PATH)/)#\\1#p" "$SUMS_PATH") || exit
+    [ -z "$binaries" ] || printf '%s\n' "$binaries" | remove_listed
+  fi
   eval "rm -rf $STAGING_FOLDERS"
 }
 
 remove_configuration() {
   eval "rm -f $FILES"
-  ! grep -qs '^# keelson: ' "$FSTAB_PATH" || edit_file "$FSTAB_PATH" 's/^# keelson: //'
+  if [ -f "$FSTAB_PATH" ]; then
+    swap_lines=$(sed -n '/^# keelson: /p' "$FSTAB_PATH") || exit
+    [ -z "$swap_lines" ] || edit_file "$FSTAB_PATH" 's/^# keelson: //'
+  fi
   rm -f "$FSTAB_PATH.keelson" "$LIMITS_PATH"
   rmdir "${LIMITS_PATH%/*}" "$CONTAINERD_UNIT_PATH.d" "$BACKUP_UNIT_PATH.d"
   if [ -e "$NETWORK_MANAGER_PATH" ]; then
@@ -145,7 +153,7 @@ flush_disks() {
   flush_system "$@"
 }
 
-read_mounts
+read_mounts || exit
 stop_services
 stop_containers
 unmount_volumes

@@ -3,6 +3,7 @@ import { blankFacts } from "../../../bootstrap/facts/blank.ts";
 import { readSections } from "../../../bootstrap/facts/sections.ts";
 import { parseHostFiles } from "../../../bootstrap/facts/host-files.ts";
 import { removedHostFiles, hostFiles } from "../../../bootstrap/host-files/phases.ts";
+import { paths } from "../../../bootstrap/host/paths.ts";
 import { sha256 } from "../../../bootstrap/host/view.ts";
 import type { HostView } from "../../../bootstrap/host/view.ts";
 import type { OwnedFilesFacts } from "../../../clusters/facts.ts";
@@ -63,6 +64,20 @@ describe("hostFiles", () => {
       host.close();
     }
   });
+
+  for (const failing of ["grep", "mv"]) {
+    it(`stay on record, with their backups, if ${failing} fails during a removal`, async () => {
+      const host = new HostTree()
+        .write([`${policy}.keelson-former`, paths.ownedFiles])
+        .stub(failing, "exit 2");
+      try {
+        await assert.rejects(host.apply(removedHostFiles.plan(viewOf({}, { found, owned: [policy] }))));
+        assert.ok([`${policy}.keelson-former`, paths.ownedFiles].every((file) => host.files.includes(file)));
+      } finally {
+        host.close();
+      }
+    });
+  }
 
   it("are read with their owner", () => {
     const text = `\u001eownedFiles\n${policy}\n\u001ehostFiles\nab 644 ${policy}\n\u001eend\n`;
