@@ -12,6 +12,13 @@ is_current() {
   esac
 }
 
+# An image that is gone needs no unpinning. Any other failure keeps the mark, without which the pin would stay.
+unpin() {
+  "$BINARIES_PATH/ctr" -n k8s.io images label "$1" io.cri-containerd.pinned= >/dev/null && return
+  images=$("$BINARIES_PATH/ctr" -n k8s.io images list --quiet)
+  for image in $images; do [ "$image" != "$1" ] || return 1; done
+}
+
 set -e
 cd "$IMPORTED_ARCHIVES_PATH"
 eval "set -- $APP_IMAGES"
@@ -22,8 +29,6 @@ done
 for mark in *; do
   if [ ! -s "$mark" ] || is_current "$mark"; then continue; fi
   read -r name <"$mark"
-  if ! is_current "$name"; then
-    "$BINARIES_PATH/ctr" -n k8s.io images label "$name" io.cri-containerd.pinned= >/dev/null || :
-  fi
+  is_current "$name" || unpin "$name"
   rm "$mark"
 done

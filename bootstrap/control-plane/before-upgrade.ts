@@ -1,4 +1,5 @@
 import { compareVersions, minorOf } from "../../clusters/kubernetes-versions.ts";
+import { CommandError } from "../../internal/errors.ts";
 import { requireAllMembers } from "../etcd/downtime.ts";
 import { missingImages } from "../phases/images.ts";
 import { takePreUpgradeSnapshot } from "../upgrade/pre-upgrade-snapshot.ts";
@@ -62,7 +63,12 @@ async function warnOfRemovedApis({ operation, request, hosts }: ControlPlaneCont
   const { kubernetes } = request.cluster;
   const asked = hosts.map(async ({ host, runner, view }) => {
     if (runner === undefined || view?.facts.kubernetes.apiReady !== true) return;
-    const removed = await findRemovedApis(runner, kubernetes, operation.signal);
+    const removed = await findRemovedApis(runner, kubernetes, operation.signal).catch((error: unknown) => {
+      if (!(error instanceof CommandError)) throw error;
+      const message = `this API server's metrics cannot be read, so it is unknown whether clients still request APIs that Kubernetes ${minorOf(kubernetes)} no longer serves. Check apiserver_requested_deprecated_apis in \`kubectl get --raw /metrics\``;
+      operation.onWarning?.({ host: host.name, message });
+      return [];
+    });
     if (removed.length === 0) return;
     const message = `clients still request ${removed.join(", ")} from this API server, which Kubernetes ${minorOf(kubernetes)} no longer serves. Move these clients to a newer API version, or they will fail after the upgrade`;
     operation.onWarning?.({ host: host.name, message });

@@ -11,20 +11,27 @@
 
 # The database must fit into the new quota, and the other members must have quorum without this one.
 check_preconditions() {
-  size=$(etcd endpoint status --write-out=json 2>/dev/null | grep -o '"dbSize":[0-9]*' | head -n 1)
-  size=${size#*:}
-  [ "${size:-0}" -le $((QUOTA * 95 / 100)) ] ||
-    refuse "its file of $size bytes leaves no room in a quota of $QUOTA"
   deadline=$(($(date +%s) + QUORUM_SECONDS))
-  while :; do
-    voters=$(etcd member list 2>/dev/null | grep -c ', started, .*, false$')
-    healthy=$(etcd endpoint health --cluster --write-out=json 2>/dev/null | tr '{' '\n' | grep_healthy -c)
-    if [ "$voters" -eq 1 ] || [ $((healthy - 1)) -gt $((voters / 2)) ]; then break; fi
-    [ "$(date +%s)" -lt "$deadline" ] ||
-      refuse "only $healthy of $voters members of etcd are healthy," \
-        "so restarting this one would cause an outage"
+  until is_safe_to_restart; do
+    [ "$(date +%s)" -lt "$deadline" ] || refuse "$obstacle"
     sleep 2
   done
+}
+
+# Sets $obstacle if it is not, or if etcd does not say.
+is_safe_to_restart() {
+  obstacle="etcd does not report its size and its members, so restarting this one might cause an outage"
+  size=$(etcd endpoint status --write-out=json 2>/dev/null | grep -o '"dbSize":[0-9]*' | head -n 1)
+  size=${size#*:}
+  [ -n "$size" ] || return 1
+  [ "$size" -le $((QUOTA * 95 / 100)) ] ||
+    refuse "its file of $size bytes leaves no room in a quota of $QUOTA"
+  # grep fails if it counts none.
+  voters=$(etcd member list 2>/dev/null | grep -c ', started, .*, false$') || return 1
+  healthy=$(etcd endpoint health --cluster --write-out=json 2>/dev/null | tr '{' '\n' | grep_healthy -c)
+  obstacle="only $healthy of $voters members of etcd are healthy,"
+  obstacle="$obstacle so restarting this one would cause an outage"
+  [ "$voters" -eq 1 ] || [ $((healthy - 1)) -gt $((voters / 2)) ]
 }
 
 # Edited from the running manifest, because kubeadm would generate one with a different member list.

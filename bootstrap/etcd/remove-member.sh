@@ -8,7 +8,8 @@
 is_listed() {
   for _ in 1 2 3 4 5; do
     if members=$(etcd member list); then
-      echo "$members" | grep -q "^$MEMBER_ID, "
+      listed=$(echo "$members" | sed -n "/^$MEMBER_ID, /p") || exit
+      [ -n "$listed" ]
       return
     fi
   done

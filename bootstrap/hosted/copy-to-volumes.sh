@@ -19,7 +19,8 @@ for member; do
         exec -i "$POD_PREFIX$member" -- sh -c "$RECEIVER"
   )
   # The copy is compared, because a stream may end early.
-  if [ "$copied" != "$(sha256sum "$GENERATION"/member/snap/* "$GENERATION"/member/wal/*.wal)" ]; then
+  original=$(sha256sum "$GENERATION"/member/snap/* "$GENERATION"/member/wal/*.wal)
+  if [ "$copied" != "$original" ]; then
     echo "the copy on the volume of $member is incomplete" >&2
     exit 1
   fi

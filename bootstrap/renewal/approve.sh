@@ -76,7 +76,7 @@ has_replaced() {
   ends=$(kube get node "$1" --ignore-not-found -o "go-template=$template") || return
   case $ends in
     '') ;;
-    [0-9]*) [ "$ends" != "$(date -u -d "@$2" +%FT%H%%3A%M%%3A%S.000Z)" ] ;;
+    [0-9]*) replaced=$(date -u -d "@$2" +%FT%H%%3A%M%%3A%S.000Z) && [ "$ends" != "$replaced" ] ;;
     *) return 1 ;;
   esac
 }

@@ -79,11 +79,12 @@ issue() {
   cp "$2" "$work/pki/ca.crt"
   cp "${2%.crt}.key" "$work/pki/ca.key" || fail "cannot read the CA key ${2%.crt}.key"
   pem_of "$1" >"$work/pki/apiserver.crt"
+  # After a CA rotation, the API server's certificate is followed by the cross-signed CA.
+  sed '1,/-END CERTIFICATE/d' "$work/pki/apiserver.crt" >"$work/chain"
   kubeadm certs renew apiserver --config "$work/kubeadm.yaml" >"$work/answer" 2>&1 </dev/null ||
     fail "kubeadm cannot renew $1: $(grep -v 'stack trace' "$work/answer" | tail -n 1)"
   mv "$work/pki/apiserver.key" "$work/issued$1/key" || fail "kubeadm did not renew $1: $(cat "$work/answer")"
-  # After a CA rotation, the API server's certificate is followed by the cross-signed CA.
-  pem_of "$1" | sed '1,/-END CERTIFICATE/d' | cat "$work/pki/apiserver.crt" - >"$work/issued$1/crt"
+  cat "$work/pki/apiserver.crt" "$work/chain" >"$work/issued$1/crt"
 }
 
 # install_leaf PATH FOLDER: the key comes first, so that an interrupted pair is still due.
@@ -94,12 +95,16 @@ install_leaf() {
       install_file "$1" <"$2/crt"
       ;;
     *.conf)
-      printf 's#^\\( *client-%s-data:\\).*#\\1 %s#\n' certificate "$(base64 -w 0 "$2/crt")" \
-        key "$(base64 -w 0 "$2/key")" >"$2/edit"
+      crt=$(base64 -w 0 "$2/crt")
+      key=$(base64 -w 0 "$2/key")
+      printf 's#^\\( *client-%s-data:\\).*#\\1 %s#\n' certificate "$crt" key "$key" >"$2/edit"
       sed -f "$2/edit" "$1" >"$2/conf"
       install_file "$1" <"$2/conf"
       ;;
-    *) cat "$2/crt" "$2/key" | install_file "$(readlink -f "$1")" ;;
+    *)
+      cat "$2/crt" "$2/key" >"$2/pem"
+      install_file "$(readlink -f "$1")" <"$2/pem"
+      ;;
   esac
 }
 

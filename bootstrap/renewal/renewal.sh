@@ -65,7 +65,8 @@ check_clock() {
 }
 
 is_rotating() {
-  [ "$(grep -c 'BEGIN CERTIFICATE' "$PKI_PATH/ca.crt")" -gt 1 ]
+  trusted=$(grep -c 'BEGIN CERTIFICATE' "$PKI_PATH/ca.crt") || fail "cannot read the CAs in $PKI_PATH/ca.crt"
+  [ "$trusted" -gt 1 ]
 }
 
 # A rotation reissues everything. One that nobody finishes must not let the certificates expire.

@@ -6,7 +6,9 @@ const metric = "apiserver_requested_deprecated_apis";
 
 /**
  * Lists the APIs that clients have requested since an API server started, and that the given Kubernetes version no
- * longer serves. Empty if the server's metrics cannot be read.
+ * longer serves.
+ *
+ * @throws CommandError if the server's metrics cannot be read
  */
 export async function findRemovedApis(
   runner: Runner,
@@ -14,7 +16,7 @@ export async function findRemovedApis(
   signal: AbortSignal,
 ): Promise<readonly string[]> {
   const { stdout } = await runner.run(
-    `{ ${queryLocalApiServer(10, "/metrics")}; } 2>/dev/null | grep '^${metric}{' || true`,
+    `metrics() ${queryLocalApiServer(10, "/metrics")}\nall=$(metrics) && printf '%s\\n' "$all" | sed -n '/^${metric}{/p'`,
     { signal },
   );
   return removedApis(stdout, kubernetes);

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
+import { execFileSync, spawnSync } from "node:child_process";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { releaseAppImagesScript } from "../../../bootstrap/artifacts/pull-script.ts";
@@ -82,4 +82,21 @@ describe("a host of a cluster with an air-gap bundle", () => {
     );
     assert.deepEqual(marks, ["a=web:2\n", "b=db:1\n", "system="]);
   });
+
+  for (const [what, listing, marks] of [
+    ["forgets an image that is gone", "echo web:2", []],
+    ["keeps the mark of an image that stays pinned", "echo web:1", ["old"]],
+    ["keeps the mark of an image if containerd does not answer", "false", ["old"]],
+  ] as const) {
+    it(what, () => {
+      const root = tree({ old: "web:1\n" });
+      const script = releaseAppImagesScript([])
+        .replaceAll(paths.importedArchives, root)
+        .replaceAll('"$BINARIES_PATH/ctr"', "ctr");
+
+      const { status } = spawnSync("sh", ["-c", `ctr() { [ "$4" = list ] && ${listing}; }\n${script}`]);
+
+      assert.deepEqual([status, readdirSync(root)], [marks.length, marks]);
+    });
+  }
 });

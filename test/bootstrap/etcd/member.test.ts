@@ -213,7 +213,17 @@ describe("etcdMember", () => {
       { members: voters(5), health: health("fine", "down", "fine", "fine", "fine") },
       undefined,
     ],
-    ["an etcd that does not answer", { members: "", health: "" }, /only 0 of 0 members/],
+    ["an etcd that does not answer", { members: "", health: "" }, /does not report its size and its members/],
+    [
+      "two of three whose list cannot be read",
+      { members: "", health: health("fine", "down", "fine") },
+      /does not report its size and its members/,
+    ],
+    [
+      "a file of unknown size",
+      { members: voters(1), health: health("fine"), size: undefined },
+      /does not report its size and its members/,
+    ],
     [
       "a file that does not fit",
       { members: voters(1), health: health("fine"), size: 2 * gibibyte },
