@@ -243,7 +243,7 @@ describe("a backup [needs curl and openssl]", () => {
 
     it("fails before it fills the disk", async () => {
       await host.snapshot({ to });
-      host.standIn("df", "echo /dev/sda 900 800 100");
+      host.standIn("df", "echo /dev/sda 921600 819200 102400");
       bucket.faults.set("GET", denied);
 
       const verdicts = await verify();
