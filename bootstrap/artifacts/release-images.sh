@@ -12,7 +12,7 @@ is_current() {
   esac
 }
 
-# An image that is gone needs no unpinning. Any other failure keeps the mark, without which the pin would stay.
+# An image that is gone needs no unpinning. Any other failure keeps the mark, so that it is tried again.
 unpin() {
   "$BINARIES_PATH/ctr" -n k8s.io images label "$1" io.cri-containerd.pinned= >/dev/null && return
   images=$("$BINARIES_PATH/ctr" -n k8s.io images list --quiet)

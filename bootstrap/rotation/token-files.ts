@@ -53,7 +53,7 @@ export function isIssuedFor({ spec }: Pod, { path }: TokenFile): boolean {
   const [volume, ...below] = path.split("/").slice(3);
   const sources = spec?.volumes?.find(({ name }) => name === volume)?.projected?.sources ?? [];
   return sources.some(
-    ({ serviceAccountToken: token }) => token && posix.normalize(token.path) === below.join("/"),
+    ({ serviceAccountToken: token }) => token && posix.normalize(token.path ?? "") === below.join("/"),
   );
 }
 

@@ -29,9 +29,9 @@ copy_to_plugin() {
   umask 077 && cat "$1" >"$PLUGIN_TOKEN.new" && mv -f "$PLUGIN_TOKEN.new" "$PLUGIN_TOKEN"
 }
 
-# scan_volumes POD_UID PATTERN: both are regular expressions. The search enters only projected volumes, because
-# a dead network volume would block it. There it follows the kubelet's links, and skips the folders behind
-# them, which may be outdated. A file that has vanished with its pod is no error.
+# scan_volumes POD_UID PATTERN: both are regular expressions. The search enters only projected volumes,
+# because a dead network volume would block it. There it follows the kubelet's links, and skips the folders
+# behind them, which may be outdated. A file that has vanished with its pod is no error.
 scan_volumes() (
   [ -e "$KUBELET_PATH/pods" ] || exit 0
   cd "$KUBELET_PATH/pods" || exit

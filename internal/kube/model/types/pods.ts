@@ -81,7 +81,7 @@ export interface PodVolume {
   readonly persistentVolumeClaim?: { readonly claimName: string };
   readonly secret?: { readonly secretName: string };
   readonly projected?: {
-    readonly sources?: readonly { readonly serviceAccountToken?: { readonly path: string } }[];
+    readonly sources?: readonly { readonly serviceAccountToken?: { readonly path?: string } }[];
   };
   readonly ephemeral?: object;
 }
