@@ -109,7 +109,9 @@ describe("the tokens of a host's pods", function () {
     await withEachCommandFailing(async (broken) => {
       issue(former);
       put(plugin, token(former, "kube-system:canal"));
-      const runner = hostWith(() => issue(present), broken);
+      const runner = hostWith(() => {
+        issue(present);
+      }, broken);
 
       await renew(runner, pod("web"), pod("canal"));
 
