@@ -9,7 +9,7 @@ const address = `127.0.2.${1 + (process.pid % 250)}`;
 const port = 18_080;
 const check = { intervalSeconds: 0.05, timeoutSeconds: 5, rise: 2, fall: 2, startsHealthy: false };
 
-describe("the load balancer of the emulated clouds", () => {
+describe("the load balancer of the emulated clouds [needs the loopback addresses of Linux]", () => {
   let balancer: TcpBalancer;
   const servers: Server[] = [];
 

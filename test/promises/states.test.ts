@@ -12,6 +12,7 @@ import {
   type Wire,
 } from "../../stacks/provider/core/values.ts";
 import { inspectHosts } from "../../bootstrap/index.ts";
+import { freePort } from "../support/kube/real-etcd.ts";
 import { fakePool } from "../support/ssh/fake-runner.ts";
 import { SimulatedHost } from "../support/bootstrap/simulated-host.ts";
 import { Harness } from "../stacks/provider/support/harness.ts";
@@ -139,7 +140,12 @@ for (const version of releasesWith("states.json")) {
     });
 
     it("has providers that are configured", async () => {
-      for (const { inputs } of states.filter(({ type }) => type === "provider")) {
+      // The API proxy's recorded port may be in use on this computer.
+      const port = String(await freePort());
+      const moved = readStates(version, (text) =>
+        clouds.toLive(text).replaceAll(/(?<=\{\\"port\\":)\d+/g, port),
+      );
+      for (const { inputs } of moved.filter(({ type }) => type === "provider")) {
         await harness.configure(inputs);
       }
     });

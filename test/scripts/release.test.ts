@@ -48,7 +48,7 @@ describe("A repository at version 0.5.0", () => {
     rmSync(root, { recursive: true });
   });
 
-  it("is packed and tagged together with its earlier releases, also for a second time", () => {
+  it("is packed and tagged together with its earlier releases, also for a second time [needs npm]", () => {
     const [earlier, output] = [git("rev-parse", "HEAD"), join(root, "output")];
     commit({});
 

@@ -15,8 +15,7 @@ const { clusterId } = identity;
 const nameOn = (day: number): string => `${clusterId}-202601${String(day)}T000000Z.backup`;
 const { signal } = new AbortController();
 
-describe("a backup host on which a command fails", function () {
-  this.timeout(120_000);
+describe("a backup host on which a command fails", () => {
   let host: BackupHost;
 
   beforeEach(() => {

@@ -6,8 +6,7 @@ import { withEachCommandFailing } from "../../support/bootstrap/failing-commands
 import { link, setMounts } from "../../support/bootstrap/host-disks.ts";
 import { HostTree } from "../../support/bootstrap/host-tree.ts";
 
-describe("the removal of a cluster from a host on which a command fails", function () {
-  this.timeout(300_000);
+describe("the removal of a cluster from a host on which a command fails", () => {
   let host: HostTree;
   beforeEach(() => {
     host = new HostTree();

@@ -7,8 +7,7 @@ import { withEachCommandFailing } from "../../support/bootstrap/failing-commands
 import { useFileTrees } from "../../support/harness/file-tree.ts";
 import { fakePool, FakeRunner } from "../../support/ssh/fake-runner.ts";
 
-describe("the revocation of an SSH key", function () {
-  this.timeout(120_000);
+describe("the revocation of an SSH key", () => {
   const tree = useFileTrees();
 
   it("succeeds only if the key is gone, whichever command fails", async () => {

@@ -24,8 +24,7 @@ import { startEmptyApi } from "../../support/bootstrap/empty-api.ts";
 import { type Break, withEachCommandFailing } from "../../support/bootstrap/failing-commands.ts";
 import { fakePool, FakeRunner } from "../../support/ssh/fake-runner.ts";
 
-describe("the tokens of a host's pods", function () {
-  this.timeout(300_000);
+describe("the tokens of a host's pods", () => {
   let root: string;
   let former: Identity;
   let present: Identity;

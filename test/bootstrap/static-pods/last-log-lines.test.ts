@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
+import { paths } from "../../../bootstrap/host/paths.ts";
 import { componentTrial } from "../../../bootstrap/static-pods/component-trial.ts";
 import { trialVariables } from "../../../bootstrap/static-pods/run-trial.ts";
 
@@ -18,7 +19,7 @@ const lines = [
 
 describe("the last log lines of a component", () => {
   it("are the kubelet's error, once, if the container never started", async () => {
-    const functions = trial.file.script(trialVariables(trial, "cp1"));
+    const functions = trial.file.script(trialVariables(trial, "cp1")).replaceAll(paths.podLogs, "/dev/null");
     const journal = [...lines, ...lines].map((line) => `echo '${line}'`).join("\n");
     const script = `${functions}\njournalctl() { ${journal}\n}\nlast_log_lines`;
 

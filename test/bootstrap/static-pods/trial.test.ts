@@ -4,6 +4,7 @@ import { randomBytes } from "node:crypto";
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseFailureReport } from "../../../bootstrap/host/failure-report.ts";
+import { paths } from "../../../bootstrap/host/paths.ts";
 import { componentTrial } from "../../../bootstrap/static-pods/component-trial.ts";
 import { trialVariables } from "../../../bootstrap/static-pods/run-trial.ts";
 import { skipBecause } from "../../support/harness/skip.ts";
@@ -34,7 +35,7 @@ describe("the trial of a static pod's manifest", () => {
   const read = (name: string): string => readFileSync(path(name), "utf8").trim();
   const sh = (input: string): { status: number | null; stdout: string } =>
     spawnSync("sh", ["-s"], {
-      input,
+      input: input.replaceAll(paths.podLogs, path("logs")),
       encoding: "utf8",
       env: { PATH: `${host.path}:${process.env["PATH"] ?? ""}` },
     });

@@ -42,7 +42,9 @@ const builtIn = /^(echo|printf|test|true|false|kill|pwd|time|cd|read|umask|comma
 /** Exit code 2 is an error for every tool, whereas 1 is grep's "not found". */
 function withWrappers(script: string, log: string, failing: string): string {
   const words = new Set(script.match(/\b[a-z][a-z\d]+\b/g));
-  const names = [...words].filter((word) => !builtIn.test(word) && existsSync(`/usr/bin/${word}`));
+  const folders = (process.env["PATH"] ?? "").split(":");
+  const isBinary = (word: string): boolean => folders.some((folder) => existsSync(join(folder, word)));
+  const names = [...words].filter((word) => !builtIn.test(word) && isBinary(word));
   return `counted_call() (
   echo "$1" >>${log}
   number=0
