@@ -75,7 +75,7 @@ function debianHost(tree: HostTree): void {
 function containerdHost(tree: HostTree): void {
   put(tree, { [`${paths.binaries}/ctr`]: '#!/bin/sh\nexec fake-ctr "$@"' });
   tree.run(`chmod +x ${paths.binaries}/ctr`);
-  tree.stub("fake-ctr", 'case $* in *"containers ls"*) echo c1 ;; *"tasks kill"*) touch /etc/killed ;; esac');
+  tree.stub("fake-ctr", 'case $* in *"containers ls"*) echo c1 ;; *"tasks kill"*) touch /run/killed ;; esac');
 }
 
 const dropIn = `${paths.containerdDropIns}/a.toml`;
@@ -197,14 +197,6 @@ esac`,
     script: callShell("host-state/sysctls.sh", ["set_sysctls", "vm.a 3"], healthVariables),
     kept: `cat ${paths.originalSysctls}`,
   },
-  "checking a node's health": {
-    prepare: (tree) => tree.stub("timeout", "exit 1").stub("bash", "exit 1").stub("sleep", ""),
-    script: callShell(
-      "host-state/node-health.sh",
-      ["lasting_problems", "the kubelet is not healthy"],
-      healthVariables,
-    ),
-  },
   "rolling back containerd's drop-ins": {
     prepare: (tree) => {
       put(tree, {
@@ -249,10 +241,10 @@ esac`,
       tree.write(["/sys/class/net/flannel-wg", "/proc/self/ns/net", "/proc/7/exe"]);
       put(tree, { "/proc/7/comm": "flanneld", "/proc/7/environ": "WIREGUARD_KEY_FILE=a" });
       tree.run("ln -s /proc/self/ns /proc/7/ns");
-      tree.stub("ip", "touch /etc/deleted");
+      tree.stub("ip", "touch /run/deleted");
     },
     script: whole("phases/wireguard.sh"),
-    kept: "[ ! -e /etc/deleted ] || echo deleted",
+    kept: "[ ! -e /run/deleted ] || echo deleted",
   },
   "removing the files of an unfinished join": {
     prepare: (tree) => {
@@ -264,7 +256,7 @@ esac`,
   "restarting a component for its new certificate": {
     prepare: containerdHost,
     script: callShell("static-pods/containers.sh", ["kill_container", "etcd"]),
-    effect: "[ ! -e /etc/killed ] || echo killed",
+    effect: "[ ! -e /run/killed ] || echo killed",
     // The container may have ended since it was listed.
     except: /tasks kill/,
   },
@@ -328,6 +320,13 @@ describe("a host on which a probe fails", () => {
 
     tree.stub("head", "exit 1");
     assert.throws(() => tree.gatherFacts(), { code: "KEELSON_HOST_UNREACHABLE" });
+  });
+
+  it("is not healthy after a change", () => {
+    tree.stub("grep", "exit 2").stub("sleep", "");
+    const check = callShell("host-state/node-health.sh", ["lasting_problems", ""], healthVariables);
+
+    assert.match(tree.run(check), /the kubelet is not healthy/);
   });
 
   it("keeps the files of a service that it cannot stop", async () => {
