@@ -6,6 +6,7 @@ import { stringify } from "yaml";
 import { clusterApi } from "../../../bootstrap/api/cluster-api.ts";
 import { encryptionFile } from "../../../bootstrap/encryption/config-file.ts";
 import { secretsKeyOf } from "../../../bootstrap/encryption/keys.ts";
+import { readSections } from "../../../bootstrap/facts/sections.ts";
 import { parseStaticPods } from "../../../bootstrap/facts/static-pods.ts";
 import { expandCluster } from "../../../bootstrap/hardening/expand.ts";
 import { rejectedPodWarnings } from "../../../bootstrap/hardening/rejected-pods.ts";
@@ -171,8 +172,7 @@ describe("a real API server and kubeadm with the settings of hardening", functio
       ];
       succeed(await runCommand(kubeadm, phase, { env: { KUBEADM_INIT_DRYRUN_DIR: out } }));
       const manifest = await readFile(join(out, `${name}.yaml`), "utf8");
-      const text = (section: string): string => (section === `pod:${name}` ? manifest : "");
-      const staticPods = parseStaticPods({ text, lines: () => [], exactLines: () => [] });
+      const staticPods = parseStaticPods(readSections(`\u001epod:${name}\n${manifest}\u001eend\n`));
       const facts = { ...wanted.facts, kubernetes: { ...wanted.facts.kubernetes, staticPods } };
 
       assert.ok(name in staticPods);
