@@ -1,4 +1,6 @@
 # Prints what decides whether a host needs a reboot, as lines of a key and a value.
+#
+#   BINARIES_PATH
 
 . ../host/shutdown.sh
 
@@ -31,6 +33,17 @@ print_requests() {
     [ ! -e "$file" ] || echo "flag $file"
   done
   [ ! -e /run/reboot-required.pkgs ] || sed 's/^/requester /' /run/reboot-required.pkgs
+}
+
+# containerd loads its profile only if the kernel has none of that name. The profile's folder is as old as the profile,
+# and a binary's inode changes when it is installed. A container's reboot would not unload the profile.
+print_apparmor() {
+  ! systemd-detect-virt --quiet --container || return 0
+  [ -e "$BINARIES_PATH/containerd" ] || return 0
+  for folder in /sys/kernel/security/apparmor/policy/profiles/cri-containerd.apparmor.d.*; do
+    [ -e "$folder" ] || continue
+    stat -c 'apparmorLoaded %Y' "$folder" && stat -c 'containerdInstalled %Z' "$BINARIES_PATH/containerd" || exit
+  done
 }
 
 # Debian's names of the packages below. dpkg writes a package's list of files whenever it unpacks the package.
@@ -83,6 +96,7 @@ echo "bootTime $booted"
 echo "kernel $kernel"
 print_kernels
 print_requests
+print_apparmor
 print_manager
 ! is_stopping || echo "stopping now"
 exit 0

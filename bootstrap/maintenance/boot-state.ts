@@ -1,6 +1,7 @@
 import { shellFile } from "../../internal/shell/shell-file.ts";
 import { printable } from "../../internal/ssh/printable.ts";
 import type { Runner } from "../../internal/ssh/runner.ts";
+import { pathVariables } from "../host/paths.ts";
 import type { UpdateSelection } from "../packages/updates.ts";
 
 const script = shellFile(import.meta.url, "./boot-state.sh");
@@ -25,7 +26,7 @@ export interface BootState {
 
 /** Reads a host's boot state. Changes nothing. */
 export async function readBootState(runner: Runner, signal: AbortSignal): Promise<BootState> {
-  return parseBootState((await runner.run(script.script(), { signal })).stdout);
+  return parseBootState((await runner.run(script.script(pathVariables), { signal })).stdout);
 }
 
 /** Parses the output of boot-state.sh. Pure. */
@@ -40,6 +41,10 @@ export function parseBootState(output: string): BootState {
     const [name = "", time] = entry.split(" ");
     return Number(time) > Number(one("bootTime")) ? name : [];
   });
+  // The boot time follows the clock, so a clock that was wrong when the profile was loaded cannot cause a reboot.
+  const hasOldProfile = all("apparmorLoaded").some(
+    (loaded) => Number(one("containerdInstalled")) > Math.max(Number(loaded), Number(one("bootTime"))),
+  );
   return {
     bootId: one("bootId"),
     kernel,
@@ -47,6 +52,9 @@ export function parseBootState(output: string): BootState {
     rebootReasons: [
       ...(nextKernel === kernel ? [] : [`kernel ${nextKernel} is installed, but ${kernel} is running`]),
       ...(updated.length === 0 ? [] : [`updated since the last boot: ${listed(updated)}`]),
+      ...(hasOldProfile
+        ? ["containerd was updated, but pods still get the previous one's AppArmor profile"]
+        : []),
       ...(all("requester").length === 0
         ? all("flag").map((path) => `${path} exists`)
         : [`requested by ${listed(all("requester"))}`]),

@@ -57,6 +57,21 @@ describe("a host's boot state", () => {
       ["package glibc 1001", "package glibc 1002"],
       ["updated since the last boot: glibc"],
     ],
+    [
+      "an AppArmor profile of the installed containerd",
+      ["containerdInstalled 1100", "apparmorLoaded 1200"],
+      [],
+    ],
+    [
+      "an AppArmor profile of the previous containerd",
+      ["containerdInstalled 1300", "apparmorLoaded 1200"],
+      ["containerd was updated, but pods still get the previous one's AppArmor profile"],
+    ],
+    [
+      "a profile that was loaded before the clock was set",
+      ["containerdInstalled 900", "apparmorLoaded 5"],
+      [],
+    ],
     ["zypper's file", ["flag /run/reboot-needed"], ["/run/reboot-needed exists"]],
     ["Ubuntu's files", ["flag /run/reboot-required", "requester dbus"], ["requested by dbus"]],
   ];
