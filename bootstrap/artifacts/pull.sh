@@ -71,7 +71,9 @@ pull() {
   exit "$FETCH_FAILED"
 }
 
-is_permanent_failure() { echo "$1" | grep '^ctr:' | grep -qiE "$NO_ROUTE|not found|forbidden|x509"; }
+is_permanent_failure() {
+  echo "$1" | grep '^ctr:' | grep -qiE "$NO_ROUTE|not found|forbidden|x509|destination policy"
+}
 
 # ctr waits for ever on a connection that stays open and sends nothing. It says when it unpacks, which may
 # take long.

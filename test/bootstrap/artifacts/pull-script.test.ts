@@ -43,6 +43,15 @@ describe("the script with which a host pulls an image", () => {
     assert.match(tail, /timed out/);
   });
 
+  it("leaves an image to an upload at once if containerd's destination policy refuses the pull", async () => {
+    // From containerd's docs/destination-policy.md.
+    const error = `failed to do request: destination policy: Head "http://127.0.0.1:1/x": scheme not permitted`;
+
+    const { code, pulls } = await pull(`echo 'ctr: ${error}' >&2; exit 1`);
+
+    assert.deepEqual({ code, pulls }, { code: fetchFailedExitCode, pulls: 1 });
+  });
+
   for (const [slow, behaviour] of Object.entries({
     download: "for _ in $(seq 25); do echo >>ingest/data; sleep 0.1; done",
     unpacking: "echo unpacking linux/amd64; sleep 2.5",
