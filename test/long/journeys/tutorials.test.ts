@@ -47,7 +47,6 @@ describe("The tutorials, from a repository without tags", function () {
     ["ssh cp1 -- id -un", /^ubuntu\n$/],
     ["logs w1 --unit kubelet", /kubelet\[\d+\]/],
     ["kubectl edge -- get nodes", /w1 +Ready/],
-    ["doctor", /edge/],
     ["snapshot create", /edge/],
     ["patch --preview", /w1/],
     ["reboot --preview", /w1/],
@@ -56,6 +55,13 @@ describe("The tutorials, from a repository without tags", function () {
       assert.match(await guide.user.type(`npx keelson ${command}`), expected);
     });
   }
+
+  it("leave a stack whose hosts doctor can check as that user", async () => {
+    const { output } = await guide.user.try("npx keelson doctor --timeout 300");
+
+    assert.match(output, /edge:/);
+    assert.doesNotMatch(output, /Cannot become root|KEELSON_HOST_(SUDO|AUTH)_FAILED/);
+  });
 
   for (const [command, expected] of [
     ["reset HOST --preview", /is control.plane node "cp1"/],

@@ -34,8 +34,9 @@ export class Tutorial {
     const outputs: string[] = [];
     const type = (step: string): Promise<string> => {
       if (step.endsWith("keelson up")) return answerOnTerminal(user, step, "Make these changes?", "y");
+      // On a dumb terminal, Pulumi asks nothing.
       if (/^pulumi config set --secret \w+$/.test(step))
-        return answerOnTerminal(user, step, "value:", `${secret}\r`);
+        return answerOnTerminal(user, `TERM=xterm ${step}`, "value:", `${secret}\r`);
       return user.type(step);
     };
     for (const step of steps) outputs.push(await type(step));
