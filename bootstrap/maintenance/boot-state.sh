@@ -67,8 +67,8 @@ is_dpkg_finished() {
 
 # The packages that `dnf needs-restarting -r` checks. That command is a plugin, which minimal images lack.
 print_rpm() {
-  # rpm has the same status for a missing package and for a damaged database.
-  rpm -qa --nodigest --nosignature >/dev/null || exit
+  # rpm has the same status for a missing package and for a damaged database, which must not hold up a reboot.
+  rpm -qa --nodigest --nosignature >/dev/null || { echo "unreadable rpm" && return; }
   rpm -q --qf 'package %{NAME} %{INSTALLTIME}\n' kernel kernel-core kernel-rt glibc linux-firmware systemd \
     dbus dbus-broker dbus-daemon microcode_ctl | sed -n '/^package [^ ]* [0-9]*$/p' || exit
 }

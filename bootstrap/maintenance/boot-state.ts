@@ -52,6 +52,9 @@ export function parseBootState(output: string): BootState {
     rebootReasons: [
       ...(nextKernel === kernel ? [] : [`kernel ${nextKernel} is installed, but ${kernel} is running`]),
       ...(updated.length === 0 ? [] : [`updated since the last boot: ${listed(updated)}`]),
+      ...all("unreadable").map(
+        (name) => `${name} cannot read its database, so the updates since the last boot are unknown`,
+      ),
       ...(hasOldProfile
         ? ["containerd was updated, but pods still get the previous one's AppArmor profile"]
         : []),

@@ -95,7 +95,7 @@ function sparedFolders({ folders = {} }: HostFacts, role: OwnerToken["role"]): r
 
 /** The cluster that a host belongs to; undefined if keelson has not claimed it. */
 export async function readOwner(runner: Runner, signal: AbortSignal): Promise<OwnerToken | undefined> {
-  return (await gatherFacts(runner, { files: [], units: {} }, signal)).owner;
+  return (await gatherFacts(runner, request, signal)).owner;
 }
 
 /**

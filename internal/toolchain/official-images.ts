@@ -33,6 +33,7 @@ export const officialImages: Readonly<Record<string, OfficialImage>> = {
     releases: ["1.13.2", "1.14.7"],
     source: "coredns/coredns Dockerfile",
     ...startsAt("coredns"),
+    // 1.14 names the same user by its ID.
     user: "nonroot:nonroot",
   },
   "ghcr.io/flannel-io/flannel": {

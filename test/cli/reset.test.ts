@@ -48,6 +48,21 @@ describe("keelson reset", () => {
     });
   }
 
+  it("resets a host whose firewall cannot be read", async () => {
+    const host = new SimulatedHost(address, { owner });
+    const run = host.run.bind(host);
+    host.run = async (command, options) => {
+      const result = await run(command, options);
+      const traces = /^TRACES='?true/m.test(String(options?.stdin)) ? "\u001emounts\n" : "";
+      const failure = `\u001e!firewalld busctl 1 Connection refused\n${traces}\u001eend`;
+      return { ...result, stdout: result.stdout.replace("\u001eend", failure) };
+    };
+
+    await reset(host, { yes: true, cluster: "edge" });
+
+    assert.equal(host.facts.owner, undefined);
+  });
+
   it("changes nothing in a preview, and says that a control plane loses its etcd data", async () => {
     const host = new SimulatedHost(address, { owner: { ...owner, role: "controlPlane" } });
 

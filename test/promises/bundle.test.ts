@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
+import { etcdImageTag } from "../../clusters/kubernetes-versions.ts";
 import { Layout, type Manifest } from "../../internal/toolchain/air-gap/layout.ts";
 import { openTrusted } from "../../internal/toolchain/air-gap/trust.ts";
 import { Bundles } from "../../internal/toolchain/bundle/bundles.ts";
@@ -47,6 +48,7 @@ for (const [version, recorded] of Object.entries({ "0.3.0": first, "0.4.0": seco
         Object.values(images).filter((image) => !stored.has(image)),
         [],
       );
+      assert.equal(images.etcd.split(":")[1], etcdImageTag, "kubeadm must be told the bundle's tag of etcd");
     });
   });
 }

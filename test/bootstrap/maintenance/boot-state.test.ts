@@ -72,6 +72,11 @@ describe("a host's boot state", () => {
       ["containerdInstalled 900", "apparmorLoaded 5"],
       [],
     ],
+    [
+      "a damaged package database",
+      ["unreadable rpm"],
+      ["rpm cannot read its database, so the updates since the last boot are unknown"],
+    ],
     ["zypper's file", ["flag /run/reboot-needed"], ["/run/reboot-needed exists"]],
     ["Ubuntu's files", ["flag /run/reboot-required", "requester dbus"], ["requested by dbus"]],
   ];
