@@ -1,5 +1,9 @@
 import assert from "node:assert/strict";
 import { paths } from "../../../bootstrap/host/paths.ts";
+import { command } from "../../../internal/shell/quote.ts";
+import { imageNames } from "../../../internal/toolchain/image-recipes.ts";
+import { defaultKubernetes, releaseOf } from "../../../internal/toolchain/versions.ts";
+import { waitFor } from "../../../internal/waiting/wait.ts";
 import type { Settings } from "../../e2e/programs/ha/index.ts";
 import { succeed } from "../../support/harness/command.ts";
 import { MetalStack } from "../../support/clusters/metal-stack.ts";
@@ -10,6 +14,12 @@ import { appAnswer, kubectl, timeoutScale, upWithPowerCut } from "../../support/
 const snapshots = "/var/lib/containerd/io.containerd.snapshotter.v1.overlayfs/snapshots";
 const conntrackLimit = "cat /proc/sys/net/netfilter/nf_conntrack_max";
 const swaps = "tail -n +2 /proc/swaps | cut -d ' ' -f 1";
+
+/** Ubuntu 26.04 turns this on. Processes of containers then get a label that containerd's profile must name. */
+const ubuntuSetting = "kernel.apparmor_restrict_unprivileged_unconfined";
+
+/** Prints its AppArmor label, and the status of a child that it has sent SIGTERM: 143 if the signal arrived. */
+const signalChild = `cat /proc/self/attr/current; sleep 30 & sleep 1; kill $!; wait $!; echo "child ended with $?"`;
 
 describe("a worker with its own kernel", function () {
   this.timeout(1_800_000);
@@ -23,10 +33,14 @@ describe("a worker with its own kernel", function () {
     skipWithoutLocalMachines(this);
     stack = await MetalStack.open("vmworker");
     await stack.boot("cp1");
-    const files = { "/etc/sysctl.d/90-admin.conf": "net.netfilter.nf_conntrack_max = 1048576\n" };
+    const files = {
+      "/etc/sysctl.d/90-admin.conf": "net.netfilter.nf_conntrack_max = 1048576\n",
+      "/etc/sysctl.d/10-apparmor.conf": `${ubuntuSetting} = 1\n`,
+    };
     vm = await VirtualMachine.create({
       name: "w1",
       arch: "amd64",
+      kernel: "backport",
       beside: stack.machine("cp1"),
       number: 200,
       files,
@@ -105,6 +119,47 @@ describe("a worker with its own kernel", function () {
       /cri-containerd\S* \(enforce\)/,
     );
     assert.doesNotMatch(await vm.run("journalctl -b -u kubelet -o cat"), /Unable to read config path/);
+  });
+
+  it("lets a pod signal its child with Ubuntu's AppArmor setting, from its main process and from an exec session", async () => {
+    // flannel's image is on every node, and has a shell.
+    const { flannel } = imageNames(releaseOf(defaultKubernetes));
+    const inCluster = (words: string): Promise<string> => stack.run("cp1", `${kubectl} ${words}`);
+    assert.equal(await vm.run(`sysctl -n ${ubuntuSetting}`), "1");
+
+    const main = `${signalChild}; exec sleep 3600`;
+    await inCluster(command`run signals --restart=Never --image ${flannel} --command -- sh -c ${main}`);
+    await inCluster("wait --for=condition=Ready pod/signals --timeout=300s");
+    const session = await inCluster(command`exec signals -- sh -c ${signalChild}`);
+    const log = await waitFor({
+      what: "the pod's child to end",
+      deadlineMs: 120_000,
+      probe: async () => /[^]*child ended.*/.exec(await inCluster("logs signals"))?.[0],
+    });
+    await inCluster("delete pod signals --now");
+
+    assert.match(log, /^cri-containerd\S* \(\w+\)\nchild ended with 143$/);
+    assert.match(session, /^cri-containerd\S*&unconfined \(\w+\)\nchild ended with 143\s*$/);
+  });
+
+  it("keeps its pods when containerd is replaced, and needs a reboot for the AppArmor profile", async () => {
+    const deployed = { ...settings, release: "1" };
+    const appProcesses = (): Promise<string> => vm.run("pgrep -x keelson-demo");
+    const doctor = async (): Promise<string> =>
+      (await stack.keelson(["doctor", "--timeout", "600"], deployed)).output;
+    const before = await appProcesses();
+    assert.doesNotMatch(await doctor(), /reboot/);
+
+    // To keelson, a binary with other bytes is another release.
+    const binary = `${paths.binaries}/containerd`;
+    await vm.run(`cp ${binary} ${binary}.new && echo >>${binary}.new && mv ${binary}.new ${binary}`);
+    await stack.up(deployed, "--refresh");
+
+    assert.equal(await appProcesses(), before);
+    assert.match(await doctor(), /w1\b.*a reboot is pending: .*AppArmor profile/);
+    succeed(await stack.keelson(["reboot", "--host", "w1", "--yes"], deployed));
+    assert.match(await appAnswer(vm), /demo/);
+    assert.doesNotMatch(await doctor(), /reboot is pending/);
   });
 
   it("has no swap after its reboots, the administrator's conntrack limit and a raised inotify limit", async () => {

@@ -1,8 +1,8 @@
 #!/bin/sh
 # Builds the disk and the kernel of a Debian cloud host. See image.ts.
-#   image.sh FOLDER ARCH MIRROR
+#   image.sh FOLDER ARCH MIRROR KERNEL
 set -eu
-folder=$1 arch=$2 mirror=$3
+folder=$1 arch=$2 mirror=$3 kernel=$4
 root=$folder/root
 release=trixie
 installed=systemd-sysv,udev,dbus,libpam-systemd,systemd-resolved,netplan.io,cloud-init
@@ -30,14 +30,21 @@ emulate)
 esac
 
 # Beside its current kernel, Debian keeps that of its installer. Machines start with the older, so that they can be patched.
+suite=$release choose=head
+if [ "$kernel" = backport ]; then
+  suite=$release-backports choose=tail
+  installed=$installed,linux-base/$suite
+fi
 mkdir -p "$folder/lists/partial"
-echo "deb [trusted=yes] $mirror $release main" >"$folder/sources.list"
+echo "deb [trusted=yes] $mirror $suite main" >"$folder/sources.list"
 set -- -o "Dir::Etc::SourceList=$folder/sources.list" -o Dir::Etc::SourceParts=/dev/null -o "Dir::State::Lists=$folder/lists" \
   -o Dir::State::status=/dev/null -o "Dir::Cache=$folder/lists" -o APT::Sandbox::User=root \
   -o "APT::Architecture=$arch" -o "APT::Architectures=$arch"
 apt-get "$@" -qq update
-installed=$installed,$(apt-cache "$@" pkgnames linux-image- | grep -x "linux-image-[0-9].*-cloud-$arch" | sort -V | head -n 1)
+installed=$installed,$(apt-cache "$@" pkgnames linux-image- | grep -x "linux-image-[0-9].*-cloud-$arch" | sort -V | $choose -n 1)
 rm -r "$folder/lists" "$folder/sources.list"
+set -- "deb $mirror $release main"
+[ "$suite" = "$release" ] || set -- "$@" "deb $mirror $suite main"
 
 # The cloud kernel has NVMe and ext4 built in. An initramfs would only add minutes under emulation.
 # shellcheck disable=SC2016 # mmdebstrap runs the hooks with their own arguments.
@@ -49,7 +56,7 @@ INITRD=No mmdebstrap --mode=root --variant=minbase --architectures="$arch" --inc
   --customize-hook="rm -f \"\$1\"/var/cache/apt/archives/*.deb \"\$1\"/etc/dpkg/dpkg.cfg.d/99mmdebstrap
     APT_CONFIG=\$MMDEBSTRAP_APT_CONFIG apt-get -qqy --download-only install $available &&
     mkdir \"\$1\"/srv/apt && mv \"\$1\"/var/cache/apt/archives/*.deb \"\$1\"/srv/apt/" \
-  "$release" "$root" "deb $mirror $release main"
+  "$release" "$root" "$@"
 
 cd "$root"
 (cd srv/apt && dpkg-scanpackages . >Packages)

@@ -14,7 +14,7 @@ import type { BareMetalHost } from "../../../stacks/components/clusters/bare-met
 import type { Target } from "../../../internal/toolchain/artifact.ts";
 import { loadKernel } from "./boot-loader.ts";
 import { writeSeed } from "./cloud-init.ts";
-import { ensureVmImage } from "./image.ts";
+import { ensureVmImage, type VmKernel } from "./image.ts";
 
 export interface VmSpec {
   readonly name: string;
@@ -23,6 +23,8 @@ export interface VmSpec {
   readonly beside: Machine;
   /** The last octet of its address. Local machines use the low ones. */
   readonly number: number;
+  /** @default "installer" */
+  readonly kernel?: VmKernel;
   /** @default 1 */
   readonly cpus?: number;
   /** Files that its administrator wrote, by path. @default {} */
@@ -65,7 +67,7 @@ export class VirtualMachine {
 
   /** Creates the machine's disks without starting it. */
   static async create(spec: VmSpec): Promise<VirtualMachine> {
-    const { disk, kernel } = await ensureVmImage(spec.arch);
+    const { disk, kernel } = await ensureVmImage(spec.arch, spec.kernel);
     const vm = new VirtualMachine(spec, await mkdtemp(join(tmpdir(), "keelson-vm-")));
     vm.#kernel = kernel;
     const { name, beside, files = {} } = spec;
