@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
+import { runtime } from "@pulumi/pulumi";
 import type { AirGapSettings } from "../../../clusters/settings/artifacts.ts";
 import { RawObject, WebService } from "../../../constructs/index.ts";
 import { platformImages } from "../../../internal/toolchain/platform-images.ts";
@@ -104,14 +105,14 @@ describe("a cluster with an air-gap bundle", () => {
     pinned.tag = earlier;
     const bundle = await samples.create({ clusters }).finally(() => (pinned.tag = today));
 
-    const { gatewayAddress } = new BareMetalCluster("edge", {
+    new BareMetalCluster("edge", {
       controlPlane: { schedulable: true, hosts: { cp1: { address: "10.0.0.11" } } },
-      platform: { gateway: { hostPorts: true }, engine: "objects" },
+      platform: { gateway: { hostPorts: true } },
       artifacts: { bundle },
     });
-    await engine.valueOf(gatewayAddress!);
+    await runtime.disconnect();
 
-    const images = JSON.stringify(engine.registered).match(/library\/traefik:[^"]+/g);
+    const images = JSON.stringify(engine.manifests()).match(/library\/traefik:[^"]+/g);
     assert.deepEqual([...new Set(images)], [`library/traefik:${earlier}`]);
   });
 
