@@ -31,7 +31,7 @@ export function flannel(): Artifact {
       module: "flannel",
       packages: { flanneld: "." },
       values: { "github.com/flannel-io/flannel/pkg/version.Version": `v${versions.flannel}` },
-      go: "1.26.0",
+      go: "1.26.8",
       minutes: 0.1,
     },
   };
