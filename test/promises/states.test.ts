@@ -78,7 +78,7 @@ for (const version of releasesWith("states.json")) {
         harness.world.delivery.know("cloud", "cloud", stack);
         harness.world.delivery.releases.set(release, []);
         const { version: applied = "" } = reveal(state.outputs) as { readonly version?: string };
-        harness.world.delivery.live.set("cloud", applied);
+        harness.world.delivery.live.set(state.name.split("/")[0]!, applied);
         harness.world.machineStates.set(state.id, "running");
 
         assert.deepEqual(await harness.check(type, inputs), []);
