@@ -35,14 +35,15 @@ print_requests() {
   [ ! -e /run/reboot-required.pkgs ] || sed 's/^/requester /' /run/reboot-required.pkgs
 }
 
-# containerd loads its profile only if the kernel has none of that name. The profile's folder is as old as the profile,
-# and a binary's inode changes when it is installed. A container's reboot would not unload the profile.
+# containerd loads its profile only if the kernel has none of that name. The profile's folder is as old as
+# the profile, and a binary's inode changes when it is installed. A container's reboot unloads no profile.
 print_apparmor() {
   ! systemd-detect-virt --quiet --container || return 0
   [ -e "$BINARIES_PATH/containerd" ] || return 0
   for folder in /sys/kernel/security/apparmor/policy/profiles/cri-containerd.apparmor.d.*; do
     [ -e "$folder" ] || continue
-    stat -c 'apparmorLoaded %Y' "$folder" && stat -c 'containerdInstalled %Z' "$BINARIES_PATH/containerd" || exit
+    stat -c 'apparmorLoaded %Y' "$folder" || exit
+    stat -c 'containerdInstalled %Z' "$BINARIES_PATH/containerd" || exit
   done
 }
 
@@ -67,7 +68,7 @@ is_dpkg_finished() {
 
 # The packages that `dnf needs-restarting -r` checks. That command is a plugin, which minimal images lack.
 print_rpm() {
-  # rpm has the same status for a missing package and for a damaged database, which must not hold up a reboot.
+  # rpm has the same status for a missing package and a damaged database, which must not hold up a reboot.
   rpm -qa --nodigest --nosignature >/dev/null || { echo "unreadable rpm" && return; }
   rpm -q --qf 'package %{NAME} %{INSTALLTIME}\n' kernel kernel-core kernel-rt glibc linux-firmware systemd \
     dbus dbus-broker dbus-daemon microcode_ctl | sed -n '/^package [^ ]* [0-9]*$/p' || exit
