@@ -6,6 +6,7 @@ import { compareVersions } from "../../../clusters/kubernetes-versions.ts";
 import { kubeClient } from "../../../internal/kube/client.ts";
 import type { KubeRequest } from "../../../internal/kube/request.ts";
 import { localMachines } from "../../../internal/machines/index.ts";
+import { versions } from "../../../internal/toolchain/versions.ts";
 import { waitFor } from "../../../internal/waiting/wait.ts";
 import manifest from "../../../package.json" with { type: "json" };
 import { earlyReleases, revisionOf } from "../../../scripts/release/tags.ts";
@@ -148,6 +149,16 @@ for (const release of releases) {
       if (compareVersions(release, "0.4.0") >= 0) assert.deepEqual(await appPods(), pods);
       for (const { status } of await list<Node>("/api/v1/nodes"))
         assert.equal(status.nodeInfo.kubeletVersion, `v${earlier?.kubernetes ?? ""}`);
+      await waitFor({
+        what: "every kubelet to report this release's containerd",
+        deadlineMs: 60_000,
+        probe: async () => {
+          const runtimes = (await list<Node>("/api/v1/nodes")).map(
+            ({ status }) => status.nodeInfo.containerRuntimeVersion,
+          );
+          return runtimes.every((each) => each.includes(versions.containerdBuilt)) || undefined;
+        },
+      });
       assert.doesNotMatch(output, /\d+ (deleted|replaced)/);
       const kept = await resources();
       for (const [urn, identity] of made) assert.equal(kept.get(urn), identity, urn);
@@ -320,7 +331,9 @@ new ClusterIdentity("edge", { name: "edge" });`;
 });
 
 interface Node {
-  readonly status: { readonly nodeInfo: { readonly kubeletVersion: string } };
+  readonly status: {
+    readonly nodeInfo: { readonly kubeletVersion: string; readonly containerRuntimeVersion: string };
+  };
 }
 
 interface Pod {

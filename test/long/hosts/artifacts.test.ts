@@ -11,6 +11,7 @@ import type { Runner } from "../../../internal/ssh/runner.ts";
 import type { ArtifactRecord } from "../../../internal/toolchain/bundle/bundle.ts";
 import { Bundles } from "../../../internal/toolchain/bundle/bundles.ts";
 import { defaultKubernetes } from "../../../internal/toolchain/index.ts";
+import { versions } from "../../../internal/toolchain/versions.ts";
 import { skipWithoutLocalMachines } from "../../support/harness/skip.ts";
 import { gatewayOf, Upstream } from "../../support/upstream/upstream.ts";
 
@@ -171,6 +172,33 @@ describe("How binaries and images reach hosts", () => {
 
     assert.match(intents.join("\n"), /w2: install portmap .*w2: pull images \S+pause/s);
     assert.deepEqual(uploads, []);
+  });
+
+  it("installs a later patch of containerd and goes back, under running containers", async () => {
+    const shipped = cluster;
+    const read = async (command: string): Promise<string> => (await runnerOf("w1").run(command)).stdout;
+    const daemon = (): Promise<string> => read("systemctl show -p MainPID containerd");
+    const containers = await read("ctr -n k8s.io tasks ls | grep RUNNING | sort");
+    assert.notEqual(containers, "");
+
+    for (const [minVersions, version] of [
+      [{ containerd: "2.3.100" }, "2.3.100"],
+      [{}, versions.containerd],
+    ] as const) {
+      const before = await daemon();
+      cluster = { ...shipped, artifacts: { ...shipped.artifacts, minVersions } };
+
+      const intents = await apply(names);
+
+      assert.ok(
+        intents.some((each) => each.startsWith(`w1: install containerd ${version},`)),
+        intents.join("\n"),
+      );
+      const fetched = upstream.requests.filter(({ client }) => client === hosts.w1.nodeAddress);
+      assert.ok(JSON.stringify(fetched).includes(`/containerd-static-${version}-linux-`));
+      assert.notEqual(await daemon(), before);
+      assert.equal(await read("ctr -n k8s.io tasks ls | grep RUNNING | sort"), containers);
+    }
   });
 
   it("leaves no artifacts on hosts that are reset", async () => {

@@ -73,7 +73,12 @@ function containerd(version: string, tools: Tools): Assets {
     for (const release of ["containerd", "containerd-static"]) {
       const name = `${release}-${version}-linux-${target.arch}.tar.gz`;
       const binaries = ["containerd", "containerd-shim-runc-v2", "ctr"];
-      assets[name] = archive(tools, target, { folder: "bin/", binaries, others: ["containerd-stress"] });
+      assets[name] = archive(tools, target, {
+        folder: "bin/",
+        binaries,
+        others: ["containerd-stress"],
+        version,
+      });
       assets[`${name}.sha256sum`] = sha256sum(assets, [name]);
     }
   }
@@ -171,16 +176,23 @@ function sops(version: string, { binaries }: Tools): Assets {
 }
 
 interface Layout {
+  /** Gives each release an archive with another checksum, although they share one build. */
+  readonly version?: string;
   readonly folder: string;
   readonly binaries: readonly string[];
   /** Members that keelson does not build, so that an archive holds more than what is wanted of it. */
   readonly others: readonly string[];
 }
 
-function archive(tools: Tools, target: Target, { folder, binaries, others }: Layout): Assets[string] {
+function archive(
+  tools: Tools,
+  target: Target,
+  { folder, binaries, others, version }: Layout,
+): Assets[string] {
   return async () => {
     const members: [string, Content?][] = folder === "" ? [] : [[folder]];
-    for (const name of others) members.push([folder + name, placeholder({ name, target })]);
+    for (const name of others)
+      members.push([folder + name, placeholder({ name: name + (version ?? ""), target })]);
     for (const name of binaries) members.push([folder + name, await tools.binaries.find({ name, target })]);
     return await tools.packer.pack(members);
   };
