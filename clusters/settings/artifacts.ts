@@ -130,7 +130,10 @@ export function imageProblems(overrides: ClusterImages = {}): readonly Problem[]
 /** An earlier minor is accepted, so that a program keeps working when keelson ships the next one. */
 function minVersion(name: keyof RuntimeVersions): Schema<string> {
   const shipped = shippedRuntime[name];
-  const version = text(/^(0|[1-9]\d*)(\.(0|[1-9]\d*)){2}$/, `a version of three numbers, such as "${shipped}"`);
+  const version = text(
+    /^(0|[1-9]\d*)(\.(0|[1-9]\d*)){2}$/,
+    `a version of three numbers, such as "${shipped}"`,
+  );
   return refine(version, (wanted) => {
     if (compareVersions(minorOf(wanted), minorOf(shipped)) <= 0) return [];
     const message = `expected a patch of ${minorOf(shipped)}, got "${wanted}". A later minor needs a later keelson`;

@@ -45,7 +45,7 @@ for (const [version, recorded] of Object.entries({ "0.3.0": first, "0.4.0": seco
 
       const { images: stored } = await openTrusted(cluster.artifacts.bundle);
       assert.deepEqual(
-        Object.values(images).filter((image) => !stored.has(image)),
+        Object.values<string>({ ...images }).filter((image) => !stored.has(image)),
         [],
       );
       assert.equal(images.etcd.split(":")[1], etcdImageTag, "kubeadm must be told the bundle's tag of etcd");

@@ -10,7 +10,9 @@ import type { MadeUpClouds } from "./made-up-clouds.ts";
  * is named after its commit, and records only what differs from the version before it.
  */
 export function releasesWith(name: string): readonly string[] {
-  return globSync(`*/${name}`, { cwd: import.meta.dirname }).map(dirname).toSorted();
+  return globSync(`*/${name}`, { cwd: import.meta.dirname })
+    .map(dirname)
+    .toSorted();
 }
 
 /** A version's program, which has a resource of every kind; its argument is the release store. */
