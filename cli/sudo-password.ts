@@ -4,7 +4,7 @@ import { KeelsonError } from "../internal/errors.ts";
 import { SudoPasswordMissing } from "../internal/ssh/become-root.ts";
 import type { Connection, RunnerPool } from "../internal/ssh/runner.ts";
 
-export type AskPassword = (message: string) => Promise<string>;
+export type AskPassword = (message: string, signal: AbortSignal) => Promise<string>;
 
 /**
  * Becomes root on a host, and returns the connection that did so. It asks for a password only if sudo needs one.
@@ -24,7 +24,7 @@ export async function withSudoPassword(
   try {
     return await becomeRoot(connection).catch(async (error: unknown) => {
       if (!(error instanceof SudoPasswordMissing) || ask === undefined) throw error;
-      return becomeRoot({ ...connection, sudoPassword: await ask(`sudo password on ${address}`) });
+      return becomeRoot({ ...connection, sudoPassword: await ask(`sudo password on ${address}`, signal) });
     });
   } catch (error) {
     if (!KeelsonError.is(error) || error.code !== "KEELSON_HOST_SUDO_FAILED") throw error;
@@ -39,8 +39,8 @@ export async function withSudoPassword(
 /** Undefined without a terminal. The prompt goes to stderr, because stdout may be redirected to a file. */
 export function passwordPrompt(): AskPassword | undefined {
   if (!process.stdin.isTTY || !process.stderr.isTTY) return undefined;
-  return async (message) => {
-    const answer = await password({ message, output: process.stderr });
+  return async (message, signal) => {
+    const answer = await password({ message, signal, output: process.stderr });
     if (!isCancel(answer)) return answer;
     throw new KeelsonError("KEELSON_ABORTED", "Cannot become root: the password prompt was cancelled");
   };

@@ -17,6 +17,8 @@ const killMs = 10_000;
 const quietMs = 500;
 const lingerPauses = 4;
 const startPauses = 20;
+const refusedFix =
+  "The stored password is wrong. Run `pulumi config set --secret sudoPassword`, or correct the host's ssh.sudoPassword, and then run `pulumi up`";
 const promptFix = 'If that is a password prompt, set "Defaults passprompt_override" in sudoers on the host';
 
 export interface HostCommandOptions {
@@ -157,7 +159,7 @@ export class HostCommand {
       this.process.stdin.write(`${this.#options.method.password}\n`);
       return;
     }
-    this.#refusal = sudoFailed(this.#options.host, "sudo refused the password");
+    this.#refusal = sudoFailed(this.#options.host, "sudo refused the password", refusedFix);
     this.process.stdin.end();
   }
 

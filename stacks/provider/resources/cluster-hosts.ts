@@ -54,6 +54,9 @@ const nodeOnlyFields = new Set<unknown>([
   "blockMetadata",
 ]);
 
+/** Connection fields whose new value is tried on the host, before it replaces the working one in the state. */
+const checkedOnHost = new Set<unknown>(["hostKey", "sudoPassword"]);
+
 /** These are only used when hosts are removed, so changing them needs no update. */
 const ignoredInputs = new Set<unknown>(["caCertificate", "disposable", "identity", "leaving", "joining"]);
 
@@ -71,7 +74,7 @@ export const clusterHosts: Resource<ClusterHostsInputs, ClusterHostsOutputs> = {
       addsJoinedWorker(parts, kind, stored) ||
       // Older keelson versions stored the default if the program set no version.
       (parts.join() === "cluster,kubernetes" && before === unrecordedKubernetes) ||
-      (isConnection(parts) && parts.at(-1) !== "hostKey") ||
+      (isConnection(parts) && !checkedOnHost.has(parts.at(-1))) ||
       // The state of older keelson versions has neither of these.
       (["generations", "unplacedAddOns"].includes(parts.join()) && kind === "add") ||
       isControlPlaneSetting(parts) ||
@@ -234,7 +237,16 @@ function hostsToRead(
     return Object.keys(hosts).filter((name) => !started.includes(name));
   }
   const unchanged = unchangedHosts(wanted, prior);
-  return Object.keys(hosts).filter((name) => !unchanged.includes(name));
+  const hasNewPassword = (name: string): boolean =>
+    passwordOf(hosts[name]) !== passwordOf(inputs.hosts[name]);
+  return Object.keys(hosts).filter(
+    (name) => !unchanged.includes(name) || (hasNewPassword(name) && !started.includes(name)),
+  );
+}
+
+/** A preview may not know the connection yet. */
+function passwordOf(host: Partial<HostRecord[string]> | undefined): string | undefined {
+  return host?.connection?.sudoPassword;
 }
 
 /** The hosts that an earlier run has checked, and that are still the same machines. */

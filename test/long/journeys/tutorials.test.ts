@@ -78,6 +78,19 @@ describe("The tutorials, from a repository without tags", function () {
     });
   }
 
+  it("leave a stack that refuses a wrong sudo password, and keeps the working one", async () => {
+    await guide.user.type(
+      "cp Pulumi.dev.yaml working.yaml; echo typo | pulumi config set --secret sudoPassword",
+    );
+
+    const { exitCode, output } = await guide.user.try("npx keelson up --yes");
+
+    await guide.user.type("mv working.yaml Pulumi.dev.yaml");
+    assert.notEqual(exitCode, 0);
+    assert.match(output, /sudo refused the password[^]*The stored password is wrong/);
+    assert.match(await guide.user.type("npx keelson logs w1 --unit kubelet"), /kubelet\[\d+\]/);
+  });
+
   it("leave the sudo password unencrypted in neither the project's settings nor the state", async () => {
     const places = ["platform/Pulumi.dev.yaml", ".pulumi/stacks", ".pulumi/history", ".local/state"];
 

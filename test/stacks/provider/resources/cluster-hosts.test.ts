@@ -20,6 +20,19 @@ describe("ClusterHosts", () => {
     harness.stop();
   });
 
+  it("tries a new sudo password on its host alone, before the state has it", async () => {
+    const state = { ...(await harness.create("ClusterHosts", clusterHosts())), inputs: clusterHosts() };
+    const later = clusterHosts();
+    const w1 = later.hosts["w1"] as ValueRecord;
+    const connection = { ...(w1["connection"] as ValueRecord), sudoPassword: new Secret("typo") };
+    later.hosts["w1"] = { ...w1, connection };
+    harness.world.bootstrap.inspectHosts = (_operation, { hosts }) =>
+      Promise.reject(new Error(`sudo refused on ${hosts.map(({ name }) => name).join()}.`));
+
+    assert.equal((await harness.diff("ClusterHosts", state, later)).properties.length, 1);
+    await assert.rejects(harness.update("ClusterHosts", state, later, true), /sudo refused on w1\./);
+  });
+
   for (const preview of [true, false]) {
     it(`refuses another name for a control-plane host in ${preview ? "a preview" : "an update"}`, async () => {
       const created = await harness.create("ClusterHosts", clusterHosts());
