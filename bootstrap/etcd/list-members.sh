@@ -15,8 +15,10 @@ else
 fi
 echo "$members"
 
-# Only started voting members have a client URL to check.
-urls=$(echo "$members" | awk -F ', ' '
-  $2 == "started" && $6 == "false" { printf "%s%s", separator, $5; separator = "," }')
-[ -z "$urls" ] || ETCDCTL_ENDPOINTS=$urls etcd endpoint "$query" --write-out=json
+# Only started voting members have a client URL to check. The shell finds them itself, because a program
+# that failed would leave every member unhealthy.
+urls=$(echo "$members" | while IFS= read -r member; do
+  case $member in *", started, "*", false") member=${member%, false} && printf ,%s "${member##*, }" ;; esac
+done)
+[ -z "$urls" ] || ETCDCTL_ENDPOINTS=${urls#,} etcd endpoint "$query" --write-out=json
 exit 0

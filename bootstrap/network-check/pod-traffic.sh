@@ -26,7 +26,7 @@ probe_from_pod() {
 # containerd mounts a pod's namespace in /run/netns or in its own state folder. The pod is among the newest.
 find_namespace() {
   for namespace in $(findmnt -rn -t nsfs -o TARGET | tac); do
-    nsenter --net="$namespace" ip -o address show 2>/dev/null | grep -qF " $POD_ADDRESS/" && return
+    case $(nsenter --net="$namespace" ip -o address show 2>/dev/null) in *" $POD_ADDRESS/"*) return 0 ;; esac
   done
   return 1
 }

@@ -1,6 +1,7 @@
 import { mkdir } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { fetchSnapshot, listSnapshots, openOperation, type Operation } from "../../bootstrap/index.ts";
+import { KeelsonError } from "../../internal/errors.ts";
 import { alignColumns } from "../terminal-text.ts";
 import { chooseCluster, snapshotHosts, type StackCluster } from "../stack/clusters.ts";
 import { openStack } from "../stack/open-stack.ts";
@@ -48,12 +49,27 @@ async function list(
   chosen: readonly StackCluster[],
   args: SnapshotArguments,
 ): Promise<number> {
+  const unread: string[] = [];
+  const listing: Operation = {
+    ...operation,
+    onSilence: (problem) => {
+      unread.push(problem);
+      printToStderr(problem);
+    },
+  };
   const lists = await Promise.all(
     chosen.map(async ({ cluster, identity: { clusterId }, ...known }) => {
-      const found = await listSnapshots(operation, { cluster, clusterId, hosts: snapshotHosts(known) });
+      const found = await listSnapshots(listing, { cluster, clusterId, hosts: snapshotHosts(known) });
       return found.map((each) => ({ ...each, cluster: cluster.name }));
     }),
   );
+  if (unread.length > 0 && lists.flat().length === 0) {
+    throw new KeelsonError(
+      "KEELSON_COMMAND_FAILED",
+      "Cannot list snapshots: none was found, but not every host and backup destination could be read",
+      { fix: "Correct the errors above, then run the same command again" },
+    );
+  }
   if (args.json) for (const each of lists.flat()) printSnapshot(args, each, "");
   else print(tableOf(lists.flat()));
   return 0;
@@ -70,7 +86,7 @@ function printSnapshot({ json }: SnapshotArguments, taken: ListedSnapshot, text:
 
 function tableOf(found: readonly ListedSnapshot[]): string {
   if (found.length === 0)
-    return "No snapshots were found on the reachable control-plane hosts or in the backup destinations";
+    return "No snapshots were found on the control-plane hosts or in the backup destinations";
   const rows = found.map(({ cluster, taken, bytes, host, name }) => [
     cluster,
     taken.toISOString().replace(/\.\d+Z$/, "Z"),

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { newKeyPair } from "../../internal/ssh/new-key.ts";
 import { runCommand } from "../support/harness/command.ts";
 
 interface Result {
@@ -126,6 +127,18 @@ describe("The keelson executable", () => {
     });
   }
 
+  it("does not report that there are no snapshots if it cannot read the hosts", async () => {
+    const { privateKey, publicKey: hostKey } = newKeyPair();
+    const connection = { address: "127.0.0.1", port: 1, user: "root", privateKey, hostKey };
+    const cp1 = { role: "controlPlane", nodeName: "cp1", nodeAddress: "127.0.0.1", connection };
+    await writeFile(join(home, "down.json"), stackWith("edge", { cp1 }));
+
+    const { exitCode, stdout, stderr } = await keelson("snapshot list --json -C ~ -s down");
+
+    assert.deepEqual([exitCode, stdout], [1, ""]);
+    assert.match(stderr, /connection refused\nCannot list snapshots: none was found, but not every host/);
+  });
+
   it("writes the recovery key to the file of --output, or of --to", async () => {
     await Promise.all(
       ["--output ~/new.key", "--to ~/old.key"].map((option) =>
@@ -158,10 +171,10 @@ describe("The keelson executable", () => {
   }
 });
 
-function stackWith(name: string): string {
+function stackWith(name: string, hosts = {}): string {
   const identity = { clusterId: "0123", recovery: { key: `KEY-OF-${name}` } };
   const type = "keelson:index:ControlPlane";
-  const inputs = { cluster: { name, kubernetes: "1.35.12" }, identity, hosts: {} };
+  const inputs = { cluster: { name, kubernetes: "1.35.12" }, identity, hosts };
   return JSON.stringify({
     deployment: { resources: [{ urn: `urn:pulumi:prod::shop::${type}::${name}`, type, inputs }] },
   });

@@ -43,6 +43,21 @@ describe("etcdctl on a control-plane host", () => {
     assert.equal(await listMembers(runner), undefined);
   });
 
+  it("asks the started voting members for their health, with no other program than etcdctl", async () => {
+    const members = output.split("\n").slice(1, 4).join("\n");
+    const programs = await stubBinaries({
+      etcdctl: `case "$*" in *"member list") echo '${members}' ;; *) echo "asked $ETCDCTL_ENDPOINTS" ;; esac`,
+    });
+    const runner = new FakeRunner("cp1", [["sh -s", ""]]);
+    await listMembers(runner);
+    const script = (runner.ran[0]?.stdin ?? "").replaceAll("/usr/local/bin", programs.path);
+
+    const { stdout } = await execute("/bin/sh", ["-c", script], { env: { PATH: programs.path } });
+
+    await programs.remove();
+    assert.match(stdout, /^asked https:\/\/10\.0\.0\.11:2379,https:\/\/10\.0\.0\.12:2379$/m);
+  });
+
   it("removes a member by its id and asks whether it is gone, without a secret in the script", async () => {
     const runner = new FakeRunner("cp1", [["sh -s", ""]]);
 
