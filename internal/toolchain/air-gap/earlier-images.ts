@@ -1,16 +1,17 @@
 // A bundle that an earlier keelson created has earlier patches of some images. A cluster that installs from it runs those.
 import { closeSync, openSync, readSync } from "node:fs";
-import { minorOf } from "../../../clusters/kubernetes-versions.ts";
+import { compareVersions, minorOf } from "../../../clusters/kubernetes-versions.ts";
 import { nameAnnotation } from "../oci.ts";
 import { releaseOfTag } from "../pinned-image.ts";
 import { block, padding, parseHeader } from "../tar.ts";
 import { leadingFiles } from "./format.ts";
 import { limits, type Manifest } from "./layout.ts";
 
-/** The wanted image if it is available, or else another patch of it. Pure. */
+/** The wanted image if it is available, or else its latest other patch. An app may use an older one. Pure. */
 export function patchAmong(available: readonly string[], wanted: string): string | undefined {
   if (available.includes(wanted)) return wanted;
-  return available.find((image) => withoutPatch(image) === withoutPatch(wanted));
+  const patches = available.filter((image) => withoutPatch(image) === withoutPatch(wanted));
+  return patches.toSorted((one, other) => compareVersions(releaseOf(other), releaseOf(one)))[0];
 }
 
 /**
@@ -26,11 +27,13 @@ export function unverifiedImages(path: string): readonly string[] {
   }
 }
 
+function releaseOf(image: string): string {
+  return releaseOfTag(image.slice(image.lastIndexOf(":")));
+}
+
 function withoutPatch(image: string): string {
-  const tagStart = image.lastIndexOf(":");
-  const tag = image.slice(tagStart);
-  const release = releaseOfTag(tag);
-  return image.slice(0, tagStart) + tag.replace(release, minorOf(release));
+  const [tagStart, release] = [image.lastIndexOf(":"), releaseOf(image)];
+  return image.slice(0, tagStart) + image.slice(tagStart).replace(release, minorOf(release));
 }
 
 function leadingFile(path: string, name: (typeof leadingFiles)[number]): Buffer {
