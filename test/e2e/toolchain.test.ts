@@ -53,13 +53,15 @@ describe("the toolchain", function () {
         "--kubernetes-version",
         `v${defaultKubernetes}`,
       );
-      const { etcd, etcdSuffix } = releaseOf(defaultKubernetes);
+      const { etcd, etcdSuffix, coredns } = releaseOf(defaultKubernetes);
       const held = bundle.files.flatMap(({ images }) => images ?? []);
       const missing = expected
         .trim()
         .split("\n")
         // keelson sets its own etcd release in kubeadm's configuration.
         .map((name) => name.replace(/(?<=\/etcd:).*/, `${etcd}${etcdSuffix}`))
+        // It also applies CoreDNS itself, in the newest patch.
+        .map((name) => name.replace(/(?<=\/coredns:v).*/, coredns))
         .filter((name) => !held.includes(name));
       assert.deepEqual(missing, []);
     });
